@@ -1,10 +1,12 @@
-/* Requests and answers, and sweeps: a study of the core with a limit on steps and memory. */
+/* The requests and replies of a page, and sweeps, which run as a study with limits on steps and memory. */
 #include "page.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { VALUES = 4 }; /* of a column at a point */
+#include "engine/containers/rows.h"
+
+enum { VALUES = 4 }; /* mean, low, high and closed form of a column */
 
 static struct {
     char *request, *answer;
@@ -103,11 +105,12 @@ static int write_table(dlab_study *s, const request *r)
     return s->err.code;
 }
 
-/* What a reader has to know: points that could not run, or what the model says about its parameters. */
+/* Set the reply's text to a remark for the reader: the points that failed, or else the model's first warning.
+ * It fails if all points did. */
 static int remark(dlab_study *s)
 {
     char text[sizeof s->err.text + 100] = "";
-    const dlab_failure *failed = (const dlab_failure *)(const void *)s->sweep.failures.rows;
+    const dlab_failure *failed = DLAB_ROWS_OF(const dlab_failure, s->sweep.failures);
     const size_t points = dlab_study_size(s), failures = s->sweep.failures.count;
     size_t missing = 0;
     for (size_t i = 0, before = SIZE_MAX; i < failures; i++) {

@@ -1,11 +1,11 @@
 /* The core as a web page calls it. A request is text; the answer is text and, for simulations, a table of
- * numbers. One request at a time: the answer holds until the next page_open.
+ * numbers. One request at a time: the answer is valid until the next page_open.
  *
- *     char *room = page_open(length);      write the request there
+ *     char *request = page_open(length);   write the request there
  *     int points = page_sweep();           -1: page_text says why not
  *     double *numbers = page_table();
  *
- * The request of page_sweep has a line for each thing:
+ * The request of page_sweep has a line for each setting:
  *
  *     model consensus.raft            first
  *     reps 20                         seed, and steps (at most, in one run) the same way
@@ -22,7 +22,7 @@
 
 enum { DLAB_PAGE_MEMORY = 160 << 20 }; /* for one request */
 
-char *page_open(size_t size); /* room for a request of this size; NULL: no memory */
+char *page_open(size_t size); /* space for a request of this size; NULL: no memory */
 const char *page_text(void);  /* why a request failed; or a remark, or the answer */
 
 /* Number of points. page_table has four numbers for each point and column: mean, both ends of the interval,
@@ -34,10 +34,10 @@ const double *page_table(void);
 int page_rows(void);
 const void *page_rows_at(void);
 
-/* Is a history consistent? The length of the answer. */
+/* Check a history. Returns the length of the answer, or -1 after an error. */
 int page_check(void);
 
-/* For the files behind this: the request, and an answer as text. */
+/* For page_check.c: get the request, and set the answer's text. */
 char *page_request(size_t *size);
 int page_answer(const char *text, size_t length);
 

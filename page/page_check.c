@@ -1,4 +1,5 @@
-/* A history as people drop it on a page: read, checked, and answered as JSON with the operations to draw. */
+/* Reads and checks a history that was dropped on a page. The answer is JSON and includes the operations to
+ * draw. */
 #include "page.h"
 
 #include <stdarg.h>
@@ -78,7 +79,7 @@ static void read_options(call *c, char **at)
     }
 }
 
-/* nil, a boolean, an integer, or text. */
+/* Parse the initial value: nil, a boolean, an integer, or text. */
 static void set_initial(call *c)
 {
     char *end;
@@ -93,7 +94,7 @@ static void set_initial(call *c)
         c->options.initial = dlab_text(id);
 }
 
-/* The answer */
+/* The answer as JSON. */
 
 __attribute__((format(printf, 2, 3))) static void put(call *c, const char *format, ...)
 {
@@ -150,7 +151,8 @@ static bool among(const uint32_t *list, size_t count, uint32_t wanted)
     return false;
 }
 
-/* What to draw: the operations without a legal order, then the latest around them; or the first ones. */
+/* Choose the operations to draw. For a violation these are the witness and then the latest operations around
+ * it; otherwise they are the first ones. */
 static size_t choose(const call *c, uint32_t *shown)
 {
     const dlab_check_result *r = &c->result;
@@ -212,7 +214,7 @@ static void write_answer(call *c)
     put(c, "]}");
 }
 
-/* Transactions */
+/* Histories of transactions. */
 
 static void put_case(call *c, const dlab_isolation_witness *w, uint64_t count)
 {
@@ -260,7 +262,8 @@ static void write_isolation(call *c, const dlab_isolation_result *r)
     put(c, "]}");
 }
 
-/* A single register has no transactions, so whoever drops them on the page as it opens means isolation. */
+/* Should isolation be checked? A history with transactions implies it if the specification is still the
+ * default, a single register. */
 static bool asks_isolation(const call *c)
 {
     if (c->transactions || c->options.specification != DLAB_SPECIFICATION_REGISTER) return c->transactions;
@@ -279,7 +282,8 @@ static void check_isolation(call *c)
     dlab_isolation_result_free(&found);
 }
 
-/* Equal times give no order between processes, so the places are taken from the times alone. */
+/* With order=times, renumber the events from their times alone, so that equal times imply no order between
+ * processes. */
 static void place_by_times(call *c)
 {
     if (c->source.order != DLAB_TEXT_ORDER_TIMES || !c->found.timed) return;
@@ -287,7 +291,7 @@ static void place_by_times(call *c)
     (void)dlab_history_complete(&c->history, &c->err);
 }
 
-static void check(call *c, const char *text, size_t length)
+static void load_and_check(call *c, const char *text, size_t length)
 {
     dlab_buffer nemesis = { .row_size = sizeof(dlab_history_event) };
     c->source.text = text;
@@ -323,7 +327,7 @@ int page_check(void)
     if (text == NULL) return -1;
     read_options(&c, &at);
     if (c.source.notation < 0) c.source.notation = dlab_history_notation(at, size - (size_t)(at - text));
-    if (c.err.code == DLAB_OK) check(&c, at, size - (size_t)(at - text));
+    if (c.err.code == DLAB_OK) load_and_check(&c, at, size - (size_t)(at - text));
     const int length = c.err.code == DLAB_OK ? page_answer(c.out.rows, c.out.count)
                                              : page_answer(c.err.text, strlen(c.err.text));
     dlab_buffer_free(&c.out, &c.memory);

@@ -1,5 +1,5 @@
-/* What the files of the binding share. They are the only ones that know Python; they know descriptors and
- * never a model. Nothing here is global: everything lives in the state of the module. */
+/* Declarations that the files of the binding share. Only these files use Python's API, and they work from
+ * descriptors, not from particular models. There are no globals: all state belongs to the module. */
 #ifndef DISTLAB_BINDING_BINDING_H
 #define DISTLAB_BINDING_BINDING_H
 #define PY_SSIZE_T_CLEAN
@@ -18,7 +18,7 @@
 
 #include <distlab/sweep.h>
 
-/* Rows that have metrics in them, and the columns these expand to: the metrics of a model, or the rows of one
+/* The layout, dtypes and expanded columns of rows that contain metrics: a model's metrics, or the rows of one
  * of its output tables. */
 typedef struct dlab_py_view {
     const char *name; /* for error texts */
@@ -30,8 +30,9 @@ typedef struct dlab_py_view {
     bool series;
 } dlab_py_view;
 
-/* A model as Python needs it: made when first asked for, kept as long as the module. */
-typedef struct dlab_py_card {
+/* A model's descriptor with its layouts and dtypes. It is built on first use and lives as long as the
+ * module. */
+typedef struct dlab_py_model_info {
     const dlab_model *model;
     dlab_layout params;
     dlab_py_view metrics;
@@ -40,14 +41,14 @@ typedef struct dlab_py_card {
     PyArray_Descr *outputs[DLAB_TABLES_MAX];
     dlab_py_view *views[DLAB_TABLES_MAX]; /* of output tables; made when first asked for */
     int output_count, theory_count;
-} dlab_py_card;
+} dlab_py_model_info;
 
 typedef struct dlab_py_state {
     PyObject *unknown_name, *budget, *cancelled, *broken; /* exceptions */
     PyObject *token, *host;                               /* types */
-    PyObject *cards;                                      /* {name: capsule of a dlab_py_card} */
+    PyObject *infos;                                      /* {name: capsule of a dlab_py_model_info} */
     PyObject *registered;                                 /* names added from outside, in order */
-    PyObject *retired; /* cards replaced by a newer one, still in use perhaps */
+    PyObject *retired; /* replaced infos, which a running sweep may still use */
     PyArray_Descr *distribution, *part, *ref, *name, *text, *letter, *ratio, *estimate, *histogram, *real;
 } dlab_py_state;
 
@@ -56,11 +57,11 @@ static inline dlab_py_state *dlab_py_state_of(PyObject *module)
     return (dlab_py_state *)PyModule_GetState(module);
 }
 
-/* A function or a text as a slot's value, which C says is neither. */
+/* Cast a function or a string to the void pointer of a type slot, which ISO C does not allow directly. */
 #define DLAB_PY_SLOT(value) ((void *)(uintptr_t)(value))
 
-/* Functions by file; the module adds them all. */
-extern PyMethodDef dlab_py_card_methods[], dlab_py_describe_methods[], dlab_py_text_methods[],
+/* The functions of each file, which module.c adds to the module. */
+extern PyMethodDef dlab_py_model_methods[], dlab_py_describe_methods[], dlab_py_text_methods[],
     dlab_py_rows_methods[], dlab_py_run_methods[], dlab_py_columns_methods[], dlab_py_distribution_methods[],
     dlab_py_statistics_methods[], dlab_py_series_methods[], dlab_py_trace_methods[],
     dlab_py_enumerate_methods[], dlab_py_history_methods[], dlab_py_check_methods[],
@@ -68,18 +69,17 @@ extern PyMethodDef dlab_py_card_methods[], dlab_py_describe_methods[], dlab_py_t
     dlab_py_setup_methods[], dlab_py_formula_methods[], dlab_py_isolation_methods[], dlab_py_drill_methods[],
     dlab_py_plain_methods[], dlab_py_node_search_methods[];
 
-/* errors.c: the exceptions, and an error of the core as one of them; raise returns NULL. */
+/* errors.c: creates the exception classes, and raises errors of the core. The raise functions return NULL. */
 int dlab_py_errors_init(PyObject *module, dlab_py_state *state);
 PyObject *dlab_py_raise(dlab_py_state *state, const dlab_error *err);
 PyObject *dlab_py_raise_at(dlab_py_state *state, const dlab_error *err, const char *what, Py_ssize_t index);
-PyObject *dlab_py_raise_row(dlab_py_state *state, const dlab_error *err, size_t row); /* as its `row` */
+PyObject *dlab_py_raise_row(dlab_py_state *state, const dlab_error *err, size_t row); /* sets `row` */
 const char *dlab_py_code_name(int code);
-PyObject *dlab_py_text(const char *text); /* UTF-8, cut characters replaced */
+PyObject *dlab_py_text(const char *text); /* decodes UTF-8, replacing invalid bytes */
 
 /* dtypes.c: the NumPy dtype whose memory is a C struct. */
 int dlab_py_dtypes_init(PyObject *module, dlab_py_state *state);
-PyArray_Descr *dlab_py_dtype_of_field(dlab_py_state *state,
-                                      const dlab_field *field); /* borrowed; NULL: none */
+PyArray_Descr *dlab_py_dtype_of_field(dlab_py_state *state, const dlab_field *field); /* borrowed */
 PyArray_Descr *dlab_py_dtype_of_layout(dlab_py_state *state, const dlab_layout *layout, size_t size);
 PyArray_Descr *dlab_py_dtype_of_table(dlab_py_state *state, const dlab_table *table);
 PyArray_Descr *dlab_py_dtype_of_columns(const dlab_column *columns, int count);
@@ -88,18 +88,19 @@ PyArray_Descr *dlab_py_dtype_of_columns(const dlab_column *columns, int count);
 PyObject *dlab_py_describe_table(dlab_py_state *state, const dlab_table *table, PyArray_Descr *dtype);
 PyObject *dlab_py_trace_schema(const struct dlab_trace_schema *schema);
 
-/* Append and release; 0 or -1. item may be NULL (an exception stands). */
+/* Append `item` to a list and release it. Returns 0, or -1 with an exception, also if `item` is NULL. */
 int dlab_py_append(PyObject *list, PyObject *item);
 
-/* The names of a NULL-terminated list, or of those whose bit is set. */
+/* A Python list of those names in a NULL-terminated array whose bit in `mask` is set. */
 PyObject *dlab_py_names(const char *const *names, uint32_t mask);
 
-/* card.c */
-dlab_py_card *dlab_py_card_of(dlab_py_state *state, const char *name);
-int dlab_py_output(dlab_py_state *state, const dlab_py_card *card, const char *name); /* -1: exception */
+/* models.c */
+dlab_py_model_info *dlab_py_model_info_of(dlab_py_state *state, const char *name);
+int dlab_py_output(dlab_py_state *state, const dlab_py_model_info *info,
+                   const char *name); /* -1: exception */
 bool dlab_py_has_histograms(const dlab_table *table);
-const dlab_py_view *dlab_py_view_of(dlab_py_state *state, dlab_py_card *card, const char *output);
-const dlab_field *dlab_py_param(dlab_py_state *state, const dlab_py_card *card, const char *name);
+const dlab_py_view *dlab_py_view_of(dlab_py_state *state, dlab_py_model_info *info, const char *output);
+const dlab_field *dlab_py_param(dlab_py_state *state, const dlab_py_model_info *info, const char *name);
 
 /* token.c */
 int dlab_py_token_init(PyObject *module, dlab_py_state *state);
@@ -108,18 +109,20 @@ dlab_token *dlab_py_token_of(PyObject *token);
 /* text.c */
 PyObject *dlab_py_scalar(PyArray_Descr *dtype, const void *value); /* a new 0-d array */
 PyObject *dlab_py_with_parts(PyObject *value, const dlab_buffer *parts,
-                             dlab_py_state *state); /* takes value */
+                             dlab_py_state *state); /* steals value */
 
-/* convert.c: what was handed in, as contiguous aligned memory of the right type; NULL with an exception. */
+/* The index of a word among n names; -1 with an exception that suggests the nearest. */
+int dlab_py_choice(dlab_py_state *state, const char *what, const char *word, const char *const *names, int n);
+
+/* convert.c: arguments as contiguous, aligned arrays of the right type; NULL with an exception. */
 PyArrayObject *dlab_py_structs(PyObject *object, PyArray_Descr *dtype, const char *what);
 PyArrayObject *dlab_py_params(PyObject *object, PyArray_Descr *dtype);       /* one row */
 PyArrayObject *dlab_py_vector(PyObject *object, int type, const char *what); /* 1-D of a number type */
-PyObject *dlab_py_numbers(int type, const void *values, size_t count);       /* a new array of them */
-PyArrayObject *dlab_py_copied(PyObject *object, int type,
-                              const char *what);                    /* the same, never the caller's */
-PyArrayObject *dlab_py_any(PyObject *object, int type);             /* the same, any shape */
-int dlab_py_u64(PyObject *object, const char *what, uint64_t *out); /* NULL object: out stays */
-int dlab_py_inside(double value, double low, double high, const char *what); /* open interval */
+PyObject *dlab_py_numbers(int type, const void *values, size_t count);       /* a copy as an array */
+PyArrayObject *dlab_py_copied(PyObject *object, int type, const char *what); /* always a copy */
+PyArrayObject *dlab_py_any(PyObject *object, int type);                      /* any shape */
+int dlab_py_u64(PyObject *object, const char *what, uint64_t *out);          /* NULL leaves *out unchanged */
+int dlab_py_inside(double value, double low, double high, const char *what); /* checks low < value < high */
 
 /* Values of an array; never NULL. */
 static inline const double *dlab_py_doubles(PyArrayObject *array)
@@ -137,12 +140,14 @@ typedef struct dlab_py_pool {
 /* The registered models, terminated by NULL, for PyMem_Free; NULL with an exception. */
 const dlab_model **dlab_py_registered(dlab_py_state *state);
 
-/* Rows of references are copied: they are checked once and must not change afterwards. */
-int dlab_py_pool_open(dlab_py_pool *pool, dlab_py_state *state, const dlab_py_card *card, PyObject *object);
+/* Convert a sequence of arrays to a pool. Structured rows are copied, because they are checked only once and
+ * may hold references. */
+int dlab_py_pool_open(dlab_py_pool *pool, dlab_py_state *state, const dlab_py_model_info *info,
+                      PyObject *object);
 void dlab_py_pool_close(dlab_py_pool *pool);
 
-/* metrics.c: results handed back to be read, metrics or (output not NULL) rows of an output table. A row is
- * copied before it is used, and its histograms must lie inside the buckets. */
+/* metrics.c: results that Python passes back to be read: metrics, or the rows of the output table `output`.
+ * Each row is copied before use, and its histograms must lie inside the buckets. */
 typedef struct dlab_py_metrics {
     dlab_py_state *state;
     const dlab_py_view *view;
@@ -166,32 +171,36 @@ typedef struct dlab_py_groups {
 int dlab_py_groups_open(dlab_py_groups *groups, PyObject *index, PyObject *offsets, size_t rows);
 void dlab_py_groups_close(dlab_py_groups *groups);
 
-/* poll.c: time away from the interpreter. Between leave and back the GIL is released; poll may be called at
- * any rate and looks at signals, and reports progress, about every 50 ms. True: stop, an exception is set. */
-typedef struct dlab_py_away {
+/* poll.c: long computations without the GIL. It is released by dlab_py_release_gil and taken again by
+ * dlab_py_acquire_gil. In between, dlab_py_poll may be called at any rate; about every 50 ms it checks for
+ * signals and reports progress. If it returns true, an exception is set and the work must stop. */
+typedef struct dlab_py_gil {
     PyThreadState *thread;
-    PyObject *progress; /* borrowed; NULL: nobody asked */
+    PyObject *progress; /* a borrowed callback, or NULL */
     Py_ssize_t total;
     struct timespec last;
     bool raised;
-    bool held; /* the work calls Python: the GIL is kept, and released only for a moment by poll */
-} dlab_py_away;
+    bool held; /* the work calls Python, so only dlab_py_poll releases the GIL, briefly */
+} dlab_py_gil;
 
-void dlab_py_leave(dlab_py_away *away);
-bool dlab_py_poll(void *away, size_t done);
-void dlab_py_back(dlab_py_away *away);
-int dlab_py_report(dlab_py_away *away, size_t done); /* with the GIL held */
+void dlab_py_release_gil(dlab_py_gil *gil);
+bool dlab_py_poll(void *gil, size_t done);
+void dlab_py_acquire_gil(dlab_py_gil *gil);
+int dlab_py_report(dlab_py_gil *gil, size_t done); /* with the GIL held */
 
-/* run.c: a 1-D array over the rows of a buffer, which is empty afterwards; token and progress of a call. */
+/* run.c: a 1-D array that takes over the rows of a buffer, which is empty afterwards. */
 PyObject *dlab_py_array_of(dlab_buffer *buffer, PyArray_Descr *dtype);
-int dlab_py_helpers(dlab_py_state *state, PyObject *token, PyObject *progress, dlab_token **out,
-                    dlab_py_away *away);
 
-/* choose.c: who decides in the one run of a sweep; open sets the sweep's chooser and record, result adds what
- * they left to a dict: choices, skipped, incomplete. */
+/* Check the arguments `token` and `progress`, which may be NULL or None, and store them; -1 with an
+ * exception. */
+int dlab_py_token_and_progress(dlab_py_state *state, PyObject *token, PyObject *progress, dlab_token **out,
+                               dlab_py_gil *gil);
+
+/* choose.c: who makes the choices in a sweep of one run. dlab_py_chooser_open sets the sweep's chooser and
+ * record. dlab_py_chooser_result adds the keys choices, skipped and incomplete to a dict. */
 typedef struct dlab_py_chooser {
-    dlab_chooser person; /* first: the core hands it back */
-    dlab_py_away *away;
+    dlab_chooser person; /* must be first: the callback casts it to this struct */
+    dlab_py_gil *gil;
     PyObject *ask; /* borrowed */
     dlab_replay replay;
     PyArrayObject *list; /* what is replayed */
@@ -199,7 +208,7 @@ typedef struct dlab_py_chooser {
     dlab_memory memory;
 } dlab_py_chooser;
 
-int dlab_py_chooser_open(dlab_py_chooser *c, dlab_sweep *sweep, dlab_py_away *away, PyObject *choices,
+int dlab_py_chooser_open(dlab_py_chooser *c, dlab_sweep *sweep, dlab_py_gil *gil, PyObject *choices,
                          int record, PyObject *ask);
 int dlab_py_chooser_result(dlab_py_chooser *c, const dlab_sweep *sweep, PyObject *result);
 void dlab_py_chooser_close(dlab_py_chooser *c);

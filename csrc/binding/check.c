@@ -1,9 +1,9 @@
-/* The checker as Python calls it: a history, a specification by name or as a function of the user's, budgets;
- * a verdict with its witness as plain numbers.
+/* The linearizability checker for Python. It takes a history, a specification (a name or a user's function)
+ * and budgets, and returns a verdict with its witness as plain numbers.
  *
- * The search runs without the GIL. It looks back about every 50 ms, for signals, a cancelled token and the
- * time that is left, and takes the GIL for each step of a user's specification; the core asks for every
- * (state, operation) once only. */
+ * The search runs without the GIL. About every 50 ms it checks for signals, a cancelled token and its time
+ * limit. It takes the GIL for each step of a user's specification, which the core calls only once for each
+ * state and operation. */
 #include "binding/history.h"
 
 #include <stdatomic.h>
@@ -12,13 +12,13 @@
 #include <distlab/check.h>
 
 typedef struct check_call {
-    dlab_py_away away;
+    dlab_py_gil gil;
     dlab_token *token;
     struct timespec start;
     double seconds; /* 0: no limit */
     bool expired, cancelled;
     PyObject *step, *describe;
-    const bool *reads; /* by text: a function that never changes a state */
+    const bool *reads; /* by text id: does this function only read? */
     dlab_user_specification user;
     dlab_check_options options;
     dlab_check_result result;
@@ -39,7 +39,7 @@ static bool over(check_call *c)
 static bool poll(void *arg, uint64_t states)
 {
     check_call *c = arg;
-    return over(c) || dlab_py_poll(&c->away, (size_t)states);
+    return over(c) || dlab_py_poll(&c->gil, (size_t)states);
 }
 
 static PyObject *value_of(dlab_value v)
@@ -51,12 +51,12 @@ static int user_step(void *self, const dlab_history *Py_UNUSED(history), const d
                      uint32_t state, uint32_t *next, dlab_error *err)
 {
     check_call *c = self;
-    if (c->away.raised) return -1;
-    if (over(c)) { /* a step may take long: the core's own polls come too seldom */
+    if (c->gil.raised) return -1;
+    if (over(c)) { /* a user's step may be slow, so check before each */
         (void)dlab_fail(err, DLAB_ESTOP, "the check was stopped");
         return -1;
     }
-    PyEval_RestoreThread(c->away.thread);
+    PyEval_RestoreThread(c->gil.thread);
     PyObject *key = value_of(op->key), *argument = value_of(op->argument), *result = value_of(op->result);
     PyObject *answer = NULL;
     if (key != NULL && argument != NULL && result != NULL)
@@ -67,9 +67,9 @@ static int user_step(void *self, const dlab_history *Py_UNUSED(history), const d
     Py_XDECREF(argument);
     Py_XDECREF(result);
     Py_XDECREF(answer);
-    c->away.raised = PyErr_Occurred() != NULL;
-    c->away.thread = PyEval_SaveThread();
-    if (c->away.raised) {
+    c->gil.raised = PyErr_Occurred() != NULL;
+    c->gil.thread = PyEval_SaveThread();
+    if (c->gil.raised) {
         (void)dlab_fail(err, DLAB_EINVAL, "the specification's step raised an exception");
         return -1;
     }
@@ -87,13 +87,13 @@ static int user_describe(void *self, uint32_t state, char *text, size_t size)
 {
     check_call *c = self;
     if (size > 0) text[0] = '\0';
-    PyEval_RestoreThread(c->away.thread);
-    PyObject *words = c->away.raised ? NULL : PyObject_CallFunction(c->describe, "I", (unsigned)state);
+    PyEval_RestoreThread(c->gil.thread);
+    PyObject *words = c->gil.raised ? NULL : PyObject_CallFunction(c->describe, "I", (unsigned)state);
     const char *utf8 = words != NULL && PyUnicode_Check(words) ? PyUnicode_AsUTF8(words) : NULL;
     const int length = utf8 != NULL ? PyOS_snprintf(text, size, "%s", utf8) : 0;
-    if (!c->away.raised) PyErr_Clear(); /* a picture of a state is no reason to lose a verdict */
+    if (!c->gil.raised) PyErr_Clear(); /* a failed description must not lose the verdict */
     Py_XDECREF(words);
-    c->away.thread = PyEval_SaveThread();
+    c->gil.thread = PyEval_SaveThread();
     return length;
 }
 
@@ -140,7 +140,7 @@ static PyObject *result_of(const check_call *c)
     return dict;
 }
 
-/* Words as places of the lists in check.h. */
+/* The names of the options, indexed by their codes in check.h. */
 #define X(code, ...) DLAB_WORD(__VA_ARGS__)
 #define DLAB_WORD(name, ...) name,
 static const char *const specifications[] = { DLAB_SPECIFICATIONS(X) };
@@ -203,7 +203,7 @@ int dlab_py_initial(PyObject *cell, const dlab_history *history, dlab_value *out
     return -1;
 }
 
-/* The functions that only read, by text; NULL with an exception. */
+/* An array that says for each text id whether it names a read-only function; NULL with an exception. */
 static bool *reads_of(PyObject *ids, size_t texts)
 {
     bool *reads = PyMem_Calloc(texts + 1, sizeof *reads);
@@ -232,7 +232,7 @@ static int prepare(dlab_py_state *state, check_call *c, const check_args *a)
     o->nil_unknown = a->nil_unknown != 0;
     o->poll = poll;
     o->poll_arg = c;
-    if (dlab_py_helpers(state, a->token, NULL, &c->token, &c->away) < 0) return -1;
+    if (dlab_py_token_and_progress(state, a->token, NULL, &c->token, &c->gil) < 0) return -1;
     if (o->specification != DLAB_SPECIFICATION_USER) return 0;
     if (a->step == NULL || !PyCallable_Check(a->step) || a->describe == NULL ||
         !PyCallable_Check(a->describe)) {
@@ -254,14 +254,14 @@ static PyObject *run(dlab_py_state *state, check_call *c, const dlab_history *hi
     dlab_error err = { 0 };
     PyObject *result = NULL;
     (void)clock_gettime(CLOCK_MONOTONIC, &c->start);
-    dlab_py_leave(&c->away);
+    dlab_py_release_gil(&c->gil);
     int code = dlab_check_history(history, &c->options, &memory, &c->result, &err);
-    dlab_py_back(&c->away);
+    dlab_py_acquire_gil(&c->gil);
     if (code == DLAB_ESTOP && (c->expired || c->cancelled)) {
         c->result = (dlab_check_result){ .verdict = DLAB_VERDICT_UNKNOWN, .stuck = UINT32_MAX };
         code = DLAB_OK;
     }
-    if (!c->away.raised) {
+    if (!c->gil.raised) {
         if (code != DLAB_OK) (void)dlab_py_raise(state, &err);
         else if (c->cancelled && c->result.verdict == DLAB_VERDICT_UNKNOWN) {
             (void)dlab_fail(&err, DLAB_ESTOP, "the check was cancelled");

@@ -1,9 +1,9 @@
-/* Who decides in the one run of a sweep: a list that is replayed, a person who is asked, or nobody, and what
- * was chosen written down.
+/* The chooser of a sweep of one run: a list that is replayed, a Python function that is asked, or random
+ * draws. The choices can also be recorded.
  *
- * A person is a Python function that is called in the middle of the run, on the thread that started it: the
- * interpreter is entered for each question and left again. What it raises ends the run: nobody is asked any
- * more, the next poll stops it, and the exception is what the caller sees. */
+ * The Python function is called during the run, on the thread that started it, with the GIL taken for each
+ * question. If it raises an exception, it is not asked again, the next poll stops the run, and the caller
+ * sees that exception. */
 #include "binding/binding.h"
 
 #include <stdio.h>
@@ -27,7 +27,7 @@ PyObject *dlab_py_choice_kinds(void)
     return names;
 }
 
-/* In words: a coin by its two sides, and options whose driver has no words for them. */
+/* A generic description of an option, for drivers that do not describe their own. */
 static void describe_plainly(dlab_choice choice, char *text, size_t size)
 {
     const unsigned kind = dlab_choice_kind(choice);
@@ -54,7 +54,7 @@ static PyObject *texts_of(const dlab_chooser *c, const dlab_choice *options, con
     return list;
 }
 
-/* The index answered; -1: the run ends, by None or with an exception. */
+/* The index that the function returned; -1 if it returned None or raised an exception, which ends the run. */
 static int answer_of(PyObject *answer, uint32_t n)
 {
     if (answer == NULL || answer == Py_None) return -1;
@@ -73,23 +73,23 @@ static int answer_of(PyObject *answer, uint32_t n)
 static int ask_person(dlab_chooser *base, const dlab_choice *options, const double *odds, uint32_t n)
 {
     dlab_py_chooser *c = (dlab_py_chooser *)(void *)base;
-    if (c->away->raised || (c->away->held && PyErr_Occurred())) return -1;
-    dlab_py_back(c->away);
+    if (c->gil->raised || (c->gil->held && PyErr_Occurred())) return -1;
+    dlab_py_acquire_gil(c->gil);
     PyObject *texts = texts_of(base, options, odds, n);
     PyObject *answer = texts != NULL ? PyObject_CallOneArg(c->ask, texts) : NULL;
     const int k = answer_of(answer, n);
     Py_XDECREF(texts);
     Py_XDECREF(answer);
-    c->away->raised = PyErr_Occurred() != NULL || PyErr_CheckSignals() < 0;
-    if (!c->away->held) c->away->thread = PyEval_SaveThread();
-    return c->away->raised ? -1 : k;
+    c->gil->raised = PyErr_Occurred() != NULL || PyErr_CheckSignals() < 0;
+    if (!c->gil->held) c->gil->thread = PyEval_SaveThread();
+    return c->gil->raised ? -1 : k;
 }
 
-int dlab_py_chooser_open(dlab_py_chooser *c, dlab_sweep *sweep, dlab_py_away *away, PyObject *choices,
+int dlab_py_chooser_open(dlab_py_chooser *c, dlab_sweep *sweep, dlab_py_gil *gil, PyObject *choices,
                          int record, PyObject *ask)
 {
     const bool listed = choices != NULL && choices != Py_None, asked = ask != NULL && ask != Py_None;
-    c->away = away;
+    c->gil = gil;
     c->record.memory = &c->memory;
     if (listed && asked) {
         PyErr_SetString(PyExc_TypeError, "choices and ask exclude each other: either a list decides or a "
@@ -120,7 +120,7 @@ int dlab_py_chooser_open(dlab_py_chooser *c, dlab_sweep *sweep, dlab_py_away *aw
 int dlab_py_chooser_result(dlab_py_chooser *c, const dlab_sweep *sweep, PyObject *result)
 {
     if (sweep->chooser == NULL && sweep->record == NULL) return 0;
-    /* What was not even reached was passed over too. */
+    /* Choices that the replay never reached count as skipped too. */
     const size_t skipped = c->replay.skipped + (c->replay.count - c->replay.next);
     PyObject *list = dlab_py_numbers(NPY_UINT64, c->record.list.rows, c->record.list.count);
     PyObject *three = list != NULL

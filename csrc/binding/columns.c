@@ -1,10 +1,11 @@
 /* Metrics as columns: expanded, merged over repetitions, read as quantiles and as bucket counts. The core
- * computes; here arrays are made and long loops leave the interpreter. */
+ * does the computing; this file makes the arrays and releases the GIL for long loops. */
 #include "binding/binding.h"
 
 #include <string.h>
 
 #include "app/app.h"
+#include "engine/containers/rows.h"
 
 /* Rows copied out of the metrics for one group at a time. */
 typedef struct copies {
@@ -39,7 +40,7 @@ static int copies_load(const copies *c, const dlab_py_metrics *m, const int64_t 
     return DLAB_OK;
 }
 
-/* After a loop outside the interpreter: the result, or the exception. */
+/* After a loop without the GIL, return the result, or release it and raise the error. */
 static PyObject *finished(const dlab_py_metrics *m, PyArrayObject *result, const dlab_error *err, bool raised)
 {
     if (err->code == DLAB_OK && !raised) return (PyObject *)result;
@@ -50,22 +51,22 @@ static PyObject *finished(const dlab_py_metrics *m, PyArrayObject *result, const
 static PyObject *expand(const dlab_py_metrics *m, void *row)
 {
     const dlab_py_view *view = m->view;
-    Py_INCREF((PyObject *)view->columns_dtype); /* the call takes it */
+    Py_INCREF((PyObject *)view->columns_dtype); /* stolen by the call */
     PyArrayObject *result =
         (PyArrayObject *)PyArray_Zeros(PyArray_NDIM(m->rows), PyArray_DIMS(m->rows), view->columns_dtype, 0);
     if (result == NULL) return NULL;
     const size_t rows = (size_t)PyArray_SIZE(m->rows);
     double *out = (double *)PyArray_DATA(result);
     dlab_error err = { 0 };
-    dlab_py_away away = { 0 };
-    dlab_py_leave(&away);
-    for (size_t i = 0; i < rows && !dlab_py_poll(&away, i); i++) {
+    dlab_py_gil gil = { 0 };
+    dlab_py_release_gil(&gil);
+    for (size_t i = 0; i < rows && !dlab_py_poll(&gil, i); i++) {
         if (dlab_py_metrics_load(m, i, row, &err) != DLAB_OK) break;
         for (int c = 0; c < view->column_count; c++)
             *out++ = dlab_column_value(&view->layout, &view->columns[c], row, dlab_py_metrics_buckets(m));
     }
-    dlab_py_back(&away);
-    return finished(m, result, &err, away.raised);
+    dlab_py_acquire_gil(&gil);
+    return finished(m, result, &err, gil.raised);
 }
 
 static PyObject *core_columns(PyObject *module, PyObject *args)
@@ -90,14 +91,14 @@ typedef struct merging {
     dlab_merged merged;
 } merging;
 
-/* One group: five numbers for each column. */
-static int merge_group(const dlab_py_metrics *m, const copies *c, size_t n, merging *how, dlab_py_away *away,
+/* Merge one group of rows, and write mean, low, high, se and n for each column. */
+static int merge_group(const dlab_py_metrics *m, const copies *c, size_t n, merging *how, dlab_py_gil *gil,
                        double *out, dlab_error *err)
 {
     const dlab_py_view *view = m->view;
     int code = DLAB_OK;
     dlab_merged_forget(&how->merged);
-    for (int i = 0; i < how->count && code == DLAB_OK && (n == 1 || !dlab_py_poll(away, 0)); i++) {
+    for (int i = 0; i < how->count && code == DLAB_OK && (n == 1 || !dlab_py_poll(gil, 0)); i++) {
         dlab_interval v;
         code = dlab_column_merge_next(&view->layout, &view->columns[how->first + i], c->pointers, n,
                                       dlab_py_metrics_buckets(m), how->confidence, &how->merged, &v, err);
@@ -107,7 +108,7 @@ static int merge_group(const dlab_py_metrics *m, const copies *c, size_t n, merg
     return code;
 }
 
-/* Check the range of columns. Only quantiles among them read cells. */
+/* Check the range of columns, and note which histograms' cells are read: only quantiles need them. */
 static int choose_columns(dlab_py_metrics *m, merging *how)
 {
     const dlab_py_view *view = m->view;
@@ -130,24 +131,24 @@ static PyObject *merge(const dlab_py_metrics *m, const dlab_py_groups *groups, m
     PyArrayObject *result = (PyArrayObject *)PyArray_ZEROS(3, dims, NPY_DOUBLE, 0);
     copies c = { NULL, NULL };
     dlab_error err = { 0 };
-    dlab_py_away away = { 0 };
+    dlab_py_gil gil = { 0 };
     if (result == NULL || copies_open(&c, groups->longest, size) < 0) {
         copies_close(&c);
         Py_XDECREF(result);
         return NULL;
     }
     double *out = (double *)PyArray_DATA(result);
-    dlab_py_leave(&away);
-    for (size_t g = 0; g < groups->count && !dlab_py_poll(&away, g); g++) {
+    dlab_py_release_gil(&gil);
+    for (size_t g = 0; g < groups->count && !dlab_py_poll(&gil, g); g++) {
         const size_t n = (size_t)(groups->offsets[g + 1] - groups->offsets[g]);
         if (copies_load(&c, m, groups->index + groups->offsets[g], n, &err) != DLAB_OK ||
-            merge_group(m, &c, n, how, &away, out + g * stride, &err) != DLAB_OK)
+            merge_group(m, &c, n, how, &gil, out + g * stride, &err) != DLAB_OK)
             break;
     }
     dlab_merged_free(&how->merged);
-    dlab_py_back(&away);
+    dlab_py_acquire_gil(&gil);
     copies_close(&c);
-    return finished(m, result, &err, away.raised);
+    return finished(m, result, &err, gil.raised);
 }
 
 static PyObject *core_merge(PyObject *module, PyObject *args)
@@ -186,7 +187,7 @@ static const dlab_field *histogram_named(dlab_py_metrics *m, const char *name)
     return field;
 }
 
-/* All rows of a group in one recording histogram, whose cells live in the arena. */
+/* Merge the histograms of a group's rows into `all`, whose cells are allocated in the arena. */
 static int gather(const dlab_py_metrics *m, const dlab_field *field, const int64_t *index, size_t n,
                   char *row, dlab_arena *arena, dlab_histogram *all, dlab_error *err)
 {
@@ -200,7 +201,7 @@ static int gather(const dlab_py_metrics *m, const dlab_field *field, const int64
     return DLAB_OK;
 }
 
-/* The quantiles of one group; what the arena and cells hold is used again by the next. */
+/* Compute the quantiles of one group. The arena and `cells` are scratch space that the next group reuses. */
 static int group_quantiles(const dlab_py_metrics *m, const dlab_field *field, const int64_t *index, size_t n,
                            char *row, dlab_arena *arena, dlab_buffer *cells, PyArrayObject *q, double *out,
                            dlab_error *err)
@@ -216,7 +217,7 @@ static int group_quantiles(const dlab_py_metrics *m, const dlab_field *field, co
         if (gather(m, field, index, n, row, arena, &all, err) != DLAB_OK ||
             dlab_histogram_pack(&all, cells, arena->memory, err) != DLAB_OK)
             return err->code;
-        pool = (const uint64_t *)(const void *)cells->rows;
+        pool = DLAB_ROWS_OF(const uint64_t, *cells);
     }
     for (npy_intp i = 0; i < PyArray_SIZE(q); i++)
         out[i] = field->scale * dlab_histogram_quantile(&all, pool, dlab_py_doubles(q)[i]);
@@ -233,7 +234,7 @@ static PyObject *quantiles(const dlab_py_metrics *m, const dlab_field *field, Py
     dlab_arena arena = { .memory = &memory };
     dlab_buffer cells = { .row_size = sizeof(uint64_t) };
     dlab_error err = { 0 };
-    dlab_py_away away = { 0 };
+    dlab_py_gil gil = { 0 };
     if (row == NULL) PyErr_NoMemory();
     if (result == NULL || row == NULL) {
         PyMem_Free(row);
@@ -241,8 +242,8 @@ static PyObject *quantiles(const dlab_py_metrics *m, const dlab_field *field, Py
         return NULL;
     }
     double *out = (double *)PyArray_DATA(result);
-    dlab_py_leave(&away);
-    for (size_t g = 0; g < groups->count && !dlab_py_poll(&away, g); g++, out += dims[1]) {
+    dlab_py_release_gil(&gil);
+    for (size_t g = 0; g < groups->count && !dlab_py_poll(&gil, g); g++, out += dims[1]) {
         const size_t n = (size_t)(groups->offsets[g + 1] - groups->offsets[g]);
         if (group_quantiles(m, field, groups->index + groups->offsets[g], n, row, &arena, &cells, q, out,
                             &err) != DLAB_OK)
@@ -250,9 +251,9 @@ static PyObject *quantiles(const dlab_py_metrics *m, const dlab_field *field, Py
     }
     dlab_arena_free(&arena);
     dlab_buffer_free(&cells, &memory);
-    dlab_py_back(&away);
+    dlab_py_acquire_gil(&gil);
     PyMem_Free(row);
-    return finished(m, result, &err, away.raised);
+    return finished(m, result, &err, gil.raised);
 }
 
 static PyArrayObject *probabilities(PyObject *object)

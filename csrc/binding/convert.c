@@ -1,11 +1,11 @@
-/* Memory that comes from Python, made fit for C: contiguous, aligned, of the right type.
+/* Memory that comes from Python, converted for C: contiguous, aligned, of the right type.
  *
- * Structured arrays must have the very fields of the dtype asked for; where only padding or byte order differ
- * they are converted. Everything C relies on for memory safety is checked on memory Python cannot change
- * meanwhile: rows of references are copied, rows of parameters are copied one by one before use. */
+ * Structured arrays must have exactly the fields of the dtype asked for; where only padding or byte order
+ * differ they are converted. Everything C relies on for memory safety is checked on memory Python cannot
+ * change meanwhile: rows of references are copied, rows of parameters are copied one by one before use. */
 #include "binding/binding.h"
 
-/* NumPy calls an array of an unaligned dtype aligned wherever it lies; C does not. */
+/* Copy an array whose data is not aligned for C. NumPy regards any address as aligned for a packed dtype. */
 static PyArrayObject *at_aligned_address(PyArrayObject *array)
 {
     if (array == NULL || (uintptr_t)PyArray_DATA(array) % _Alignof(double) == 0) return array;
@@ -24,7 +24,7 @@ static PyArrayObject *structs(PyObject *object, PyArray_Descr *dtype, const char
         Py_DECREF(any);
         return NULL;
     }
-    Py_INCREF((PyObject *)dtype); /* the call takes it */
+    Py_INCREF((PyObject *)dtype); /* stolen by the call */
     PyArrayObject *array = (PyArrayObject *)PyArray_FromArray(any, dtype, NPY_ARRAY_CARRAY_RO | flags);
     Py_DECREF(any);
     return at_aligned_address(array);
@@ -53,8 +53,8 @@ PyArrayObject *dlab_py_params(PyObject *object, PyArray_Descr *dtype)
     return NULL;
 }
 
-/* NumPy would cut a list of fractions to whole numbers without a word; for an array it asks for a safe cast.
- * So what is not whole goes the way of arrays. */
+/* NumPy would silently truncate a list of floats to integers, but requires a safe cast for an array. So
+ * anything other than a list of integers is converted to an array first. */
 static PyArrayObject *converted(PyObject *object, int type, int flags)
 {
     PyArrayObject *any = (PyArrayObject *)PyArray_FROM_O(object);
@@ -119,32 +119,32 @@ int dlab_py_inside(double value, double low, double high, const char *what)
 
 /* What a table of the pool may be: samples, parts of a mixture, text, or rows of one of the model's
  * tables. */
-static PyArray_Descr *table_dtype(dlab_py_state *state, const dlab_py_card *card, PyArray_Descr *given)
+static PyArray_Descr *table_dtype(dlab_py_state *state, const dlab_py_model_info *info, PyArray_Descr *given)
 {
     if (PyDataType_ISNUMBER(given) || PyDataType_ISBOOL(given)) return state->real;
     if (PyArray_CanCastTypeTo(given, state->part, NPY_EQUIV_CASTING)) return state->part;
     if (PyArray_CanCastTypeTo(given, state->name, NPY_EQUIV_CASTING)) return state->name;
     if (PyArray_CanCastTypeTo(given, state->letter, NPY_EQUIV_CASTING)) return state->letter;
-    for (int i = 0; card != NULL && i < card->params.count; i++)
-        if (card->tables[i] != NULL && PyArray_CanCastTypeTo(given, card->tables[i], NPY_EQUIV_CASTING))
-            return card->tables[i];
+    for (int i = 0; info != NULL && i < info->params.count; i++)
+        if (info->tables[i] != NULL && PyArray_CanCastTypeTo(given, info->tables[i], NPY_EQUIV_CASTING))
+            return info->tables[i];
     return NULL;
 }
 
-static PyArrayObject *table_of(dlab_py_state *state, const dlab_py_card *card, PyObject *item,
+static PyArrayObject *table_of(dlab_py_state *state, const dlab_py_model_info *info, PyObject *item,
                                Py_ssize_t index)
 {
     char what[48];
     (void)PyOS_snprintf(what, sizeof what, "pool[%zd]", index);
     PyArrayObject *any = (PyArrayObject *)PyArray_FROM_OF(item, NPY_ARRAY_ENSUREARRAY);
     if (any == NULL) return NULL;
-    PyArray_Descr *dtype = table_dtype(state, card, PyArray_DESCR(any));
+    PyArray_Descr *dtype = table_dtype(state, info, PyArray_DESCR(any));
     PyArrayObject *array = NULL;
     if (dtype == NULL)
         PyErr_Format(PyExc_TypeError,
                      "%s has dtype %R: neither samples (float64), mixture parts nor rows of a table%s%s",
-                     what, (PyObject *)PyArray_DESCR(any), card != NULL ? " of " : "",
-                     card != NULL ? card->model->name : "");
+                     what, (PyObject *)PyArray_DESCR(any), info != NULL ? " of " : "",
+                     info != NULL ? info->model->name : "");
     else if (PyArray_NDIM(any) != 1)
         PyErr_Format(PyExc_ValueError, "%s must have 1 dimension, not %d", what, PyArray_NDIM(any));
     else if (dtype == state->real) array = numbers((PyObject *)any, NPY_DOUBLE, what, 1, 0);
@@ -153,7 +153,8 @@ static PyArrayObject *table_of(dlab_py_state *state, const dlab_py_card *card, P
     return array;
 }
 
-int dlab_py_pool_open(dlab_py_pool *pool, dlab_py_state *state, const dlab_py_card *card, PyObject *object)
+int dlab_py_pool_open(dlab_py_pool *pool, dlab_py_state *state, const dlab_py_model_info *info,
+                      PyObject *object)
 {
     *pool = (dlab_py_pool){ .pool = { NULL, 0 } };
     if (object == NULL) return 0;
@@ -164,7 +165,7 @@ int dlab_py_pool_open(dlab_py_pool *pool, dlab_py_state *state, const dlab_py_ca
     pool->rows = PyMem_Calloc((size_t)count + 1, sizeof(dlab_rows));
     if (pool->held != NULL && pool->rows == NULL) PyErr_NoMemory();
     for (Py_ssize_t i = 0; !PyErr_Occurred() && i < count; i++) {
-        PyArrayObject *array = table_of(state, card, PyTuple_GET_ITEM(items, i), i);
+        PyArrayObject *array = table_of(state, info, PyTuple_GET_ITEM(items, i), i);
         if (array == NULL) break;
         PyTuple_SET_ITEM(pool->held, i, (PyObject *)array);
         pool->rows[i] =

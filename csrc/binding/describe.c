@@ -29,7 +29,7 @@ int dlab_py_append(PyObject *list, PyObject *item)
     return result;
 }
 
-/* Put and release; 0 or -1. */
+/* Set a key of a dict and release the value; 0, or -1 with an exception. */
 static int put(PyObject *dict, const char *key, PyObject *value)
 {
     const int result = value == NULL ? -1 : PyDict_SetItemString(dict, key, value);
@@ -51,7 +51,7 @@ PyObject *dlab_py_names(const char *const *names, uint32_t mask)
     return list;
 }
 
-/* A bound of a field: whole numbers of int fields stay whole. */
+/* A number of a field as a Python object: an int for integer fields, otherwise a float. */
 static PyObject *number_of(const dlab_field *field, double value)
 {
     const bool whole = field->type == DLAB_INT || field->type == DLAB_CHOICE || field->type == DLAB_FLAGS;
@@ -76,7 +76,7 @@ static PyObject *value_of(const dlab_field *field, const void *row)
 static PyObject *default_of(dlab_py_state *state, const dlab_field *field)
 {
     if (field->type == DLAB_MODEL) return text_or_none(field->text);
-    if (field->type >= DLAB_RATIO) return Py_NewRef(Py_None); /* also of names and lists */
+    if (field->type >= DLAB_RATIO) return Py_NewRef(Py_None); /* metrics, names and lists */
     dlab_error err = { 0 };
     char *row = PyMem_Calloc(1, field->offset + sizeof(dlab_distribution));
     if (row == NULL) return PyErr_NoMemory();
@@ -100,7 +100,7 @@ static PyObject *table_of(dlab_py_state *state, const dlab_field *field, int dep
     return table;
 }
 
-/* Is it a row of a table, or several, called by name or number? */
+/* Does the field refer to rows of a table, by name or number? */
 static bool names_rows(const dlab_field *field)
 {
     return field->table != NULL && (field->type == DLAB_LIST || field->type == DLAB_INT);
@@ -154,11 +154,11 @@ static PyObject *describe_layout(dlab_py_state *state, const dlab_layout *layout
     return list;
 }
 
-/* A row in which no cell was written: defaults, else the marks for blank. */
+/* A table row whose cells have their defaults, or are blank. */
 static PyObject *empty_row(dlab_py_state *state, const dlab_layout *layout, PyArray_Descr *dtype)
 {
     dlab_error err = { 0 };
-    Py_INCREF((PyObject *)dtype); /* the call takes it */
+    Py_INCREF((PyObject *)dtype); /* stolen by the call */
     PyArrayObject *row = (PyArrayObject *)PyArray_Zeros(0, NULL, dtype, 0);
     for (int i = 0; row != NULL && i < layout->count; i++)
         if (dlab_field_set_default(&layout->fields[i], PyArray_DATA(row), &err) != DLAB_OK) {
@@ -168,7 +168,7 @@ static PyObject *empty_row(dlab_py_state *state, const dlab_layout *layout, PyAr
     return (PyObject *)row;
 }
 
-/* The columns that say what a row is about. */
+/* The names of a table's key columns. */
 static PyObject *keys_of(const dlab_table *table)
 {
     PyObject *list = PyList_New(0);
@@ -236,7 +236,7 @@ static PyObject *describe_columns(const dlab_py_view *view)
     return list;
 }
 
-/* Does the table hold more than numbers: something that expands and merges? */
+/* Does the table have a ratio, an estimate or a histogram among its columns? */
 static bool has_metrics(const dlab_table *table)
 {
     for (const dlab_field *c = table->columns; c->name != NULL; c++)
@@ -244,21 +244,21 @@ static bool has_metrics(const dlab_table *table)
     return false;
 }
 
-static PyObject *describe_output(dlab_py_state *state, dlab_py_card *card, int k)
+static PyObject *describe_output(dlab_py_state *state, dlab_py_model_info *info, int k)
 {
-    const dlab_table *table = &card->model->outputs[k];
-    const dlab_py_view *view = has_metrics(table) ? dlab_py_view_of(state, card, table->name) : NULL;
+    const dlab_table *table = &info->model->outputs[k];
+    const dlab_py_view *view = has_metrics(table) ? dlab_py_view_of(state, info, table->name) : NULL;
     if (PyErr_Occurred()) return NULL;
-    PyObject *dict = describe_table(state, table, card->outputs[k], 0);
+    PyObject *dict = describe_table(state, table, info->outputs[k], 0);
     if (dict != NULL && put(dict, "expanded", describe_columns(view)) < 0) Py_CLEAR(dict);
     return dict;
 }
 
-static PyObject *describe_outputs(dlab_py_state *state, dlab_py_card *card)
+static PyObject *describe_outputs(dlab_py_state *state, dlab_py_model_info *info)
 {
     PyObject *list = PyList_New(0);
-    for (int i = 0; list != NULL && i < card->output_count; i++)
-        if (dlab_py_append(list, describe_output(state, card, i)) < 0) Py_CLEAR(list);
+    for (int i = 0; list != NULL && i < info->output_count; i++)
+        if (dlab_py_append(list, describe_output(state, info, i)) < 0) Py_CLEAR(list);
     return list;
 }
 
@@ -267,10 +267,10 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
     dlab_py_state *state = dlab_py_state_of(module);
     const char *name;
     if (!PyArg_ParseTuple(args, "s:describe", &name)) return NULL;
-    dlab_py_card *card = dlab_py_card_of(state, name);
-    PyObject *dict = card != NULL ? PyDict_New() : NULL;
+    dlab_py_model_info *info = dlab_py_model_info_of(state, name);
+    PyObject *dict = info != NULL ? PyDict_New() : NULL;
     if (dict == NULL) return NULL;
-    const dlab_model *model = card->model;
+    const dlab_model *model = info->model;
     if (put(dict, "name", text_or_none(model->name)) < 0 ||
         put(dict, "title", text_or_none(model->title)) < 0 ||
         put(dict, "doc", text_or_none(model->doc)) < 0 ||
@@ -278,19 +278,19 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
         put(dict, "headline", text_or_none(dlab_model_headline(model))) < 0 ||
         put(dict, "leaves_out", text_or_none(dlab_model_leaves_out(model))) < 0 ||
         put(dict, "exact", PyBool_FromLong(model->exact)) < 0 ||
-        put(dict, "params", describe_layout(state, &card->params, false, 0)) < 0 ||
-        put(dict, "metrics", describe_layout(state, &card->metrics.layout, true, 0)) < 0 ||
-        put(dict, "outputs", describe_outputs(state, card)) < 0 ||
+        put(dict, "params", describe_layout(state, &info->params, false, 0)) < 0 ||
+        put(dict, "metrics", describe_layout(state, &info->metrics.layout, true, 0)) < 0 ||
+        put(dict, "outputs", describe_outputs(state, info)) < 0 ||
         put(dict, "bugs", describe_bugs(model)) < 0 ||
-        put(dict, "columns", describe_columns(&card->metrics)) < 0 ||
+        put(dict, "columns", describe_columns(&info->metrics)) < 0 ||
         put(dict, "theory_columns", dlab_py_names(model->theory_columns, UINT32_MAX)) < 0 ||
-        put(dict, "params_dtype", Py_NewRef((PyObject *)card->params_dtype)) < 0 ||
-        put(dict, "metrics_dtype", Py_NewRef((PyObject *)card->metrics.dtype)) < 0)
+        put(dict, "params_dtype", Py_NewRef((PyObject *)info->params_dtype)) < 0 ||
+        put(dict, "metrics_dtype", Py_NewRef((PyObject *)info->metrics.dtype)) < 0)
         Py_CLEAR(dict);
     return dict;
 }
 
-/* As the lines of a trace have it: bytes that are no UTF-8 are replaced. */
+/* Decode a name as the lines of a trace do: invalid UTF-8 is replaced. */
 static PyObject *lenient_text(const char *text)
 {
     if (text == NULL) Py_RETURN_NONE;
@@ -334,8 +334,8 @@ static PyObject *core_trace_schema(PyObject *module, PyObject *args)
 {
     const char *name;
     if (!PyArg_ParseTuple(args, "s:trace_schema", &name)) return NULL;
-    const dlab_py_card *card = dlab_py_card_of(dlab_py_state_of(module), name);
-    return card != NULL ? dlab_py_trace_schema(card->model->trace) : NULL;
+    const dlab_py_model_info *info = dlab_py_model_info_of(dlab_py_state_of(module), name);
+    return info != NULL ? dlab_py_trace_schema(info->model->trace) : NULL;
 }
 
 PyMethodDef dlab_py_describe_methods[] = {

@@ -1,4 +1,4 @@
-/* Distributions outside any model: text, moments, laws and samples, for people who want to look at one. */
+/* Distributions outside any model: parsing, formatting, moments, distribution functions and samples. */
 #include "binding/binding.h"
 
 #include <math.h>
@@ -93,20 +93,20 @@ static PyObject *core_distribution_moments(PyObject *module, PyObject *args)
 
 typedef double distribution_function(const dlab_distribution *d, const dlab_pool *pool, double x);
 
-/* The function at every value, outside the interpreter. */
+/* Apply f to every value, without the GIL. */
 static PyObject *map(record_call *call, PyArrayObject *x, distribution_function *f)
 {
-    dlab_py_away away = { 0 };
+    dlab_py_gil gil = { 0 };
     PyArrayObject *result = (PyArrayObject *)PyArray_SimpleNew(PyArray_NDIM(x), PyArray_DIMS(x), NPY_DOUBLE);
     if (result == NULL) return NULL;
     const size_t count = (size_t)PyArray_SIZE(x);
     const double *in = dlab_py_doubles(x);
     double *out = (double *)PyArray_DATA(result);
-    dlab_py_leave(&away);
-    for (size_t i = 0; i < count && !dlab_py_poll(&away, i); i++)
+    dlab_py_release_gil(&gil);
+    for (size_t i = 0; i < count && !dlab_py_poll(&gil, i); i++)
         out[i] = f(&call->d, &call->pool.pool, in[i]);
-    dlab_py_back(&away);
-    if (away.raised) Py_CLEAR(result);
+    dlab_py_acquire_gil(&gil);
+    if (gil.raised) Py_CLEAR(result);
     return (PyObject *)result;
 }
 
@@ -149,7 +149,7 @@ static PyObject *sample(record_call *call, npy_intp n, uint64_t key)
     dlab_arena arena = { .memory = &memory };
     dlab_sampler sampler;
     dlab_error err = { 0 };
-    dlab_py_away away = { 0 };
+    dlab_py_gil gil = { 0 };
     dlab_rng rng;
     PyArrayObject *result = (PyArrayObject *)PyArray_SimpleNew(1, &n, NPY_DOUBLE);
     if (result == NULL) return NULL;
@@ -159,11 +159,11 @@ static PyObject *sample(record_call *call, npy_intp n, uint64_t key)
     } else {
         double *out = (double *)PyArray_DATA(result);
         dlab_rng_open(&rng, key, DLAB_PURPOSE_SAMPLE, 0);
-        dlab_py_leave(&away);
-        for (npy_intp i = 0; i < n && !dlab_py_poll(&away, (size_t)i); i++)
+        dlab_py_release_gil(&gil);
+        for (npy_intp i = 0; i < n && !dlab_py_poll(&gil, (size_t)i); i++)
             out[i] = dlab_sample(&sampler, &rng);
-        dlab_py_back(&away);
-        if (away.raised) Py_CLEAR(result);
+        dlab_py_acquire_gil(&gil);
+        if (gil.raised) Py_CLEAR(result);
     }
     dlab_arena_free(&arena);
     return (PyObject *)result;

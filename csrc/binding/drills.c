@@ -85,7 +85,8 @@ static PyObject *playbook_of(const dlab_playbook *b)
 static PyObject *core_playbooks(PyObject *module, PyObject *unused)
 {
     PyObject *list = PyList_New(0);
-    (void)module, (void)unused;
+    (void)module;
+    (void)unused;
     for (int k = 0; list != NULL && dlab_playbooks[k] != NULL; k++)
         list = with(list, playbook_of(dlab_playbooks[k]));
     return list;

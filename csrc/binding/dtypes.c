@@ -1,6 +1,5 @@
-/* NumPy dtypes whose memory is the core's own structs: explicit offsets and item sizes, alignment of C.
- * NumPy itself refuses one whose offsets or size do not fit, which makes it a second witness of every
- * descriptor. */
+/* NumPy dtypes whose memory is the core's own structs: explicit offsets and item sizes, alignment of C. NumPy
+ * itself refuses one whose offsets or size do not fit, which is an independent check of every descriptor. */
 #include "binding/binding.h"
 
 typedef struct member {
@@ -9,7 +8,7 @@ typedef struct member {
     size_t offset;
 } member;
 
-/* Three lists become the dict form of a dtype. */
+/* Build a dtype from lists of names, formats and offsets. */
 static PyArray_Descr *dtype_of_lists(PyObject *names, PyObject *formats, PyObject *offsets, size_t size)
 {
     PyArray_Descr *dtype = NULL;
@@ -45,7 +44,7 @@ done:
     return dtype;
 }
 
-/* The constant dtypes. number[] holds the plain ones for the time of building. */
+/* Indexes into number[], which holds the numeric dtypes while the structured ones are built. */
 enum { I4, U4, I8, U8, F8, PLAIN, F8_BY_4 = PLAIN, U8_BY_2, U8_BY_3, NUMBERS };
 
 static int numbers_init(PyArray_Descr *number[NUMBERS])
@@ -75,7 +74,7 @@ _Static_assert(sizeof(dlab_distribution) == 7 * sizeof(double),
     }
 #define BUILD(members, S) dtype_of_members(members, (int)(sizeof(members) / sizeof(members)[0]), sizeof(S))
 
-/* Bytes of a dlab_name or dlab_string, ended by zeros: how NumPy has texts of a fixed length. */
+/* The dtype of a dlab_name or dlab_string: a fixed number of bytes, padded with zeros. */
 static PyArray_Descr *bytes_dtype(size_t size)
 {
     PyArray_Descr *dtype = NULL;
@@ -134,7 +133,7 @@ int dlab_py_dtypes_init(PyObject *module, dlab_py_state *state)
 
 PyArray_Descr *dlab_py_dtype_of_field(dlab_py_state *state, const dlab_field *field)
 {
-    /* NumPy keeps one object for ever of each plain type, so a borrowed reference is safe. */
+    /* NumPy never frees the dtypes of plain types, so a borrowed reference is safe. */
     PyArray_Descr *plain = NULL;
     switch (field->type) {
     case DLAB_DOUBLE: plain = PyArray_DescrFromType(NPY_DOUBLE); break;

@@ -1,4 +1,4 @@
-/* Every way the coins of a run can fall, for Python. */
+/* dlab_enumerate for Python: runs a model once for every outcome of its coin flips. */
 #include "binding/binding.h"
 
 #include <distlab/enumerate.h>
@@ -12,10 +12,10 @@ typedef struct enumerate_args {
 
 typedef struct enumerate_call {
     dlab_py_state *state;
-    const dlab_py_card *card;
+    const dlab_py_model_info *info;
     PyArrayObject *params;
     dlab_py_pool pool;
-    dlab_py_away away;
+    dlab_py_gil gil;
     dlab_host host;
     dlab_enumeration walk;
 } enumerate_call;
@@ -32,24 +32,24 @@ static int enumerate_limits(enumerate_call *call, const enumerate_args *a)
         return -1;
     e->memory_max = (size_t)memory_max;
     e->keep_max = (size_t)keep_max;
-    return dlab_py_helpers(call->state, a->token, a->progress, &e->token, &call->away);
+    return dlab_py_token_and_progress(call->state, a->token, a->progress, &e->token, &call->gil);
 }
 
 static int enumerate_open(enumerate_call *call, const enumerate_args *a)
 {
     if (enumerate_limits(call, a) < 0) return -1;
-    call->params = dlab_py_params(a->params, call->card->params_dtype);
+    call->params = dlab_py_params(a->params, call->info->params_dtype);
     if (call->params == NULL) return -1;
-    if (dlab_py_pool_open(&call->pool, call->state, call->card, a->pool) < 0) return -1;
-    call->walk.model = call->card->model;
+    if (dlab_py_pool_open(&call->pool, call->state, call->info, a->pool) < 0) return -1;
+    call->walk.model = call->info->model;
     call->walk.params = PyArray_DATA(call->params);
     call->walk.pool = call->pool.pool;
     call->walk.host = &call->host;
-    call->host = (dlab_host){ dlab_py_poll, &call->away };
+    call->host = (dlab_host){ dlab_py_poll, &call->gil };
     return 0;
 }
 
-/* The buffer as an array under this name; -1 with an exception. */
+/* Move the buffer into an array and store that under `name`; -1 with an exception. */
 static int put(PyObject *dict, const char *name, dlab_buffer *buffer, PyArray_Descr *dtype)
 {
     PyObject *array = dtype != NULL ? dlab_py_array_of(buffer, dtype) : NULL;
@@ -64,7 +64,7 @@ static PyObject *enumerate_result(enumerate_call *call)
     PyArray_Descr *u64 = PyArray_DescrFromType(NPY_UINT64), *real = PyArray_DescrFromType(NPY_DOUBLE);
     PyObject *dict = PyDict_New();
     if (dict != NULL &&
-        (put(dict, "metrics", &e->metrics, call->card->metrics.dtype) < 0 ||
+        (put(dict, "metrics", &e->metrics, call->info->metrics.dtype) < 0 ||
          put(dict, "weights", &e->weights, real) < 0 ||
          put(dict, "fingerprints", &e->fingerprints, u64) < 0 || put(dict, "buckets", &e->buckets, u64) < 0 ||
          put(dict, "choices", &e->choices.list, u64) < 0 || put(dict, "offsets", &e->offsets, u64) < 0))
@@ -77,10 +77,10 @@ static PyObject *enumerate_result(enumerate_call *call)
 static PyObject *enumerate_run(enumerate_call *call)
 {
     dlab_error err = { 0 };
-    dlab_py_leave(&call->away);
+    dlab_py_release_gil(&call->gil);
     const int code = dlab_enumerate(&call->walk, &err);
-    dlab_py_back(&call->away);
-    if (call->away.raised) return NULL; /* an exception says more than "stopped" */
+    dlab_py_acquire_gil(&call->gil);
+    if (call->gil.raised) return NULL; /* keep the exception that stopped the work */
     return code != DLAB_OK ? dlab_py_raise(call->state, &err) : enumerate_result(call);
 }
 
@@ -97,8 +97,8 @@ static PyObject *core_enumerate(PyObject *module, PyObject *args, PyObject *kwar
     enumerate_call *call = PyMem_Calloc(1, sizeof(enumerate_call));
     if (call == NULL) return PyErr_NoMemory();
     call->state = dlab_py_state_of(module);
-    call->card = dlab_py_card_of(call->state, a.model);
-    if (call->card != NULL && enumerate_open(call, &a) == 0) result = enumerate_run(call);
+    call->info = dlab_py_model_info_of(call->state, a.model);
+    if (call->info != NULL && enumerate_open(call, &a) == 0) result = enumerate_run(call);
     dlab_enumeration_free(&call->walk);
     dlab_py_pool_close(&call->pool);
     Py_XDECREF(call->params);

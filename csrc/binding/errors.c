@@ -76,7 +76,7 @@ static PyObject *exception_for(const dlab_py_state *state, int code)
 
 PyObject *dlab_py_raise_at(dlab_py_state *state, const dlab_error *err, const char *what, Py_ssize_t index)
 {
-    if (PyErr_Occurred()) return NULL; /* a KeyboardInterrupt, or what the progress function raised */
+    if (PyErr_Occurred()) return NULL; /* keep a KeyboardInterrupt or an error of `progress` */
     PyObject *text = dlab_py_text(err->text[0] != '\0' ? err->text : dlab_error_meaning(err->code));
     if (text != NULL && what != NULL) {
         PyObject *longer = PyUnicode_FromFormat("%s %zd: %U", what, index, text);

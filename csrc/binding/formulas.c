@@ -1,5 +1,5 @@
-/* Single closed forms over arrays, for those who want one number of many points and not a model's whole row.
- * Python checks and broadcasts the arguments; a point outside a formula's domain is NaN. */
+/* Single closed forms over arrays, for callers that need one number at many points and not a model's whole
+ * row. Python checks and broadcasts the arguments; a point outside a formula's domain is NaN. */
 #include "binding/binding.h"
 
 #include <math.h>
@@ -7,7 +7,7 @@
 
 #include <distlab/closed_forms.h>
 
-enum { POLL_WORK = 100000 }; /* steps of a recursion between two looks at the clock */
+enum { POLL_WORK = 100000 }; /* steps of a recursion between two polls */
 
 /* The first argument is a number of servers or a load, and the work of a point grows with it. */
 typedef struct formula {
@@ -26,23 +26,23 @@ static const formula formulas[] = {
     { NULL, NULL, NULL },
 };
 
-/* True if a signal ended it. */
+/* Evaluate the formula at every point; true if a signal interrupted it. */
 static bool evaluate(const formula *f, const double *size, const double *x, double *out, size_t count)
 {
-    dlab_py_away away = { 0 };
+    dlab_py_gil gil = { 0 };
     double work = 0;
-    dlab_py_leave(&away);
+    dlab_py_release_gil(&gil);
     for (size_t i = 0; i < count; i++) {
         const double n = size[i];
         out[i] = NAN;
         if (!(n >= 0 && n <= INT32_MAX)) continue;
         out[i] = f->of_servers != NULL ? f->of_servers((int64_t)n, x[i]) : (double)f->servers_for(n, x[i]);
         if ((work += 1 + n) < POLL_WORK) continue;
-        if (dlab_py_poll(&away, i)) break;
+        if (dlab_py_poll(&gil, i)) break;
         work = 0;
     }
-    dlab_py_back(&away);
-    return away.raised;
+    dlab_py_acquire_gil(&gil);
+    return gil.raised;
 }
 
 static PyObject *core_formula(PyObject *Py_UNUSED(module), PyObject *args)

@@ -1,13 +1,15 @@
 /* Histories: from text and from arrays into the core, and back.
  *
- * Arrays handed in are copied and checked before the core sees them: texts are interned again, lists must
- * lie inside the elements, nest only so deep and never hold themselves. */
+ * Arrays handed in are copied and checked before the core sees them: texts are interned again, lists must lie
+ * inside the elements, nest at most NESTING_MAX deep and not contain themselves. */
 #include "binding/history.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include <distlab/history_text.h>
+
+#include "engine/containers/rows.h"
 
 static const char *const CAPSULE = "distlab._core.history";
 enum { NESTING_MAX = 64, PARTS_MAX = 100000000 };
@@ -48,18 +50,6 @@ PyObject *dlab_py_history_new(dlab_py_state *state, dlab_py_history **out)
     return capsule;
 }
 
-int dlab_py_choice(dlab_py_state *state, const char *what, const char *word, const char *const *names, int n)
-{
-    for (int i = 0; i < n; i++)
-        if (strcmp(names[i], word) == 0) return i;
-    dlab_error err = { 0 };
-    const char *near = dlab_nearest_name(word, names, n);
-    (void)dlab_fail(&err, DLAB_ENAME, "%s '%.60s' is not known%s%s%s", what, word,
-                    near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
-    (void)dlab_py_raise(state, &err);
-    return -1;
-}
-
 static const char *const notations[] = {
 #define X(code, name) name,
     DLAB_NOTATIONS(X)
@@ -92,14 +82,14 @@ static PyObject *core_history_read(PyObject *module, PyObject *args)
     const bool known = source.notation >= 0 && source.order >= 0;
     PyObject *capsule = known ? dlab_py_history_new(state, &h) : NULL;
     if (capsule != NULL) {
-        dlab_py_away away = { .total = 0 };
-        source.poll_arg = &away;
-        dlab_py_leave(&away);
+        dlab_py_gil gil = { .total = 0 };
+        source.poll_arg = &gil;
+        dlab_py_release_gil(&gil);
         const int code = dlab_history_load(&h->history, &source, &h->nemesis, &h->found, &err);
         h->timed = h->found.timed;
-        dlab_py_back(&away);
-        if (away.raised || code != DLAB_OK) Py_CLEAR(capsule);
-        if (!away.raised && code != DLAB_OK) (void)dlab_py_raise(state, &err);
+        dlab_py_acquire_gil(&gil);
+        if (gil.raised || code != DLAB_OK) Py_CLEAR(capsule);
+        if (!gil.raised && code != DLAB_OK) (void)dlab_py_raise(state, &err);
     }
     PyBuffer_Release(&data);
     return capsule;
@@ -129,7 +119,7 @@ static PyObject *core_history_write(PyObject *module, PyObject *args)
                                        .independent = independent != 0,
                                        .timed = h->timed };
     if (style.notation < 0) return NULL;
-    /* Memory of its own: several threads may write the same history. */
+    /* Use a separate dlab_memory, because several threads may write the same history. */
     dlab_memory memory = { 0 };
     dlab_history own = h->history;
     own.memory = &memory;
@@ -143,7 +133,7 @@ static PyObject *core_history_write(PyObject *module, PyObject *args)
     return bytes;
 }
 
-/* The dtypes of a value, an operation and an event, from the list NumPy takes. */
+/* Convert a list of (name, format) to a dtype, and release the list. */
 static PyArray_Descr *descr_of(PyObject *list)
 {
     PyArray_Descr *descr = NULL;
@@ -178,7 +168,7 @@ static PyArray_Descr *event_descr(void)
     return descr_of(list);
 }
 
-/* A copy of rows as an array; takes the dtype. */
+/* A copy of the buffer's rows as an array. It steals the reference to the dtype. */
 static PyObject *copy_of(const dlab_buffer *buffer, PyArray_Descr *descr)
 {
     const npy_intp count = (npy_intp)buffer->count;
@@ -229,13 +219,13 @@ static PyObject *core_history_parts(PyObject *Py_UNUSED(module), PyObject *capsu
     return dlab_py_history_of(capsule) != NULL ? dlab_py_history_parts(dlab_py_history_of(capsule)) : NULL;
 }
 
-/* Arrays being made a history. */
+/* The state for building a history from arrays. */
 typedef struct intake {
     dlab_py_history *h;
     const dlab_value *elements;
     size_t element_count, text_count;
-    uint32_t *ids;   /* of each text, interned again */
-    uint32_t *sizes; /* parts of each element, all levels; 0: not looked at, UINT32_MAX: being looked at */
+    uint32_t *ids;   /* the new id of each text */
+    uint32_t *sizes; /* each element's size with all its parts; 0: unvisited, UINT32_MAX: in progress */
     dlab_error err;
 } intake;
 
@@ -268,7 +258,8 @@ static int check_elements(intake *in, const dlab_value *v, int depth, uint32_t *
     return DLAB_OK;
 }
 
-/* A value is one of the five kinds, and what it refers to is there; its text gets its new id. */
+/* Check a value's kind and references, and give a text its new id. *size is its number of parts at all
+ * levels. */
 static int check_value(intake *in, dlab_value *v, int depth, uint32_t *size)
 {
     *size = 1;
@@ -301,7 +292,7 @@ static int intern_texts(intake *in, PyObject *texts)
     return 0;
 }
 
-/* Every element of the table, with its text's new id. */
+/* Check each element and add it to the history, with the new ids of texts. */
 static int take_elements(intake *in)
 {
     for (size_t k = 0; k < in->element_count; k++) {
@@ -315,7 +306,7 @@ static int take_elements(intake *in)
     return DLAB_OK;
 }
 
-/* One end of an operation, in the order of places. */
+/* The call or the return of an operation, with its position among the events. */
 typedef struct end {
     uint32_t place, operation, is_return;
 } end;
@@ -329,13 +320,14 @@ static int by_place(const void *x, const void *y)
 
 static int add_events(intake *in, const dlab_operation *ops, size_t count)
 {
-    dlab_buffer ends = { .row_size = sizeof(end) };
+    DLAB_TYPED_ROWS(end) ends = { 0 };
     int code = DLAB_OK;
     for (size_t k = 0; k < count && code == DLAB_OK; k++) {
-        const end e[] = { { ops[k].called, (uint32_t)k, 0 }, { ops[k].returned, (uint32_t)k, 1 } };
-        code = dlab_buffer_push(&ends, &in->h->memory, e, ops[k].returned == DLAB_NO_EVENT ? 1 : 2, &in->err);
+        code = dlab_rows_push(&ends, &in->h->memory, &in->err, (end){ ops[k].called, (uint32_t)k, 0 });
+        if (code == DLAB_OK && ops[k].returned != DLAB_NO_EVENT)
+            code = dlab_rows_push(&ends, &in->h->memory, &in->err, (end){ ops[k].returned, (uint32_t)k, 1 });
     }
-    end *const all = (end *)(void *)ends.rows;
+    end *const all = ends.rows;
     if (ends.count > 1) qsort(all, ends.count, sizeof *all, by_place);
     for (size_t i = 0; i < ends.count && code == DLAB_OK; i++) {
         const dlab_operation *op = &ops[all[i].operation];
@@ -352,16 +344,18 @@ static int add_events(intake *in, const dlab_operation *ops, size_t count)
                                all[i].place)
                    : dlab_history_event_add(&in->h->history, &e, &in->err);
     }
-    dlab_buffer_free(&ends, &in->h->memory);
+    dlab_rows_free(&ends, &in->h->memory);
     return code;
 }
 
 static int take_operations(intake *in, PyArrayObject *array, bool placed)
 {
     const size_t count = (size_t)PyArray_SIZE(array);
-    dlab_buffer copy = { .row_size = sizeof(dlab_operation) };
-    int code = dlab_buffer_push(&copy, &in->h->memory, PyArray_DATA(array), count, &in->err);
-    dlab_operation *const ops = (dlab_operation *)(void *)copy.rows;
+    DLAB_TYPED_ROWS(dlab_operation) copy = { 0 };
+    int code = dlab_rows_reserve(&copy, count, &in->h->memory, &in->err);
+    dlab_operation *const ops = copy.rows;
+
+    if (code == DLAB_OK && count > 0) memcpy(ops, PyArray_DATA(array), count * sizeof *ops);
     for (size_t k = 0; k < count && code == DLAB_OK; k++) {
         uint32_t size;
         dlab_value *const values[] = { &ops[k].key, &ops[k].argument, &ops[k].result };
@@ -373,11 +367,11 @@ static int take_operations(intake *in, PyArrayObject *array, bool placed)
         if (code == DLAB_OK && !placed) code = dlab_history_operation_add(&in->h->history, &ops[k], &in->err);
     }
     if (code == DLAB_OK && placed) code = add_events(in, ops, count);
-    dlab_buffer_free(&copy, &in->h->memory);
+    dlab_rows_free(&copy, &in->h->memory);
     return code == DLAB_OK ? dlab_history_complete(&in->h->history, &in->err) : code;
 }
 
-/* The capsule, or NULL with an exception; the arrays are what the caller made of its arguments. */
+/* Build a history from private copies of the arrays. Returns its capsule, or NULL with an exception. */
 static PyObject *take(dlab_py_state *state, PyArrayObject *operations, PyArrayObject *elements,
                       PyObject *texts, bool placed, bool timed)
 {
@@ -414,7 +408,7 @@ static PyArrayObject *rows_of(PyObject *object, PyArray_Descr *descr, const char
         PyErr_Format(PyExc_ValueError, "%s must have 1 dimension, not %d", what, PyArray_NDIM(array));
         Py_CLEAR(array);
     }
-    /* Python may change what it handed in; what is checked must be what is used. */
+    /* Copy it, so that Python cannot change the array after it has been checked. */
     PyArrayObject *copy = array != NULL ? (PyArrayObject *)PyArray_NewCopy(array, NPY_CORDER) : NULL;
     Py_XDECREF((PyObject *)array);
     return copy;

@@ -7,7 +7,7 @@
 #include <distlab/isolation.h>
 
 typedef struct isolation_call {
-    dlab_py_away away;
+    dlab_py_gil gil;
     dlab_token *token;
     struct timespec start;
     double seconds; /* 0: no limit */
@@ -23,7 +23,7 @@ static bool poll(void *arg, uint64_t steps)
         c->expired =
             (double)(now.tv_sec - c->start.tv_sec) + 1e-9 * (double)(now.tv_nsec - c->start.tv_nsec) >
             c->seconds;
-    return c->expired || dlab_py_poll(&c->away, (size_t)steps);
+    return c->expired || dlab_py_poll(&c->gil, (size_t)steps);
 }
 
 #define X(code, name) name,
@@ -60,7 +60,7 @@ static PyObject *witness_of(const dlab_history *h, const dlab_isolation_witness 
                          dlab_py_text(text));
 }
 
-/* The witness of each level, then (count, witness) of each anomaly. */
+/* With `levels`, a list of each level's witness; otherwise a list of (count, witness) for each anomaly. */
 static PyObject *witnesses_of(const dlab_history *h, const dlab_isolation_result *r, bool levels)
 {
     const int count = levels ? DLAB_ISOLATION_COUNT : DLAB_ANOMALY_COUNT;
@@ -103,19 +103,19 @@ static PyObject *run(dlab_py_state *state, isolation_call *c, const dlab_history
     dlab_isolation_result found;
     uint32_t passed = 0;
     (void)clock_gettime(CLOCK_MONOTONIC, &c->start);
-    dlab_py_leave(&c->away);
+    dlab_py_release_gil(&c->gil);
     const int code = exhaustive ? dlab_isolation_oracle(history, options, &passed, &err)
                                 : dlab_check_transactions(history, options, &memory, &found, &err);
-    dlab_py_back(&c->away);
+    dlab_py_acquire_gil(&c->gil);
     if (code != DLAB_OK) {
-        if (c->away.raised) return NULL;
+        if (c->gil.raised) return NULL;
         if (c->expired) return Py_BuildValue("{ss}", "reason", "seconds");
         if (code == DLAB_ELIMIT && !exhaustive && strstr(err.text, "memory") != NULL)
             return Py_BuildValue("{ss}", "reason", "memory");
         return dlab_py_raise(state, &err);
     }
-    if (exhaustive) return c->away.raised ? NULL : Py_BuildValue("{sI}", "passed", passed);
-    PyObject *result = c->away.raised ? NULL : result_of(history, &found);
+    if (exhaustive) return c->gil.raised ? NULL : Py_BuildValue("{sI}", "passed", passed);
+    PyObject *result = c->gil.raised ? NULL : result_of(history, &found);
     dlab_isolation_result_free(&found);
     return result;
 }
@@ -136,7 +136,7 @@ static PyObject *core_history_isolation(PyObject *module, PyObject *args, PyObje
                                      &token))
         return NULL;
     const dlab_py_history *h = dlab_py_history_of(capsule);
-    if (h == NULL || dlab_py_helpers(state, token, NULL, &c.token, &c.away) < 0) return NULL;
+    if (h == NULL || dlab_py_token_and_progress(state, token, NULL, &c.token, &c.gil) < 0) return NULL;
     dlab_isolation_options options = { .levels = levels & DLAB_ALL_ISOLATION_LEVELS,
                                        .max_cycle = max_cycle,
                                        .steps_max = steps,
@@ -172,12 +172,12 @@ static PyObject *core_history_transactions(PyObject *module, PyObject *args)
     if (capsule == NULL) return NULL;
     dlab_rng_open(&rng, seed, DLAB_PURPOSE_SAMPLE, 0);
     h->timed = true;
-    dlab_py_leave(&c.away);
+    dlab_py_release_gil(&c.gil);
     const int code = dlab_generate_transactions(&g, &rng, &h->history, &err);
-    dlab_py_back(&c.away);
-    if (code == DLAB_OK && !c.away.raised) return capsule;
+    dlab_py_acquire_gil(&c.gil);
+    if (code == DLAB_OK && !c.gil.raised) return capsule;
     Py_DECREF(capsule);
-    return c.away.raised ? NULL : dlab_py_raise(state, &err);
+    return c.gil.raised ? NULL : dlab_py_raise(state, &err);
 }
 
 static PyObject *core_isolation_levels(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(ignored))

@@ -12,8 +12,8 @@ int dlab_py_metrics_open(dlab_py_metrics *metrics, PyObject *module, const char 
                          PyObject *rows, PyObject *buckets)
 {
     *metrics = (dlab_py_metrics){ .state = dlab_py_state_of(module) };
-    dlab_py_card *card = dlab_py_card_of(metrics->state, model);
-    metrics->view = card != NULL ? dlab_py_view_of(metrics->state, card, output) : NULL;
+    dlab_py_model_info *info = dlab_py_model_info_of(metrics->state, model);
+    metrics->view = info != NULL ? dlab_py_view_of(metrics->state, info, output) : NULL;
     if (metrics->view == NULL) return -1;
     metrics->rows = dlab_py_structs(rows, metrics->view->dtype, output != NULL ? output : "metrics");
     if (metrics->rows == NULL) return -1;
@@ -33,8 +33,8 @@ const uint64_t *dlab_py_metrics_buckets(const dlab_py_metrics *metrics)
     return (const uint64_t *)PyArray_DATA(metrics->buckets);
 }
 
-/* Does the packed histogram lie inside the buckets, and do its header and its cells agree? Results of several
- * sweeps put together without their buckets are found here. */
+/* Does the packed histogram lie inside the buckets, and do its header and its cells agree? This detects
+ * results of several sweeps that were concatenated without their buckets. */
 static bool histogram_is_good(const dlab_histogram *h, const uint64_t *buckets, uint64_t cells, bool unread)
 {
     if (h->count == 0) return h->used == 0;
@@ -63,7 +63,7 @@ int dlab_py_metrics_load(const dlab_py_metrics *metrics, size_t row, void *to, d
     for (int i = 0; i < layout->count; i++) {
         const dlab_field *field = &layout->fields[i];
         char *at = (char *)to + field->offset;
-        if (field->type == DLAB_BOOL) *at = *at != 0; /* any other byte is no bool to C */
+        if (field->type == DLAB_BOOL) *at = *at != 0; /* a C bool must be 0 or 1 */
         if (field->type != DLAB_HISTOGRAM) continue;
         dlab_histogram h;
         memcpy(&h, at, sizeof h);

@@ -1,5 +1,5 @@
-/* The module: its state, its constants and its functions. The C core knows nothing of Python, this binding
- * nothing of any model, and neither has global state: two imports share nothing but code. */
+/* The module: its state, its constants and its functions. Neither the binding nor the C core has global
+ * state, so two imports share nothing but code. */
 #define DLAB_PY_MODULE
 #include "binding/binding.h"
 
@@ -31,7 +31,7 @@ static int add_constants(PyObject *module)
 static int add_functions(PyObject *module)
 {
     PyMethodDef *const all[] = {
-        dlab_py_card_methods,    dlab_py_describe_methods,     dlab_py_text_methods,
+        dlab_py_model_methods,   dlab_py_describe_methods,     dlab_py_text_methods,
         dlab_py_rows_methods,    dlab_py_run_methods,          dlab_py_columns_methods,
         dlab_py_series_methods,  dlab_py_distribution_methods, dlab_py_statistics_methods,
         dlab_py_trace_methods,   dlab_py_history_methods,      dlab_py_check_methods,
@@ -50,7 +50,7 @@ static int core_exec(PyObject *module)
 {
     dlab_py_state *state = dlab_py_state_of(module);
     if (PyArray_ImportNumPyAPI() < 0) return -1;
-    if ((state->cards = PyDict_New()) == NULL || (state->registered = PyList_New(0)) == NULL ||
+    if ((state->infos = PyDict_New()) == NULL || (state->registered = PyList_New(0)) == NULL ||
         (state->retired = PyList_New(0)) == NULL)
         return -1;
     if (dlab_py_errors_init(module, state) < 0 || dlab_py_dtypes_init(module, state) < 0 ||
@@ -68,7 +68,7 @@ static int core_traverse(PyObject *module, visitproc visit, void *arg)
     Py_VISIT(state->broken);
     Py_VISIT(state->token);
     Py_VISIT(state->host);
-    Py_VISIT(state->cards);
+    Py_VISIT(state->infos);
     Py_VISIT(state->registered);
     Py_VISIT(state->retired);
     return 0;
@@ -83,7 +83,7 @@ static int core_clear(PyObject *module)
     Py_CLEAR(state->broken);
     Py_CLEAR(state->token);
     Py_CLEAR(state->host);
-    Py_CLEAR(state->cards);
+    Py_CLEAR(state->infos);
     Py_CLEAR(state->registered);
     Py_CLEAR(state->retired);
     Py_CLEAR(state->distribution);

@@ -4,9 +4,9 @@
 
 #include <math.h>
 
-/* --- From the core to the stage */
+/* Calls from the core to the stage. */
 
-/* Takes the result of a callback. */
+/* Release the result of a callback, and convert an exception to an error code. */
 static int returned(dlab_hosted *h, PyObject *result)
 {
     if (result == NULL) return dlab_hosted_fail(h, DLAB_ESTOP, "a node raised an exception");
@@ -72,9 +72,9 @@ static int on_check(void *arg, dlab_hosted *h, const dlab_hosted_view *view, int
     return returned(h, result);
 }
 
-/* --- From a step to the core */
+/* Calls from a step to the core. */
 
-/* NULL with an exception outside a step. */
+/* The Host if one of its steps is running; otherwise NULL with an exception. */
 static dlab_py_host *stepping(PyObject *self)
 {
     if (((dlab_py_host *)self)->input != NULL) return (dlab_py_host *)self;
@@ -115,7 +115,7 @@ static PyObject *host_set_timer(PyObject *self, PyObject *args)
                                             llround(most * 1e9)));
 }
 
-/* An action that takes one text or bytes. */
+/* Call an action of the core that takes one str or bytes argument. */
 static PyObject *act(PyObject *self, PyObject *value, int (*action)(dlab_hosted *, const char *, size_t))
 {
     dlab_py_host *host = stepping(self);
@@ -163,7 +163,7 @@ static PyObject *host_below(PyObject *self, PyObject *bound)
     return host != NULL ? PyLong_FromUnsignedLongLong(dlab_rng_below(host->input->rng, n)) : NULL;
 }
 
-/* --- The life of a Host */
+/* Creating and destroying a Host. */
 
 static int host_clear(PyObject *self)
 {

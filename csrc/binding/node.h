@@ -18,14 +18,16 @@ typedef struct dlab_py_host {
     dlab_memory memory;
     dlab_error error;
     dlab_json_out body;
-    bool begun, busy; /* a run has begun; one is under way */
+    bool begun, busy; /* a run has begun; a run is in progress */
 } dlab_py_host;
 
-/* node.c: the type, and a Host that is open and idle; NULL with an exception. */
+/* node.c: creates the type Host. */
 int dlab_py_host_init(PyObject *module, dlab_py_state *state);
+
+/* The object as a Host that is open and idle; NULL with an exception. */
 dlab_py_host *dlab_py_host_of(dlab_py_state *state, PyObject *object);
 
-/* Is it plain data without parts? */
+/* Is the value None, a bool, a number, a str or bytes? */
 static inline bool dlab_py_is_scalar(PyObject *value)
 {
     return PyLong_CheckExact(value) || PyUnicode_CheckExact(value) || value == Py_None ||

@@ -1,5 +1,5 @@
-/* The body of a message: Python values as canonical JSON. What JSON would change without a word, such as a
- * key that is a number, is refused; the Python side then finds the place and explains. */
+/* The body of a message: Python values as canonical JSON. Values that JSON would silently change, such as a
+ * number used as a key, are refused; the Python side then locates the value and explains the error. */
 #include "binding/node.h"
 
 #include "engine/history/notation.h"
@@ -51,7 +51,7 @@ static int put_list(dlab_json_out *out, PyObject *list, int depth)
     return 0;
 }
 
-/* Texts in the order of their code points are in the order of their UTF-8 bytes. */
+/* Write a dict with sorted keys. Python sorts by code points, which is also the order of the UTF-8 bytes. */
 static int put_object(dlab_json_out *out, PyObject *dict, int depth)
 {
     PyObject *keys = PyDict_Keys(dict);

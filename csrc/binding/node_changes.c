@@ -1,25 +1,28 @@
-/* A ledger says how much of a list is as it was at the last look, without visiting the contents of its dicts.
+/* Tracks how many leading items of a list are unchanged since the last call, without visiting the contents of
+ * its dicts.
  *
- * It holds the items, and a mark for each dict and list inside them, parents first: the version that CPython
- * gives a dict at every change, or the items of a list. Anything else that can change counts as changed, and
- * so do dicts where they have no version (Python 3.14). */
+ * The tracker holds the items, and a mark for each dict and list inside them, parents first. A dict's mark is
+ * the version that CPython gives it at every change, and a list's mark is its items. Any other mutable object
+ * counts as changed, and so do dicts in Pythons that have no such version (3.14). */
 #include "binding/node.h"
 
 #include <string.h>
+
+#include "engine/containers/rows.h"
 
 static const char *const CHANGES = "distlab._core.ledger";
 enum { DEPTH_MAX = 64, BLOCK = 256 };
 
 typedef struct mark {
-    PyObject *object; /* borrowed: alive as long as the marks before it hold. NULL: counts as changed */
+    PyObject *object; /* borrowed, and alive while the earlier marks are valid; NULL: changed */
     PyObject *items;  /* of a list, as a tuple */
     uint64_t version; /* of a dict */
-    Py_ssize_t owner; /* the position in the whole list */
+    Py_ssize_t owner; /* the index of the top-level item that contains it */
 } mark;
 
 typedef struct changes {
     PyObject *items; /* list */
-    dlab_buffer marks;
+    DLAB_TYPED_ROWS(mark) marks;
     dlab_memory memory;
 } changes;
 
@@ -30,50 +33,48 @@ static uint64_t version_of(PyObject *dict) { return ((PyDictObject *)dict)->ma_v
 static uint64_t version_of(PyObject *Py_UNUSED(dict)) { return 0; }
 #endif
 
-static mark *marks_of(const changes *l) { return (mark *)(void *)l->marks.rows; }
-
-static void forget(changes *l, Py_ssize_t from)
+static void forget(changes *tracker, Py_ssize_t from)
 {
-    while (l->marks.count > 0 && marks_of(l)[l->marks.count - 1].owner >= from)
-        Py_XDECREF(marks_of(l)[--l->marks.count].items);
+    while (tracker->marks.count > 0 && tracker->marks.rows[tracker->marks.count - 1].owner >= from)
+        Py_XDECREF(tracker->marks.rows[--tracker->marks.count].items);
 }
 
 static void release(PyObject *capsule)
 {
-    changes *l = PyCapsule_GetPointer(capsule, CHANGES);
-    forget(l, 0);
-    dlab_buffer_free(&l->marks, &l->memory);
-    Py_XDECREF(l->items);
-    PyMem_Free(l);
+    changes *tracker = PyCapsule_GetPointer(capsule, CHANGES);
+    forget(tracker, 0);
+    dlab_rows_free(&tracker->marks, &tracker->memory);
+    Py_XDECREF(tracker->items);
+    PyMem_Free(tracker);
 }
 
-static int push(changes *l, mark one)
+static int push(changes *tracker, mark one)
 {
     dlab_error err = { 0 };
-    if (dlab_buffer_push(&l->marks, &l->memory, &one, 1, &err) == DLAB_OK) return 0;
+    if (dlab_rows_push(&tracker->marks, &tracker->memory, &err, one) == DLAB_OK) return 0;
     Py_XDECREF(one.items);
     PyErr_NoMemory();
     return -1;
 }
 
-static int remember(changes *l, PyObject *value, Py_ssize_t owner, int depth)
+static int remember(changes *tracker, PyObject *value, Py_ssize_t owner, int depth)
 {
     if (dlab_py_is_scalar(value) || PyFrozenSet_CheckExact(value)) return 0;
     if (depth < DEPTH_MAX && PyDict_CheckExact(value) && version_of(value) != 0) {
         PyObject *item;
-        if (push(l, (mark){ value, NULL, version_of(value), owner }) < 0) return -1;
+        if (push(tracker, (mark){ value, NULL, version_of(value), owner }) < 0) return -1;
         for (Py_ssize_t at = 0; PyDict_Next(value, &at, NULL, &item);)
-            if (remember(l, item, owner, depth + 1) < 0) return -1;
+            if (remember(tracker, item, owner, depth + 1) < 0) return -1;
         return 0;
     }
     if (depth < DEPTH_MAX && PyList_CheckExact(value)) {
         PyObject *items = PyList_AsTuple(value);
-        if (items == NULL || push(l, (mark){ value, items, 0, owner }) < 0) return -1;
+        if (items == NULL || push(tracker, (mark){ value, items, 0, owner }) < 0) return -1;
         value = items;
     }
-    if (depth >= DEPTH_MAX || !PyTuple_CheckExact(value)) return push(l, (mark){ .owner = owner });
+    if (depth >= DEPTH_MAX || !PyTuple_CheckExact(value)) return push(tracker, (mark){ .owner = owner });
     for (Py_ssize_t k = 0; k < PyTuple_GET_SIZE(value); k++)
-        if (remember(l, PyTuple_GET_ITEM(value, k), owner, depth + 1) < 0) return -1;
+        if (remember(tracker, PyTuple_GET_ITEM(value, k), owner, depth + 1) < 0) return -1;
     return 0;
 }
 
@@ -100,17 +101,17 @@ static PyObject *core_changes_look(PyObject *Py_UNUSED(module), PyObject *args)
 {
     PyObject *capsule, *list;
     if (!PyArg_ParseTuple(args, "OO!:ledger_look", &capsule, &PyList_Type, &list)) return NULL;
-    changes *l = PyCapsule_GetPointer(capsule, CHANGES);
-    if (l == NULL) return NULL;
-    Py_ssize_t same = common(list, l->items);
-    const mark *marks = marks_of(l);
-    for (size_t k = 0; k < l->marks.count && marks[k].owner < same; k++)
+    changes *tracker = PyCapsule_GetPointer(capsule, CHANGES);
+    if (tracker == NULL) return NULL;
+    Py_ssize_t same = common(list, tracker->items);
+    const mark *marks = tracker->marks.rows;
+    for (size_t k = 0; k < tracker->marks.count && marks[k].owner < same; k++)
         if (!holds(&marks[k])) same = marks[k].owner;
-    forget(l, same);
-    if (PyList_SetSlice(l->items, same, PY_SSIZE_T_MAX, NULL) < 0) return NULL;
+    forget(tracker, same);
+    if (PyList_SetSlice(tracker->items, same, PY_SSIZE_T_MAX, NULL) < 0) return NULL;
     for (Py_ssize_t k = same; k < PyList_GET_SIZE(list); k++) {
         PyObject *item = Py_NewRef(PyList_GET_ITEM(list, k));
-        const bool failed = remember(l, item, k, 0) < 0 || PyList_Append(l->items, item) < 0;
+        const bool failed = remember(tracker, item, k, 0) < 0 || PyList_Append(tracker->items, item) < 0;
         Py_DECREF(item);
         if (failed) return NULL;
     }
@@ -119,12 +120,11 @@ static PyObject *core_changes_look(PyObject *Py_UNUSED(module), PyObject *args)
 
 static PyObject *core_changes(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(ignored))
 {
-    changes *l = PyMem_Calloc(1, sizeof *l);
-    if (l == NULL) return PyErr_NoMemory();
-    l->marks.row_size = sizeof(mark);
-    PyObject *capsule = PyCapsule_New(l, CHANGES, release);
-    if (capsule == NULL) PyMem_Free(l);
-    else if ((l->items = PyList_New(0)) == NULL) Py_CLEAR(capsule);
+    changes *tracker = PyMem_Calloc(1, sizeof *tracker);
+    if (tracker == NULL) return PyErr_NoMemory();
+    PyObject *capsule = PyCapsule_New(tracker, CHANGES, release);
+    if (capsule == NULL) PyMem_Free(tracker);
+    else if ((tracker->items = PyList_New(0)) == NULL) Py_CLEAR(capsule);
     return capsule;
 }
 

@@ -8,8 +8,8 @@ static PyObject *copy_of(PyObject *value, PyObject *before, PyObject *other, int
 
 static bool is_sequence(PyObject *value) { return PyList_CheckExact(value) || PyTuple_CheckExact(value); }
 
-/* Is the copy still that of the value? It shares only what cannot change, so the same object is the same
- * content. "No" is always a safe answer. */
+/* Does `copy` still equal the value? A copy shares only immutable objects with it, so identical objects have
+ * equal contents. False is always a safe answer. */
 static bool unchanged(PyObject *value, PyObject *copy, int depth)
 {
     if (value == copy) return true;
@@ -52,7 +52,7 @@ static PyObject *copy_sequence(PyObject *value, PyObject *before, PyObject *othe
     return copy;
 }
 
-/* A key or a member of a set cannot change, but it must be plain too. */
+/* Check that a key or a member of a set is plain data. It is immutable, so it needs no copy. */
 static int check_key(PyObject *key, PyObject *other, int depth)
 {
     if (dlab_py_is_scalar(key)) return 0;

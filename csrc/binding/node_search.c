@@ -3,6 +3,7 @@
  * only then does Python see it. */
 #include "binding/search.h"
 
+#include "engine/containers/rows.h"
 #include "engine/protocol/searched/searched.h"
 
 typedef struct node_search {
@@ -11,23 +12,25 @@ typedef struct node_search {
     const char *invariants[DLAB_SEARCHED_INVARIANTS_MAX + 2];
 } node_search;
 
-/* False: an exception is set already. Outside the search itself the GIL is held all the time. */
-static bool enter(node_search *n)
+/* Take the GIL for a callback, unless it is held already, as it is outside the search. False if an exception
+ * is set. */
+static bool take_gil(node_search *n)
 {
-    if (n->call.away.raised) return false;
-    if (n->call.away.thread != NULL) PyEval_RestoreThread(n->call.away.thread);
+    if (n->call.gil.raised) return false;
+    if (n->call.gil.thread != NULL) PyEval_RestoreThread(n->call.gil.thread);
     return true;
 }
 
-static int leave(node_search *n, int code)
+static int drop_gil(node_search *n, int code)
 {
-    n->call.away.raised = PyErr_Occurred() != NULL;
-    if (n->call.away.thread != NULL) n->call.away.thread = PyEval_SaveThread();
-    return n->call.away.raised ? DLAB_ESTOP : code;
+    n->call.gil.raised = PyErr_Occurred() != NULL;
+    if (n->call.gil.thread != NULL) n->call.gil.thread = PyEval_SaveThread();
+    return n->call.gil.raised ? DLAB_ESTOP : code;
 }
 
-/* (life, view, tag, down, raised, bytes, names of timers, pairs of receiver and body) */
-static int give(dlab_searched *s, PyObject *outcome)
+/* Pass one outcome of a step to the core. It is the tuple (incarnation, view, tag, down, raised, bytes, names
+ * of timers, pairs of receiver and body). */
+static int pass_outcome(dlab_searched *s, PyObject *outcome)
 {
     dlab_searched_outcome o;
     PyObject *timers, *sends;
@@ -56,20 +59,20 @@ static int step(void *arg, dlab_searched *s, const dlab_searched_event *in)
 {
     node_search *n = arg;
     int code = DLAB_OK;
-    if (!enter(n)) return DLAB_ESTOP;
+    if (!take_gil(n)) return DLAB_ESTOP;
     PyObject *all = PyObject_CallMethod(n->stage, "outcomes", "IIIIs#", in->kind, in->to, in->number,
                                         in->from, in->text, (Py_ssize_t)in->length);
     if (all != NULL) Py_SETREF(all, PySequence_Tuple(all));
     for (Py_ssize_t k = 0; all != NULL && k < PyTuple_GET_SIZE(all) && code == DLAB_OK; k++)
-        code = give(s, PyTuple_GET_ITEM(all, k));
+        code = pass_outcome(s, PyTuple_GET_ITEM(all, k));
     Py_XDECREF(all);
-    return leave(n, code);
+    return drop_gil(n, code);
 }
 
-static int check(void *arg, const uint32_t *views, uint32_t servers, int *broken)
+static int check_invariants(void *arg, const uint32_t *views, uint32_t servers, int *broken)
 {
     node_search *n = arg;
-    if (!enter(n)) return DLAB_ESTOP;
+    if (!take_gil(n)) return DLAB_ESTOP;
     PyObject *numbers = PyList_New(servers);
     for (uint32_t i = 0; numbers != NULL && i < servers; i++) {
         PyObject *number = PyLong_FromUnsignedLong(views[i]);
@@ -79,7 +82,7 @@ static int check(void *arg, const uint32_t *views, uint32_t servers, int *broken
     PyObject *index = numbers != NULL ? PyObject_CallMethod(n->stage, "judge", "N", numbers) : NULL;
     if (index != NULL) (void)PyArg_Parse(index, "i", broken);
     Py_XDECREF(index);
-    return leave(n, DLAB_OK);
+    return drop_gil(n, DLAB_OK);
 }
 
 /* (time, kind, from, to, tag, text) of each event. */
@@ -88,7 +91,7 @@ static PyObject *events_list(const dlab_buffer *events)
 #define WORD(code, name) name,
     static const char *const kinds[] = { DLAB_SEARCHED_EVENTS(WORD) };
 #undef WORD
-    const dlab_searched_event *rows = (const dlab_searched_event *)(const void *)events->rows;
+    const dlab_searched_event *rows = DLAB_ROWS_OF(const dlab_searched_event, *events);
     PyObject *list = PyList_New(0);
     for (size_t i = 0; list != NULL && i < events->count; i++) {
         const dlab_searched_event *e = &rows[i];
@@ -99,7 +102,7 @@ static PyObject *events_list(const dlab_buffer *events)
     return list;
 }
 
-/* (step, words) of each coin of a service. */
+/* (step, description) of each coin flip of a service. */
 static PyObject *coins_list(const dlab_choices *schedule)
 {
     PyObject *list = PyList_New(0);
@@ -130,8 +133,9 @@ static PyObject *requests_of(const dlab_searched_requests *r)
                          r->keys_max);
 }
 
-/* What only this kind of search has. Events are told of a schedule that fails or was given. */
-static PyObject *story_of(node_search *n, dlab_searched *s, dlab_searched_report report)
+/* The keys of the result that only a search of Python nodes has. Events are listed for a schedule that fails
+ * or was given. */
+static PyObject *extra_results(node_search *n, dlab_searched *s, dlab_searched_report report)
 {
     static const dlab_trace_schema no_names = { .messages = NULL };
     const dlab_exploration *x = &n->call.search.found;
@@ -147,42 +151,42 @@ static PyObject *story_of(node_search *n, dlab_searched *s, dlab_searched_report
             events_list(&events), "why", dlab_py_text(report.why), "schema", dlab_py_trace_schema(&no_names),
             "node_steps", (unsigned long long)report.steps, "crowded", PyBool_FromLong(report.crowded),
             "settles", PyBool_FromLong(report.settles), "requests", requests_of(&report.requests));
-    else if (!n->call.away.raised) (void)dlab_py_raise(n->call.state, &err);
+    else if (!n->call.gil.raised) (void)dlab_py_raise(n->call.state, &err);
     dlab_buffer_free(&events, &memory);
     return result;
 }
 
-/* Who interrupts a search gets what is known so far. */
+/* Run the search. After a KeyboardInterrupt it returns what is known so far. */
 static PyObject *explore(node_search *n, dlab_searched *s)
 {
     search_call *call = &n->call;
     dlab_error err = { 0 };
     dlab_searched_prepare(s, &call->search);
-    dlab_py_leave(&call->away);
+    dlab_py_release_gil(&call->gil);
     int code = dlab_search_schedules(&call->search, &err);
     if (code == DLAB_OK) code = dlab_searched_conclude(s, &call->search, &err);
-    dlab_py_back(&call->away);
-    if (call->away.raised) {
+    dlab_py_acquire_gil(&call->gil);
+    if (call->gil.raised) {
         if (code != DLAB_OK || call->search.replay != NULL ||
             !PyErr_ExceptionMatches(PyExc_KeyboardInterrupt))
             return NULL;
         PyErr_Clear();
-        call->away.raised = false;
+        call->gil.raised = false;
     }
     if (code != DLAB_OK) return dlab_py_raise(call->state, &err);
     const dlab_searched_report report = dlab_searched_report_of(s);
     PyObject *found = dlab_py_search_result(call, call->search.found.schedule.list.count > 0 ? 1 : -1);
-    PyObject *story = found != NULL && !call->away.raised ? story_of(n, s, report) : NULL;
+    PyObject *story = found != NULL && !call->gil.raised ? extra_results(n, s, report) : NULL;
     if (story == NULL || PyDict_Update(found, story) < 0) Py_CLEAR(found);
     Py_XDECREF(story);
     return found;
 }
 
-/* (servers, clients, names of invariants, workload, options, settle, needed) */
+/* Read the tuple (servers, clients, names of invariants, workload, options, settle, needed). */
 static int read_setup(node_search *n, PyObject *given, dlab_searched_setup *setup)
 {
     PyObject *names;
-    *setup = (dlab_searched_setup){ .host = { n, step, check, n->invariants } };
+    *setup = (dlab_searched_setup){ .host = { n, step, check_invariants, n->invariants } };
     if (!PyArg_ParseTuple(given, "IIO!zzIi", &setup->servers, &setup->clients, &PyTuple_Type, &names,
                           &setup->workload, &setup->options, &setup->settle, &setup->needed))
         return -1;

@@ -36,7 +36,7 @@ typedef struct writer {
     size_t used, capacity;
     PyObject *other;
     bool ordered;
-    PyObject *culprit, *path; /* what is no plain data, and the way to it */
+    PyObject *culprit, *path; /* the value that is not plain data, and the path to it */
 } writer;
 
 typedef struct piece {
@@ -44,6 +44,8 @@ typedef struct piece {
     size_t length;
 } piece;
 
+/* Append `length` bytes to the output and return them. It grows in Python's allocator, so that failures raise
+ * MemoryError. */
 static unsigned char *extend(writer *w, size_t length)
 {
     if (length > BYTES_MAX - w->used) {
@@ -53,7 +55,10 @@ static unsigned char *extend(writer *w, size_t length)
     if (w->used + length > w->capacity) {
         const size_t capacity = 2 * (w->used + length) + FIRST_CAPACITY;
         unsigned char *larger = PyMem_Realloc(w->at, capacity);
-        if (larger == NULL) return (void)PyErr_NoMemory(), NULL;
+        if (larger == NULL) {
+            PyErr_NoMemory();
+            return NULL;
+        }
         w->at = larger;
         w->capacity = capacity;
     }
@@ -61,7 +66,7 @@ static unsigned char *extend(writer *w, size_t length)
     return w->at + w->used - length;
 }
 
-/* A tag and the low bytes of a number, the highest first. */
+/* Write a tag and the low `bytes` bytes of a number, big-endian. */
 static int put(writer *w, int tag, uint64_t number, int bytes)
 {
     unsigned char *to = extend(w, 1 + (size_t)bytes);
@@ -71,7 +76,7 @@ static int put(writer *w, int tag, uint64_t number, int bytes)
     return 0;
 }
 
-/* UTF-8 has no byte 255, so each byte can be one more, and 0 ends the text. */
+/* Write a text. UTF-8 has no byte 255, so each byte is stored plus one, and 0 ends the text. */
 static int put_text(writer *w, int tag, PyObject *text)
 {
     Py_ssize_t length;
@@ -122,7 +127,7 @@ static int compare_pieces(const void *left, const void *right)
     return order != 0 ? order : (a->length > b->length) - (a->length < b->length);
 }
 
-/* The pieces stand one after another at the end of what is written. */
+/* Sort the encoded items, which are the consecutive pieces from `start` to the end of the output. */
 static int sort_pieces(writer *w, size_t start, piece *pieces, size_t count)
 {
     const size_t total = w->used - start;
@@ -136,7 +141,8 @@ static int sort_pieces(writer *w, size_t start, piece *pieces, size_t count)
     return 0;
 }
 
-/* On the way out of a failure: one more step of the path to the culprit. Takes the key. */
+/* While a failure unwinds, prepend `key` to the path of the offending value. It steals the reference to the
+ * key. */
 static int failed_at(writer *w, PyObject *key, bool attribute)
 {
     if (w->culprit != NULL && key != NULL) {
@@ -149,7 +155,7 @@ static int failed_at(writer *w, PyObject *key, bool attribute)
 
 static int put_value(writer *w, PyObject *value, int depth);
 
-/* A set of a derived class is read without its methods. */
+/* The items of a container as a new sequence. A subclass of set is read without calling its methods. */
 static PyObject *items_of(int tag, PyObject *value)
 {
     if (tag == DICT) return PyDict_Items(value);
@@ -159,7 +165,8 @@ static PyObject *items_of(int tag, PyObject *value)
     return items;
 }
 
-/* Whatever `other` does to a container meanwhile, its items stay alive in the copy. */
+/* Write a container from a copy of its items, which keeps them alive even if `other` changes the
+ * container. */
 static int put_items(writer *w, int tag, PyObject *value, int depth)
 {
     PyObject *items = items_of(tag, value);
@@ -167,7 +174,8 @@ static int put_items(writer *w, int tag, PyObject *value, int depth)
     const Py_ssize_t count = PySequence_Fast_GET_SIZE(items);
     const bool sorted = count > 1 && (tag == SET || tag == FROZEN || (tag == DICT && !w->ordered));
     piece *pieces = sorted ? PyMem_Calloc((size_t)count, sizeof *pieces) : NULL;
-    int result = sorted && pieces == NULL ? (PyErr_NoMemory(), -1) : put(w, tag, 0, 0);
+    if (sorted && pieces == NULL) PyErr_NoMemory();
+    int result = sorted && pieces == NULL ? -1 : put(w, tag, 0, 0);
     const size_t start = w->used;
     for (Py_ssize_t i = 0; result == 0 && i < count; i++) {
         PyObject *item = PySequence_Fast_GET_ITEM(items, i);
@@ -235,7 +243,7 @@ static PyObject *encode(PyObject *value, PyObject *other, bool ordered, const ch
 
 typedef struct reader {
     const unsigned char *at, *end;
-    PyObject *other, *set, *frozen; /* the last two: classes */
+    PyObject *other, *set, *frozen; /* `set` and `frozen` are the classes to construct */
 } reader;
 
 static PyObject *damaged(void)
@@ -244,7 +252,7 @@ static PyObject *damaged(void)
     return NULL;
 }
 
-/* Shifts so many bytes into the number. */
+/* Read `bytes` big-endian bytes into the low end of *number; false if the input is too short. */
 static bool take(reader *r, int bytes, uint64_t *number)
 {
     if (r->end - r->at < bytes) return false;

@@ -1,4 +1,4 @@
-/* Fault plans before any model takes them: what the columns of their table are, and whether a row is one. */
+/* Fault plans without a model: the description of their table, and the validation of one row. */
 #include <distlab/core.h>
 #include <distlab/faults.h>
 
@@ -16,7 +16,7 @@ static PyObject *core_fault_table(PyObject *module, PyObject *Py_UNUSED(args))
     return table;
 }
 
-/* Each cell by itself, under the name that the caller knows it by, then the rules of its kind. */
+/* Check each cell, under the name that the caller uses for it, and then the rules of the row's kind. */
 static int check_row(const dlab_fault_row *row, PyObject *names, const dlab_pool *pool, dlab_error *err)
 {
     for (const dlab_field *c = dlab_faults_table.columns; c->name != NULL; c++) {

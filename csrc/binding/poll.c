@@ -1,8 +1,8 @@
-/* Leaving the interpreter for a long loop and looking back now and then.
+/* Releasing the GIL for a long loop, and polling for signals during it.
  *
- * Only the thread that left may look back. PyErr_CheckSignals can run any Python code (a handler, the garbage
- * collector), so nothing half-built may be alive across it; outside the main thread it does nothing, which is
- * why sweeps take tokens as well. */
+ * Only the thread that released the GIL may poll. PyErr_CheckSignals can run any Python code (a handler, the
+ * garbage collector), so no half-built object may be alive across it. Outside the main thread it does
+ * nothing, which is why sweeps also take tokens. */
 #include "binding/binding.h"
 
 #ifdef CLOCK_MONOTONIC_COARSE
@@ -13,23 +13,23 @@
 
 enum { POLL_NS = 50 * 1000 * 1000 };
 
-void dlab_py_leave(dlab_py_away *away)
+void dlab_py_release_gil(dlab_py_gil *gil)
 {
-    away->raised = false;
-    (void)clock_gettime(POLL_CLOCK, &away->last);
-    if (!away->held) away->thread = PyEval_SaveThread();
+    gil->raised = false;
+    (void)clock_gettime(POLL_CLOCK, &gil->last);
+    if (!gil->held) gil->thread = PyEval_SaveThread();
 }
 
-void dlab_py_back(dlab_py_away *away)
+void dlab_py_acquire_gil(dlab_py_gil *gil)
 {
-    if (!away->held) PyEval_RestoreThread(away->thread);
-    away->thread = NULL;
+    if (!gil->held) PyEval_RestoreThread(gil->thread);
+    gil->thread = NULL;
 }
 
-int dlab_py_report(dlab_py_away *away, size_t done)
+int dlab_py_report(dlab_py_gil *gil, size_t done)
 {
-    if (away->progress == NULL) return 0;
-    PyObject *result = PyObject_CallFunction(away->progress, "nn", (Py_ssize_t)done, away->total);
+    if (gil->progress == NULL) return 0;
+    PyObject *result = PyObject_CallFunction(gil->progress, "nn", (Py_ssize_t)done, gil->total);
     if (result == NULL) return -1;
     Py_DECREF(result);
     return 0;
@@ -37,18 +37,18 @@ int dlab_py_report(dlab_py_away *away, size_t done)
 
 bool dlab_py_poll(void *arg, size_t done)
 {
-    dlab_py_away *away = arg;
+    dlab_py_gil *gil = arg;
     struct timespec now;
-    if (away->held && PyErr_Occurred()) away->raised = true;
-    if (away->raised) return true;
+    if (gil->held && PyErr_Occurred()) gil->raised = true;
+    if (gil->raised) return true;
     if (clock_gettime(POLL_CLOCK, &now) != 0) return false;
     const int64_t passed =
-        (int64_t)(now.tv_sec - away->last.tv_sec) * 1000000000 + (now.tv_nsec - away->last.tv_nsec);
+        (int64_t)(now.tv_sec - gil->last.tv_sec) * 1000000000 + (now.tv_nsec - gil->last.tv_nsec);
     if (passed < POLL_NS) return false;
-    if (away->held) away->thread = PyEval_SaveThread(); /* other threads get their turn */
-    PyEval_RestoreThread(away->thread);
-    away->raised = PyErr_CheckSignals() < 0 || dlab_py_report(away, done) < 0;
-    if (!away->held) away->thread = PyEval_SaveThread();
-    (void)clock_gettime(POLL_CLOCK, &away->last);
-    return away->raised;
+    if (gil->held) gil->thread = PyEval_SaveThread(); /* let other threads run */
+    PyEval_RestoreThread(gil->thread);
+    gil->raised = PyErr_CheckSignals() < 0 || dlab_py_report(gil, done) < 0;
+    if (!gil->held) gil->thread = PyEval_SaveThread();
+    (void)clock_gettime(POLL_CLOCK, &gil->last);
+    return gil->raised;
 }

@@ -41,7 +41,7 @@ static PyObject *minimal_of(quorum_call *c, const dlab_sets *sets)
     return found != NULL ? dlab_py_numbers(NPY_UINT32, found, count) : NULL;
 }
 
-/* Its text without a zero in it; NULL with an exception. */
+/* The UTF-8 text of a str that has no null character; NULL with an exception. */
 static const char *text_of(PyObject *object)
 {
     Py_ssize_t size;
@@ -71,7 +71,7 @@ static PyObject *read_all(quorum_call *c, PyObject *texts)
     PyObject *list = PyList_New(0), *names = NULL;
     dlab_sets sets;
     for (Py_ssize_t i = 0; list != NULL && i < 2 * PyTuple_GET_SIZE(texts); i++) {
-        /* Twice: the first time all names are found. */
+        /* Two passes: the first only collects the names of all nodes. */
         const Py_ssize_t at = i % PyTuple_GET_SIZE(texts);
         const char *text = text_of(PyTuple_GET_ITEM(texts, at));
         memset(&c->formula, 0, sizeof c->formula);
@@ -156,8 +156,8 @@ static PyObject *core_quorum_search(PyObject *module, PyObject *args)
     PyObject *times_in, *result = NULL;
     dlab_memory memory = { 0 };
     dlab_error err = { 0 };
-    dlab_py_away away = { 0 };
-    const dlab_host host = { dlab_py_poll, &away };
+    dlab_py_gil gil = { 0 };
+    const dlab_host host = { dlab_py_poll, &gil };
     dlab_quorum_search s = { .host = &host, .memory = &memory };
     if (!PyArg_ParseTuple(args, "OddiI:quorum_search", &times_in, &s.read_fraction, &s.latency_max,
                           &s.resilience, &s.keep))
@@ -176,10 +176,10 @@ static PyObject *core_quorum_search(PyObject *module, PyObject *args)
     memcpy(s.write_time, dlab_py_doubles(times) + nodes, (size_t)nodes * sizeof(double));
     memcpy(s.reply_time, dlab_py_doubles(times) + 2 * nodes, (size_t)nodes * sizeof(double));
     Py_DECREF(times);
-    dlab_py_leave(&away);
+    dlab_py_release_gil(&gil);
     const int code = dlab_quorum_search_run(&s, &err);
-    dlab_py_back(&away);
-    if (!away.raised)
+    dlab_py_acquire_gil(&gil);
+    if (!gil.raised)
         result = code != DLAB_OK ? dlab_py_raise(dlab_py_state_of(module), &err) : search_result(&s);
     dlab_quorum_search_free(&s);
     return result;

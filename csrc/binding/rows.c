@@ -1,7 +1,7 @@
 /* Functions that go through rows of parameters: check, warnings, steps, theory.
  *
- * Each row is copied, checked and made ready, so that neither another thread nor a row of wild references can
- * lead the model's functions astray. The loop runs outside the interpreter. */
+ * Each row is copied, checked and prepared, so that neither another thread nor invalid references can crash
+ * the model's functions. The loop runs without the GIL. */
 #include "binding/binding.h"
 
 #include <math.h>
@@ -11,10 +11,10 @@
 
 typedef struct rows_call {
     dlab_py_state *state;
-    const dlab_py_card *card;
+    const dlab_py_model_info *info;
     PyArrayObject *params;
     dlab_py_pool pool;
-    dlab_py_away away;
+    dlab_py_gil gil;
     dlab_host host;
     struct dlab_watch watch;
     atomic_int stop;
@@ -35,17 +35,17 @@ static int rows_open(rows_call *call, PyObject *module, PyObject *args)
     PyObject *params, *pool = NULL;
     *call = (rows_call){ .state = dlab_py_state_of(module) };
     if (!PyArg_ParseTuple(args, "sO|O", &model, &params, &pool)) return -1;
-    call->card = dlab_py_card_of(call->state, model);
-    if (call->card == NULL) return -1;
-    call->params = dlab_py_structs(params, call->card->params_dtype, "params");
+    call->info = dlab_py_model_info_of(call->state, model);
+    if (call->info == NULL) return -1;
+    call->params = dlab_py_structs(params, call->info->params_dtype, "params");
     if (call->params == NULL) return -1;
     call->count = (size_t)PyArray_SIZE(call->params);
-    if (dlab_py_pool_open(&call->pool, call->state, call->card, pool) < 0) {
+    if (dlab_py_pool_open(&call->pool, call->state, call->info, pool) < 0) {
         Py_CLEAR(call->params);
         return -1;
     }
     call->memory.budget = (size_t)1 << 30;
-    call->host = (dlab_host){ dlab_py_poll, &call->away };
+    call->host = (dlab_host){ dlab_py_poll, &call->gil };
     call->watch =
         (struct dlab_watch){ .host = &call->host, .stop = &call->stop, .rows_done = &call->rows_done };
     return 0;
@@ -58,21 +58,21 @@ static void rows_close(rows_call *call)
     Py_CLEAR(call->params);
 }
 
-/* Zero, or -1 with an exception. */
+/* Prepare each row and call `visit` for it. Returns 0, or -1 with an exception. */
 static int rows_each(rows_call *call, rows_visit *visit, void *data)
 {
-    const dlab_model *model = call->card->model;
+    const dlab_model *model = call->info->model;
     const char *from = PyArray_DATA(call->params);
     size_t i = 0;
-    dlab_py_leave(&call->away);
-    (void)dlab_ready_open(&call->ready, model, &call->card->params, &call->pool.pool,
+    dlab_py_release_gil(&call->gil);
+    (void)dlab_ready_open(&call->ready, model, &call->info->params, &call->pool.pool,
                           dlab_catalogue_with(call->pool.models), &call->memory, &call->err);
-    for (; call->err.code == DLAB_OK && i < call->count && !dlab_py_poll(&call->away, i); i++) {
+    for (; call->err.code == DLAB_OK && i < call->count && !dlab_py_poll(&call->gil, i); i++) {
         if (dlab_ready_row(&call->ready, from + i * model->params_size, &call->watch, &call->err)) break;
         if (visit != NULL && visit(call, i, data) != 0) break;
     }
-    dlab_py_back(&call->away);
-    if (call->away.raised || call->raised) return -1;
+    dlab_py_acquire_gil(&call->gil);
+    if (call->gil.raised || call->raised) return -1;
     if (call->err.code == DLAB_OK) return 0;
     (void)dlab_py_raise_at(call->state, &call->err, call->count > 1 ? "point" : NULL, (Py_ssize_t)i);
     return -1;
@@ -93,24 +93,24 @@ typedef struct warned {
     char latest[DLAB_ERROR_TEXT];
 } warned;
 
-/* Neighbouring points mostly get the same warning; only a new one goes back to the interpreter. */
+/* Neighbouring points usually get the same warning, so the GIL is taken only for a new one. */
 static int visit_warn(rows_call *call, size_t index, void *data)
 {
     warned *w = data;
     char text[DLAB_ERROR_TEXT];
     text[0] = '\0';
-    const dlab_model *model = call->card->model;
+    const dlab_model *model = call->info->model;
     if (model->warn == NULL || !model->warn(call->ready.row, &call->ready.pool, text, sizeof text)) return 0;
     if (text[0] != '\0' && strncmp(text, w->latest, sizeof text) == 0) return 0;
     memcpy(w->latest, text, sizeof text);
-    PyEval_RestoreThread(call->away.thread);
+    PyEval_RestoreThread(call->gil.thread);
     PyObject *sentence = dlab_py_text(text);
     PyObject *row = PyLong_FromSize_t(index);
     if (sentence == NULL || row == NULL || PyDict_SetDefault(w->first_rows, sentence, row) == NULL)
         call->raised = true;
     Py_XDECREF(sentence);
     Py_XDECREF(row);
-    call->away.thread = PyEval_SaveThread();
+    call->gil.thread = PyEval_SaveThread();
     return call->raised ? -1 : 0;
 }
 
@@ -128,7 +128,7 @@ static PyObject *core_warnings(PyObject *module, PyObject *args)
 
 static int visit_steps(rows_call *call, size_t index, void *out)
 {
-    const dlab_model *model = call->card->model;
+    const dlab_model *model = call->info->model;
     ((double *)out)[index] = model->steps != NULL ? model->steps(call->ready.row, &call->ready.pool) : NAN;
     return 0;
 }
@@ -155,9 +155,9 @@ typedef struct theory_call {
 static int visit_theory(rows_call *call, size_t index, void *data)
 {
     theory_call *t = data;
-    const dlab_model *model = call->card->model;
-    double *values = t->out + index * (size_t)call->card->theory_count;
-    for (int i = 0; i < call->card->theory_count; i++) values[i] = NAN;
+    const dlab_model *model = call->info->model;
+    double *values = t->out + index * (size_t)call->info->theory_count;
+    for (int i = 0; i < call->info->theory_count; i++) values[i] = NAN;
     dlab_arena_reset(&t->ctx.arena);
     t->ctx.steps = 0;
     t->ctx.poll_at = DLAB_POLL_STEPS;
@@ -165,7 +165,7 @@ static int visit_theory(rows_call *call, size_t index, void *data)
     t->ctx.own_tables = call->ready.own;
     t->ctx.catalogue = &call->ready.catalogue;
     t->ctx.params = call->ready.row;
-    t->ctx.reasons = t->reasons != NULL ? t->reasons + index * (size_t)call->card->theory_count : NULL;
+    t->ctx.reasons = t->reasons != NULL ? t->reasons + index * (size_t)call->info->theory_count : NULL;
     const int code = model->theory(call->ready.row, values, &t->ctx);
     if (code == DLAB_OK && t->ctx.err.code == DLAB_OK) return 0;
     call->err = t->ctx.err;
@@ -174,8 +174,8 @@ static int visit_theory(rows_call *call, size_t index, void *data)
 
 static int theory_rows(rows_call *call, double *out, const char **reasons)
 {
-    const dlab_model *model = call->card->model;
-    if (call->card->theory_count == 0) return 0;
+    const dlab_model *model = call->info->model;
+    if (call->info->theory_count == 0) return 0;
     theory_call *t = PyMem_Calloc(1, sizeof(theory_call));
     if (t == NULL) {
         PyErr_NoMemory();
@@ -197,7 +197,7 @@ static PyObject *core_theory(PyObject *module, PyObject *args)
 {
     rows_call call;
     if (rows_open(&call, module, args) < 0) return NULL;
-    const npy_intp dims[] = { (npy_intp)call.count, call.card->theory_count };
+    const npy_intp dims[] = { (npy_intp)call.count, call.info->theory_count };
     PyArrayObject *result = (PyArrayObject *)PyArray_SimpleNew(2, dims, NPY_DOUBLE);
     if (result != NULL && theory_rows(&call, (double *)PyArray_DATA(result), NULL) < 0) Py_CLEAR(result);
     rows_close(&call);
@@ -205,13 +205,13 @@ static PyObject *core_theory(PyObject *module, PyObject *args)
 }
 
 /* {column: reason} of the values of one row that are NaN. */
-static PyObject *reasons_of(const dlab_py_card *card, const double *values, const char **reasons)
+static PyObject *reasons_of(const dlab_py_model_info *info, const double *values, const char **reasons)
 {
     PyObject *dict = PyDict_New();
-    for (int i = 0; dict != NULL && i < card->theory_count; i++) {
+    for (int i = 0; dict != NULL && i < info->theory_count; i++) {
         if (!isnan(values[i])) continue;
         PyObject *text = dlab_py_text(reasons[i] != NULL ? reasons[i] : "");
-        if (text == NULL || PyDict_SetItemString(dict, card->model->theory_columns[i], text) < 0)
+        if (text == NULL || PyDict_SetItemString(dict, info->model->theory_columns[i], text) < 0)
             Py_CLEAR(dict);
         Py_XDECREF(text);
     }
@@ -222,14 +222,14 @@ static PyObject *core_theory_reasons(PyObject *module, PyObject *args)
 {
     rows_call call;
     if (rows_open(&call, module, args) < 0) return NULL;
-    const size_t width = (size_t)call.card->theory_count;
+    const size_t width = (size_t)call.info->theory_count;
     double *values = PyMem_Calloc(call.count * width + 1, sizeof *values);
     const char **reasons = PyMem_Calloc(call.count * width + 1, sizeof *reasons);
     PyObject *result = NULL;
     if (values == NULL || reasons == NULL) PyErr_NoMemory();
     else if (theory_rows(&call, values, reasons) == 0) result = PyList_New((Py_ssize_t)call.count);
     for (size_t i = 0; result != NULL && i < call.count; i++) {
-        PyObject *row = reasons_of(call.card, values + i * width, reasons + i * width);
+        PyObject *row = reasons_of(call.info, values + i * width, reasons + i * width);
         if (row == NULL || PyList_SetItem(result, (Py_ssize_t)i, row) < 0) Py_CLEAR(result);
     }
     PyMem_Free(values);

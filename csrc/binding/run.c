@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "binding/node.h"
+#include "engine/containers/rows.h"
 
 static const char *const OWNED = "distlab._core.owned";
 enum { THREADS_MAX = 4096 };
@@ -23,7 +24,7 @@ static void owned_release(PyObject *capsule)
     PyMem_Free(o);
 }
 
-/* Move the buffer out of the sweep into a capsule, giving back what it has too much. */
+/* Move a buffer into a capsule, and free its unused capacity. */
 static PyObject *own(dlab_buffer *buffer)
 {
     owned *o = PyMem_Calloc(1, sizeof(owned));
@@ -51,7 +52,7 @@ static PyObject *own(dlab_buffer *buffer)
 PyObject *dlab_py_array_of(dlab_buffer *buffer, PyArray_Descr *dtype)
 {
     const npy_intp count = (npy_intp)buffer->count;
-    Py_INCREF((PyObject *)dtype); /* both calls below take it */
+    Py_INCREF((PyObject *)dtype); /* stolen by either call below */
     if (count == 0) return PyArray_Zeros(1, &count, dtype, 0);
     PyObject *capsule = own(buffer);
     if (capsule == NULL) {
@@ -62,21 +63,21 @@ PyObject *dlab_py_array_of(dlab_buffer *buffer, PyArray_Descr *dtype)
     PyObject *array =
         PyArray_NewFromDescr(&PyArray_Type, dtype, 1, &count, NULL, o->buffer.rows, NPY_ARRAY_CARRAY, NULL);
     if (array == NULL) Py_DECREF(capsule);
-    else if (PyArray_SetBaseObject((PyArrayObject *)array, capsule) < 0) /* takes the capsule either way */
+    else if (PyArray_SetBaseObject((PyArrayObject *)array, capsule) < 0) /* always steals the capsule */
         Py_CLEAR(array);
     return array;
 }
 
-static PyObject *outputs_of(dlab_sweep *sweep, const dlab_py_card *card)
+static PyObject *outputs_of(dlab_sweep *sweep, const dlab_py_model_info *info)
 {
     PyObject *dict = PyDict_New();
-    for (int k = 0; dict != NULL && k < card->output_count; k++) {
+    for (int k = 0; dict != NULL && k < info->output_count; k++) {
         if ((sweep->wanted >> k & 1u) == 0) continue;
         dlab_kept *output = &sweep->outputs[k];
         PyObject *offsets = dlab_py_numbers(NPY_UINT64, output->offsets, (size_t)sweep->row_count + 1);
-        PyObject *rows = offsets != NULL ? dlab_py_array_of(&output->rows, card->outputs[k]) : NULL;
+        PyObject *rows = offsets != NULL ? dlab_py_array_of(&output->rows, info->outputs[k]) : NULL;
         PyObject *pair = rows != NULL ? PyTuple_Pack(2, rows, offsets) : NULL;
-        if (pair == NULL || PyDict_SetItemString(dict, card->model->outputs[k].name, pair) < 0)
+        if (pair == NULL || PyDict_SetItemString(dict, info->model->outputs[k].name, pair) < 0)
             Py_CLEAR(dict);
         Py_XDECREF(offsets);
         Py_XDECREF(rows);
@@ -86,13 +87,13 @@ static PyObject *outputs_of(dlab_sweep *sweep, const dlab_py_card *card)
 }
 
 /* Cells of the histograms in output rows, of the tables that have any. */
-static PyObject *cells_of(dlab_sweep *sweep, const dlab_py_card *card, PyArray_Descr *u64)
+static PyObject *cells_of(dlab_sweep *sweep, const dlab_py_model_info *info, PyArray_Descr *u64)
 {
     PyObject *dict = PyDict_New();
-    for (int k = 0; dict != NULL && k < card->output_count; k++) {
-        if ((sweep->wanted >> k & 1u) == 0 || !dlab_py_has_histograms(&card->model->outputs[k])) continue;
+    for (int k = 0; dict != NULL && k < info->output_count; k++) {
+        if ((sweep->wanted >> k & 1u) == 0 || !dlab_py_has_histograms(&info->model->outputs[k])) continue;
         PyObject *cells = dlab_py_array_of(&sweep->outputs[k].cells, u64);
-        if (cells == NULL || PyDict_SetItemString(dict, card->model->outputs[k].name, cells) < 0)
+        if (cells == NULL || PyDict_SetItemString(dict, info->model->outputs[k].name, cells) < 0)
             Py_CLEAR(dict);
         Py_XDECREF(cells);
     }
@@ -101,7 +102,7 @@ static PyObject *cells_of(dlab_sweep *sweep, const dlab_py_card *card, PyArray_D
 
 static PyObject *failures_of(const dlab_sweep *sweep)
 {
-    const dlab_failure *failures = (const dlab_failure *)(const void *)sweep->failures.rows;
+    const dlab_failure *failures = DLAB_ROWS_OF(const dlab_failure, sweep->failures);
     PyObject *list = PyList_New((Py_ssize_t)sweep->failures.count);
     for (size_t i = 0; list != NULL && i < sweep->failures.count; i++) {
         PyObject *text = dlab_py_text(failures[i].error.text);
@@ -117,10 +118,10 @@ static PyObject *failures_of(const dlab_sweep *sweep)
 /* Everything one sweep needs from Python, alive until it ends. */
 typedef struct sweep_call {
     dlab_py_state *state;
-    const dlab_py_card *card;
+    const dlab_py_model_info *info;
     PyArrayObject *params, *keys, *metrics, *fingerprints;
     dlab_py_pool pool;
-    dlab_py_away away;
+    dlab_py_gil gil;
     dlab_py_chooser chooser;
     dlab_sweep sweep;
     dlab_host host;
@@ -150,7 +151,7 @@ static int sweep_parse(sweep_args *a, PyObject *args, PyObject *kwargs)
 /* Names of output tables as a mask. */
 static int wanted_of(sweep_call *call, PyObject *wanted)
 {
-    const dlab_model *model = call->card->model;
+    const dlab_model *model = call->info->model;
     const char *names[DLAB_TABLES_MAX];
     if (wanted == NULL) return 0;
     if (PyUnicode_Check(wanted)) {
@@ -159,18 +160,18 @@ static int wanted_of(sweep_call *call, PyObject *wanted)
     }
     PyObject *items = PySequence_Tuple(wanted);
     if (items == NULL) return -1;
-    for (int k = 0; k < call->card->output_count; k++) names[k] = model->outputs[k].name;
+    for (int k = 0; k < call->info->output_count; k++) names[k] = model->outputs[k].name;
     for (Py_ssize_t i = 0; i < PyTuple_GET_SIZE(items) && !PyErr_Occurred(); i++) {
         const char *name = PyUnicode_AsUTF8(PyTuple_GET_ITEM(items, i));
         int k = 0;
         if (name == NULL) break;
-        while (k < call->card->output_count && strcmp(names[k], name) != 0) k++;
-        if (k < call->card->output_count) {
+        while (k < call->info->output_count && strcmp(names[k], name) != 0) k++;
+        if (k < call->info->output_count) {
             call->sweep.wanted |= UINT32_C(1) << k;
             continue;
         }
         dlab_error err = { 0 };
-        const char *near = dlab_nearest_name(name, names, call->card->output_count);
+        const char *near = dlab_nearest_name(name, names, call->info->output_count);
         (void)dlab_fail(&err, DLAB_ENAME, "%s has no output '%s'%s%s%s", model->name, name,
                         near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
         (void)dlab_py_raise(call->state, &err);
@@ -202,8 +203,8 @@ static int sweep_limits(sweep_call *call, const sweep_args *a)
     return 0;
 }
 
-int dlab_py_helpers(dlab_py_state *state, PyObject *token, PyObject *progress, dlab_token **out,
-                    dlab_py_away *away)
+int dlab_py_token_and_progress(dlab_py_state *state, PyObject *token, PyObject *progress, dlab_token **out,
+                               dlab_py_gil *gil)
 {
     if (token != NULL && token != Py_None) {
         if (!Py_IS_TYPE(token, (PyTypeObject *)state->token)) {
@@ -219,7 +220,7 @@ int dlab_py_helpers(dlab_py_state *state, PyObject *token, PyObject *progress, d
                          (PyObject *)Py_TYPE(progress));
             return -1;
         }
-        away->progress = progress;
+        gil->progress = progress;
     }
     return 0;
 }
@@ -228,12 +229,12 @@ int dlab_py_helpers(dlab_py_state *state, PyObject *token, PyObject *progress, d
 static int sweep_nodes(sweep_call *call, PyObject *host)
 {
     if (host == NULL || host == Py_None) return 0;
-    if (call->card->model != dlab_hosted_descriptor()) {
-        PyErr_Format(PyExc_TypeError, "%s takes no host", call->card->model->name);
+    if (call->info->model != dlab_hosted_descriptor()) {
+        PyErr_Format(PyExc_TypeError, "%s takes no host", call->info->model->name);
         return -1;
     }
     if ((call->nodes = dlab_py_host_of(call->state, host)) == NULL) return -1;
-    call->nodes->busy = call->away.held = true;
+    call->nodes->busy = call->gil.held = true;
     call->sweep.threads = 1;
     return 0;
 }
@@ -241,7 +242,7 @@ static int sweep_nodes(sweep_call *call, PyObject *host)
 static int sweep_arrays(sweep_call *call, const sweep_args *a)
 {
     dlab_sweep *s = &call->sweep;
-    call->params = dlab_py_structs(a->params, call->card->params_dtype, "params");
+    call->params = dlab_py_structs(a->params, call->info->params_dtype, "params");
     if (call->params == NULL) return -1;
     call->keys = dlab_py_any(a->keys, NPY_UINT64);
     if (call->keys == NULL) return -1;
@@ -251,8 +252,8 @@ static int sweep_arrays(sweep_call *call, const sweep_args *a)
                      (Py_ssize_t)rows, (Py_ssize_t)points);
         return -1;
     }
-    Py_INCREF((PyObject *)call->card->metrics.dtype); /* the call takes it */
-    call->metrics = (PyArrayObject *)PyArray_Zeros(1, &rows, call->card->metrics.dtype, 0);
+    Py_INCREF((PyObject *)call->info->metrics.dtype); /* stolen by the call */
+    call->metrics = (PyArrayObject *)PyArray_Zeros(1, &rows, call->info->metrics.dtype, 0);
     if (call->metrics == NULL) return -1;
     call->fingerprints = (PyArrayObject *)PyArray_ZEROS(1, &rows, NPY_UINT64, 0);
     if (call->fingerprints == NULL) return -1;
@@ -262,8 +263,8 @@ static int sweep_arrays(sweep_call *call, const sweep_args *a)
     s->metrics = PyArray_DATA(call->metrics);
     s->row_count = (size_t)rows;
     s->reps = rows == 0 ? 1 : (size_t)(rows / points);
-    call->away.total = rows;
-    return dlab_py_pool_open(&call->pool, call->state, call->card, a->pool);
+    call->gil.total = rows;
+    return dlab_py_pool_open(&call->pool, call->state, call->info, a->pool);
 }
 
 static PyObject *sweep_result(sweep_call *call)
@@ -271,8 +272,8 @@ static PyObject *sweep_result(sweep_call *call)
     PyObject *buckets = NULL, *outputs = NULL, *cells = NULL, *failures = NULL, *result = NULL;
     PyArray_Descr *u64 = PyArray_DescrFromType(NPY_UINT64);
     if (u64 != NULL) buckets = dlab_py_array_of(&call->sweep.buckets, u64);
-    if (buckets != NULL) outputs = outputs_of(&call->sweep, call->card);
-    if (outputs != NULL) cells = cells_of(&call->sweep, call->card, u64);
+    if (buckets != NULL) outputs = outputs_of(&call->sweep, call->info);
+    if (outputs != NULL) cells = cells_of(&call->sweep, call->info, u64);
     if (cells != NULL) failures = failures_of(&call->sweep);
     if (failures != NULL)
         result = Py_BuildValue("{s:O,s:O,s:O,s:O,s:O,s:O}", "metrics", call->metrics, "fingerprints",
@@ -290,25 +291,25 @@ static PyObject *sweep_result(sweep_call *call)
 static PyObject *sweep_run(sweep_call *call)
 {
     dlab_error err = { 0 };
-    call->sweep.model = call->nodes != NULL ? dlab_hosted_model(call->nodes->hosted) : call->card->model;
+    call->sweep.model = call->nodes != NULL ? dlab_hosted_model(call->nodes->hosted) : call->info->model;
     call->sweep.squeeze = true;
     call->sweep.pool = call->pool.pool;
     call->sweep.models = call->pool.models;
     call->sweep.host = &call->host;
-    call->host = (dlab_host){ dlab_py_poll, &call->away };
+    call->host = (dlab_host){ dlab_py_poll, &call->gil };
     if (call->sweep.token != NULL && atomic_load(&call->sweep.token->cancelled) != 0) {
         (void)dlab_fail(&err, DLAB_ESTOP, "%s: the token was cancelled before the sweep began",
-                        call->card->model->name);
+                        call->info->model->name);
         return dlab_py_raise(call->state, &err);
     }
-    dlab_py_leave(&call->away);
+    dlab_py_release_gil(&call->gil);
     const int code = dlab_sweep_run(&call->sweep, &err);
-    dlab_py_back(&call->away);
-    if (PyErr_Occurred()) return NULL; /* an exception says more than "stopped" */
+    dlab_py_acquire_gil(&call->gil);
+    if (PyErr_Occurred()) return NULL; /* keep the exception that stopped the work */
     if (code != DLAB_OK && call->sweep.failed_row != SIZE_MAX)
         return dlab_py_raise_row(call->state, &err, call->sweep.failed_row);
     if (code != DLAB_OK) return dlab_py_raise(call->state, &err);
-    if (dlab_py_report(&call->away, call->sweep.row_count) < 0) return NULL;
+    if (dlab_py_report(&call->gil, call->sweep.row_count) < 0) return NULL;
     return sweep_result(call);
 }
 
@@ -320,10 +321,11 @@ static PyObject *core_sweep(PyObject *module, PyObject *args, PyObject *kwargs)
     sweep_call *call = PyMem_Calloc(1, sizeof(sweep_call));
     if (call == NULL) return PyErr_NoMemory();
     call->state = dlab_py_state_of(module);
-    call->card = dlab_py_card_of(call->state, given.model);
-    if (call->card != NULL && wanted_of(call, given.wanted) == 0 && sweep_limits(call, &given) == 0 &&
-        dlab_py_helpers(call->state, given.token, given.progress, &call->sweep.token, &call->away) == 0 &&
-        dlab_py_chooser_open(&call->chooser, &call->sweep, &call->away, given.choices, given.record,
+    call->info = dlab_py_model_info_of(call->state, given.model);
+    if (call->info != NULL && wanted_of(call, given.wanted) == 0 && sweep_limits(call, &given) == 0 &&
+        dlab_py_token_and_progress(call->state, given.token, given.progress, &call->sweep.token,
+                                   &call->gil) == 0 &&
+        dlab_py_chooser_open(&call->chooser, &call->sweep, &call->gil, given.choices, given.record,
                              given.ask) == 0 &&
         sweep_arrays(call, &given) == 0 && sweep_nodes(call, given.host) == 0)
         result = sweep_run(call);

@@ -1,9 +1,10 @@
-/* The search for a schedule that breaks a promise, for Python. */
+/* The search for a schedule that violates an invariant, for Python. */
 #include "binding/search.h"
+#include "engine/containers/rows.h"
 
 enum { WORDS = 256, NEAR_STATES_MAX = 60 };
 
-/* Settings are text by name, as people write them. */
+/* Apply the defaults, then the settings, which are a dict of names and texts. */
 static int read_settings(search_call *call, PyObject *settings)
 {
     dlab_error err = { 0 };
@@ -25,10 +26,10 @@ static int read_settings(search_call *call, PyObject *settings)
 
 static int open_model(search_call *call, const search_args *a)
 {
-    call->params = dlab_py_params(a->params, call->card->params_dtype);
+    call->params = dlab_py_params(a->params, call->info->params_dtype);
     if (call->params == NULL) return -1;
-    if (dlab_py_pool_open(&call->pool, call->state, call->card, a->pool) < 0) return -1;
-    call->search.model = call->card->model;
+    if (dlab_py_pool_open(&call->pool, call->state, call->info, a->pool) < 0) return -1;
+    call->search.model = call->info->model;
     call->search.params = PyArray_DATA(call->params);
     call->search.pool = call->pool.pool;
     return 0;
@@ -40,10 +41,10 @@ int dlab_py_search_open(search_call *call, const search_args *a)
     uint64_t threads = 0, memory_max = 0;
     if (dlab_py_u64(a->key, "key", &s->key) < 0 || dlab_py_u64(a->threads, "threads", &threads) < 0 ||
         dlab_py_u64(a->memory_max, "memory_max", &memory_max) < 0 ||
-        dlab_py_helpers(call->state, a->token, NULL, &s->token, &call->away) < 0)
+        dlab_py_token_and_progress(call->state, a->token, NULL, &s->token, &call->gil) < 0)
         return -1;
-    s->params = call; /* not NULL: none are to be made */
-    if (call->card != NULL && open_model(call, a) < 0) return -1;
+    s->params = call; /* any non-NULL value prevents default parameters */
+    if (call->info != NULL && open_model(call, a) < 0) return -1;
     if (a->replay != NULL && a->replay != Py_None) {
         call->replay = dlab_py_vector(a->replay, NPY_UINT64, "replay");
         if (call->replay == NULL) return -1;
@@ -53,7 +54,7 @@ int dlab_py_search_open(search_call *call, const search_args *a)
     s->threads = (unsigned)threads;
     s->memory_max = (size_t)memory_max;
     s->host = &call->host;
-    call->host = (dlab_host){ dlab_py_poll, &call->away };
+    call->host = (dlab_host){ dlab_py_poll, &call->gil };
     return read_settings(call, a->settings);
 }
 
@@ -63,7 +64,7 @@ typedef struct search_end {
     void *state;
 } search_end;
 
-/* What became of the call: text for every code. */
+/* The name of the violated invariant or property; NULL if none was violated. */
 static const char *broken_text(const dlab_schedule_search *s)
 {
     const int32_t broken = s->found.broken;
@@ -120,7 +121,7 @@ static PyObject *trace_of(search_call *call)
 static PyObject *states_list(const dlab_buffer *states)
 {
     PyObject *list = PyList_New(0);
-    const dlab_near_state *rows = (const dlab_near_state *)(const void *)states->rows;
+    const dlab_near_state *rows = DLAB_ROWS_OF(const dlab_near_state, *states);
     for (size_t i = 0; list != NULL && i < states->count; i++) {
         PyObject *row = Py_BuildValue("(iIi)", rows[i].step, rows[i].distance, rows[i].broken);
         if (row == NULL || PyList_Append(list, row) < 0) Py_CLEAR(list);
@@ -132,7 +133,7 @@ static PyObject *states_list(const dlab_buffer *states)
 static PyObject *edges_list(const dlab_machine *m, const dlab_buffer *edges)
 {
     PyObject *list = PyList_New(0);
-    const dlab_near_edge *rows = (const dlab_near_edge *)(const void *)edges->rows;
+    const dlab_near_edge *rows = DLAB_ROWS_OF(const dlab_near_edge, *edges);
     for (size_t i = 0; list != NULL && i < edges->count; i++) {
         PyObject *words = words_of(m, rows[i].action);
         PyObject *row = words != NULL ? Py_BuildValue("(IIN)", rows[i].from, rows[i].to, words) : NULL;
@@ -169,7 +170,7 @@ static bool keep_state(void *arg, const void *state, dlab_choice action)
     return true;
 }
 
-/* What is possible after a schedule that was given: (choice, words) each. */
+/* (choice, description) of each step that is possible after a replayed schedule. */
 static PyObject *next_of(const dlab_schedule_search *s)
 {
     const dlab_machine *m = s->machine;
@@ -179,13 +180,13 @@ static PyObject *next_of(const dlab_schedule_search *s)
     if (list == NULL || s->replay == NULL || s->found.verdict == DLAB_VERDICT_NO) return list;
     search_end end = { .machine = m, .state = PyMem_Calloc(1, m->size) };
     dlab_choice *options = PyMem_Calloc(m->actions_max, sizeof *options);
-    const bool capacity = end.state != NULL && options != NULL;
-    const bool there = capacity && dlab_replay_schedule(m, dlab_choices_list(&s->found.schedule),
-                                                        s->found.schedule.list.count, keep_state, &end,
-                                                        &replayed, &err) == DLAB_OK;
+    const bool allocated = end.state != NULL && options != NULL;
+    const bool there = allocated && dlab_replay_schedule(m, dlab_choices_list(&s->found.schedule),
+                                                         s->found.schedule.list.count, keep_state, &end,
+                                                         &replayed, &err) == DLAB_OK;
     const uint32_t n = there ? m->actions(m, end.state, options) : 0;
-    if (!capacity) PyErr_NoMemory();
-    if (!capacity) Py_CLEAR(list);
+    if (!allocated) PyErr_NoMemory();
+    if (!allocated) Py_CLEAR(list);
     for (uint32_t i = 0; list != NULL && i < n; i++) {
         PyObject *words = words_of(m, options[i]);
         PyObject *row = words != NULL ? Py_BuildValue("(KN)", (unsigned long long)options[i], words) : NULL;
@@ -232,14 +233,14 @@ PyObject *dlab_py_search_result(search_call *call, int radius)
         (unsigned long long)digest);
 }
 
-/* Who interrupts a search gets what is known so far. */
+/* Run the search. After a KeyboardInterrupt it returns what is known so far. */
 static PyObject *search_run(search_call *call, int radius)
 {
     dlab_error err = { 0 };
-    dlab_py_leave(&call->away);
+    dlab_py_release_gil(&call->gil);
     const int code = dlab_search_schedules(&call->search, &err);
-    dlab_py_back(&call->away);
-    if (call->away.raised) {
+    dlab_py_acquire_gil(&call->gil);
+    if (call->gil.raised) {
         if (code != DLAB_OK || !PyErr_ExceptionMatches(PyExc_KeyboardInterrupt)) return NULL;
         PyErr_Clear();
     }
@@ -259,8 +260,8 @@ static PyObject *core_search(PyObject *module, PyObject *args, PyObject *kwargs)
     search_call *call = PyMem_Calloc(1, sizeof(search_call));
     if (call == NULL) return PyErr_NoMemory();
     call->state = dlab_py_state_of(module);
-    call->card = dlab_py_card_of(call->state, a.model);
-    if (call->card != NULL && dlab_py_search_open(call, &a) == 0) result = search_run(call, a.radius);
+    call->info = dlab_py_model_info_of(call->state, a.model);
+    if (call->info != NULL && dlab_py_search_open(call, &a) == 0) result = search_run(call, a.radius);
     dlab_schedule_search_free(&call->search);
     dlab_py_pool_close(&call->pool);
     Py_XDECREF((PyObject *)call->params);
@@ -269,21 +270,22 @@ static PyObject *core_search(PyObject *module, PyObject *args, PyObject *kwargs)
     return result;
 }
 
-/* What makes a model explorable: (settings that make it small, {bug: settings that find it}), or None. */
+/* For a model that can be searched: (settings that make it small, {bug: settings that find it}). Otherwise
+ * None. */
 static PyObject *core_explorable(PyObject *module, PyObject *args)
 {
     const char *name;
     if (!PyArg_ParseTuple(args, "s:explorable", &name)) return NULL;
-    const dlab_py_card *card = dlab_py_card_of(dlab_py_state_of(module), name);
-    if (card == NULL) return NULL;
-    if (!dlab_model_can_be_explored(card->model)) return Py_NewRef(Py_None);
+    const dlab_py_model_info *info = dlab_py_model_info_of(dlab_py_state_of(module), name);
+    if (info == NULL) return NULL;
+    if (!dlab_model_can_be_explored(info->model)) return Py_NewRef(Py_None);
     PyObject *recipes = PyDict_New();
-    for (const dlab_recipe *r = card->model->recipes; recipes != NULL && r != NULL && r->bug != NULL; r++) {
+    for (const dlab_recipe *r = info->model->recipes; recipes != NULL && r != NULL && r->bug != NULL; r++) {
         PyObject *text = dlab_py_text(r->settings);
         if (text == NULL || PyDict_SetItemString(recipes, r->bug, text) < 0) Py_CLEAR(recipes);
         Py_XDECREF(text);
     }
-    const char *small = card->model->small != NULL ? card->model->small : "";
+    const char *small = info->model->small != NULL ? info->model->small : "";
     return recipes != NULL ? Py_BuildValue("(sN)", small, recipes) : NULL;
 }
 

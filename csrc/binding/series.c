@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* The column of this name, as rows expand; NULL with an exception. */
+/* Find a numeric column by its expanded name, such as latency_p99; NULL with an exception. */
 static const dlab_column *column_named(dlab_py_state *state, const dlab_py_view *view, const char *name)
 {
     const char *names[DLAB_COLUMNS_MAX];
@@ -37,7 +37,8 @@ static int offsets_check(const uint64_t *offsets, npy_intp count, uint64_t rows)
     return 0;
 }
 
-/* Histograms and bools are looked at before C reads them, in a copy that nobody else can change. */
+/* Must the rows be copied? Histograms and bools are validated before C reads them, in a copy that Python
+ * cannot change. */
 static bool needs_copy(const dlab_py_view *view)
 {
     for (int i = 0; i < view->layout.count; i++)

@@ -7,7 +7,7 @@
 #include <distlab/session.h>
 
 typedef struct session_call {
-    dlab_py_away away;
+    dlab_py_gil gil;
     dlab_token *token;
     dlab_session_options options;
     dlab_session_result result;
@@ -17,7 +17,7 @@ static bool poll(void *arg, uint64_t operations)
 {
     session_call *c = arg;
     if (c->token != NULL && atomic_load(&c->token->cancelled) != 0) return true;
-    return dlab_py_poll(&c->away, (size_t)operations);
+    return dlab_py_poll(&c->gil, (size_t)operations);
 }
 
 #define X(code, name, ...) name,
@@ -93,14 +93,14 @@ static PyObject *run(dlab_py_state *state, session_call *c, const dlab_history *
     PyObject *result = NULL;
     c->options.poll = poll;
     c->options.poll_arg = c;
-    dlab_py_leave(&c->away);
+    dlab_py_release_gil(&c->gil);
     const int code = dlab_check_sessions(history, &c->options, &memory, &c->result, &err);
-    dlab_py_back(&c->away);
+    dlab_py_acquire_gil(&c->gil);
     if (code != DLAB_OK) {
-        if (!c->away.raised) (void)dlab_py_raise(state, &err);
+        if (!c->gil.raised) (void)dlab_py_raise(state, &err);
         return NULL;
     }
-    if (!c->away.raised) result = result_of(history, &c->result, c->options.guarantees);
+    if (!c->gil.raised) result = result_of(history, &c->result, c->options.guarantees);
     dlab_session_result_free(&c->result);
     return result;
 }
@@ -121,7 +121,7 @@ static PyObject *core_history_sessions(PyObject *module, PyObject *args, PyObjec
                                      &order, &fail, &initial, &clients, &staleness, &versions, &token, &skip))
         return NULL;
     const dlab_py_history *h = dlab_py_history_of(capsule);
-    if (h == NULL || dlab_py_helpers(state, token, NULL, &c.token, &c.away) < 0) return NULL;
+    if (h == NULL || dlab_py_token_and_progress(state, token, NULL, &c.token, &c.gil) < 0) return NULL;
     c.options = (dlab_session_options){ .guarantees = asked != 0 ? asked : DLAB_ALL_GUARANTEES,
                                         .clients = clients,
                                         .skip_ambiguous = skip != 0,

@@ -1,4 +1,4 @@
-/* The text of a setup, read by the core, as the row and the tables that Python works with. */
+/* Parses the text of a setup, and returns its row of parameters and its tables to Python. */
 #include "binding/binding.h"
 
 #include <distlab/setup.h>
@@ -21,10 +21,10 @@ static PyObject *describe_setup(dlab_py_state *state, const dlab_setup *setup)
 {
     dlab_pool pool;
     const void *row = dlab_setup_params(setup, &pool);
-    const dlab_py_card *card = dlab_py_card_of(state, dlab_setup_model(setup)->name);
-    PyObject *tables = card != NULL ? tables_of(&pool) : NULL;
+    const dlab_py_model_info *info = dlab_py_model_info_of(state, dlab_setup_model(setup)->name);
+    PyObject *tables = info != NULL ? tables_of(&pool) : NULL;
     if (tables == NULL) return NULL;
-    return Py_BuildValue("(sNN)", card->model->name, dlab_py_scalar(card->params_dtype, row), tables);
+    return Py_BuildValue("(sNN)", info->model->name, dlab_py_scalar(info->params_dtype, row), tables);
 }
 
 static PyObject *core_setup(PyObject *module, PyObject *args)

@@ -1,4 +1,4 @@
-/* Statistics of simulation output, number for number as the core computes them. */
+/* The core's statistics of simulation output, for Python. */
 #include "binding/binding.h"
 
 #include <math.h>
@@ -10,7 +10,7 @@ static PyObject *interval(const dlab_interval *v)
     return Py_BuildValue("(ddddL)", v->mean, v->low, v->high, v->se, (long long)v->n);
 }
 
-/* One vector and a confidence. */
+/* Parse the arguments (x, confidence). */
 static PyArrayObject *vector_and_confidence(PyObject *args, double *confidence, const char *format)
 {
     PyObject *x;
@@ -29,9 +29,10 @@ static PyObject *core_mean_interval(PyObject *Py_UNUSED(module), PyObject *args)
     return interval(&v);
 }
 
-/* Two vectors of one length. */
-static PyObject *two(PyObject *args, const char *format, const char *first, const char *second,
-                     dlab_interval (*f)(const double *a, const double *b, size_t n, double confidence))
+/* Parse two vectors of equal length and a confidence, and return the interval that f computes. */
+static PyObject *
+interval_of_two_vectors(PyObject *args, const char *format, const char *first, const char *second,
+                        dlab_interval (*f)(const double *a, const double *b, size_t n, double confidence))
 {
     PyObject *a_in, *b_in, *result = NULL;
     double confidence = 0.95;
@@ -54,12 +55,12 @@ static PyObject *two(PyObject *args, const char *format, const char *first, cons
 
 static PyObject *core_paired_interval(PyObject *Py_UNUSED(module), PyObject *args)
 {
-    return two(args, "OO|d:paired_interval", "a", "b", dlab_paired_interval);
+    return interval_of_two_vectors(args, "OO|d:paired_interval", "a", "b", dlab_paired_interval);
 }
 
 static PyObject *core_ratio_interval(PyObject *Py_UNUSED(module), PyObject *args)
 {
-    return two(args, "OO|d:ratio_interval", "num", "den", dlab_ratio_interval);
+    return interval_of_two_vectors(args, "OO|d:ratio_interval", "num", "den", dlab_ratio_interval);
 }
 
 static PyObject *core_proportion_interval(PyObject *Py_UNUSED(module), PyObject *args)
@@ -108,7 +109,7 @@ static PyObject *core_quantile_interval(PyObject *Py_UNUSED(module), PyObject *a
     if (x == NULL) return NULL;
     const npy_intp n = PyArray_SIZE(x);
     if (PyArray_Sort(x, 0, NPY_QUICKSORT) == 0) {
-        /* NaN values sort to the end: one there means one anywhere. */
+        /* NaN sorts last, so only the last value needs testing. */
         dlab_interval v = { .mean = NAN, .low = NAN, .high = NAN, .se = NAN, .n = n };
         if (n == 0 || !isnan(dlab_py_doubles(x)[n - 1]))
             v = dlab_quantile_interval(dlab_py_doubles(x), (size_t)n, q, confidence);
@@ -144,10 +145,13 @@ static PyObject *core_warmup_cut(PyObject *Py_UNUSED(module), PyObject *args)
 
 static void put(double *to, const dlab_interval *v)
 {
-    to[0] = v->mean, to[1] = v->low, to[2] = v->high, to[3] = v->se;
+    to[0] = v->mean;
+    to[1] = v->low;
+    to[2] = v->high;
+    to[3] = v->se;
 }
 
-/* The answers of a fit, and its forecasts, as the rows of one array. */
+/* The estimates of a fit and its forecasts, as two arrays with the columns mean, low, high and se. */
 static PyObject *answers_of(const dlab_scalability_fit *fit, const dlab_interval *forecast, npy_intp count)
 {
     const dlab_interval *const all[] = { &fit->contention, &fit->coherency, &fit->node_throughput, &fit->peak,

@@ -1,11 +1,11 @@
-/* Values as text and back: defaults, one parameter parsed or written, quantities, names that are near. */
+/* Parameters and quantities as text: defaults, parsing, formatting, and suggestions for misspelt names. */
 #include "binding/binding.h"
 
 #include <string.h>
 
 PyObject *dlab_py_scalar(PyArray_Descr *dtype, const void *value)
 {
-    Py_INCREF((PyObject *)dtype); /* the call takes it */
+    Py_INCREF((PyObject *)dtype); /* stolen by the call */
     PyArrayObject *array = (PyArrayObject *)PyArray_Zeros(0, NULL, dtype, 0);
     if (array != NULL) memcpy(PyArray_DATA(array), value, (size_t)PyArray_ITEMSIZE(array));
     return (PyObject *)array;
@@ -16,7 +16,7 @@ PyObject *dlab_py_with_parts(PyObject *value, const dlab_buffer *parts, dlab_py_
     if (value == NULL) return NULL;
     if (parts->count == 0) return Py_BuildValue("(NO)", value, Py_None);
     const npy_intp count = (npy_intp)parts->count;
-    Py_INCREF((PyObject *)state->part); /* the call takes it */
+    Py_INCREF((PyObject *)state->part); /* stolen by the call */
     PyArrayObject *rows = (PyArrayObject *)PyArray_Zeros(1, &count, state->part, 0);
     if (rows == NULL) {
         Py_DECREF(value);
@@ -26,17 +26,29 @@ PyObject *dlab_py_with_parts(PyObject *value, const dlab_buffer *parts, dlab_py_
     return Py_BuildValue("(NN)", value, rows);
 }
 
+int dlab_py_choice(dlab_py_state *state, const char *what, const char *word, const char *const *names, int n)
+{
+    for (int i = 0; i < n; i++)
+        if (strcmp(names[i], word) == 0) return i;
+    dlab_error err = { 0 };
+    const char *near = dlab_nearest_name(word, names, n);
+    (void)dlab_fail(&err, DLAB_ENAME, "%s '%.60s' is not known%s%s%s", what, word,
+                    near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
+    (void)dlab_py_raise(state, &err);
+    return -1;
+}
+
 static PyObject *core_defaults(PyObject *module, PyObject *args)
 {
     dlab_py_state *state = dlab_py_state_of(module);
     const char *model;
     dlab_error err = { 0 };
     if (!PyArg_ParseTuple(args, "s:defaults", &model)) return NULL;
-    const dlab_py_card *card = dlab_py_card_of(state, model);
-    if (card == NULL) return NULL;
-    Py_INCREF((PyObject *)card->params_dtype); /* the call takes it */
-    PyArrayObject *row = (PyArrayObject *)PyArray_Zeros(0, NULL, card->params_dtype, 0);
-    if (row == NULL || dlab_params_default(card->model, PyArray_DATA(row), &err) == DLAB_OK)
+    const dlab_py_model_info *info = dlab_py_model_info_of(state, model);
+    if (info == NULL) return NULL;
+    Py_INCREF((PyObject *)info->params_dtype); /* stolen by the call */
+    PyArrayObject *row = (PyArrayObject *)PyArray_Zeros(0, NULL, info->params_dtype, 0);
+    if (row == NULL || dlab_params_default(info->model, PyArray_DATA(row), &err) == DLAB_OK)
         return (PyObject *)row;
     Py_DECREF(row);
     return dlab_py_raise(state, &err);
@@ -51,11 +63,11 @@ static PyObject *core_parse(PyObject *module, PyObject *args)
     dlab_error err = { 0 };
     PyObject *result = NULL;
     if (!PyArg_ParseTuple(args, "sss:parse", &model, &name, &text)) return NULL;
-    const dlab_py_card *card = dlab_py_card_of(state, model);
-    const dlab_field *field = card != NULL ? dlab_py_param(state, card, name) : NULL;
+    const dlab_py_model_info *info = dlab_py_model_info_of(state, model);
+    const dlab_field *field = info != NULL ? dlab_py_param(state, info, name) : NULL;
     PyArray_Descr *dtype = field != NULL ? dlab_py_dtype_of_field(state, field) : NULL;
     if (dtype == NULL) return NULL;
-    char *row = PyMem_Calloc(1, card->model->params_size);
+    char *row = PyMem_Calloc(1, info->model->params_size);
     if (row == NULL) return PyErr_NoMemory();
     int code = dlab_field_set_text(field, row, text, &parts, &memory, &err);
     if (code == DLAB_OK && field->type == DLAB_DISTRIBUTION) {
@@ -71,7 +83,7 @@ static PyObject *core_parse(PyObject *module, PyObject *args)
     return result;
 }
 
-/* snprintf-like formatting of any length. */
+/* A field's value as a str of any length. */
 static PyObject *formatted(const dlab_field *field, const void *row, const dlab_pool *pool)
 {
     char few[256];
@@ -94,11 +106,11 @@ static PyObject *core_format(PyObject *module, PyObject *args)
     dlab_error err = { 0 };
     dlab_py_pool pool;
     if (!PyArg_ParseTuple(args, "ssO|O:format", &model, &name, &params_in, &pool_in)) return NULL;
-    const dlab_py_card *card = dlab_py_card_of(state, model);
-    const dlab_field *field = card != NULL ? dlab_py_param(state, card, name) : NULL;
-    PyArrayObject *params = field != NULL ? dlab_py_params(params_in, card->params_dtype) : NULL;
+    const dlab_py_model_info *info = dlab_py_model_info_of(state, model);
+    const dlab_field *field = info != NULL ? dlab_py_param(state, info, name) : NULL;
+    PyArrayObject *params = field != NULL ? dlab_py_params(params_in, info->params_dtype) : NULL;
     if (params == NULL) return NULL;
-    if (dlab_py_pool_open(&pool, state, card, pool_in) == 0) {
+    if (dlab_py_pool_open(&pool, state, info, pool_in) == 0) {
         if (dlab_field_check(field, PyArray_DATA(params), &pool.pool, &err) == DLAB_OK)
             result = formatted(field, PyArray_DATA(params), &pool.pool);
         else (void)dlab_py_raise(state, &err);

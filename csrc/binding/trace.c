@@ -32,7 +32,7 @@ static int convert(dlab_py_state *state, PyArrayObject *array, records *out)
     return 0;
 }
 
-/* 0 or -1 with an exception; then nothing is to be freed. */
+/* Convert trace rows to records. Returns 0, or -1 with an exception and nothing to free. */
 static int records_open(dlab_py_state *state, PyObject *object, records *out)
 {
     static const dlab_table table = DLAB_TRACE_TABLE;
@@ -87,16 +87,16 @@ static PyObject *core_trace_lines(PyObject *module, PyObject *args)
     PyObject *object;
     records r;
     if (!PyArg_ParseTuple(args, "sO:trace_lines", &name, &object)) return NULL;
-    const dlab_py_card *card = dlab_py_card_of(state, name);
-    if (card == NULL) return NULL;
-    if (card->model->trace == NULL) return PyErr_Format(PyExc_ValueError, "%s has no trace", name);
+    const dlab_py_model_info *info = dlab_py_model_info_of(state, name);
+    if (info == NULL) return NULL;
+    if (info->model->trace == NULL) return PyErr_Format(PyExc_ValueError, "%s has no trace", name);
     if (records_open(state, object, &r) < 0) return NULL;
-    PyObject *list = lines_of(card->model->trace, &r);
+    PyObject *list = lines_of(info->model->trace, &r);
     PyMem_Free(r.at);
     return list;
 }
 
-/* Too many numbers are refused by the core before it looks at the array, which is not made then. */
+/* If the result would be too large, no array is made: the core then fails before it writes to it. */
 static PyObject *clocks_of(dlab_py_state *state, const records *r, uint32_t nodes)
 {
     const npy_intp dims[] = { (npy_intp)r->count, (npy_intp)nodes };

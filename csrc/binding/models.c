@@ -1,15 +1,15 @@
 /* Looking models up, and adding them from outside.
  *
- * A card is made when a model is first used, so that importing the package costs nothing, and then lives as
- * long as the module: a running sweep may hold a pointer to it. A model registered again (recompiled in a
- * notebook) gets a new card; the old one is retired, not freed. */
+ * A model's dlab_py_model_info is built when the model is first used, so that importing the package costs
+ * nothing. It then lives as long as the module, because a running sweep may point to it. A model that is
+ * registered again (recompiled in a notebook) gets a new one; the old one is retired, not freed. */
 #include "binding/binding.h"
 
 #include <string.h>
 
 #include "engine/protocol/hosted/hosted.h"
 
-static const char *const CARD = "distlab._core.card";
+static const char *const MODEL_INFO = "distlab._core.model_info";
 
 static void view_close(dlab_py_view *view)
 {
@@ -18,21 +18,21 @@ static void view_close(dlab_py_view *view)
     PyMem_Free(view->columns);
 }
 
-static void card_free(dlab_py_card *card)
+static void info_free(dlab_py_model_info *info)
 {
-    if (card == NULL) return;
-    Py_XDECREF((PyObject *)card->params_dtype);
-    view_close(&card->metrics);
-    for (int i = 0; i < DLAB_FIELDS_MAX; i++) Py_XDECREF((PyObject *)card->tables[i]);
+    if (info == NULL) return;
+    Py_XDECREF((PyObject *)info->params_dtype);
+    view_close(&info->metrics);
+    for (int i = 0; i < DLAB_FIELDS_MAX; i++) Py_XDECREF((PyObject *)info->tables[i]);
     for (int i = 0; i < DLAB_TABLES_MAX; i++) {
-        Py_XDECREF((PyObject *)card->outputs[i]);
-        if (card->views[i] != NULL) view_close(card->views[i]);
-        PyMem_Free(card->views[i]);
+        Py_XDECREF((PyObject *)info->outputs[i]);
+        if (info->views[i] != NULL) view_close(info->views[i]);
+        PyMem_Free(info->views[i]);
     }
-    PyMem_Free(card);
+    PyMem_Free(info);
 }
 
-static void card_release(PyObject *capsule) { card_free(PyCapsule_GetPointer(capsule, CARD)); }
+static void info_release(PyObject *capsule) { info_free(PyCapsule_GetPointer(capsule, MODEL_INFO)); }
 
 /* Lay out these fields and expand them to columns; 0, or -1 with an exception. */
 static int view_open(dlab_py_state *state, dlab_py_view *view, const char *name, const dlab_field *fields,
@@ -61,16 +61,16 @@ static int view_open(dlab_py_state *state, dlab_py_view *view, const char *name,
     return view->columns_dtype == NULL ? -1 : 0;
 }
 
-int dlab_py_output(dlab_py_state *state, const dlab_py_card *card, const char *name)
+int dlab_py_output(dlab_py_state *state, const dlab_py_model_info *info, const char *name)
 {
     const char *names[DLAB_TABLES_MAX];
-    for (int k = 0; k < card->output_count; k++) {
-        names[k] = card->model->outputs[k].name;
+    for (int k = 0; k < info->output_count; k++) {
+        names[k] = info->model->outputs[k].name;
         if (strcmp(names[k], name) == 0) return k;
     }
     dlab_error err = { 0 };
-    const char *near = dlab_nearest_name(name, names, card->output_count);
-    (void)dlab_fail(&err, DLAB_ENAME, "%s has no output '%s'%s%s%s", card->model->name, name,
+    const char *near = dlab_nearest_name(name, names, info->output_count);
+    (void)dlab_fail(&err, DLAB_ENAME, "%s has no output '%s'%s%s%s", info->model->name, name,
                     near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
     (void)dlab_py_raise(state, &err);
     return -1;
@@ -83,13 +83,13 @@ bool dlab_py_has_histograms(const dlab_table *table)
     return false;
 }
 
-const dlab_py_view *dlab_py_view_of(dlab_py_state *state, dlab_py_card *card, const char *output)
+const dlab_py_view *dlab_py_view_of(dlab_py_state *state, dlab_py_model_info *info, const char *output)
 {
-    if (output == NULL) return &card->metrics;
-    const int k = dlab_py_output(state, card, output);
+    if (output == NULL) return &info->metrics;
+    const int k = dlab_py_output(state, info, output);
     if (k < 0) return NULL;
-    if (card->views[k] != NULL) return card->views[k];
-    const dlab_table *table = &card->model->outputs[k];
+    if (info->views[k] != NULL) return info->views[k];
+    const dlab_table *table = &info->model->outputs[k];
     dlab_py_view *view = PyMem_Calloc(1, sizeof(dlab_py_view));
     if (view == NULL) {
         PyErr_NoMemory();
@@ -101,57 +101,57 @@ const dlab_py_view *dlab_py_view_of(dlab_py_state *state, dlab_py_card *card, co
         PyMem_Free(view);
         return NULL;
     }
-    return card->views[k] = view;
+    return info->views[k] = view;
 }
 
-static int card_layouts(dlab_py_card *card, dlab_error *err)
+static int info_layouts(dlab_py_model_info *info, dlab_error *err)
 {
-    const dlab_model *model = card->model;
-    if (dlab_layout_init(&card->params, model->params, err)) return err->code;
-    while (model->theory_columns != NULL && model->theory_columns[card->theory_count] != NULL)
-        card->theory_count++;
-    while (model->outputs != NULL && model->outputs[card->output_count].name != NULL) {
-        if (card->output_count >= DLAB_TABLES_MAX)
+    const dlab_model *model = info->model;
+    if (dlab_layout_init(&info->params, model->params, err)) return err->code;
+    while (model->theory_columns != NULL && model->theory_columns[info->theory_count] != NULL)
+        info->theory_count++;
+    while (model->outputs != NULL && model->outputs[info->output_count].name != NULL) {
+        if (info->output_count >= DLAB_TABLES_MAX)
             return dlab_fail(err, DLAB_EINVAL, "%s has more than %d output tables", model->name,
                              DLAB_TABLES_MAX);
-        card->output_count++;
+        info->output_count++;
     }
     return DLAB_OK;
 }
 
-static int card_dtypes(dlab_py_card *card, dlab_py_state *state)
+static int info_dtypes(dlab_py_model_info *info, dlab_py_state *state)
 {
-    const dlab_model *model = card->model;
-    card->params_dtype = dlab_py_dtype_of_layout(state, &card->params, model->params_size);
-    if (card->params_dtype == NULL) return -1;
-    if (view_open(state, &card->metrics, model->name, model->metrics, model->metrics_size) < 0) return -1;
-    for (int i = 0; i < card->params.count; i++) {
-        const dlab_field *field = &card->params.fields[i];
+    const dlab_model *model = info->model;
+    info->params_dtype = dlab_py_dtype_of_layout(state, &info->params, model->params_size);
+    if (info->params_dtype == NULL) return -1;
+    if (view_open(state, &info->metrics, model->name, model->metrics, model->metrics_size) < 0) return -1;
+    for (int i = 0; i < info->params.count; i++) {
+        const dlab_field *field = &info->params.fields[i];
         if (field->type != DLAB_TABLE || field->table == NULL) continue;
-        if ((card->tables[i] = dlab_py_dtype_of_table(state, field->table)) == NULL) return -1;
+        if ((info->tables[i] = dlab_py_dtype_of_table(state, field->table)) == NULL) return -1;
     }
-    for (int i = 0; i < card->output_count; i++)
-        if ((card->outputs[i] = dlab_py_dtype_of_table(state, &model->outputs[i])) == NULL) return -1;
+    for (int i = 0; i < info->output_count; i++)
+        if ((info->outputs[i] = dlab_py_dtype_of_table(state, &model->outputs[i])) == NULL) return -1;
     return 0;
 }
 
-static PyObject *card_make(dlab_py_state *state, const dlab_model *model)
+static PyObject *info_make(dlab_py_state *state, const dlab_model *model)
 {
     dlab_error err = { 0 };
-    dlab_py_card *card = PyMem_Calloc(1, sizeof(dlab_py_card));
-    if (card == NULL) return PyErr_NoMemory();
-    card->model = model;
-    if (card_layouts(card, &err) != DLAB_OK) {
+    dlab_py_model_info *info = PyMem_Calloc(1, sizeof(dlab_py_model_info));
+    if (info == NULL) return PyErr_NoMemory();
+    info->model = model;
+    if (info_layouts(info, &err) != DLAB_OK) {
         (void)dlab_py_raise(state, &err);
-        card_free(card);
+        info_free(info);
         return NULL;
     }
-    PyObject *capsule = card_dtypes(card, state) == 0 ? PyCapsule_New(card, CARD, card_release) : NULL;
-    if (capsule == NULL) card_free(card);
+    PyObject *capsule = info_dtypes(info, state) == 0 ? PyCapsule_New(info, MODEL_INFO, info_release) : NULL;
+    if (capsule == NULL) info_free(info);
     return capsule;
 }
 
-/* As dlab_model_find would say it, with the registered names among those that may be near. */
+/* Raise the error of dlab_model_find, but also consider registered models for "did you mean". */
 static void raise_unknown(dlab_py_state *state, const char *name)
 {
     size_t built_in = 0;
@@ -175,28 +175,28 @@ static void raise_unknown(dlab_py_state *state, const char *name)
     PyMem_Free(names);
 }
 
-dlab_py_card *dlab_py_card_of(dlab_py_state *state, const char *name)
+dlab_py_model_info *dlab_py_model_info_of(dlab_py_state *state, const char *name)
 {
     PyObject *key = PyUnicode_FromString(name);
     if (key == NULL) return NULL;
-    PyObject *capsule = PyDict_GetItemWithError(state->cards, key);
+    PyObject *capsule = PyDict_GetItemWithError(state->infos, key);
     if (capsule == NULL && !PyErr_Occurred()) {
         const dlab_model *hosted = dlab_hosted_descriptor(); /* found by name, but not listed */
         const dlab_model *model = strcmp(name, hosted->name) == 0 ? hosted : dlab_model_find(name, NULL);
-        PyObject *made = model != NULL ? card_make(state, model) : NULL;
+        PyObject *made = model != NULL ? info_make(state, model) : NULL;
         if (model == NULL) raise_unknown(state, name);
-        /* Another thread may have been faster: its card stays. */
-        if (made != NULL) capsule = PyDict_SetDefault(state->cards, key, made);
+        /* If another thread was faster, keep its info. */
+        if (made != NULL) capsule = PyDict_SetDefault(state->infos, key, made);
         Py_XDECREF(made);
     }
     Py_DECREF(key);
-    return capsule != NULL ? PyCapsule_GetPointer(capsule, CARD) : NULL;
+    return capsule != NULL ? PyCapsule_GetPointer(capsule, MODEL_INFO) : NULL;
 }
 
-const dlab_field *dlab_py_param(dlab_py_state *state, const dlab_py_card *card, const char *name)
+const dlab_field *dlab_py_param(dlab_py_state *state, const dlab_py_model_info *info, const char *name)
 {
     dlab_error err = { 0 };
-    const dlab_field *field = dlab_layout_find(&card->params, name, card->model->name, &err);
+    const dlab_field *field = dlab_layout_find(&info->params, name, info->model->name, &err);
     if (field == NULL) (void)dlab_py_raise(state, &err);
     return field;
 }
@@ -207,8 +207,9 @@ const dlab_model **dlab_py_registered(dlab_py_state *state)
     const dlab_model **models = PyMem_Calloc((size_t)count + 1, sizeof(const dlab_model *));
     if (models == NULL) PyErr_NoMemory();
     for (Py_ssize_t i = 0, n = 0; models != NULL && i < count; i++) {
-        PyObject *capsule = PyDict_GetItem(state->cards, PyList_GET_ITEM(state->registered, i));
-        if (capsule != NULL) models[n++] = ((dlab_py_card *)PyCapsule_GetPointer(capsule, CARD))->model;
+        PyObject *capsule = PyDict_GetItem(state->infos, PyList_GET_ITEM(state->registered, i));
+        if (capsule != NULL)
+            models[n++] = ((dlab_py_model_info *)PyCapsule_GetPointer(capsule, MODEL_INFO))->model;
     }
     return models;
 }
@@ -257,13 +258,13 @@ static PyObject *core_register(PyObject *module, PyObject *address)
     const dlab_model *model = (const dlab_model *)(uintptr_t)number;
     if (model_is_good(state, model) < 0 || is_built_in(model->name) < 0) return NULL;
     PyObject *name = PyUnicode_FromString(model->name);
-    PyObject *capsule = name != NULL ? card_make(state, model) : NULL;
+    PyObject *capsule = name != NULL ? info_make(state, model) : NULL;
     if (capsule == NULL) goto failed;
-    PyObject *old = PyDict_GetItemWithError(state->cards, name);
+    PyObject *old = PyDict_GetItemWithError(state->infos, name);
     if (old == NULL && PyErr_Occurred()) goto failed;
     if (old != NULL && PyList_Append(state->retired, old) < 0) goto failed;
     if (old == NULL && PyList_Append(state->registered, name) < 0) goto failed;
-    if (PyDict_SetItem(state->cards, name, capsule) < 0) goto failed;
+    if (PyDict_SetItem(state->infos, name, capsule) < 0) goto failed;
     Py_DECREF(capsule);
     return name;
 failed:
@@ -272,7 +273,7 @@ failed:
     return NULL;
 }
 
-PyMethodDef dlab_py_card_methods[] = {
+PyMethodDef dlab_py_model_methods[] = {
     { "models", core_models, METH_NOARGS, PyDoc_STR("models()\n--\n\nNames of all models.") },
     { "register", core_register, METH_O,
       PyDoc_STR("register(address, /)\n--\n\nAdd a dlab_model at this address (of a loaded library, which "
