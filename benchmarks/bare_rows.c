@@ -1,6 +1,6 @@
 /* The pure run time of the rows of a sweep: the model's own `run` in a loop, and nothing else. No row is
- * checked, all rows write into the same metrics, and the cells of histograms are neither read nor cleared.
- * It is a shared library, so that sweeps.py can hand it the very rows and keys of a sweep. Parameters must
+ * checked, all rows write into the same metrics, and the cells of histograms are neither read nor cleared. It
+ * is a shared library, so that sweeps.py can hand it exactly the rows and keys of a sweep. Parameters must
  * not have tables. */
 #include <string.h>
 

@@ -24,14 +24,14 @@ static inline int by_value(const void *x, const void *y)
     return (a > b) - (a < b);
 }
 
-/* The middle one of some values, which are sorted on the way. */
+/* The median of some values, which are sorted in place. */
 static inline double median(double *values, int count)
 {
     qsort(values, (size_t)count, sizeof *values, by_value);
     return values[count / 2];
 }
 
-/* A figure of a run that failed would be worth nothing: it ends here, with the run's error. */
+/* Exit with the message `why` if `code` is nonzero: the timing of a failed run would be meaningless. */
 static inline void must(int code, const char *why)
 {
     if (code == 0) return;

@@ -1,8 +1,8 @@
 /* The scheduler against the best plain-C structures, in the same run. One hold: take the earliest of n
- * pending events, read its payload, put it back at an exponential distance; "re-arm" moves one random
- * timer as well (the pattern of election timeouts). The limits do the same work with a payload in a slab:
- * a branch-free 4-ary heap and a ladder of buckets for plain holds, an indexed 4-ary heap for re-arming.
- * Usage: hold N HOLDS REARM(0|1) [limit-only name] prints "name ns" for each. */
+ * pending events, read its payload, put it back at an exponential distance; "re-arm" moves one random timer
+ * as well (the pattern of election timeouts). The baselines do the same work with a payload in a slab: a
+ * branch-free 4-ary heap and a ladder of buckets for plain holds, an indexed 4-ary heap for re-arming. Usage:
+ * hold N HOLDS REARM(0|1) [limit-only name] prints "name ns" for each. */
 #include <distlab/random.h>
 #include <distlab/scheduler.h>
 
@@ -92,8 +92,8 @@ static double limit_heap(size_t n, uint64_t holds)
     return took;
 }
 
-/* Buckets of equal width over the nearer part of what is pending, the earliest bucket sorted, the rest in
- * a heap of unsorted entries: tuned by hand for this distribution. */
+/* The ladder has buckets of equal width for the nearer pending events. The earliest bucket is sorted, and
+ * later events are in an unsorted array. It is tuned by hand for this distribution. */
 typedef struct vector {
     entry *at;
     uint32_t count, capacity;

@@ -19,7 +19,8 @@ static void forget_times(dlab_history *history)
     for (size_t k = 1; k < dlab_history_count(history); k++)
         for (size_t at = k; at > 0 && ops[at - 1].process > ops[at].process; at--) {
             const dlab_operation op = ops[at];
-            ops[at] = ops[at - 1], ops[at - 1] = op;
+            ops[at] = ops[at - 1];
+            ops[at - 1] = op;
         }
     for (uint32_t k = 0; k < dlab_history_count(history); k++) {
         ops[k].call = ops[k].called = 2 * k;
@@ -29,7 +30,8 @@ static void forget_times(dlab_history *history)
 
 enum { UNTIMED = DLAB_TRANSACTIONS_REGISTER + 1 }; /* registers, listed client by client */
 
-/* Check some histories of a store that keeps level `made` against level `asked`; -1: against all. */
+/* Generate histories of a store with isolation level `made` and check them for level `asked`, or for all
+ * levels if that is -1. */
 static void row(int kind, int made, int asked, int histories, int64_t transactions, const char *goal)
 {
     const dlab_transaction_generator generator = { .kind =

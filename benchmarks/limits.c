@@ -1,8 +1,8 @@
-/* The plain-C limits that distlab is measured against, in the same run on the same machine: M/M/1 by
- * Lindley's recursion in double with nothing else (no statistics, no budget, no units), one stream,
- * ziggurat exponentials; four repetitions of it side by side; event by event through a generic heap; and rows
- * of these on threads that share an atomic counter. And mean value analysis of closed networks, nothing but
- * the recursion. Usage: limits lindley|heap CUSTOMERS SEED | limits mva POINTS SEED | limits side ROWS SEED |
+/* The plain-C baselines that distlab is measured against, in the same run on the same machine: M/M/1 by
+ * Lindley's recursion in double with nothing else (no statistics, no budget, no units), one stream, ziggurat
+ * exponentials; four repetitions of it side by side; event by event through a generic heap; and rows of these
+ * on threads that share an atomic counter. And mean value analysis of closed networks, nothing but the
+ * recursion. Usage: limits lindley|heap CUSTOMERS SEED | limits mva POINTS SEED | limits side ROWS SEED |
  * limits sweep|heap_sweep ROWS THREADS SEED; prints seconds, processor seconds and a mean. */
 #include <math.h>
 #include <pthread.h>
@@ -175,7 +175,7 @@ typedef struct sweep {
 static void *work(void *arg)
 {
     sweep *s = arg;
-    world *w = make_world(); /* one for all rows of a thread: a row costs its events and no allocation */
+    world *w = make_world(); /* shared by a thread's rows, so that a row allocates nothing */
     int i;
     while ((i = atomic_fetch_add(&s->next, 1)) < s->rows) {
         const double load = load_of(i);
@@ -200,7 +200,7 @@ static double run_sweep(int rows, int threads, uint64_t seed, bool by_events)
     return sum / rows;
 }
 
-/* Mean throughput of networks with three stations: 1 to 50 clients, and 200 times to think. */
+/* Mean throughput of networks with three stations, for 1 to 50 clients and 200 think times. */
 static double mva(uint64_t points)
 {
     const double demand[] = { 0.005, 0.012, 0.009 };

@@ -1,5 +1,5 @@
-/* Processor time, explored states and memory of the linearizability checker on made-up histories, beside
- * the goals:   linearizability [ROUNDS] Each line is the median over rounds of fresh histories; `unknown`
+/* Processor time, explored states and memory of the linearizability checker on generated histories, beside
+ * the goals: linearizability [ROUNDS] Each line is the median over rounds of fresh histories; `unknown`
  * counts histories not decided. */
 #include <stdio.h>
 #include <stdlib.h>

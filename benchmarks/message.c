@@ -89,7 +89,7 @@ int main(int argc, char **argv)
     for (int r = 0; r < rounds; r++) {
         ns[0][r] = event_ns(n);
         ns[1][r] = message_ns(n, 0, false);
-        ns[2][r] = message_ns(n, 1e-12, false); /* drawn, and never lost: a lost token would not come back */
+        ns[2][r] = message_ns(n, 1e-12, false); /* a loss is drawn but never happens */
         ns[3][r] = message_ns(n, 1e-12, true);
     }
     for (int k = 0; k < 4; k++) (void)printf("%s %.2f\n", names[k], median(ns[k], rounds));

@@ -1,7 +1,7 @@
 /* What a row of a model costs at its defaults, in a sweep on one thread. Usage: models MODEL SECONDS prints
  * lines "name value": processor time of a row and of its set-up, in ns; its steps; the bytes that it works
- * in, and those that the sweep keeps of it. Set-up is all but the time from the run's first dlab_step to its
- * end: the row made ready, memory, tables, and histograms opened and packed. */
+ * in, and those that the sweep keeps of it. Set-up is everything outside the time from the run's first
+ * dlab_step to its end: preparing the row, memory and tables, and opening and packing histograms. */
 #include <math.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -20,29 +20,30 @@ typedef struct cost {
     size_t kept_bytes;
 } cost;
 
-/* A model's run has no argument of the caller's. */
-static const dlab_model *subject;
+/* These are global, because a model's run function takes no argument from its caller. */
+static const dlab_model *measured;
 static cost seen;
 static const dlab_ctx *running;
 static double first_step;
 
 static bool note_first_step(void *arg, size_t rows_done)
 {
-    (void)arg, (void)rows_done;
+    (void)arg;
+    (void)rows_done;
     if (running == NULL || first_step != 0) return false;
     first_step = now_s();
     seen.first_steps += running->steps;
     return false;
 }
 
-static int watched_run(const void *params, void *metrics, dlab_ctx *ctx)
+static int instrumented_run(const void *params, void *metrics, dlab_ctx *ctx)
 {
     running = ctx;
     first_step = 0;
     ctx->poll_at = 1;
-    const int code = subject->run(params, metrics, ctx);
+    const int code = measured->run(params, metrics, ctx);
     if (first_step != 0) seen.working_s += now_s() - first_step;
-    running = NULL; /* the sweep also asks between rows */
+    running = NULL; /* the sweep also polls between rows */
     seen.steps += ctx->steps;
     return code;
 }
@@ -62,7 +63,7 @@ static cost swept(const dlab_model *model, size_t rows, double (*clock)(void))
                          .row_count = rows,
                          .reps = rows > 0 ? rows : 1,
                          .threads = 1,
-                         .host = model == subject ? NULL : &host,
+                         .host = model == measured ? NULL : &host,
                          .squeeze = true,
                          .metrics = metrics };
     seen = (cost){ 0 };
@@ -71,18 +72,20 @@ static cost swept(const dlab_model *model, size_t rows, double (*clock)(void))
     seen.seconds = clock() - start;
     seen.kept_bytes = rows * model->metrics_size + sweep.buckets.count * sweep.buckets.row_size;
     dlab_sweep_free(&sweep);
-    free(params), free(metrics), free(keys);
+    free(params);
+    free(metrics);
+    free(keys);
     return seen;
 }
 
-/* Peak resident memory of a process that runs so many rows: pages that were touched, those of code too. */
+/* Peak resident memory of a process that runs `rows` rows. It counts all touched pages, including code. */
 static double resident_bytes(size_t rows)
 {
     struct rusage used;
     int status = 0;
     const pid_t child = fork();
     if (child == 0) {
-        (void)swept(subject, rows, now_s);
+        (void)swept(measured, rows, now_s);
         _exit(0);
     }
     must(child < 0 || wait4(child, &status, 0, &used) != child || status != 0, "the row was not run");
@@ -97,16 +100,17 @@ int main(int argc, char **argv)
 {
     if (argc != 3) return 2;
     for (const dlab_model *const *m = dlab_models; *m != NULL; m++)
-        if (strcmp((*m)->name, argv[1]) == 0) subject = *m;
-    must(subject == NULL, "no model has this name");
+        if (strcmp((*m)->name, argv[1]) == 0) measured = *m;
+    must(measured == NULL, "no model has this name");
     const double working_bytes = resident_bytes(1) - resident_bytes(0);
-    const double fit = atof(argv[2]) / swept(subject, ROWS_MIN, processor_s).seconds * ROWS_MIN;
+    const double fit = atof(argv[2]) / swept(measured, ROWS_MIN, processor_s).seconds * ROWS_MIN;
     const size_t rows = fit < ROWS_MIN ? ROWS_MIN : fit > ROWS_MAX ? ROWS_MAX : (size_t)fit;
-    dlab_model watched = *subject;
-    watched.run = watched_run;
-    const cost plain = swept(subject, rows, processor_s), parts = swept(&watched, rows, now_s);
+    dlab_model instrumented = *measured;
+    instrumented.run = instrumented_run;
+    const cost plain = swept(measured, rows, processor_s), parts = swept(&instrumented, rows, now_s);
     const double ns = plain.seconds / (double)rows * 1e9;
-    /* Where the first charge is for much work, some of that may lie before it. */
+    /* If the first dlab_step charges much work, some of that was done before it, and the set-up time is
+     * unknown. */
     const bool clear = parts.steps > 0 && parts.first_steps <= parts.steps / 10 + 100 * rows;
     (void)printf("ns %.1f\nset_up_ns %.1f\nsteps %.1f\nworking_bytes %.0f\nkept_bytes %zu\n", ns,
                  clear ? ns * (1 - parts.working_s / parts.seconds) : NAN, (double)parts.steps / (double)rows,

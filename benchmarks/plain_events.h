@@ -1,4 +1,4 @@
-/* For plain-C yardsticks: units of time, and a heap of timers. */
+/* Units of time and a heap of timers for the plain-C baselines. */
 #ifndef DISTLAB_BENCHMARKS_PLAIN_EVENTS_H
 #define DISTLAB_BENCHMARKS_PLAIN_EVENTS_H
 #include <stdint.h>
@@ -6,8 +6,8 @@
 #define MS INT64_C(1000000)
 #define SECOND (1000 * MS)
 
-/* A heap of words, the smallest at place 1; place count + 1 holds INT64_MAX, so an empty one is never due.
- * A word is a time in ns, and below it ID_BITS bits that say whose it is. */
+/* A binary heap with the smallest word at index 1. Index count + 1 holds INT64_MAX, so an empty heap is never
+ * due. A word is time_ns << ID_BITS | id. */
 enum { ID_BITS = 12, IDS = 1 << ID_BITS };
 typedef struct timers {
     uint32_t count;

@@ -1,5 +1,5 @@
-/* A histogram for plain-C yardsticks, as fine as distlab's: 128 buckets for every power of two. It leaves
- * out the minimum and the sum of squares. */
+/* A histogram for plain-C baselines, as fine as distlab's: 128 buckets for every power of two. It leaves out
+ * the minimum and the sum of squares. */
 #ifndef DISTLAB_BENCHMARKS_PLAIN_HISTOGRAM_H
 #define DISTLAB_BENCHMARKS_PLAIN_HISTOGRAM_H
 #include <math.h>

@@ -1,4 +1,4 @@
-/* Random numbers for plain-C yardsticks: xoshiro256+, and exponentials once build_ziggurat was called. */
+/* Random numbers for plain-C baselines: xoshiro256+, and exponentials after a call of build_ziggurat. */
 #ifndef DISTLAB_BENCHMARKS_PLAIN_RANDOM_H
 #define DISTLAB_BENCHMARKS_PLAIN_RANDOM_H
 #include <math.h>

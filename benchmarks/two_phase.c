@@ -1,6 +1,6 @@
-/* Every state of two-phase commit, by a search that knows nothing else: the limit for the explorer. Prints
- * the seconds, and the number of different states: two_phase MANAGERS. A state is one word, and so is its
- * place in the table of those that were seen. */
+/* Enumerates the states of two-phase commit with a purpose-built search, as a baseline for the explorer.
+ * Usage: two_phase MANAGERS prints the seconds and the number of distinct states. A state is one word, which
+ * is stored directly in the table of visited states. */
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -24,7 +24,7 @@ typedef struct metrics {
     dlab_histogram latency;
 } metrics;
 
-/* name, description, what detects it, with which parameters */
+/* For each bug: its name, its description, what detects it, and with which parameters. */
 #define BUGS(X)                 \
     X(NONE, "none", "", "", "") \
     X(EAGER, "eager", "Gives up one attempt too early.", "theory.success", "loss=0.5")

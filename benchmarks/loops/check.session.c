@@ -1,7 +1,7 @@
 /* check.session at its defaults: six clients make 5000 operations on five keys at three sites, and three new
- * clients read everything in the end. The history is held against all ten guarantees. Operations take no
- * time, so the number of an operation is also its version, and all writes have one order: causal convergence
- * breaks only where causality does. Pasts are vector clocks.
+ * clients read everything in the end. The history is checked for all ten guarantees. Operations take no time,
+ * so the number of an operation is also its version, and all writes have one order: causal convergence breaks
+ * only where causality does. Pasts are vector clocks.
  *
  * Left out: the witnesses of violations, and the table of verdicts by operation. */
 #include <stdbool.h>
@@ -41,16 +41,16 @@ typedef struct marks {
 
 typedef struct operation {
     int64_t time, shown[SITES];
-    int16_t session, key, write;  /* write: the one that it returned, or itself */
-    int16_t earlier, later, rank; /* writes: among those of the key */
-    int16_t before, after;        /* in its session */
+    int16_t session, key, write;  /* write: the write that a read returned, or the write itself */
+    int16_t earlier, later, rank; /* of a write: its neighbours and rank among the key's writes */
+    int16_t before, after;        /* its neighbours in its session */
     uint16_t broken;
-    marks wrote, read, knew; /* by key, the newest write that its session had made, read and heard of */
+    marks wrote, read, knew; /* by key, the newest write that its session had made, read, or depended on */
 } operation;
 
 typedef struct session {
     int16_t first, last;
-    marks wrote, read, knew, before, causes; /* the last two: of the writers whose values it has read */
+    marks wrote, read, knew, before, causes; /* before, causes: what the writers it read wrote and read */
 } session;
 
 static struct {
@@ -58,14 +58,14 @@ static struct {
     int16_t count, newest[KEYS], ends[KEYS];
     session sessions[SESSIONS];
     histogram staleness, behind;
-    int64_t asked[RULES], broken[RULES], stale, misjudged;
+    int64_t asked[RULES], broken[RULES], stale, disagreements;
 } s;
 static operation op[ALL];
 static marks causal[ALL], alone[ALL], view[ALL]; /* pasts: causal, within the session, in one view */
 
 static uint32_t below(uint32_t n) { return (uint32_t)((next_u64(&s.random) >> 32) * n >> 32); }
 
-/* True if it grew. */
+/* Set a to the elementwise maximum of a and b; true if a changed. */
 static bool join(marks *a, const marks *b)
 {
     const marks old = *a, more = *b;
@@ -73,7 +73,7 @@ static bool join(marks *a, const marks *b)
     return memcmp(a, &old, sizeof old) != 0;
 }
 
-static void hold(operation *x, int rule, bool asked, bool broken)
+static void count_check(operation *x, int rule, bool asked, bool broken)
 {
     s.asked[rule] += asked;
     x->broken |= (uint16_t)(broken << rule);
@@ -86,24 +86,24 @@ static void check_read(int16_t i, session *c)
     const bool back = w < c->read.at[key];
     bool overtaken = false;
     for (int k = 0; k < CLIENTS; k++) overtaken |= w < op[causal[i].at[k]].wrote.at[key];
-    s.misjudged += overtaken != (w < c->knew.at[key]);
-    hold(x, OWN_WRITES, c->wrote.at[key] != 0, w < c->wrote.at[key]);
-    hold(x, MONOTONIC_READS, c->read.at[key] != 0, back);
-    hold(x, MONOTONIC_WRITES, c->before.at[key] != 0, !back && w < c->before.at[key]);
-    hold(x, FOLLOW_READS, c->causes.at[key] != 0, !back && w < c->causes.at[key]);
-    hold(x, PRAM, true, (x->broken & 7) != 0);
-    hold(x, CAUSAL, true, overtaken);
-    hold(x, MEMORY, true, x->broken != 0);
+    s.disagreements += overtaken != (w < c->knew.at[key]);
+    count_check(x, OWN_WRITES, c->wrote.at[key] != 0, w < c->wrote.at[key]);
+    count_check(x, MONOTONIC_READS, c->read.at[key] != 0, back);
+    count_check(x, MONOTONIC_WRITES, c->before.at[key] != 0, !back && w < c->before.at[key]);
+    count_check(x, FOLLOW_READS, c->causes.at[key] != 0, !back && w < c->causes.at[key]);
+    count_check(x, PRAM, true, (x->broken & 7) != 0);
+    count_check(x, CAUSAL, true, overtaken);
+    count_check(x, MEMORY, true, x->broken != 0);
     int16_t next = w != 0 ? op[w].later : s.newest[key];
     while (w == 0 && op[next].earlier != 0) next = op[next].earlier;
     const int64_t age = next != 0 ? x->time - op[next].time : 0;
-    hold(x, BOUNDED, true, age > BOUND);
+    count_check(x, BOUNDED, true, age > BOUND);
     if (i <= OPS) {
         s.stale += next != 0;
         record(&s.staleness, age);
         record(&s.behind, op[s.newest[key]].rank - op[w].rank);
     } else {
-        hold(x, CONVERGED, s.ends[key] != 0, s.ends[key] != 0 && s.ends[key] != w);
+        count_check(x, CONVERGED, s.ends[key] != 0, s.ends[key] != 0 && s.ends[key] != w);
         s.ends[key] = w;
     }
     if (!back) c->read.at[key] = w;
@@ -142,8 +142,9 @@ static void operate(int64_t now, int who, int site, int key, bool writes)
     x->knew = c->knew;
 }
 
-/* One round through the reads of a session: a write of the key in the past of a read comes before the write
- * that it returned, unless it comes after. Gives the first operation whose past has grown. */
+/* One pass through the reads of a session. A write of the same key in a read's past must precede the write
+ * that the read returned; it is a violation if it follows that write. Returns the first operation whose past
+ * has grown. */
 static int order_writes(int who, int rule)
 {
     int changed = ALL;
@@ -208,7 +209,7 @@ int main(int argc, char **argv)
     const double start = processor_s();
     run(seed);
     printf("seconds %.9f\n", processor_s() - start);
-    must(s.misjudged != 0, "vector clocks and the store disagree about causality");
+    must(s.disagreements != 0, "vector clocks and the store disagree about causality");
     printf("writes_follow_reads %.9g\npram %.9g\n", share(FOLLOW_READS), share(PRAM));
     printf("causal %.9g\ncausal_memory %.9g\n", share(CAUSAL), share(MEMORY));
     printf("staleness_mean %.9g\nversions_behind_mean %.9g\n", mean(&s.staleness) * 1e-9, mean(&s.behind));

@@ -1,8 +1,8 @@
 /* messaging.stream_processor at its defaults: 1000 events a second for 130 s on 1000 keys reach one log after
  * an exponential delay. A job counts them in windows of 60 s, which it writes when the watermark, 5 s behind
- * the newest event, passes their end. Its sink is compared with batch counts of the kept events and of all.
- * State and results are arrays by window and key. Nothing crashes, so a checkpoint only counts what
- * changed. */
+ * the newest event, passes their end. Its output is compared with batch counts of all events, and of those
+ * that were not dropped. State and results are arrays by window and key. Nothing crashes, so a checkpoint
+ * only counts what changed. */
 #include <stdbool.h>
 #include <string.h>
 
@@ -82,7 +82,7 @@ static void close_window(int64_t window, int64_t now, bool timed)
     }
 }
 
-/* What the batch runs and the metrics of the input count of an event that meets this watermark. */
+/* Count an event in the batch results and the metrics of the input, given the watermark at its arrival. */
 static void describe(const event *e, int64_t window, int64_t watermark, int64_t last_watermark)
 {
     const int64_t end = (window + 1) * WINDOW;

@@ -3,8 +3,8 @@
  * then begins a new trace; 1 % of the traces are sampled. Clocks are off by up to 5 ms. What is stored of a
  * request is compared with the truth, and its critical path with the true one.
  *
- * Left out: the export queues, which get two spans a second and have room for 2048; trace ids, whose 128 bits
- * do not collide; and draws for what has probability 0. */
+ * Left out: the export queues, which get two spans a second and can hold 2048; trace ids, whose 128 bits do
+ * not collide; and draws for what has probability 0. */
 #include <stdbool.h>
 
 #include "../bench.h"

@@ -32,7 +32,7 @@ static void enter(pipeline *p, int stage)
     if (p->inside[stage]++ == 0) serve_next(p, stage);
 }
 
-/* An item has left a stage, which makes room for one that is held before it, and so on up to the source. */
+/* An item has left a stage. That unblocks an item in the stage before it, and so on up to the source. */
 static void left(pipeline *p, int stage)
 {
     for (;; stage--) {

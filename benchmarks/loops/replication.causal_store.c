@@ -1,7 +1,7 @@
 /* replication.causal_store at its defaults: 100 conversations a second in three sites. A post is copied to
  * the other sites; a user there reads it and two other keys and replies; a user at the third site reads both.
  * Copies carry their dependencies, wait for them, and are confirmed. Users are beside their sites, so their
- * operations are calls. Each read is judged when it happens: linearizability, the four session guarantees,
+ * operations are calls. Each read is checked when it happens: linearizability, the four session guarantees,
  * and causality by vector clocks.
  *
  * Left out: copies that are sent again after a second (a few in a run), time-outs, the witnesses of
@@ -19,7 +19,7 @@ static const int64_t THINK = 50 * MS, WARMUP = 2 * SECOND, END = 20 * SECOND;
 enum { POST, COPY, CONFIRM, BROWSE, REPLY };
 
 typedef struct event {
-    uint16_t kind, site, write, stable; /* stable: so many writes of the sender are everywhere */
+    uint16_t kind, site, write, stable; /* stable: how many of the sender's writes all sites have */
 } event;
 
 typedef struct written {
@@ -36,12 +36,12 @@ typedef struct site {
 } site;
 
 typedef struct user {
-    uint16_t past[LANES], direct[USERS]; /* the last access of each user that it depends on; has read */
+    uint16_t past[LANES], direct[USERS]; /* by user: the last access it depends on, and has read */
     uint16_t depends, context[CONTEXT];
 } user;
 
 typedef struct access {
-    uint16_t user, write, before, writes; /* before: the access to this key before it */
+    uint16_t user, write, before, writes; /* before: the previous access to this key */
 } access;
 
 static struct {
@@ -88,8 +88,9 @@ static uint16_t note(uint16_t who, uint16_t key, uint16_t write, bool writes)
     return s.last_access[key] = s.users[who].past[who] = (uint16_t)s.accesses;
 }
 
-/* A read of `got` against what has happened to its key; then the reader knows what the writer knew. */
-static void check(uint16_t who, uint16_t key, uint16_t got)
+/* Check a read that returned `got` against the history of its key, then add the writer's causal past to the
+ * reader's. */
+static void check_read(uint16_t who, uint16_t key, uint16_t got)
 {
     user *u = &s.users[who];
     const written *x = &w[got];
@@ -118,7 +119,7 @@ static uint16_t read_key(uint16_t who, uint16_t key)
     const site *v = &s.at[who % SITES];
     const uint16_t got = v->cells[key], from = w[got].site;
     user *u = &s.users[who];
-    check(who, key, got);
+    check_read(who, key, got);
     (void)note(who, key, got, false);
     if (got == 0) return 0;
     bool known = w[got].number <= v->stable[from];
@@ -188,7 +189,7 @@ static void react(uint16_t at, uint16_t id)
     }
 }
 
-/* A copy is shown, or waits for the first write that it lacks. */
+/* Make a replicated write visible, or let it wait for its first missing dependency. */
 static void admit(uint16_t at, uint16_t id)
 {
     written *x = &w[id];

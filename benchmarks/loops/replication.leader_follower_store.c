@@ -33,7 +33,7 @@ typedef struct server {
 
 typedef struct session {
     int64_t began;
-    uint32_t key, own, least; /* positions: of its write; of the newest acknowledged one when it read */
+    uint32_t key, own, least; /* log positions of its write, and of the newest acknowledged one */
 } session;
 
 static struct {

@@ -25,7 +25,7 @@ enum {
 #define PATIENCE SECOND
 
 typedef struct cell {
-    int64_t time; /* of the winner: microseconds, and its site below them */
+    int64_t time; /* of the winning write: microseconds * SITES + site */
     uint32_t value, updates, live, writer, known[SITES], key;
 } cell;
 
@@ -52,7 +52,7 @@ typedef struct client {
     uint32_t key;
     bool reads, answered;
 } client;
-/* Changes after .. upto with `count` cells, or without cells the confirmation of those up to `after`. */
+/* The changes after .. upto in `count` cells. Without cells, it confirms the changes up to `after`. */
 typedef struct message {
     int64_t arrival;
     uint32_t from, to, after, upto, first, count;
@@ -149,7 +149,7 @@ static void resend(uint32_t i)
     }
 }
 
-static void check(const cell *c)
+static void check_convergence(const cell *c)
 {
     for (int i = 0; i < SITES; i++) {
         const cell *other = &run.sites[i].cells[c->key];
@@ -170,8 +170,11 @@ static void join(uint32_t i, const cell *other)
     if (fresh == 0) return;
     c->live = (c->live | fresh) & (other->live | ahead);
     c->writer = ahead != 0 ? SITES : other->writer;
-    if (other->time != c->time ? other->time > c->time : other->value > c->value)
-        c->time = other->time, c->value = other->value, c->updates = other->updates;
+    if (other->time != c->time ? other->time > c->time : other->value > c->value) {
+        c->time = other->time;
+        c->value = other->value;
+        c->updates = other->updates;
+    }
     for (uint32_t left = fresh; left != 0; left &= left - 1) {
         const int s = __builtin_ctz(left);
         for (uint32_t *w = &run.missing[key][s][i]; *w != 0 && run.writes[*w].number <= c->known[s];) {
@@ -182,9 +185,11 @@ static void join(uint32_t i, const cell *other)
     }
     if ((fresh & other->live) != 0 && (c->live & (c->live - 1)) != 0)
         for (uint32_t s = 0; s < SITES; s++)
-            if (c->live >> s & 1 && c->known[s] > run.met[key][s])
-                run.met[key][s] = c->known[s], run.conflicts++;
-    check(c);
+            if (c->live >> s & 1 && c->known[s] > run.met[key][s]) {
+                run.met[key][s] = c->known[s];
+                run.conflicts++;
+            }
+    check_convergence(c);
 }
 
 static void deliver(message m)
@@ -199,7 +204,10 @@ static void deliver(message m)
     }
     peer->confirmed = m.after;
     if (peer->sent < m.after) peer->sent = m.after;
-    if (m.upto > m.after && m.upto > peer->resent) peer->resent = peer->sent, peer->sent = m.after;
+    if (m.upto > m.after && m.upto > peer->resent) {
+        peer->resent = peer->sent;
+        peer->sent = m.after;
+    }
     peer->waits = peer->sent > peer->confirmed ? run.now : 0;
     if (peer->waits != 0) resend_later(m.to);
     push(m.to, m.from);
@@ -211,8 +219,12 @@ static void write_key(uint32_t i, uint32_t key)
     cell *c = &s->cells[key];
     const uint32_t w = ++run.written, own = key + 1;
     c->time = run.now / 1000 * SITES + i;
-    c->value = w, c->updates++, c->live = 1u << i, c->writer = i;
-    run.writes[w].time = run.now, run.writes[w].number = ++c->known[i];
+    c->value = w;
+    c->updates++;
+    c->live = 1u << i;
+    c->writer = i;
+    run.writes[w].time = run.now;
+    run.writes[w].number = ++c->known[i];
     run.writes[run.latest[key][i]].next = w;
     run.latest[key][i] = w;
     run.lacking += SITES - 1;
@@ -220,14 +232,16 @@ static void write_key(uint32_t i, uint32_t key)
         s->links[s->links[own].before].after = s->links[own].after;
         s->links[s->links[own].after].before = s->links[own].before;
     }
-    s->links[own].before = s->links[0].before, s->links[own].after = 0, s->links[own].change = ++s->changes;
+    s->links[own].before = s->links[0].before;
+    s->links[own].after = 0;
+    s->links[own].change = ++s->changes;
     s->links[s->links[0].before].after = own;
     s->links[0].before = own;
     for (uint32_t to = 0; to < SITES; to++) {
         if (to != i && run.missing[key][i][to] == 0) run.missing[key][i][to] = w;
         push(i, to);
     }
-    check(c);
+    check_convergence(c);
 }
 
 static void think(uint32_t k) { timers_set(&run.timers, run.now + (int64_t)(198 * MS * unit(&run.r)), k); }

@@ -27,7 +27,7 @@ enum {
     RENEW,
     CRASH
 };
-enum { DNS = USERS, WATCH = DNS + USERS, FAILBACK }; /* timers, behind those of thinking users */
+enum { DNS = USERS, HEALTH_CHECK = DNS + USERS, FAILBACK }; /* timers; lower ids are users' think times */
 #define WARMUP (5 * SECOND)
 #define LOST_AT (60 * SECOND)
 #define DURATION (600 * SECOND)
@@ -92,7 +92,9 @@ static void post(message m, int64_t wait)
 
 static void send(message m, uint32_t kind, uint32_t from, uint32_t to)
 {
-    m.kind = (uint8_t)kind, m.from = (uint8_t)from, m.to = (uint8_t)to;
+    m.kind = (uint8_t)kind;
+    m.from = (uint8_t)from;
+    m.to = (uint8_t)to;
     run.messages++;
     post(m, way[from][to]);
 }
@@ -113,7 +115,10 @@ static void invoke(uint32_t k)
     if (unit(&run.r) < 0.9) key += place_of(k) - key % REGIONS;
     if (key >= KEYS) key -= REGIONS;
     count_down(u);
-    u->begun = run.now, u->least = run.known[key], u->reads = unit(&run.r) < 0.9, u->waits = true;
+    u->begun = run.now;
+    u->least = run.known[key];
+    u->reads = unit(&run.r) < 0.9;
+    u->waits = true;
     run.begun += run.now >= WARMUP;
     send((message){ .via = u->entry, .user = (uint16_t)k, .key = (uint16_t)key, .number = ++u->sequence },
          REQUEST, place_of(k), u->entry);
@@ -124,7 +129,8 @@ static void invoke(uint32_t k)
 static void end_operation(uint32_t k, uint32_t key, int64_t version)
 {
     user *u = &run.users[k];
-    u->waits = false, u->failed = version < 0;
+    u->waits = false;
+    u->failed = version < 0;
     if (!u->reads && version > run.known[key]) run.known[key] = version;
     if (u->failed) {
         run.failed += run.now >= WARMUP;
@@ -136,9 +142,14 @@ static void end_operation(uint32_t k, uint32_t key, int64_t version)
         record(u->reads ? &run.read_latency : &run.write_latency, run.now - u->begun);
     }
     if (u->begun >= LOST_AT && (!u->hit || u->kinds != 0)) {
-        if (u->failed) u->hit = true, u->kinds |= (uint8_t)(1 << u->reads), u->again = 0;
-        else if (u->hit)
-            u->kinds &= (uint8_t) ~(1 << u->reads), u->again = u->again != 0 ? u->again : u->begun;
+        if (u->failed) {
+            u->hit = true;
+            u->kinds |= (uint8_t)(1 << u->reads);
+            u->again = 0;
+        } else if (u->hit) {
+            u->kinds &= (uint8_t) ~(1 << u->reads);
+            u->again = u->again != 0 ? u->again : u->begun;
+        }
     }
     think(k);
 }
@@ -154,7 +165,8 @@ static void take_request(region *g, message m)
 {
     int64_t *cell = &run.cells[m.to][m.key];
     if (m.kind == REQUEST) {
-        g->capacity += CAPACITY * 1e-9 * (double)(run.now - g->filled_at), g->filled_at = run.now;
+        g->capacity += CAPACITY * 1e-9 * (double)(run.now - g->filled_at);
+        g->filled_at = run.now;
         if (g->capacity > CAPACITY) g->capacity = CAPACITY;
         if (g->capacity < 1) {
             run.overloaded += run.now >= WARMUP;
@@ -186,9 +198,13 @@ static void renew(uint32_t i)
 static void catch_up(uint32_t i)
 {
     region *g = &run.regions[i];
-    g->round++, g->awaited = 0;
+    g->round++;
+    g->awaited = 0;
     for (uint32_t to = !g->map.first_up; to < REGIONS; to++)
-        if (to != i) g->awaited++, send((message){ .number = g->round, .map = g->map }, COPY, i, to);
+        if (to != i) {
+            g->awaited++;
+            send((message){ .number = g->round, .map = g->map }, COPY, i, to);
+        }
 }
 
 static void adopt(uint32_t i, map newer)
@@ -213,17 +229,25 @@ static void take_copies(region *g, message m)
         for (int key = 0; key < KEYS; key++) {
             const uint32_t has = (uint32_t)own[key],
                            gone = run.accepted[key] > has ? run.accepted[key] - has : 0;
-            run.lost += gone, run.violations += gone > 0 && m.to == 0, run.accepted[key] = has;
+            run.lost += gone;
+            run.violations += gone > 0 && m.to == 0;
+            run.accepted[key] = has;
         }
     }
-    if (!g->ready) g->ready = true, renew(m.to);
+    if (!g->ready) {
+        g->ready = true;
+        renew(m.to);
+    }
 }
 
-/* The controller tells the regions, and perhaps all users, of a new map. */
+/* The controller sends a new map to all regions except `but`, and with `routes` to all users. */
 static void publish(uint32_t acting, bool routes, uint32_t but)
 {
     run.map.version++;
-    if (acting != run.map.acting) run.map.acting = (uint8_t)acting, run.map.since = run.map.version;
+    if (acting != run.map.acting) {
+        run.map.acting = (uint8_t)acting;
+        run.map.since = run.map.version;
+    }
     for (uint32_t i = 0; i < REGIONS; i++)
         if (i != but) send((message){ .map = run.map }, GRANT, CONTROL, i);
     for (uint16_t k = 0; routes && k < USERS; k++) send((message){ .user = k }, ROUTES, CONTROL, 0);
@@ -260,21 +284,29 @@ static void deliver(message m)
         if (m.number != g->received[m.from] + 1 && g->awaited == 0) catch_up(m.to);
         g->received[m.from] = m.number;
         break;
-    case COPY: adopt(m.to, m.map), run.messages++, send(m, COPIES, m.to, m.from); break;
+    case COPY:
+        adopt(m.to, m.map);
+        run.messages++;
+        send(m, COPIES, m.to, m.from);
+        break;
     case COPIES: take_copies(g, m); break;
     case GRANT:
         if (m.value + 48 * SECOND > g->lease_until) g->lease_until = m.value + 48 * SECOND;
         adopt(m.to, m.map);
         break;
     case RESTART:
-        *g = (region){ .capacity = CAPACITY, .filled_at = run.now }, m.kind = BEAT; /* fall through */
-    case BEAT: renew(m.to), post(m, 3 * SECOND); break;
+        *g = (region){ .capacity = CAPACITY, .filled_at = run.now };
+        m.kind = BEAT; /* fall through */
+    case BEAT:
+        renew(m.to);
+        post(m, 3 * SECOND);
+        break;
     case ROUTES: /* one user in twenty keeps the old address */
         if (m.user % 20 != 9)
             timers_set(&run.timers, run.now + (int64_t)(60 * SECOND * unit(&run.r)), DNS + m.user);
         break;
     case RENEW: take_renewal(m); break;
-    default: g->down = true, post((message){ .kind = RESTART }, 300 * SECOND);
+    default: g->down = true; post((message){ .kind = RESTART }, 300 * SECOND);
     }
 }
 
@@ -282,14 +314,15 @@ static void fire(uint32_t id)
 {
     if (id < DNS) {
         invoke(id);
-    } else if (id < WATCH) {
+    } else if (id < HEALTH_CHECK) {
         if (place_of(id - DNS) == 0) run.users[id - DNS].entry = !run.map.first_up;
-    } else if (id == WATCH) {
+    } else if (id == HEALTH_CHECK) {
         if (run.map.first_up && run.now - run.heard >= 60 * SECOND) {
-            run.map.first_up = false, run.downed = run.map.version + 1u;
+            run.map.first_up = false;
+            run.downed = run.map.version + 1u;
             publish(unit(&run.r) < 0.95, true, REGIONS);
         }
-        timers_set(&run.timers, run.now + 3 * SECOND, WATCH);
+        timers_set(&run.timers, run.now + 3 * SECOND, HEALTH_CHECK);
     } else if (run.map.acting != 0) {
         publish(0, false, REGIONS);
     }
@@ -300,8 +333,9 @@ static double simulate(uint64_t seed)
 {
     memset(&run, 0, sizeof run);
     seed_rng(&run.r, seed);
-    timers_open(&run.timers), timers_open(&run.flight);
-    timers_set(&run.timers, 3 * SECOND, WATCH);
+    timers_open(&run.timers);
+    timers_open(&run.flight);
+    timers_set(&run.timers, 3 * SECOND, HEALTH_CHECK);
     post((message){ .kind = CRASH }, LOST_AT - 1);
     run.map = (map){ .version = 1, .since = 1, .first_up = true };
     for (uint8_t i = 0; i < REGIONS; i++) {
@@ -310,13 +344,17 @@ static double simulate(uint64_t seed)
         };
         post((message){ .kind = BEAT, .to = i }, 0);
     }
-    for (uint32_t k = 0; k < USERS; k++) run.users[k].entry = (uint8_t)place_of(k), think(k);
+    for (uint32_t k = 0; k < USERS; k++) {
+        run.users[k].entry = (uint8_t)place_of(k);
+        think(k);
+    }
     while (run.now < DURATION) {
         const int64_t timer = timers_next(&run.timers), arrival = timers_next(&run.flight);
         const __typeof__(run.deadlines[0]) *d = &run.deadlines[run.deadlines_out % RING];
         run.now = arrival < timer ? arrival : timer;
         if (run.deadlines_out != run.deadlines_in && d->time <= run.now) {
-            run.now = d->time, run.deadlines_out++;
+            run.now = d->time;
+            run.deadlines_out++;
             if (run.users[d->user].waits && run.users[d->user].sequence == d->sequence)
                 end_operation(d->user, 0, -1);
         } else if (arrival < timer) {

@@ -56,7 +56,8 @@ static void place_keys(rng random)
     keys_on[0] += keys_on[POINTS];
 }
 
-/* The nodes with the copies of an arc, one bit each, on the ring of so many nodes; `owner` has the first. */
+/* A bit mask of the nodes that hold the copies of an arc, on the ring of `nodes` nodes. *owner is the first
+ * of them. */
 static unsigned homes(int arc, int nodes, int *owner)
 {
     unsigned set = 0;
