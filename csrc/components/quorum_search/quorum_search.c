@@ -11,7 +11,8 @@
 
 enum { N = DLAB_QUORUM_SEARCH_MAX, SETS = 1 << N, PRICES = 8 };
 
-/* Expressions are made from the parts chosen so far. `least[m][k]`: the sets with at least k of m parts. */
+/* The state of the enumeration. least[m][k] is the family of sets that satisfy at least k of the first m
+ * chosen parts. */
 typedef struct enumerator {
     dlab_quorum_search *s;
     dlab_error *err;
@@ -102,7 +103,7 @@ typedef struct evaluator {
     prices known[PRICES];
     int count, next;
     uint32_t reads[SETS], writes[SETS];
-    double wait[SETS]; /* for the slowest node of a set */
+    double wait[SETS]; /* the reply time of each set's slowest node */
     dlab_capacity c;
 } evaluator;
 

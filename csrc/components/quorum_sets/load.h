@@ -22,7 +22,7 @@ typedef struct dlab_capacity {
     double rate, price[DLAB_QUORUM_NODES_MAX];
     dlab_quorum_use use[DLAB_QUORUM_NODES_MAX];
     int32_t used;
-    uint64_t looked_at; /* quorums, as a measure of work */
+    uint64_t looked_at; /* number of quorums priced, as a measure of work */
 } dlab_capacity;
 
 /* Solve the linear program. Every read_time and write_time must be above 0. */

@@ -152,8 +152,8 @@ const uint32_t *dlab_sets_minimal(const dlab_sets *s, size_t *count, dlab_arena 
     return sets;
 }
 
-/* The probabilities of the 64 sets of the first six places: `p` for any state of the zone that has not ended
- * yet, `z` if all of its nodes are down. */
+/* The probabilities of the 64 sets over the first six places. `p` assumes that the last, unfinished zone is
+ * up, and `z` that it is down. */
 static void weigh_low(const dlab_odds *odds, double *p, double *z)
 {
     p[0] = z[0] = 1;

@@ -69,7 +69,7 @@ size_t dlab_raft_ghost_bytes(const dlab_raft *c)
            c->clients.clients * sizeof(executed);
 }
 
-/* A command is executed at one index only, the same at every server. */
+/* Detect a command that is executed at two different indexes, at the same server or at different ones. */
 void dlab_raft_observe(const dlab_core *core, void *memory, uint32_t node, const dlab_output *o)
 {
     const dlab_raft *c = core->config;
@@ -124,7 +124,7 @@ static inline bool logs_match(const raft *a, const raft *b)
 {
     const dlab_raft_live *u = a->live, *v = b->live;
     uint32_t index = u->last < v->last ? u->last : v->last;
-    /* Mostly the shorter log ends with an entry that both have in their rings. */
+    /* Fast path: usually both logs contain the last entry of the shorter one. */
     const uint32_t place = index & (a->c->log_slots - 1);
     if (index > u->snapshot && index > v->snapshot && index >= u->first && index >= v->first &&
         a->log[place].term == b->log[place].term)

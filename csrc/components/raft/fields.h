@@ -1,5 +1,5 @@
-/* The parameters of the Raft protocol under their public names, with the table of fields that a model
- * splices: DLAB_GROUP(params, raft, dlab_raft_fields). The core reads them from this very struct. */
+/* The parameters of the Raft protocol. A model includes their fields with DLAB_GROUP(params, raft,
+ * dlab_raft_fields), and the core reads this same struct. */
 #ifndef DISTLAB_RAFT_FIELDS_H
 #define DISTLAB_RAFT_FIELDS_H
 #include <distlab/model.h>

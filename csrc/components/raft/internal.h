@@ -40,7 +40,7 @@ typedef struct raft_read_body {
     uint16_t client, key;
 } raft_read_body;
 
-/* Entries applied, and appends sent to one peer, in one step at most. */
+/* The most entries that one step applies, and the most appends that it sends to one peer. */
 enum { RAFT_APPLY_MAX = 64, RAFT_BURST_MAX = 2 };
 
 /* Bodies of messages. */
@@ -106,7 +106,7 @@ static inline uint32_t raft_all_members(const raft *r)
 /* log.c: the log and what is durable. */
 void dlab_raft_put(raft *r, const dlab_raft_entry *entry); /* append at index last + 1 */
 void dlab_raft_truncate(raft *r, uint32_t from);           /* remove the entries from this index on */
-void dlab_raft_find_members(raft *r);                      /* the latest in the log, else the snapshot's */
+void dlab_raft_find_members(raft *r); /* adopt the latest configuration of the log or the snapshot */
 dlab_raft_members dlab_raft_members_at(const raft *r, uint32_t index, uint32_t *found);
 void dlab_raft_set_hard(raft *r, uint32_t term, uint32_t vote);
 void dlab_raft_persist(raft *r);

@@ -1,5 +1,5 @@
-/* See lost.h. The log that is most up to date (the paper, section 5.4.1) holds all that is committed,
- * also where its server does not know that yet. What it lacks will be overwritten on the others. */
+/* See lost.h. The most up-to-date log (the paper, section 5.4.1) holds every committed entry, even if its
+ * server does not know that yet. Entries that it lacks will be overwritten on the other servers. */
 #include "components/raft/lost.h"
 
 #include "components/raft/internal.h"

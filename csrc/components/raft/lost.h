@@ -1,4 +1,4 @@
-/* Which acknowledged writes a Raft cluster has lost, by the memory and the disks of its servers. */
+/* Counting the acknowledged writes that a Raft cluster has lost, from the memory and disks of its servers. */
 #ifndef DISTLAB_RAFT_LOST_H
 #define DISTLAB_RAFT_LOST_H
 #include <distlab/world.h>

@@ -1,6 +1,6 @@
-/* Raft: membership, leadership transfer, and what an operator may ask. One server at a time (thesis 4.1) or
- * any set by a joint configuration (the paper, section 6; left by itself or when told); learners (thesis
- * 4.2.1). */
+/* Raft: membership changes, leadership transfer and other requests of an operator. A change concerns one
+ * server (thesis 4.1), or any set through a joint configuration (the paper, section 6), which the leader
+ * leaves automatically or on request. Learners follow thesis 4.2.1. */
 #include "components/raft/internal.h"
 
 _Static_assert(DLAB_RAFT_SERVERS_MAX <= 16, "a set of servers has 16 bits");

@@ -95,7 +95,7 @@ static bool all_agree(const dlab_raft *c, const dlab_world *w, uint32_t leader)
     return true;
 }
 
-/* How long entries of the leader's own term wait to be committed. */
+/* Record the commit latency of the entries of the leader's own term. */
 static void note_commits(dlab_raft_monitor *x, const dlab_world *w, bool new_leader)
 {
     const uint32_t mask = x->raft->log_slots - 1;
@@ -109,7 +109,7 @@ static void note_commits(dlab_raft_monitor *x, const dlab_world *w, bool new_lea
     }
 }
 
-/* Time with several leaders at once, from the moment that the second one is elected. */
+/* Add up the time with several leaders, from the election of the second one. */
 static void note_rivals(dlab_raft_monitor *x, int64_t now, uint32_t leading)
 {
     if (x->rivals_since >= 0 && !x->over) {
@@ -119,7 +119,7 @@ static void note_rivals(dlab_raft_monitor *x, int64_t now, uint32_t leading)
     x->rivals_since = leading > 1 ? now : -1;
 }
 
-/* The same server leads the same term as before. */
+/* Update the measurements when neither the leader nor its term has changed. */
 static void note_same_leader(dlab_raft_monitor *x, const dlab_world *w)
 {
     if (x->repaired < 0 && all_agree(x->raft, w, x->leader - 1))

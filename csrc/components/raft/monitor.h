@@ -46,7 +46,7 @@ void dlab_raft_monitor_leader(dlab_raft_monitor *monitor, dlab_world *w);
 /* The highest commit index of all servers. */
 uint32_t dlab_raft_commit(const dlab_raft *raft, const dlab_world *w);
 
-/* Measurement ends; all metrics but `lost`, `downtime` and `repair_time` are complete. */
+/* End the measurement. Afterwards all metrics but `lost`, `downtime` and `repair_time` are complete. */
 void dlab_raft_monitor_stop(dlab_raft_monitor *monitor, const dlab_world *w, int64_t now);
 
 /* Count the lost writes at the end of the requested run. Later calls do nothing. */

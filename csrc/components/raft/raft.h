@@ -218,7 +218,7 @@ typedef struct dlab_raft_hard {
 /* A log entry. `version` grows whenever the log is truncated, so that recovery never takes a removed entry
  * for the continuation of the log. */
 typedef struct dlab_raft_entry {
-    uint64_t value; /* of a write; expected << 32 | new of a compare-and-set; members of a change */
+    uint64_t value; /* the value written; for a cas, expected << 32 | new; or a packed configuration */
     uint32_t term, index, version, sequence;
     uint16_t client, key; /* client: node, or DLAB_NO_NODE */
     uint16_t kind, unused;
@@ -239,7 +239,7 @@ typedef struct dlab_raft_peer {
     uint32_t match, next, state, sent_offset; /* sent_offset: of a snapshot */
     uint32_t window_first, window_count, window_bytes;
     uint32_t snapshot_index;
-    bool waits, active; /* waits: a probe is out; active: heard of since the last check */
+    bool waits, active; /* waits: a probe is unanswered; active: it replied since the last quorum check */
     uint32_t round;     /* the latest heartbeat round it has answered */
     int64_t acked_at;   /* leader's clock when that round was sent */
     uint32_t last[DLAB_RAFT_WINDOW_MAX], bytes[DLAB_RAFT_WINDOW_MAX]; /* in flight */

@@ -104,7 +104,8 @@ void dlab_raft_serve_reads(raft *r)
     if (wants_round && raft_leads(r) && is_answered(r, v->round, &silent)) dlab_raft_heartbeat(r);
 }
 
-/* The leader starts a ReadIndex or lease read for a server (itself or a follower). False: it cannot now. */
+/* Start a ReadIndex or lease read at the leader, for itself or a follower. Returns false if that is not
+ * possible yet. */
 static bool begin_read(raft *r, dlab_raft_read *read)
 {
     dlab_raft_live *v = r->live;
@@ -116,7 +117,8 @@ static bool begin_read(raft *r, dlab_raft_read *read)
                       dlab_raft_is_quorum(&v->members, raft_bit(r->me));
     if (sure && settle(r, read)) return true;
     if (!sure) {
-        /* A read that comes while a round is out waits for the next one, and shares it with others. */
+        /* A read that arrives while a round of heartbeats is unanswered waits for the next round, which
+         * serves all such reads. */
         const bool out = v->round > 0 && !quorum_of_round(r, v->round, INT64_MIN);
         if (!out) dlab_raft_heartbeat(r);
         read->round = v->round + (out ? 1 : 0);

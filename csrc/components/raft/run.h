@@ -53,7 +53,7 @@ typedef struct dlab_raft_driver {
     size_t change_count;
     bool calm;               /* faults have ended: the driver leaves the cluster alone */
     uint32_t doomed, behind; /* the leader that is to crash; how many followers already miss entries */
-    bool leader_died;        /* as leader_crash says */
+    bool leader_died;        /* the crash of leader_crash has happened */
     dlab_rng rng;
 } dlab_raft_driver;
 

@@ -15,7 +15,7 @@ void dlab_raft_load_machine(raft *r, const unsigned char *bytes)
 
 uint64_t dlab_raft_read_register(const raft *r, uint32_t key) { return registers(r)[key]; }
 
-/* One command on the registers: its result. */
+/* Execute one command on the registers and return its status. */
 static uint32_t execute(raft *r, const dlab_raft_entry *e, uint64_t *value)
 {
     uint64_t *reg = &registers(r)[e->key];

@@ -108,7 +108,8 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     if (message) {
         take_message(&r, in->message);
         if (r.live->read_count > 0) dlab_raft_serve_reads(&r);
-        if (c->shares_writes && in->message->kind == DLAB_RAFT_COMMAND) return; /* its write waits for more */
+        if (c->shares_writes && in->message->kind == DLAB_RAFT_COMMAND)
+            return; /* group commit: persist later */
     } else if (in->kind == DLAB_ON_TIMER) {
         take_timer(&r, in->timer);
     } else if (in->kind == DLAB_ON_REQUEST) {
@@ -201,8 +202,8 @@ dlab_core dlab_raft_core(const dlab_raft *c)
                         .state_bytes = c->state_bytes,
                         .durable = c->durable,
                         .ghost_bytes = dlab_raft_ghost_bytes(c),
-                        /* Two bursts to each peer, a round of heartbeats, applied entries with their answers,
-                         * reads answered, timers and writes. */
+                        /* Space for two bursts to each peer, a round of heartbeats, applied entries with
+                         * their answers, answered reads, timers and writes. */
                         .outputs_max = 6 * c->servers + 3 * RAFT_APPLY_MAX + DLAB_RAFT_READS_MAX + 32,
                         .bytes_max = 2 * c->servers * RAFT_BURST_MAX * body + 16384,
                         .body_max = body,

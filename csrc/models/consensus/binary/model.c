@@ -335,7 +335,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return dlab_binary_theory(params_, values, ctx);
 }
 
-/* For method=exact: about 1.5 steps for each configuration. Their numbers were measured. */
+/* Estimate the steps of method=exact: about 1.5 for each configuration. The constants were measured. */
 static double search_steps(const params *p)
 {
     const int64_t runs = p->processes - p->crashed;

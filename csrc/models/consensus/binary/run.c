@@ -43,7 +43,7 @@ const dlab_trace_schema dlab_binary_schema = { .messages = DLAB_LABELS(MESSAGES)
                                                .states = DLAB_LABELS(LANES),
                                                .roles = roles };
 
-enum { NOBODY = DLAB_BINARY_MAX, FOLLOWED = 50 /* rounds after the first decision */ };
+enum { NOBODY = DLAB_BINARY_MAX, FOLLOWED = 50 /* rounds simulated after the first decision */ };
 static const double TIME_MAX = 1e9; /* s */
 
 typedef struct trace_entry {

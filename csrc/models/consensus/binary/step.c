@@ -97,7 +97,7 @@ static void end_proposals(const dlab_binary *c, dlab_binary_state *s, uint32_t i
     say(c, s, i, DLAB_REPORT, next);
 }
 
-/* Forget the rounds and reports that every process has left. */
+/* Discard the rounds and reports that every process has finished, and renumber the remaining rounds. */
 static void forget(const dlab_binary *c, dlab_binary_state *s)
 {
     uint32_t slowest = DLAB_BINARY_ROUNDS, reporting = 0;

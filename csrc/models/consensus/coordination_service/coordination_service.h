@@ -128,7 +128,7 @@ enum {
 enum {
     DLAB_COORDINATION_SERVICE_LOCK = 1, /* contenders for a lock or for leadership */
     DLAB_COORDINATION_SERVICE_DATA,     /* the value that clients read and write */
-    DLAB_COORDINATION_SERVICE_BARRIER,  /* who has arrived, in odd and even rounds */
+    DLAB_COORDINATION_SERVICE_BARRIER,  /* arrivals at the barrier; alternate rounds use the next one */
     DLAB_COORDINATION_SERVICE_BARRIER_EVEN,
     DLAB_COORDINATION_SERVICE_READY, /* rounds that everybody has reached */
     DLAB_COORDINATION_SERVICE_LEFT,  /* two keys that change together */
@@ -238,8 +238,8 @@ typedef struct dlab_coordination_service {
     uint32_t live_offset, client_offset;
 } dlab_coordination_service;
 
-/* The service of these parameters with `servers` servers, `clients` clients that begin at `start` s, and a
- * planted bug. It keeps pointers to itself, so it must not be moved. */
+/* Set up a service with `servers` servers, `clients` clients that begin at `start` seconds, and a planted
+ * bug. It points into itself, so it must not be moved. */
 void dlab_coordination_service_open(dlab_coordination_service *k, const dlab_coordination_service_params *p,
                                     uint32_t servers, uint32_t clients, double start, int32_t bug);
 dlab_core dlab_coordination_service_core(const dlab_coordination_service *k);

@@ -143,7 +143,7 @@ static void begin_round(client_context *x)
 {
     dlab_coordination_service_client *s = x->s;
     if (!writes(x) && dlab_coordination_service_watchers(x->k, x->me - x->k->raft.servers) == 0) {
-        s->phase = DLAB_COORDINATION_SERVICE_DONE; /* nobody watches here */
+        s->phase = DLAB_COORDINATION_SERVICE_DONE; /* this client represents no watcher */
         return;
     }
     if (!s->wants && !(recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG))

@@ -35,8 +35,8 @@ static void serve_read(server_context *x, uint32_t client)
     const uint32_t name = (uint32_t)l->value, watch = watch_of(l->value);
     const uint64_t value =
         dlab_coordination_service_read(x->k, x->tree, l->kind, l->directory, name, &body.modified);
-    /* As in ZooKeeper, reading a node that is not there leaves no watch; the barrier asks whether its node
-     * exists, which does. */
+    /* As in ZooKeeper, reading a missing node sets no watch. The exceptions are the barrier's ready node and
+     * the shared value, whose creation clients wait for. */
     const bool sets = watch != 0 && (body.modified != 0 || l->directory == DLAB_COORDINATION_SERVICE_READY ||
                                      l->directory == DLAB_COORDINATION_SERVICE_DATA);
     /* A delayed request must not restore a watch that has been replaced or has fired. */
@@ -169,7 +169,7 @@ static void take_ask(server_context *x, const dlab_message *m)
         return;
     }
     const dlab_raft_session *s = dlab_raft_session_of(&x->k->raft, x->state, client);
-    if (s->sequence == message_sequence(m)) { /* it was executed, and the reply is lost */
+    if (s->sequence == message_sequence(m)) { /* a retry of an executed command */
         const dlab_raft_command result = { .client = m->from, .status = (uint16_t)s->result };
         dlab_coordination_service_answer(&x->k->raft, x->me, x->state, &result, message_sequence(m), s->value,
                                          x->out);

@@ -49,7 +49,7 @@ static void theory_of_watchers(const dlab_coordination_service_model_params *p, 
     const double time = dlab_coordination_service_duration(p, ctx->pool) - p->warmup,
                  busy = k->notify_time * all / servers;
     const double changes = ceil(time / k->interval - 1e-9);
-    /* First reads of etcd's followers can take longer than the first change. */
+    /* Several etcd servers are excluded, because a first read at a follower can outlast the first change. */
     if (clients < 1 || isfinite(k->poll_interval) || busy + trip > k->interval ||
         (changes - 1) * k->interval + busy + trip > time || (etcd && p->nodes > 1))
         return;
@@ -99,7 +99,8 @@ int dlab_coordination_service_theory(const dlab_coordination_service_model_param
     if (!calm || !fits) return DLAB_OK;
     if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_LOCK) values[0] = n - 1;
     if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK) values[0] = pairs;
-    /* Reads at etcd's followers take longer than at its leader: the tries of a counter fall out of step. */
+    /* Reads take longer at etcd's followers than at its leader, so the clients of a counter lose their
+     * synchrony. */
     const bool in_step = k->system != DLAB_COORDINATION_SERVICE_ETCD || p->nodes == 1;
     if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ||
         (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CAS && in_step))

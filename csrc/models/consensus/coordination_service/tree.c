@@ -115,7 +115,7 @@ static uint32_t open_session(server_context *x, const dlab_raft_entry *e, uint32
     const uint32_t client = e->client - x->k->raft.servers;
     const uint32_t place = dlab_coordination_service_session_slot(x->tree, client, 0);
     if (place == DLAB_COORDINATION_SERVICE_SESSIONS || x->tree->alarm)
-        return DLAB_RAFT_RESULT_FAILED; /* until an old one has ended */
+        return DLAB_RAFT_RESULT_FAILED; /* no free session slot, or no space */
     coordination_sessions(x->tree)[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = *value = e->index;
     x->heard[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = 0;
     return DLAB_RAFT_RESULT_OK;

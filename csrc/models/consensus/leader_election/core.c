@@ -190,7 +190,7 @@ dlab_core dlab_leader_election_core(const dlab_leader_election *e)
                         .nodes = e->nodes + store,
                         .timers = DLAB_LEADER_ELECTION_TIMER_COUNT,
                         .state_bytes = node > more ? node : more,
-                        .outputs_max = e->nodes + 8, /* one message to each, and what goes with it */
+                        .outputs_max = e->nodes + 8, /* a message to each node, plus timers and applies */
                         .schema = &dlab_leader_election_schema,
                         .step = step,
                         .check = e->p.algorithm == DLAB_LEADER_ELECTION_LEASE ? check_one_leader : NULL,

@@ -114,8 +114,8 @@ enum {
 
 enum { DLAB_LEADER_ELECTION_NODES_MAX = 512 };
 
-/* Parameters of the algorithms, as a model holds them: DLAB_GROUP(params, election,
- * dlab_leader_election_fields). The core reads them from this very struct. */
+/* The parameters of the algorithms. A model includes their fields with DLAB_GROUP(params, election,
+ * dlab_leader_election_fields), and the core reads this same struct. */
 typedef struct dlab_leader_election_params {
     int32_t algorithm;
     double timeout, ttl, renew; /* s */

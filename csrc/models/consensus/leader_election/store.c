@@ -129,7 +129,8 @@ static void grant(const dlab_leader_election *e, dlab_leader_election_store *s, 
     count_down(e, s, now, out);
 }
 
-/* A lease is granted again to whoever holds it; a lock belongs to a session, which a restart ends. */
+/* Handle a request. A lease is granted again to its holder. A lock is not, because the request shows that the
+ * holder's session has ended. */
 static void asked(const dlab_leader_election *e, dlab_leader_election_store *s, const dlab_input *in,
                   dlab_outputs *out)
 {

@@ -1,4 +1,4 @@
-/* What is known exactly about an election. */
+/* Closed forms of an election. */
 #ifndef DISTLAB_CONSENSUS_LEADER_ELECTION_THEORY_H
 #define DISTLAB_CONSENSUS_LEADER_ELECTION_THEORY_H
 #include "models/consensus/leader_election/run.h"

@@ -177,7 +177,7 @@ static void take_message(const step_context *t, const dlab_message *m)
     }
 }
 
-/* No answer came, or the lock was taken. A write without an answer may still arrive: it is not repeated. */
+/* Retry after a timeout or a refusal. An unanswered write is not repeated, because it may still arrive. */
 static void retry(const step_context *t)
 {
     switch (t->c->phase) {

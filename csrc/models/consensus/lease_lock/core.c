@@ -109,7 +109,7 @@ static void observe(const dlab_core *core, void *ghost, uint32_t node, const dla
     }
 }
 
-/* Each violation counts once. */
+/* Return the invariant that the last event violated, or -1, and clear it so that it counts once. */
 static int take_violation(const dlab_core *core, const dlab_view *view)
 {
     dlab_lease_lock_ghost *g = view->ghost;

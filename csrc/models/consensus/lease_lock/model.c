@@ -91,7 +91,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     dlab_lease_lock_driver_step(((const core_config *)core->config)->driver, node, state, in, out);
 }
 
-/* The resource is further away than the stores. */
+/* Give the links of the resource their own delay. */
 static int begin(void *arg, dlab_world *w)
 {
     const dlab_lease_lock_driver *d = arg;

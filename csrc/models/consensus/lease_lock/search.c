@@ -15,7 +15,8 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
     }
 }
 
-/* Who holds the lock, how far each client is, what the resource has seen. */
+/* A coarse hash of a node that guides the search: a store's owner, a client's phase, or the resource's
+ * version. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
     const dlab_lease_lock *l = core->config;
@@ -39,8 +40,8 @@ void dlab_lease_lock_search_target_open(dlab_lease_lock_search_target *s, const 
                         .age = age,
                         .outline = outline };
     const uint32_t stores = lock->stores, all = dlab_lease_lock_resource(lock);
-    /* Only a store that ends leases by its wall clock reads it: for others, setting it multiplies the states
-     * and changes nothing. */
+    /* Setting a clock is offered only if leases expire by the wall clock. Otherwise it would only multiply
+     * the states. */
     const uint32_t first = lock->expires_on_wall_clock ? 0 : stores;
     for (uint32_t node = first; node < all && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; node++)
         s->requests[s->target.request_count++] =

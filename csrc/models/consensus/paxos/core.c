@@ -108,8 +108,9 @@ static int check_agreement(const dlab_core *core, const dlab_view *view)
     return ((const agreement_ghost *)view->ghost)->disagree != 0 ? DLAB_PAXOS_BROKEN_AGREEMENT : -1;
 }
 
-/* Most outputs of a step, and bytes of their bodies. A new leader sends every entry to each acceptor, and
- * again with its first heartbeat. In CASPaxos one operation ends and the next one begins. */
+/* The most outputs of one step; `bytes` receives the most bytes of their bodies. A new leader sends every
+ * entry to each acceptor, and again with its first heartbeat. In CASPaxos a step can end one operation and
+ * begin the next. */
 static uint32_t most_outputs(const dlab_paxos_group *c, uint32_t *bytes)
 {
     const uint32_t acceptors = (uint32_t)c->p.acceptors, servers = c->clients.servers;

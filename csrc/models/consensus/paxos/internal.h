@@ -35,7 +35,7 @@ static inline uint32_t paxos_bit(const dlab_paxos_group *c, uint32_t node)
     return UINT32_C(1) << (node - (uint32_t)c->p.proposers);
 }
 
-/* Votes after which a proposer takes its value as chosen. */
+/* The number of votes after which a proposer regards its value as chosen. */
 static inline int64_t paxos_needed(const dlab_paxos_group *c)
 {
     return c->p.phase2_quorum - (c->bug == DLAB_PAXOS_QUORUM_TOO_SMALL);

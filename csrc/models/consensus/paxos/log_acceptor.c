@@ -91,7 +91,8 @@ static void renew_lease(const log_step_context *t, const dlab_message *m)
 void dlab_paxos_log_acceptor_step(const log_step_context *t)
 {
     const dlab_message *m = t->in->message;
-    if (t->in->kind == DLAB_ON_START && t->in->restarted && t->c->p.lease > 0) /* it may have granted one */
+    if (t->in->kind == DLAB_ON_START && t->in->restarted &&
+        t->c->p.lease > 0) /* it may have granted a lease */
         t->live->until = t->in->now + dlab_ns(t->c->p.lease);
     if (t->in->kind != DLAB_ON_MESSAGE) return;
     switch (m->kind) {

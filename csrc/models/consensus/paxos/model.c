@@ -240,7 +240,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* Each is found breadth first, see docs/search_schedules.md. */
+/* Settings with which a breadth-first search finds each planted bug; see docs/search_schedules.md. */
 static const dlab_recipe recipes[] = {
     { "forget_promise", "strategy=breadth_first operations=2 timeouts=0" },
     { "adopt_own_value", "strategy=breadth_first operations=2 timeouts=0" },

@@ -13,14 +13,14 @@
 
 /* The content of a register is `value` and `done`, which holds each client's last operation as sequence * 2 +
  * failed. These two members end each struct below and take content_bytes together. */
-typedef struct cell { /* of an acceptor, for each register */
+typedef struct cell { /* an acceptor's state of one register */
     uint32_t promised, voted;
     uint64_t value;
     uint32_t done[];
 } cell;
 
 enum { IDLE = PAXOS_IDLE, IN_LINE = PAXOS_DONE };
-typedef struct attempt { /* of a proposer, for each client */
+typedef struct attempt { /* a proposer's operation for one client */
     uint64_t argument;
     uint32_t sequence, phase, ballot, heard, voted;
     uint16_t key, kind;
@@ -35,8 +35,8 @@ typedef struct register_body { /* the body of every message between proposers an
     uint32_t done[];
 } register_body;
 
-typedef struct register_lead { /* of a proposer, for each register, if one round trip can be enough */
-    uint32_t ballot, next;     /* its last accept, and the ballot that this one asked a promise for */
+typedef struct register_lead { /* a proposer's state of one register, with one_round_trip */
+    uint32_t ballot, next;     /* the ballot of its last accept, and the next ballot that it named */
     uint32_t heard, unused;
     uint64_t value;
     uint32_t done[];
@@ -77,7 +77,7 @@ static register_lead *lead_of(const register_context *t, uint32_t key)
     return (register_lead *)(void *)(t->state + t->c->durable + attempts + key * lead_bytes(t->c));
 }
 
-/* A message about the register of an operation, with its content if it has one. */
+/* Send a message about a register, with the register's content unless `content` is NULL. */
 static void send(const register_context *t, uint32_t to, unsigned kind, uint32_t ballot, uint64_t b,
                  const register_body *head, const uint64_t *content)
 {
@@ -133,7 +133,8 @@ static uint32_t new_ballot(const register_context *t)
     return known[0];
 }
 
-/* The ballot for which this accept asks a promise; 0: none. */
+/* With one_round_trip, reserve the next ballot, for which this accept requests a promise. Otherwise return
+ * 0. */
 static uint32_t next_of(const register_context *t, const attempt *s)
 {
     if (!t->c->p.one_round_trip) return 0;

@@ -20,7 +20,8 @@ typedef struct dlab_paxos_tally {
 } dlab_paxos_tally;
 enum { DLAB_PAXOS_TALLIES = 64 }; /* older ballots are forgotten */
 
-/* Who has voted for a value in a ballot: with planted bugs a ballot can have several. */
+/* The acceptors that have voted for one value in a ballot. With a planted bug, a ballot can have several
+ * values. */
 typedef struct dlab_paxos_vote {
     uint32_t ballot, votes;
 } dlab_paxos_vote;

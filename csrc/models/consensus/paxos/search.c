@@ -1,4 +1,5 @@
-/* Paxos for an explorer: each proposer may be asked to propose its value, or each client asks a proposer. */
+/* Paxos as a search target: each proposer may be asked to propose its value, or each client to send an
+ * operation. */
 #include <stdio.h>
 
 #include "models/consensus/paxos/log.h"
@@ -43,7 +44,7 @@ static uint64_t outline_of_clients(const dlab_core *core, uint32_t node, const v
     return (uint64_t)log->ballot << 40 | (uint64_t)v->phase << 32 | log->applied;
 }
 
-/* Acceptors are interchangeable; proposers keep them as bits. */
+/* Renumber the acceptors for symmetry reduction. Only a proposer's set `heard` names them. */
 static void rename_node(const dlab_core *core, uint32_t node, void *state, const uint16_t *to)
 {
     const uint32_t proposers = (uint32_t)((const dlab_paxos_group *)core->config)->p.proposers;

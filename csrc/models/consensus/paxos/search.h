@@ -1,4 +1,4 @@
-/* Paxos for an explorer: distlab/cluster.h. */
+/* Paxos as the target of a schedule search (distlab/cluster.h). */
 #ifndef DISTLAB_CONSENSUS_PAXOS_SEARCH_H
 #define DISTLAB_CONSENSUS_PAXOS_SEARCH_H
 #include <distlab/cluster.h>

@@ -26,7 +26,7 @@ dlab_paxos_theory dlab_paxos_theory_of(const dlab_paxos_params *p, double stagge
                                        double duration)
 {
     const dlab_paxos_theory unknown = { NAN, NAN, NAN };
-    const double last = stagger * (double)(p->proposers - 1); /* starts at that time */
+    const double last = stagger * (double)(p->proposers - 1); /* start of the last proposer */
     if (p->timeout <= 4 * delay || duration <= last + 4 * delay || !(delay > 0)) return unknown;
     /* A client asks the leader, and the leader the acceptors. */
     if (p->protocol == DLAB_PAXOS_MULTI)

@@ -31,7 +31,7 @@ typedef struct simulation {
     size_t n;
     int64_t t, region_delay;
     trip_sampler write, read;
-    block *stored, *seen, *latest; /* W + A; R + S; W - R: each by replica */
+    block *stored, *seen, *latest; /* by replica: write round trip W + A; read round trip R + S; W - R */
     block scratch, home;
     dlab_histogram **write_latency, **read_latency; /* by w and by r; NULL: not requested */
     tally *tallies;

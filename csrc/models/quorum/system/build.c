@@ -1,4 +1,5 @@
-/* From parameters to families of quorums, and what these say about zones and latency. See system.h. */
+/* Building the families of quorums from the parameters, and computing their zone resilience and latency. See
+ * system.h. */
 #include <math.h>
 
 #include "models/quorum/system/internal.h"
@@ -99,7 +100,7 @@ static int form_grid(const dlab_quorum *q, dlab_formula *f, int operation, dlab_
     return f->pushed == 1 ? DLAB_OK : dlab_formula_gate(f, 0, 2, err);
 }
 
-/* Two of three: the node, a quorum below its left child, and one below its right child. */
+/* A tree quorum needs two of three: the node, a quorum of its left subtree, and one of its right subtree. */
 static int form_tree(const dlab_quorum *q, dlab_formula *f, int32_t node, dlab_error *err)
 {
     const int32_t mark = f->pushed;

@@ -6,7 +6,8 @@
  * until somebody knows the outcome, or until all nodes turn out to have restarted without one. */
 #include "models/transactions/atomic_commit/internal.h"
 
-/* A backup needs up to two timeouts, so the next one waits that much longer. */
+/* Wait before taking over. A backup needs up to two timeouts, so each participant waits two longer than the
+ * one before it. */
 void dlab_atomic_commit_backup_waits(const step_context *t)
 {
     await(t, FOR_NOTHING, 2 * (int64_t)t->node - 1);

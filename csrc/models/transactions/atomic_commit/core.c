@@ -84,7 +84,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
         if (in->kind == DLAB_ON_START) restart(&t);
         recover(&t, participant);
     } else if (in->kind == DLAB_ON_PERSISTED && in->status != DLAB_DISK_OK) {
-        dlab_die(out, r->timeout_ns, r->timeout_ns); /* the state is ahead of the disk */
+        dlab_die(out, r->timeout_ns, r->timeout_ns); /* the write failed */
     }
 }
 

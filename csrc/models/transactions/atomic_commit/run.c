@@ -128,7 +128,7 @@ static void on_restart(commit_run *s, uint32_t node, const dlab_atomic_commit_re
         if (dlab_atomic_commit_is_decided(records[id].state)) on_apply(s, node, records[id].state, id);
 }
 
-/* The step of the protocol, with faults and counters around it. */
+/* Run the protocol's step, inject faults into its outputs, and count its forced writes. */
 static void step_with_faults(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
                              dlab_outputs *out)
 {

@@ -102,7 +102,7 @@ typedef struct dlab_db_version {
     uint32_t key, writer;
     uint32_t older, newer; /* in its row; an abort takes a version out */
     uint32_t base;         /* the version that it replaced, even if that was rolled back later */
-    uint32_t depth, root;  /* length of the chain of bases, itself included; its first version */
+    uint32_t depth, root;  /* length of its chain of bases, itself included; the chain's first version */
     uint32_t page_older;   /* the version that was committed before it in its page */
     uint32_t readers;      /* first access that read it */
     bool installed;
@@ -110,7 +110,7 @@ typedef struct dlab_db_version {
 
 typedef struct dlab_db_access {
     uint32_t attempt, key, version;
-    uint32_t next, next_reader; /* of the same attempt, of the same version */
+    uint32_t next, next_reader; /* the next access of the same attempt; the next reader of the version */
     uint32_t span;              /* of the range that begins here */
     bool write, in_range;
 } dlab_db_access;
@@ -118,7 +118,7 @@ typedef struct dlab_db_access {
 typedef struct dlab_db_lock {
     uint32_t session, key;
     uint32_t before, behind; /* in the queue of the row: granted locks come first */
-    uint32_t next;           /* of the same session, or free */
+    uint32_t next;           /* the session's previous lock, or the link of the free list */
     bool exclusive, granted;
 } dlab_db_lock;
 
@@ -162,7 +162,7 @@ typedef struct dlab_db {
     DLAB_POOL(dlab_db_lock) locks;
     uint32_t places, searches; /* numbers of starts and ends of attempts, and of graph searches */
     int64_t central;
-    uint32_t *stack;              /* of a search among sessions */
+    uint32_t *stack;              /* for searches of the wait-for graph */
     DLAB_RING(uint32_t) notified; /* sessions that were granted a lock or wounded; each at most once */
     dlab_ratio false_aborts, stale_fraction;
 } dlab_db;

@@ -82,7 +82,7 @@ static void set_links(saga_run *e)
         if (!f->striking || (OF_LINKS >> f->blow.kind & 1) == 0) continue;
         if (dlab_step(e->ctx, nodes * nodes / 8)) return;
         dlab_blow fault = f->blow;
-        if (fault.kind == DLAB_FAULT_GRAY) fault.kind = DLAB_FAULT_DEGRADE; /* of the same links */
+        if (fault.kind == DLAB_FAULT_GRAY) fault.kind = DLAB_FAULT_DEGRADE; /* which affects the same links */
         for (uint32_t k = 0; k < nodes * nodes; k++)
             if (dlab_fault_affects(&fault, k / nodes, k % nodes))
                 worsen(&e->links[k], &e->outages.rows[f->row]);

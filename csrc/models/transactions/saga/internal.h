@@ -157,7 +157,7 @@ void dlab_saga_caller_event(saga_run *e, const dlab_event *event);
 
 /* Add a record to the trace. A send gets a new message id, which is returned. */
 uint32_t dlab_saga_trace(saga_run *e, dlab_trace_row item);
-/* Measure an output of the rules that is no message and no timer. */
+/* Measure an output of the rules that is neither a message nor a timer. */
 void dlab_saga_observe(saga_run *e, uint32_t n, saga_output out);
 /* Close the intervals of the table `progress` that end by this time. */
 void dlab_saga_advance(saga_run *e, int64_t time_ns);

@@ -295,7 +295,7 @@ static bool waits(saga_run *e, const dlab_event *event)
     return dlab_saga_holds(e, message ? receiver(e, event_message(event)) : CENTRE, event);
 }
 
-/* The run ends when nothing but faults is pending, and nothing waits for the end of one. */
+/* Handle events until only faults are pending and no event waits for the end of one. */
 static void simulate(saga_run *e)
 {
     dlab_event event;

@@ -79,7 +79,8 @@ static void outcomes(const dlab_saga_params *p, const dlab_pool *pool, double *v
     v[SUCCESS] = reached;
     if (p->cycle == 0 || central) return;
 
-    /* The laps of a cycle are geometric. The limit on events must be out of their reach. */
+    /* The number of laps of a cycle is geometric. The formula holds if event_limit is almost never
+     * reached. */
     const double lap = dlab_saga_steps(p) - (double)p->cycle + 1, g = p->cycle_probability;
     const double laps_max = floor((double)(p->event_limit - dlab_saga_steps(p)) / lap);
     if (p->loss > 0 || dlab_pow(g, laps_max) > NEGLIGIBLE) v[MESSAGES] = NAN;
