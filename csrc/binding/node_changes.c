@@ -10,7 +10,7 @@
 
 #include "engine/containers/rows.h"
 
-static const char *const CHANGES = "distlab._core.ledger";
+static const char *const CHANGES = "distlab._core.change_tracker";
 enum { DEPTH_MAX = 64, BLOCK = 256 };
 
 typedef struct mark {
@@ -97,10 +97,10 @@ static bool holds(const mark *m)
     return PyList_GET_SIZE(m->object) == count && common(m->object, m->items) == count;
 }
 
-static PyObject *core_changes_look(PyObject *Py_UNUSED(module), PyObject *args)
+static PyObject *core_unchanged_prefix(PyObject *Py_UNUSED(module), PyObject *args)
 {
     PyObject *capsule, *list;
-    if (!PyArg_ParseTuple(args, "OO!:ledger_look", &capsule, &PyList_Type, &list)) return NULL;
+    if (!PyArg_ParseTuple(args, "OO!:unchanged_prefix", &capsule, &PyList_Type, &list)) return NULL;
     changes *tracker = PyCapsule_GetPointer(capsule, CHANGES);
     if (tracker == NULL) return NULL;
     Py_ssize_t same = common(list, tracker->items);
@@ -118,7 +118,7 @@ static PyObject *core_changes_look(PyObject *Py_UNUSED(module), PyObject *args)
     return PyLong_FromSsize_t(same);
 }
 
-static PyObject *core_changes(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(ignored))
+static PyObject *core_change_tracker(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(ignored))
 {
     changes *tracker = PyMem_Calloc(1, sizeof *tracker);
     if (tracker == NULL) return PyErr_NoMemory();
@@ -129,9 +129,10 @@ static PyObject *core_changes(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(i
 }
 
 PyMethodDef dlab_py_changes_methods[] = {
-    { "ledger", core_changes, METH_NOARGS, PyDoc_STR("ledger()\n--\n\nAn empty ledger, for ledger_look.") },
-    { "ledger_look", core_changes_look, METH_VARARGS,
-      PyDoc_STR("ledger_look(ledger, items, /)\n--\n\n"
-                "How many leading items of a list have certainly not changed since the last look.") },
+    { "change_tracker", core_change_tracker, METH_NOARGS,
+      PyDoc_STR("change_tracker()\n--\n\nAn empty tracker of changes, for unchanged_prefix.") },
+    { "unchanged_prefix", core_unchanged_prefix, METH_VARARGS,
+      PyDoc_STR("unchanged_prefix(tracker, items, /)\n--\n\n"
+                "How many leading items of a list have certainly not changed since the last call.") },
     { NULL, NULL, 0, NULL },
 };

@@ -478,10 +478,10 @@ def plain_encode(value: Any, other: Any = None, ordered: bool = False, name: str
 def plain_copy(value: Any, before: Any, other: Callable[[Any], Any], /) -> Any:
     """A deep copy of plain data that shares its unchanged parts with an earlier copy."""
 
-def ledger() -> Any:
-    """An empty ledger, for `ledger_look`."""
+def change_tracker() -> Any:
+    """An empty tracker of changes, for `unchanged_prefix`."""
 
-def ledger_look(ledger: Any, items: list[Any], /) -> int:
+def unchanged_prefix(tracker: Any, items: list[Any], /) -> int:
     """How many leading items have certainly not changed since the last look."""
 
 def node_workloads() -> dict[str, list[str]]:

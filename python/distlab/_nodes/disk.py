@@ -46,7 +46,7 @@ class VersionedDisk(Disk):
         super().__init__(host)
         self.versions: dict[bytes, dict[str, Any]] = {}
         self.latest: dict[str, Any] = {}
-        self.logs: dict[str, tuple[Any, list[Any]]] = {}  # of each list: its ledger and its latest copy
+        self.logs: dict[str, tuple[Any, list[Any]]] = {}  # of each list: its tracker and its latest copy
         self.count = 0
         self.step: int | None = None  # of the latest write in this life of the node
 
@@ -77,12 +77,12 @@ class VersionedDisk(Disk):
         """A copy of an attribute. The versions of a list that only grows are prefixes of one copy."""
         if type(value) is not list:
             return _core.plain_copy(value, before, _copy_message)
-        ledger, items = self.logs.get(name) or (_core.ledger(), [])
-        same = _core.ledger_look(ledger, value)
+        tracker, items = self.logs.get(name) or (_core.change_tracker(), [])
+        same = _core.unchanged_prefix(tracker, value)
         rest = _core.plain_copy(value[same:], items[same:], _copy_message)
         items = items if same == len(items) else items[:same]
         items += rest
-        self.logs[name] = ledger, items
+        self.logs[name] = tracker, items
         return _Prefix(items, len(items))
 
 

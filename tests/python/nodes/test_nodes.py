@@ -242,8 +242,8 @@ def test_a_copy_shares_only_what_has_not_changed():
     assert _core.plain_copy(log, second, None) is second
 
 
-def test_a_ledger_never_overlooks_a_change():
-    rng, ledger, log, before, skipped = random.Random(2), _core.ledger(), [], [], 0
+def test_a_tracker_never_overlooks_a_change():
+    rng, tracker, log, before, skipped = random.Random(2), _core.change_tracker(), [], [], 0
     for _ in range(1500):
         part = log
         while part and rng.random() < 0.6:
@@ -255,7 +255,7 @@ def test_a_ledger_never_overlooks_a_change():
         elif isinstance(part, list):
             at = rng.choice([len(part), len(part), rng.randint(0, len(part))])
             part[at : at + rng.randrange(2)] = [new][: rng.choice([0, 1, 1, 1])]
-        same, now = _core.ledger_look(ledger, log), [_core.plain_encode(item) for item in log[:60]]
+        same, now = _core.unchanged_prefix(tracker, log), [_core.plain_encode(item) for item in log[:60]]
         assert now[:same] == before[:same]
         before, skipped = now, skipped + same
         del log[59:]
