@@ -4,7 +4,9 @@
 
 #include "components/placement/internal.h"
 
-/* Points are uniform, so a bucket sort takes linear time, and its buckets are the index for lookups. */
+/* Build the ring by a bucket sort, which takes linear time because points are uniform. The buckets then serve
+ * as the index for lookups. The sort is written out because it fills the two parallel arrays `point` and
+ * `owner` in one pass. */
 static int build_ring(dlab_placement *r, dlab_ctx *ctx)
 {
     int bits = 1;
@@ -44,16 +46,17 @@ static int build_ring(dlab_placement *r, dlab_ctx *ctx)
 
 /* Section 3.4, Pseudocode 1: each node in turn takes the next free entry of its own permutation. Nodes with a
  * smaller weight sit out some of the rounds. */
-int dlab_maglev_fill(uint32_t *owner, uint32_t size, uint64_t *at, const uint64_t *skip, const double *turn,
-                     uint32_t nodes, dlab_ctx *ctx)
+int dlab_maglev_fill(uint32_t *owner, uint32_t size, uint64_t *at, const uint64_t *skip,
+                     const double *frequency, uint32_t nodes, dlab_ctx *ctx)
 {
     uint32_t filled = 0;
     for (uint32_t k = 0; k < size; k++) owner[k] = UINT32_MAX;
     for (double round = 0; filled < size; round++) {
-        if (turn != NULL && dlab_step(ctx, 1 + nodes / 256)) return ctx->err.code;
+        if (frequency != NULL && dlab_step(ctx, 1 + nodes / 256)) return ctx->err.code;
         for (uint32_t node = 0; node < nodes && filled < size; node++) {
             uint64_t tried = 1;
-            if (turn != NULL && round > 0 && floor(round * turn[node]) == floor((round - 1) * turn[node]))
+            if (frequency != NULL && round > 0 &&
+                floor(round * frequency[node]) == floor((round - 1) * frequency[node]))
                 continue;
             for (; owner[at[node]] != UINT32_MAX; tried++) at[node] = (at[node] + skip[node]) % size;
             owner[at[node]] = node;
@@ -66,8 +69,8 @@ int dlab_maglev_fill(uint32_t *owner, uint32_t size, uint64_t *at, const uint64_
 static int build_maglev(dlab_placement *t, dlab_ctx *ctx)
 {
     uint64_t *at = dlab_alloc(ctx, t->nodes, sizeof *at), *skip = dlab_alloc(ctx, t->nodes, sizeof *skip);
-    double *turn = dlab_alloc(ctx, t->nodes, sizeof *turn), heaviest = 0;
-    if (at == NULL || skip == NULL || turn == NULL) return ctx->err.code;
+    double *frequency = dlab_alloc(ctx, t->nodes, sizeof *frequency), heaviest = 0;
+    if (at == NULL || skip == NULL || frequency == NULL) return ctx->err.code;
     for (uint32_t node = 0; node < t->nodes; node++)
         heaviest = fmax(heaviest, dlab_placement_weight(t, node));
     for (uint32_t node = 0; node < t->nodes; node++) {
@@ -75,9 +78,10 @@ static int build_maglev(dlab_placement *t, dlab_ctx *ctx)
         dlab_placement_stream(t, &rng, node, ctx);
         at[node] = dlab_rng_below(&rng, t->slots);
         skip[node] = dlab_rng_below(&rng, t->slots - 1) + 1;
-        turn[node] = dlab_placement_weight(t, node) / heaviest;
+        frequency[node] = dlab_placement_weight(t, node) / heaviest;
     }
-    return dlab_maglev_fill(t->owner, t->slots, at, skip, t->weights == NULL ? NULL : turn, t->nodes, ctx);
+    return dlab_maglev_fill(t->owner, t->slots, at, skip, t->weights == NULL ? NULL : frequency, t->nodes,
+                            ctx);
 }
 
 /* Modulo and jump choose among equal buckets, so a node has as many of them as its weight says. */
@@ -120,8 +124,9 @@ uint32_t dlab_placement_slots(const dlab_placement *t)
     return slots;
 }
 
-/* Copies are on the owners of the next slots, each node and each zone once. Where a node has a long run of
- * slots, the walk goes from node to node, which also reaches those that are too light to have a slot. */
+/* Place the copies of each slot on the owners of the following slots, using each node and each zone once.
+ * Algorithms that give a node a long run of slots walk from node to node instead, which also reaches nodes
+ * that are too light to have a slot. */
 static int place_copies(dlab_placement *t, dlab_ctx *ctx)
 {
     t->lost = dlab_alloc(ctx, t->slots, sizeof *t->lost);
@@ -140,7 +145,7 @@ static int place_copies(dlab_placement *t, dlab_ctx *ctx)
         for (int count = 0; count < t->copies; walked++) {
             const uint32_t node =
                 by_node ? (t->owner[slot] + walked) % t->nodes : t->owner[(slot + walked) % t->slots];
-            if (!t->careless && dlab_placement_clash(t, chosen, count, node) < count) continue;
+            if (!t->ignore_nodes && dlab_placement_clash(t, chosen, count, node) < count) continue;
             for (int i = 0; i < count; i++) t->shared[slot] |= chosen[i] == node;
             if (t->found != NULL) t->homes[slot * copies + (size_t)count] = (uint16_t)node;
             chosen[count++] = node;
@@ -166,7 +171,7 @@ int dlab_placement_open(dlab_placement *t, dlab_ctx *ctx)
         t->capacity[node] = (int64_t)ceil(factor * t->keys * dlab_placement_weight(t, node) / t->total);
     const int code = dlab_placement_on_ring(t->p->algorithm) ? build_ring(t, ctx)
                      : t->p->algorithm == DLAB_PLACE_MAGLEV  ? build_maglev(t, ctx)
-                     : t->p->algorithm == DLAB_PLACE_SLOTS   ? dlab_placement_deal(t, ctx)
+                     : t->p->algorithm == DLAB_PLACE_SLOTS   ? dlab_placement_assign_slots(t, ctx)
                                                              : build_nodes(t, ctx);
     return code || t->copies == 0 ? code : place_copies(t, ctx);
 }

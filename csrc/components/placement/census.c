@@ -4,7 +4,13 @@
 #include <math.h>
 
 #include "components/placement/internal.h"
+#include "engine/containers/index.h"
 
+#define SAME_SET(owner, slot, signature) (*(slot) == (signature))
+#define SET_HASH(owner, slot) (*(slot))
+DLAB_DEFINE_INDEX(copyset_index, uint64_t, const void *, uint64_t, DLAB_NONZERO, SAME_SET, SET_HASH);
+
+/* An upper bound on the number of copysets in use. */
 static double most_copysets(const dlab_placement *t)
 {
     double sets = 1, all = 0; /* of up to `copies` nodes: with the planted bug, a set can have fewer */
@@ -13,17 +19,18 @@ static double most_copysets(const dlab_placement *t)
     return fmin(fmin(all, t->keys), any_set ? INFINITY : (double)t->slots);
 }
 
-static uint64_t sign_of(uint32_t number) { return dlab_placement_mix(number + UINT64_C(1)); }
+static uint64_t signature_of(uint32_t number) { return dlab_placement_mix(number + UINT64_C(1)); }
 
-/* With these, one comparison shows that a key stays where it is. */
-static uint64_t *sign_slots(const dlab_placement *t, dlab_ctx *ctx)
+/* The signature of the copyset of each slot. With these, one comparison shows whether a key stays where it
+ * is. */
+static uint64_t *slot_signatures_of(const dlab_placement *t, dlab_ctx *ctx)
 {
     const size_t copies = (size_t)t->copies;
-    uint64_t *signs = dlab_alloc(ctx, t->slots, sizeof *signs);
-    for (size_t slot = 0; signs != NULL && slot < t->slots && !dlab_step(ctx, slot % 64 == 0); slot++)
+    uint64_t *signatures = dlab_alloc(ctx, t->slots, sizeof *signatures);
+    for (size_t slot = 0; signatures != NULL && slot < t->slots && !dlab_step(ctx, slot % 64 == 0); slot++)
         for (size_t i = 0; i < copies; i++)
-            signs[slot] += sign_of(dlab_placement_number(t, t->homes[slot * copies + i]));
-    return signs;
+            signatures[slot] += signature_of(dlab_placement_number(t, t->homes[slot * copies + i]));
+    return signatures;
 }
 
 int dlab_census_open(dlab_census *c, const dlab_placement *now, const dlab_placement *later, dlab_ctx *ctx)
@@ -35,13 +42,13 @@ int dlab_census_open(dlab_census *c, const dlab_placement *now, const dlab_place
     c->moving = dlab_alloc(ctx, (size_t)now->block, sizeof *c->moving);
     if (c->nodes == NULL || c->moving == NULL) return ctx->err.code;
     for (uint32_t node = 0; node < now->nodes; node++) {
-        c->nodes[node].sign = sign_of(node);
+        c->nodes[node].signature = signature_of(node);
         c->nodes[node].zone = dlab_placement_zone(now, node);
     }
     if (now->found != NULL) {
         c->slot_keys = dlab_alloc(ctx, now->slots, sizeof *c->slot_keys);
-        c->slot_signs[0] = sign_slots(now, ctx);
-        c->slot_signs[1] = sign_slots(later, ctx);
+        c->slot_signatures[0] = slot_signatures_of(now, ctx);
+        c->slot_signatures[1] = slot_signatures_of(later, ctx);
     }
     const double most = most_copysets(now);
     if (most > DLAB_COPYSETS_MAX || ctx->err.code) return ctx->err.code;
@@ -59,24 +66,24 @@ static bool has(const uint16_t *nodes, int count, uint32_t node)
 
 static void count_set(dlab_census *c, const uint16_t *homes, int copies, uint64_t keys)
 {
-    const bool may_share = c->now->p->zones > 1 && (c->now->ignore_zones || c->now->careless);
+    const bool may_share = c->now->p->zones > 1 && (c->now->ignore_zones || c->now->ignore_nodes);
     uint64_t sum = 0;
     bool together = false;
     for (int i = 0; i < copies; i++) {
         dlab_census_node *node = &c->nodes[homes[i]];
         node->stored += keys;
-        if (!c->now->careless || !has(homes, i, homes[i])) sum += node->sign;
+        if (!c->now->ignore_nodes || !has(homes, i, homes[i])) sum += node->signature;
         for (int j = 0; may_share && j < i; j++) together |= c->nodes[homes[j]].zone == node->zone;
     }
     c->in_one_zone += together * keys;
     if (c->sets == NULL) return;
-    uint64_t at = sum & c->mask;
-    while (c->sets[at] != sum && c->sets[at] != 0) at = (at + 1) & c->mask;
-    c->copysets += c->sets[at] == 0;
-    c->sets[at] = sum;
+    uint64_t *slot = copyset_index_find(NULL, c->sets, (size_t)c->mask + 1, sum, sum);
+    c->copysets += *slot == 0;
+    *slot = sum;
 }
 
-/* Each copy stays where an old one is that no other has taken. Which ones do is random: no branch asks. */
+/* Count the copies of key k that nodes receive and drop. A new copy stays in place if its node has an old
+ * copy that is not yet matched. The outcome is random, so the code avoids branches. */
 static void count_move(dlab_census *c, int k, uint64_t weight)
 {
     const uint16_t *old = dlab_placement_homes(c->now, k), *homes = dlab_placement_homes(c->later, k);
@@ -93,7 +100,7 @@ static void count_move(dlab_census *c, int k, uint64_t weight)
     for (int j = 0; j < had; j++) c->nodes[old[j]].dropped += weight * (~kept >> j & 1u);
 }
 
-/* Without slots: has key k the same nodes, in the same order? */
+/* Whether key k has the same nodes, in the same order, after the change. For algorithms without slots. */
 static bool stays(const dlab_census *c, int k)
 {
     const uint16_t *old = dlab_placement_homes(c->now, k), *homes = dlab_placement_homes(c->later, k);
@@ -106,7 +113,7 @@ static bool stays(const dlab_census *c, int k)
 void dlab_census_add(dlab_census *c, int keys, uint64_t weight)
 {
     const uint32_t *here = c->now->found, *there = c->later->found;
-    const uint64_t *old = c->slot_signs[0], *next = c->slot_signs[1];
+    const uint64_t *old = c->slot_signatures[0], *next = c->slot_signatures[1];
     int moves = 0;
     for (int k = 0; k < keys; k++) {
         if (here != NULL) c->slot_keys[here[k]] += weight;

@@ -8,21 +8,22 @@ enum { DLAB_COPYSETS_MAX = 2000000 };
 
 typedef struct dlab_census_node {
     uint64_t stored, received, dropped; /* copies */
-    uint64_t sign;                      /* a set of nodes is known by the sum of their signs */
+    uint64_t signature;                 /* a set of nodes is identified by the sum of their signatures */
     uint32_t zone;
 } dlab_census_node;
 
 typedef struct dlab_census {
     const dlab_placement *now, *later;
-    uint32_t count;                      /* nodes that are there before or after the change */
-    dlab_census_node *nodes;             /* by their numbers */
-    uint64_t *sets, mask;                /* a hash table; NULL: there can be more than DLAB_COPYSETS_MAX */
-    uint64_t *slot_keys, *slot_signs[2]; /* where copies go by slots: keys before, and sets on both sides */
-    int *moving;                         /* which keys of the latest lookup */
+    uint32_t count;          /* nodes that are there before or after the change */
+    dlab_census_node *nodes; /* by their numbers */
+    /* hash set of copysets; NULL: there can be more than DLAB_COPYSETS_MAX */
+    uint64_t *sets, mask;
+    uint64_t *slot_keys, *slot_signatures[2]; /* by slot: its keys before, and its copyset before and after */
+    int *moving;                              /* the keys of the latest lookup that move */
     uint64_t copysets, in_one_zone;
 } dlab_census;
 
-/* Begin to count for two open placements that have a `block`. */
+/* Start counting copies for two open placements whose `block` is set. */
 int dlab_census_open(dlab_census *c, const dlab_placement *now, const dlab_placement *later, dlab_ctx *ctx);
 
 /* Count the keys that both placements have just looked up; each stands for `weight` keys. */

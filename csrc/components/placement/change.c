@@ -167,10 +167,13 @@ static void fill_row(const dlab_change *c, int side, uint32_t node, nodes_row *r
     const dlab_placement *t = &c->sides[side];
     const dlab_census_node *n = &c->census.nodes[row->node];
     const double fair = t->keys * t->copies * dlab_placement_weight(t, node) / t->total;
-    if (side == 0) row->load = t->load[node], row->stored = (double)n->stored / fair;
-    else
-        row->load_after = t->load[node],
+    if (side == 0) {
+        row->load = t->load[node];
+        row->stored = (double)n->stored / fair;
+    } else {
+        row->load_after = t->load[node];
         row->stored_after = (double)(n->stored + n->received - n->dropped) / fair;
+    }
     row->received = (double)n->received / t->keys;
     row->dropped = (double)n->dropped / t->keys;
     if (t->roster != NULL) {
@@ -216,6 +219,7 @@ int dlab_change_close(dlab_change *c, dlab_change_metrics *m, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
+/* What a node's chance to win a key is proportional to: its points on a ring, otherwise its weight. */
 static double claim_of(const dlab_change *c, int side, uint32_t node)
 {
     const dlab_placement t = { .p = &c->params[side],

@@ -10,7 +10,7 @@ typedef struct dlab_change_metrics {
     double copysets;
 } dlab_change_metrics;
 
-/* Index 0 is before the change, 1 after it. Hosts and rosters are there only if the nodes have names. */
+/* Index 0 is before the change, 1 after it. Hosts and rosters are set only if the nodes have names. */
 typedef struct dlab_change {
     dlab_placement_params params[2];
     dlab_hosts hosts[2];
@@ -25,10 +25,11 @@ extern const dlab_table dlab_change_outputs[];
 /* Open both placements, for lookups of at most `block` keys at a time. */
 int dlab_change_open(dlab_change *c, int block, dlab_ctx *ctx);
 
-/* Does the table of lookups list this key? */
+/* Whether the output table `lookups` has rows for this key. */
 bool dlab_change_lists(int64_t key, const dlab_ctx *ctx);
 
-/* List the keys that both have just looked up; `first` is the number of the first one. */
+/* Emit rows of `lookups` for the keys that both placements have just looked up. `first` is the number of the
+ * first key. */
 int dlab_change_list(dlab_change *c, int64_t first, const uint64_t *hashes, int count, dlab_ctx *ctx);
 
 /* Turn the loads into multiples of fair shares, and fill in metrics and tables. */

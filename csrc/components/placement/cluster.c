@@ -72,28 +72,28 @@ static uint64_t hash_of(const char *text, bool any_case)
     return hash;
 }
 
-typedef struct known {
+typedef struct node_id {
     uint64_t id;
     uint32_t node;
-} known;
+} node_id;
 
 static int by_id(const void *a, const void *b)
 {
-    const known *x = a, *y = b;
+    const node_id *x = a, *y = b;
     return (x->id > y->id) - (x->id < y->id);
 }
 
 static int by_id_and_node(const void *a, const void *b)
 {
-    const known *x = a, *y = b;
+    const node_id *x = a, *y = b;
     return x->id != y->id ? by_id(a, b) : (x->node > y->node) - (x->node < y->node);
 }
 
-/* Fill in all but the numbers; returns the nodes sorted by their ids. */
-static known *enrol(const dlab_hosts *hosts, dlab_roster *r, dlab_ctx *ctx)
+/* Fill in a roster except for its `number` array. Returns the nodes sorted by id, or NULL on an error. */
+static node_id *fill_roster(const dlab_hosts *hosts, dlab_roster *r, dlab_ctx *ctx)
 {
     const uint32_t count = hosts->count;
-    known *all = dlab_alloc(ctx, count, sizeof *all);
+    node_id *all = dlab_alloc(ctx, count, sizeof *all);
     *r = (dlab_roster){ .count = count };
     r->weights = dlab_alloc(ctx, count, sizeof *r->weights);
     r->id = dlab_alloc(ctx, count, sizeof *r->id);
@@ -101,7 +101,7 @@ static known *enrol(const dlab_hosts *hosts, dlab_roster *r, dlab_ctx *ctx)
     r->number = dlab_alloc(ctx, count, sizeof *r->number);
     if (ctx->err.code || dlab_step(ctx, count)) return NULL;
     for (uint32_t node = 0; node < count; node++)
-        all[node] = (known){ hash_of(dlab_hosts_zone(hosts, node), true), node };
+        all[node] = (node_id){ hash_of(dlab_hosts_zone(hosts, node), true), node };
     qsort(all, count, sizeof *all, by_id_and_node);
     for (uint32_t i = 0; i < count; i++) {
         const bool fresh = i == 0 || all[i].id != all[i - 1].id;
@@ -120,7 +120,7 @@ static known *enrol(const dlab_hosts *hosts, dlab_roster *r, dlab_ctx *ctx)
         const char *name = dlab_hosts_name(hosts, node);
         r->weights[node].weight = hosts->rows[node % hosts->row_count].weight;
         r->id[node] = *name != '\0' ? hash_of(name, false) : node;
-        all[node] = (known){ r->id[node], node };
+        all[node] = (node_id){ r->id[node], node };
     }
     qsort(all, count, sizeof *all, by_id_and_node);
     for (uint32_t i = 1; i < count; i++)
@@ -134,13 +134,13 @@ static known *enrol(const dlab_hosts *hosts, dlab_roster *r, dlab_ctx *ctx)
 
 int dlab_hosts_match(const dlab_hosts hosts[2], dlab_roster rosters[2], dlab_ctx *ctx)
 {
-    const known *before = enrol(&hosts[0], &rosters[0], ctx);
-    if (before == NULL || enrol(&hosts[1], &rosters[1], ctx) == NULL) return ctx->err.code;
+    const node_id *before = fill_roster(&hosts[0], &rosters[0], ctx);
+    if (before == NULL || fill_roster(&hosts[1], &rosters[1], ctx) == NULL) return ctx->err.code;
     uint32_t next = hosts[0].count;
     for (uint32_t node = 0; node < hosts[0].count; node++) rosters[0].number[node] = node;
     for (uint32_t node = 0; node < hosts[1].count; node++) {
-        const known wanted = { rosters[1].id[node], 0 },
-                    *found = bsearch(&wanted, before, hosts[0].count, sizeof wanted, by_id);
+        const node_id wanted = { rosters[1].id[node], 0 },
+                      *found = bsearch(&wanted, before, hosts[0].count, sizeof wanted, by_id);
         rosters[1].number[node] = found != NULL ? found->node : next++;
     }
     return DLAB_OK;

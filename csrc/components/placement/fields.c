@@ -83,8 +83,12 @@ int dlab_placement_check(const dlab_placement_params *p, int64_t nodes, const dl
 
 int dlab_placement_weigh(dlab_placement *t, dlab_ctx *ctx)
 {
-    if (t->roster != NULL) t->weights = t->roster->weights, t->weight_count = t->roster->count;
-    else t->weights = dlab_table_rows(ctx, &weights_table, t->p->weights, &t->weight_count);
+    if (t->roster != NULL) {
+        t->weights = t->roster->weights;
+        t->weight_count = t->roster->count;
+    } else {
+        t->weights = dlab_table_rows(ctx, &weights_table, t->p->weights, &t->weight_count);
+    }
     for (uint32_t node = 0; node < t->nodes; node++) t->total += dlab_placement_weight(t, node);
     return ctx->err.code;
 }

@@ -6,7 +6,7 @@
 #include "components/placement/internal.h"
 
 enum { DRAWS_MAX = 1000 }; /* for one copy; then the nodes are tried in turn */
-enum { ABREAST = 64 };     /* keys that jump side by side */
+enum { BATCH = 64 };       /* keys that are looked up together */
 enum { FEW_NODES = 48 };   /* beyond these, a score is rarely among the best */
 
 uint32_t dlab_placement_ring_slot(dlab_placement *t, uint64_t hash)
@@ -20,7 +20,7 @@ uint32_t dlab_placement_ring_slot(dlab_placement *t, uint64_t hash)
     return i < t->slots ? i : 0;
 }
 
-/* The ring, but a node that is full passes the key on. */
+/* Look up a key on the ring, passing over nodes that are full. */
 static uint32_t find_bounded(dlab_placement *t, uint64_t hash)
 {
     uint32_t i = dlab_placement_ring_slot(t, hash);
@@ -29,24 +29,29 @@ static uint32_t find_bounded(dlab_placement *t, uint64_t hash)
     return i;
 }
 
-/* Lamping and Veach, figure 1; returns the steps. Each step waits for a division, and their number is random,
- * so the keys take turns, and those that have arrived drop out without a branch. */
+/* Jump consistent hash (Lamping and Veach, figure 1) for a batch of keys; returns the number of steps. Each
+ * step waits for a division and the number of steps is random, so the keys are interleaved, and finished ones
+ * drop out without a branch. */
 static uint64_t jump(const dlab_placement *t, const uint64_t *hashes, int count, uint32_t *nodes)
 {
-    uint64_t states[ABREAST], steps = 0;
-    int64_t next[ABREAST];
-    uint32_t on_way[ABREAST];
-    for (int k = 0; k < count; k++) states[k] = hashes[k], next[k] = 0, on_way[k] = (uint32_t)k;
+    uint64_t states[BATCH], steps = 0;
+    int64_t next[BATCH];
+    uint32_t unfinished[BATCH];
+    for (int k = 0; k < count; k++) {
+        states[k] = hashes[k];
+        next[k] = 0;
+        unfinished[k] = (uint32_t)k;
+    }
     for (int left = count, kept = 0; left > 0; steps += (uint64_t)left, left = kept, kept = 0) {
         for (int i = 0; i < left; i++) {
-            const uint32_t k = on_way[i];
+            const uint32_t k = unfinished[i];
             nodes[k] = (uint32_t)next[k];
             states[k] = states[k] * UINT64_C(2862933555777941757) + 1;
             next[k] = (int64_t)((double)(next[k] + 1) * (0x1p31 / (double)(int64_t)((states[k] >> 33) + 1)));
         }
         for (int i = 0; i < left; i++) {
-            const uint32_t k = on_way[i];
-            on_way[kept] = k;
+            const uint32_t k = unfinished[i];
+            unfinished[kept] = k;
             kept += next[k] < t->slots;
         }
     }
@@ -54,20 +59,21 @@ static uint64_t jump(const dlab_placement *t, const uint64_t *hashes, int count,
     return steps;
 }
 
-/* Copies by more jumps, until they are apart. */
+/* Find the nodes of all copies with jump hash. A key is hashed again until its next copy falls on a new node,
+ * and in a new zone if there are zones. */
 static void find_by_jump(dlab_placement *t, const uint64_t *first_hashes, int count,
                          uint32_t (*chosen)[DLAB_COPIES_MAX])
 {
-    uint64_t hashes[ABREAST];
-    uint32_t nodes[ABREAST];
-    struct {
+    uint64_t hashes[BATCH];
+    uint32_t nodes[BATCH];
+    struct unplaced {
         int key, copies, draws;
-    } open[ABREAST];
+    } open[BATCH];
     t->steps += jump(t, first_hashes, count, nodes);
     for (int k = 0; k < count; k++) {
         chosen[k][0] = nodes[k];
         hashes[k] = first_hashes[k];
-        open[k].key = k, open[k].copies = 1, open[k].draws = 0;
+        open[k] = (struct unplaced){ k, 1, 0 };
     }
     for (int left = t->copies > 1 ? count : 0, kept = 0; left > 0; left = kept, kept = 0) {
         for (int i = 0; i < left; i++) hashes[i] = dlab_placement_mix(hashes[i] + 1);
@@ -79,7 +85,7 @@ static void find_by_jump(dlab_placement *t, const uint64_t *first_hashes, int co
             own[copies] = draws < DRAWS_MAX ? nodes[i] : (own[copies] + 1) % t->nodes;
             const bool apart = dlab_placement_clash(t, own, copies, own[copies]) == copies;
             hashes[kept] = hashes[i];
-            open[kept].key = key, open[kept].copies = copies + apart, open[kept].draws = (draws + 1) * !apart;
+            open[kept] = (struct unplaced){ key, copies + apart, (draws + 1) * !apart };
             kept += copies + apart < t->copies;
         }
     }
@@ -97,7 +103,7 @@ static uint64_t score_of(const dlab_placement *t, uint64_t hash, uint32_t node)
     return score;
 }
 
-/* The nodes with the highest scores; of each zone one at most. */
+/* Find the nodes with the highest scores, at most one in each zone. */
 static void find_by_score(dlab_placement *t, uint64_t hash, uint32_t *chosen)
 {
     uint64_t best[DLAB_COPIES_MAX] = { 0 };
@@ -110,20 +116,23 @@ static void find_by_score(dlab_placement *t, uint64_t hash, uint32_t *chosen)
         if (i < count && best[i] >= score) continue;
         if (i == count && count < most) count++;
         else if (i == count) i--;
-        for (; i > 0 && best[i - 1] < score; i--) best[i] = best[i - 1], chosen[i] = chosen[i - 1];
+        for (; i > 0 && best[i - 1] < score; i--) {
+            best[i] = best[i - 1];
+            chosen[i] = chosen[i - 1];
+        }
         best[i] = score;
         chosen[i] = node;
     }
     t->steps += t->nodes;
 }
 
-/* A score with its node in place of its last bits. */
+/* A score whose low 16 bits are replaced by the number of its node. */
 static uint64_t marked_score(const dlab_placement *t, uint64_t hash, uint32_t node)
 {
     return (dlab_placement_mix(hash ^ t->salt[node]) & ~(uint64_t)UINT16_MAX) | node;
 }
 
-/* Let a score into the best four if it belongs there, without a branch. */
+/* Insert a score into the sorted best four if it belongs there, without a branch. */
 static void rank(uint64_t best[4], uint64_t score)
 {
     for (int i = 0; i < 4; i++) {
@@ -133,8 +142,9 @@ static void rank(uint64_t best[4], uint64_t score)
     }
 }
 
-/* As find_by_score without weights and zones, for up to three copies. The order of the scores is random, so a
- * branch on it would often be mispredicted. False if the last bits of the scores would decide. */
+/* A faster find_by_score for up to three copies, without weights and zones. The order of the scores is
+ * random, so a branch on it would often be mispredicted. Returns false if the low 16 bits of the scores would
+ * decide. */
 static bool find_by_plain_score(dlab_placement *t, uint64_t hash, uint32_t *chosen)
 {
     uint64_t best[4] = { 0 };
@@ -153,18 +163,20 @@ static bool find_by_plain_score(dlab_placement *t, uint64_t hash, uint32_t *chos
     return true;
 }
 
-/* Jump and rendezvous choose the nodes of each key anew, whereas the others have them in a table. */
-static void find_alone(dlab_placement *t, const uint64_t *hashes, int count, uint32_t *nodes, uint64_t *lost)
+/* Look up keys with jump or rendezvous hashing, which compute the nodes for each key instead of reading a
+ * table. */
+static void find_by_computing(dlab_placement *t, const uint64_t *hashes, int count, uint32_t *nodes,
+                              uint64_t *lost)
 {
-    uint32_t chosen[ABREAST][DLAB_COPIES_MAX];
+    uint32_t chosen[BATCH][DLAB_COPIES_MAX];
     const bool plain =
         t->weights == NULL && t->copies <= 3 && t->nodes <= UINT16_MAX && !dlab_placement_zoned(t);
     for (int k = 0; k < count; k++) {
-        uint32_t *own = chosen[k % ABREAST];
+        uint32_t *own = chosen[k % BATCH];
         if (t->p->algorithm == DLAB_PLACE_RENDEZVOUS) {
             if (!plain || !find_by_plain_score(t, hashes[k], own)) find_by_score(t, hashes[k], own);
-        } else if (k % ABREAST == 0) {
-            find_by_jump(t, hashes + k, count - k < ABREAST ? count - k : ABREAST, chosen);
+        } else if (k % BATCH == 0) {
+            find_by_jump(t, hashes + k, count - k < BATCH ? count - k : BATCH, chosen);
         }
         uint64_t all_down = t->copies > 0 ? UINT64_MAX : 0;
         for (int i = 0; i < t->copies; i++) {
@@ -182,7 +194,7 @@ void dlab_placement_find(dlab_placement *t, const uint64_t *hashes, int count, u
     uint32_t *const slots = nodes; /* first the slots, then their owners */
     switch (t->p->algorithm) {
     case DLAB_PLACE_JUMP:
-    case DLAB_PLACE_RENDEZVOUS: find_alone(t, hashes, count, nodes, lost); return;
+    case DLAB_PLACE_RENDEZVOUS: find_by_computing(t, hashes, count, nodes, lost); return;
     case DLAB_PLACE_CHOSEN:
     case DLAB_PLACE_RING:
         for (int k = 0; k < count; k++) slots[k] = dlab_placement_ring_slot(t, hashes[k]);

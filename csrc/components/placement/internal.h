@@ -1,4 +1,4 @@
-/* What building a placement and looking keys up share. */
+/* Helpers that are shared by the construction of a placement and by lookups. */
 #ifndef DISTLAB_PLACEMENT_INTERNAL_H
 #define DISTLAB_PLACEMENT_INTERNAL_H
 #include "components/placement/placement.h"
@@ -6,19 +6,19 @@
 /* Find the nodes' weights, and add them up. */
 int dlab_placement_weigh(dlab_placement *t, dlab_ctx *ctx);
 
-/* Points of the ring, entries of the table, or nodes. */
+/* The number of slots: points of the ring, entries of the table, or nodes. */
 uint32_t dlab_placement_slots(const dlab_placement *t);
 
-/* Can the algorithm give a node this weight? */
+/* Check that the algorithm supports this weight. */
 int dlab_placement_check_weight(int32_t algorithm, double weight, dlab_error *err);
 
-/* Hand out the fixed slots, or hand over as few of them as will restore the balance. */
-int dlab_placement_deal(dlab_placement *t, dlab_ctx *ctx);
+/* Assign the fixed slots to nodes. After a change, move as few of them as will restore the balance. */
+int dlab_placement_assign_slots(dlab_placement *t, dlab_ctx *ctx);
 
 /* Choose the points of a ring: all those of node 0, then those of node 1, and so on. */
 int dlab_placement_choose(const dlab_placement *t, uint64_t *points, dlab_ctx *ctx);
 
-/* The hashes of a node. */
+/* Open the random stream from which the hashes of a node are drawn. */
 static inline void dlab_placement_stream(const dlab_placement *t, dlab_rng *rng, uint32_t node, dlab_ctx *ctx)
 {
     const uint64_t id = t->roster != NULL ? t->roster->id[node] : node;
@@ -33,7 +33,7 @@ static inline uint64_t dlab_placement_mix(uint64_t x)
     return x ^ (x >> 31);
 }
 
-/* Must copies be in different zones? */
+/* Whether the copies of a key must be in different zones. */
 static inline bool dlab_placement_zoned(const dlab_placement *t)
 {
     return t->p->zones > 1 && !t->ignore_zones;
@@ -46,8 +46,8 @@ static inline uint32_t dlab_placement_points(const dlab_placement *t, uint32_t n
     return points < 1 ? 1 : (uint32_t)(points + 0.5);
 }
 
-/* The first of the chosen nodes that keeps `node` from having a copy too: it is the same one, or in the same
- * zone. `count`: none does. */
+/* The index of the first chosen node that rules out a copy on `node`, because it is the same node or in the
+ * same zone; `count` if there is none. */
 static inline int dlab_placement_clash(const dlab_placement *t, const uint32_t *chosen, int count,
                                        uint32_t node)
 {

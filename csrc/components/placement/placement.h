@@ -11,10 +11,10 @@
  * chosen       a ring on which a joining node cuts its points out of the fullest nodes' arcs. Cassandra
  *              chooses tokens for the same purpose, but balances all copies and not only the first.
  *
- * Nodes may have weights: more buckets, points, turns, room or slots, or higher scores. Copies of a key are
- * on different nodes, and in different zones where there are any. With rendezvous this is the choice of CRUSH
- * (Weil et al., SC 2006): scores are exponential races, so the first zone wins in proportion to its weight,
- * the next one in proportion to its share of the rest, and so do the nodes within them.
+ * Nodes may have weights: more buckets, points, turns, capacity or slots, or higher scores. Copies of a key
+ * are on different nodes, and in different zones where there are any. With rendezvous this is the choice of
+ * CRUSH (Weil et al., SC 2006): scores are exponential races, so the first zone wins in proportion to its
+ * weight, the next one in proportion to its share of the rest, and so do the nodes within them.
  *
  * Hash functions are perfect: hashes are random numbers from the streams of the run. */
 #ifndef DISTLAB_PLACEMENT_PLACEMENT_H
@@ -51,7 +51,8 @@ typedef struct dlab_placement_params {
 
 extern const dlab_field dlab_placement_fields[];
 
-/* Nodes that are known by name and not by number, so that any of them can leave or change its weight. */
+/* Nodes that are identified by name rather than by number, so that any of them can leave or change its
+ * weight. */
 typedef struct dlab_roster {
     uint32_t count, zones; /* zones: how many different ones these nodes are in */
     dlab_weight_row *weights;
@@ -65,17 +66,17 @@ typedef struct dlab_placement {
     /* given */
     const dlab_placement_params *p;
     uint32_t nodes, nodes_max; /* now, and at most: a Maglev table keeps its size */
-    uint64_t version;          /* ring: another one gives every node other points */
-    double keys;               /* bounded: how many will come */
-    int copies;                /* of each key; 0: nobody asks for them */
-    const uint64_t *down;      /* of each node: bit f says that failure f strikes it */
-    bool careless;             /* copies may share a node: a planted bug */
+    uint64_t version;          /* ring: each version gives every node different points */
+    double keys;               /* bounded: the number of keys that will be placed */
+    int copies;                /* of each key; 0: copies are not computed */
+    const uint64_t *down;      /* of each node: bit f is set if it is down in failure f */
+    bool ignore_nodes;         /* copies may share a node: a planted bug */
     /* optional */
     const dlab_roster *roster;           /* in place of the weights and zones of p */
-    const struct dlab_placement *before; /* slots, chosen: what this develops from; NULL: from p->nodes */
+    const struct dlab_placement *before; /* slots, chosen: the previous placement; NULL: p->nodes nodes */
     uint32_t fixed_slots;                /* slots: how many; 0: DLAB_PLACE_SLOTS_USUAL */
     bool ignore_zones;                   /* copies may share a zone */
-    int block; /* most keys of one lookup, if dlab_placement_homes is to be asked; else 0 */
+    int block; /* most keys in one lookup, if dlab_placement_homes will be used; else 0 */
     /* made by open */
     const dlab_weight_row *weights; /* NULL: all are 1 */
     size_t weight_count;
@@ -88,7 +89,7 @@ typedef struct dlab_placement {
     int64_t *capacity; /* bounded: most keys of each node */
     uint64_t *lost;    /* of each slot: bit f says that failure f destroys its keys */
     bool *shared;      /* of each slot: two copies are on the same node */
-    uint16_t *homes;   /* block: nodes of the copies of each slot; jump, rendezvous: of each key last found */
+    uint16_t *homes;   /* block: nodes of the copies of each slot; jump, rendezvous: of each key found */
     uint32_t *found;   /* block: slots of the keys last found; NULL for jump and rendezvous */
     /* results */
     double *load; /* of each node; the caller adds to it */
@@ -124,27 +125,29 @@ static inline const uint16_t *dlab_placement_homes(const dlab_placement *t, int 
     return t->homes + (t->found != NULL ? t->found[k] : (size_t)k) * (size_t)t->copies;
 }
 
-/* Do the parameters fit together, for so many nodes? */
+/* Check that the parameters fit together for this number of nodes. */
 int dlab_placement_check(const dlab_placement_params *p, int64_t nodes, const dlab_pool *pool,
                          dlab_error *err);
 
 /* Build the ring or the table, and find out which failures destroy the keys of each slot. */
 int dlab_placement_open(dlab_placement *t, dlab_ctx *ctx);
 
-/* Fill a Maglev table of a prime size: a node's permutation begins at `at` (moved on) and steps by `skip`. A
- * node takes part in a share `turn` of the rounds, and in the first one; NULL: in all. */
-int dlab_maglev_fill(uint32_t *owner, uint32_t size, uint64_t *at, const uint64_t *skip, const double *turn,
-                     uint32_t nodes, dlab_ctx *ctx);
+/* Fill a Maglev table of prime size. A node's permutation begins at at[node], which is advanced, and steps by
+ * skip[node]. A node takes part in the first round and in a share frequency[node] of the others; in all if
+ * `frequency` is NULL. */
+int dlab_maglev_fill(uint32_t *owner, uint32_t size, uint64_t *at, const uint64_t *skip,
+                     const double *frequency, uint32_t nodes, dlab_ctx *ctx);
 
 /* The first point of the ring at or after a hash. */
 uint32_t dlab_placement_ring_slot(dlab_placement *t, uint64_t hash);
 
-/* The nodes of some keys, and which failures destroy them. */
+/* Look up keys by their hashes: nodes[k] serves key k, and lost[k] has a bit for each failure that destroys
+ * all its copies. */
 void dlab_placement_find(dlab_placement *t, const uint64_t *hashes, int count, uint32_t *nodes,
                          uint64_t *lost);
 
-/* What a change from p->nodes to `later` nodes and a failure of some nodes or zones are expected to do,
- * NaN where no closed form holds. */
+/* The expected effects of a change from p->nodes to `later` nodes, and of a failure of some nodes or zones. A
+ * value is NaN where no closed form holds. */
 typedef struct dlab_placement_theory {
     double load_max, load_scv, moved, lookup_steps, data_loss, keys_lost, copysets;
 } dlab_placement_theory;
@@ -152,8 +155,8 @@ typedef struct dlab_placement_theory {
 dlab_placement_theory dlab_placement_expect(const dlab_placement_params *p, int64_t later, double keys,
                                             double zipf, int64_t failures, bool zones_fail, dlab_ctx *ctx);
 
-/* The copyset formula: the probability that `failures` of the nodes include one of so many sets of nodes.
- * Exact if as many fail as a set has; otherwise it takes the sets to be independent. */
+/* The copyset formula: the probability that `failures` failed nodes include a whole copyset. It is exact if
+ * failures == copies; otherwise it treats the copysets as independent. */
 double dlab_copyset_loss(double copysets, int64_t copies, int64_t failures, int64_t nodes);
 
 #endif

@@ -1,25 +1,26 @@
-/* Placements that somebody plans: fixed slots that are handed over, and points that are chosen for balance.
- * Both depend on what was there before. See placement.h. */
+/* Planned placements: fixed slots that are handed over, and ring points that are chosen for balance. Both
+ * depend on the previous placement. See placement.h. */
 #include <math.h>
 
 #include "components/placement/internal.h"
+#include "engine/containers/heap.h"
 
 #define NOBODY UINT32_MAX
 #define CUT_MAX 0.9 /* share of an arc that a new point may take */
 
-/* For each node of the placement before: its number now, or NOBODY. */
-static uint32_t *heirs_of(const dlab_placement *t, uint32_t before, dlab_ctx *ctx)
+/* For each node of the previous placement, its number in this one, or NOBODY if it has left. */
+static uint32_t *successors_of(const dlab_placement *t, uint32_t before, dlab_ctx *ctx)
 {
-    uint32_t *heir = dlab_alloc(ctx, before, sizeof *heir);
-    if (heir == NULL) return NULL;
-    for (uint32_t old = 0; old < before; old++) heir[old] = NOBODY;
+    uint32_t *successor = dlab_alloc(ctx, before, sizeof *successor);
+    if (successor == NULL) return NULL;
+    for (uint32_t old = 0; old < before; old++) successor[old] = NOBODY;
     for (uint32_t node = 0; node < t->nodes; node++)
-        if (dlab_placement_number(t, node) < before) heir[dlab_placement_number(t, node)] = node;
-    return heir;
+        if (dlab_placement_number(t, node) < before) successor[dlab_placement_number(t, node)] = node;
+    return successor;
 }
 
-/* Slots by weight. Each node gets its share rounded down; those that are left over go first to nodes that
- * already hold more than that, which then need not give one away. */
+/* Divide the slots by weight. Each node gets its share rounded down. The remaining slots go first to nodes
+ * that already hold more than that, so that these need not give one away. */
 static void set_quotas(const dlab_placement *t, uint32_t nodes, const uint32_t *held, uint32_t *quota)
 {
     double total = 0;
@@ -32,12 +33,15 @@ static void set_quotas(const dlab_placement *t, uint32_t nodes, const uint32_t *
     for (int pass = 0; pass < 2; pass++)
         for (uint32_t node = 0; node < nodes && left > 0; node++) {
             const bool rounded = quota[node] < t->slots * dlab_placement_weight(t, node) / total;
-            if (rounded && (pass == 1 || held[node] > quota[node])) quota[node]++, left--;
+            if (rounded && (pass == 1 || held[node] > quota[node])) {
+                quota[node]++;
+                left--;
+            }
         }
     quota[nodes - 1] += left; /* a share that was a whole number only by rounding */
 }
 
-/* Nodes keep slots up to their quota; the rest, and those of nobody, go to the nodes that have too few. */
+/* Nodes keep slots up to their quota. Surplus and unowned slots go to the nodes that have too few. */
 static int rebalance(dlab_placement *t, uint32_t nodes, dlab_ctx *ctx)
 {
     uint32_t *held = dlab_alloc(ctx, nodes, sizeof *held), *quota = dlab_alloc(ctx, nodes, sizeof *quota);
@@ -55,41 +59,33 @@ static int rebalance(dlab_placement *t, uint32_t nodes, dlab_ctx *ctx)
     return dlab_step(ctx, 1 + t->slots / 128);
 }
 
-int dlab_placement_deal(dlab_placement *t, dlab_ctx *ctx)
+int dlab_placement_assign_slots(dlab_placement *t, dlab_ctx *ctx)
 {
-    const uint32_t *heir = t->before != NULL ? heirs_of(t, t->before->nodes, ctx) : NULL;
+    const uint32_t *successor = t->before != NULL ? successors_of(t, t->before->nodes, ctx) : NULL;
     if (ctx->err.code) return ctx->err.code;
     for (uint32_t slot = 0; slot < t->slots; slot++)
-        t->owner[slot] = heir != NULL ? heir[t->before->owner[slot]] : NOBODY;
-    if (heir == NULL && t->p->nodes > 0 && rebalance(t, (uint32_t)t->p->nodes, ctx)) return ctx->err.code;
+        t->owner[slot] = successor != NULL ? successor[t->before->owner[slot]] : NOBODY;
+    if (successor == NULL && t->p->nodes > 0 && rebalance(t, (uint32_t)t->p->nodes, ctx))
+        return ctx->err.code;
     return rebalance(t, t->nodes, ctx);
 }
 
-/* An entry of a heap with the largest on top: an arc and the point where it ends, or a node and its load. */
+/* An entry of a max-heap: the length of an arc and the point where it ends, or the load of a node and its
+ * number. */
 typedef struct entry {
     double size;
     uint64_t what;
 } entry;
 
-static void push(entry *heap, uint32_t *count, entry e)
-{
-    uint32_t i = (*count)++;
-    for (; i > 0 && heap[(i - 1) / 2].size < e.size; i = (i - 1) / 2) heap[i] = heap[(i - 1) / 2];
-    heap[i] = e;
-}
+static inline bool is_larger(const entry *a, const entry *b) { return a->size > b->size; }
+DLAB_DEFINE_HEAP(max_heap, entry, is_larger);
 
 static void shrink_top(entry *heap, uint32_t count, double by)
 {
-    const entry e = { heap[0].size - by, heap[0].what };
-    uint32_t i = 0;
-    for (uint32_t child = 1; child < count; i = child, child = 2 * i + 1) {
-        child += child + 1 < count && heap[child + 1].size > heap[child].size;
-        if (heap[child].size <= e.size) break;
-        heap[i] = heap[child];
-    }
-    heap[i] = e;
+    max_heap_sink(heap, count, 0, (entry){ heap[0].size - by, heap[0].what });
 }
 
+/* The arcs of one node, longest first, and their total length as a share of the ring. */
 typedef struct holder {
     entry *arcs;
     uint32_t count;
@@ -98,7 +94,7 @@ typedef struct holder {
 
 static void add_arc(holder *h, double size, uint64_t end)
 {
-    push(h->arcs, &h->count, (entry){ size, end });
+    max_heap_push(h->arcs, h->count++, (entry){ size, end });
     h->share += size;
 }
 
@@ -106,26 +102,30 @@ static void add_arc(holder *h, double size, uint64_t end)
 static int inherit(const dlab_placement *t, holder *holders, dlab_ctx *ctx)
 {
     const dlab_placement *old = t->before;
-    const uint32_t *heir = heirs_of(t, old->nodes, ctx);
+    const uint32_t *successor = successors_of(t, old->nodes, ctx);
     uint64_t *seen = dlab_alloc(ctx, old->nodes, sizeof *seen), first = 0, last = 0;
     holder *first_holder = NULL;
-    if (heir == NULL || seen == NULL) return ctx->err.code;
+    if (successor == NULL || seen == NULL) return ctx->err.code;
     for (uint32_t slot = 0; slot < old->slots; slot++) {
-        const uint32_t was = old->owner[slot], node = heir[was];
+        const uint32_t was = old->owner[slot], node = successor[was];
         if (node == NOBODY) continue;
         const uint64_t had = dlab_placement_points(old, was), has = dlab_placement_points(t, node),
                        k = seen[was]++;
         if (k * has / had == (k + 1) * has / had) continue;
-        if (first_holder == NULL) first_holder = &holders[node], first = old->point[slot];
-        else add_arc(&holders[node], (double)(old->point[slot] - last) * 0x1p-64, old->point[slot]);
+        if (first_holder == NULL) {
+            first_holder = &holders[node];
+            first = old->point[slot];
+        } else {
+            add_arc(&holders[node], (double)(old->point[slot] - last) * 0x1p-64, old->point[slot]);
+        }
         last = old->point[slot];
     }
     if (first_holder != NULL) add_arc(first_holder, 1 - (double)(last - first) * 0x1p-64, first);
     return dlab_step(ctx, 1 + old->slots / 32);
 }
 
-/* The first node divides the circle evenly, from a random place on. */
-static void found(const dlab_placement *t, holder *h, uint32_t node, dlab_ctx *ctx)
+/* Give the first node evenly spaced points, starting at a random position. */
+static void place_first_node(const dlab_placement *t, holder *h, uint32_t node, dlab_ctx *ctx)
 {
     const uint32_t points = dlab_placement_points(t, node);
     dlab_rng rng;
@@ -134,7 +134,8 @@ static void found(const dlab_placement *t, holder *h, uint32_t node, dlab_ctx *c
     for (uint32_t k = 0; k < points; k++) add_arc(h, 1.0 / points, start + k * (UINT64_MAX / points));
 }
 
-/* Each missing point takes an equal part of what the node lacks, from the fullest node's longest arc. */
+/* Add the points that a node lacks. Each takes an equal part of the node's missing share from the longest arc
+ * of the fullest node. */
 static int join(const dlab_placement *t, holder *holders, uint32_t node, double fair, entry *fullest,
                 uint32_t count, dlab_ctx *ctx)
 {
@@ -177,12 +178,12 @@ int dlab_placement_choose(const dlab_placement *t, uint64_t *points, dlab_ctx *c
             if (done[node] || pass < (h->count == dlab_placement_points(t, node) ? 0 : h->count > 0 ? 1 : 2))
                 continue;
             if (h->count == 0) total += weight;
-            entry alone = { h->share / weight, node }; /* with nobody to take from, it cuts its own arcs */
-            if (count == 0 && h->count == 0) found(t, h, node, ctx);
+            entry alone = { h->share / weight, node }; /* the first node can only cut its own arcs */
+            if (count == 0 && h->count == 0) place_first_node(t, h, node, ctx);
             if (join(t, holders, node, weight / total, count > 0 ? fullest : &alone, count > 0 ? count : 1,
                      ctx))
                 return ctx->err.code;
-            push(fullest, &count, (entry){ h->share / weight, node });
+            max_heap_push(fullest, count++, (entry){ h->share / weight, node });
             done[node] = true;
         }
     for (uint32_t slot = 0; slot < t->slots; slot++) points[slot] = arcs[slot].what;

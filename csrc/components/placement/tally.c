@@ -6,13 +6,13 @@
 #include "components/placement/tally.h"
 
 enum { KEYS_PER_CLASS = 4 };    /* with fewer, the classes cost more than they save */
-enum { CLASSES_MAX = 1 << 20 }; /* so many are looked up in a tenth of a second, and take 50 MB */
-enum { PARTS_PER_ARC = 2 };     /* at least: a part with two ends of arcs costs a mispredicted branch */
+enum { CLASSES_MAX = 1 << 20 }; /* this many are looked up in 0.1 s, and take 50 MB */
+enum { PARTS_PER_ARC = 2 };     /* at least; two arc ends in a part cost a mispredicted branch */
 
 static uint64_t lower(uint64_t a, uint64_t b) { return a < b ? a : b; }
 
-/* An arc ends at each point of either ring. It also ends with each part of the first ring's index, because
- * the steps of a lookup are counted from there. */
+/* Cut the circle into arcs. An arc ends at each point of either ring, and at the end of each part of the
+ * first ring's index, because the steps of a lookup are counted from there. */
 static void cut_arcs(dlab_tally *t, const dlab_placement sides[2])
 {
     const uint64_t within_part = UINT64_MAX >> (64 - sides[0].shift);
@@ -43,7 +43,8 @@ static int open_arcs(dlab_tally *t, const dlab_placement sides[2], size_t most, 
     return DLAB_OK;
 }
 
-/* At most so many classes; UINT64_MAX where a node depends on the whole hash, or on earlier keys. */
+/* An upper bound on the number of classes; UINT64_MAX if a key's node depends on its whole hash or on earlier
+ * keys. */
 static uint64_t most_classes(const dlab_placement sides[2])
 {
     const uint64_t a = sides[0].slots, b = sides[1].slots;
@@ -95,7 +96,7 @@ static inline uint32_t class_of(const dlab_tally *t, uint64_t hash)
 
 void dlab_tally_draw(dlab_tally *t, dlab_rng *rng, int count, uint32_t *classes)
 {
-    const dlab_tally tally = *t; /* copies stay in registers */
+    const dlab_tally tally = *t; /* local copies stay in registers */
     dlab_rng local = *rng;
     for (int k = 0; k < count; k++) {
         classes[k] = class_of(&tally, dlab_rng_u64(&local));

@@ -1,6 +1,6 @@
-/* Keys by the class. Two placements cannot tell keys apart that lie on the same arc between their points, or
- * whose hashes leave the same remainders. Where keys far outnumber these classes, each key is only counted in
- * its class, and one lookup then stands for all of them. */
+/* Counts keys by equivalence class. Two placements treat keys alike if they lie on the same arc between their
+ * points, or if their hashes leave the same remainders. Where keys far outnumber these classes, each key is
+ * only counted in its class, and one lookup then stands for the whole class. */
 #ifndef DISTLAB_PLACEMENT_TALLY_H
 #define DISTLAB_PLACEMENT_TALLY_H
 #include "components/placement/placement.h"
@@ -14,13 +14,13 @@ typedef struct dlab_tally {
     uint16_t (*nodes)[2]; /* of each class, in both placements, if they were asked for */
 } dlab_tally;
 
-/* Find the classes of two open placements, if they are few enough for so many keys. */
+/* Find the classes of two open placements, if there are few enough of them for this number of keys. */
 int dlab_tally_open(dlab_tally *t, const dlab_placement sides[2], double keys, dlab_ctx *ctx);
 
 /* Find the nodes of each class now, for loads that have to be added key by key. */
 int dlab_tally_find_nodes(dlab_tally *t, const dlab_placement sides[2], dlab_ctx *ctx);
 
-/* Draw the hashes of some keys, count them, and tell their classes. */
+/* Draw the hashes of `count` keys, count each in its class, and write the class numbers to `classes`. */
 void dlab_tally_draw(dlab_tally *t, dlab_rng *rng, int count, uint32_t *classes);
 
 /* A hash of this class. */

@@ -7,7 +7,7 @@
 #include "engine/base/distribution_internal.h"
 #include "components/placement/internal.h"
 
-/* Sum of k^-s for k = 1 .. n: the first terms, the rest by Euler and Maclaurin. */
+/* The sum of k^-s for k = 1 .. n: the first terms directly, the rest by the Euler-Maclaurin formula. */
 static double zipf_sum(double n, double s)
 {
     const double m = fmin(n, 1000);
@@ -18,8 +18,9 @@ static double zipf_sum(double n, double s)
     return sum + area + (pow(n, -s) - pow(m, -s)) / 2 + s / 12 * (pow(m, -s - 1) - pow(n, -s - 1));
 }
 
-/* Expected sum over the nodes of (share of the hash space - 1/n)^2. On a ring the shares follow a Dirichlet
- * law with v for each node; in a table the numbers of entries differ by one at most. */
+/* The expected sum over the nodes of (share of the hash space - 1/n)^2. On a ring the shares follow a
+ * Dirichlet distribution with parameter v for each node; in a table the numbers of entries differ by at most
+ * one. */
 static double unevenness(const dlab_placement *t)
 {
     const double n = t->nodes, v = (double)t->p->vnodes;
@@ -30,8 +31,9 @@ static double unevenness(const dlab_placement *t)
     return more * (n - more) / (n * size * size);
 }
 
-/* Mean of the largest of n shares, times n, for a Dirichlet law with the given variance. It equals the mean
- * maximum of n gamma variates of mean 1, because the shares are independent of the sum of the variates. */
+/* Mean of the largest of n shares, times n, for a Dirichlet distribution with the given variance. It equals
+ * the mean maximum of n gamma variates of mean 1, because the shares are independent of the sum of the
+ * variates. */
 typedef struct largest {
     double n, a;
 } largest;
@@ -50,8 +52,8 @@ static double mean_of_largest(double n, double scv)
     return (low + dlab_integrate(not_all_below, &l, low, high, 1e-9, NULL)) / l.a;
 }
 
-/* Share of the keys that move when n nodes become m: hash mod n = hash mod m for min(n, m) of lcm(n, m)
- * remainders; otherwise what the nodes have that join or leave. */
+/* The share of the keys that move when n nodes become m. With modulo, hash mod n = hash mod m for min(n, m)
+ * of lcm(n, m) remainders. With the other algorithms it is the share of the nodes that join or leave. */
 static double moved_share(const dlab_placement *t, uint32_t later)
 {
     const uint32_t fewer = t->nodes < later ? t->nodes : later, more = t->nodes_max;
@@ -66,7 +68,8 @@ static double moved_share(const dlab_placement *t, uint32_t later)
     if (t->weights != NULL) return later == t->nodes ? 0 : NAN;
     while (b > 0) {
         const double rest = fmod(a, b);
-        a = b, b = rest;
+        a = b;
+        b = rest;
     }
     return 1 - a / more;
 }
@@ -103,8 +106,8 @@ double dlab_copyset_loss(double copysets, int64_t copies, int64_t failures, int6
     return one < 1e-10 ? dlab_distribution_any(one, copysets) : 1 - dlab_exp(copysets * dlab_log(1 - one));
 }
 
-/* Expected number of different sets of nodes that hold all copies of a key: the occupied ones among equally
- * likely sets, or among the arcs of a ring with one point a node. */
+/* The expected number of copysets in use: how many of the equally likely sets, or of the arcs of a ring with
+ * one point per node, hold at least one key. */
 static double copysets_in_use(const dlab_placement_params *p, double keys)
 {
     const bool any_set = p->algorithm == DLAB_PLACE_JUMP || p->algorithm == DLAB_PLACE_RENDEZVOUS;
@@ -126,7 +129,7 @@ dlab_placement_theory dlab_placement_expect(const dlab_placement_params *p, int6
     if (dlab_placement_weigh(&t, ctx)) return theory;
     const double n = t.nodes, uneven = unevenness(&t), sum = zipf_sum(keys, zipf),
                  heaviest = zipf_sum(keys, 2 * zipf) / (sum * sum);
-    const bool pure = p->algorithm <= DLAB_PLACE_RENDEZVOUS; /* no table, and no node looks at another */
+    const bool pure = p->algorithm <= DLAB_PLACE_RENDEZVOUS; /* a key's node follows from hashes alone */
     if (t.weights == NULL) theory.load_scv = n * heaviest * (1 - 1 / n - uneven) + n * uneven;
     if (n == 1) theory.load_max = 1;
     else if (zipf == 0 && pure && keys / n >= 1000 && t.weights == NULL)

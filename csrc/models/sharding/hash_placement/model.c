@@ -36,7 +36,7 @@ enum { DOMAINS(DLAB_CODE) };
 
 enum { BLOCK = 256 }; /* keys looked up at a time */
 enum { NODES_USUAL = 10 };
-enum { FAILURES = 64 }; /* failures tried in a run: one bit each */
+enum { FAILURES = 64 }; /* random failures tried in a run, one bit each */
 
 typedef struct params {
     dlab_placement_params placement;
@@ -136,7 +136,8 @@ static int check_failures(const params *p, int64_t zones, dlab_error *err)
                      by_zone ? "zones" : "nodes", (long long)units);
 }
 
-/* Say who the nodes are. After a change that leaves too few nodes or zones, keys have fewer copies. */
+/* Set up the parameters of both placements. If a change leaves too few nodes or zones, keys have fewer copies
+ * after it. */
 static int describe(const params *p, dlab_change *c, dlab_ctx *ctx)
 {
     const bool named = p->cluster.count > 0;
@@ -153,7 +154,7 @@ static int describe(const params *p, dlab_change *c, dlab_ctx *ctx)
                                            .nodes_max = (uint32_t)most_nodes(p),
                                            .keys = (double)p->keys,
                                            .copies = (int)(q->replicas < apart ? q->replicas : apart),
-                                           .careless = p->bug == BUG_REPLICAS_ON_ONE_NODE,
+                                           .ignore_nodes = p->bug == BUG_REPLICAS_ON_ONE_NODE,
                                            .roster = named ? &c->rosters[side] : NULL,
                                            .fixed_slots = (uint32_t)p->slots,
                                            .ignore_zones = !p->zone_aware };
@@ -168,14 +169,16 @@ static int describe(const params *p, dlab_change *c, dlab_ctx *ctx)
     return check_failures(p, c->params[0].zones, &ctx->err);
 }
 
-/* Which nodes fail in each of the trials: bit f of a node for failure f. */
+/* Draw the random failures. The result has a word for each node, whose bit f is set if the node is down in
+ * failure f. */
 static const uint64_t *draw_failures(const params *p, const dlab_placement *t, dlab_ctx *ctx)
 {
     const uint32_t nodes = t->nodes, units = p->failure_domain == ZONES_FAIL ? (uint32_t)t->p->zones : nodes;
-    uint64_t *down = dlab_alloc(ctx, units, sizeof *down), *struck = dlab_alloc(ctx, nodes, sizeof *struck);
+    uint64_t *down = dlab_alloc(ctx, units, sizeof *down),
+             *node_down = dlab_alloc(ctx, nodes, sizeof *node_down);
     uint32_t *order = dlab_alloc(ctx, units, sizeof *order);
     dlab_rng rng;
-    if (down == NULL || struck == NULL || order == NULL) return NULL;
+    if (down == NULL || node_down == NULL || order == NULL) return NULL;
     dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, 0);
     for (uint32_t unit = 0; unit < units; unit++) order[unit] = unit;
     for (int f = 0; f < FAILURES; f++)
@@ -186,11 +189,11 @@ static const uint64_t *draw_failures(const params *p, const dlab_placement *t, d
             down[unit] |= UINT64_C(1) << f;
         }
     for (uint32_t node = 0; node < nodes; node++)
-        struck[node] = down[p->failure_domain == ZONES_FAIL ? dlab_placement_zone(t, node) : node];
-    return struck;
+        node_down[node] = down[p->failure_domain == ZONES_FAIL ? dlab_placement_zone(t, node) : node];
+    return node_down;
 }
 
-static void check_load(const dlab_placement *now, metrics *m)
+static void measure_load(const dlab_placement *now, metrics *m)
 {
     m->load_max = 1;
     for (uint32_t i = 0; i < now->nodes; i++) {
@@ -200,7 +203,7 @@ static void check_load(const dlab_placement *now, metrics *m)
     m->load_cv = sqrt(m->load_scv);
 }
 
-/* Units of work for one key: about a microsecond each. */
+/* The steps charged for one key. A step is about a microsecond. */
 static double work_of_key(const params *p)
 {
     const double nodes = (double)(first_nodes(p) + later_nodes(p));
@@ -210,15 +213,16 @@ static double work_of_key(const params *p)
                                                        : 0.03;
 }
 
-/* What has become of the keys so far. */
-typedef struct fates {
-    uint64_t any, destroyed; /* failures that destroyed a key, one bit each; keys, over all failures */
+/* Totals over the keys that have been looked up so far. */
+typedef struct key_totals {
+    uint64_t any;       /* a bit for each failure that destroyed a key */
+    uint64_t destroyed; /* keys, summed over all failures */
     uint64_t moved, steps, colocated;
-} fates;
+} key_totals;
 
 /* Look keys up before and after the change; each stands for `weight` keys. */
 static void look_up(dlab_change *c, const uint64_t *hashes, int count, uint64_t weight,
-                    uint32_t nodes[2][BLOCK], fates *f)
+                    uint32_t nodes[2][BLOCK], key_totals *f)
 {
     dlab_placement *now = &c->sides[0], *later = &c->sides[1];
     uint64_t lost[BLOCK], unused[BLOCK], any = 0, destroyed = 0, moved = 0;
@@ -248,8 +252,9 @@ static void add_loads(const params *p, dlab_change *c, int64_t first, int count,
         for (int side = 0; side < 2; side++) c->sides[side].load[nodes[side][k]] += loads[k];
 }
 
-/* One lookup for all keys of each class. Equal loads are whole numbers, which add up in any order. */
-static void look_up_classes(const params *p, dlab_change *c, const dlab_tally *tally, fates *f)
+/* Look up one key of each class, which stands for all of them. Without zipf, loads are whole numbers, so the
+ * order of addition does not change their sums. */
+static void look_up_classes(const params *p, dlab_change *c, const dlab_tally *tally, key_totals *f)
 {
     for (uint32_t number = 0; number < tally->classes; number++) {
         const uint64_t hash = dlab_tally_hash(tally, number), keys = tally->keys[number];
@@ -265,7 +270,7 @@ static int place_keys(const params *p, dlab_change *c, metrics *m, dlab_ctx *ctx
 {
     dlab_placement *now = &c->sides[0], *later = &c->sides[1];
     const double keys = (double)p->keys;
-    fates f = { 0 };
+    key_totals f = { 0 };
     dlab_tally tally;
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("sharding.hash_placement.keys"), 0);
@@ -311,7 +316,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (c.sides[0].down == NULL || dlab_change_open(&c, BLOCK, ctx) || place_keys(p, &c, m, ctx) ||
         dlab_change_close(&c, &m->change, ctx))
         return ctx->err.code;
-    check_load(&c.sides[0], m);
+    measure_load(&c.sides[0], m);
     m->copyset_loss =
         p->failure_domain == ZONES_FAIL || isnan(m->change.copysets)
             ? NAN

@@ -6,7 +6,8 @@ static uint32_t version_at(const store_row *row, uint32_t shard)
     return row->holder[0] == shard + 1 ? row->version[0] : row->holder[1] == shard + 1 ? row->version[1] : 0;
 }
 
-/* A shard stores a version: in place of its old one, or else beside the copy of the shard `other`. */
+/* Store a version at a shard. A key has two places for copies: the shard's old copy is replaced, or else the
+ * place that the shard `other` does not hold. */
 static void hold(store_row *row, uint32_t shard, uint32_t version, uint32_t other)
 {
     const int k =
@@ -28,7 +29,8 @@ static void count_twice(store *s, store_row *row)
     dlab_break(&s->m->invariants, STORE_SERVED_ONCE);
 }
 
-/* The audit sees who may answer for a key. This sees who does, whatever let the call through. */
+/* Count a violation if a shard other than the owner answers for this key. The audit only checks which shards
+ * would answer; this checks each actual answer. */
 static void note_answer(store *s, uint32_t shard, uint32_t position)
 {
     if (shard != dlab_partitioned_store_chunk(s, position)->owner) count_twice(s, &s->rows[position]);
@@ -61,7 +63,8 @@ void dlab_partitioned_store_put(store *s, uint32_t shard, store_chunk *chunk, ui
     move->last = position;
 }
 
-/* The owner of a key must have its last acknowledged version, and nobody else may serve it. */
+/* Check the keys at positions low .. high - 1: the owner must have the last acknowledged version, and no
+ * other shard may serve the key. */
 void dlab_partitioned_store_audit(store *s, uint32_t low, uint32_t high, bool final)
 {
     const store_chunk *c = dlab_partitioned_store_chunk(s, low), *end = chunk_at(s, s->chunks.count);

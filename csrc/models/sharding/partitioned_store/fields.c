@@ -202,7 +202,7 @@ const dlab_table dlab_partitioned_store_tables[] = {
     { .name = NULL },
 };
 
-/* Ten standard deviations above the expected inserts. */
+/* The space for inserts is ten standard deviations above their expected number. */
 double dlab_partitioned_store_positions(const dlab_partitioned_store_params *p)
 {
     const double inserts = p->arrival_rate * p->write_fraction * p->duration;

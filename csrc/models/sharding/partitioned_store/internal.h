@@ -6,13 +6,32 @@
 #include <distlab/keys.h>
 #include <distlab/scheduler.h>
 
+#include "engine/containers/pool.h"
 #include "models/sharding/partitioned_store/partitioned_store.h"
 
 enum { EVENT_ARRIVAL, EVENT_CALL, EVENT_ROUND, EVENT_CUTOVER, EVENT_BATCH, EVENT_CHANGE, EVENT_TICK };
-enum { CALL_GET, CALL_PUT, CALL_TOUCH }; /* a touch is work that reads or writes no key of the ledger */
+
+/* The request of a CALL or ROUND event. */
+static inline uint32_t event_request(const dlab_event *e) { return (uint32_t)e->a; }
+/* What a CALL does (CALL_GET, CALL_PUT or CALL_TOUCH), and to which position. Its node is the shard. */
+static inline uint32_t event_call(const dlab_event *e) { return (uint32_t)(e->a >> 32); }
+static inline uint32_t event_position(const dlab_event *e) { return (uint32_t)e->b; }
+
+static inline dlab_event call_event(int64_t time, uint32_t shard, uint32_t request, uint32_t call,
+                                    uint32_t position)
+{
+    return (dlab_event){ time, EVENT_CALL, shard, (uint64_t)call << 32 | request, position };
+}
+
+static inline dlab_event round_event(int64_t time, uint32_t request)
+{
+    return (dlab_event){ .time = time, .kind = EVENT_ROUND, .a = request };
+}
+
+enum { CALL_GET, CALL_PUT, CALL_TOUCH }; /* a touch is work that reads or writes no audited key */
 enum { REQUEST_READ, REQUEST_WRITE, REQUEST_SCAN, REQUEST_LOOKUP };
 enum { TABLE_LOAD, TABLE_MOVES, TABLE_LEDGER };
-enum { RECENT = 16 }; /* positions that a chunk remembers, to find the middle of its load */
+enum { RECENT = 16 }; /* a chunk remembers this many positions, to find the median of its load */
 
 typedef struct load_row {
     double time;
@@ -41,15 +60,15 @@ typedef struct store_row {
 } store_row;
 
 typedef struct store_chunk {
-    uint32_t low, high;             /* its positions; high is not among them */
-    uint32_t owner, before, target; /* target differs from owner: it is to move */
+    uint32_t low, high;             /* it has the positions low .. high - 1 */
+    uint32_t owner, before, target; /* before: the previous owner; target != owner: it is to move */
     uint32_t keys, calls;           /* calls: in this interval */
     int64_t moved_at;
     bool moving;
     uint32_t recent[RECENT];
 } store_chunk;
 
-/* A shard takes part in one move at a time, and the source keeps its state. */
+/* A move in progress, kept by its source. A shard takes part in one move at a time. */
 typedef struct store_move {
     uint32_t low, cursor;        /* the chunk, and the first position that has not been copied */
     uint32_t first, last, dirty; /* the catch-up list */
@@ -61,7 +80,7 @@ typedef struct store_shard {
     int64_t free_at, keys, chunks;
     int64_t calls, puts, batches, sampled; /* in this interval */
     int64_t measured;                      /* calls after the warm-up */
-    int64_t promised;                      /* keys that the splits of this interval send it */
+    int64_t incoming;                      /* keys that the splits of this interval will send it */
     uint64_t stamp;                        /* last scan that called it */
     bool sends, receives;
     store_move move;
@@ -70,7 +89,7 @@ typedef struct store_shard {
 typedef struct store_request {
     int64_t start, end;
     uint32_t kind, client, pending, calls;
-    uint32_t second; /* calls of the second round; in a free slot: the next free slot + 1 */
+    uint32_t second; /* calls of the second round; links free requests */
     bool stalled;
 } store_request;
 
@@ -84,29 +103,37 @@ typedef struct store {
     dlab_zipf zipf;
     uint64_t hash_seed, rank_seed, scans;
     int64_t from, until, epoch, tick_at;
-    uint32_t positions, next_key, blocks, shard_count, active, moving, free_request;
+    uint32_t positions, next_key, blocks, shard_count, active, moving;
     bool rebalancing;
     store_shard *shards;
     store_row *rows;  /* NULL: nothing can move */
-    int64_t *fetched; /* when a router got its map, or an entry of the directory; + 1; 0: never */
+    int64_t *fetched; /* 1 + when a router fetched its map or a directory entry; 0: never */
     int64_t *cached;  /* of each rank: when its entry expires */
     double followers; /* of the most popular author */
-    dlab_buffer chunks, requests;
+    DLAB_TYPED_ROWS(store_chunk) chunks; /* in order of position */
+    DLAB_POOL(store_request) requests;
 } store;
 
-static inline store_chunk *chunk_at(const store *s, size_t i)
-{
-    return (store_chunk *)(void *)s->chunks.rows + i;
-}
+static inline store_chunk *chunk_at(const store *s, size_t i) { return s->chunks.rows + i; }
 static inline bool measuring(const store *s) { return s->scheduler.now >= s->from; }
-static inline void tally(dlab_ratio *ratio, double value) { ratio->num += value, ratio->den++; }
 
-static inline void plan_event(store *s, int64_t time, uint32_t kind, uint32_t node, uint64_t a, uint64_t b)
+static inline void tally(dlab_ratio *ratio, double value)
 {
-    (void)dlab_schedule(&s->scheduler, &(dlab_event){ time, kind, node, a, b }, 0);
+    ratio->num += value;
+    ratio->den++;
 }
 
-/* map.c: a random permutation of 0 .. n - 1, positions, chunks and their owners. */
+static inline void schedule(store *s, dlab_event e) { (void)dlab_schedule(&s->scheduler, &e, 0); }
+
+/* Schedule an event without a payload. */
+static inline void plan_event(store *s, int64_t time, uint32_t kind, uint32_t shard)
+{
+    schedule(s, (dlab_event){ .time = time, .kind = kind, .node = shard });
+}
+
+/* map.c: positions, chunks and their owners. */
+
+/* The image of x under a random permutation of 0 .. n - 1. */
 uint32_t dlab_partitioned_store_shuffle(uint64_t seed, uint32_t n, uint32_t x);
 uint32_t dlab_partitioned_store_position(const store *s, uint32_t key);
 store_chunk *dlab_partitioned_store_chunk(const store *s, uint32_t position);
@@ -128,9 +155,12 @@ void dlab_partitioned_store_cut_over(store *s, uint32_t source);
 /* rebalance.c: the end of an interval, with the detector, splits and merges. */
 void dlab_partitioned_store_tick(store *s);
 
-/* request.c: one call's work at a shard (the result is when it ends), and the events of requests. */
+/* request.c: requests and their calls. */
+
+/* Queue the work of one call at a shard, and return the time at which it ends. */
 int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng);
 void dlab_partitioned_store_arrive(store *s);
+/* Continue a request after a CALL or ROUND event. */
 void dlab_partitioned_store_resume(store *s, const dlab_event *e);
 
 #endif

@@ -1,8 +1,10 @@
 /* Positions of keys, chunks of positions, and owners of chunks. See partitioned_store.h. */
 #include "components/placement/placement.h"
+#include "engine/containers/bisect.h"
 #include "models/sharding/partitioned_store/internal.h"
 
-/* Every step permutes the numbers below a power of two; values of n or more go round again. */
+/* Each round permutes the numbers below a power of two. A value of n or more is permuted again (cycle
+ * walking). */
 uint32_t dlab_partitioned_store_shuffle(uint64_t seed, uint32_t n, uint32_t x)
 {
     const int bits = 64 - __builtin_clzll((uint64_t)(n - 1) | 1);
@@ -24,16 +26,11 @@ uint32_t dlab_partitioned_store_position(const store *s, uint32_t key)
 
 store_chunk *dlab_partitioned_store_chunk(const store *s, uint32_t position)
 {
-    size_t low = 0, high = s->chunks.count;
-    while (high - low > 1) {
-        const size_t middle = (low + high) / 2;
-        if (chunk_at(s, middle)->low <= position) low = middle;
-        else high = middle;
-    }
-    return chunk_at(s, low);
+    return chunk_at(s, DLAB_FIRST_WHERE(size_t, k, 1, s->chunks.count, chunk_at(s, k)->low > position) - 1);
 }
 
-/* A shard knows only the bounds of its own chunks. If those overlap with a neighbour's, both serve. */
+/* Whether a shard answers for a position. A shard knows only the bounds of its own chunks, so if these
+ * overlap a neighbour's, both answer. */
 bool dlab_partitioned_store_serves(const store *s, uint32_t shard, uint32_t position)
 {
     const store_chunk *c = dlab_partitioned_store_chunk(s, position);
@@ -89,7 +86,7 @@ int dlab_partitioned_store_open_map(store *s)
     const dlab_partitioned_store_params *p = s->p;
     const uint64_t count = s->blocks, keys = s->next_key;
     const uint64_t span = p->scheme == STORE_HASH ? s->positions : keys;
-    if (dlab_buffer_push(&s->chunks, s->ctx->arena.memory, NULL, count, &s->ctx->err))
+    if (dlab_rows_extend(&s->chunks, (size_t)count, s->ctx->arena.memory, &s->ctx->err))
         return s->ctx->err.code;
     for (uint64_t i = 0; i < count; i++) {
         store_chunk *c = chunk_at(s, i);
@@ -124,7 +121,7 @@ static int even_out(store *s)
             store_chunk *c = chunk_at(s, i);
             if (c->target < s->active && held[c->target] <= keeps) continue;
             uint32_t tried = 0;
-            while (tried < s->active && held[to] >= takes) to = (to + 1) % s->active, tried++;
+            for (; tried < s->active && held[to] >= takes; tried++) to = (to + 1) % s->active;
             if (dlab_step(s->ctx, 1 + tried / 256)) return s->ctx->err.code;
             if (tried == s->active) break;
             held[c->target]--;

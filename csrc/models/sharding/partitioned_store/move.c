@@ -6,7 +6,7 @@ static void plan_batch(store *s, uint32_t source)
 {
     const double wait = dlab_rng_exponential(&s->pace) / (s->p->migration_share * s->p->node_rate);
     if (wait < dlab_seconds(s->until - s->scheduler.now))
-        plan_event(s, s->scheduler.now + dlab_ns(wait), EVENT_BATCH, source, 0, 0);
+        plan_event(s, s->scheduler.now + dlab_ns(wait), EVENT_BATCH, source);
 }
 
 static bool busy(const store_shard *shard) { return shard->sends || shard->receives; }
@@ -45,6 +45,8 @@ static void copy_keys(store *s, store_move *move, uint32_t high)
     (void)dlab_step(s->ctx, (move->cursor - begin) / 64);
 }
 
+/* Send a batch of the keys that were written after their copy. If `really` is false (a planted bug), forget
+ * all of them instead. */
 static void resend_keys(store *s, store_move *move, bool really)
 {
     for (int64_t capacity = s->p->batch; move->dirty > 0 && (capacity > 0 || !really);
@@ -73,10 +75,10 @@ void dlab_partitioned_store_batch(store *s, uint32_t source)
         plan_batch(s, source);
         return;
     }
-    /* This batch is the last one only if no write gets in before the new owner has it. */
+    /* Freeze the chunk: this batch is the last one only if no write gets in before the new owner has it. */
     move->frozen_until = (read > stored ? read : stored) + 1;
     dlab_histogram_record(&s->m->freeze_time, move->frozen_until - s->scheduler.now);
-    plan_event(s, move->frozen_until, EVENT_CUTOVER, source, 0, 0);
+    plan_event(s, move->frozen_until, EVENT_CUTOVER, source);
 }
 
 void dlab_partitioned_store_cut_over(store *s, uint32_t source)
@@ -87,8 +89,10 @@ void dlab_partitioned_store_cut_over(store *s, uint32_t source)
     c->owner = (uint32_t)from->move.row.target;
     c->moved_at = s->scheduler.now;
     c->moving = from->sends = to->receives = false;
-    from->keys -= c->keys, from->chunks--;
-    to->keys += c->keys, to->chunks++;
+    from->keys -= c->keys;
+    from->chunks--;
+    to->keys += c->keys;
+    to->chunks++;
     for (uint32_t position = c->low; position < c->high; position++)
         for (int k = 0; k < 2; k++)
             if (s->rows[position].holder[k] == source + 1 &&

@@ -83,19 +83,19 @@ typedef struct dlab_partitioned_store_bugs {
 extern const dlab_field dlab_partitioned_store_fields[], dlab_partitioned_store_metric_fields[];
 extern const dlab_table dlab_partitioned_store_tables[];
 
-/* Can chunks move, split or merge? Only then are versions kept. */
+/* Whether chunks can move, split or merge. Only then are versions kept. */
 static inline bool dlab_partitioned_store_changes(const dlab_partitioned_store_params *p)
 {
     return p->change != 0 || p->split_hot || p->split_keys > 0 || p->merge_keys > 0;
 }
 
-/* Number of positions: the keys, and room for all that a run inserts. */
+/* The number of positions: the initial keys, plus space for all keys that a run inserts. */
 double dlab_partitioned_store_positions(const dlab_partitioned_store_params *p);
 
-/* The share of the most popular keys, in constant time. */
+/* The share of the accesses that go to the `count` most popular keys. It takes constant time. */
 double dlab_partitioned_store_top(const dlab_partitioned_store_params *p, int64_t count);
 
-/* Do the parameters fit together? */
+/* Check that the parameters fit together. */
 int dlab_partitioned_store_check(const dlab_partitioned_store_params *p, dlab_error *err);
 
 /* One run. */

@@ -6,7 +6,7 @@
 
 static bool settled(const store_chunk *c) { return !c->moving && c->target == c->owner; }
 
-/* Cut chunk i in front of a position, and send the upper part to a shard. */
+/* Split chunk i just before position `at`, and mark the upper part to move to the shard `target`. */
 static void split(store *s, size_t i, uint32_t at, uint32_t target)
 {
     if (s->chunks.count >= STORE_CHUNKS_MAX) {
@@ -14,7 +14,7 @@ static void split(store *s, size_t i, uint32_t at, uint32_t target)
                         "splits made more than %d chunks: raise split_keys or merge_keys", STORE_CHUNKS_MAX);
         return;
     }
-    if (dlab_buffer_push(&s->chunks, s->ctx->arena.memory, NULL, 1, &s->ctx->err)) return;
+    if (dlab_rows_extend(&s->chunks, 1, s->ctx->arena.memory, &s->ctx->err)) return;
     store_chunk *lower = chunk_at(s, i), *upper = lower + 1;
     memmove(upper, lower, (s->chunks.count - 1 - i) * sizeof *lower);
     lower->keys = lower->calls = upper->calls = 0;
@@ -25,18 +25,18 @@ static void split(store *s, size_t i, uint32_t at, uint32_t target)
     upper->keys -= lower->keys;
     upper->target = target;
     s->shards[lower->owner].chunks++;
-    s->shards[target].promised += upper->keys;
+    s->shards[target].incoming += upper->keys;
     s->m->splits++;
     (void)dlab_step(s->ctx, 1 + (at - lower->low) / 128 + s->chunks.count / 64);
 }
 
-/* The shard with the fewest calls or keys, other than this one where there is a choice. */
+/* The shard with the fewest calls or keys. It is not `other`, unless that is the only one. */
 static uint32_t emptiest(store *s, uint32_t other, bool by_calls)
 {
     uint32_t best = other == 0 && s->active > 1;
     for (uint32_t i = 0; i < s->active; i++) {
         const store_shard *a = &s->shards[i], *b = &s->shards[best];
-        if (i != other && (by_calls ? a->calls < b->calls : a->keys + a->promised < b->keys + b->promised))
+        if (i != other && (by_calls ? a->calls < b->calls : a->keys + a->incoming < b->keys + b->incoming))
             best = i;
     }
     (void)dlab_step(s->ctx, 1 + s->active / 128);
@@ -61,7 +61,10 @@ static void split_hot(store *s, uint32_t shard)
         int below = 0;
         for (int j = 0; j < RECENT; j++) below += c->recent[j] < c->recent[k];
         const int smaller = below < RECENT - below ? below : RECENT - below;
-        if (smaller > best) best = smaller, at = c->recent[k];
+        if (smaller > best) {
+            best = smaller;
+            at = c->recent[k];
+        }
     }
     if (best == 0 || at <= c->low || dlab_partitioned_store_chunk(s, at) != c) return;
     const uint32_t target = emptiest(s, shard, true);
@@ -81,7 +84,8 @@ static void split_large(store *s)
     }
 }
 
-/* Small neighbours merge unless they are busy; if they have different owners, the upper one moves first. */
+/* Merge small neighbouring chunks unless they are busy. If they have different owners, the upper one is first
+ * moved to the owner of the lower one. */
 static void merge_small(store *s, double busy)
 {
     size_t kept = 0;
@@ -90,8 +94,10 @@ static void merge_small(store *s, double busy)
         const bool fits = settled(lower) && settled(upper) && lower->keys + upper->keys <= s->p->merge_keys &&
                           lower->calls + upper->calls <= busy;
         if (fits && lower->owner == upper->owner) {
-            if (upper->moved_at > lower->moved_at)
-                lower->moved_at = upper->moved_at, lower->before = upper->before;
+            if (upper->moved_at > lower->moved_at) {
+                lower->moved_at = upper->moved_at;
+                lower->before = upper->before;
+            }
             lower->high = upper->high;
             lower->keys += upper->keys;
             lower->calls += upper->calls;
@@ -140,7 +146,7 @@ void dlab_partitioned_store_tick(store *s)
     }
     for (size_t i = 0; s->rows != NULL && i < s->chunks.count; i++) chunk_at(s, i)->calls = 0;
     for (store_shard *h = s->shards; h < s->shards + s->shard_count; h++)
-        h->calls = h->puts = h->batches = h->sampled = h->promised = 0;
+        h->calls = h->puts = h->batches = h->sampled = h->incoming = 0;
     s->tick_at = now;
     (void)dlab_step(s->ctx, 1 + s->shard_count / 16 + s->chunks.count / 64);
 }

@@ -6,10 +6,7 @@
 
 #include "models/sharding/partitioned_store/internal.h"
 
-static store_request *request_at(const store *s, uint32_t id)
-{
-    return (store_request *)(void *)s->requests.rows + id;
-}
+static store_request *request_at(const store *s, uint32_t id) { return &s->requests.rows[id]; }
 static uint32_t below(store *s, int64_t n) { return (uint32_t)dlab_rng_below(&s->choices, (uint64_t)n); }
 static uint32_t popular(store *s) { return (uint32_t)dlab_zipf_draw(&s->zipf, &s->choices); }
 
@@ -38,7 +35,7 @@ static void serve(store *s, store_request *r, uint32_t shard)
 static void postpone(store *s, int64_t time, uint32_t id, uint32_t call, uint32_t position, uint32_t shard)
 {
     request_at(s, id)->pending++;
-    plan_event(s, time, EVENT_CALL, shard, (uint64_t)call << 32 | id, position);
+    schedule(s, call_event(time, shard, id, call, position));
 }
 
 /* When the router of a request last fetched what it knows about a position. */
@@ -50,7 +47,7 @@ static int64_t *fetched(const store *s, uint32_t id, uint32_t position)
     return &s->fetched[client * s->blocks + (block < s->blocks ? block : s->blocks - 1)];
 }
 
-/* A call reaches a shard. It is served, or waits for a cut-over, or is sent back to the router. */
+/* Deliver a call to a shard. It is served, or waits for a cut-over, or is sent back to the router. */
 static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uint32_t shard)
 {
     const int64_t now = s->scheduler.now;
@@ -71,7 +68,8 @@ static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uin
     }
 }
 
-/* A whole map is refreshed in the background. For an entry of the directory, the call has to wait. */
+/* Route a call by the router's copy of the map. An expired map is refreshed in the background, but for an
+ * expired directory entry the call has to wait. */
 static void send_call(store *s, uint32_t id, uint32_t call, uint32_t position)
 {
     const int64_t now = s->scheduler.now;
@@ -99,7 +97,7 @@ static void call_rank(store *s, uint32_t id, uint32_t call, uint32_t rank, bool 
     send_call(s, id, call, dlab_partitioned_store_position(s, key));
 }
 
-/* Call a key by its rank. The further pieces of a salted key take the places of the least popular keys. */
+/* Call a key by its rank. The additional pieces of a salted key take the places of the least popular keys. */
 static void call_key(store *s, uint32_t id, uint32_t call, uint32_t rank)
 {
     const dlab_partitioned_store_params *p = s->p;
@@ -126,7 +124,7 @@ static void access_key(store *s, uint32_t id, uint32_t call, uint32_t rank)
     call_key(s, id, call, rank);
 }
 
-/* Work at a random place: an entry of an index, a list or a copy of an item. */
+/* Make calls to random positions, which stand for index entries, lists or copies of an item. */
 static void touch(store *s, uint32_t id, int64_t count)
 {
     for (int64_t k = 0; k < count && !s->ctx->err.code; k++)
@@ -193,14 +191,14 @@ static void write_key(store *s, uint32_t id)
         touch(s, id, (int64_t)(s->followers * dlab_pow(rank + 1.0, -p->zipf) + dlab_rng_unit(&s->choices)));
 }
 
-/* After the last call of a round has been served: the next round, or the end of the request. */
+/* Once all calls of a round have been served, schedule the next round or end the request. */
 static void proceed(store *s, uint32_t id)
 {
     store_request *r = request_at(s, id);
     dlab_partitioned_store_metrics *m = s->m;
     if (r->pending > 0) return;
     if (r->second > 0) {
-        plan_event(s, r->end, EVENT_ROUND, 0, id, 0);
+        schedule(s, round_event(r->end, id));
         return;
     }
     if (r->start >= s->from) {
@@ -214,11 +212,10 @@ static void proceed(store *s, uint32_t id)
         if (r->kind == REQUEST_READ) tally(&m->stalled_reads, r->stalled);
         if (r->kind == REQUEST_SCAN) tally(&m->stalled_scans, r->stalled);
     }
-    r->second = s->free_request;
-    s->free_request = id + 1;
+    dlab_pool_give(&s->requests, second, id);
 }
 
-/* Other keys are popular in every period, and the cache does not have them yet. */
+/* At the start of each hot_period, make other keys the popular ones. The cache does not have them yet. */
 static void shift_popularity(store *s)
 {
     const int64_t epoch =
@@ -235,18 +232,14 @@ static void shift_popularity(store *s)
 void dlab_partitioned_store_arrive(store *s)
 {
     const dlab_partitioned_store_params *p = s->p;
-    if (s->free_request == 0) {
-        if (dlab_buffer_push(&s->requests, s->ctx->arena.memory, NULL, 1, &s->ctx->err)) return;
-        s->free_request = (uint32_t)s->requests.count;
-    }
-    const uint32_t id = s->free_request - 1;
+    const uint32_t id = dlab_pool_take(&s->requests, second, s->ctx->arena.memory, &s->ctx->err);
+    if (id == DLAB_NO_ROW) return;
     const double u = dlab_rng_unit(&s->arrivals) - p->write_fraction;
     const uint32_t kind = u < 0                                       ? REQUEST_WRITE
                           : u < p->scan_fraction                      ? REQUEST_SCAN
                           : u < p->scan_fraction + p->lookup_fraction ? REQUEST_LOOKUP
                                                                       : REQUEST_READ;
     store_request *r = request_at(s, id);
-    s->free_request = r->second;
     *r = (store_request){
         .start = s->scheduler.now, .end = s->scheduler.now, .kind = kind, .client = below(s, p->clients)
     };
@@ -256,18 +249,21 @@ void dlab_partitioned_store_arrive(store *s)
     else if (kind == REQUEST_READ) read_page(s, id);
     else if (kind == REQUEST_SCAN && p->scheme != STORE_HASH) scan(s, id);
     else if (kind == REQUEST_SCAN || p->index == STORE_LOCAL) broadcast(s, id);
-    else r->second = 1, touch(s, id, 1);
+    else {
+        r->second = 1;
+        touch(s, id, 1);
+    }
     proceed(s, id);
 }
 
 void dlab_partitioned_store_resume(store *s, const dlab_event *e)
 {
-    const uint32_t id = (uint32_t)e->a;
+    const uint32_t id = event_request(e);
     store_request *r = request_at(s, id);
     if (r->end < e->time) r->end = e->time;
     if (e->kind == EVENT_CALL) {
         r->pending--;
-        deliver(s, id, (uint32_t)(e->a >> 32), (uint32_t)e->b, e->node);
+        deliver(s, id, event_call(e), event_position(e), e->node);
     } else {
         for (; r->second > 0 && !s->ctx->err.code; r->second--) access_key(s, id, CALL_GET, popular(s));
     }

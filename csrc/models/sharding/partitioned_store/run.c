@@ -5,13 +5,13 @@ static void plan_arrival(store *s)
 {
     const double wait = dlab_rng_exponential(&s->arrivals) / s->p->arrival_rate;
     if (wait < dlab_seconds(s->until - s->scheduler.now))
-        plan_event(s, s->scheduler.now + dlab_ns(wait), EVENT_ARRIVAL, 0, 0, 0);
+        plan_event(s, s->scheduler.now + dlab_ns(wait), EVENT_ARRIVAL, 0);
 }
 
 static void plan_tick(store *s)
 {
     const int64_t next = s->scheduler.now + dlab_ns(s->p->interval);
-    if (s->scheduler.now < s->until) plan_event(s, next < s->until ? next : s->until, EVENT_TICK, 0, 0, 0);
+    if (s->scheduler.now < s->until) plan_event(s, next < s->until ? next : s->until, EVENT_TICK, 0);
 }
 
 static int begin(store *s)
@@ -36,7 +36,7 @@ static int begin(store *s)
         s->followers = p->zipf > 0 ? (double)(p->keys * p->fanout) * dlab_partitioned_store_top(p, 1)
                                    : (double)p->fanout;
     s->m->migration_time = NAN;
-    if (p->change != 0) plan_event(s, dlab_ns(p->change_at), EVENT_CHANGE, 0, 0, 0);
+    if (p->change != 0) plan_event(s, dlab_ns(p->change_at), EVENT_CHANGE, 0);
     plan_arrival(s);
     plan_tick(s);
     return ctx->err.code;
@@ -45,8 +45,14 @@ static int begin(store *s)
 static void handle(store *s, const dlab_event *e)
 {
     switch (e->kind) {
-    case EVENT_ARRIVAL: dlab_partitioned_store_arrive(s), plan_arrival(s); break;
-    case EVENT_TICK: dlab_partitioned_store_tick(s), plan_tick(s); break;
+    case EVENT_ARRIVAL:
+        dlab_partitioned_store_arrive(s);
+        plan_arrival(s);
+        break;
+    case EVENT_TICK:
+        dlab_partitioned_store_tick(s);
+        plan_tick(s);
+        break;
     case EVENT_BATCH: dlab_partitioned_store_batch(s, e->node); break;
     case EVENT_CUTOVER: dlab_partitioned_store_cut_over(s, e->node); break;
     case EVENT_CHANGE: (void)dlab_partitioned_store_rebalance(s); break;
@@ -80,16 +86,14 @@ int dlab_partitioned_store_run(const dlab_partitioned_store_params *p, dlab_part
                 .next_key = (uint32_t)p->keys,
                 .blocks = (uint32_t)(p->shards * p->chunks),
                 .active = (uint32_t)p->shards,
-                .shard_count = (uint32_t)(p->shards + (p->change > 0 ? p->change : 0)),
-                .chunks.row_size = sizeof(store_chunk),
-                .requests.row_size = sizeof(store_request) };
+                .shard_count = (uint32_t)(p->shards + (p->change > 0 ? p->change : 0)) };
     if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err)) (void)begin(&s);
     for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, INT64_MAX - 1, &e);)
         handle(&s, &e);
     if (!ctx->err.code) finish(&s);
     ctx->fingerprint = s.scheduler.fingerprint;
     dlab_scheduler_close(&s.scheduler);
-    dlab_buffer_free(&s.chunks, ctx->arena.memory);
-    dlab_buffer_free(&s.requests, ctx->arena.memory);
+    dlab_rows_free(&s.chunks, ctx->arena.memory);
+    dlab_rows_free(&s.requests, ctx->arena.memory);
     return ctx->err.code;
 }

@@ -23,7 +23,8 @@ double dlab_partitioned_store_top(const dlab_partitioned_store_params *p, int64_
                        : (double)count / (double)p->keys;
 }
 
-/* Calls of a read and of a write, with neither cache nor salt. `famous` is the share of the celebrities. */
+/* The expected calls of a read and of a write, without cache or salt. `famous` is the share of the follows
+ * that go to celebrities. */
 static void count_calls(const dlab_partitioned_store_params *p, double famous,
                         dlab_partitioned_store_theory *theory)
 {
