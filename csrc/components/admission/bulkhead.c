@@ -1,4 +1,4 @@
-/* See bulkhead.h. Envoy's timers are replaced by looking at the time whenever a call begins or ends. */
+/* See bulkhead.h. Instead of Envoy's timers, the time is checked whenever a call begins or ends. */
 #include <distlab/bulkhead.h>
 
 #include <math.h>

@@ -36,7 +36,8 @@ void dlab_brownout_open(dlab_brownout *b, const dlab_dimmer *rule)
 
 static void set_level(dlab_brownout *b, double level) { b->level = level < 0 ? 0 : level > 1 ? 1 : level; }
 
-/* The update for the interval that has ended, then in one step those for whole intervals without a change. */
+/* Apply the update for the interval that has ended, and then, in one step, those for any whole intervals
+ * since, in which the utilisation was constant. */
 static void dimmer_catch_up(dlab_brownout *b, int64_t now)
 {
     if (now < b->end) return;

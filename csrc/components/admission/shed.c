@@ -3,12 +3,12 @@
 
 #include <distlab/vocabulary.h>
 
-/* Where rejections alone are more than the workers can do, the debt grows geometrically. It stops at 11 days,
- * so that the clock does not overflow. */
+/* If rejections alone cost more than the workers can do, the unpaid cost grows geometrically. It is capped at
+ * 11 days, so that the clock does not overflow. */
 #define DEBT_MAX_NS INT64_C(1000000000000000)
 
 static const char *const sheds[] = { DLAB_SHEDS(DLAB_NAME_) NULL };
-static const char *const turns[] = { DLAB_TURNS(DLAB_NAME_) NULL };
+static const char *const disciplines[] = { DLAB_TURNS(DLAB_NAME_) NULL };
 
 const dlab_field dlab_shed_fields[] = {
     DLAB_FIELD(dlab_shed, shed, .choices = sheds, .group = "Load shedding",
@@ -20,7 +20,7 @@ const dlab_field dlab_shed_fields[] = {
                .doc = "Wait in the queue that is acceptable (shed=codel)."),
     DLAB_FIELD(dlab_shed, codel_interval, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 1,
                .doc = "Time that waits may stay above codel_target (shed=codel)."),
-    DLAB_FIELD(dlab_shed, discipline, .choices = turns,
+    DLAB_FIELD(dlab_shed, discipline, .choices = disciplines,
                .doc = "Order of service. fifo: oldest first; lifo: newest first."),
     DLAB_FIELD(dlab_shed, lifo_threshold, .dflt = 10, .min = 0, .max = 1e8, .low = 0, .high = 100,
                .doc = "Number of waiting calls above which the newest is served first "

@@ -1,5 +1,5 @@
-/* See admission.h: the calls that a caller does not send. A call counts when it ends, so that calls in
- * progress do not look like failures. */
+/* Client-side throttling; see admission.h. A call counts when it ends, so that calls in progress do not look
+ * like failures. */
 #include <distlab/admission.h>
 
 #include <distlab/vocabulary.h>

@@ -5,8 +5,9 @@
 
 #include "components/placement/placement.h"
 
-/* The ring has the points of all hosts, and a lookup passes over unusable ones: the same as a ring without
- * them. The Maglev table holds places in `order`, and is filled again at the first pick after a change. */
+/* The lookup structure of the hashing policies. The ring has the points of all hosts, and a lookup skips
+ * unusable ones, which is equivalent to a ring without them. The Maglev table holds indices into `order`, and
+ * is refilled at the first pick after a change. */
 typedef struct dlab_balancer_table {
     dlab_placement_params params;
     dlab_placement placement;
@@ -15,7 +16,7 @@ typedef struct dlab_balancer_table {
     bool stale;
 } table;
 
-/* The model's next dlab_step sees this work. */
+/* Charge steps for looking at this many hosts. The model's next dlab_step checks the budget. */
 static void charge(const dlab_balancer *b, int64_t looks) { b->ctx->steps += (uint64_t)looks / 64; }
 
 static int open_table(dlab_balancer *b, dlab_ctx *ctx)
@@ -88,7 +89,8 @@ static int32_t next_in_turn(const dlab_balancer *b, int32_t avoid)
     return host;
 }
 
-/* Every host earns its weight; the richest is picked and pays for all. */
+/* Smooth weighted round robin: each host gains its weight in credit, and the one with the most credit is
+ * picked and loses the sum of the weights. */
 static int32_t by_weight(dlab_balancer *b, int32_t count)
 {
     int32_t best = b->usable[0];
@@ -104,8 +106,8 @@ static int32_t by_weight(dlab_balancer *b, int32_t count)
     return best;
 }
 
-/* The weight that a host's average latency still has. */
-static double kept(const dlab_balancer *b, const dlab_balanced_host *h, int64_t now)
+/* The factor by which a host's average latency has decayed since its last measurement. */
+static double decay_factor(const dlab_balancer *b, const dlab_balanced_host *h, int64_t now)
 {
     return dlab_exp((double)(h->measured - now) * 1e-9 / b->rule->balancer_decay);
 }
@@ -119,7 +121,7 @@ static inline double cost(const dlab_balancer *b, int32_t host, int64_t now)
     case DLAB_BALANCE_PEAK_EWMA:
         /* A host that has never replied is tried with one request, and then comes last until it replies. */
         if (h->latency == 0) return 1e30 * (double)h->active;
-        return h->latency * kept(b, h, now) * (double)(h->active + 1);
+        return h->latency * decay_factor(b, h, now) * (double)(h->active + 1);
     default: return (double)h->active;
     }
 }
@@ -138,7 +140,8 @@ static int32_t best_of_all(const dlab_balancer *b, int32_t count, int64_t now, d
     return b->usable[i - 1];
 }
 
-/* Distinct hosts are drawn by a partial shuffle of the list. The first draw wins a tie. */
+/* The cheapest of a few random hosts; the first draw wins a tie. Distinct hosts are drawn by a partial
+ * shuffle of the list. */
 static int32_t best_of_few(dlab_balancer *b, int32_t count, int64_t now, dlab_rng *rng)
 {
     double least = INFINITY;
@@ -146,14 +149,18 @@ static int32_t best_of_few(dlab_balancer *b, int32_t count, int64_t now, dlab_rn
     for (int64_t k = 0; k < b->rule->balancer_choices && count > 0; k++) {
         const int32_t place = below(rng, count), host = b->usable[place];
         const double c = cost(b, host, now);
-        if (c < least) least = c, best = host;
+        if (c < least) {
+            least = c;
+            best = host;
+        }
         if (b->rule->balancer_distinct) swap(b, place, --count);
     }
     return best;
 }
 
-/* Mirrokni et al. (SODA 2018): a host has room while it holds less than the bound times the mean, this
- * request included. At least one of the hosts is below the mean, so the walk ends. */
+/* The first eligible host on the ring. With bounded loads (Mirrokni et al., SODA 2018), a host is eligible
+ * while it holds fewer requests than the bound times the mean, this request included. At least one host is
+ * below the mean, so the walk ends. */
 static int32_t on_ring(const dlab_balancer *b, uint64_t hash, int32_t count, int32_t avoid)
 {
     dlab_placement *ring = &b->table->placement;
@@ -225,7 +232,7 @@ void dlab_balancer_end(dlab_balancer *b, int32_t host, int64_t latency, int64_t 
     h->active--;
     b->active -= h->place >= 0;
     if (b->rule->balancer != DLAB_BALANCE_PEAK_EWMA) return;
-    const double sample = latency > 0 ? (double)latency : 1, weight = kept(b, h, now);
+    const double sample = latency > 0 ? (double)latency : 1, weight = decay_factor(b, h, now);
     h->latency = sample > h->latency ? sample : h->latency * weight + sample * (1 - weight);
     h->measured = now;
 }

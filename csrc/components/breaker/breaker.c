@@ -41,7 +41,7 @@ const dlab_field dlab_slow_call_fields[] = {
     DLAB_END,
 };
 
-/* Another state, with nothing seen in it yet. */
+/* Change the state, and forget all outcomes so far. */
 static void enter(dlab_circuit *c, dlab_circuit_state state)
 {
     c->state = state;
@@ -90,7 +90,7 @@ static void add(dlab_outcomes *to, int64_t count, int64_t failures)
     to->failures += failures;
 }
 
-/* The call takes the place of the oldest one in the ring. */
+/* Record a call in the count-based window, a ring of bits, where it replaces the oldest one. */
 static void remember(dlab_circuit *c, bool success)
 {
     uint64_t *word = &c->failed[c->next / 64];
@@ -101,7 +101,8 @@ static void remember(dlab_circuit *c, bool success)
     c->next = c->next + 1 == c->rule->breaker_window ? 0 : c->next + 1;
 }
 
-/* The call belongs to this tenth of the period; tenths that have passed out of it are forgotten. */
+/* Record a call in the time-based window, which has a slot for each tenth of the period. Expired slots are
+ * cleared. */
 static void remember_at(dlab_circuit *c, int64_t now, bool success)
 {
     const int64_t length = dlab_ns(c->rule->breaker_period / DLAB_BREAKER_SLOTS), slot = now / length;
@@ -122,7 +123,8 @@ static void count(dlab_circuit *c, int64_t now, bool success)
     else remember(c, success);
 }
 
-/* A quotient, because the product is rounded: 0.28 * 25 is above 7, and 7 / 25 is 0.28. */
+/* Whether the share of failures has reached the threshold. It divides because a product would be rounded:
+ * 0.28 * 25 is above 7, while 7 / 25 is 0.28. */
 static bool reaches(const dlab_circuit *c, double threshold)
 {
     return (double)c->recent.failures / (double)c->recent.count >= threshold;
@@ -133,7 +135,8 @@ void dlab_circuit_tell(dlab_circuit *c, int64_t now, bool success)
     dlab_circuit_tell_timed(c, now, success, 0);
 }
 
-static __attribute__((noinline)) void check(dlab_circuit *c, int64_t now, bool success, int64_t duration)
+static __attribute__((noinline)) void record_and_decide(dlab_circuit *c, int64_t now, bool success,
+                                                        int64_t duration)
 {
     const dlab_breaker *rule = c->rule;
     const bool half = c->state == DLAB_CIRCUIT_HALF_OPEN;
@@ -154,10 +157,11 @@ static __attribute__((noinline)) void check(dlab_circuit *c, int64_t now, bool s
     }
 }
 
-/* One more success does not change a ring that is full of them, which is the usual case. */
+/* A success changes nothing if the window is full of successes. That is the usual case, so it is tested
+ * first. */
 void dlab_circuit_tell_timed(dlab_circuit *c, int64_t now, bool success, int64_t duration)
 {
     const bool only_successes = c->state == DLAB_CIRCUIT_CLOSED && c->rule->breaker == DLAB_BREAKER_CALLS &&
                                 c->recent.failures == 0 && c->recent.count == c->rule->breaker_window;
-    if (!success || !only_successes || c->slow != NULL) check(c, now, success, duration);
+    if (!success || !only_successes || c->slow != NULL) record_and_decide(c, now, success, duration);
 }

@@ -1,5 +1,5 @@
-/* A graph of services that call each other, simulated on a scheduler: what goes in and what comes out.
- * internal.h describes the simulation. */
+/* The inputs and outputs of a simulated graph of services that call each other. internal.h describes the
+ * simulation. */
 #ifndef DISTLAB_CALL_GRAPH_CALL_GRAPH_H
 #define DISTLAB_CALL_GRAPH_CALL_GRAPH_H
 #include <distlab/admission.h>
@@ -75,7 +75,8 @@ enum { DLAB_GRAPH_CHANGES(DLAB_CODE) };
     X(DLAB_GRAPH_WORKER_HELD, "worker_held") X(DLAB_GRAPH_WORK_ACCOUNTED, "work_accounted")
 enum { DLAB_GRAPH_INTACT, DLAB_GRAPH_INVARIANTS(DLAB_CODE) };
 
-/* One service, and how its callers treat it: parameters of a model, and columns of its topology. */
+/* The settings of one service and of the calls to it. They are parameters of the model and columns of its
+ * topology. */
 typedef struct dlab_service {
     int64_t workers, queue;
     dlab_distribution service;
@@ -86,7 +87,7 @@ typedef struct dlab_service {
 
 extern const dlab_field dlab_service_fields[];
 
-/* What a service and its callers can have in addition. With the defaults, none of it has any effect. */
+/* Further settings of a service and of the calls to it. With the defaults, none of them has any effect. */
 typedef struct dlab_service_options {
     dlab_slow_calls slow_calls;
     int32_t breaker_scope, deadline_propagation, pushback;
@@ -124,7 +125,7 @@ static inline int32_t dlab_replicas_max(const dlab_service_options *o)
     return (int32_t)(grows ? o->scaler.max_replicas : o->replicas);
 }
 
-/* The number of nodes that a service is in a plan of faults. */
+/* The number of nodes that a service contributes to a fault plan. */
 static inline uint32_t dlab_fault_nodes(const dlab_service_options *o)
 {
     return o->fault_scope == DLAB_PER_REPLICA ? (uint32_t)o->replicas : 1;
@@ -192,7 +193,7 @@ typedef struct dlab_service_total {
     dlab_ratio errors, timeout_ratio, refused, amplification, calls_per_request, wait_mean;
 } dlab_service_total;
 
-/* The whole, each service and each replica in one interval. */
+/* One interval of the time series: of the whole graph, of a service, and of a replica. */
 typedef struct dlab_load_interval {
     double time;
     dlab_ratio offered, goodput, attempts;
@@ -242,7 +243,7 @@ typedef struct dlab_call_graph {
     const dlab_service_row *services; /* requests from outside go to row 0 */
     size_t count;
     int64_t requests, skip; /* skip: the first ones, which are not measured */
-    double interval;        /* of the tables of load, s */
+    double interval;        /* length of an interval of the time series, s */
     dlab_ref faults, interventions;
     const dlab_service_options *clients; /* call_order and wait_for of requests */
     dlab_request_options options;
@@ -250,11 +251,11 @@ typedef struct dlab_call_graph {
     dlab_buffer *spans; /* if not NULL, gets the rows of dlab_graph_span; the caller frees it */
 } dlab_call_graph;
 
-/* Do the rows of a topology form a graph without cycles, in which every request ends? */
+/* Check that the rows of a topology form a graph without cycles, in which every request ends. */
 int dlab_call_graph_check(const dlab_service_row *services, size_t count, dlab_ref faults,
                           const dlab_pool *pool, dlab_error *err);
 
-/* Can these services carry out every row of a table of interventions? */
+/* Check that these services can carry out every row of a table of interventions. */
 int dlab_interventions_check(const dlab_service_row *services, size_t count, dlab_ref plan,
                              const dlab_pool *pool, dlab_error *err);
 

@@ -3,7 +3,7 @@
 
 enum { UNSEEN, UNDER_WAY, DONE };
 
-/* Depth first: a call that leads back to a service under way never ends. */
+/* Search depth first for a cycle: a call to a service whose visit is still under way. */
 static int visit(const dlab_service_row *services, uint32_t at, unsigned char *seen, const dlab_pool *pool,
                  dlab_error *err)
 {
@@ -52,7 +52,7 @@ static int check_service(const dlab_service_row *s, const dlab_service_row *firs
     return dlab_scaler_check(&o->scaler, err);
 }
 
-/* Can the fault make a client wait without end? */
+/* Whether this fault can leave a client waiting forever. */
 static bool hangs(const dlab_fault_row *f, const dlab_service_row *services, size_t count)
 {
     const bool silences = f->kind == DLAB_FAULT_DEGRADE || f->kind == DLAB_FAULT_ISOLATE ||

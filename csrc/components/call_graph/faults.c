@@ -13,13 +13,14 @@ enum {
         1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_SLOW | 1u << DLAB_FAULT_GRAY
 };
 
-/* What all faults of a node do together. */
-typedef struct damage {
+/* The combined effect of all active faults of a node. It is computed from the plan at every change, because
+ * error and loss rates combine too, which dlab_node_faults does not cover. */
+typedef struct fault_effect {
     double slow, slow_link, errors, loss;
     bool crashed, paused;
-} damage;
+} fault_effect;
 
-static const damage unharmed = { .slow = 1, .slow_link = 1 };
+static const fault_effect no_effect = { .slow = 1, .slow_link = 1 };
 
 /* The replicas first .. end - 1 of a service. */
 typedef struct victims {
@@ -27,11 +28,12 @@ typedef struct victims {
     int32_t first, end;
 } victims;
 
+/* The probability that at least one of two independent events occurs. */
 static double either(double p, double q) { return p + (1 - p) * q; }
 
-static damage damage_of(const dlab_faults *faults, uint32_t node)
+static fault_effect fault_effect_of(const dlab_faults *faults, uint32_t node)
 {
-    damage d = unharmed;
+    fault_effect d = no_effect;
     for (const dlab_fault *f = faults->processes; f < faults->processes + faults->count; f++) {
         if (!f->active || f->blow.victim != node) continue;
         const double amount = faults->rows[f->row].amount;
@@ -48,7 +50,7 @@ static damage damage_of(const dlab_faults *faults, uint32_t node)
     return d;
 }
 
-static void apply(victims v, damage d)
+static void apply(victims v, fault_effect d)
 {
     const dlab_service_options *o = v.service->has;
     for (int32_t k = v.first; k < v.end; k++) {
@@ -87,7 +89,7 @@ static int crash(graph *g, victims v)
 {
     for (replica *r = v.service->replicas + v.first; r < v.service->replicas + v.end; r++) {
         dlab_call_graph_occupy(g, v.service, r, -r->busy, -r->waiting);
-        ring_open(&r->line);
+        list_open(&r->queued);
         r->leaked = 0;
         (void)dlab_shedder_pay(&r->shedder);
     }
@@ -120,7 +122,7 @@ static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool
     const int32_t first = (int32_t)(node - s->first_node);
     const victims v = { s, first, one ? first + 1 : s->capacity };
     const bool crashed = s->replicas[first].crashed, paused = s->replicas[first].paused;
-    const damage d = damage_of(faults, node);
+    const fault_effect d = fault_effect_of(faults, node);
     if (dlab_step(g->ctx, (faults->count + (uint64_t)(v.end - v.first)) / 64)) return error_of(g);
     apply(v, d);
     dlab_call_graph_note(g, begins ? DLAB_GRAPH_FAULT_BEGINS : DLAB_GRAPH_FAULT_ENDS, s, one ? first : -1,
@@ -135,9 +137,7 @@ static int64_t now(void *self) { return now_of(self); }
 static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t process)
 {
     graph *g = self;
-    const dlab_event event = {
-        .time = time, .kind = ends ? EVENT_HEAL : EVENT_FAULT, .node = node, .b = process
-    };
+    const dlab_event event = fault_event(time, ends, node, process);
     (void)dlab_schedule(&g->scheduler, &event, event.kind);
     return error_of(g);
 }
@@ -156,7 +156,7 @@ int dlab_call_graph_open_faults(graph *g)
         s->first_node = host.nodes;
         host.nodes += dlab_fault_nodes(s->has);
         s->remote |= links_fail;
-        apply((victims){ s, 0, s->capacity }, unharmed);
+        apply((victims){ s, 0, s->capacity }, no_effect);
     }
     return dlab_faults_open(&g->faults, g->what.faults, NULL, 0, &host);
 }

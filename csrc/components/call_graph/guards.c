@@ -29,7 +29,8 @@ static int32_t pick(graph *g, service *s, int32_t avoid)
     return dlab_balancer_pick(&s->balancer, key, avoid, now_of(g), &s->route_rng);
 }
 
-/* The chosen replica is refused: ask the balancer again, then try all from a random one on. */
+/* Find another replica after the breaker of the chosen one has refused: ask the balancer again, then try all
+ * replicas, starting at a random one. */
 static __attribute__((noinline)) int32_t pick_closed(graph *g, job *j, int32_t refused, int32_t avoid)
 {
     service *s = j->service;
@@ -53,7 +54,7 @@ static int refuse_by_breaker(graph *g, job *j)
     if (s->has->breaker_scope == DLAB_PER_REPLICA && s->capacity > 1) {
         int32_t i = 0;
         while (i < s->balancer.count && s->replicas[s->balancer.usable[i]].blamed) i++;
-        demand(g, i == s->balancer.count, DLAB_GRAPH_HEALTHY_REPLICA_USED);
+        check_invariant(g, i == s->balancer.count, DLAB_GRAPH_HEALTHY_REPLICA_USED);
     }
     return DLAB_CALL_REFUSED;
 }
@@ -65,9 +66,9 @@ int dlab_call_graph_route(graph *g, job *j, int64_t *wait)
     service *s = j->service;
     const dlab_service_options *o = s->has;
     j->replica = NULL;
-    if (RARELY(s->turned_away > 0) && c->tries == 1 && c->copies == 0)
-        c->turned_away = chance(&s->admit_rng, s->turned_away);
-    if (RARELY(c->turned_away)) return DLAB_CALL_REJECTED;
+    if (RARELY(s->operator_rejects > 0) && c->tries == 1 && c->copies == 0)
+        c->operator_rejects = chance(&s->admit_rng, s->operator_rejects);
+    if (RARELY(c->operator_rejects)) return DLAB_CALL_REJECTED;
     if ((o->throttle.throttle != DLAB_THROTTLE_NONE &&
          !dlab_throttler_allows(&e->throttler, now_of(g), &s->choice_rng)) ||
         (o->bulkhead.bulkhead != DLAB_BULKHEAD_NONE && !dlab_compartment_enter(&e->compartment, now_of(g))))
@@ -106,7 +107,7 @@ static inline void tell_circuit(graph *g, const job *j, int32_t k, int status)
 }
 
 /* An attempt that its caller has cancelled says nothing about the callee. */
-void dlab_call_graph_learn(graph *g, const job *j, int status)
+void dlab_call_graph_update_guards(graph *g, const job *j, int status)
 {
     edge *e = j->call->edge;
     service *s = j->service;

@@ -11,6 +11,7 @@
 #include <distlab/intervals.h>
 
 #include "components/call_graph/call_graph.h"
+#include "engine/containers/pool.h"
 #include "engine/sim/scheduler_inline.h"
 
 #define NEVER INT64_MAX
@@ -18,7 +19,7 @@
 
 enum { BLOCK = 128, OUTSIDE = -1 };
 
-/* The first six are also the priorities of events at one instant; see priority_of. */
+/* The first six are also the priorities of events at one instant; see priority_of in run.c. */
 enum {
     EVENT_WORKED,
     EVENT_TIMEOUT,
@@ -42,30 +43,42 @@ enum {
     EVENT_INTERVENE
 };
 
-/* Where a job is on the replica's side. STALLED: it could go on with its calls, but its replica is paused. */
+/* The job, call or service that an event is about; NULL for faults, clients and the crowd. */
+static inline void *event_target(const dlab_event *e) { return (void *)(uintptr_t)e->a; }
+
+/* The serial of the job (CANCEL, RESUME), the fault process (FAULT, HEAL), the time at which the request was
+ * due (CLIENT), the replica (PROBE, PROBE_FAILS) or the row of the table (INTERVENE). */
+static inline uint64_t event_detail(const dlab_event *e) { return e->b; }
+
+static inline dlab_event fault_event(int64_t time, bool ends, uint32_t node, size_t process)
+{
+    return (dlab_event){ .time = time, .kind = ends ? EVENT_HEAL : EVENT_FAULT, .node = node, .b = process };
+}
+
+/* The state of a job at its replica. STALLED: it is ready to make more calls, but the replica is paused. */
 enum { JOB_DONE, JOB_REPLYING, JOB_TRAVELLING, JOB_WAITING, JOB_WORKING, JOB_CALLING, JOB_STALLED };
 enum { CALL_TRYING, CALL_BACKING_OFF, CALL_DECIDED };
 
-/* A place in a circular list. The head of the list is one too. */
-typedef struct ring {
-    struct ring *next, *previous;
-} ring;
+/* A link of a circular, doubly linked list. The head of the list is a link too. */
+typedef struct list_link {
+    struct list_link *next, *previous;
+} list_link;
 
 #define OWNER(type, member, place) ((type *)(void *)((char *)(place)-offsetof(type, member)))
 
-static inline void ring_open(ring *head) { head->next = head->previous = head; }
-static inline bool ring_is_empty(const ring *head) { return head->next == head; }
+static inline void list_open(list_link *head) { head->next = head->previous = head; }
+static inline bool list_is_empty(const list_link *head) { return head->next == head; }
 
-static inline void ring_append(ring *head, ring *place)
+static inline void list_append(list_link *head, list_link *place)
 {
-    ring *last = head->previous;
+    list_link *last = head->previous;
     place->next = head;
     last->next = place;
     place->previous = last;
     head->previous = place;
 }
 
-static inline void ring_remove(const ring *place)
+static inline void list_remove(const list_link *place)
 {
     place->previous->next = place->next;
     place->next->previous = place->previous;
@@ -90,17 +103,18 @@ static inline void level_add(level *l, int64_t now, int64_t change)
     l->value += change;
 }
 
-/* What the jobs of a request inherit. repeated: this job, or one above it, is a retry or a copy. */
+/* Flags that the jobs of a request inherit. REPEATED: this job or one of its ancestors is a retry or a
+ * hedge. */
 enum { MEASURED = 1, LOW_PRIORITY = 2, REPEATED = 4 };
 
 /* What has happened to a job; all zero at first. */
 typedef struct progress {
     int64_t work;                    /* ns that went into its reply, its own and that of its callees */
-    int64_t parts;                   /* innermost calls that its reply has */
-    double missing;                  /* and lacks; of a call without a reply, the mean number counts */
-    uint32_t made, answered, failed; /* of its own calls; failed: without a substitute */
+    int64_t parts;                   /* leaf calls whose results are in its reply */
+    double missing;                  /* leaf calls that its reply lacks; a failed call counts with its mean */
+    uint32_t made, answered, failed; /* its own calls; failed: with no fallback */
     uint32_t span;                   /* 0: not traced */
-    uint16_t link, repeat;           /* its next call: a place in `links`, and a number below `fanout` */
+    uint16_t link, repeat;           /* its next call: an index into `links`, and a number below `fanout` */
     uint8_t state, outcome, failure;
     bool awaited, routed, trial; /* routed: the guards count it; trial: of a half-open breaker */
     bool has_worker, dimmed, degraded;
@@ -114,8 +128,8 @@ typedef struct job {
     struct replica *replica; /* NULL: none was chosen */
     struct call *call;       /* NULL: it is a request */
     struct job *next;        /* among the awaited attempts of its call, or among free jobs */
-    ring timer, line;        /* its places among the timeouts of its service and in a queue */
-    ring calls;              /* its calls in progress */
+    list_link timer, queued; /* links in its service's list of timeouts and in its replica's queue */
+    list_link calls;         /* its calls in progress */
     int64_t sent, arrived;
     int64_t work_end;  /* while the replica is paused: the work that is left */
     uint64_t serial;   /* orders timeouts, and identifies the job in a cancellation */
@@ -124,17 +138,17 @@ typedef struct job {
 } job;
 
 typedef struct call {
-    ring place; /* among the calls of its caller; `next` also links free calls */
+    list_link place; /* among the calls of its caller; `next` also links free calls */
     job *caller;
     struct edge *edge;
     int64_t deadline;
     job *attempts;
     dlab_handle timer, expiry; /* timer: of a back-off, a hedge or a fallback */
-    uint32_t users;            /* the caller, and jobs that still refer to it */
+    uint32_t users;            /* reference count: the caller, and jobs that refer to it */
     int32_t last_replica;
     uint8_t tries, copies, state;
     bool executed;
-    bool turned_away; /* by an intervention; it is not retried */
+    bool operator_rejects; /* by an intervention; it is not retried */
 } call;
 
 typedef struct job_block {
@@ -142,7 +156,7 @@ typedef struct job_block {
     job jobs[BLOCK];
 } job_block;
 
-/* From a caller to a callee, with what the caller remembers. */
+/* The state that one caller keeps for one callee. */
 typedef struct edge {
     struct service *callee;
     int caller;
@@ -157,12 +171,12 @@ typedef struct edge {
 
 typedef struct replica {
     int64_t busy, waiting, leaked;
-    ring line;
+    list_link queued;
     double slow, errors, loss, slow_link; /* from its parameters and its faults together */
     int32_t number;
     bool crashed, paused;
     bool running;   /* ready, or removed but still busy */
-    bool available; /* as the timeline last said */
+    bool available; /* as last recorded in the timeline */
     bool blamed;    /* it has failed a call, or was slow */
     dlab_shedder shedder;
     dlab_brownout brownout;
@@ -181,18 +195,18 @@ typedef struct service {
     int number;
     uint16_t link_count;
     edge **links;    /* one for each entry of `calls` */
-    double parts[2]; /* mean number of innermost calls in a full reply, by priority */
+    double parts[2]; /* mean number of leaf calls in a full reply, by priority */
     int64_t workers, wait_for;
-    int64_t timeout, promised_timeout, deadline, hedge_after; /* ns, or NEVER */
+    int64_t timeout, stated_timeout, deadline, hedge_after; /* ns, or NEVER */
 
     /* Which features are on: a job that needs none of them takes a short path. */
     bool parallel, blocking, propagates, budgeted;
     bool selective; /* not called exactly once each time */
     bool routed;    /* has guards, a rate limit or a balancer */
     bool remote;    /* messages can take time or get lost */
-    bool detailed;  /* work is more than a service time, or someone follows single replicas */
+    bool detailed;  /* work is more than a service time, or single replicas are tracked */
 
-    ring timers; /* awaited attempts; all have the same timeout, so the oldest expires first */
+    list_link timers; /* awaited attempts; all have the same timeout, so the oldest expires first */
     replica *replicas;
     int32_t capacity, ready;
     level busy, waiting, running, starting;
@@ -211,7 +225,7 @@ typedef struct service {
     uint32_t first_node; /* in the plan of faults */
 
     dlab_service_row *settings; /* with interventions: the copy that `is` and `has` point into */
-    double turned_away;         /* share of new calls */
+    double operator_rejects;    /* share of new calls that an intervention rejects */
     dlab_rng admit_rng;
 
     usage at_start, at_interval;
@@ -219,11 +233,11 @@ typedef struct service {
     dlab_service_interval *load;
 } service;
 
-/* Whether the intervals after a disturbance are healthy. Times are in ns. */
+/* Tracks whether the intervals after a disturbance are healthy. Times are in ns. */
 typedef struct recovery {
-    int64_t end, ended, good; /* of this interval */
+    int64_t end, ended, good; /* this interval: its end, finished requests, and successes */
     int64_t checked_until, unhealthy_until;
-    int64_t calm_since; /* -1: nothing has disturbed the run */
+    int64_t calm_since; /* end of the last disturbance; -1: none so far */
 } recovery;
 
 typedef struct graph {
@@ -238,21 +252,21 @@ typedef struct graph {
 
     job_block *blocks;
     job *free_jobs;
-    ring *free_calls;
+    list_link *free_calls;
     uint64_t serial;
     int64_t next_timeout; /* no timeout is earlier */
 
     dlab_arrivals arrivals;
     int64_t gaps[BLOCK], next_arrival;
     int gap_next;
-    dlab_sampler pause; /* think time, or the pace of a client */
+    dlab_sampler pause; /* think time, or the gap between paced requests */
     dlab_rng client_rng, class_rng, trace_rng;
 
     int64_t started, unanswered; /* requests so far; measured ones that have not ended */
     int64_t allowed;             /* all requests, less those of a crowd that is still to come */
     int64_t from, until;         /* the measured time */
-    bool counting;               /* it is now */
-    bool observed;               /* somebody wants tables about services, replicas or spans */
+    bool counting;               /* the clock is within the measured time */
+    bool observed;               /* tables about services, replicas or spans are requested */
     int64_t good, tries, refused;
     int64_t ended[2][DLAB_CALL_UNFINISHED]; /* measured requests, by priority and status */
     int64_t degraded, parts;
@@ -269,7 +283,8 @@ static inline int64_t now_of(const graph *g) { return g->scheduler.now; }
 static inline int error_of(const graph *g) { return g->ctx->err.code; }
 static inline bool chance(dlab_rng *rng, double p) { return p > 0 && dlab_rng_unit(rng) < p; }
 
-static inline void demand(graph *g, bool holds, int32_t invariant)
+/* Record a violation of the invariant unless the condition holds. */
+static inline void check_invariant(graph *g, bool holds, int32_t invariant)
 {
     if (RARELY(!holds)) dlab_break(&g->out->invariants, invariant);
 }
@@ -296,15 +311,13 @@ static inline bool is_expired(const graph *g, const job *j)
 static inline void release_call(graph *g, call *c)
 {
     if (--c->users > 0) return;
-    c->place.next = g->free_calls;
-    g->free_calls = &c->place;
+    dlab_free_chain_push(&g->free_calls, next, &c->place);
 }
 
 static inline void free_job(graph *g, job *j)
 {
     if (j->call != NULL) release_call(g, j->call);
-    j->next = g->free_jobs;
-    g->free_jobs = j;
+    dlab_free_chain_push(&g->free_jobs, next, j);
 }
 
 /* open.c: building the graph, and memory for more jobs and calls. */
@@ -312,45 +325,67 @@ int dlab_call_graph_open(graph *g);
 int dlab_call_graph_more_jobs(graph *g);
 int dlab_call_graph_more_calls(graph *g);
 
-/* run.c: an event about a job, call or service after `wait` ns; `handle` may be NULL. */
-int dlab_call_graph_after(graph *g, int64_t wait, uint32_t kind, void *subject, uint64_t detail,
+/* run.c: requests and the event loop. */
+
+/* Schedule an event about a job, call or service after `wait` ns. `handle` may be NULL. */
+int dlab_call_graph_after(graph *g, int64_t wait, uint32_t kind, void *target, uint64_t detail,
                           dlab_handle *handle);
+/* Fail the run because simulated time would overflow. */
 int dlab_call_graph_fail_time(graph *g);
 int dlab_call_graph_request_ended(graph *g, job *j, int status);
 
-/* call_graph.c, the caller's side. go_on: make the next calls of a job, or finish it. hear: an attempt has
- * ended for its caller. withdraw: a job no longer needs its calls. */
+/* calls.c: the caller's side. */
+
+/* Start a request that was due at this time. `returns`: its client may send another one afterwards. */
 int dlab_call_graph_request(graph *g, uint32_t traits, int64_t due, bool returns);
-int dlab_call_graph_go_on(graph *g, job *j);
-int dlab_call_graph_hear(graph *g, job *j, int status);
+/* Make the next calls of a job, or finish the job if none is left. */
+int dlab_call_graph_continue(graph *g, job *j);
+/* Handle the end of an attempt at its caller: a reply, a timeout or a refusal. */
+int dlab_call_graph_attempt_ended(graph *g, job *j, int status);
+/* Abandon all calls that a job has in progress. */
 int dlab_call_graph_withdraw(graph *g, job *j);
+/* Handle the timer of a retry, hedge, fallback or deadline. */
 int dlab_call_graph_timer(graph *g, call *c, uint32_t kind);
 
-/* guards.c. route: choose a replica and the wait for the rate limit; the result is a status.
- * learn: tell the guards how a routed attempt has ended. */
-int dlab_call_graph_route(graph *g, job *j, int64_t *wait);
-void dlab_call_graph_learn(graph *g, const job *j, int status);
+/* guards.c: throttles, bulkheads, breakers, rate limits and balancing. */
 
-/* work.c, the replica's side. reply: at once if messages take no time. replied: it has arrived. */
+/* Choose a replica for an attempt, and set *wait to the delay of the rate limiter. Returns a call status. */
+int dlab_call_graph_route(graph *g, job *j, int64_t *wait);
+/* Tell the guards how a routed attempt has ended. */
+void dlab_call_graph_update_guards(graph *g, const job *j, int status);
+
+/* work.c: the replica's side. */
 int dlab_call_graph_send(graph *g, job *j, int64_t wait);
 int dlab_call_graph_send_cancel(graph *g, job *j);
 int dlab_call_graph_deliver(graph *g, job *j);
+/* The job's own work is done; it goes on with its calls. */
 int dlab_call_graph_worked(graph *g, job *j);
+/* Release the job's worker and reply. */
 int dlab_call_graph_finish(graph *g, job *j, int status);
 int dlab_call_graph_cancel(graph *g, job *j);
+/* Send the reply. It arrives within this call if messages take no time. */
 int dlab_call_graph_reply(graph *g, job *j, int status);
+/* The reply has arrived at the caller. */
 int dlab_call_graph_replied(graph *g, job *j);
+/* Add to the numbers of busy workers and waiting jobs of a replica. */
 void dlab_call_graph_occupy(graph *g, service *s, replica *r, int64_t busy, int64_t waiting);
 
-/* faults.c and fleet.c: faults; probes, sweeps for outliers and scaling. */
+/* faults.c */
 int dlab_call_graph_open_faults(graph *g);
-int dlab_call_graph_open_fleet(graph *g, service *s);
-int dlab_call_graph_fleet_event(graph *g, service *s, uint32_t kind, int32_t number);
+
+/* replicas.c: health probes, outlier detection and autoscaling. */
+int dlab_call_graph_open_replica_set(graph *g, service *s);
+int dlab_call_graph_replica_event(graph *g, service *s, uint32_t kind, int32_t number);
+/* Add a row to the timeline if this replica has been ejected or restored. */
 void dlab_call_graph_note_health(graph *g, service *s, int32_t number);
+/* Add or remove replicas until `ready` of them get calls. */
 void dlab_call_graph_resize(graph *g, service *s, int32_t ready);
 
-/* interventions.c. open: also sets the capacity of the service. intervene: carry out one row. */
+/* interventions.c */
+
+/* Schedule the interventions of a service, and set its `capacity` to the most replicas it can have. */
 int dlab_call_graph_open_interventions(graph *g, service *s);
+/* Carry out this row of the table. */
 int dlab_call_graph_intervene(graph *g, service *s, size_t number);
 
 /* notes.c: what the tables record of single jobs and changes. Errors stay in the context. */
@@ -360,16 +395,20 @@ void dlab_call_graph_note_arrived(graph *g, const job *j);
 void dlab_call_graph_note_began(graph *g, const job *j);
 void dlab_call_graph_note_served(graph *g, const job *j);
 void dlab_call_graph_note_finished(graph *g, const job *j, int status);
-void dlab_call_graph_note_heard(graph *g, const job *j, int status);
+void dlab_call_graph_note_ended(graph *g, const job *j, int status);
 void dlab_call_graph_note(graph *g, int32_t event, const service *s, int32_t number, int caller,
                           int64_t value);
 
-/* measure.c. count: the measured time begins or ends. tell: emit the intervals up to `time`. */
+/* measure.c: metrics and time series. */
 int dlab_call_graph_open_tables(graph *g);
-void dlab_call_graph_count(graph *g, bool counting);
+/* Begin or end the measured time. */
+void dlab_call_graph_set_measuring(graph *g, bool counting);
+/* Record a request that has ended. */
 void dlab_call_graph_measure(graph *g, const job *request, int status);
+/* Record that a fault, pulse or crowd lasts until this time, from which recovery is measured. */
 void dlab_call_graph_disturbed(graph *g, int64_t until);
-int dlab_call_graph_tell(graph *g, int64_t time);
+/* Emit the rows of all intervals that have ended by `time`. */
+int dlab_call_graph_emit_intervals(graph *g, int64_t time);
 int dlab_call_graph_report(graph *g);
 
 #endif

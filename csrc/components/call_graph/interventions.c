@@ -28,7 +28,7 @@ static const dlab_intervention *rows_of(dlab_ref plan, const dlab_pool *pool)
 }
 
 /* Why this row cannot be carried out; NULL if it can. */
-static const char *objection(const dlab_intervention *row, const dlab_service_options *o)
+static const char *why_invalid(const dlab_intervention *row, const dlab_service_options *o)
 {
     const bool counts = row->value >= 1 && row->value == floor(row->value);
     switch (row->setting) {
@@ -48,7 +48,7 @@ static const char *objection(const dlab_intervention *row, const dlab_service_op
     return row->value <= 1 ? NULL : "a share must be between 0 and 1";
 }
 
-static bool aims_at(const dlab_intervention *row, size_t number, const dlab_pool *pool)
+static bool applies_to(const dlab_intervention *row, size_t number, const dlab_pool *pool)
 {
     const uint32_t *listed = dlab_list_rows(pool, row->service);
     for (uint32_t k = 0; k < row->service.count; k++)
@@ -64,8 +64,8 @@ int dlab_interventions_check(const dlab_service_row *services, size_t count, dla
         for (size_t i = 0; i < count; i++) {
             const dlab_intervention *row = &rows[k];
             const dlab_service_options *o = &services[i].has;
-            if (!aims_at(row, i, pool)) continue;
-            const char *why = objection(row, o);
+            if (!applies_to(row, i, pool)) continue;
+            const char *why = why_invalid(row, o);
             if (why != NULL)
                 return dlab_fail(err, DLAB_EINVAL, "row %u of table 'interventions' (value = %g): %s", k,
                                  row->value, why);
@@ -81,7 +81,7 @@ int dlab_call_graph_open_interventions(graph *g, service *s)
     const dlab_intervention *rows = rows_of(g->what.interventions, g->ctx->pool);
     s->capacity = dlab_replicas_max(s->has);
     for (uint32_t k = 0; k < g->what.interventions.count; k++) {
-        if (!aims_at(&rows[k], (size_t)s->number, g->ctx->pool)) continue;
+        if (!applies_to(&rows[k], (size_t)s->number, g->ctx->pool)) continue;
         if (s->settings == NULL) {
             if ((s->settings = dlab_alloc(g->ctx, 1, sizeof *s->settings)) == NULL) return error_of(g);
             *s->settings = g->what.services[s->number];
@@ -97,7 +97,7 @@ int dlab_call_graph_open_interventions(graph *g, service *s)
     return dlab_step(g->ctx, g->what.interventions.count / 16);
 }
 
-/* Calls that already wait stay, even if they are more than the new limit. */
+/* Change the capacity of all queues. Calls that are already waiting stay, even above the new limit. */
 static void limit_queues(service *s, int64_t capacity)
 {
     for (replica *r = s->replicas; r < s->replicas + s->capacity; r++) {
@@ -124,7 +124,7 @@ int dlab_call_graph_intervene(graph *g, service *s, size_t number)
     dlab_retry *retry = &s->settings->is.retry;
     dlab_call_graph_note(g, DLAB_GRAPH_INTERVENTION, s, -1, OUTSIDE, (int64_t)number);
     switch (row->setting) {
-    case DLAB_SET_ADMIT: s->turned_away = 1 - row->value; break;
+    case DLAB_SET_ADMIT: s->operator_rejects = 1 - row->value; break;
     case DLAB_SET_MAX_ATTEMPTS: retry->max_attempts = (int64_t)row->value; break;
     case DLAB_SET_RETRY_SHARE:
         retry->retry_budget = DLAB_RETRY_BUDGET_RATE;

@@ -1,4 +1,4 @@
-/* The metrics of a run, its tables over time, and the count at the end that nothing got lost. */
+/* The metrics of a run, its time series, and the final check that no job was lost. */
 #include "components/call_graph/internal.h"
 
 static int64_t earlier(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -10,7 +10,8 @@ void dlab_call_graph_disturbed(graph *g, int64_t until)
     if (g->started < g->what.requests && until > g->recovery.calm_since) g->recovery.calm_since = until;
 }
 
-/* Judge the interval that has ended. Those after the last arrival hold only stragglers and do not count. */
+/* Decide whether the interval that has ended was healthy. Intervals after the last arrival hold only
+ * stragglers and do not count. */
 static void check_interval(graph *g)
 {
     recovery *r = &g->recovery;
@@ -94,8 +95,8 @@ static void report_requests(graph *g, double measured, double seconds)
     out->timeout_ratio = (dlab_ratio){ ended_in(g, DLAB_CALL_TIMEOUT), measured };
     out->error_ratio =
         (dlab_ratio){ ended_in(g, DLAB_CALL_ERROR) + ended_in(g, DLAB_CALL_UNAVAILABLE), measured };
-    demand(g, good + out->shed_ratio.num + out->timeout_ratio.num + out->error_ratio.num == measured,
-           DLAB_GRAPH_CONSERVATION);
+    check_invariant(g, good + out->shed_ratio.num + out->timeout_ratio.num + out->error_ratio.num == measured,
+                    DLAB_GRAPH_CONSERVATION);
     out->high_success_ratio = successes(g->ended[0]);
     out->low_success_ratio = successes(g->ended[1]);
     out->attempts_per_request = (dlab_ratio){ (double)g->tries, measured };
@@ -108,7 +109,8 @@ static void report_requests(graph *g, double measured, double seconds)
 
 /* --- Services ------------------------------------------------------------------------------------------- */
 
-/* Rounding, or a call that is shed in a later interval than it came in, must not make a share exceed 1. */
+/* A share that is capped at 1. Rounding, or a call that is shed in a later interval than it arrived in, could
+ * push it above. */
 static dlab_ratio share(double part, double whole) { return (dlab_ratio){ fmin(part, whole), whole }; }
 
 static usage usage_at(const service *s, int64_t time)
@@ -124,7 +126,7 @@ static dlab_ratio utilisation(const service *s, usage before, int64_t from, int6
                  replicas * (double)s->workers * dlab_seconds(until - from));
 }
 
-void dlab_call_graph_count(graph *g, bool counting)
+void dlab_call_graph_set_measuring(graph *g, bool counting)
 {
     double paid = 0;
     *(counting ? &g->from : &g->until) = now_of(g);
@@ -198,7 +200,7 @@ static void read_replicas(graph *g, const dlab_intervals *interval)
         }
 }
 
-int dlab_call_graph_tell(graph *g, int64_t time)
+int dlab_call_graph_emit_intervals(graph *g, int64_t time)
 {
     while (time >= g->service_intervals.end) {
         read_services(g, &g->service_intervals);
@@ -214,7 +216,7 @@ int dlab_call_graph_tell(graph *g, int64_t time)
     return DLAB_OK;
 }
 
-/* A table that nobody wants gets no histograms, which would be most of the cost of a short run. */
+/* Open a time series only if it is requested: its histograms would be most of the cost of a short run. */
 static int open_series(graph *g, dlab_intervals *intervals, int table, void *rows, size_t count)
 {
     intervals->end = NEVER;
@@ -250,11 +252,12 @@ int dlab_call_graph_open_tables(graph *g)
 
 /* --- The end -------------------------------------------------------------------------------------------- */
 
-/* Take a job that is left at the end out of every count that it should be in. */
-static void write_off(graph *g, const job *j)
+/* Subtract a job that is still in progress at the end from every counter that includes it. Afterwards all
+ * these counters must be zero. */
+static void discount_job(graph *g, const job *j)
 {
     if (j->is.state == JOB_DONE && !j->is.awaited) return;
-    for (ring *place = j->calls.next; place != &j->calls; place = place->next) {
+    for (list_link *place = j->calls.next; place != &j->calls; place = place->next) {
         const call *c = OWNER(call, place, place);
         if (c->state == CALL_TRYING) dlab_retrier_stop(&c->edge->retrier, c->tries, false);
         if (c->state == CALL_BACKING_OFF) dlab_retrier_withdraw(&c->edge->retrier);
@@ -272,7 +275,7 @@ static void write_off(graph *g, const job *j)
 static bool is_conserved(graph *g)
 {
     for (const job_block *b = g->blocks; b != NULL; b = b->earlier)
-        for (int i = 0; i < BLOCK; i++) write_off(g, &b->jobs[i]);
+        for (int i = 0; i < BLOCK; i++) discount_job(g, &b->jobs[i]);
     for (const service *s = g->services; s < g->services + g->what.count; s++)
         for (const replica *r = s->replicas; r < s->replicas + s->capacity; r++)
             if (r->busy != r->leaked || r->waiting != 0 || s->balancer.hosts[r->number].active != 0)
@@ -293,7 +296,8 @@ int dlab_call_graph_report(graph *g)
     for (size_t i = 0; i < g->what.count; i++)
         if (report_service(g, &g->services[i], measured, seconds)) return error_of(g);
     for (size_t i = 0; i < g->spans.count; i++)
-        if (dlab_emit(g->ctx, DLAB_SPANS_OUTPUT, g->spans.rows + i * g->spans.row_size)) return error_of(g);
-    demand(g, is_conserved(g), DLAB_GRAPH_CONSERVATION);
+        if (dlab_emit(g->ctx, DLAB_SPANS_OUTPUT, &DLAB_ROWS_OF(dlab_graph_span, g->spans)[i]))
+            return error_of(g);
+    check_invariant(g, is_conserved(g), DLAB_GRAPH_CONSERVATION);
     return DLAB_OK;
 }

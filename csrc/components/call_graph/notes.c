@@ -6,7 +6,7 @@ static double seconds(const graph *g) { return dlab_seconds(now_of(g)); }
 
 static dlab_graph_span *span_of(const graph *g, const job *j)
 {
-    return j->is.span == 0 ? NULL : (dlab_graph_span *)(void *)g->spans.rows + (j->is.span - 1);
+    return j->is.span == 0 ? NULL : &DLAB_ROWS_OF(dlab_graph_span, g->spans)[j->is.span - 1];
 }
 
 static dlab_replica_interval *replica_load(const job *j)
@@ -83,7 +83,7 @@ void dlab_call_graph_note_finished(graph *g, const job *j, int status)
     if (!isnan(span->arrived)) span->finished = seconds(g);
 }
 
-void dlab_call_graph_note_heard(graph *g, const job *j, int status)
+void dlab_call_graph_note_ended(graph *g, const job *j, int status)
 {
     dlab_graph_span *span = span_of(g, j);
     dlab_service_total *total = j->service->total;

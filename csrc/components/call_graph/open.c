@@ -1,4 +1,4 @@
-/* From the rows of a topology to services, replicas and edges; and memory for jobs and calls. */
+/* Builds services, replicas and edges from the rows of a topology, and allocates jobs and calls. */
 #include "components/call_graph/internal.h"
 
 int dlab_call_graph_more_jobs(graph *g)
@@ -8,7 +8,7 @@ int dlab_call_graph_more_jobs(graph *g)
     block->earlier = g->blocks;
     g->blocks = block;
     for (int i = BLOCK - 1; i >= 0; i--) {
-        ring_open(&block->jobs[i].calls);
+        list_open(&block->jobs[i].calls);
         free_job(g, &block->jobs[i]);
     }
     return DLAB_OK;
@@ -18,8 +18,7 @@ int dlab_call_graph_more_calls(graph *g)
 {
     call *calls = dlab_alloc(g->ctx, BLOCK, sizeof *calls);
     if (calls == NULL) return error_of(g);
-    for (int i = 0; i + 1 < BLOCK; i++) calls[i].place.next = &calls[i + 1].place;
-    g->free_calls = &calls[0].place;
+    for (int i = BLOCK - 1; i >= 0; i--) dlab_free_chain_push(&g->free_calls, next, &calls[i].place);
     return DLAB_OK;
 }
 
@@ -67,7 +66,8 @@ static int open_links(graph *g, service *s, const uint32_t *callees, uint32_t co
     return error_of(g);
 }
 
-/* A job that makes no call is itself innermost. The limit keeps sums finite. */
+/* The mean number of leaf calls in a full reply of this service. A job that makes no call is itself a leaf.
+ * The cap keeps sums finite. */
 static double count_parts(service *s, bool low)
 {
     double parts = 0, no_call = 1;
@@ -82,6 +82,7 @@ static double count_parts(service *s, bool low)
     return s->parts[low] = fmin(parts + no_call, 1e18);
 }
 
+/* Set the flags by which jobs skip the code of features that are off. */
 static void choose_paths(const graph *g, service *s)
 {
     const dlab_service_options *o = s->has;
@@ -115,7 +116,7 @@ static int open_replicas(graph *g, service *s)
         replica *r = &s->replicas[k];
         r->number = k;
         r->running = r->available = k < s->ready;
-        ring_open(&r->line);
+        list_open(&r->queued);
         dlab_shedder_open(&r->shedder, &s->has->shed, s->is->queue > 0 ? s->is->queue : INT64_MAX);
         dlab_brownout_open(&r->brownout, &s->has->dimmer);
     }
@@ -132,13 +133,13 @@ static int open_service(graph *g, size_t i)
     s->has = &w->services[i].has;
     if (dlab_call_graph_open_interventions(g, s)) return error_of(g);
     s->workers = s->is->workers;
-    s->promised_timeout = limit_ns(s->is->timeout);
+    s->stated_timeout = limit_ns(s->is->timeout);
     s->timeout = limit_ns(w->services[w->bugs.timeouts_inverted ? w->count - 1 - i : i].is.timeout);
-    if (s->timeout == NEVER) s->timeout = s->promised_timeout; /* requests must end even with the bug */
+    if (s->timeout == NEVER) s->timeout = s->stated_timeout; /* requests must end even with the bug */
     s->deadline = limit_ns(s->has->deadline);
     s->hedge_after = s->has->idempotent ? limit_ns(s->has->hedge_after) : NEVER;
     s->work_next = BLOCK;
-    ring_open(&s->timers);
+    list_open(&s->timers);
     dlab_stream(ctx, &s->work_rng, DLAB_PURPOSE_SERVICE, i);
     dlab_stream(ctx, &s->link_rng, DLAB_PURPOSE_LINK, i);
     dlab_stream(ctx, &s->error_rng, dlab_purpose_of("services.graph.errors"), i);
@@ -151,7 +152,7 @@ static int open_service(graph *g, size_t i)
         dlab_limiter_open(&s->limiter, &s->has->limit, ctx) || open_replicas(g, s))
         return error_of(g);
     choose_paths(g, s);
-    return dlab_call_graph_open_fleet(g, s);
+    return dlab_call_graph_open_replica_set(g, s);
 }
 
 int dlab_call_graph_open(graph *g)

@@ -1,4 +1,4 @@
-/* Requests and the loop of events. At one instant work ends and messages arrive first; then come timeouts,
+/* Requests and the event loop. At one instant, work ends and messages arrive first; then come timeouts,
  * back-offs, faults and requests, in this order. Timeouts and open arrivals are already sorted by time, and
  * most timeouts never fire, so both stay outside the scheduler. */
 #include "components/call_graph/internal.h"
@@ -17,12 +17,12 @@ static unsigned priority_of(uint32_t kind)
     return kind == EVENT_DEADLINE ? EVENT_TIMEOUT : kind == EVENT_HEDGE ? EVENT_RETRY : EVENT_ARRIVAL;
 }
 
-int dlab_call_graph_after(graph *g, int64_t wait, uint32_t kind, void *subject, uint64_t detail,
+int dlab_call_graph_after(graph *g, int64_t wait, uint32_t kind, void *target, uint64_t detail,
                           dlab_handle *handle)
 {
     if (wait > DLAB_TIME_MAX - now_of(g)) return dlab_call_graph_fail_time(g);
     const dlab_handle event = dlab_schedule_inline(&g->scheduler, now_of(g) + wait, kind, 0,
-                                                   (uintptr_t)subject, detail, priority_of(kind));
+                                                   (uintptr_t)target, detail, priority_of(kind));
     if (handle != NULL) *handle = event;
     return error_of(g);
 }
@@ -36,9 +36,9 @@ static inline int request(graph *g, int64_t due, bool returns)
     const int64_t number = g->started++;
     const bool measured = number >= g->what.skip,
                low = chance(&g->class_rng, g->what.options.low_priority_share);
-    if (RARELY(number == g->what.skip)) dlab_call_graph_count(g, true);
+    if (RARELY(number == g->what.skip)) dlab_call_graph_set_measuring(g, true);
     if (RARELY(g->started == g->what.requests)) {
-        dlab_call_graph_count(g, false);
+        dlab_call_graph_set_measuring(g, false);
         g->next_arrival = NEVER;
     }
     g->unanswered += measured;
@@ -91,7 +91,7 @@ static int client_returns(graph *g, int64_t last_due)
 int dlab_call_graph_request_ended(graph *g, job *j, int status)
 {
     dlab_call_graph_measure(g, j, status);
-    if (RARELY(g->observed)) dlab_call_graph_note_heard(g, j, status);
+    if (RARELY(g->observed)) dlab_call_graph_note_ended(g, j, status);
     if (RARELY(j->is.returns) && client_returns(g, j->sent)) return error_of(g);
     j->is.state = JOB_DONE;
     free_job(g, j);
@@ -126,9 +126,9 @@ static int open_requests(graph *g)
 
 /* --- Events --------------------------------------------------------------------------------------------- */
 
-static __attribute__((noinline)) int handle(graph *g, uint32_t kind, void *subject, uint64_t detail)
+static __attribute__((noinline)) int handle(graph *g, uint32_t kind, void *target, uint64_t detail)
 {
-    job *j = subject;
+    job *j = target;
     switch (kind) {
     case EVENT_DELIVER: return dlab_call_graph_deliver(g, j);
     case EVENT_REPLY: return dlab_call_graph_replied(g, j);
@@ -136,17 +136,17 @@ static __attribute__((noinline)) int handle(graph *g, uint32_t kind, void *subje
     case EVENT_RESUME:
         if (j->serial != detail || j->is.state != JOB_STALLED) return DLAB_OK;
         j->is.state = JOB_CALLING;
-        return dlab_call_graph_go_on(g, j);
+        return dlab_call_graph_continue(g, j);
     case EVENT_RETRY:
     case EVENT_HEDGE:
     case EVENT_FALLBACK:
-    case EVENT_DEADLINE: return dlab_call_graph_timer(g, subject, kind);
+    case EVENT_DEADLINE: return dlab_call_graph_timer(g, target, kind);
     case EVENT_FAULT: return dlab_faults_begin(&g->faults, (size_t)detail);
     case EVENT_HEAL: return dlab_faults_end(&g->faults, (size_t)detail);
     case EVENT_CLIENT: return request(g, (int64_t)detail, true);
     case EVENT_CROWD: return crowd(g);
-    case EVENT_INTERVENE: return dlab_call_graph_intervene(g, subject, (size_t)detail);
-    default: return dlab_call_graph_fleet_event(g, subject, kind, (int32_t)detail);
+    case EVENT_INTERVENE: return dlab_call_graph_intervene(g, target, (size_t)detail);
+    default: return dlab_call_graph_replica_event(g, target, kind, (int32_t)detail);
     }
 }
 
@@ -157,7 +157,7 @@ static __attribute__((noinline)) job *due_timeout(graph *g, int64_t time)
     job *first = NULL;
     g->next_timeout = NEVER;
     for (service *s = g->services; s < g->services + g->what.count; s++) {
-        if (s->timeout == NEVER || ring_is_empty(&s->timers)) continue;
+        if (s->timeout == NEVER || list_is_empty(&s->timers)) continue;
         job *j = OWNER(job, timer, s->timers.next);
         const int64_t due = j->sent + s->timeout;
         if (first != NULL && (due > g->next_timeout || (due == g->next_timeout && j->serial > first->serial)))
@@ -174,9 +174,10 @@ static __attribute__((noinline)) job *due_timeout(graph *g, int64_t time)
 static int time_out(graph *g, job *j)
 {
     if (g->next_timeout > DLAB_TIME_MAX) return dlab_call_graph_fail_time(g);
-    if (g->next_timeout >= g->next_interval && dlab_call_graph_tell(g, g->next_timeout)) return error_of(g);
+    if (g->next_timeout >= g->next_interval && dlab_call_graph_emit_intervals(g, g->next_timeout))
+        return error_of(g);
     dlab_advance(&g->scheduler, g->next_timeout, EVENT_TIMEOUT, 0);
-    return dlab_call_graph_hear(g, j, DLAB_CALL_TIMEOUT);
+    return dlab_call_graph_attempt_ended(g, j, DLAB_CALL_TIMEOUT);
 }
 
 static inline int one_event(graph *g)
@@ -189,14 +190,15 @@ static inline int one_event(graph *g)
         if (j != NULL) return time_out(g, j);
         if (DLAB_CHECK(&g->ctx->err, time != NEVER)) return error_of(g);
     }
-    if (RARELY(time >= g->next_interval) && dlab_call_graph_tell(g, time)) return error_of(g);
+    if (RARELY(time >= g->next_interval) && dlab_call_graph_emit_intervals(g, time)) return error_of(g);
     if (g->next_arrival < pending) {
         dlab_advance(&g->scheduler, time, EVENT_ARRIVAL, 0);
         return request(g, time, g->what.workload->load != DLAB_LOAD_OPEN) ? error_of(g) : next_arrival(g);
     }
     if (!dlab_next_inline(&g->scheduler, NEVER, &e)) return error_of(g);
-    void *subject = (void *)(uintptr_t)e.a;
-    return e.kind == EVENT_WORKED ? dlab_call_graph_worked(g, subject) : handle(g, e.kind, subject, e.b);
+    void *target = event_target(&e);
+    return e.kind == EVENT_WORKED ? dlab_call_graph_worked(g, target)
+                                  : handle(g, e.kind, target, event_detail(&e));
 }
 
 int dlab_call_graph_run(const dlab_call_graph *what, dlab_call_metrics *out, dlab_ctx *ctx)

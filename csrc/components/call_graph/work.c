@@ -18,7 +18,7 @@ static int64_t transit(const job *j)
     service *s = j->service;
     if (!s->remote) return 0;
     const int64_t delay = dlab_sample_ns_inline(&s->delay, &s->link_rng);
-    if (j->replica == NULL) /* turned back in front of the replicas: there and back */
+    if (j->replica == NULL) /* rejected before a replica was chosen: a round trip */
         return dlab_later(delay, dlab_sample_ns(&s->delay, &s->link_rng));
     return chance(&s->link_rng, j->replica->loss) ? -1 : scaled(delay, j->replica->slow_link);
 }
@@ -40,7 +40,7 @@ int dlab_call_graph_send_cancel(graph *g, job *j)
 int dlab_call_graph_replied(graph *g, job *j)
 {
     j->is.state = JOB_DONE;
-    if (j->is.awaited) return dlab_call_graph_hear(g, j, j->is.outcome);
+    if (j->is.awaited) return dlab_call_graph_attempt_ended(g, j, j->is.outcome);
     free_job(g, j);
     return DLAB_OK;
 }
@@ -59,8 +59,8 @@ int dlab_call_graph_reply(graph *g, job *j, int status) { return reply(g, j, sta
 
 /* --- Workers -------------------------------------------------------------------------------------------- */
 
-/* Tell those who follow single replicas. */
-static __attribute__((noinline)) void follow(graph *g, service *s, replica *r)
+/* Update the state that is kept for each replica: utilisation, the balancer's view, and the dimmer. */
+static __attribute__((noinline)) void track_replica(graph *g, service *s, replica *r)
 {
     const bool running = r->number < s->ready || r->busy > 0;
     if (running != r->running) level_add(&s->running, now_of(g), running ? 1 : -1);
@@ -78,7 +78,7 @@ static inline void occupy(graph *g, service *s, replica *r, int64_t busy, int64_
     r->waiting += waiting;
     if (busy != 0) level_add(&s->busy, now_of(g), busy);
     if (waiting != 0) level_add(&s->waiting, now_of(g), waiting);
-    if (RARELY(s->detailed)) follow(g, s, r);
+    if (RARELY(s->detailed)) track_replica(g, s, r);
 }
 
 void dlab_call_graph_occupy(graph *g, service *s, replica *r, int64_t busy, int64_t waiting)
@@ -86,7 +86,7 @@ void dlab_call_graph_occupy(graph *g, service *s, replica *r, int64_t busy, int6
     occupy(g, s, r, busy, waiting);
 }
 
-/* The time that a worker needs for a job: slowed, dimmed, and with the rejections that it handles first. */
+/* The time that a worker needs for a job, after slowdown and dimming, plus the cost of earlier rejections. */
 static __attribute__((noinline)) int64_t effort(graph *g, job *j)
 {
     service *s = j->service;
@@ -98,9 +98,9 @@ static __attribute__((noinline)) int64_t effort(graph *g, job *j)
     const int64_t needed = j->is.dimmed ? scaled(full, 1 - s->has->dimmer.optional_share) : full;
     j->is.work = g->what.bugs.dimmer_saves_nothing ? full : needed;
     const int64_t spent = dlab_later(j->is.work, g->what.bugs.rejection_is_free ? 0 : debt);
-    demand(g, spent == dlab_later(needed, debt), DLAB_GRAPH_WORK_ACCOUNTED);
-    demand(g, s->has->deadline_propagation == DLAB_PROPAGATE_NONE || now_of(g) < deadline_of(j),
-           DLAB_GRAPH_IN_TIME);
+    check_invariant(g, spent == dlab_later(needed, debt), DLAB_GRAPH_WORK_ACCOUNTED);
+    check_invariant(g, s->has->deadline_propagation == DLAB_PROPAGATE_NONE || now_of(g) < deadline_of(j),
+                    DLAB_GRAPH_IN_TIME);
     if (g->observed) dlab_call_graph_note_began(g, j);
     return spent;
 }
@@ -132,7 +132,7 @@ static __attribute__((noinline)) int enqueue(graph *g, job *j)
     if (!dlab_shedder_admits(&r->shedder, r->waiting, (j->traits & LOW_PRIORITY) != 0))
         return dlab_call_graph_reply(g, j, DLAB_CALL_REJECTED);
     j->is.state = JOB_WAITING;
-    ring_append(&r->line, &j->line);
+    list_append(&r->queued, &j->queued);
     occupy(g, j->service, r, 0, 1);
     return DLAB_OK;
 }
@@ -158,12 +158,12 @@ int dlab_call_graph_deliver(graph *g, job *j)
 static __attribute__((noinline)) int take_next(graph *g, service *s, replica *r)
 {
     while (r->waiting > 0) {
-        job *j = OWNER(job, line, r->line.next);
+        job *j = OWNER(job, queued, r->queued.next);
         const bool stale = is_expired(g, j);
         const bool shed = !stale && dlab_shedder_drops(&r->shedder, now_of(g), j->arrived, r->waiting);
         if (!stale && !shed && dlab_shedder_takes_newest(&r->shedder, r->waiting))
-            j = OWNER(job, line, r->line.previous);
-        ring_remove(&j->line);
+            j = OWNER(job, queued, r->queued.previous);
+        list_remove(&j->queued);
         occupy(g, s, r, 0, -1);
         if (!shed && !is_expired(g, j)) {
             j->is.has_worker = true;
@@ -190,7 +190,7 @@ static inline int release_worker(graph *g, job *j)
 int dlab_call_graph_finish(graph *g, job *j, int status)
 {
     service *s = j->service;
-    demand(g, j->is.has_worker || !s->has->blocking, DLAB_GRAPH_WORKER_HELD);
+    check_invariant(g, j->is.has_worker || !s->has->blocking, DLAB_GRAPH_WORKER_HELD);
     s->served++;
     if (RARELY(g->observed)) dlab_call_graph_note_served(g, j);
     return release_worker(g, j) ? error_of(g) : reply(g, j, status, s->remote);
@@ -204,11 +204,11 @@ int dlab_call_graph_worked(graph *g, job *j)
         return dlab_call_graph_finish(g, j, DLAB_CALL_ERROR);
     if (RARELY(j->call->executed)) {
         g->out->duplicates += j->traits & MEASURED;
-        demand(g, s->has->idempotent, DLAB_GRAPH_AT_MOST_ONCE);
+        check_invariant(g, s->has->idempotent, DLAB_GRAPH_AT_MOST_ONCE);
     }
     j->call->executed = true;
     if (s->link_count == 0) return dlab_call_graph_finish(g, j, DLAB_CALL_OK);
-    return RARELY(!s->blocking) && release_worker(g, j) ? error_of(g) : dlab_call_graph_go_on(g, j);
+    return RARELY(!s->blocking) && release_worker(g, j) ? error_of(g) : dlab_call_graph_continue(g, j);
 }
 
 int dlab_call_graph_cancel(graph *g, job *j)
@@ -216,12 +216,12 @@ int dlab_call_graph_cancel(graph *g, job *j)
     if (j->is.state < JOB_TRAVELLING) return DLAB_OK;
     stop_timer(g, &j->event);
     if (j->is.state == JOB_WAITING) {
-        ring_remove(&j->line);
+        list_remove(&j->queued);
         occupy(g, j->service, j->replica, 0, -1);
     } else if (j->is.state == JOB_WORKING) {
         const int64_t left = j->replica->paused ? j->work_end : j->work_end - now_of(g);
         if (j->traits & MEASURED) g->work -= (double)left;
-        if (left > j->is.work) /* rejections that are not yet paid for */
+        if (left > j->is.work) /* hand back the cost of rejections that is still unpaid */
             j->replica->shedder.debt = dlab_later(j->replica->shedder.debt, left - j->is.work);
     }
     if (dlab_call_graph_withdraw(g, j) || release_worker(g, j)) return error_of(g);

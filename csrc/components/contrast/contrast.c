@@ -33,8 +33,9 @@ dlab_contrast dlab_contrast_mean(dlab_arm_sums a, double alpha)
     return a.n > 0 ? student(a.mean, sqrt(variance(a)), a.n - 1, alpha) : undefined;
 }
 
-/* Two different groups without variance have no t statistic. The permutation test is exact: chance separates
- * the values like this in one of all assignments to the groups, or in two if their sizes are equal. */
+/* The contrast of two groups that differ but have no variance, and therefore no t statistic. It uses the
+ * exact permutation test: one of all assignments to the groups separates the values like this, or two if the
+ * groups are equally large. */
 static dlab_contrast separated(dlab_arm_sums a, dlab_arm_sums b, double alpha)
 {
     double p = a.n == b.n ? 2 : 1;
@@ -65,13 +66,14 @@ dlab_contrast dlab_contrast_shares(dlab_ratio a, dlab_ratio b, double alpha)
                             se > 0 ? 2 * dlab_normal_cdf(-fabs(value) / se) : NAN };
 }
 
-/* For one treated request: the smallest significant difference, and the standard error of the difference. */
+/* The smallest significant difference, for one treated request. */
 static double critical(const dlab_shares_test *p, double baseline, double treated)
 {
     const double k = p->control_size, pooled = (treated + k * baseline) / (1 + k);
     return -dlab_normal_quantile(p->alpha / 2) * sqrt(pooled * (1 - pooled) * (1 + 1 / k));
 }
 
+/* The standard error of the difference, for one treated request. */
 static double spread(const dlab_shares_test *p, double baseline, double treated)
 {
     return sqrt(treated * (1 - treated) + baseline * (1 - baseline) / p->control_size);

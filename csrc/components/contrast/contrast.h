@@ -15,10 +15,11 @@ typedef struct dlab_contrast {
     double value, lower, upper, se, p;
 } dlab_contrast;
 
-/* One mean (Student); b - a of two means (Welch); b - a of two proportions (score test, and Newcombe's hybrid
- * score interval). */
+/* One mean (Student's t test). */
 dlab_contrast dlab_contrast_mean(dlab_arm_sums a, double alpha);
+/* The difference b - a of two means (Welch's t test). */
 dlab_contrast dlab_contrast_means(dlab_arm_sums a, dlab_arm_sums b, double alpha);
+/* The difference b - a of two proportions (score test, and Newcombe's hybrid score interval). */
 dlab_contrast dlab_contrast_shares(dlab_ratio a, dlab_ratio b, double alpha);
 
 /* A planned test of two proportions. */
@@ -27,9 +28,9 @@ typedef struct dlab_shares_test {
     double control_size; /* in multiples of the treated group */
 } dlab_shares_test;
 
-/* The normal approximation for two proportions: the power with n treated requests, and the n that has the
- * planned power. */
+/* The power of a test of two proportions with n treated requests, by the normal approximation. */
 double dlab_shares_power(const dlab_shares_test *p, double baseline, double treated, double n);
+/* The number of treated requests that gives the planned power. */
 double dlab_shares_needed(const dlab_shares_test *p, double baseline, double treated);
 
 #endif

@@ -3,7 +3,7 @@
 
 enum { EJECTION_SECONDS_MAX = 300, COMPARED_HOSTS_MIN = 5 };
 
-/* The model's next dlab_step sees this work. */
+/* Charge steps for looking at this many hosts. The model's next dlab_step checks the budget. */
 static void charge(const dlab_health *h, int64_t looks) { h->balancers->ctx->steps += (uint64_t)looks / 64; }
 
 static bool detects(const dlab_health *h, int32_t kind)
@@ -25,7 +25,8 @@ int dlab_health_open(dlab_health *h, const dlab_health_rule *rule, dlab_balancer
     return DLAB_OK;
 }
 
-/* After a change of one host: count it, and tell the balancers of it, or of all if panic begins or ends. */
+/* Update the availability of a host and tell the balancers. If panic mode begins or ends, update all
+ * hosts. */
 static void publish(dlab_health *h, int32_t host)
 {
     dlab_host_health *s = &h->hosts[host];
@@ -113,7 +114,7 @@ void dlab_health_observe(dlab_health *h, int32_t host, bool success, int64_t now
     if (detects(h, DLAB_OUTLIER_CONSECUTIVE) && s->failures >= h->rule->outlier_failures) eject(h, host, now);
 }
 
-/* NaN for a host that does not count. */
+/* The success rate of a host since the last sweep; NaN if it is no member or had too few requests. */
 static double success_rate(const dlab_health *h, int32_t host)
 {
     const dlab_host_health *s = &h->hosts[host];
@@ -136,7 +137,8 @@ static void compare_rates(dlab_health *h, int64_t now)
         if (success_rate(h, host) < least) eject(h, host, now);
 }
 
-/* One sweep. The result says whether another one could change anything without new requests. */
+/* Run one sweep of outlier detection. Returns whether a further sweep could change anything without new
+ * requests. */
 static bool sweep(dlab_health *h, int64_t now, int64_t interval)
 {
     const double base = h->rule->ejection_time, longest = fmax(base, EJECTION_SECONDS_MAX);

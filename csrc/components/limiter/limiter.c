@@ -3,7 +3,8 @@
 
 #include <distlab/vocabulary.h>
 
-/* In requests: rounding must not reject one that arrives exactly when it is due. */
+/* A tolerance, in requests, so that rounding does not reject a request that arrives exactly when it is
+ * due. */
 #define SLACK 0x1p-24
 
 #define FIELDS(default_limiter)                                                                             \
@@ -60,7 +61,7 @@ int dlab_limiter_open(dlab_limiter *l, const dlab_rate_limit *rule, dlab_ctx *ct
     return l->log == NULL ? ctx->err.code : dlab_step(ctx, (uint64_t)l->quota / 128);
 }
 
-/* Requests that the rate has paid for between l->since and now. */
+/* The tokens that have accrued between l->since and now. */
 static double earned(const dlab_limiter *l, int64_t now)
 {
     return (double)(now - l->since) * 1e-9 * l->rule->rate_limit;
@@ -98,7 +99,8 @@ static double capacity_in_window(dlab_limiter *l, int64_t now)
     return left - floor(l->previous * (1 - (double)(now - l->since) / (double)l->window_ns) + SLACK);
 }
 
-/* Bring the limiter up to date; the result is at least 1 if another request fits. */
+/* Bring the limiter up to date, and return how many more requests it would admit now. One fits if the result
+ * is at least 1. */
 static double capacity(dlab_limiter *l, int64_t now)
 {
     switch (l->rule->limiter) {

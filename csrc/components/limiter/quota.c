@@ -93,8 +93,8 @@ static int64_t ask(const dlab_quota *q, dlab_limiter *l, int64_t now)
     return wait;
 }
 
-/* No count has changed since the last request, so the turns since then can be taken now, and only the last
- * turn of each node matters. */
+/* Decide on a request under gossip. No count has changed since the previous request, so the exchanges that
+ * were due in between can be done now, and only the last one of each node matters. */
 static dlab_quota_decision by_gossip(dlab_quota *q, int64_t node, int64_t now)
 {
     const int64_t n = q->p->nodes;
@@ -155,10 +155,10 @@ dlab_envelope dlab_quota_envelope(const dlab_quota_params *p)
 
 static bool is_whole(double x) { return fabs(x - round(x)) < 1e-9; }
 
-/* The deficit of a bucket is the work in M/D/1/K, and a log is M/D/c/c. Both start empty, so their steady
- * states hold only after a warm-up. In an overload they admit in a rhythm that no warm-up removes, so the
- * measured time must also hold many tokens or windows. A fixed window admits the smaller of a Poisson
- * number and its quota. */
+/* A token bucket's deficit is the work in an M/D/1/K queue, and a sliding log is M/D/c/c. Both start empty,
+ * so their steady states hold only after a warm-up. Under overload they admit in a periodic pattern that no
+ * warm-up removes, so the measured time must also span many tokens or windows. A fixed window admits the
+ * smaller of a Poisson count and its quota. */
 double dlab_quota_admitted(const dlab_rate_limit *rule, double arrival_rate, double from, double to)
 {
     const int64_t quota = dlab_rate_limit_quota(rule);

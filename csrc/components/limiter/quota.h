@@ -39,7 +39,7 @@ typedef struct dlab_quota {
     dlab_limiter whole;  /* the store; with gossip, the sum of the counts of all nodes */
     dlab_limiter *nodes; /* local, split, gossip */
     struct dlab_quota_lease *leases;
-    double phase;          /* gossip: part of a turn that has passed at time 0 */
+    double phase;          /* gossip: fraction of a turn that has passed at time 0 */
     int64_t turns;         /* gossip: turns taken so far */
     bool refill_on_reject; /* planted bug */
 } dlab_quota;
@@ -58,7 +58,7 @@ typedef struct dlab_envelope {
 int dlab_quota_check(const dlab_quota_params *p, dlab_error *err);
 int dlab_quota_open(dlab_quota *q, const dlab_quota_params *p, double phase, dlab_ctx *ctx);
 
-/* A request arrives at a node now, ns. */
+/* Decide on a request that arrives at this node at time `now`, in ns. */
 dlab_quota_decision dlab_quota_admit(dlab_quota *q, int64_t node, int64_t now);
 
 /* The limit that one node applies. */
@@ -67,7 +67,8 @@ dlab_rate_limit dlab_quota_node_rule(const dlab_quota_params *p);
 /* What all nodes together guarantee, whatever the arrivals are. */
 dlab_envelope dlab_quota_envelope(const dlab_quota_params *p);
 
-/* Requests per second that one limiter admits of Poisson arrivals between two times (s); NaN: not known. */
+/* The requests per second that one limiter admits from Poisson arrivals between two times (s); NaN if no
+ * closed form holds. */
 double dlab_quota_admitted(const dlab_rate_limit *rule, double arrival_rate, double from, double to);
 
 #endif

@@ -54,7 +54,7 @@ int dlab_retrier_open(dlab_retrier *r, const dlab_retry *rule, dlab_ctx *ctx)
     return dlab_sampler_init_optional(&r->wait, &rule->backoff, ctx->pool, &ctx->arena, &ctx->err);
 }
 
-/* Credit older than the slots is forgotten. */
+/* The credit slot of the current second. Slots of seconds that have left the window are cleared. */
 static double *credit_now(dlab_retrier *r, int64_t now)
 {
     const int64_t second = now / 1000000000, passed = second - r->second;
@@ -71,7 +71,7 @@ void dlab_retrier_begin(dlab_retrier *r, int64_t k, int64_t now)
         *credit_now(r, now) += r->rule->retry_share;
 }
 
-/* What the end of an attempt does to the bucket. */
+/* Update the token bucket after attempt k has ended. */
 static void settle(dlab_retrier *r, int64_t k, bool success)
 {
     const dlab_retry *rule = r->rule;

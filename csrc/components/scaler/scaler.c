@@ -2,17 +2,16 @@
  * Kubernetes documentation of the Horizontal Pod Autoscaler. */
 #include <distlab/scaler.h>
 
+#include "engine/containers/ring.h"
+
 static const double GROWTH_TIME = 15, POLL_TIME = 30; /* s */
 static const double SLACK = 1e-7;                     /* keeps rounding errors from deciding a whole number */
 
-/* Numbers of replicas with a time each, oldest first, in a ring. */
+/* A number of replicas with a time. A queue of them is in order of time. */
 typedef struct entry {
     int64_t time, replicas;
 } entry;
-typedef struct line {
-    entry *entries;
-    int64_t size, first, count;
-} line;
+typedef DLAB_RING(entry) entry_queue;
 
 /* The service at one decision. */
 typedef struct reading {
@@ -27,7 +26,7 @@ typedef struct dlab_scaler_past {
     int64_t period_ns, woken_ns, active_ns;
     int64_t tick, window, delay, lead, season, growth, poll, kept; /* in periods */
     reading *readings;                                             /* of the last `kept` decisions */
-    line starts, highest, lowest, forecasts;
+    entry_queue starts, highest, lowest, forecasts;
 } past;
 
 static int64_t larger(int64_t a, int64_t b) { return a > b ? a : b; }
@@ -35,26 +34,23 @@ static int64_t smaller(int64_t a, int64_t b) { return a < b ? a : b; }
 static int64_t round_up(double x) { return (int64_t)ceil(fmin(fmax(x, 0), 1e15) - SLACK); }
 static int64_t periods(const dlab_scaler *rule, double time) { return round_up(time / rule->scale_period); }
 
-static entry *entry_at(const line *l, int64_t i) { return &l->entries[(l->first + i) % l->size]; }
-static void push(line *l, int64_t time, int64_t replicas)
+static entry *oldest(const entry_queue *q) { return dlab_ring_at(q, 0); }
+static entry *newest(const entry_queue *q) { return dlab_ring_at(q, q->count - 1); }
+static void push(entry_queue *q, int64_t time, int64_t replicas)
 {
-    *entry_at(l, l->count++) = (entry){ time, replicas };
-}
-static int64_t pop(line *l)
-{
-    l->count--;
-    return l->entries[l->first++ % l->size].replicas;
+    *dlab_ring_push(q) = (entry){ time, replicas };
 }
 
-/* The largest of this value and those given less than `span` ns ago. */
-static int64_t running_max(line *l, int64_t now, int64_t span, int64_t value)
+/* Add a value, and return the largest of those that were added less than `span` ns ago. */
+static int64_t running_max(entry_queue *q, int64_t now, int64_t span, int64_t value)
 {
-    while (l->count > 0 && entry_at(l, 0)->time <= now - span) pop(l);
-    while (l->count > 0 && entry_at(l, l->count - 1)->replicas <= value) l->count--;
-    push(l, now, value);
-    return entry_at(l, 0)->replicas;
+    while (q->count > 0 && oldest(q)->time <= now - span) (void)dlab_ring_pop(q);
+    while (q->count > 0 && newest(q)->replicas <= value) q->count--;
+    push(q, now, value);
+    return oldest(q)->replicas;
 }
 
+/* The reading of n periods ago, or the first one. */
 static reading *ago(const past *p, int64_t n) { return &p->readings[larger(p->tick - n, 0) % p->kept]; }
 
 static bool tolerated(const dlab_scaler *rule, double ratio)
@@ -75,8 +71,8 @@ int64_t dlab_scaler_track(const dlab_scaler *rule, dlab_scaler_census census, do
     const double first = usage_ratio(rule, utilisation);
     if (census.measured == 0 || tolerated(rule, first)) return current;
 
-    /* Doubt counts against a change: when growing, replicas without a valid reading are idle; when shrinking,
-     * those without any are fully busy and unready ones are left out. */
+    /* Missing readings count against a change. When growing, replicas without a valid reading count as idle.
+     * When shrinking, those without any reading count as fully busy, and unready ones are left out. */
     const bool grows = first > 1;
     const double counted = (double)(grows ? current : census.measured + census.missing);
     const double used = utilisation * (double)census.measured + (grows ? 0 : (double)census.missing);
@@ -92,7 +88,7 @@ typedef struct view {
     double cpu, requests;      /* replicas that these signals call for; negative: not read */
 } view;
 
-static view look(const dlab_scaling *s)
+static view read_window(const dlab_scaling *s)
 {
     const past *p = s->past;
     const dlab_scaler *rule = p->rule;
@@ -102,10 +98,10 @@ static view look(const dlab_scaling *s)
     if (v.ready > 0)
         v.utilisation = fmin(1, (to->totals.busy - from->totals.busy) / span / v.ready / p->workers);
 
-    const int64_t heard = larger(0, smaller(s->ready, to->ready) - ago(p, 0)->totals.silent);
-    v.census.measured = smaller(heard, from->ready);
-    v.census.unready = s->starting + heard - v.census.measured;
-    v.census.missing = s->ready - heard;
+    const int64_t reporting = larger(0, smaller(s->ready, to->ready) - ago(p, 0)->totals.silent);
+    v.census.measured = smaller(reporting, from->ready);
+    v.census.unready = s->starting + reporting - v.census.measured;
+    v.census.missing = s->ready - reporting;
     if (s->counts_starting) v.census = (dlab_scaler_census){ .measured = s->ready + s->starting };
 
     if (rule->scale_signal >> DLAB_SCALE_CPU & 1) v.cpu = v.ready * v.utilisation / rule->target_utilisation;
@@ -116,7 +112,8 @@ static view look(const dlab_scaling *s)
     return v;
 }
 
-/* Counts of requests are totals of the service (external metrics), so readiness plays no part in them. */
+/* The replicas that target tracking asks for. Counts of requests are totals of the service (external
+ * metrics), so readiness plays no part in them. */
 static int64_t track(const dlab_scaler *rule, const view *v, int64_t current)
 {
     const int64_t wanted = v->cpu < 0 ? 0 : dlab_scaler_track(rule, v->census, v->utilisation);
@@ -131,7 +128,8 @@ static double rate_ago(const past *p, int64_t back, int64_t length)
     return arrived / ((double)length * p->rule->scale_period);
 }
 
-/* Replicas for the highest arrival rate expected until those of the next decision would be ready. */
+/* The replicas needed for the highest arrival rate that is expected before the replicas of the next decision
+ * would be ready. */
 static int64_t forecast(past *p, int64_t now)
 {
     const dlab_scaler_totals *known = &ago(p, p->delay)->totals;
@@ -152,7 +150,7 @@ static int64_t recommend(const dlab_scaling *s, int64_t now)
     const dlab_scaler *rule = p->rule;
     const int64_t current = s->ready + s->starting;
     if (p->tick <= p->delay) return current;
-    const view v = look(s);
+    const view v = read_window(s);
     if (rule->autoscaler == DLAB_SCALER_TARGET) return track(rule, &v, current);
     if (rule->autoscaler == DLAB_SCALER_PREDICTIVE) return larger(track(rule, &v, current), forecast(p, now));
 
@@ -172,7 +170,7 @@ static int64_t in_bounds(const dlab_scaler *rule, int64_t replicas)
     return smaller(larger(replicas, larger(rule->min_replicas, 1)), rule->max_replicas);
 }
 
-/* What the two windows and the growth limit leave of a recommendation. */
+/* Apply the two stabilisation windows and the growth limit to a recommendation. */
 static int64_t stabilise(past *p, int64_t now, int64_t current, int64_t wanted)
 {
     const dlab_scaler *rule = p->rule;
@@ -201,11 +199,11 @@ static int64_t decide(dlab_scaling *s, int64_t now)
 
 static void resize(dlab_scaling *s, int64_t now, int64_t replicas)
 {
-    line *starts = &s->past->starts;
+    entry_queue *starts = &s->past->starts;
     const int64_t more = replicas - s->ready - s->starting;
     if (more > 0) push(starts, now + dlab_ns(s->past->rule->startup_time), more);
     for (int64_t fewer = -more; fewer > 0 && starts->count > 0;) {
-        entry *youngest = entry_at(starts, starts->count - 1);
+        entry *youngest = newest(starts);
         const int64_t cancelled = smaller(fewer, youngest->replicas);
         fewer -= cancelled;
         youngest->replicas -= cancelled;
@@ -217,8 +215,8 @@ static void resize(dlab_scaling *s, int64_t now, int64_t replicas)
 
 static void finish_starts(dlab_scaling *s, int64_t now)
 {
-    for (line *starts = &s->past->starts; starts->count > 0 && entry_at(starts, 0)->time <= now;) {
-        const int64_t started = pop(starts);
+    for (entry_queue *starts = &s->past->starts; starts->count > 0 && oldest(starts)->time <= now;) {
+        const int64_t started = dlab_ring_pop(starts)->replicas;
         s->ready += started;
         s->starting -= started;
     }
@@ -241,15 +239,18 @@ void dlab_scaling_wake(dlab_scaling *s, const dlab_scaler_totals *totals)
         r->ready = s->ready;
     }
     s->due = (p->tick + 1) * p->period_ns;
-    if (p->starts.count > 0) s->due = smaller(s->due, entry_at(&p->starts, 0)->time);
+    if (p->starts.count > 0) s->due = smaller(s->due, oldest(&p->starts)->time);
 }
 
-/* A line gains at most one entry a period, and never holds more entries than there can be replicas. */
-static bool open_line(line *l, const dlab_scaler *rule, double span, dlab_ctx *ctx)
+/* Allocate a queue for entries of `span` seconds. It gains at most one entry a period, and never holds more
+ * entries than there can be replicas. */
+static bool open_queue(entry_queue *q, const dlab_scaler *rule, double span, dlab_ctx *ctx)
 {
-    l->size = smaller(dlab_ns(span) / dlab_ns(rule->scale_period), rule->max_replicas) + 4;
-    l->entries = dlab_alloc(ctx, (size_t)l->size, sizeof(entry));
-    return l->entries != NULL;
+    const int64_t most = smaller(dlab_ns(span) / dlab_ns(rule->scale_period), rule->max_replicas) + 4;
+    q->capacity = 4;
+    while (q->capacity < (size_t)most) q->capacity *= 2;
+    q->items = dlab_alloc(ctx, q->capacity, sizeof(entry));
+    return q->items != NULL;
 }
 
 int dlab_scaling_open(dlab_scaling *s, const dlab_scaler *rule, int64_t replicas, int64_t workers,
@@ -272,13 +273,13 @@ int dlab_scaling_open(dlab_scaling *s, const dlab_scaler *rule, int64_t replicas
     }
     p->kept = 1 + larger(p->poll, p->delay + p->window + larger(p->season, 2 * p->lead));
     p->readings = dlab_alloc(ctx, (size_t)p->kept, sizeof(reading));
-    if (p->readings == NULL || !open_line(&p->starts, rule, rule->startup_time, ctx) ||
-        !open_line(&p->forecasts, rule, rule->startup_time, ctx) ||
-        !open_line(&p->highest, rule, rule->scale_down_window, ctx) ||
-        !open_line(&p->lowest, rule, rule->scale_up_window, ctx))
+    if (p->readings == NULL || !open_queue(&p->starts, rule, rule->startup_time, ctx) ||
+        !open_queue(&p->forecasts, rule, rule->startup_time, ctx) ||
+        !open_queue(&p->highest, rule, rule->scale_down_window, ctx) ||
+        !open_queue(&p->lowest, rule, rule->scale_up_window, ctx))
         return ctx->err.code;
 
-    /* The first fleet counts as a recommendation. */
+    /* The initial number of replicas counts as a recommendation. */
     p->readings[0] = (reading){ .ready = replicas, .replicas = replicas };
     push(&p->highest, 0, replicas);
     push(&p->lowest, 0, -replicas);

@@ -1,5 +1,5 @@
-/* A fleet of equal replicas behind one queue, whose size an autoscaler decides. Time advances in steps within
- * which the arrival rate and the fleet are constant (run.c); requests are a fluid or are simulated one
+/* Equal replicas behind one queue, whose number an autoscaler decides. Time advances in steps within which
+ * the arrival rate and the number of replicas are constant (run.c). Requests are a fluid or are simulated one
  * by one (serve.c). demand.c has the arrival rate, theory.c the closed forms. */
 #ifndef DISTLAB_SERVICES_AUTOSCALER_AUTOSCALER_H
 #define DISTLAB_SERVICES_AUTOSCALER_AUTOSCALER_H
@@ -7,11 +7,13 @@
 #include <distlab/scheduler.h>
 #include <distlab/workload.h>
 
+#include "engine/containers/ring.h"
+
 #define DLAB_AUTOSCALER_METHODS(X) X(DLAB_AUTOSCALER_FLUID, "fluid") X(DLAB_AUTOSCALER_EVENTS, "events")
 enum { DLAB_AUTOSCALER_METHODS(DLAB_CODE) };
 enum { DLAB_AUTOSCALER_REPLICAS_MAX = 1000000 };
 
-/* The profiles of a workload, and one more. */
+/* The profiles of a workload, plus rush_hour. */
 #define DLAB_AUTOSCALER_PROFILES(X) DLAB_PROFILES(X) X(RUSH_HOUR, "rush_hour")
 enum {
 #define X(code, name) DLAB_AUTOSCALER_##code,
@@ -25,7 +27,7 @@ typedef struct dlab_autoscaler_load {
     double arrival_rate, peak_factor, period, burst_share;
 } dlab_autoscaler_load;
 
-/* The open workload of that shape. */
+/* The open workload with this rate profile. */
 dlab_workload dlab_autoscaler_workload(const dlab_autoscaler_load *load);
 
 typedef struct dlab_autoscaler {
@@ -63,13 +65,13 @@ typedef struct dlab_autoscaler_interval {
 extern const dlab_field dlab_autoscaler_fields[], dlab_autoscaler_metric_fields[];
 extern const dlab_table dlab_autoscaler_outputs[];
 
-/* Rules across the fields. */
+/* Check that the parameters fit together. */
 int dlab_autoscaler_check(const dlab_autoscaler *f, const dlab_pool *pool, dlab_error *err);
 
 /* The arrival rate while time advances. */
 typedef struct dlab_autoscaler_demand {
     dlab_workload workload;
-    const dlab_rate_point *points; /* those that matter from now on */
+    const dlab_rate_point *points; /* the rest of the curve, from the current segment on */
     size_t count;
     dlab_rng rng;
     int64_t phase_end; /* ns */
@@ -82,47 +84,54 @@ const dlab_rate_point *dlab_autoscaler_curve(const dlab_autoscaler *f, const dla
 /* Begin at time 0. */
 void dlab_autoscaler_demand_open(dlab_autoscaler_demand *d, const dlab_autoscaler *f, const dlab_ctx *ctx);
 
-/* The mean rate from now to *end (ns), which is moved forward to the next jump of the rate. */
+/* The mean arrival rate from `now` to *end (ns). If the rate jumps before then, *end is set to the time of
+ * the jump. */
 double dlab_autoscaler_demand_rate(dlab_autoscaler_demand *d, int64_t now, int64_t *end);
 
 /* The highest rate of the profile. */
 double dlab_autoscaler_peak(const dlab_autoscaler *f, const dlab_pool *pool);
 
-/* time_step, or less if that would step over the peak of a day. */
+/* The length of a step: time_step, or less if that could step over the daily peak. */
 double dlab_autoscaler_step(const dlab_autoscaler *f);
 
-/* The fewest replicas that serve a rate at target_utilisation, and the first fleet for the first rate. */
+/* The fewest replicas that serve this rate at target_utilisation. */
 double dlab_autoscaler_needed(const dlab_autoscaler *f, const dlab_pool *pool, double rate);
+/* The number of replicas at the start of a run that begins with this rate. */
 int64_t dlab_autoscaler_first(const dlab_autoscaler *f, const dlab_pool *pool, double rate);
 
+/* Requests that arrived evenly between two times, s. */
+typedef struct dlab_autoscaler_slice {
+    double from, to, amount;
+} dlab_autoscaler_slice;
+
 /* The queue and the workers. */
-typedef struct dlab_autoscaler_floor {
-    const dlab_autoscaler *fleet;
+typedef struct dlab_autoscaler_station {
+    const dlab_autoscaler *settings;
     dlab_ctx *ctx;
-    dlab_histogram *latency, *recent; /* of the run, and of this interval (NULL: not wanted) */
+    dlab_histogram *latency, *recent; /* of the whole run, and of this interval (NULL: not requested) */
     double now, work;                 /* s; work: the mean service time */
     double slots, capacity, busy;     /* workers, places in the queue, workers in use */
     dlab_scaler_totals totals;
     double good, rejected;
     double backlog_max, backlog_at, drain_time; /* drain_time: NaN until the longest queue is gone */
-    dlab_buffer line;                           /* waiting requests, from row `head` on */
-    size_t head;
+    DLAB_RING(dlab_autoscaler_slice) queued;    /* waiting requests, oldest first */
     double unrecorded;         /* fluid: the fraction of a request that no histogram has yet */
-    dlab_scheduler departures; /* events: by `progress` */
-    double progress, gap;      /* s of service that a worker could have given; mean arrivals until the next */
+    dlab_scheduler departures; /* events: ordered by `progress` */
+    double progress;           /* seconds of service that an always busy worker has given */
+    double gap;                /* until the next arrival, in mean interarrival times */
     dlab_sampler service;
     dlab_rng arrival_rng, service_rng;
-} dlab_autoscaler_floor;
+} dlab_autoscaler_station;
 
-/* Begin empty at time 0; close it whatever the result. */
-int dlab_autoscaler_floor_open(dlab_autoscaler_floor *s, const dlab_autoscaler *f, dlab_ctx *ctx);
-void dlab_autoscaler_floor_close(dlab_autoscaler_floor *s);
+/* Start with an empty queue at time 0. Close the station even if opening it fails. */
+int dlab_autoscaler_station_open(dlab_autoscaler_station *s, const dlab_autoscaler *f, dlab_ctx *ctx);
+void dlab_autoscaler_station_close(dlab_autoscaler_station *s);
 
 /* Serve arrivals of this rate with these replicas until `end`, s. */
-int dlab_autoscaler_serve(dlab_autoscaler_floor *s, double rate, int64_t replicas, double end);
+int dlab_autoscaler_serve(dlab_autoscaler_station *s, double rate, int64_t replicas, double end);
 
 /* How many waiting requests have missed the deadline already; counting stops at `enough`. */
-double dlab_autoscaler_overdue(const dlab_autoscaler_floor *s, double enough);
+double dlab_autoscaler_overdue(const dlab_autoscaler_station *s, double enough);
 
 typedef struct dlab_autoscaler_bugs {
     bool starting_serve, starting_loaded;
@@ -132,7 +141,7 @@ typedef struct dlab_autoscaler_bugs {
 int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dlab_autoscaler_metrics *m,
                         dlab_ctx *ctx);
 
-/* What a pulse does to a fluid at rest, in closed form; NaN where there is none. */
+/* The effect of a pulse on a fluid in its steady state, in closed form; NaN where none holds. */
 typedef struct dlab_autoscaler_spike {
     double backlog_max, drain_time, replicas_max;
 } dlab_autoscaler_spike;

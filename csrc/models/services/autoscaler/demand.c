@@ -1,4 +1,4 @@
-/* The arrival rate of a fleet over time, and the replicas that it needs. See autoscaler.h. */
+/* The arrival rate over time, and the replicas that it needs. See autoscaler.h. */
 #include "models/services/autoscaler/autoscaler.h"
 
 enum { STEPS_PER_PEAK = 32 };
@@ -27,6 +27,7 @@ void dlab_autoscaler_demand_open(dlab_autoscaler_demand *d, const dlab_autoscale
     d->bursting = dlab_rng_unit(&d->rng) >= f->load.burst_share; /* the phase that ends at time 0 */
 }
 
+/* End the step at time `at` if that lies within it. */
 static void cut(int64_t now, int64_t *end, int64_t at)
 {
     if (at > now && at < *end) *end = at;
@@ -57,8 +58,8 @@ static double in_bursts(dlab_autoscaler_demand *d, int64_t now, int64_t *end)
     return w->arrival_rate * (d->bursting ? w->peak_factor : calm);
 }
 
-/* The Poisson kernel has the mean 1, the peak r at noon and the trough 1/r at midnight. The sine is its
- * series, which gives the same bits on every platform. */
+/* The rate of the rush_hour profile: a Poisson kernel with mean 1, peak r at noon and trough 1/r at midnight.
+ * The sine is computed from its series, which gives the same bits on every platform. */
 static double rush_hour(const dlab_workload *w, double time)
 {
     const double days = time / w->period, x = M_PI * (days - floor(days) - 0.5), r = w->peak_factor;

@@ -1,4 +1,4 @@
-/* What goes into a fleet and what comes out. See autoscaler.h. */
+/* The parameters, metrics and output table of the autoscaler model. See autoscaler.h. */
 #include <distlab/vocabulary.h>
 
 #include "models/services/autoscaler/autoscaler.h"

@@ -5,7 +5,7 @@
  * for from the decision to start it until the decision to remove it, and finishes the requests it holds. A
  * dependency that all replicas share can limit them, and lose capacity when too many call it.
  *
- * Both methods drive the same controller: `fluid` solves difference equations, `events` simulates every
+ * Both methods use the same controller: `fluid` solves difference equations, `events` simulates every
  * request. Sources: the Kubernetes and KEDA documentation; Levin and May (1976) for the gain at which a
  * delayed loop oscillates. */
 #include <stdio.h>
@@ -30,44 +30,47 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_autoscaler fleet;
+    dlab_autoscaler settings;
     int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, fleet, dlab_autoscaler_fields),
+    DLAB_GROUP(params, settings, dlab_autoscaler_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 typedef struct metrics {
-    dlab_autoscaler_metrics fleet;
+    dlab_autoscaler_metrics settings;
 } metrics;
 
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, fleet, dlab_autoscaler_metric_fields),
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, settings, dlab_autoscaler_metric_fields),
                                             DLAB_END };
 
-static const dlab_autoscaler *fleet_of(const void *params_) { return &((const params *)params_)->fleet; }
+static const dlab_autoscaler *settings_of(const void *params_)
+{
+    return &((const params *)params_)->settings;
+}
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_autoscaler fleet = p->fleet;
-    if (p->bug == BUG_ONE_COOLDOWN) fleet.scaler.scale_up_window = fleet.scaler.scale_down_window;
+    dlab_autoscaler settings = p->settings;
+    if (p->bug == BUG_ONE_COOLDOWN) settings.scaler.scale_up_window = settings.scaler.scale_down_window;
     const dlab_autoscaler_bugs planted = { .starting_serve = p->bug == BUG_WARMING_COUNTED,
                                            .starting_loaded = p->bug == BUG_STARTING_LOADED };
-    return dlab_autoscaler_run(&fleet, planted, &m->fleet, ctx);
+    return dlab_autoscaler_run(&settings, planted, &m->settings, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_autoscaler_check(fleet_of(params_), pool, err);
+    return dlab_autoscaler_check(settings_of(params_), pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_autoscaler *f = fleet_of(params_);
+    const dlab_autoscaler *f = settings_of(params_);
     const dlab_scaler *a = &f->scaler;
     const double busy = f->load.arrival_rate * dlab_distribution_mean(&f->service, pool) / (double)f->workers;
     if (a->autoscaler != DLAB_SCALER_NONE && f->rate_curve.count == 0 && f->queue == 0 &&
@@ -88,7 +91,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_autoscaler *f = fleet_of(params_);
+    const dlab_autoscaler *f = settings_of(params_);
     const double step = fmin(fmin(dlab_autoscaler_step(f), f->interval), f->scaler.scale_period);
     return f->duration *
            (1 / step + (f->method == DLAB_AUTOSCALER_EVENTS ? 2 * dlab_autoscaler_peak(f, pool) : 0));
@@ -98,17 +101,17 @@ static const char *const theory_columns[] = { "backlog_max", "drain_time", "repl
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_autoscaler_spike distribution = dlab_autoscaler_theory(fleet_of(params_), ctx->pool);
-    dlab_assume(ctx, !isnan(distribution.backlog_max), NULL,
+    const dlab_autoscaler_spike spike = dlab_autoscaler_theory(settings_of(params_), ctx->pool);
+    dlab_assume(ctx, !isnan(spike.backlog_max), NULL,
                 "method = fluid with one pulse that overloads a fleet at rest, no limit on queue or "
                 "dependency, and no autoscaler or one step of target tracking on CPU that suffices");
     dlab_explain_nan(ctx, "drain_time",
                      "that the backlog is gone before the run ends and, with an autoscaler, before the pulse "
                      "does and before a second step");
     dlab_explain_nan(ctx, "replicas_max", "no autoscaler, or a run that ends before its second step");
-    values[0] = distribution.backlog_max;
-    values[1] = distribution.drain_time;
-    values[2] = distribution.replicas_max;
+    values[0] = spike.backlog_max;
+    values[1] = spike.drain_time;
+    values[2] = spike.replicas_max;
     return DLAB_OK;
 }
 

@@ -1,28 +1,29 @@
-/* The control loop of a fleet and what is measured of it. See autoscaler.h. */
+/* The control loop and its measurements. See autoscaler.h. */
 #include <distlab/intervals.h>
 
 #include "models/services/autoscaler/autoscaler.h"
 
 typedef struct loop {
-    const dlab_autoscaler *fleet;
+    const dlab_autoscaler *settings;
     dlab_autoscaler_metrics *m;
-    dlab_autoscaler_floor floor;
+    dlab_autoscaler_station station;
     dlab_autoscaler_demand demand;
     dlab_scaling scaling;
     dlab_intervals intervals;
     dlab_autoscaler_interval row;
     double peak_rate, fewest, most;         /* fewest, most: replicas in the second half */
-    double crests, first_crest, last_crest; /* times at which the fleet shrinks after it has grown */
+    double crests, first_crest, last_crest; /* changes from growing to shrinking: their number and times */
     bool growing;
     double checked_at, checked_ended, checked_good; /* time and totals at the end of the last interval */
 } loop;
 
 static int64_t earlier(int64_t a, int64_t b) { return a < b ? a : b; }
+/* The replicas that are paid for: the ready and the starting ones. */
 static double paid(const loop *l) { return (double)(l->scaling.ready + l->scaling.starting); }
 
 static int advance(loop *l, double rate, int64_t replicas, double end)
 {
-    dlab_autoscaler_floor *s = &l->floor;
+    dlab_autoscaler_station *s = &l->station;
     dlab_autoscaler_interval *row = &l->row;
     const dlab_scaler_totals before = s->totals;
     const double good = s->good, time = end - s->now;
@@ -41,20 +42,21 @@ static int advance(loop *l, double rate, int64_t replicas, double end)
 
     l->m->replica_time += paid(l) * time;
     l->peak_rate = fmax(l->peak_rate, rate);
-    if (end > l->fleet->duration / 2) {
+    if (end > l->settings->duration / 2) {
         l->fewest = fmin(l->fewest, paid(l));
         l->most = fmax(l->most, paid(l));
     }
     return DLAB_OK;
 }
 
-/* An interval misses the objective by too many bad requests, or by overdue ones while none ends. */
-static void run_check(loop *l)
+/* Add the interval that has ended to slo_miss_time if too many requests were late or rejected, or if none
+ * ended while some were overdue. */
+static void check_objective(loop *l)
 {
-    const dlab_autoscaler_floor *s = &l->floor;
+    const dlab_autoscaler_station *s = &l->station;
     const double total = s->totals.served + s->rejected, ended = total - l->checked_ended;
     const double bad = ended - (s->good - l->checked_good);
-    if (ended > 0 ? bad > (l->fleet->late_limit + 1e-6) * ended : dlab_autoscaler_overdue(s, 1e-300) > 0)
+    if (ended > 0 ? bad > (l->settings->late_limit + 1e-6) * ended : dlab_autoscaler_overdue(s, 1e-300) > 0)
         l->m->slo_miss_time += s->now - l->checked_at;
     l->checked_at = s->now;
     l->checked_ended = total;
@@ -64,12 +66,12 @@ static void run_check(loop *l)
 static void wake(loop *l)
 {
     const double before = paid(l);
-    dlab_scaling_wake(&l->scaling, &l->floor.totals);
+    dlab_scaling_wake(&l->scaling, &l->station.totals);
     if (paid(l) == before) return;
     l->m->scalings++;
     l->m->replicas_max = fmax(l->m->replicas_max, paid(l));
     if (l->growing && paid(l) < before) {
-        l->last_crest = l->floor.now;
+        l->last_crest = l->station.now;
         if (l->crests++ == 0) l->first_crest = l->last_crest;
     }
     l->growing = paid(l) > before;
@@ -77,8 +79,8 @@ static void wake(loop *l)
 
 static void sum_up(const loop *l, const dlab_pool *pool)
 {
-    const dlab_autoscaler *f = l->fleet;
-    const dlab_autoscaler_floor *s = &l->floor;
+    const dlab_autoscaler *f = l->settings;
+    const dlab_autoscaler_station *s = &l->station;
     const dlab_scaler_totals *t = &s->totals;
     dlab_autoscaler_metrics *m = l->m;
     const double worker_time = m->replica_time * (double)f->workers;
@@ -104,18 +106,18 @@ static void sum_up(const loop *l, const dlab_pool *pool)
 
 static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
 {
-    const dlab_autoscaler *f = l->fleet;
+    const dlab_autoscaler *f = l->settings;
     const int64_t last = dlab_ns(f->duration), step = dlab_ns(dlab_autoscaler_step(f)),
                   interval = dlab_ns(f->interval);
-    for (int64_t now = 0, judged = interval; now < last;) {
-        int64_t end = earlier(earlier(now + step, last), earlier(judged, l->scaling.due));
+    for (int64_t now = 0, interval_end = interval; now < last;) {
+        int64_t end = earlier(earlier(now + step, last), earlier(interval_end, l->scaling.due));
         const double rate = dlab_autoscaler_demand_rate(&l->demand, now, &end);
         const int64_t serving = l->scaling.ready + (bugs.starting_serve ? l->scaling.starting : 0);
         if (dlab_step(ctx, 1) || advance(l, rate, serving, (double)end / 1e9)) return ctx->err.code;
         now = end;
-        if (now == judged || now == last) {
-            run_check(l);
-            judged += interval;
+        if (now == interval_end || now == last) {
+            check_objective(l);
+            interval_end += interval;
         }
         if (now == l->intervals.end && dlab_intervals_next(&l->intervals)) return ctx->err.code;
         if (now == l->scaling.due) wake(l);
@@ -127,7 +129,7 @@ static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
 int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dlab_autoscaler_metrics *m,
                         dlab_ctx *ctx)
 {
-    loop l = { .fleet = f, .m = m, .fewest = INFINITY };
+    loop l = { .settings = f, .m = m, .fewest = INFINITY };
     dlab_autoscaler_demand_open(&l.demand, f, ctx);
     const int64_t first =
         dlab_autoscaler_first(f, ctx->pool, dlab_autoscaler_demand_rate(&l.demand, 0, &(int64_t){ 0 }));
@@ -137,11 +139,11 @@ int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dla
     l.scaling.counts_starting = bugs.starting_loaded;
     m->replicas_max = (double)first;
 
-    int code = dlab_autoscaler_floor_open(&l.floor, f, ctx);
-    l.floor.latency = &m->latency;
-    l.floor.recent = dlab_wants(ctx, 0) ? &l.row.latency : NULL;
+    int code = dlab_autoscaler_station_open(&l.station, f, ctx);
+    l.station.latency = &m->latency;
+    l.station.recent = dlab_wants(ctx, 0) ? &l.row.latency : NULL;
     if (code == DLAB_OK) code = control(&l, bugs, ctx);
-    if (f->method == DLAB_AUTOSCALER_EVENTS) ctx->fingerprint = l.floor.departures.fingerprint;
-    dlab_autoscaler_floor_close(&l.floor);
+    if (f->method == DLAB_AUTOSCALER_EVENTS) ctx->fingerprint = l.station.departures.fingerprint;
+    dlab_autoscaler_station_close(&l.station);
     return code;
 }

@@ -1,26 +1,19 @@
-/* The queue and the workers of a fleet, as a fluid and request by request. See autoscaler.h.
+/* The queue and the workers, as a fluid and request by request. See autoscaler.h.
  *
  * A dependency at its limit slows all busy workers by the same factor. Departures are therefore ordered by
  * the progress of work and not by time, and none has to be moved when the factor changes. */
-#include <string.h>
-
 #include "models/services/autoscaler/autoscaler.h"
 
-/* Requests that arrived evenly between two times, s. */
-typedef struct slice {
-    double from, to, amount;
-} slice;
+typedef dlab_autoscaler_slice slice;
 
 static const double LATENCY_MAX = 2e6; /* s: longer than any run */
-enum { RECORDED_AT_ONCE = 1 << 24 };   /* their squares fit into 128 bits */
+enum { RECORDED_AT_ONCE = 1 << 24 };   /* so that the sum of squares fits into 128 bits */
 
-int dlab_autoscaler_floor_open(dlab_autoscaler_floor *s, const dlab_autoscaler *f, dlab_ctx *ctx)
+int dlab_autoscaler_station_open(dlab_autoscaler_station *s, const dlab_autoscaler *f, dlab_ctx *ctx)
 {
-    *s = (dlab_autoscaler_floor){ .fleet = f,
-                                  .ctx = ctx,
-                                  .line = { .row_size = sizeof(slice) },
-                                  .unrecorded = 0.5,
-                                  .work = dlab_distribution_mean(&f->service, ctx->pool) };
+    *s = (dlab_autoscaler_station){
+        .settings = f, .ctx = ctx, .unrecorded = 0.5, .work = dlab_distribution_mean(&f->service, ctx->pool)
+    };
     dlab_stream(ctx, &s->arrival_rng, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(ctx, &s->service_rng, DLAB_PURPOSE_SERVICE, 0);
     s->gap = dlab_rng_exponential(&s->arrival_rng);
@@ -28,33 +21,26 @@ int dlab_autoscaler_floor_open(dlab_autoscaler_floor *s, const dlab_autoscaler *
     return dlab_sampler_init_optional(&s->service, &f->service, ctx->pool, &ctx->arena, &ctx->err);
 }
 
-void dlab_autoscaler_floor_close(dlab_autoscaler_floor *s)
-{
-    dlab_scheduler_close(&s->departures);
-    dlab_buffer_free(&s->line, s->ctx->arena.memory);
-}
+void dlab_autoscaler_station_close(dlab_autoscaler_station *s) { dlab_scheduler_close(&s->departures); }
 
 /* The factor by which the dependency lengthens service while this many workers are busy. */
-static double slowdown(const dlab_autoscaler_floor *s, double busy)
+static double slowdown(const dlab_autoscaler_station *s, double busy)
 {
-    const double fitting = s->fleet->dependency_capacity * s->work;
+    const double fitting = s->settings->dependency_capacity * s->work;
     if (busy <= fitting) return 1;
-    return busy / fitting * (1 + s->fleet->dependency_thrashing * (busy / fitting - 1));
+    return busy / fitting * (1 + s->settings->dependency_thrashing * (busy / fitting - 1));
 }
 
-static slice *oldest(const dlab_autoscaler_floor *s) { return (slice *)(void *)s->line.rows + s->head; }
+static slice *oldest(const dlab_autoscaler_station *s) { return dlab_ring_at(&s->queued, 0); }
 
-static int join(dlab_autoscaler_floor *s, slice arrivals)
+static int join(dlab_autoscaler_station *s, slice arrivals)
 {
-    if (s->head > s->line.count / 2) {
-        s->line.count -= s->head;
-        memmove(s->line.rows, oldest(s), s->line.count * sizeof(slice));
-        s->head = 0;
-    }
-    return dlab_buffer_push(&s->line, s->ctx->arena.memory, &arrivals, 1, &s->ctx->err);
+    if (dlab_ring_reserve(&s->queued, 64, &s->ctx->arena, &s->ctx->err)) return s->ctx->err.code;
+    *dlab_ring_push(&s->queued) = arrivals;
+    return DLAB_OK;
 }
 
-static void set_backlog(dlab_autoscaler_floor *s, double waiting)
+static void set_backlog(dlab_autoscaler_station *s, double waiting)
 {
     s->totals.waiting = waiting;
     if (waiting > s->backlog_max) {
@@ -65,6 +51,7 @@ static void set_backlog(dlab_autoscaler_floor *s, double waiting)
     if (waiting == 0 && isnan(s->drain_time)) s->drain_time = s->now - s->backlog_at;
 }
 
+/* Record the same latency `count` times. */
 static void record(dlab_histogram *h, int64_t ns, int64_t count)
 {
     for (; h != NULL && count > 0; count -= RECORDED_AT_ONCE) {
@@ -77,10 +64,10 @@ static void record(dlab_histogram *h, int64_t ns, int64_t count)
     }
 }
 
-static void answer(dlab_autoscaler_floor *s, double amount, double latency)
+static void answer(dlab_autoscaler_station *s, double amount, double latency)
 {
     s->totals.served += amount;
-    if (latency <= s->fleet->deadline) s->good += amount;
+    if (latency <= s->settings->deadline) s->good += amount;
     s->unrecorded += amount;
     const int64_t whole = (int64_t)s->unrecorded, ns = dlab_ns(latency < LATENCY_MAX ? latency : LATENCY_MAX);
     s->unrecorded -= (double)whole;
@@ -88,7 +75,8 @@ static void answer(dlab_autoscaler_floor *s, double amount, double latency)
     record(s->recent, ns, whole);
 }
 
-static void pass(dlab_autoscaler_floor *s, double time, double mean_waiting)
+/* Advance the clock, and the integrals of busy workers and of requests in the system. */
+static void pass(dlab_autoscaler_station *s, double time, double mean_waiting)
 {
     s->totals.busy += s->busy * time;
     s->totals.present += (s->busy + mean_waiting) * time;
@@ -96,9 +84,9 @@ static void pass(dlab_autoscaler_floor *s, double time, double mean_waiting)
 }
 
 /* Take fluid from the queue at `speed` for `time`, oldest first. */
-static void drain(dlab_autoscaler_floor *s, double speed, double time, double service)
+static void drain(dlab_autoscaler_station *s, double speed, double time, double service)
 {
-    for (double left = speed * time; left > 0 && s->head < s->line.count;) {
+    for (double left = speed * time; left > 0 && s->queued.count > 0;) {
         slice *first = oldest(s);
         const double taken = fmin(left, first->amount),
                      span = (first->to - first->from) * taken / first->amount;
@@ -107,12 +95,13 @@ static void drain(dlab_autoscaler_floor *s, double speed, double time, double se
         first->from += span;
         first->amount -= taken;
         left -= taken;
-        s->head += first->amount == 0;
+        if (first->amount == 0) (void)dlab_ring_pop(&s->queued);
     }
 }
 
-/* All workers are busy: backlog' = backlog + (rate - speed) time, for the time left or until it is 0. */
-static int flow_saturated(dlab_autoscaler_floor *s, double rate, double *left)
+/* Advance the fluid while all workers are busy. The backlog changes at rate - speed, until *left seconds have
+ * passed or it is 0; the time used is subtracted from *left. */
+static int flow_saturated(dlab_autoscaler_station *s, double rate, double *left)
 {
     const double service = s->work * slowdown(s, s->slots), speed = s->slots / service,
                  before = s->totals.waiting;
@@ -126,14 +115,14 @@ static int flow_saturated(dlab_autoscaler_floor *s, double rate, double *left)
     drain(s, speed, time, service);
     pass(s, time, (before + after) / 2);
     set_backlog(s, after);
-    if (after == 0) s->head = s->line.count = 0;
+    if (after == 0) s->queued.count = 0;
     *left -= time;
     return DLAB_OK;
 }
 
-static int flow(dlab_autoscaler_floor *s, double rate, double end)
+static int flow(dlab_autoscaler_station *s, double rate, double end)
 {
-    const double most = fmin(s->slots / s->work, s->fleet->dependency_capacity) * (1 + 1e-12);
+    const double most = fmin(s->slots / s->work, s->settings->dependency_capacity) * (1 + 1e-12);
     double left = end - s->now;
     s->totals.arrived += rate * left;
     if ((s->totals.waiting > 0 || rate > most) && flow_saturated(s, rate, &left)) return s->ctx->err.code;
@@ -144,19 +133,25 @@ static int flow(dlab_autoscaler_floor *s, double rate, double end)
     return DLAB_OK;
 }
 
-static int begin(dlab_autoscaler_floor *s, double arrival)
+/* The only kind of event is a departure. It carries the arrival time of its request. */
+static inline dlab_event departure_event(int64_t progress, double arrival)
+{
+    return (dlab_event){ .time = progress, .a = (uint64_t)dlab_ns(arrival) };
+}
+static inline double departure_arrival(const dlab_event *e) { return dlab_seconds((int64_t)e->a); }
+
+static int begin(dlab_autoscaler_station *s, double arrival)
 {
     const int64_t progress = dlab_ns(s->progress), last = s->departures.now;
-    const dlab_event departure = {
-        .time = dlab_later(progress > last ? progress : last, dlab_sample_ns(&s->service, &s->service_rng)),
-        .a = (uint64_t)dlab_ns(arrival),
-    };
+    const int64_t service = dlab_sample_ns(&s->service, &s->service_rng);
+    const dlab_event departure =
+        departure_event(dlab_later(progress > last ? progress : last, service), arrival);
     s->busy++;
     (void)dlab_schedule(&s->departures, &departure, 0);
     return s->ctx->err.code;
 }
 
-static int arrive(dlab_autoscaler_floor *s)
+static int arrive(dlab_autoscaler_station *s)
 {
     s->gap = dlab_rng_exponential(&s->arrival_rng);
     s->totals.arrived++;
@@ -169,12 +164,12 @@ static int arrive(dlab_autoscaler_floor *s)
     return join(s, (slice){ s->now, s->now, 1 });
 }
 
-static int simulate(dlab_autoscaler_floor *s, double rate, double end)
+static int simulate(dlab_autoscaler_station *s, double rate, double end)
 {
     while (dlab_step(s->ctx, 1) == DLAB_OK) {
         if (s->totals.waiting > 0 && s->busy < s->slots) {
             if (begin(s, oldest(s)->from)) break;
-            s->head++;
+            (void)dlab_ring_pop(&s->queued);
             set_backlog(s, s->totals.waiting - 1);
             continue;
         }
@@ -191,15 +186,15 @@ static int simulate(dlab_autoscaler_floor *s, double rate, double end)
         dlab_event departure;
         if (to_departure <= to_arrival && dlab_next(&s->departures, INT64_MAX, &departure)) {
             s->busy--;
-            answer(s, 1, fmax(0, s->now - dlab_seconds((int64_t)departure.a)));
+            answer(s, 1, fmax(0, s->now - departure_arrival(&departure)));
         } else if (arrive(s)) break;
     }
     return s->ctx->err.code;
 }
 
-int dlab_autoscaler_serve(dlab_autoscaler_floor *s, double rate, int64_t replicas, double end)
+int dlab_autoscaler_serve(dlab_autoscaler_station *s, double rate, int64_t replicas, double end)
 {
-    const dlab_autoscaler *f = s->fleet;
+    const dlab_autoscaler *f = s->settings;
     s->slots = (double)(replicas * f->workers);
     s->capacity = f->queue > 0 ? (double)(f->queue * (replicas > 0 ? replicas : 1)) : INFINITY;
     const int code = f->method == DLAB_AUTOSCALER_FLUID ? flow(s, rate, end) : simulate(s, rate, end);
@@ -207,12 +202,12 @@ int dlab_autoscaler_serve(dlab_autoscaler_floor *s, double rate, int64_t replica
     return code;
 }
 
-double dlab_autoscaler_overdue(const dlab_autoscaler_floor *s, double enough)
+double dlab_autoscaler_overdue(const dlab_autoscaler_station *s, double enough)
 {
     double overdue = 0;
-    for (size_t i = 0; s->head + i < s->line.count && overdue < enough; i++) {
-        const slice *waiting = oldest(s) + i;
-        if (s->now - (waiting->from + waiting->to) / 2 <= s->fleet->deadline) break;
+    for (size_t i = 0; i < s->queued.count && overdue < enough; i++) {
+        const slice *waiting = dlab_ring_at(&s->queued, i);
+        if (s->now - (waiting->from + waiting->to) / 2 <= s->settings->deadline) break;
         overdue += waiting->amount;
     }
     return overdue;

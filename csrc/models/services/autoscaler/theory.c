@@ -1,4 +1,4 @@
-/* A pulse that overloads a fleet at rest, in closed form. See autoscaler.h.
+/* A pulse that overloads a service in its steady state, in closed form. See autoscaler.h.
  *
  * The backlog is the integral of arrivals minus capacity until new replicas serve. Utilisation reads 100 %
  * however large the pulse is, so the first step of `target` is ceil(replicas / target), and no second one
@@ -9,7 +9,7 @@
 
 static const dlab_autoscaler_spike unknown = { NAN, NAN, NAN };
 
-/* Does the autoscaler rest until the pulse, and then react to the first reading? */
+/* Whether the autoscaler changes nothing until the pulse, and then reacts to the first reading. */
 static bool reacts_plainly(const dlab_scaler *a, double replicas, double utilisation, double start)
 {
     const double ratio = floor(100 * utilisation + 1e-5) / 100 / a->target_utilisation;

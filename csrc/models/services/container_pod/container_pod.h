@@ -1,9 +1,9 @@
 /* Pods of two containers: an application, and a proxy that serves it as sidecar, ambassador or adapter (Burns
  * and Oppenheimer, HotCloud 2016). Their time scales differ too much for one clock, so a run has three parts:
  *
- * requests.c  milliseconds: requests pass a chain of pods, under the CPU limits of quota.c;
- * lifecycle.c      days: containers crash, leak memory and are restarted;
- * split.c     minutes: an ambassador splits the traffic between two versions, and a test compares them.
+ *   requests.c   milliseconds: requests pass a chain of pods, under the CPU limits of quota.c;
+ *   lifecycle.c  days: containers crash, leak memory and are restarted;
+ *   split.c      minutes: an ambassador splits the traffic between two versions, and a test compares them.
  *
  * The parameters and metrics are described in fields.c, the closed forms in theory.c. */
 #ifndef DISTLAB_SERVICES_CONTAINER_POD_CONTAINER_POD_H
@@ -131,7 +131,8 @@ static inline double dlab_container_pod_startup(const dlab_container_pod_params 
     return p->startup_time * (p->restart_scope == POD_RESTART_POD ? dlab_container_pod_containers(p) : 1);
 }
 
-/* The back-off after a container has run for `uptime`; `last` is its previous one, or 0. */
+/* The back-off before restarting a container that has run for `uptime`. `last` is its previous back-off, or
+ * 0. */
 static inline double dlab_container_pod_backoff(const dlab_container_pod_params *p, double last,
                                                 double uptime)
 {

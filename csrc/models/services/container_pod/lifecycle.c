@@ -1,19 +1,19 @@
-/* The life of the pods over days. A running container crashes at a constant rate, and one of the two may leak
- * memory until the OOM killer strikes. After the back-off it starts again, alone or with the whole pod. A pod
- * is ready while all its containers are, and the chain is available while all its pods are ready. */
+/* The pods over days. A running container crashes at a constant rate, and one of the two may leak memory
+ * until the OOM killer ends it. After the back-off it starts again, alone or with the whole pod. A pod is
+ * ready while all its containers are, and the chain is available while all its pods are ready. */
 #include "models/services/container_pod/container_pod.h"
 
-typedef struct lifetime {
+typedef struct container_state {
     bool up;
     double since; /* when it became ready, or will */
     double crash; /* when it will crash */
     double backoff;
     dlab_rng rng;
-} lifetime;
+} container_state;
 
 typedef struct pod {
-    lifetime containers[POD_WHOLE];
-    double next; /* the time of its next change, which concerns: */
+    container_state containers[POD_WHOLE];
+    double next; /* the time of its next change; the two members below describe it */
     int container;
     bool out_of_memory;
 } pod;
@@ -26,12 +26,13 @@ static void consider(pod *at, double time, int container, bool out_of_memory)
     at->out_of_memory = out_of_memory;
 }
 
+/* Find the next change of a pod: a start, a crash or an OOM kill. */
 static void plan(const dlab_container_pod_params *p, pod *at, double now)
 {
     const int leaker = p->leaking, other = 1 - leaker;
     at->next = INFINITY;
     for (int i = 0; i < dlab_container_pod_containers(p); i++) {
-        const lifetime *k = &at->containers[i];
+        const container_state *k = &at->containers[i];
         consider(at, k->up ? k->crash : k->since, i, false);
     }
     if (p->leak_rate == 0 || !at->containers[leaker].up) return;
@@ -45,16 +46,16 @@ static void plan(const dlab_container_pod_params *p, pod *at, double now)
 
 static void start(const dlab_container_pod_params *p, dlab_container_pod_bugs bugs, pod *at, int which)
 {
-    lifetime *k = &at->containers[which];
+    container_state *k = &at->containers[which];
     const bool crashes = isfinite(p->container_mttf) && !(bugs.one_crash_clock && which == POD_PROXY);
     k->up = true;
     k->crash = crashes ? k->since + p->container_mttf * dlab_rng_exponential(&k->rng) : INFINITY;
 }
 
-/* The result is the back-off. */
+/* Stop the container that has crashed or was killed, or its whole pod. Returns the back-off. */
 static double fail(const dlab_container_pod_params *p, pod *at, double now)
 {
-    const lifetime *victim = &at->containers[at->container];
+    const container_state *victim = &at->containers[at->container];
     const double backoff = dlab_container_pod_backoff(p, victim->backoff, now - victim->since);
     for (int i = 0; i < dlab_container_pod_containers(p); i++) {
         if (i != at->container && p->restart_scope != POD_RESTART_POD) continue;

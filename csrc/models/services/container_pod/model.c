@@ -94,7 +94,7 @@ static bool changed(const dlab_container_pod_params *p, const dlab_field *f)
     return dlab_field_number(f, p) != f->dflt;
 }
 
-/* The first changed parameter among those at the offsets first .. last; NULL: none. */
+/* The name of the first parameter between two offsets that differs from its default; NULL if none does. */
 static const char *first_changed(const dlab_container_pod_params *p, size_t first, size_t last)
 {
     for (const dlab_field *f = dlab_container_pod_fields; f->name != NULL; f++)
@@ -104,7 +104,8 @@ static const char *first_changed(const dlab_container_pod_params *p, size_t firs
 #define CHANGED(first, last) \
     first_changed(p, offsetof(dlab_container_pod_params, first), offsetof(dlab_container_pod_params, last))
 
-/* Of the busier container, where the closed form treats each as an M/M/c queue. There is no warm-up. */
+/* Warn if the busier container is far from the steady state that the closed form (an M/M/c queue) describes.
+ * The run has no warm-up. */
 static bool warn_of_start(const dlab_container_pod_params *p, const dlab_pool *pool, char *text, size_t size)
 {
     const double app = dlab_container_pod_demand(p, pool, POD_APP) / (double)p->app_threads;

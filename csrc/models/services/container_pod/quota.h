@@ -21,19 +21,22 @@ typedef struct dlab_cfs {
     int64_t periods, throttled_periods, bursts; /* nr_periods, nr_throttled and nr_bursts of cpu.stat */
 } dlab_cfs;
 
-/* Start the period timer in its old phase. True if it was stopped: schedule it at refill_at. */
+/* Restart the period timer in its old phase. Returns true if it was stopped; the caller then schedules it at
+ * refill_at. */
 bool dlab_cfs_start(dlab_cfs *g, int64_t now);
 
-/* A slice for one CPU; 0: the CPU is throttled. */
+/* Take a slice from the pool for one CPU. Returns 0 if the pool is empty, which throttles the CPU. */
 int64_t dlab_cfs_take(dlab_cfs *g);
 
-/* A CPU with this local runtime goes idle. */
+/* Return the local runtime of a CPU that goes idle to the pool, except for 1 ms. */
 void dlab_cfs_return(dlab_cfs *g, int64_t *local);
 
-/* Is returned runtime worth giving to throttled CPUs after `delay`, or is the refill too close? */
+/* Whether the pool has enough returned runtime to unthrottle CPUs after `delay`, and the next refill is not
+ * about to do so anyway. */
 bool dlab_cfs_has_slack(const dlab_cfs *g, int64_t now, int64_t delay);
 
-/* The period ends, with or without a throttled CPU. True if the timer goes on, at refill_at. */
+/* End a period and refill the pool. `throttled`: some CPU is throttled. Returns true if the timer keeps
+ * running, with refill_at as its next time. */
 bool dlab_cfs_refill(dlab_cfs *g, bool throttled);
 
 #endif

@@ -6,11 +6,18 @@
  * The same requests first pass the pods without their proxies; the difference is the added latency. */
 #include <distlab/scheduler.h>
 
+#include "engine/containers/pool.h"
 #include "models/services/container_pod/container_pod.h"
 #include "models/services/container_pod/quota.h"
 
-enum { INBOUND, INSIDE, OUTBOUND, STAGES }; /* of a request in one pod */
-enum { ARRIVE, CONNECTED, RAN, REFILL, SLACK, SCRAPE };
+enum { INBOUND, INSIDE, OUTBOUND, STAGES };             /* of a request in one pod */
+enum { ARRIVE, CONNECTED, RAN, REFILL, SLACK, SCRAPE }; /* events; their node is the hop */
+
+static inline int32_t event_request(const dlab_event *e) { return (int32_t)e->a; } /* ARRIVE, CONNECTED */
+static inline int event_cgroup(const dlab_event *e) { return (int)e->a; }          /* REFILL, SLACK */
+static inline int event_container(const dlab_event *e) { return (int)e->a; }       /* RAN */
+static inline size_t event_thread(const dlab_event *e) { return (size_t)e->b; }    /* RAN */
+
 enum { NOBODY = -1, A_SCRAPE = -2 };
 enum { OWN, SHARED, LEVELS }; /* the limits above a thread: its container's and its pod's */
 
@@ -26,12 +33,12 @@ typedef struct thread {
     dlab_handle ran;
 } thread;
 
-typedef struct requests_group {
+typedef struct cgroup {
     dlab_cfs cfs;
     thread *first, *last; /* throttled */
     int64_t used, threads;
     bool slack_due;
-} requests_group;
+} cgroup;
 
 typedef struct container {
     thread *threads, *idle;
@@ -40,11 +47,11 @@ typedef struct container {
     double backoff;
 } container;
 
-typedef struct requests_pod {
-    requests_group groups[POD_GROUPS];
+typedef struct pod_state {
+    cgroup groups[POD_GROUPS];
     container containers[POD_WHOLE];
     int64_t *closes_at; /* ambassador: when the connection to each shard closes */
-} requests_pod;
+} pod_state;
 
 typedef struct chain {
     const dlab_container_pod_params *p;
@@ -56,11 +63,12 @@ typedef struct chain {
     dlab_purpose work_purpose;
     dlab_rng shard_rng;
     request *requests;
-    requests_pod *pods;
+    pod_state *pods;
     int64_t ended;
     double cpu[POD_WHOLE], stopped;
 } chain;
 
+/* Schedule an event. The payload is what the accessors above read for this kind. */
 static dlab_handle after(chain *c, int64_t delay, uint32_t kind, int32_t hop, int64_t a, int64_t b)
 {
     const dlab_event e = { dlab_later(c->events.now, delay), kind, (uint32_t)hop, (uint64_t)a, (uint64_t)b };
@@ -70,21 +78,21 @@ static dlab_handle after(chain *c, int64_t delay, uint32_t kind, int32_t hop, in
 
 static int group_at(const thread *t, int level) { return level == OWN ? t->container : POD_WHOLE; }
 
-static void throttle(requests_group *g, thread *t)
+static void throttle(cgroup *g, thread *t)
 {
     t->next = NULL;
     *(g->first == NULL ? &g->first : &g->last->next) = t;
     g->last = t;
 }
 
-/* Run until the work or a slice ends, or be throttled. */
+/* Let a thread run until its work or one of its slices ends. Throttle it if it cannot get runtime. */
 static void resume(chain *c, thread *t)
 {
-    requests_pod *at = &c->pods[t->hop];
+    pod_state *at = &c->pods[t->hop];
     t->running = t->left;
     t->since = c->events.now;
     for (int level = OWN; level < LEVELS && t->left > 0; level++) {
-        requests_group *g = &at->groups[group_at(t, level)];
+        cgroup *g = &at->groups[group_at(t, level)];
         if (g->cfs.quota == 0) continue;
         if (t->local[level] == 0) {
             if (dlab_cfs_start(&g->cfs, c->events.now))
@@ -100,7 +108,7 @@ static void resume(chain *c, thread *t)
     t->ran = after(c, t->running, RAN, t->hop, t->container, t - at->containers[t->container].threads);
 }
 
-static void unthrottle(chain *c, requests_group *g)
+static void unthrottle(chain *c, cgroup *g)
 {
     while (g->first != NULL && g->cfs.pool > 0) {
         thread *t = g->first;
@@ -115,21 +123,21 @@ static void charge(chain *c, thread *t, int64_t time)
     t->left -= time;
     c->cpu[t->container] += dlab_seconds(time);
     for (int level = OWN; level < LEVELS; level++) {
-        requests_group *g = &c->pods[t->hop].groups[group_at(t, level)];
+        cgroup *g = &c->pods[t->hop].groups[group_at(t, level)];
         if (g->cfs.quota == 0) continue;
         t->local[level] -= time;
         g->used += time;
     }
 }
 
-static void rest(chain *c, thread *t)
+/* Make a thread idle. Its unused runtime returns to the pools, and may unthrottle other threads. */
+static void make_idle(chain *c, thread *t)
 {
-    requests_pod *at = &c->pods[t->hop];
+    pod_state *at = &c->pods[t->hop];
     t->request = NOBODY;
-    t->next = at->containers[t->container].idle;
-    at->containers[t->container].idle = t;
+    dlab_free_chain_push(&at->containers[t->container].idle, next, t);
     for (int level = OWN; level < LEVELS; level++) {
-        requests_group *g = &at->groups[group_at(t, level)];
+        cgroup *g = &at->groups[group_at(t, level)];
         dlab_cfs_return(&g->cfs, &t->local[level]);
         if (g->first == NULL || g->slack_due ||
             !dlab_cfs_has_slack(&g->cfs, c->events.now, DLAB_CFS_SLACK_NS))
@@ -139,7 +147,8 @@ static void rest(chain *c, thread *t)
     }
 }
 
-/* Give a thread the next work of its container. A visit has its own stream, so both runs draw the same. */
+/* Give a thread the next work of its container, or make it idle. Each visit has its own random stream, so the
+ * runs with and without proxies draw the same CPU times. */
 static void serve(chain *c, container *k, thread *t)
 {
     if (k->scrapes > 0) {
@@ -154,7 +163,7 @@ static void serve(chain *c, container *k, thread *t)
         t->left = dlab_sample_wait(&c->work[t->container], &rng);
         k->first = r->next;
     } else {
-        rest(c, t);
+        make_idle(c, t);
         return;
     }
     resume(c, t);
@@ -163,9 +172,7 @@ static void serve(chain *c, container *k, thread *t)
 static void wake(chain *c, container *k)
 {
     while (k->idle != NULL && (k->first != NOBODY || k->scrapes > 0)) {
-        thread *t = k->idle;
-        k->idle = t->next;
-        serve(c, k, t);
+        serve(c, k, dlab_free_chain_pop(&k->idle, next));
     }
 }
 
@@ -188,7 +195,7 @@ static void end(chain *c, int32_t id, bool served)
     if (r->alone >= 0) dlab_histogram_record(&c->m->added_latency, latency - r->alone);
 }
 
-static void drop_throttled(chain *c, requests_group *g, int which)
+static void drop_throttled(chain *c, cgroup *g, int which)
 {
     thread *t = g->first;
     g->first = NULL;
@@ -199,7 +206,8 @@ static void drop_throttled(chain *c, requests_group *g, int which)
     }
 }
 
-static void stop(chain *c, requests_pod *at, int which, double backoff)
+/* Kill a container: its requests fail, and it is ready again after the back-off and its start-up. */
+static void stop(chain *c, pod_state *at, int which, double backoff)
 {
     container *k = &at->containers[which];
     drop_throttled(c, &at->groups[which], which);
@@ -209,7 +217,7 @@ static void stop(chain *c, requests_pod *at, int which, double backoff)
         if (t->request == NOBODY) continue;
         if (dlab_cancel(&c->events, t->ran)) charge(c, t, c->events.now - t->since);
         if (t->request != A_SCRAPE) end(c, t->request, false);
-        rest(c, t);
+        make_idle(c, t);
     }
     k->held = k->scrapes = 0;
     k->backoff = backoff;
@@ -218,7 +226,7 @@ static void stop(chain *c, requests_pod *at, int which, double backoff)
 }
 
 /* A container above its limit is killed; in a pod above its limit, the larger container is. */
-static void limit_memory(chain *c, requests_pod *at, int grown)
+static void limit_memory(chain *c, pod_state *at, int grown)
 {
     const dlab_container_pod_params *p = c->p;
     double bytes[POD_WHOLE] = { 0 };
@@ -249,7 +257,7 @@ static void enter(chain *c, int32_t id)
         end(c, id, true);
         return;
     }
-    requests_pod *at = &c->pods[r->stage / STAGES];
+    pod_state *at = &c->pods[r->stage / STAGES];
     const int which = r->stage % STAGES == INSIDE ? POD_APP : POD_PROXY;
     container *k = &at->containers[which];
     if (k->ready_at > c->events.now) {
@@ -264,8 +272,9 @@ static void enter(chain *c, int32_t id)
     wake(c, k);
 }
 
-/* An ambassador has one multiplexed connection to each shard. The result is the wait for it. */
-static int64_t connection_wait(chain *c, requests_pod *at)
+/* The time that a call of an ambassador waits for its connection. There is one multiplexed connection to each
+ * shard. */
+static int64_t connection_wait(chain *c, pod_state *at)
 {
     const int64_t now = c->events.now, idle = dlab_ns(c->p->idle_timeout);
     int64_t *closes = &at->closes_at[dlab_rng_below(&c->shard_rng, (uint64_t)c->p->shards)];
@@ -277,7 +286,7 @@ static int64_t connection_wait(chain *c, requests_pod *at)
     return wait;
 }
 
-static void ran(chain *c, requests_pod *at, container *k, thread *t)
+static void ran(chain *c, pod_state *at, container *k, thread *t)
 {
     const int32_t id = t->request;
     charge(c, t, t->running);
@@ -297,7 +306,7 @@ static void ran(chain *c, requests_pod *at, container *k, thread *t)
 
 static void refill(chain *c, int32_t hop, int which)
 {
-    requests_group *g = &c->pods[hop].groups[which];
+    cgroup *g = &c->pods[hop].groups[which];
     if (c->m != NULL) {
         /* Each thread can bring at most one slice from earlier periods. */
         if (g->used > g->cfs.quota + g->cfs.burst + g->threads * g->cfs.slice)
@@ -311,7 +320,7 @@ static void refill(chain *c, int32_t hop, int which)
     unthrottle(c, g);
 }
 
-static void expect(chain *c, int64_t id)
+static void schedule_arrival(chain *c, int64_t id)
 {
     int64_t gap;
     if (id < c->p->jobs && !dlab_arrivals_fill(&c->arrivals, c->ctx, &gap, 1))
@@ -320,21 +329,27 @@ static void expect(chain *c, int64_t id)
 
 static void handle(chain *c, const dlab_event *e)
 {
-    requests_pod *at = &c->pods[e->node];
+    pod_state *at = &c->pods[e->node];
     switch (e->kind) {
     case ARRIVE:
-        c->requests[e->a].arrival = e->time;
-        c->requests[e->a].stage = 0;
-        expect(c, (int64_t)e->a + 1);
-        enter(c, (int32_t)e->a);
+        c->requests[event_request(e)].arrival = e->time;
+        c->requests[event_request(e)].stage = 0;
+        schedule_arrival(c, (int64_t)event_request(e) + 1);
+        enter(c, event_request(e));
         break;
-    case CONNECTED: enter(c, (int32_t)e->a); break;
-    case RAN: ran(c, at, &at->containers[e->a], &at->containers[e->a].threads[e->b]); break;
-    case REFILL: refill(c, (int32_t)e->node, (int)e->a); break;
-    case SLACK:
-        at->groups[e->a].slack_due = false;
-        if (dlab_cfs_has_slack(&at->groups[e->a].cfs, e->time, 0)) unthrottle(c, &at->groups[e->a]);
+    case CONNECTED: enter(c, event_request(e)); break;
+    case RAN: {
+        container *k = &at->containers[event_container(e)];
+        ran(c, at, k, &k->threads[event_thread(e)]);
         break;
+    }
+    case REFILL: refill(c, (int32_t)e->node, event_cgroup(e)); break;
+    case SLACK: {
+        cgroup *g = &at->groups[event_cgroup(e)];
+        g->slack_due = false;
+        if (dlab_cfs_has_slack(&g->cfs, e->time, 0)) unthrottle(c, g);
+        break;
+    }
     default:
         at->containers[POD_PROXY].scrapes += at->containers[POD_PROXY].ready_at <= e->time;
         wake(c, &at->containers[POD_PROXY]);
@@ -345,7 +360,7 @@ static void handle(chain *c, const dlab_event *e)
 static int open_pod(chain *c, int32_t hop, bool accumulates)
 {
     const dlab_container_pod_params *p = c->p;
-    requests_pod *at = &c->pods[hop];
+    pod_state *at = &c->pods[hop];
     dlab_rng phases;
     dlab_stream(c->ctx, &phases, dlab_purpose_of("services.pod.phases"), (uint64_t)hop);
     for (int i = 0; i < POD_GROUPS; i++) {
@@ -369,7 +384,7 @@ static int open_pod(chain *c, int32_t hop, bool accumulates)
         if (k->threads == NULL) return c->ctx->err.code;
         for (int64_t n = 0; n < count; n++) {
             k->threads[n] = (thread){ .hop = hop, .container = i };
-            rest(c, &k->threads[n]);
+            make_idle(c, &k->threads[n]);
         }
     }
     if (p->pattern == POD_AMBASSADOR) at->closes_at = dlab_alloc(c->ctx, (size_t)p->shards, sizeof(int64_t));
@@ -389,7 +404,7 @@ static void measure(const chain *c)
     m->proxy_cpu_use = (dlab_ratio){ c->cpu[POD_PROXY], pod_time };
     m->proxy_share = (dlab_ratio){ c->cpu[POD_PROXY], c->cpu[POD_APP] + c->cpu[POD_PROXY] };
     m->stopped_threads = (dlab_ratio){ c->stopped, pod_time };
-    for (const requests_pod *at = c->pods; at < c->pods + c->p->hops; at++)
+    for (const pod_state *at = c->pods; at < c->pods + c->p->hops; at++)
         for (int i = 0; i < POD_GROUPS; i++) {
             const dlab_cfs *g = &at->groups[i].cfs;
             throttled[i]->num += (double)g->throttled_periods;
@@ -407,14 +422,14 @@ static int simulate(const dlab_container_pod_params *p, bool accumulates, reques
     chain c = { .p = p, .m = m, .ctx = ctx, .requests = requests };
     c.work_purpose = dlab_purpose_of("services.pod.work");
     dlab_stream(ctx, &c.shard_rng, dlab_purpose_of("services.pod.shards"), 0);
-    c.pods = dlab_alloc(ctx, (size_t)p->hops, sizeof(requests_pod));
+    c.pods = dlab_alloc(ctx, (size_t)p->hops, sizeof(pod_state));
     if (c.pods == NULL || dlab_arrivals_open(&c.arrivals, &workload, ctx) ||
         dlab_sampler_init(&c.work[POD_APP], &p->app_cpu, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_sampler_init(&c.work[POD_PROXY], &p->proxy_cpu, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
     dlab_scheduler_open(&c.events, ctx->arena.memory, &ctx->err);
     for (int32_t hop = 0; hop < p->hops && !ctx->err.code; hop++) open_pod(&c, hop, accumulates);
-    if (!ctx->err.code) expect(&c, 0);
+    if (!ctx->err.code) schedule_arrival(&c, 0);
     for (dlab_event e; c.ended < p->jobs && !ctx->err.code && !dlab_step(ctx, 1);) {
         if (dlab_next(&c.events, DLAB_TIME_MAX - 1, &e)) handle(&c, &e);
         else dlab_fail(&ctx->err, DLAB_ELIMIT, "the requests take more than 146 years: lower jobs");

@@ -14,7 +14,8 @@ typedef struct test {
     double crossed;
 } test;
 
-/* Sessions whose errors are `proneness` times as likely as the average. */
+/* Add the requests and errors of some sessions to a test. Their errors are `proneness` times as likely as the
+ * average. */
 static void observe(const dlab_container_pod_params *p, bool sticky, int64_t sessions, double proneness,
                     dlab_rng *rng, test *t)
 {

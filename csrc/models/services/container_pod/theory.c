@@ -22,7 +22,7 @@ static bool exponential(const dlab_distribution *d)
     return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0;
 }
 
-/* Can no request be lost for lack of memory? */
+/* Whether the memory limits are high enough for all requests at once, so that none can be lost. */
 static bool fits(const dlab_container_pod_params *p)
 {
     const double all = p->request_memory * (double)p->jobs;
@@ -30,7 +30,8 @@ static bool fits(const dlab_container_pod_params *p)
            p->app_memory + p->proxy_memory + all <= p->pod_memory_limit;
 }
 
-/* Each container behaves as an M/M/c queue, although requests return to the sidecar (Kelly, 1975). */
+/* The mean latency. Each container behaves as an M/M/c queue, although requests return to the sidecar (Kelly,
+ * 1975). */
 static double latency(const dlab_container_pod_params *p, const dlab_pool *pool)
 {
     if (p->workload.profile != DLAB_PROFILE_STEADY || !exponential(&p->workload.interarrival) ||
@@ -49,8 +50,8 @@ static double latency(const dlab_container_pod_params *p, const dlab_pool *pool)
     return (double)p->hops * present / p->arrival_rate;
 }
 
-/* Of something that crashes after an exponential time. The back-off has doubled k times if the last k runs
- * were shorter than backoff_reset and the one before was not. */
+/* The availability of a container or pod that crashes after an exponential time. The back-off has doubled k
+ * times if the last k runs were shorter than backoff_reset and the one before was not. */
 static double up_share(const dlab_container_pod_params *p, double mttf)
 {
     const double brief = 1 - dlab_exp(-p->backoff_reset / mttf);

@@ -129,7 +129,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_workload_check(&p->workload, pool, err);
 }
 
-/* Where clients saturate the service, its queue fills within about one job for each client. */
+/* An estimate of the steps of a run: two for each call. */
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
@@ -144,7 +144,8 @@ static bool is_exponential(const dlab_distribution *d)
     return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0;
 }
 
-/* Is each replica a first-come, first-served queue that gets a random share of the requests, and no more? */
+/* Whether each replica is simply a first-come, first-served queue that gets a random share of the
+ * requests. */
 static bool is_plain(const dlab_service_options *o)
 {
     const bool one_call = o->fanout == 1 && o->call_probability == 1 && o->called_for == DLAB_FOR_ALL &&
@@ -162,7 +163,8 @@ static bool is_plain(const dlab_service_options *o)
     return one_call && faultless && unguarded && in_order && at_random;
 }
 
-/* Of a single service under open load. A run of a few jobs is there to be looked at, not to be averaged. */
+/* Warn if a single service under open load is still far from its steady state after the warm-up. Runs of a
+ * few jobs are meant for inspection, not for averages, and get no warning. */
 static bool warn_of_start(const params *p, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_service *s = &p->service;
@@ -200,7 +202,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static const char *const theory_columns[] = { "latency_mean", "latency_p50", "latency_p99", "success_ratio",
                                               NULL };
 
-/* A replica whose callers wait is M/M/c; with a limited queue and no retries it is M/M/c/K. */
+/* A replica without timeouts is an M/M/c queue; with a limited queue and no retries it is M/M/c/K. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;

@@ -6,135 +6,139 @@
  * killed at the end of grace_period, which includes stop_delay. */
 #include "models/services/load_balancer/internal.h"
 
-static void begin_probes(farm *f, int32_t i)
+static void begin_probes(simulation *sim, int32_t i)
 {
-    if (f->p->health.health_check == DLAB_HEALTH_NONE) return;
-    (void)after(f, dlab_ns(f->p->health.health_interval * dlab_rng_unit(&f->probe_rng)), EVENT_PROBE, i, 0);
+    if (sim->p->health.health_check == DLAB_HEALTH_NONE) return;
+    (void)after(sim, dlab_ns(sim->p->health.health_interval * dlab_rng_unit(&sim->probe_rng)), EVENT_PROBE, i,
+                0);
 }
 
-static void probe(farm *f, int32_t i)
+static void probe(simulation *sim, int32_t i)
 {
-    const dlab_health_rule *rule = &f->p->health;
-    const server *s = &f->servers[i];
+    const dlab_health_rule *rule = &sim->p->health;
+    const server *s = &sim->servers[i];
     const request r = { .server = i, .probe = true, .dependent = rule->health_check == DLAB_HEALTH_DEEP };
-    if (!f->health.hosts[i].member) return;
-    if (dlab_rng_unit(&f->probe_rng) < f->p->probe_loss || (accepts(s) && s->pauses > 0))
-        (void)after(f, dlab_ns(rule->health_timeout), EVENT_PROBE_LOST, i, 0);
-    else if (!accepts(s) || !f->p->probe_queued)
-        dlab_load_balancer_probed(f, i, accepts(s) && !(r.dependent && dependency_down(f)));
-    else if (!dlab_load_balancer_admit(f, &r, rule->health_timeout)) dlab_load_balancer_probed(f, i, false);
-    (void)after(f, dlab_ns(rule->health_interval), EVENT_PROBE, i, 0);
+    if (!sim->health.hosts[i].member) return;
+    if (dlab_rng_unit(&sim->probe_rng) < sim->p->probe_loss || (accepts(s) && s->faults.pauses > 0))
+        (void)after(sim, dlab_ns(rule->health_timeout), EVENT_PROBE_LOST, i, 0);
+    else if (!accepts(s) || !sim->p->probe_queued)
+        dlab_load_balancer_probed(sim, i, accepts(s) && !(r.dependent && dependency_down(sim)));
+    else if (!dlab_load_balancer_admit(sim, &r, rule->health_timeout))
+        dlab_load_balancer_probed(sim, i, false);
+    (void)after(sim, dlab_ns(rule->health_interval), EVENT_PROBE, i, 0);
 }
 
 /* A replacement counts for the update once it has been ready for min_ready_time without a break. */
-static void readiness_changed(farm *f, int32_t i)
+static void readiness_changed(simulation *sim, int32_t i)
 {
-    server *s = &f->servers[i];
-    if (i < f->p->servers + f->p->added_servers) return;
-    cancel(f, s->settling);
-    f->settled -= s->settled;
+    server *s = &sim->servers[i];
+    if (i < sim->p->servers + sim->p->added_servers) return;
+    cancel(sim, s->settling);
+    sim->settled -= s->settled;
     s->settled = false;
-    if (!f->health.hosts[i].unhealthy)
-        s->settling = after(f, dlab_ns(f->p->min_ready_time), EVENT_SETTLED, i, 0);
+    if (!sim->health.hosts[i].unhealthy)
+        s->settling = after(sim, dlab_ns(sim->p->min_ready_time), EVENT_SETTLED, i, 0);
 }
 
-void dlab_load_balancer_probed(farm *f, int32_t i, bool passed)
+void dlab_load_balancer_probed(simulation *sim, int32_t i, bool passed)
 {
-    const bool was = f->health.hosts[i].unhealthy;
-    dlab_health_probed(&f->health, i, passed, f->scheduler.now);
-    if (f->health.hosts[i].unhealthy != was) readiness_changed(f, i);
+    const bool was = sim->health.hosts[i].unhealthy;
+    dlab_health_probed(&sim->health, i, passed, sim->scheduler.now);
+    if (sim->health.hosts[i].unhealthy != was) readiness_changed(sim, i);
 }
 
-static void create(farm *f, int32_t i)
+static void create(simulation *sim, int32_t i)
 {
-    f->servers[i].phase = STARTING;
-    f->servers[i].warm_at = f->scheduler.now + dlab_ns(f->p->startup_time + f->p->cold_time);
-    (void)after(f, dlab_ns(f->p->startup_time), EVENT_STARTED, i, 0);
-    dlab_health_join(&f->health, i, f->flaws.ready_at_start);
-    begin_probes(f, i);
-    readiness_changed(f, i);
+    sim->servers[i].phase = STARTING;
+    sim->servers[i].warm_at = sim->scheduler.now + dlab_ns(sim->p->startup_time + sim->p->cold_time);
+    (void)after(sim, dlab_ns(sim->p->startup_time), EVENT_STARTED, i, 0);
+    dlab_health_join(&sim->health, i, sim->bugs.ready_at_start);
+    begin_probes(sim, i);
+    readiness_changed(sim, i);
 }
 
-/* Unhealthy servers go first. */
-static void retire_one(farm *f)
+/* Retire one of the initial servers, an unhealthy one if possible. */
+static void retire_one(simulation *sim)
 {
     int32_t chosen = DLAB_NO_HOST;
-    for (int32_t i = 0; i < f->p->servers; i++)
-        if (!f->servers[i].retired && (chosen == DLAB_NO_HOST || f->health.hosts[i].unhealthy)) chosen = i;
-    f->servers[chosen].retired = true;
-    f->retired++;
-    (void)after(f, dlab_ns(f->p->removal_delay), EVENT_REMOVE, chosen, 0);
-    (void)after(f, dlab_ns(f->p->stop_delay), EVENT_CLOSE, chosen, 0);
-    (void)after(f, dlab_ns(f->p->grace_period), EVENT_KILL, chosen, 0);
+    for (int32_t i = 0; i < sim->p->servers; i++)
+        if (!sim->servers[i].retired && (chosen == DLAB_NO_HOST || sim->health.hosts[i].unhealthy))
+            chosen = i;
+    sim->servers[chosen].retired = true;
+    sim->retired++;
+    (void)after(sim, dlab_ns(sim->p->removal_delay), EVENT_REMOVE, chosen, 0);
+    (void)after(sim, dlab_ns(sim->p->stop_delay), EVENT_CLOSE, chosen, 0);
+    (void)after(sim, dlab_ns(sim->p->grace_period), EVENT_KILL, chosen, 0);
 }
 
-/* The Deployment controller: extra servers round up, missing ones round down, and if both come to 0, one may
- * be missing. Retired servers do not count, even while they still run. */
-static void roll(farm *f)
+/* Advance the rolling update as the Kubernetes Deployment controller does. max_surge is rounded up and
+ * max_unavailable down; if both come to 0, one server may be unavailable. Retired servers do not count, even
+ * while they still run. */
+static void roll(simulation *sim)
 {
-    const dlab_load_balancer *p = f->p;
+    const dlab_load_balancer *p = sim->p;
     const double slack = 1e-9; /* 0.28 * 25 is 7, not a little more */
     const double extra = ceil(p->max_surge * (double)p->servers - slack);
     const double missing = fmax(floor(p->max_unavailable * (double)p->servers + slack), extra == 0);
-    while (f->retired < p->servers && f->retired - f->settled < missing &&
-           !dlab_step(f->ctx, (uint64_t)p->servers / 64))
-        retire_one(f);
-    while (f->created < p->servers && f->created - f->retired < extra)
-        create(f, (int32_t)(p->servers + p->added_servers) + f->created++);
-    if (f->settled == p->servers && isnan(f->out->rollout_duration))
-        f->out->rollout_duration = dlab_seconds(f->scheduler.now - dlab_ns(p->rollout_at));
+    while (sim->retired < p->servers && sim->retired - sim->settled < missing &&
+           !dlab_step(sim->ctx, (uint64_t)p->servers / 64))
+        retire_one(sim);
+    while (sim->created < p->servers && sim->created - sim->retired < extra)
+        create(sim, (int32_t)(p->servers + p->added_servers) + sim->created++);
+    if (sim->settled == p->servers && isnan(sim->out->rollout_duration))
+        sim->out->rollout_duration = dlab_seconds(sim->scheduler.now - dlab_ns(p->rollout_at));
 }
 
-static void kill_server(farm *f, int32_t i)
+static void kill_server(simulation *sim, int32_t i)
 {
-    f->servers[i].phase = ABSENT;
-    dlab_load_balancer_drop_all(f, i);
+    sim->servers[i].phase = ABSENT;
+    dlab_load_balancer_drop_all(sim, i);
 }
 
-static void close_server(farm *f, int32_t i)
+static void close_server(simulation *sim, int32_t i)
 {
-    f->servers[i].phase = CLOSING;
-    f->servers[i].epoch++;
-    if (f->lengths[i] == 0) kill_server(f, i);
+    sim->servers[i].phase = CLOSING;
+    sim->servers[i].epoch++;
+    if (sim->lengths[i] == 0) kill_server(sim, i);
 }
 
-static void plan_sweep(farm *f)
+static void plan_sweep(simulation *sim)
 {
-    if (f->health.next_sweep < f->until)
-        (void)after(f, f->health.next_sweep - f->scheduler.now, EVENT_SWEEP, 0, 0);
+    if (sim->health.next_sweep < sim->until)
+        (void)after(sim, sim->health.next_sweep - sim->scheduler.now, EVENT_SWEEP, 0, 0);
 }
 
-void dlab_load_balancer_open_control(farm *f)
+void dlab_load_balancer_open_control(simulation *sim)
 {
-    for (int32_t i = 0; i < f->p->servers; i++) begin_probes(f, i);
-    plan_sweep(f);
-    if (f->p->added_servers > 0) (void)after(f, dlab_ns(f->p->added_at), EVENT_ADD, 0, 0);
-    if (!isinf(f->p->rollout_at)) (void)after(f, dlab_ns(f->p->rollout_at), EVENT_ROLLOUT, 0, 0);
+    for (int32_t i = 0; i < sim->p->servers; i++) begin_probes(sim, i);
+    plan_sweep(sim);
+    if (sim->p->added_servers > 0) (void)after(sim, dlab_ns(sim->p->added_at), EVENT_ADD, 0, 0);
+    if (!isinf(sim->p->rollout_at)) (void)after(sim, dlab_ns(sim->p->rollout_at), EVENT_ROLLOUT, 0, 0);
 }
 
-void dlab_load_balancer_control(farm *f, const dlab_event *e)
+void dlab_load_balancer_control(simulation *sim, const dlab_event *e)
 {
     const int32_t i = (int32_t)e->node;
     switch (e->kind) {
-    case EVENT_PROBE: probe(f, i); return;
-    case EVENT_PROBE_LOST: dlab_load_balancer_probed(f, i, false); return;
+    case EVENT_PROBE: probe(sim, i); return;
+    case EVENT_PROBE_LOST: dlab_load_balancer_probed(sim, i, false); return;
     case EVENT_SWEEP:
-        dlab_health_advance(&f->health, e->time);
-        plan_sweep(f);
+        dlab_health_advance(&sim->health, e->time);
+        plan_sweep(sim);
         break;
     case EVENT_ADD:
-        for (int32_t k = 0; k < f->p->added_servers; k++) create(f, (int32_t)f->p->servers + k);
+        for (int32_t k = 0; k < sim->p->added_servers; k++) create(sim, (int32_t)sim->p->servers + k);
         break;
     case EVENT_SETTLED:
-        f->servers[i].settled = true;
-        f->settled++;
-        roll(f);
+        sim->servers[i].settled = true;
+        sim->settled++;
+        roll(sim);
         break;
-    case EVENT_ROLLOUT: roll(f); break;
-    case EVENT_STARTED: f->servers[i].phase = RUNNING; break;
-    case EVENT_REMOVE: dlab_health_leave(&f->health, i); break;
-    case EVENT_CLOSE: close_server(f, i); break;
-    default: kill_server(f, i);
+    case EVENT_ROLLOUT: roll(sim); break;
+    case EVENT_STARTED: sim->servers[i].phase = RUNNING; break;
+    case EVENT_REMOVE: dlab_health_leave(&sim->health, i); break;
+    case EVENT_CLOSE: close_server(sim, i); break;
+    default: kill_server(sim, i);
     }
-    f->changed = true;
+    sim->changed = true;
 }

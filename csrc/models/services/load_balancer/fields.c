@@ -1,4 +1,4 @@
-/* The parameters of the farm, and whether they fit together. See load_balancer.h. */
+/* The parameters of the load balancer model, and whether they fit together. See load_balancer.h. */
 #include <distlab/faults.h>
 
 #include "models/services/load_balancer/load_balancer.h"

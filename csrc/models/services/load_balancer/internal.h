@@ -1,4 +1,4 @@
-/* What the files of the farm share while it runs. See load_balancer.h. */
+/* The state of the load balancers and their servers during a run. See load_balancer.h. */
 #ifndef DISTLAB_SERVICES_LOAD_BALANCER_INTERNAL_H
 #define DISTLAB_SERVICES_LOAD_BALANCER_INTERNAL_H
 #include <distlab/faults.h>
@@ -6,14 +6,18 @@
 #include <distlab/keys.h>
 
 #include "models/services/load_balancer/load_balancer.h"
+#include "engine/containers/pool.h"
+#include "engine/sim/node_faults.h"
 #include "engine/sim/scheduler_inline.h"
 
-#define FARM_INVARIANTS(X) \
+#define LOAD_BALANCER_INVARIANTS(X) \
     X(READY_BEFORE_TRAFFIC, "ready_before_traffic") X(REQUESTS_CONSERVED, "requests_conserved")
 
-enum { NOTHING_BROKEN, FARM_INVARIANTS(DLAB_CODE) };
+enum { NOTHING_BROKEN, LOAD_BALANCER_INVARIANTS(DLAB_CODE) };
 enum { BLOCK = 128 };
 enum { ABSENT, STARTING, RUNNING, CLOSING }; /* phases of a server */
+
+struct job;
 
 /* Events of one instant happen in the order in which they were scheduled, timeouts last. */
 enum {
@@ -37,6 +41,14 @@ enum {
     EVENT_KILL
 };
 
+/* The job of a PROXIED, WORKED or TIMEOUT event. */
+static inline uint64_t job_payload(const struct job *j) { return (uintptr_t)j; }
+static inline struct job *event_job(const dlab_event *e) { return (struct job *)(uintptr_t)e->a; }
+/* The queue length that a REPORT carries. */
+static inline int64_t event_queue_length(const dlab_event *e) { return (int64_t)e->a; }
+/* The fault process of a FAULT or HEAL event. */
+static inline size_t event_fault_process(const dlab_event *e) { return (size_t)e->a; }
+
 typedef struct request {
     int64_t arrival, work; /* ns */
     uint64_t hash;
@@ -57,11 +69,14 @@ typedef struct job {
 typedef struct server {
     job *first, *waiting, *last; /* in order of arrival; those before `waiting` have a worker */
     int64_t busy, busy_since;
-    int32_t phase, crashes, pauses;
-    double slow, failing;
-    int64_t warm_at, broke_at, ejected_at; /* ns; broke_at is -1 while it works as it should */
+    int32_t phase;
+    dlab_node_faults faults;               /* counts its crashes and pauses */
+    double slow, failing;                  /* from its parameters and its faults together */
+    int64_t warm_at, broke_at, ejected_at; /* ns; broke_at is -1 while it has no fault */
     int64_t epoch;                         /* connections of earlier epochs are closed */
-    bool listed, retired, settled; /* available at the last census; being replaced; counts for the update */
+    bool listed;                           /* available at the last census */
+    bool retired;                          /* being replaced by the rolling update */
+    bool settled;                          /* a replacement that has been ready for min_ready_time */
     bool picked;
     dlab_handle settling;
 } server;
@@ -91,9 +106,9 @@ typedef struct server_load_row {
     int64_t healthy;
 } server_load_row;
 
-typedef struct farm {
+typedef struct simulation {
     const dlab_load_balancer *p;
-    dlab_load_balancer_flaws flaws;
+    dlab_load_balancer_bugs bugs;
     dlab_load_balancer_metrics *out;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
@@ -119,61 +134,67 @@ typedef struct farm {
     dlab_faults faults;
     int32_t created, settled, retired; /* progress of the rolling update */
 
-    bool changed, panic; /* since the last census, and at it */
+    bool changed, panic; /* something has changed since the last census; panic mode at that census */
     int64_t census_at, ejections, long_queues;
     int64_t picks, covered; /* so far; covered: initial servers that have been picked */
     servers_row *totals;
     load_row load;
     server_load_row *server_loads;
     dlab_intervals intervals, server_intervals;
-} farm;
+} simulation;
 
-/* An error stays in the context, where the main loop finds it after the event. */
-static inline dlab_handle after(farm *f, int64_t wait, uint32_t kind, int32_t node, uint64_t a)
+/* Schedule an event. An error stays in the context, where the main loop finds it after the current event. */
+static inline dlab_handle after(simulation *sim, int64_t wait, uint32_t kind, int32_t node, uint64_t a)
 {
-    return dlab_schedule_inline(&f->scheduler, dlab_later(f->scheduler.now, wait), kind, (uint32_t)node, a, 0,
-                                kind == EVENT_TIMEOUT);
+    return dlab_schedule_inline(&sim->scheduler, dlab_later(sim->scheduler.now, wait), kind, (uint32_t)node,
+                                a, 0, kind == EVENT_TIMEOUT);
 }
 
-static inline void cancel(farm *f, dlab_handle handle)
+static inline void cancel(simulation *sim, dlab_handle handle)
 {
-    if (handle.word != 0) (void)dlab_cancel_inline(&f->scheduler, handle);
+    if (handle.word != 0) (void)dlab_cancel_inline(&sim->scheduler, handle);
 }
 
-static inline bool accepts(const server *s) { return s->phase == RUNNING && s->crashes == 0; }
-static inline bool works(const server *s) { return accepts(s) && s->pauses == 0; }
+static inline bool accepts(const server *s) { return s->phase == RUNNING && s->faults.crashes == 0; }
+static inline bool works(const server *s) { return accepts(s) && s->faults.pauses == 0; }
 
-/* The present, limited to the measured time. */
-static inline int64_t measured_now(const farm *f)
+/* The current time, clamped to the measured time. */
+static inline int64_t measured_now(const simulation *sim)
 {
-    return f->scheduler.now < f->from ? f->from : f->scheduler.now < f->until ? f->scheduler.now : f->until;
+    return sim->scheduler.now < sim->from    ? sim->from
+           : sim->scheduler.now < sim->until ? sim->scheduler.now
+                                             : sim->until;
 }
 
-static inline bool dependency_down(const farm *f)
+static inline bool dependency_down(const simulation *sim)
 {
-    const double since = dlab_seconds(f->scheduler.now) - f->p->dependency_fails_at;
-    return since >= 0 && since < f->p->dependency_outage;
+    const double since = dlab_seconds(sim->scheduler.now) - sim->p->dependency_fails_at;
+    return since >= 0 && since < sim->p->dependency_outage;
 }
 
 /* requests.c: the balancers' side. */
-void dlab_load_balancer_arrive(farm *f, int64_t work);
-void dlab_load_balancer_connect(farm *f, int32_t number, int32_t avoid);
-void dlab_load_balancer_attempt(farm *f, request r);
-void dlab_load_balancer_reply(farm *f, request r, int64_t sent, bool success);
-void dlab_load_balancer_time_out(farm *f, job *j);
+void dlab_load_balancer_arrive(simulation *sim, int64_t work);
+void dlab_load_balancer_connect(simulation *sim, int32_t number, int32_t avoid);
+void dlab_load_balancer_attempt(simulation *sim, request r);
+void dlab_load_balancer_reply(simulation *sim, request r, int64_t sent, bool success);
+void dlab_load_balancer_time_out(simulation *sim, job *j);
 
-/* servers.c: queues and workers. A new job is NULL after an error; a full queue admits nothing. */
-job *dlab_load_balancer_new_job(farm *f, const request *r);
-request dlab_load_balancer_free_job(farm *f, job *j);
-bool dlab_load_balancer_admit(farm *f, const request *r, double timeout);
-void dlab_load_balancer_worked(farm *f, job *j);
-void dlab_load_balancer_add_busy(farm *f, int32_t i, int64_t workers);
-void dlab_load_balancer_drop_all(farm *f, int32_t i);
-int dlab_load_balancer_open_faults(farm *f);
+/* servers.c: queues and workers. */
+
+/* A job for this request; NULL after an error. */
+job *dlab_load_balancer_new_job(simulation *sim, const request *r);
+/* Free a job, and return its request. */
+request dlab_load_balancer_free_job(simulation *sim, job *j);
+/* Queue a request at its server. Returns false if the queue is full. */
+bool dlab_load_balancer_admit(simulation *sim, const request *r, double timeout);
+void dlab_load_balancer_worked(simulation *sim, job *j);
+void dlab_load_balancer_add_busy(simulation *sim, int32_t i, int64_t workers);
+void dlab_load_balancer_drop_all(simulation *sim, int32_t i);
+int dlab_load_balancer_open_faults(simulation *sim);
 
 /* control.c: probes, and servers that come and go. */
-void dlab_load_balancer_open_control(farm *f);
-void dlab_load_balancer_control(farm *f, const dlab_event *e);
-void dlab_load_balancer_probed(farm *f, int32_t i, bool passed);
+void dlab_load_balancer_open_control(simulation *sim);
+void dlab_load_balancer_control(simulation *sim, const dlab_event *e);
+void dlab_load_balancer_probed(simulation *sim, int32_t i, bool passed);
 
 #endif

@@ -1,4 +1,4 @@
-/* A server farm: equal servers, each with its own queue, behind one or more load balancers.
+/* Equal servers, each with its own queue, behind one or more load balancers.
  *
  * At layer 7 a balancer picks a server for each request; at layer 4 for each connection, and it sees only
  * whether connections are accepted. Probes and the results of requests decide which servers get traffic; all
@@ -72,9 +72,9 @@ typedef struct dlab_load_balancer_metrics {
 } dlab_load_balancer_metrics;
 
 /* Planted bugs that no parameter can express. */
-typedef struct dlab_load_balancer_flaws {
+typedef struct dlab_load_balancer_bugs {
     bool hash_by_address, ready_at_start;
-} dlab_load_balancer_flaws;
+} dlab_load_balancer_bugs;
 
 extern const dlab_field dlab_load_balancer_fields[], dlab_load_balancer_metric_fields[];
 extern const dlab_table dlab_load_balancer_outputs[];
@@ -85,24 +85,24 @@ static inline double dlab_load_balancer_rate(const dlab_load_balancer *p, const 
     return p->offered_load * (double)(p->servers * p->workers) / dlab_distribution_mean(&p->service, pool);
 }
 
-/* How many servers there are in the course of a run. */
+/* The number of servers over a whole run: initial ones, added ones and replacements. */
 static inline int32_t dlab_load_balancer_slots(const dlab_load_balancer *p)
 {
     return (int32_t)(p->servers + p->added_servers + (isinf(p->rollout_at) ? 0 : p->servers));
 }
 
-/* Do the parameters fit together? */
+/* Check that the parameters fit together. */
 int dlab_load_balancer_check(const dlab_load_balancer *p, const dlab_pool *pool, dlab_error *err);
 
 /* Simulate one run. */
-int dlab_load_balancer_run(const dlab_load_balancer *p, dlab_load_balancer_flaws flaws,
+int dlab_load_balancer_run(const dlab_load_balancer *p, dlab_load_balancer_bugs bugs,
                            dlab_load_balancer_metrics *out, dlab_ctx *ctx);
 
 /* Fill in the metrics that are formulas: the limit for many servers, and one common queue. */
 void dlab_load_balancer_bounds(const dlab_load_balancer *p, const dlab_pool *pool,
                                dlab_load_balancer_metrics *out);
 
-/* What a run is expected to give, latency in the steady state; NaN where no closed form holds. */
+/* The expected results of a run, with the latency of the steady state; NaN where no closed form holds. */
 typedef struct dlab_load_balancer_theory {
     double latency_mean, latency_p99, success_ratio, false_ejections, connection_imbalance, unconnected;
     double picks_to_cover;

@@ -1,11 +1,11 @@
-/* The metrics and output tables of the farm. See load_balancer.h. */
+/* The metrics and output tables of the load balancer model. See load_balancer.h. */
 #include "models/services/load_balancer/internal.h"
 
 #define METRIC(...) DLAB_FIELD(dlab_load_balancer_metrics, __VA_ARGS__)
 #define NUMBER .max = INFINITY, .may_be_nan = true
 #define SERVERS .max = DLAB_BALANCER_HOSTS_MAX
 
-DLAB_DEFINE_VIOLATION_FIELDS(FARM_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(LOAD_BALANCER_INVARIANTS);
 
 const dlab_field dlab_load_balancer_metric_fields[] = {
     METRIC(latency, DLAB_MEASURED_TIME, .group = "Requests",

@@ -27,39 +27,39 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_load_balancer farm;
+    dlab_load_balancer setup;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_load_balancer_metrics farm;
+    dlab_load_balancer_metrics setup;
 } metrics;
 
-static const dlab_field param_fields[] = { DLAB_GROUP(params, farm, dlab_load_balancer_fields),
+static const dlab_field param_fields[] = { DLAB_GROUP(params, setup, dlab_load_balancer_fields),
                                            DLAB_BUG_FIELD, DLAB_END };
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, farm, dlab_load_balancer_metric_fields),
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, setup, dlab_load_balancer_metric_fields),
                                             DLAB_END };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_load_balancer setup = p->farm;
-    const dlab_load_balancer_flaws flaws = { .hash_by_address = p->bug == BUG_HASH_BY_ADDRESS,
-                                             .ready_at_start = p->bug == BUG_READY_AT_START };
-    if (p->bug == BUG_SAME_CHOICE) setup.balancing.balancer_choices = 1;
-    if (p->bug == BUG_DEEP_HEALTH_CHECK && setup.health.health_check == DLAB_HEALTH_SHALLOW)
-        setup.health.health_check = DLAB_HEALTH_DEEP;
-    dlab_load_balancer_bounds(&p->farm, ctx->pool, &m->farm);
-    return dlab_load_balancer_run(&setup, flaws, &m->farm, ctx);
+    dlab_load_balancer applied = p->setup;
+    const dlab_load_balancer_bugs planted = { .hash_by_address = p->bug == BUG_HASH_BY_ADDRESS,
+                                              .ready_at_start = p->bug == BUG_READY_AT_START };
+    if (p->bug == BUG_SAME_CHOICE) applied.balancing.balancer_choices = 1;
+    if (p->bug == BUG_DEEP_HEALTH_CHECK && applied.health.health_check == DLAB_HEALTH_SHALLOW)
+        applied.health.health_check = DLAB_HEALTH_DEEP;
+    dlab_load_balancer_bounds(&p->setup, ctx->pool, &m->setup);
+    return dlab_load_balancer_run(&applied, planted, &m->setup, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_load_balancer_check(&((const params *)params_)->farm, pool, err);
+    return dlab_load_balancer_check(&((const params *)params_)->setup, pool, err);
 }
 
-/* A setting that looks as if it changed the run, but does not. */
+/* A warning about a setting that has no effect on the run; NULL if there is none. */
 static const char *without_effect(const dlab_load_balancer *p)
 {
     const int32_t policy = p->balancing.balancer;
@@ -95,7 +95,7 @@ static double highest_load(const dlab_load_balancer *p)
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_load_balancer *p = &((const params *)params_)->farm;
+    const dlab_load_balancer *p = &((const params *)params_)->setup;
     const bool random = p->balancing.balancer == DLAB_BALANCE_RANDOM;
     const double load = highest_load(p);
     if (without_effect(p) != NULL) return snprintf(text, size, "%s", without_effect(p)) > 0;
@@ -118,7 +118,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_load_balancer *p = &((const params *)params_)->farm;
+    const dlab_load_balancer *p = &((const params *)params_)->setup;
     const double probes =
         p->health.health_check == DLAB_HEALTH_NONE ? 0 : (double)p->servers / p->health.health_interval;
     return (2 * dlab_load_balancer_rate(p, pool) + probes) * p->duration;
@@ -131,7 +131,7 @@ static const char *const theory_columns[] = { "latency_mean",         "latency_p
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_load_balancer_theory exact = dlab_load_balancer_expect(&((const params *)params_)->farm, ctx);
+    const dlab_load_balancer_theory exact = dlab_load_balancer_expect(&((const params *)params_)->setup, ctx);
     values[0] = exact.latency_mean;
     values[1] = exact.latency_p99;
     values[2] = exact.success_ratio;

@@ -2,177 +2,174 @@
  * new ones; a paused one accepts them and hangs; a gray one fails a share at once, but passes probes. */
 #include "models/services/load_balancer/internal.h"
 
-job *dlab_load_balancer_new_job(farm *f, const request *r)
+job *dlab_load_balancer_new_job(simulation *sim, const request *r)
 {
-    if (f->free_jobs == NULL) {
-        f->free_jobs = dlab_alloc(f->ctx, BLOCK, sizeof(job));
-        if (f->free_jobs == NULL) return NULL;
-        for (int k = 1; k < BLOCK; k++) f->free_jobs[k - 1].next = &f->free_jobs[k];
+    if (sim->free_jobs == NULL) {
+        job *block = dlab_alloc(sim->ctx, BLOCK, sizeof(job));
+        if (block == NULL) return NULL;
+        for (int k = BLOCK - 1; k >= 0; k--) dlab_free_chain_push(&sim->free_jobs, next, &block[k]);
     }
-    job *j = f->free_jobs;
-    f->free_jobs = j->next;
+    job *j = dlab_free_chain_pop(&sim->free_jobs, next);
     j->request = *r;
     j->next = NULL;
     j->worked = j->timer = (dlab_handle){ 0 };
-    j->sent = f->scheduler.now;
+    j->sent = sim->scheduler.now;
     j->orphan = false;
     return j;
 }
 
-request dlab_load_balancer_free_job(farm *f, job *j)
+request dlab_load_balancer_free_job(simulation *sim, job *j)
 {
-    j->next = f->free_jobs;
-    f->free_jobs = j;
+    dlab_free_chain_push(&sim->free_jobs, next, j);
     return j->request;
 }
 
-void dlab_load_balancer_add_busy(farm *f, int32_t i, int64_t workers)
+void dlab_load_balancer_add_busy(simulation *sim, int32_t i, int64_t workers)
 {
-    server *s = &f->servers[i];
-    f->totals[i].utilisation.num += (double)s->busy * dlab_seconds(measured_now(f) - s->busy_since);
-    s->busy_since = measured_now(f);
+    server *s = &sim->servers[i];
+    sim->totals[i].utilisation.num += (double)s->busy * dlab_seconds(measured_now(sim) - s->busy_since);
+    s->busy_since = measured_now(sim);
     s->busy += workers;
 }
 
-static void set_length(farm *f, int32_t i, int64_t length)
+static void set_length(simulation *sim, int32_t i, int64_t length)
 {
-    f->long_queues += (length >= f->p->tail_length) - (f->lengths[i] >= f->p->tail_length);
-    f->lengths[i] = length;
-    if (f->p->info_update == DLAB_LOAD_BALANCER_LAGGED && f->p->info_delay > 0)
-        (void)after(f, dlab_ns(f->p->info_delay), EVENT_REPORT, i, (uint64_t)length);
-    if (length == 0 && f->servers[i].phase == CLOSING) (void)after(f, 0, EVENT_KILL, i, 0);
+    sim->long_queues += (length >= sim->p->tail_length) - (sim->lengths[i] >= sim->p->tail_length);
+    sim->lengths[i] = length;
+    if (sim->p->info_update == DLAB_LOAD_BALANCER_LAGGED && sim->p->info_delay > 0)
+        (void)after(sim, dlab_ns(sim->p->info_delay), EVENT_REPORT, i, (uint64_t)length);
+    if (length == 0 && sim->servers[i].phase == CLOSING) (void)after(sim, 0, EVENT_KILL, i, 0);
 }
 
-static void work_for(farm *f, job *j, int64_t time)
+static void work_for(simulation *sim, job *j, int64_t time)
 {
-    j->due = dlab_later(f->scheduler.now, time);
-    j->worked = after(f, time, EVENT_WORKED, j->request.server, (uintptr_t)j);
+    j->due = dlab_later(sim->scheduler.now, time);
+    j->worked = after(sim, time, EVENT_WORKED, j->request.server, job_payload(j));
 }
 
-static void use_workers(farm *f, int32_t i)
+static void use_workers(simulation *sim, int32_t i)
 {
-    server *s = &f->servers[i];
-    for (; s->waiting != NULL && s->busy < f->p->workers && s->pauses == 0; s->waiting = s->waiting->next) {
-        const double factor = s->slow * (f->scheduler.now < s->warm_at ? f->p->cold_factor : 1);
+    server *s = &sim->servers[i];
+    for (; s->waiting != NULL && s->busy < sim->p->workers && s->faults.pauses == 0;
+         s->waiting = s->waiting->next) {
+        const double factor = s->slow * (sim->scheduler.now < s->warm_at ? sim->p->cold_factor : 1);
         const double time = factor * (double)s->waiting->request.work;
-        dlab_load_balancer_add_busy(f, i, 1);
-        work_for(f, s->waiting, time < (double)DLAB_TIME_MAX ? (int64_t)time : DLAB_TIME_MAX);
+        dlab_load_balancer_add_busy(sim, i, 1);
+        work_for(sim, s->waiting, time < (double)DLAB_TIME_MAX ? (int64_t)time : DLAB_TIME_MAX);
     }
 }
 
-bool dlab_load_balancer_admit(farm *f, const request *r, double timeout)
+bool dlab_load_balancer_admit(simulation *sim, const request *r, double timeout)
 {
-    server *s = &f->servers[r->server];
-    if (f->p->queue > 0 && f->lengths[r->server] >= f->p->workers + f->p->queue) return false;
-    job *j = dlab_load_balancer_new_job(f, r);
+    server *s = &sim->servers[r->server];
+    if (sim->p->queue > 0 && sim->lengths[r->server] >= sim->p->workers + sim->p->queue) return false;
+    job *j = dlab_load_balancer_new_job(sim, r);
     if (j == NULL) return false;
     j->previous = s->last;
     *(s->last != NULL ? &s->last->next : &s->first) = j;
     s->last = j;
     if (s->waiting == NULL) s->waiting = j;
-    if (!isinf(timeout)) j->timer = after(f, dlab_ns(timeout), EVENT_TIMEOUT, r->server, (uintptr_t)j);
-    set_length(f, r->server, f->lengths[r->server] + 1);
-    use_workers(f, r->server);
+    if (!isinf(timeout)) j->timer = after(sim, dlab_ns(timeout), EVENT_TIMEOUT, r->server, job_payload(j));
+    set_length(sim, r->server, sim->lengths[r->server] + 1);
+    use_workers(sim, r->server);
     return true;
 }
 
-static void leave(farm *f, job *j, bool success)
+static void leave(simulation *sim, job *j, bool success)
 {
     const int32_t i = j->request.server;
     const int64_t sent = j->sent;
     const bool awaited = !j->orphan;
-    *(j->previous != NULL ? &j->previous->next : &f->servers[i].first) = j->next;
-    *(j->next != NULL ? &j->next->previous : &f->servers[i].last) = j->previous;
-    set_length(f, i, f->lengths[i] - 1);
-    cancel(f, j->timer);
-    const request r = dlab_load_balancer_free_job(f, j);
-    if (awaited) dlab_load_balancer_reply(f, r, sent, success);
+    *(j->previous != NULL ? &j->previous->next : &sim->servers[i].first) = j->next;
+    *(j->next != NULL ? &j->next->previous : &sim->servers[i].last) = j->previous;
+    set_length(sim, i, sim->lengths[i] - 1);
+    cancel(sim, j->timer);
+    const request r = dlab_load_balancer_free_job(sim, j);
+    if (awaited) dlab_load_balancer_reply(sim, r, sent, success);
 }
 
-void dlab_load_balancer_worked(farm *f, job *j)
+void dlab_load_balancer_worked(simulation *sim, job *j)
 {
-    dlab_load_balancer_add_busy(f, j->request.server, -1);
-    use_workers(f, j->request.server);
-    leave(f, j, !(dependency_down(f) && j->request.dependent));
+    dlab_load_balancer_add_busy(sim, j->request.server, -1);
+    use_workers(sim, j->request.server);
+    leave(sim, j, !(dependency_down(sim) && j->request.dependent));
 }
 
-/* The server must already refuse requests, because callers retry at once. */
-void dlab_load_balancer_drop_all(farm *f, int32_t i)
+/* Fail all jobs of a server and close its connections. The server must already refuse requests, because
+ * callers retry at once. */
+void dlab_load_balancer_drop_all(simulation *sim, int32_t i)
 {
-    server *s = &f->servers[i];
+    server *s = &sim->servers[i];
     s->epoch++;
     s->waiting = NULL;
-    dlab_load_balancer_add_busy(f, i, -s->busy);
-    while (s->first != NULL && !dlab_step(f->ctx, 1)) {
-        cancel(f, s->first->worked);
-        leave(f, s->first, false);
+    dlab_load_balancer_add_busy(sim, i, -s->busy);
+    while (s->first != NULL && !dlab_step(sim->ctx, 1)) {
+        cancel(sim, s->first->worked);
+        leave(sim, s->first, false);
     }
 }
 
-static void set_paused(farm *f, int32_t i, bool paused)
+static void set_paused(simulation *sim, int32_t i, bool paused)
 {
-    for (job *j = f->servers[i].first; j != f->servers[i].waiting; j = j->next) {
-        cancel(f, j->worked);
-        if (paused) j->due -= f->scheduler.now;
-        else work_for(f, j, j->due);
+    for (job *j = sim->servers[i].first; j != sim->servers[i].waiting; j = j->next) {
+        cancel(sim, j->worked);
+        if (paused) j->due -= sim->scheduler.now;
+        else work_for(sim, j, j->due);
     }
-    use_workers(f, i);
+    use_workers(sim, i);
 }
 
-/* How slow a server is and how often it fails: its own defects, and the faults under way. */
-static void assess(farm *f, int32_t i)
+/* Recompute how slow a server is and how often it fails, from its parameters and its active faults. */
+static void assess(simulation *sim, int32_t i)
 {
-    const dlab_load_balancer *p = f->p;
-    server *s = &f->servers[i];
+    const dlab_load_balancer *p = sim->p;
+    server *s = &sim->servers[i];
     s->slow = (i < p->slow_servers ? p->slow_factor : 1) *
-              dlab_faults_factor(&f->faults, DLAB_FAULT_SLOW, (uint32_t)i);
+              dlab_faults_factor(&sim->faults, DLAB_FAULT_SLOW, (uint32_t)i);
     s->failing = i < p->servers && i >= p->servers - p->failing_servers ? p->failing_probability : 0;
-    for (size_t k = 0; k < f->faults.count; k++) {
-        const dlab_fault *q = &f->faults.processes[k];
+    for (size_t k = 0; k < sim->faults.count; k++) {
+        const dlab_fault *q = &sim->faults.processes[k];
         if (q->active && q->blow.kind == DLAB_FAULT_GRAY && q->blow.victim == (uint32_t)i)
-            s->failing += (1 - s->failing) * f->faults.rows[q->row].amount;
+            s->failing += (1 - s->failing) * sim->faults.rows[q->row].amount;
     }
-    if (s->crashes == 0 && s->pauses == 0 && s->slow <= 1 && s->failing == 0) s->broke_at = -1;
-    else if (s->broke_at < 0) s->broke_at = f->scheduler.now;
+    if (s->faults.crashes == 0 && s->faults.pauses == 0 && s->slow <= 1 && s->failing == 0) s->broke_at = -1;
+    else if (s->broke_at < 0) s->broke_at = sim->scheduler.now;
 }
 
 static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
-    farm *f = self;
-    const int32_t i = (int32_t)fault->blow.victim, change = begins ? 1 : -1;
-    server *s = &f->servers[i];
-    if (fault->blow.kind == DLAB_FAULT_CRASH) {
-        s->crashes += change;
-        if (begins) dlab_load_balancer_drop_all(f, i);
-    } else if (fault->blow.kind == DLAB_FAULT_PAUSE) {
-        s->pauses += change;
-        if (s->pauses == (begins ? 1 : 0)) set_paused(f, i, begins);
-    }
-    assess(f, i);
-    f->changed = true;
-    return dlab_step(f->ctx, (faults->count + (uint64_t)s->busy) / 32);
+    simulation *sim = self;
+    const int32_t i = (int32_t)fault->blow.victim, kind = fault->blow.kind;
+    server *s = &sim->servers[i];
+    const bool first_or_last = dlab_node_faults_count(&s->faults, kind, begins);
+    if (kind == DLAB_FAULT_CRASH && begins) dlab_load_balancer_drop_all(sim, i);
+    if (kind == DLAB_FAULT_PAUSE && first_or_last) set_paused(sim, i, begins);
+    assess(sim, i);
+    sim->changed = true;
+    return dlab_step(sim->ctx, (faults->count + (uint64_t)s->busy) / 32);
 }
 
-static int64_t now(void *self) { return ((farm *)self)->scheduler.now; }
+static int64_t now(void *self) { return ((simulation *)self)->scheduler.now; }
 
 static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t process)
 {
-    farm *f = self;
-    (void)after(f, time - f->scheduler.now, ends ? EVENT_HEAL : EVENT_FAULT, (int32_t)node, process);
-    return f->ctx->err.code;
+    simulation *sim = self;
+    (void)after(sim, time - sim->scheduler.now, ends ? EVENT_HEAL : EVENT_FAULT, (int32_t)node, process);
+    return sim->ctx->err.code;
 }
 
-int dlab_load_balancer_open_faults(farm *f)
+int dlab_load_balancer_open_faults(simulation *sim)
 {
-    const dlab_fault_host host = { .self = f,
-                                   .ctx = f->ctx,
-                                   .name = f->ctx->model->name,
-                                   .nodes = (uint32_t)f->p->servers,
+    const dlab_fault_host host = { .self = sim,
+                                   .ctx = sim->ctx,
+                                   .name = sim->ctx->model->name,
+                                   .nodes = (uint32_t)sim->p->servers,
                                    .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE |
                                             1u << DLAB_FAULT_SLOW | 1u << DLAB_FAULT_GRAY,
                                    .now = now,
                                    .at = at_time,
                                    .strike = inject };
-    for (int32_t i = 0; i < f->slots; i++) assess(f, i);
-    return f->p->faults.count > 0 ? dlab_faults_open(&f->faults, f->p->faults, NULL, 0, &host) : DLAB_OK;
+    for (int32_t i = 0; i < sim->slots; i++) assess(sim, i);
+    return sim->p->faults.count > 0 ? dlab_faults_open(&sim->faults, sim->p->faults, NULL, 0, &host)
+                                    : DLAB_OK;
 }

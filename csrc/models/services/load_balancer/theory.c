@@ -1,4 +1,4 @@
-/* Closed forms of the farm. See load_balancer.h. */
+/* Closed forms of the load balancer model. See load_balancer.h. */
 #include <string.h>
 
 #include <distlab/closed_forms.h>
@@ -19,20 +19,20 @@ static bool poisson(const dlab_load_balancer *p)
            is_exponential(&p->workload.interarrival);
 }
 
-/* No server comes, goes or breaks. */
+/* Whether the set of servers is fixed: none is added, replaced, ejected as an outlier or hit by a fault. */
 static bool same_servers(const dlab_load_balancer *p)
 {
     return p->faults.count == 0 && dlab_load_balancer_slots(p) == p->servers &&
            p->health.outlier_detection == DLAB_OUTLIER_NONE;
 }
 
-/* A probe fails only if it is lost. */
+/* Whether a probe fails only if it is lost. */
 static bool probes_pass(const dlab_load_balancer *p)
 {
     return !p->probe_queued && (p->health.health_check == DLAB_HEALTH_SHALLOW || p->dependency_outage == 0);
 }
 
-/* All servers get traffic all the time, and requests wait for as long as it takes. */
+/* Whether all servers get traffic all the time, and requests are neither rejected nor timed out. */
 static bool steady(const dlab_load_balancer *p)
 {
     return same_servers(p) && p->queue == 0 && isinf(p->timeout) &&
@@ -46,7 +46,7 @@ static bool only_queues(const dlab_load_balancer *p)
 }
 
 /* How many true queue lengths a pick compares: 1 is a random pick, INFINITY all; NaN for other policies. */
-static double looks(const dlab_load_balancer *p)
+static double choices_compared(const dlab_load_balancer *p)
 {
     const double d = (double)p->balancing.balancer_choices;
     switch (p->balancing.balancer) {
@@ -64,7 +64,8 @@ static double looks(const dlab_load_balancer *p)
 void dlab_load_balancer_bounds(const dlab_load_balancer *p, const dlab_pool *pool,
                                dlab_load_balancer_metrics *out)
 {
-    const double mean = dlab_distribution_mean(&p->service, pool), load = p->offered_load, d = looks(p);
+    const double mean = dlab_distribution_mean(&p->service, pool), load = p->offered_load,
+                 d = choices_compared(p);
     out->mean_field_latency = out->mean_field_tail = out->pooled_latency = NAN;
     if (!only_queues(p) || !is_exponential(&p->service) || p->slow_servers > 0) return;
     out->pooled_latency =
@@ -83,9 +84,10 @@ static double latency_at(const dlab_load_balancer *p, const dlab_pool *pool, dou
 {
     const double n = (double)p->servers, rate = dlab_load_balancer_rate(p, pool) / n;
     if (rate * mean >= (double)p->workers) return NAN;
-    if (looks(p) == 1 && is_exponential(&p->service)) return dlab_mmc(rate, 1 / mean, p->workers).latency;
+    if (choices_compared(p) == 1 && is_exponential(&p->service))
+        return dlab_mmc(rate, 1 / mean, p->workers).latency;
     if (p->workers > 1) return NAN;
-    if (looks(p) == 1)
+    if (choices_compared(p) == 1)
         return dlab_mg1(rate, (dlab_law){ mean, dlab_distribution_scv(&p->service, pool) }).latency;
     if (p->balancing.balancer != DLAB_BALANCE_ROUND_ROBIN || p->balancers > 1 || !is_exponential(&p->service))
         return NAN;
@@ -100,32 +102,34 @@ static void expect_latency(const dlab_load_balancer *p, const dlab_pool *pool,
     if (p->slow_servers > 0) {
         theory->latency_mean +=
             (double)p->slow_servers / n * (latency_at(p, pool, mean * p->slow_factor) - theory->latency_mean);
-    } else if (looks(p) == 1 && is_exponential(&p->service)) {
+    } else if (choices_compared(p) == 1 && is_exponential(&p->service)) {
         theory->latency_p99 =
             dlab_mmc_latency_quantile(dlab_load_balancer_rate(p, pool) / n, 1 / mean, p->workers, 0.99);
-    } else if (looks(p) > 1 && looks(p) <= 3 && n >= MANY_SERVERS && p->offered_load <= 0.9) {
+    } else if (choices_compared(p) > 1 && choices_compared(p) <= 3 && n >= MANY_SERVERS &&
+               p->offered_load <= 0.9) {
         dlab_load_balancer_metrics limit; /* its error is of the order of 1 / servers */
         dlab_load_balancer_bounds(p, pool, &limit);
         theory->latency_mean = limit.mean_field_latency;
     }
 }
 
-/* Each attempt meets a failing server by chance. The dependency's outage counts if it covers the measured
- * time and as much again, which leaves the queues time to empty. */
+/* The expected success ratio. Each attempt meets a failing server independently. An outage of the dependency
+ * counts if it covers the measured time and as much again, which leaves the queues time to empty. */
 static double expect_success(const dlab_load_balancer *p)
 {
     const double bad = (double)p->failing_servers / (double)p->servers * p->failing_probability;
     const bool down = p->dependency_fails_at <= p->warmup &&
                       p->dependency_fails_at + p->dependency_outage >= 2 * p->duration;
-    if (p->dependency_outage > 0 &&
-        !(down && p->offered_load < 1 && p->slow_servers == 0 && looks(p) >= 1 && p->max_attempts == 1))
+    if (p->dependency_outage > 0 && !(down && p->offered_load < 1 && p->slow_servers == 0 &&
+                                      choices_compared(p) >= 1 && p->max_attempts == 1))
         return NAN;
-    if (bad > 0 && (looks(p) != 1 || p->retry_other_replica)) return NAN;
+    if (bad > 0 && (choices_compared(p) != 1 || p->retry_other_replica)) return NAN;
     return (1 - pow(bad, (double)p->max_attempts)) * (down ? 1 - p->dependency_share : 1);
 }
 
-/* A Markov chain of one server, healthy at first: the states count lost probes in a row, and after an
- * ejection passed ones. Probe n is sent at a random time in interval n, and is lost health_timeout later. */
+/* The expected number of false ejections, from a Markov chain of one server that starts healthy. Its states
+ * count lost probes in a row and, after an ejection, passed ones. Probe n is sent at a random time in
+ * interval n, and counts as lost health_timeout later. */
 static double expect_false_ejections(const dlab_load_balancer *p, dlab_ctx *ctx)
 {
     const dlab_health_rule *h = &p->health;
@@ -149,8 +153,9 @@ static double expect_false_ejections(const dlab_load_balancer *p, dlab_ctx *ctx)
     return (double)p->servers * sum;
 }
 
-/* The coupon collector needs n (1 + 1/2 + ... + 1/n) draws, and more than n (ln n + c) with a probability
- * below exp(-c). The run must have that many. */
+/* The expected number of picks until every server has had one: the coupon collector's n (1 + 1/2 + ... +
+ * 1/n). More than n (ln n + c) are needed with a probability below exp(-c); the result is NaN if the run has
+ * fewer. */
 static double expect_cover(const dlab_load_balancer *p, const dlab_pool *pool)
 {
     const double n = (double)p->servers,
@@ -163,7 +168,8 @@ static double expect_cover(const dlab_load_balancer *p, const dlab_pool *pool)
     return draws;
 }
 
-/* a = a * b for distributions on 0 .. n, which may be the same one. Negligible terms are skipped. */
+/* Set a to the convolution of the distributions a and b on 0 .. n. They may be the same array. Negligible
+ * terms are skipped. */
 static void convolve(double *a, const double *b, double *scratch, int64_t n)
 {
     const double tiny = 1e-18;
@@ -232,8 +238,8 @@ dlab_load_balancer_theory dlab_load_balancer_expect(const dlab_load_balancer *p,
     if (same_servers(p) && p->health.health_check != DLAB_HEALTH_NONE && probes_pass(p) &&
         p->probe_loss > 0 && p->probe_loss < 1 && p->slow_servers + p->failing_servers == 0)
         theory.false_ejections = expect_false_ejections(p, ctx);
-    if (steady(p) && looks(p) == 1) theory.picks_to_cover = expect_cover(p, ctx->pool);
-    if (steady(p) && p->layer == DLAB_LOAD_BALANCER_L4 && looks(p) == 1) {
+    if (steady(p) && choices_compared(p) == 1) theory.picks_to_cover = expect_cover(p, ctx->pool);
+    if (steady(p) && p->layer == DLAB_LOAD_BALANCER_L4 && choices_compared(p) == 1) {
         theory.unconnected = pow(1 - 1 / n, balls);
         if (balls <= BALLS_MAX)
             theory.connection_imbalance = fullest_bin(p->connections, p->servers, ctx) * n / balls;

@@ -108,8 +108,9 @@ static double affordable(const dlab_overload_fluid *f, double success)
     }
 }
 
-/* From the pool upwards: a call of one layer is an attempt of the layer above it. With repeated failures, the
- * retries of upper layers raise the failure rate of lower ones, so the order is the opposite. */
+/* Layers are computed from the pool upwards: a call of one layer is an attempt of the layer above it. With
+ * repeated failures the order is the opposite, because the retries of upper layers raise the failure rate of
+ * lower ones. */
 double dlab_overload_fluid_amplification(const dlab_overload_fluid *f, double success)
 {
     double product = 1;
@@ -131,14 +132,16 @@ static dlab_balance balance(const dlab_overload_fluid *f, double x, dlab_ctx *ct
     return (dlab_balance){ offered, x, success * (f->repeated_failure ? offered : x), true };
 }
 
-/* Attempts as a share of the capacity: dense around 1, with one point on each side of a cliff. */
+/* The attempt rate of point i of the curve, as a share of the capacity. Points are dense around 1, with one
+ * on each side of a cliff. */
 static double grid(int i)
 {
     const double u = (double)(i <= AT_CAPACITY ? i - AT_CAPACITY : i - AT_CAPACITY - 1) / AT_CAPACITY;
     return i <= AT_CAPACITY ? 1 + u * u * u : 1 + 2 * NOISE + 30 * u * u * u * u;
 }
 
-/* Move a point to the highest (sign 1) or lowest (-1) load between its neighbours. */
+/* Move a turning point of the curve to the highest (sign 1) or lowest (sign -1) load between its neighbours,
+ * by golden-section search. */
 static void sharpen(const dlab_overload_fluid *f, dlab_balance *best, double sign, dlab_ctx *ctx)
 {
     double low = best[-1].attempts, high = best[1].attempts;
@@ -180,7 +183,8 @@ static bool sustains(const dlab_balance *b, double offered)
     return b->offered >= offered * (1 - NOISE / 4);
 }
 
-/* At a jump, the state is the mixture of both sides that has this load. */
+/* Find the steady state of this load between two points of the curve. At a jump it is a mixture of both
+ * sides. DLAB_BISECT does not fit, because the whole states at both ends are needed for that mixture. */
 static dlab_balance bisect(const dlab_overload_fluid *f, dlab_balance low, dlab_balance high, double offered,
                            dlab_ctx *ctx)
 {

@@ -40,21 +40,24 @@ typedef struct dlab_overload_fluid_curve {
     double collapse_load, recovery_load;
 } dlab_overload_fluid_curve;
 
-/* Whether a queue is described although overload_law does not use it. */
+/* Whether workers, queue or timeout are set although overload_law does not use them. */
 bool dlab_overload_fluid_ignores_queue(const dlab_overload_fluid *f);
 
 /* Attempts per second that the nodes which have not failed can serve. */
 double dlab_overload_fluid_capacity(const dlab_overload_fluid *f);
 
-/* Share of attempts that succeed at this rate. The work is charged to the run; 0 once the run has ended. */
+/* The share of attempts that succeed at this rate. It charges its work to the run, and returns 0 once the run
+ * has an error. */
 double dlab_overload_fluid_success(const dlab_overload_fluid *f, double attempts, dlab_ctx *ctx);
 
 /* Attempts at the pool per request, if each succeeds with this probability. */
 double dlab_overload_fluid_amplification(const dlab_overload_fluid *f, double success);
 
-/* Compute the curve, and from it the steady states of one load: at least one, at most
- * DLAB_FEEDBACK_POINTS. */
+/* Compute the curve of all steady states. */
 int dlab_overload_fluid_trace(const dlab_overload_fluid *f, dlab_overload_fluid_curve *curve, dlab_ctx *ctx);
+
+/* Find the steady states of one offered load on the curve: at least one, at most
+ * DLAB_OVERLOAD_FLUID_POINTS. */
 int dlab_overload_fluid_solve(const dlab_overload_fluid *f, const dlab_overload_fluid_curve *curve,
                               double offered, dlab_balance *states, int *count, dlab_ctx *ctx);
 

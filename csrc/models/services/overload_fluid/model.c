@@ -132,9 +132,9 @@ static const dlab_table outputs[] = {
     { .name = NULL },
 };
 
-/* If nodes with limits below t have failed, the others carry t (1 - F(t)) of the capacity; the pool holds up
- * to the maximum of this (Daniels). Below it, the surviving share u is the larger root of u = 1 - F(load /
- * u). */
+/* Compute the cascade. If the nodes with limits below t have failed, the others carry t (1 - F(t)) of the
+ * capacity, and the pool holds up to the maximum of this (Daniels). Below that load, the surviving share u is
+ * the larger root of u = 1 - F(load / u). */
 static void cascade(const params *p, metrics *m)
 {
     const dlab_overload_fluid *f = &p->feedback;
@@ -152,8 +152,8 @@ static void cascade(const params *p, metrics *m)
     m->spare_nodes = needed <= n ? n - needed : NAN;
 }
 
-/* The rate r of retries follows the failures with a lag: retry_delay dr/dt = offered (A - 1) - r. Each step
- * is exact for a constant amplification A. */
+/* Emit the response to a peak. The rate r of retries follows the failures with a lag: retry_delay dr/dt =
+ * offered (A - 1) - r. Each step is exact for a constant amplification A. */
 static int respond(const params *p, const dlab_overload_fluid *f, double retries, dlab_ctx *ctx)
 {
     double now = 0;
@@ -174,7 +174,8 @@ static int respond(const params *p, const dlab_overload_fluid *f, double retries
     return DLAB_OK;
 }
 
-/* Ratios follow from the chance of one attempt, except in a state that mixes the two sides of a jump. */
+/* The success ratio and amplification of a steady state. They follow from the success probability of one
+ * attempt, except in a state that mixes the two sides of a jump. */
 static void per_request(const dlab_overload_fluid *f, const dlab_balance *b, double *success,
                         double *amplification, dlab_ctx *ctx)
 {
@@ -248,8 +249,8 @@ static double geometric(double success, double n)
     return success > 0 ? -expm1(n * log1p(-success)) / success : n;
 }
 
-/* At a cliff, both turning points lie at the capacity. Layers without budgets act like one with m^L
- * attempts. */
+/* At a cliff, both turning points lie at the capacity. L layers of m attempts without budgets act like one
+ * layer of m^L attempts. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_overload_fluid *f = &((const params *)params_)->feedback;

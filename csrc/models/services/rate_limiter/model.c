@@ -15,6 +15,7 @@
 #include <distlab/workload.h>
 
 #include "components/limiter/quota.h"
+#include "engine/containers/ring.h"
 #include "engine/sim/open_workload.h"
 
 #define BUGS(X)                                                                                        \
@@ -174,11 +175,10 @@ typedef struct limit {
     dlab_quota quota;
     dlab_limiter single;
     double admitted, single_admitted;
-    double over_rate,
-        over_envelope; /* backlogs of queues that drain at rate_limit and at the envelope's rate */
+    double over_rate;     /* backlog of a queue that drains at rate_limit */
+    double over_envelope; /* the same at the envelope's rate */
     int64_t last;
-    int64_t *recent; /* a ring of the times within the last rate_window; its size is a power of two */
-    size_t size, first, count;
+    DLAB_RING(int64_t) recent; /* times of the admissions within the last rate_window */
 } limit;
 
 typedef struct simulation {
@@ -229,22 +229,15 @@ static int begin(simulation *s)
 
 static int remember(limit *l, int64_t now, dlab_ctx *ctx)
 {
-    for (; l->count > 0 && l->recent[l->first] <= now - l->single.window_ns; l->count--)
-        l->first = (l->first + 1) & (l->size - 1);
-    if (l->count == l->size) {
-        const size_t size = l->size ? 2 * l->size : BLOCK;
-        int64_t *times = dlab_alloc(ctx, size, sizeof *times);
-        if (times == NULL) return ctx->err.code;
-        for (size_t i = 0; i < l->count; i++) times[i] = l->recent[(l->first + i) & (l->size - 1)];
-        l->recent = times;
-        l->size = size;
-        l->first = 0;
-    }
-    l->recent[(l->first + l->count++) & (l->size - 1)] = now;
+    while (l->recent.count > 0 && *dlab_ring_at(&l->recent, 0) <= now - l->single.window_ns)
+        (void)dlab_ring_pop(&l->recent);
+    if (dlab_ring_reserve(&l->recent, BLOCK, &ctx->arena, &ctx->err)) return ctx->err.code;
+    *dlab_ring_push(&l->recent) = now;
     return DLAB_OK;
 }
 
-/* The largest excess over rate * t of any span that ends now is the backlog of a queue with that rate. */
+/* Check an admission against the envelope, and update the peaks. The largest excess over rate * t of any span
+ * that ends now equals the backlog of a queue that drains at that rate. */
 static int observe_admission(simulation *s, limit *l, int64_t now, bool measured)
 {
     const double gap = dlab_seconds(now - l->last);
@@ -256,7 +249,7 @@ static int observe_admission(simulation *s, limit *l, int64_t now, bool measured
     l->over_rate = 1 + fmax(0, l->over_rate - gap * s->p->quota.limit.rate_limit);
     s->m->peak_burst = fmax(s->m->peak_burst, l->over_rate);
     if (remember(l, now, s->ctx)) return s->ctx->err.code;
-    if ((int64_t)l->count > s->m->peak_admitted) s->m->peak_admitted = (int64_t)l->count;
+    if ((int64_t)l->recent.count > s->m->peak_admitted) s->m->peak_admitted = (int64_t)l->recent.count;
     return DLAB_OK;
 }
 
@@ -307,7 +300,8 @@ static int by_demand(const void *a_, const void *b_)
     return (int)(a->tenant - b->tenant);
 }
 
-/* Max-min fairness: from the smallest tenant up, each is due its demand or an equal share of what is left. */
+/* Jain's index of what the tenants got, relative to their max-min fair shares of `left` requests. From the
+ * smallest tenant up, each is due its demand or an equal share of what is left. */
 static double fairness(total *tenants, int64_t count, double left)
 {
     double sum = 0, squares = 0, active = 0;
@@ -409,7 +403,7 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static const char *const theory_columns[] = { "admitted", "rejected", NULL };
 
-/* What dlab_quota_admitted needs of each limiter. */
+/* The assumption under which dlab_quota_admitted has a closed form for this limiter. */
 static const char *assumption_of(int32_t limiter)
 {
     switch (limiter) {

@@ -1,17 +1,16 @@
 /* The caller's side: which calls a job makes, their attempts, retries, hedges and deadlines.
  *
- * Unless deadlines propagate, nobody tells a service that its caller has given up: an orphan works on, calls
- * on and retries on, which is what keeps a retry storm alive. Replies carry the work that went into them;
- * work that reaches no client in a successful reply is wasted. */
+ * Unless deadlines propagate, a service does not learn that its caller has given up. The orphaned job keeps
+ * working, calling and retrying, which is what sustains a retry storm. A reply carries the work that went
+ * into it; work that reaches no client in a successful reply is wasted. */
 #include "components/call_graph/internal.h"
 
-enum { HEDGE_BUDGET_CALLS = 1000 }; /* the budget saves up what this many calls earn */
+enum { HEDGE_BUDGET_CALLS = 1000 }; /* the budget holds at most what this many calls earn */
 
 static inline job *new_job(graph *g, service *s, call *c, uint32_t traits)
 {
     if (RARELY(g->free_jobs == NULL) && dlab_call_graph_more_jobs(g)) return NULL;
-    job *j = g->free_jobs;
-    g->free_jobs = j->next;
+    job *j = dlab_free_chain_pop(&g->free_jobs, next);
     j->is = (progress){ 0 };
     j->service = s;
     j->replica = s->replicas;
@@ -35,15 +34,15 @@ static void count_attempt(graph *g, const job *j)
     j->service->originals += (j->traits & (MEASURED | REPEATED)) == MEASURED;
 }
 
-/* The attempt does not get as far as a replica. */
-static int turn_back(graph *g, job *j, int status)
+/* End an attempt that was refused or rejected before it reached a replica. */
+static int reject_early(graph *g, job *j, int status)
 {
     if (status == DLAB_CALL_REFUSED && j->traits & MEASURED) {
         j->service->sent--;
         g->out->extra_load.num -= j->call->copies > 0;
         g->refused += j->call->edge->caller == OUTSIDE && j->call->copies == 0;
     }
-    if (status == DLAB_CALL_REFUSED) return dlab_call_graph_hear(g, j, status);
+    if (status == DLAB_CALL_REFUSED) return dlab_call_graph_attempt_ended(g, j, status);
     if (g->observed) dlab_call_graph_note_arrived(g, j);
     return dlab_call_graph_reply(g, j, status);
 }
@@ -57,7 +56,7 @@ static inline int send_attempt(graph *g, call *c, uint32_t traits)
     j->next = c->attempts;
     c->attempts = j;
     c->users++;
-    ring_append(&s->timers, &j->timer);
+    list_append(&s->timers, &j->timer);
     if (RARELY(s->timeout < g->next_timeout - j->sent)) g->next_timeout = j->sent + s->timeout;
     count_attempt(g, j);
     if (!RARELY(s->routed || s->remote || s->detailed)) return dlab_call_graph_deliver(g, j);
@@ -68,7 +67,7 @@ static inline int send_attempt(graph *g, call *c, uint32_t traits)
         return error_of(g);
     const int status = s->routed ? dlab_call_graph_route(g, j, &wait) : DLAB_CALL_OK;
     if (g->observed) dlab_call_graph_note_sent(g, j);
-    if (status != DLAB_CALL_OK) return turn_back(g, j, status);
+    if (status != DLAB_CALL_OK) return reject_early(g, j, status);
     return s->remote || wait > 0 ? dlab_call_graph_send(g, j, wait) : dlab_call_graph_deliver(g, j);
 }
 
@@ -99,18 +98,18 @@ static int hedge(graph *g, call *c)
     return send_attempt(g, c, REPEATED);
 }
 
-/* The caller stops waiting for an attempt. `beaten`: another copy has replied. */
-static inline int let_go(graph *g, job *j, int status, bool beaten)
+/* Stop waiting for an attempt, and cancel it if the settings say so. `beaten`: another copy has replied. */
+static inline int stop_waiting(graph *g, job *j, int status, bool beaten)
 {
     const service *s = j->service;
     job **place = &j->call->attempts;
     while (*place != j) place = &(*place)->next;
     *place = j->next;
-    ring_remove(&j->timer);
+    list_remove(&j->timer);
     j->is.awaited = false;
-    demand(g, now_of(g) - j->sent <= s->promised_timeout, DLAB_GRAPH_IN_TIME);
-    if (RARELY(j->is.routed)) dlab_call_graph_learn(g, j, status);
-    if (RARELY(g->observed)) dlab_call_graph_note_heard(g, j, status);
+    check_invariant(g, now_of(g) - j->sent <= s->stated_timeout, DLAB_GRAPH_IN_TIME);
+    if (RARELY(j->is.routed)) dlab_call_graph_update_guards(g, j, status);
+    if (RARELY(g->observed)) dlab_call_graph_note_ended(g, j, status);
     if (j->is.state == JOB_DONE) {
         free_job(g, j);
         return DLAB_OK;
@@ -122,7 +121,7 @@ static inline int let_go(graph *g, job *j, int status, bool beaten)
 
 /* --- Calls ---------------------------------------------------------------------------------------------- */
 
-/* Nothing more is tried or awaited. Attempts in progress end with this status. */
+/* Stop all retries, timers and attempts of a call. Attempts in progress end with this status. */
 static int stop(graph *g, call *c, int status, bool beaten)
 {
     if (c->state == CALL_TRYING) dlab_retrier_stop(&c->edge->retrier, c->tries, false);
@@ -131,19 +130,20 @@ static int stop(graph *g, call *c, int status, bool beaten)
     stop_timer(g, &c->timer);
     stop_timer(g, &c->expiry);
     while (c->attempts != NULL)
-        if (let_go(g, c->attempts, status, beaten)) return error_of(g);
+        if (stop_waiting(g, c->attempts, status, beaten)) return error_of(g);
     return DLAB_OK;
 }
 
 static inline int end_call(graph *g, call *c)
 {
     job *caller = c->caller;
-    ring_remove(&c->place);
+    list_remove(&c->place);
     release_call(g, c);
-    return caller->is.starting ? DLAB_OK : dlab_call_graph_go_on(g, caller);
+    return caller->is.starting ? DLAB_OK : dlab_call_graph_continue(g, caller);
 }
 
-static void do_without(job *j, const service *callee)
+/* Mark the job's reply as degraded, because it lacks the result of this callee. */
+static void degrade(job *j, const service *callee)
 {
     j->is.missing += callee->parts[(j->traits & LOW_PRIORITY) != 0];
     j->is.degraded = true;
@@ -156,7 +156,7 @@ static int fail_call(graph *g, call *c, int status)
     if (s->has->fallback.kind >= 0)
         return dlab_call_graph_after(g, dlab_sample_ns(&s->fallback, &s->choice_rng), EVENT_FALLBACK, c, 0,
                                      &c->timer);
-    do_without(c->caller, s);
+    degrade(c->caller, s);
     if (!s->has->optional) {
         c->caller->is.failed++;
         c->caller->is.failure = (uint8_t)status;
@@ -173,11 +173,12 @@ static bool may_repeat(const graph *g, const call *c, int status)
                                                     : DLAB_RETRY_ON_REJECTED;
     const bool may_have_run = status == DLAB_CALL_TIMEOUT || status == DLAB_CALL_ERROR;
     if (may_have_run && !o->idempotent && !g->what.bugs.retry_non_idempotent) return false;
-    return !c->turned_away && (o->retry_on >> cause & 1) != 0 && now_of(g) < c->deadline;
+    return !c->operator_rejects && (o->retry_on >> cause & 1) != 0 && now_of(g) < c->deadline;
 }
 
-/* As in gRPC's proposal A6: a failure that may be repeated sends the next copy at once, and any other ends
- * all copies. Pushback stops further copies, and replaces the back-off or forbids the retry. */
+/* Handle a failed attempt as in gRPC's proposal A6: a retryable failure sends the next hedge at once, and any
+ * other failure ends all copies. Pushback stops further hedges, and replaces the back-off or forbids the
+ * retry. */
 static __attribute__((noinline)) int attempt_failed(graph *g, call *c, int status)
 {
     edge *e = c->edge;
@@ -201,22 +202,22 @@ static __attribute__((noinline)) int attempt_failed(graph *g, call *c, int statu
     return dlab_call_graph_after(g, wait, EVENT_RETRY, c, 0, &c->timer);
 }
 
-int dlab_call_graph_hear(graph *g, job *j, int status)
+int dlab_call_graph_attempt_ended(graph *g, job *j, int status)
 {
     call *c = j->call;
     edge *e = c->edge;
     if (RARELY(status != DLAB_CALL_OK))
-        return let_go(g, j, status, false) ? error_of(g) : attempt_failed(g, c, status);
+        return stop_waiting(g, j, status, false) ? error_of(g) : attempt_failed(g, c, status);
     progress *caller = &c->caller->is;
     caller->work += j->is.work;
     caller->parts += j->is.parts > 0 ? j->is.parts : 1;
     caller->answered++;
     if (RARELY(j->is.degraded)) {
-        caller->parts -= j->is.parts == 0 && j->is.missing > 0; /* empty, and not itself innermost */
+        caller->parts -= j->is.parts == 0 && j->is.missing > 0; /* an empty reply is not a leaf call */
         caller->missing += j->is.missing;
         caller->degraded = true;
     }
-    if (let_go(g, j, status, false)) return error_of(g);
+    if (stop_waiting(g, j, status, false)) return error_of(g);
     if (RARELY(e->callee->budgeted)) (void)dlab_retrier_end(&e->retrier, c->tries, true, now_of(g), &e->rng);
     c->state = CALL_DECIDED;
     if (RARELY(c->attempts != NULL || (c->timer.word | c->expiry.word) != 0) &&
@@ -231,11 +232,12 @@ int dlab_call_graph_timer(graph *g, call *c, uint32_t kind)
     c->timer.word = 0;
     if (kind == EVENT_RETRY) return next_try(g, c);
     if (kind == EVENT_HEDGE) return may_hedge(c) ? hedge(g, c) : DLAB_OK;
-    do_without(c->caller, c->edge->callee);
+    degrade(c->caller, c->edge->callee);
     return end_call(g, c);
 }
 
-/* A new call earns its share of a copy, and gets the earlier of its own deadline and its caller's. */
+/* Credit the hedge budget for a new call, and give the call the earlier of its own deadline and its
+ * caller's. */
 static __attribute__((noinline)) int set_limits(graph *g, call *c)
 {
     edge *e = c->edge;
@@ -253,10 +255,9 @@ static __attribute__((noinline)) int set_limits(graph *g, call *c)
 static inline int begin_call(graph *g, job *j, edge *e)
 {
     if (RARELY(g->free_calls == NULL) && dlab_call_graph_more_calls(g)) return error_of(g);
-    call *c = OWNER(call, place, g->free_calls);
-    g->free_calls = c->place.next;
+    call *c = OWNER(call, place, dlab_free_chain_pop(&g->free_calls, next));
     *c = (call){ .caller = j, .edge = e, .deadline = NEVER, .users = 1, .last_replica = DLAB_NO_HOST };
-    ring_append(&j->calls, &c->place);
+    list_append(&j->calls, &c->place);
     j->is.made++;
     if (RARELY(e->callee->detailed || j->service->propagates) && set_limits(g, c)) return error_of(g);
     return next_try(g, c);
@@ -264,7 +265,7 @@ static inline int begin_call(graph *g, job *j, edge *e)
 
 /* --- The calls of a job --------------------------------------------------------------------------------- */
 
-/* Move on by one of the `fanout` calls to a service: is this one made? */
+/* Advance to the next of the `fanout` calls to a service, and return whether this one is made. */
 static bool selects(graph *g, job *j, service *callee)
 {
     const dlab_service_options *o = callee->has;
@@ -276,16 +277,16 @@ static bool selects(graph *g, job *j, service *callee)
         chance(&callee->choice_rng, 1 - o->call_probability))
         return false;
     if (!o->optional || !j->is.dimmed) return true;
-    if (!g->what.bugs.dimmer_saves_nothing) do_without(j, callee);
+    if (!g->what.bugs.dimmer_saves_nothing) degrade(j, callee);
     return g->what.bugs.dimmer_saves_nothing;
 }
 
-/* The status of a job with parallel calls, all of which are made. */
+/* The status of a job that has started all its parallel calls; UNFINISHED while it needs more replies. */
 static int gathered(const job *j)
 {
     const int64_t needed = j->service->wait_for < j->is.made ? j->service->wait_for : j->is.made;
     if (j->is.failed > j->is.made - needed) return DLAB_CALL_ERROR;
-    return j->is.answered >= needed || ring_is_empty(&j->calls) ? DLAB_CALL_OK : DLAB_CALL_UNFINISHED;
+    return j->is.answered >= needed || list_is_empty(&j->calls) ? DLAB_CALL_OK : DLAB_CALL_UNFINISHED;
 }
 
 static inline int conclude(graph *g, job *j, int status)
@@ -294,7 +295,7 @@ static inline int conclude(graph *g, job *j, int status)
     return dlab_call_graph_request_ended(g, j, status == DLAB_CALL_OK ? status : j->is.failure);
 }
 
-int dlab_call_graph_go_on(graph *g, job *j)
+int dlab_call_graph_continue(graph *g, job *j)
 {
     const service *s = j->service;
     if (RARELY(j->replica->paused)) {
@@ -310,7 +311,7 @@ int dlab_call_graph_go_on(graph *g, job *j)
         j->is.starting = true;
         if (begin_call(g, j, e)) return error_of(g);
         j->is.starting = false;
-        if (!s->parallel && !ring_is_empty(&j->calls)) return DLAB_OK;
+        if (!s->parallel && !list_is_empty(&j->calls)) return DLAB_OK;
     }
     if (!RARELY(s->parallel)) return conclude(g, j, j->is.failed > 0 ? DLAB_CALL_ERROR : DLAB_CALL_OK);
     const int status = gathered(j);
@@ -320,12 +321,12 @@ int dlab_call_graph_go_on(graph *g, job *j)
 
 int dlab_call_graph_withdraw(graph *g, job *j)
 {
-    while (!ring_is_empty(&j->calls)) {
+    while (!list_is_empty(&j->calls)) {
         call *c = OWNER(call, place, j->calls.next);
         if (stop(g, c, now_of(g) >= c->deadline ? DLAB_CALL_TIMEOUT : DLAB_CALL_CANCELLED, false))
             return error_of(g);
-        do_without(j, c->edge->callee);
-        ring_remove(&c->place);
+        degrade(j, c->edge->callee);
+        list_remove(&c->place);
         release_call(g, c);
     }
     return DLAB_OK;
@@ -339,5 +340,5 @@ int dlab_call_graph_request(graph *g, uint32_t traits, int64_t due, bool returns
     j->is.returns = returns;
     j->is.state = JOB_CALLING;
     if (RARELY(g->observed)) dlab_call_graph_note_request(g, j);
-    return dlab_call_graph_go_on(g, j);
+    return dlab_call_graph_continue(g, j);
 }

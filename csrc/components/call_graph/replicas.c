@@ -16,8 +16,9 @@ static bool is_silent(const replica *r, dlab_rng *rng)
     return r->paused || chance(rng, r->loss) || chance(rng, r->loss);
 }
 
-/* `seen` has a bit for each service that this probe has reached. */
-static bool works_in_depth(graph *g, const service *s, const replica *r, uint64_t *seen, dlab_rng *rng)
+/* Whether a deep probe of this replica and of the services behind it succeeds. `seen` has a bit for each
+ * service that the probe has reached. */
+static bool passes_deep_probe(graph *g, const service *s, const replica *r, uint64_t *seen, dlab_rng *rng)
 {
     if (chance(rng, r->errors)) return false;
     g->ctx->steps += 1 + s->link_count / 64u;
@@ -28,7 +29,7 @@ static bool works_in_depth(graph *g, const service *s, const replica *r, uint64_
         *seen |= UINT64_C(1) << callee->number;
         if (b->count == 0) return false;
         const replica *other = &callee->replicas[b->usable[dlab_rng_below(rng, (uint64_t)b->count)]];
-        if (other->crashed || is_silent(other, rng) || !works_in_depth(g, callee, other, seen, rng))
+        if (other->crashed || is_silent(other, rng) || !passes_deep_probe(g, callee, other, seen, rng))
             return false;
     }
     return true;
@@ -56,8 +57,8 @@ static int probe(graph *g, service *s, int32_t number)
                                      NULL);
     bool passed = !r->crashed;
     if (passed && (deep || g->what.bugs.deep_health_check))
-        passed = works_in_depth(g, s, r, &seen, &s->probe_rng);
-    demand(g, passed || deep || r->crashed, DLAB_GRAPH_HEALTHY_REPLICA_USED);
+        passed = passes_deep_probe(g, s, r, &seen, &s->probe_rng);
+    check_invariant(g, passed || deep || r->crashed, DLAB_GRAPH_HEALTHY_REPLICA_USED);
     return probed(g, s, number, passed);
 }
 
@@ -109,7 +110,7 @@ static int scale(graph *g, service *s)
     return wake_at(g, s, s->scaling.due, EVENT_SCALE);
 }
 
-int dlab_call_graph_fleet_event(graph *g, service *s, uint32_t kind, int32_t number)
+int dlab_call_graph_replica_event(graph *g, service *s, uint32_t kind, int32_t number)
 {
     switch (kind) {
     case EVENT_PROBE: return probe(g, s, number);
@@ -119,7 +120,7 @@ int dlab_call_graph_fleet_event(graph *g, service *s, uint32_t kind, int32_t num
     }
 }
 
-int dlab_call_graph_open_fleet(graph *g, service *s)
+int dlab_call_graph_open_replica_set(graph *g, service *s)
 {
     const dlab_service_options *o = s->has;
     if (dlab_balancer_open(&s->balancer, &o->balancing, s->ready, s->capacity, g->ctx) ||
@@ -128,7 +129,8 @@ int dlab_call_graph_open_fleet(graph *g, service *s)
         return error_of(g);
     s->balancer.reported = s->present;
     for (int32_t k = 0; o->health.health_check != DLAB_HEALTH_NONE && k < s->capacity; k++) {
-        /* Replicas that only an intervention adds draw nothing, so the run before it stays the same. */
+        /* Replicas that only an intervention adds draw no random number, so the run up to the intervention
+         * does not depend on it. */
         const double part = k < dlab_replicas_max(o) ? dlab_rng_unit(&s->probe_rng) : (k % 8) / 8.0;
         const int64_t phase = dlab_ns(o->health.health_interval * part);
         if (dlab_call_graph_after(g, phase, EVENT_PROBE, s, (uint64_t)k, NULL)) return error_of(g);
