@@ -11,7 +11,7 @@
 
 #define YEAR (365 * 86400.0)
 #define HOUR 3600.0
-#define PILOT UINT64_MAX /* the child key of the run that counts the requests of a run */
+#define PILOT UINT64_MAX /* the child key of the pilot run, which counts the requests of a run */
 enum { LOOK_STEPS = 50 };
 
 static const char SUCCESS[] = "success_ratio";
@@ -86,7 +86,7 @@ typedef struct progress {
     dlab_ctx *ctx;
     arm control, treated;
     dlab_arm_sums differences; /* of twins */
-    bool differed;             /* some twins did, or the subject has no events to tell by */
+    bool differed;             /* some twins differed, or the subject has no fingerprint to tell */
     double worst, se;
     dlab_rng leaks;
 } progress;
@@ -118,8 +118,8 @@ static double scale(const progress *g)
     return g->x->hypothesis->relative ? fabs(level(g, &g->control)) : 1;
 }
 
-/* The run to look at first: one that violates an invariant, else one without a value, else the worst
- * value. */
+/* Keep the key of the worst treated run. A violated invariant is worst, then a missing value, then the most
+ * harmful value. */
 static void note_worst(progress *g, const dlab_setup_result *result, const dlab_evidence_row *row)
 {
     dlab_experiment *x = g->x;
@@ -166,7 +166,7 @@ static int add_run(progress *g, arm *a)
     return dlab_emit(g->ctx, x->evidence, &row);
 }
 
-/* One more treated run, after the control runs that its time covers. */
+/* Add one treated run, after the control runs that fall into the same time. */
 static int add_round(progress *g)
 {
     const double due = round((double)(g->treated.runs + 1) * dlab_control_size(g->x->procedure));
@@ -180,8 +180,9 @@ static int add_round(progress *g)
     return DLAB_OK;
 }
 
-/* Is the whole interval acceptable, or none of it? */
-static int32_t place(int32_t worse, double lower, double upper, double tolerance)
+/* The verdict on a confidence interval: it holds if all of it is within the tolerance, is refuted if none of
+ * it is, and is otherwise inconclusive. */
+static int32_t verdict_of(int32_t worse, double lower, double upper, double tolerance)
 {
     const double least = worse == DLAB_WORSE_HIGHER ? -INFINITY : -tolerance;
     const double most = worse == DLAB_WORSE_LOWER ? INFINITY : tolerance;
@@ -195,22 +196,22 @@ static int32_t against_bound(const progress *g, double alpha)
     if (h->test == DLAB_TEST_REQUESTS) {
         const dlab_interval v =
             dlab_proportion_interval(g->treated.share.num, g->treated.share.den, 1 - alpha);
-        return place(h->worse, v.low - h->bound, v.high - h->bound, 0);
+        return verdict_of(h->worse, v.low - h->bound, v.high - h->bound, 0);
     }
     const dlab_contrast c = dlab_contrast_mean(g->treated.values, alpha);
-    return place(h->worse, c.lower - h->bound, c.upper - h->bound, 0);
+    return verdict_of(h->worse, c.lower - h->bound, c.upper - h->bound, 0);
 }
 
 static int32_t against_control(const progress *g, dlab_contrast c)
 {
     const dlab_hypothesis *h = g->x->hypothesis;
-    const int32_t verdict = place(h->worse, c.lower, c.upper, h->tolerance * scale(g));
+    const int32_t verdict = verdict_of(h->worse, c.lower, c.upper, h->tolerance * scale(g));
     /* For proportions, test and interval can narrowly disagree about 0: the test decides. */
     if (h->tolerance == 0 && g->x->significant && harm(h->worse, c.value) > 0) return DLAB_FINDING_REFUTED;
     return verdict == DLAB_FINDING_REFUTED && !g->x->significant ? DLAB_FINDING_INCONCLUSIVE : verdict;
 }
 
-/* Two values of the metric differ by at most the width of its range. */
+/* The largest possible effect: the width of the metric's range. */
 static double largest_effect(const dlab_experiment *x)
 {
     const dlab_field *field = &dlab_setup_metrics(x->healthy)->fields[x->metric.field];
@@ -284,7 +285,7 @@ static void sum_up(const progress *g, dlab_finding *f)
     estimate_size(g, f);
 }
 
-/* The number of treated runs; with a duration, one more run shows how many requests a run has. */
+/* Set the number of treated runs. With a duration, a pilot run shows how many requests one run has. */
 static int plan_runs(dlab_experiment *x, int64_t *runs, dlab_ctx *ctx)
 {
     const dlab_procedure *p = x->procedure;
@@ -304,8 +305,8 @@ static int plan_runs(dlab_experiment *x, int64_t *runs, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* Independent groups differ even if the fault never strikes. So a hypothesis holds only if some treated run
- * differs from its twin, which is usually the first. */
+/* Mark the experiment as untested unless some treated run differs from its twin; usually the first one does.
+ * This is needed because independent groups differ even if the fault never takes effect. */
 static int confirm_fault(dlab_experiment *x, int64_t runs, dlab_ctx *ctx)
 {
     const dlab_layout *metrics = dlab_setup_metrics(x->healthy);

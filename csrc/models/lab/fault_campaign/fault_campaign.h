@@ -1,4 +1,4 @@
-/* Experiments on another model: runs with a fault against runs without it, and what the difference proves. */
+/* Experiments on another model, the subject: runs with a fault are compared with runs without it. */
 #ifndef DISTLAB_LAB_FAULT_CAMPAIGN_FAULT_CAMPAIGN_H
 #define DISTLAB_LAB_FAULT_CAMPAIGN_FAULT_CAMPAIGN_H
 #include <distlab/setup.h>
@@ -25,7 +25,7 @@ enum { DLAB_GATES(DLAB_CODE) };
 enum { DLAB_FINDINGS(DLAB_CODE) };
 enum { DLAB_EXPERIMENT_RUNS_MAX = 10000000 };
 
-/* A fault, the steady state that should survive it, and what is at stake. INFINITY: off. */
+/* A fault, the steady state that should survive it, and what the fault costs in production. INFINITY: off. */
 typedef struct dlab_hypothesis {
     dlab_phrase fault, metric;
     int32_t worse, test;
@@ -93,19 +93,20 @@ typedef struct dlab_experiment {
     double weight;
     bool required;
     bool peeks, shares_keys; /* planted bugs */
-    int64_t design, number;  /* for the evidence, which goes to the output table: */
-    int evidence;
+    int64_t design, number;  /* for the rows of evidence */
+    int evidence;            /* the output table that gets them */
     /* by dlab_experiment_open */
     dlab_setup *healthy, *faulty;
     dlab_column metric;
-    const dlab_field *counter, *violations; /* the subject's ratio of requests, and its count; may be NULL */
+    const dlab_field *counter, *violations; /* the subject's request ratio and violation count; may be NULL */
     /* by dlab_experiment_run */
     dlab_finding finding;
     bool significant;
     dlab_string worst_key;
 } dlab_experiment;
 
-/* Apply the fault to a design and check the hypothesis against its model. Close it after an error too. */
+/* Apply the fault to a design, and check that the hypothesis fits its model. Close the experiment even after
+ * an error. */
 int dlab_experiment_open(dlab_experiment *x, dlab_setup *design, const dlab_pool *pool, dlab_error *err);
 int dlab_experiment_run(dlab_experiment *x, dlab_ctx *ctx);
 void dlab_experiment_close(dlab_experiment *x);

@@ -2,9 +2,9 @@
  * injects a fault into a treated group of runs and compares them with a control group (Basiri et al., 2016
  * and 2019). A campaign runs every experiment on every design, and a gate weighs the verdicts of each design.
  *
- * Assumptions: one run stands for one cell of a fleet during one period. Cells share nothing and each period
- * starts afresh. The blast radius is the share of the cells that are treated: it sets how fast evidence and
- * harm add up, and not the load of a cell. The experiment itself is in experiment.c. */
+ * Assumptions: one run stands for one cell of a deployment during one period. Cells share nothing and each
+ * period starts afresh. The blast radius is the share of the cells that are treated: it sets how fast
+ * evidence and harm add up, and not the load of a cell. The experiment itself is in experiment.c. */
 #include <stdio.h>
 
 #include <distlab/vocabulary.h>
@@ -123,7 +123,8 @@ static const dlab_table outputs[] = {
     { .name = NULL },
 };
 
-/* The rows of the table, or else the one of the parameters; a gate needs no A/A test beside it. */
+/* The number of experiments besides those of the gate: the rows of the table, or else the one that the
+ * parameters describe. With a gate and no fault there is none, rather than an A/A test. */
 static int64_t own_experiments(const params *p)
 {
     if (p->experiments.count > 0) return p->experiments.count;
@@ -184,7 +185,7 @@ static dlab_string name_or_number(const char *name, int64_t number)
     return out;
 }
 
-/* Put the place of an error in front of its text. */
+/* Prefix an error with the design or experiment in which it occurred. */
 static void locate(dlab_error *err, const char *what, dlab_string name)
 {
     const dlab_error told = *err;
@@ -293,7 +294,8 @@ static void add_steps(dlab_experiment *x, void *total)
     *(double *)total += (double)x->procedure->runs * round;
 }
 
-/* With a duration, only a run shows how many runs there will be. */
+/* The steps of all runs. With a duration they are NaN, because the number of runs is known only after a pilot
+ * run. */
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
@@ -311,8 +313,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static const char *const theory_columns[] = { "effect", "significant", NULL };
 
-/* One experiment with one look. Without a fault it has no effect, and false alarms with probability alpha if
- * the metric varies; with a planned effect on a share of requests it has the power of the formula. */
+/* Closed forms for one experiment with one look. Without a fault the effect is 0, and the probability of a
+ * false alarm is alpha if the metric varies. With a planned effect on a share of requests, the power follows
+ * from the normal approximation. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;

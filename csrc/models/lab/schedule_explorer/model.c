@@ -1,13 +1,13 @@
 /* The explorer as a model: how fast does a strategy find a bug, and how much has it seen by then?
  *
  * A run searches the schedules of one small system (targets.h). Breadth first and depth first visit every
- * state, so their verdict holds for the whole scope. The other strategies try schedules one by one; what
- * they say of a system without a failure is only that none was found. Pct finds a bug that needs d steps
- * in a certain order with a probability of at least 1 / (n k^(d-1)) in each schedule, for n threads and k
- * steps (Burckhardt et al., ASPLOS 2010). The invariant pct_bound holds the measured share against it.
+ * state, so their verdict holds for the whole scope. The other strategies try schedules one by one, so
+ * without a failure they show only that none was found. PCT finds a bug that needs d steps in a certain order
+ * with a probability of at least 1 / (n k^(d-1)) in each schedule, for n threads and k steps (Burckhardt et
+ * al., ASPLOS 2010). The invariant pct_bound compares the measured share with this bound.
  *
- * Coverage compares the states that were seen with all that can be reached, where these are few enough to
- * be counted. */
+ * Coverage compares the states that were seen with all reachable ones, where these are few enough to
+ * count. */
 #include <stdio.h>
 #include <string.h>
 
@@ -16,11 +16,12 @@
 
 #include "components/raft/raft.h"
 #include "models/lab/schedule_explorer/targets.h"
+#include "engine/containers/text.h"
 
-enum { COUNTED_MAX = 300000 }; /* states, to know the whole for coverage */
+enum { COUNTED_MAX = 300000 }; /* most reachable states that are counted for coverage */
 enum { TRACE_OUTPUT, SCHEDULE_OUTPUT };
 
-/* The bugs of the explorer are this model's own; those of the systems are their system_bug. */
+/* The parameter `bug` plants bugs in the explorer; `system_bug` plants them in the explored system. */
 #define BUGS(X)                                                                                             \
     X(NONE, "none", "The explorer as it should be.", NULL, NULL)                                            \
     X(REVISIT_COUNTED_AS_NEW, "revisit_counted_as_new", "A state that was seen before counts again.",       \
@@ -117,7 +118,7 @@ static bool poll(void *arg, size_t rows)
     return dlab_step(arg, 50) != DLAB_OK;
 }
 
-static int tell_schedule(const dlab_exploration *x, dlab_ctx *ctx)
+static int emit_schedule(const dlab_exploration *x, dlab_ctx *ctx)
 {
     const dlab_machine *m = x->machine;
     const dlab_choice *list = dlab_choices_list(&x->schedule);
@@ -133,7 +134,7 @@ static int tell_schedule(const dlab_exploration *x, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int tell_trace(dlab_cluster *cluster, const dlab_exploration *x, dlab_ctx *ctx)
+static int emit_trace(dlab_cluster *cluster, const dlab_exploration *x, dlab_ctx *ctx)
 {
     dlab_memory memory = { .budget = 0 };
     dlab_buffer rows = { .rows = NULL };
@@ -146,7 +147,7 @@ static int tell_trace(dlab_cluster *cluster, const dlab_exploration *x, dlab_ctx
     return code;
 }
 
-/* All states that can be reached; 0: too many. */
+/* The number of reachable states; 0 if there are too many to count. */
 static double count_all(const dlab_exploration *like, dlab_ctx *ctx)
 {
     dlab_machine silent = *like->machine;
@@ -178,7 +179,8 @@ static void measure(const dlab_exploration *x, metrics *m, dlab_ctx *ctx)
     m->coverage = all > 0 ? (double)x->distinct / all : by_runs || found ? NAN : 1;
 }
 
-/* Does pct find the planted bug of threads too rarely, by six standard errors? */
+/* Record a violation if PCT finds the planted bug of `threads` less often than its bound, by six standard
+ * errors. */
 static void check_bound(const params *p, const dlab_exploration *x, metrics *m)
 {
     const dlab_system_choice *c = &p->system;
@@ -208,8 +210,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         check_bound(p, &x, metrics_);
         code = ctx->err.code;
     }
-    if (code == DLAB_OK) code = tell_schedule(&x, ctx);
-    if (code == DLAB_OK && cluster != NULL) code = tell_trace(cluster, &x, ctx);
+    if (code == DLAB_OK) code = emit_schedule(&x, ctx);
+    if (code == DLAB_OK && cluster != NULL) code = emit_trace(cluster, &x, ctx);
     dlab_exploration_free(&x);
     dlab_cluster_close(cluster);
     return code;
@@ -222,19 +224,19 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_system_choice_check(&p->system, err);
 }
 
-/* The small systems end by themselves, so a scope that differs from the default would be lost on them. */
+/* Warn about a scope that is ignored. Only raft has a scope; the other systems are finite by themselves. */
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
     char names[160] = "";
-    size_t at = 0;
+    dlab_appender list = dlab_appender_of(names, sizeof names);
     (void)pool;
     if (p->system.system == DLAB_SYSTEM_RAFT) return false;
-    for (const dlab_field *f = dlab_scope_fields; f->name != NULL && at < sizeof names; f++)
+    for (const dlab_field *f = dlab_scope_fields; f->name != NULL; f++)
         if (dlab_field_number(f, &p->scope) != f->dflt)
-            at += (size_t)snprintf(names + at, sizeof names - at, "%s%s", at > 0 ? ", " : "", f->name);
+            dlab_append(&list, "%s%s", list.length > 0 ? ", " : "", f->name);
     (void)snprintf(text, size, "only system = raft has a scope, so the search ignores %s", names);
-    return at > 0;
+    return list.length > 0;
 }
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "components/raft/search.h"
+#include "engine/containers/text.h"
 
 #define TARGETS_NAME(code, name, ...) name,
 static const char *const system_names[] = { DLAB_SYSTEMS(TARGETS_NAME) NULL };
@@ -33,7 +34,7 @@ const dlab_field dlab_system_choice_fields[] = {
     DLAB_END,
 };
 
-/* The bugs of a system in its own numbers; NULL: it has none. */
+/* The names of a system's bugs, indexed by its own codes; NULL if it has none. */
 static const char *const *bugs_of(int32_t system)
 {
     static const char *const paxos[] = { DLAB_PAXOS_BUGS(TARGETS_NAME) NULL };
@@ -50,7 +51,7 @@ static const char *const *bugs_of(int32_t system)
     return known[system];
 }
 
-/* The bug in the numbers of its own system, 0: none; < 0: it belongs to another one. */
+/* The system's own code for the chosen bug; 0: no bug; negative: the bug belongs to another system. */
 static int32_t own_bug(const dlab_system_choice *c)
 {
     if (c->system_bug == 0) return 0;
@@ -71,10 +72,11 @@ static uint32_t processes_of(const dlab_system_choice *c)
 int dlab_system_choice_check(const dlab_system_choice *c, dlab_error *err)
 {
     if (own_bug(c) < 0) {
-        char text[200] = "none";
+        char text[200];
+        dlab_appender list = dlab_appender_of(text, sizeof text);
         const char *const *names = bugs_of(c->system);
-        for (size_t i = 1, at = 4; names != NULL && names[i] != NULL && at < sizeof text; i++)
-            at += (size_t)snprintf(text + at, sizeof text - at, ", %s", names[i]);
+        dlab_append(&list, "none");
+        for (size_t i = 1; names != NULL && names[i] != NULL; i++) dlab_append(&list, ", %s", names[i]);
         return dlab_fail(err, DLAB_EINVAL, "system_bug = %s is not a mistake of %s; there are %s",
                          targets_bugs[c->system_bug], system_names[c->system], text);
     }
@@ -88,7 +90,8 @@ int dlab_system_choice_check(const dlab_system_choice *c, dlab_error *err)
     return DLAB_OK;
 }
 
-/* Steps in turn, spread over what the threads do, or one right after the other behind a head start. */
+/* The configuration of `threads`. The steps of its bug alternate between threads 0 and 1. They are spread
+ * over the run or, with a head start, follow each other directly. */
 static dlab_threads threads_of(const dlab_system_choice *c)
 {
     dlab_threads t = { .threads = processes_of(c),
@@ -112,7 +115,7 @@ static void *keep(const void *config, size_t size, dlab_arena *arena, dlab_error
 }
 #define KEEP(...) keep(&(__VA_ARGS__), sizeof(__VA_ARGS__), arena, err)
 
-/* The smallest cluster that still does everything: nothing waits for a majority to be heard. */
+/* A minimal Raft cluster: one key, one entry in flight, and no optional features such as CheckQuorum. */
 static int open_raft(const dlab_system_choice *c, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const uint32_t servers = processes_of(c);
@@ -138,7 +141,7 @@ static int open_raft(const dlab_system_choice *c, dlab_target *out, dlab_arena *
     return DLAB_OK;
 }
 
-/* For the verdict: how large the system is, and what a search checks only on request. */
+/* Add a note for the verdict: how large the system is, and that progress is checked only on request. */
 static int describe_size(const dlab_system_choice *c, dlab_machine *m, dlab_arena *arena, dlab_error *err)
 {
     enum { TEXT_MAX = 160 };

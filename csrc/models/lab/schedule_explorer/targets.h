@@ -7,7 +7,7 @@
 #include "models/lab/schedule_explorer/specs/machines.h"
 #include "components/raft/bugs.h"
 
-/* X(CODE, name, processes where nobody says how many) */
+/* X(CODE, name, default number of processes) */
 #define DLAB_SYSTEMS(X)                        \
     X(TWO_PHASE_COMMIT, "two_phase_commit", 5) \
     X(PAXOS, "paxos", 3)                       \
@@ -22,7 +22,7 @@ enum {
 #undef X
 };
 
-/* What can be planted in one of them; a name belongs to one system. */
+/* The planted bugs of all systems. Each name belongs to one system. */
 #define DLAB_SYSTEM_BUGS(X)        \
     DLAB_PAXOS_PLANTED(X)          \
     DLAB_PHILOSOPHERS_PLANTED(X)   \
@@ -38,10 +38,11 @@ typedef struct dlab_system_choice {
 } dlab_system_choice;
 extern const dlab_field dlab_system_choice_fields[];
 
-/* Do the parameters fit the system? */
+/* Check that the parameters fit the system. */
 int dlab_system_choice_check(const dlab_system_choice *choice, dlab_error *err);
 
-/* The system: a machine, or a protocol that dlab_cluster_open makes one of. It lives as long as the arena. */
+/* Build the system: a machine, or a protocol that dlab_cluster_open turns into one. It lives as long as the
+ * arena. */
 int dlab_system_open(const dlab_system_choice *choice, dlab_target *out, dlab_arena *arena, dlab_error *err);
 
 #endif

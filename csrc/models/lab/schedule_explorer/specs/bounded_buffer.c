@@ -1,14 +1,16 @@
-/* Producers and consumers that share a buffer, as a Java monitor does it with wait and notify
- * (Charpentier's example; lemmy/BlockingQueue states it in TLA+). Whoever finds the buffer full, or empty,
- * waits; whoever puts or takes something wakes one thread. If all wait in one set, the wrong one may wake: a
- * producer wakes a producer, which finds the buffer full again. Then all threads can end up waiting, unless
- * the buffer has room for half of them: 2 * capacity >= producers + consumers.
+/* Producers and consumers that share a buffer, as in a Java monitor with wait and notify (Charpentier's
+ * example; lemmy/BlockingQueue states it in TLA+). A thread that finds the buffer full, or empty, waits; one
+ * that puts or takes an item wakes one thread. If all wait in one set, the wrong one may wake: a producer
+ * wakes a producer, which finds the buffer full again. Then all threads can end up waiting, unless 2 *
+ * capacity >= producers + consumers.
  *
- * What is in the buffer does not matter, only how much. */
+ * Only the number of items in the buffer matters. */
 #include "models/lab/schedule_explorer/specs/machines.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#include "engine/containers/text.h"
 
 typedef struct state {
     uint8_t used;    /* places of the buffer */
@@ -25,7 +27,7 @@ static void init(const dlab_machine *m, void *s)
     (void)s;
 }
 
-/* A thread, and whom it wakes + 1. */
+/* An action of a thread. `wakes` is 1 + the thread that it wakes, or 0. */
 static dlab_choice name(unsigned kind, uint32_t thread, uint32_t wakes)
 {
     return dlab_choice_of(kind, thread | wakes << 8);
@@ -95,12 +97,12 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
     static const char *const does[] = { "puts", "takes", "waits" };
     const uint32_t producers = config_of(m)->producers, i = thread_of(action), wakes = wakes_of(action);
     const uint32_t j = wakes - 1;
-    const int length =
-        snprintf(text, size, "%s %u %s", i < producers ? "producer" : "consumer",
-                 i < producers ? i : i - producers, does[dlab_choice_kind(action) - DLAB_CHOICE_PRIVATE]);
-    if (wakes != 0 && length > 0 && (size_t)length < size)
-        (void)snprintf(text + length, size - (size_t)length, " and wakes %s %u",
-                       j < producers ? "producer" : "consumer", j < producers ? j : j - producers);
+    dlab_appender to = dlab_appender_of(text, size);
+    dlab_append(&to, "%s %u %s", i < producers ? "producer" : "consumer", i < producers ? i : i - producers,
+                does[dlab_choice_kind(action) - DLAB_CHOICE_PRIVATE]);
+    if (wakes != 0)
+        dlab_append(&to, " and wakes %s %u", j < producers ? "producer" : "consumer",
+                    j < producers ? j : j - producers);
 }
 
 static uint32_t actor(const dlab_machine *m, dlab_choice action)
@@ -109,7 +111,7 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
     return thread_of(action);
 }
 
-/* All that passes through the buffer has an order. */
+/* Only the waits of different threads commute. Puts and gets all touch the buffer. */
 static bool independent(const dlab_machine *m, dlab_choice a, dlab_choice b)
 {
     (void)m;

@@ -1,11 +1,11 @@
-/* Machines written by hand: small systems whose number of states is known. Each takes a configuration,
- * which must live as long as the machine, and is right unless its `bug` plants a defect: the lists named
- * PLANTED. */
+/* State machines written by hand: small systems whose number of states is known. Each takes a configuration,
+ * which must live as long as the machine. It is correct unless `bug` names one of the defects in its PLANTED
+ * list. */
 #ifndef DISTLAB_LAB_SCHEDULE_EXPLORER_SPECS_MACHINES_H
 #define DISTLAB_LAB_SCHEDULE_EXPLORER_SPECS_MACHINES_H
 #include <distlab/machine.h>
 
-/* Two-phase commit with so many resource managers. */
+/* Two-phase commit with this number of resource managers. */
 enum { DLAB_MANAGERS_MAX = 8 };
 typedef struct dlab_two_phase {
     uint32_t managers;
@@ -63,7 +63,7 @@ enum {
 enum { DLAB_RING_NODES_MAX = 8 };
 typedef struct dlab_token_ring {
     uint32_t nodes;
-    bool any_start; /* the first action chooses any state with a black token; else all nodes are active */
+    bool any_start; /* the first action chooses any state with a black token; else all start active */
     int32_t bug;
 } dlab_token_ring;
 dlab_machine dlab_token_ring_machine(const dlab_token_ring *config);

@@ -13,12 +13,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/sort.h"
+#include "engine/containers/text.h"
+
 enum { PROMISED = 7, VOTED = 8, ANY = 15 }; /* of the 4 bits that an acceptor has for each ballot */
 
 typedef struct state {
     uint8_t asked;    /* 1a messages, a bit for each ballot */
     uint8_t proposed; /* 2a messages, 2 bits for each ballot: 0: none; the value + 1 */
-    /* 1b and 2b messages: PROMISED: 0: none; 1: without a vote; the ballot of the highest vote + 2. VOTED. */
+    /* 1b and 2b messages, 4 bits for each ballot. The bits PROMISED are 0 without a promise, 1 for a promise
+     * without a vote, and otherwise the ballot of the highest vote + 2. The bit VOTED is a 2b message. */
     uint16_t sent[DLAB_ACCEPTORS_MAX];
 } state;
 
@@ -51,7 +55,8 @@ static void init(const dlab_machine *m, void *s)
     (void)s;
 }
 
-/* Ballot, value or acceptor, quorum, and the acceptor whose vote binds the leader + 1. */
+/* An action. `who` is the value (2a) or the acceptor (1b, 2b); `bound` is 1 + the acceptor whose vote binds
+ * the leader, or 0. */
 static dlab_choice name(unsigned kind, uint32_t ballot, uint32_t who, uint32_t quorum, uint32_t bound)
 {
     return dlab_choice_of(kind, ballot | who << 4 | quorum << 8 | bound << 16);
@@ -59,8 +64,8 @@ static dlab_choice name(unsigned kind, uint32_t ballot, uint32_t who, uint32_t q
 static uint32_t part(dlab_choice action, unsigned from) { return (uint32_t)(action >> from & 15u); }
 static uint32_t quorum_of(dlab_choice action) { return (uint32_t)(action >> 8 & 255u); }
 
-/* The highest vote that a quorum reports to the leader of a ballot, as in `promise`; 0: it has not
- * answered. */
+/* The highest vote that a quorum reports to the leader of a ballot, encoded as by `promise`; 0 if some member
+ * has not answered. */
 static unsigned highest_report(const dlab_paxos *c, const state *s, uint32_t ballot, uint32_t quorum)
 {
     unsigned most = 1;
@@ -73,7 +78,7 @@ static unsigned highest_report(const dlab_paxos *c, const state *s, uint32_t bal
     return c->bug == DLAB_PAXOS_BUG_VOTES_IGNORED ? 1 : most;
 }
 
-/* The values that this quorum shows to be safe. */
+/* Write an action for each value that this quorum shows to be safe, and return their number. */
 static uint32_t proposals(const dlab_paxos *c, const state *s, uint32_t ballot, uint32_t quorum,
                           dlab_choice *out)
 {
@@ -146,6 +151,9 @@ static int check(const dlab_machine *m, const void *state_)
 }
 static bool goal(const dlab_machine *m, const void *state_) { return chosen(config_of(m), state_) != 0; }
 
+static inline bool is_lower(const uint16_t *a, const uint16_t *b) { return *a < *b; }
+DLAB_DEFINE_SORT(sort_acceptors, uint16_t, is_lower);
+
 /* Acceptors are interchangeable, and so are values: those are numbered as they appear in the ballots. */
 static size_t canonical(const dlab_machine *m, const void *state_, void *out)
 {
@@ -159,12 +167,7 @@ static size_t canonical(const dlab_machine *m, const void *state_, void *out)
         proposed |= known[value] << 2 * b;
     }
     s.proposed = (uint8_t)proposed;
-    for (uint32_t i = 1; i < c->acceptors; i++) {
-        const uint16_t sent = s.sent[i];
-        uint32_t j = i;
-        for (; j > 0 && s.sent[j - 1] > sent; j--) s.sent[j] = s.sent[j - 1];
-        s.sent[j] = sent;
-    }
+    sort_acceptors_insert(s.sent, c->acceptors);
     memcpy(out, &s, m->size);
     return m->size;
 }
@@ -172,25 +175,20 @@ static size_t canonical(const dlab_machine *m, const void *state_, void *out)
 static void describe(const dlab_machine *m, dlab_choice action, char *text, size_t size)
 {
     const uint32_t ballot = part(action, 0), who = part(action, 4), bound = part(action, 16);
-    char quorum[2 * DLAB_ACCEPTORS_MAX + 1] = "", vote[24] = "";
-    size_t at = 0;
+    dlab_appender to = dlab_appender_of(text, size);
     switch (dlab_choice_kind(action)) {
-    case PHASE_1A: (void)snprintf(text, size, "Phase1a(ballot %u)", ballot); return;
-    case PHASE_1B: (void)snprintf(text, size, "Phase1b(acceptor %u, ballot %u)", who, ballot); return;
-    case PHASE_2B: (void)snprintf(text, size, "Phase2b(acceptor %u, ballot %u)", who, ballot); return;
+    case PHASE_1A: dlab_append(&to, "Phase1a(ballot %u)", ballot); return;
+    case PHASE_1B: dlab_append(&to, "Phase1b(acceptor %u, ballot %u)", who, ballot); return;
+    case PHASE_2B: dlab_append(&to, "Phase2b(acceptor %u, ballot %u)", who, ballot); return;
     default: break;
     }
-    for (uint32_t a = 0; a < config_of(m)->acceptors; a++) {
-        if ((quorum_of(action) >> a & 1) == 0) continue;
-        quorum[at++] = ' ';
-        quorum[at++] = (char)('0' + a);
-    }
-    if (bound != 0) (void)snprintf(vote, sizeof vote, ", voted for by %u", bound - 1);
-    (void)snprintf(text, size, "Phase2a(ballot %u, value %u) after promises of%s%s", ballot, who, quorum,
-                   vote);
+    dlab_append(&to, "Phase2a(ballot %u, value %u) after promises of", ballot, who);
+    for (uint32_t a = 0; a < config_of(m)->acceptors; a++)
+        if ((quorum_of(action) >> a & 1) != 0) dlab_append(&to, " %u", a);
+    if (bound != 0) dlab_append(&to, ", voted for by %u", bound - 1);
 }
 
-/* The leaders of the ballots, then the acceptors. */
+/* Processes are numbered: first the leaders of the ballots, then the acceptors. */
 static uint32_t actor(const dlab_machine *m, dlab_choice action)
 {
     const unsigned kind = dlab_choice_kind(action);
@@ -198,7 +196,8 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
     return config_of(m)->ballots + part(action, 4);
 }
 
-/* Messages only become more, and nobody reads what another process keeps for itself. */
+/* Actions of different processes commute: messages are only added, and no process reads another's local
+ * state. */
 static bool independent(const dlab_machine *m, dlab_choice a, dlab_choice b)
 {
     return actor(m, a) != actor(m, b);

@@ -32,7 +32,7 @@ static bool has(const dlab_philosophers *c, uint32_t s, uint32_t i, unsigned sid
     return holds(s, i) == BOTH || (holds(s, i) == ONE && first_side(c, i) == side);
 }
 
-/* Does nobody hold the fork on this side of a philosopher? */
+/* Whether the fork on this side of a philosopher is free. */
 static bool is_free(const dlab_philosophers *c, uint32_t s, uint32_t i, unsigned side)
 {
     if (has(c, s, i, side)) return false;
@@ -90,7 +90,7 @@ static bool goal(const dlab_machine *m, const void *state)
     return (s & 0xaaaaaaaau) != 0;
 }
 
-/* There is always somebody who is hungry. */
+/* Philosophers never finish, so a state without an action is a deadlock. */
 static bool may_end(const dlab_machine *m, const void *state)
 {
     (void)m;
@@ -98,7 +98,7 @@ static bool may_end(const dlab_machine *m, const void *state)
     return false;
 }
 
-/* If all begin on the same side, the table may be turned. */
+/* The smallest rotation of the table. Rotations are equivalent if all philosophers begin on the same side. */
 static size_t canonical(const dlab_machine *m, const void *state, void *out)
 {
     const uint32_t bits = 2 * config_of(m)->philosophers, s = *(const uint32_t *)state;
@@ -126,7 +126,7 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
     return (uint32_t)dlab_choice_what(action);
 }
 
-/* Those who are not neighbours share no fork. */
+/* Philosophers who are not neighbours share no fork, so their actions commute. */
 static bool independent(const dlab_machine *m, dlab_choice a, dlab_choice b)
 {
     const dlab_philosophers *c = config_of(m);

@@ -1,9 +1,9 @@
 /* Threads that take a number of steps each. Any order is possible: n threads with k steps have (k + 1)^n
- * states and (n k)! / (k!)^n schedules. With it one sees what a strategy finds, and how often.
+ * states and (n k)! / (k!)^n schedules. This shows what a strategy finds, and how often.
  *
- * The planted bug has a depth d (Burckhardt et al., ASPLOS 2010): the promise breaks only if d + 1 given
- * steps happen in their order, which makes d ordering constraints. PCT promises to find it in a run with a
- * probability of at least 1 / (n s^(d-1)), where s = n k is the number of all steps together.
+ * The planted bug has a depth d (Burckhardt et al., ASPLOS 2010): the invariant fails only if d + 1 given
+ * steps happen in their order, which makes d ordering constraints. PCT is guaranteed to find it in a run with
+ * a probability of at least 1 / (n s^(d-1)), where s = n k is the number of all steps together.
  *
  * For that, the state holds how many of these steps have happened in order, or that one came too early. If j
  * of the d + 1 steps have happened, that makes at most two cases: all in order, or not. So the bug no more
@@ -26,7 +26,7 @@ static uint32_t events_of(const dlab_threads *c)
     return c->bug == DLAB_THREADS_BUG_NONE ? 0 : c->depth + 1;
 }
 
-/* Which of the events this step is; as many as there are: none. */
+/* The index of this step among the bug's events; their number if it is not one of them. */
 static uint32_t event(const dlab_threads *c, uint32_t thread, uint32_t step)
 {
     uint32_t e = 0;

@@ -31,7 +31,7 @@ static void init(const dlab_machine *m, void *state_)
     *(state *)state_ = (state){ .active = (uint8_t)((1u << c->nodes) - 1), .flags = BORN | BLACK_TOKEN };
 }
 
-/* A node, and whom it activates or why it passes the token. */
+/* An action of a node. `other` is the node that it activates, or the reason why it passes the token. */
 static dlab_choice name(unsigned kind, uint32_t node, uint32_t other)
 {
     return dlab_choice_of(kind, node | other << 8);
@@ -61,7 +61,8 @@ static uint32_t actions(const dlab_machine *m, const void *state_, dlab_choice *
     return n;
 }
 
-/* Any state with a black token. The token's place takes N - 1 coins: does it go on to the next node? */
+/* Choose any state with a black token. The token's position takes up to N - 1 coins, each of which may move
+ * it to the next node. */
 static void begin(const dlab_token_ring *c, state *s, dlab_chooser *chooser)
 {
     *s = (state){ .flags = BORN | BLACK_TOKEN };
@@ -118,7 +119,8 @@ static int check(const dlab_machine *m, const void *state_)
     return detected(s) && s->active != 0 ? 0 : -1;
 }
 
-/* A run in which nodes stay active for ever owes nothing. */
+/* The goal is that termination, if it happens, is detected. A run in which nodes stay active forever meets
+ * it. */
 static bool goal(const dlab_machine *m, const void *state_)
 {
     const state *s = state_;
@@ -146,8 +148,9 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
     return node_of(action);
 }
 
-/* Of different nodes: whom one activates neither becomes passive nor passes the token at the same time;
- * and what can make node 0 announce termination keeps its order with what makes the others passive. */
+/* Actions of different nodes commute, with two exceptions. An activation does not commute with its target
+ * becoming passive or passing the token. And an action that can make node 0 announce termination does not
+ * commute with one that changes which nodes are active. */
 static bool independent(const dlab_machine *m, dlab_choice a, dlab_choice b)
 {
     const unsigned x = dlab_choice_kind(a), y = dlab_choice_kind(b);

@@ -7,11 +7,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/sort.h"
+
 enum { WORKING, PREPARED, COMMITTED, ABORTED };
 enum { UNDECIDED, COMMIT, ABORT };
 
-/* A state is one word: 2 bits for each manager; whom the coordinator knows to be prepared; who has said so;
- * the decision of the coordinator; messages sent, COMMIT | ABORT. */
+/* A state is one word. It holds 2 bits for each manager, the managers that the coordinator knows to be
+ * prepared (KNOWN), those that have said so (SAID), the coordinator's decision, and the messages sent (COMMIT
+ * | ABORT). */
 enum { KNOWN = 16, SAID = 24, DECISION = 32, SENT = 40 }; /* first bit of each */
 typedef uint64_t state;
 
@@ -101,6 +104,9 @@ static int check(const dlab_machine *m, const void *state_)
     return (high & ~low) != 0 && (high & low) != 0 ? 0 : -1;
 }
 
+static inline bool is_lower(const uint8_t *a, const uint8_t *b) { return *a < *b; }
+DLAB_DEFINE_SORT(sort_keys, uint8_t, is_lower);
+
 /* Managers are interchangeable: sort them by all that is known of each. */
 static size_t canonical(const dlab_machine *m, const void *state_, void *out)
 {
@@ -108,12 +114,9 @@ static size_t canonical(const dlab_machine *m, const void *state_, void *out)
     const state s = *(const state *)state_;
     state sorted = s >> DECISION << DECISION;
     uint8_t keys[DLAB_MANAGERS_MAX];
-    for (uint32_t i = 0; i < managers; i++) {
-        const uint8_t key = (uint8_t)(manager(s, i) << 2 | has(s, KNOWN, i) << 1 | has(s, SAID, i));
-        uint32_t j = i;
-        for (; j > 0 && keys[j - 1] > key; j--) keys[j] = keys[j - 1];
-        keys[j] = key;
-    }
+    for (uint32_t i = 0; i < managers; i++)
+        keys[i] = (uint8_t)(manager(s, i) << 2 | has(s, KNOWN, i) << 1 | has(s, SAID, i));
+    sort_keys_insert(keys, managers);
     for (uint32_t i = 0; i < managers; i++)
         sorted |= (state)(keys[i] >> 2) << 2 * i | (state)has(keys[i], 0, 1) << (KNOWN + i) |
                   (state)has(keys[i], 0, 0) << (SAID + i);
@@ -141,12 +144,11 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
     return dlab_choice_kind(action) <= HEAR_PREPARED ? 0 : 1 + (uint32_t)dlab_choice_what(action);
 }
 
-/* An action of the coordinator reads and writes its own variables; it adds messages, which makes nothing
- * impossible. So it is independent of what a manager does. Its own actions are not, but for hearing of two
- * managers: a decision ends the hearing. Managers write their own variables, and read messages that are
- * never taken away. But the promise looks at who has committed or aborted: if one changes from the one to
- * the other, the order may matter to it. So one of the two must be RMPrepare, which the promise does not
- * see. */
+/* The coordinator touches only its own variables and adds messages, which disables nothing, so its actions
+ * commute with those of managers. Among its own actions, only receiving Prepared from two managers commutes,
+ * because a decision ends the receiving. Managers write only their own variables, but the invariant looks at
+ * who has committed or aborted, so their order can matter to it. Two managers' actions therefore commute only
+ * if one is RMPrepare, which the invariant does not see. */
 static bool independent(const dlab_machine *m, dlab_choice a, dlab_choice b)
 {
     const uint32_t first = actor(m, a), second = actor(m, b);
