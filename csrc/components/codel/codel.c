@@ -9,7 +9,7 @@ static int64_t control_law(const dlab_codel *c, int64_t t)
     return t + (int64_t)((double)c->interval / sqrt((double)c->count));
 }
 
-/* "dodequeue" of RFC 8289, 5.6: the one job left is never dropped, as the last packet's worth is not. */
+/* "dodequeue" of RFC 8289, 5.6. The last job in the queue is never dropped, like the RFC's last packet. */
 static bool ok_to_drop(dlab_codel *c, int64_t now, int64_t sojourn, bool others_wait)
 {
     if (sojourn < c->target || !others_wait) c->first_above = 0;

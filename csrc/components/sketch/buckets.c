@@ -9,6 +9,7 @@
 #include <distlab/statistics.h>
 
 #include "components/sketch/sketch.h"
+#include "engine/containers/bisect.h"
 
 /* The default buckets of Prometheus' client libraries, in seconds. */
 static const double defaults[] = { 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10 };
@@ -41,7 +42,7 @@ static int64_t *bounds_of(const dlab_sketch_params *p, dlab_ctx *ctx, size_t *n)
 static int open_buckets(dlab_sketch *s)
 {
     dlab_buckets *b = &s->as.buckets;
-    b->bounds = bounds_of(s->is, s->ctx, &b->n);
+    b->bounds = bounds_of(s->params, s->ctx, &b->n);
     b->counts = b->bounds != NULL ? dlab_alloc(s->ctx, b->n + 1, sizeof *b->counts) : NULL;
     return s->ctx->err.code;
 }
@@ -54,13 +55,7 @@ static void clear(dlab_sketch *s)
 /* The first bucket whose bound is not below the value: bounds are inclusive. */
 static size_t bucket_of(const dlab_buckets *b, int64_t value)
 {
-    size_t low = 0, high = b->n;
-    while (low < high) {
-        const size_t middle = (low + high) / 2;
-        if (b->bounds[middle] < value) low = middle + 1;
-        else high = middle;
-    }
-    return low;
+    return DLAB_FIRST_WHERE(size_t, k, 0, b->n, b->bounds[k] >= value);
 }
 
 static int add(dlab_sketch *s, const int64_t *values, size_t n)
@@ -85,8 +80,8 @@ static double quantile(dlab_sketch *s, double q)
     if (i == b->n) return (double)b->bounds[b->n - 1];
     const double low = i > 0 ? (double)b->bounds[i - 1] : 0, high = (double)b->bounds[i];
     const double share = b->counts[i] > 0 ? (rank - below) / (double)b->counts[i] : 0;
-    if (s->is->interpolation == DLAB_INTERPOLATE_MIDDLE && low > 0) return sqrt(low * high);
-    if (s->is->interpolation == DLAB_INTERPOLATE_EXPONENTIAL && low > 0)
+    if (s->params->interpolation == DLAB_INTERPOLATE_MIDDLE && low > 0) return sqrt(low * high);
+    if (s->params->interpolation == DLAB_INTERPOLATE_EXPONENTIAL && low > 0)
         return low * dlab_pow(high / low, share);
     return low + (high - low) * share;
 }

@@ -19,18 +19,18 @@
 
 #include "components/sketch/sketch.h"
 
-/* gamma above 1 + 1/128: the width of a bucket of distlab's histogram */
+/* From this accuracy on, gamma exceeds 1 + 1/128, the relative width of a bucket of distlab's histogram. */
 static const double error_for_borders = 0.004;
 
 static int open_ddsketch(dlab_sketch *s)
 {
     dlab_ddsketch *d = &s->as.ddsketch;
-    const double a = s->is->relative_accuracy;
+    const double a = s->params->relative_accuracy;
     d->gamma = (1 + a) / (1 - a);
     d->log_gamma = dlab_log(d->gamma);
     d->low = 0;
     d->high = -1;
-    d->counts = dlab_alloc(s->ctx, (size_t)s->is->bins, sizeof *d->counts);
+    d->counts = dlab_alloc(s->ctx, (size_t)s->params->bins, sizeof *d->counts);
     return s->ctx->err.code;
 }
 
@@ -64,14 +64,14 @@ static void move(dlab_ddsketch *d, int64_t first, int64_t bins)
 
 static void count(dlab_ddsketch *d, int64_t bins, int64_t bucket, uint64_t times)
 {
-    if (d->low > d->high) { /* the first value: leave room on both sides */
+    if (d->low > d->high) { /* the first value: leave space on both sides */
         d->first = bucket - bins / 2;
         d->low = d->high = bucket;
     }
     if (bucket >= d->first + bins) {
         move(d, bucket - bins + 1, bins);
     } else if (bucket < d->first) {
-        const int64_t lowest = d->high - bins + 1; /* where the highest bucket still has its counter */
+        const int64_t lowest = d->high - bins + 1; /* the lowest `first` that keeps the highest bucket */
         if (lowest < d->first) move(d, bucket > lowest ? bucket : lowest, bins);
         if (bucket < d->first) bucket = d->first;
     }
@@ -101,13 +101,13 @@ static inline int64_t ddsketch_bucket_of(const dlab_ddsketch *d, int64_t value)
 static int ddsketch_add(dlab_sketch *s, const int64_t *values, size_t n)
 {
     dlab_ddsketch *d = &s->as.ddsketch;
-    if (d->borders == NULL && s->is->relative_accuracy >= error_for_borders) {
+    if (d->borders == NULL && s->params->relative_accuracy >= error_for_borders) {
         d->borders = dlab_alloc(s->ctx, DLAB_HISTOGRAM_BUCKETS, sizeof *d->borders);
         if (d->borders == NULL) return s->ctx->err.code;
     }
     for (size_t i = 0; i < n; i++) {
         if (values[i] <= 0) d->zeros++;
-        else count(d, s->is->bins, ddsketch_bucket_of(d, values[i]), 1);
+        else count(d, s->params->bins, ddsketch_bucket_of(d, values[i]), 1);
     }
     return DLAB_OK;
 }
@@ -118,7 +118,7 @@ static int ddsketch_merge(dlab_sketch *into, dlab_sketch *from)
     into->as.ddsketch.zeros += f->zeros;
     for (int64_t i = f->high; i >= f->low; i--) /* the highest first: then counters move at most once */
         if (f->counts[i - f->first] > 0)
-            count(&into->as.ddsketch, into->is->bins, i, f->counts[i - f->first]);
+            count(&into->as.ddsketch, into->params->bins, i, f->counts[i - f->first]);
     return DLAB_OK;
 }
 

@@ -1,4 +1,4 @@
-/* The sketch that is none: it keeps all values. */
+/* The exact reference for the other sketches: it keeps all values. */
 #include <string.h>
 
 #include <distlab/statistics.h>

@@ -12,7 +12,7 @@ static int hdr_add(dlab_sketch *s, const int64_t *values, size_t n)
     return DLAB_OK;
 }
 
-/* The histogram as it would be packed, with its own cells as the pool: cell 0 is the first one used. */
+/* The histogram in packed form, without copying: its cell 0 is the first bucket in use. */
 static dlab_histogram packed(const dlab_histogram *h)
 {
     dlab_histogram p = *h;

@@ -1,4 +1,4 @@
-/* See sketch.h: the parameters of a sketch, and the way from a sketch to its kind. */
+/* See sketch.h: the parameters of a sketch, and the dispatch to its kind. */
 #include "components/sketch/sketch.h"
 
 #include <distlab/vocabulary.h>
@@ -60,35 +60,35 @@ int dlab_sketch_check(const dlab_sketch_params *p, const dlab_pool *pool, dlab_e
     return DLAB_OK;
 }
 
-int dlab_sketch_open(dlab_sketch *s, const dlab_sketch_params *is, dlab_ctx *ctx)
+int dlab_sketch_open(dlab_sketch *s, const dlab_sketch_params *params, dlab_ctx *ctx)
 {
-    *s = (dlab_sketch){ .is = is, .ctx = ctx };
-    return kinds[is->sketch]->open(s);
+    *s = (dlab_sketch){ .params = params, .ctx = ctx };
+    return kinds[params->sketch]->open(s);
 }
 
 void dlab_sketch_clear(dlab_sketch *s)
 {
-    kinds[s->is->sketch]->clear(s);
+    kinds[s->params->sketch]->clear(s);
     s->count = 0;
 }
 
 int dlab_sketch_add(dlab_sketch *s, const int64_t *values, size_t n)
 {
-    if (kinds[s->is->sketch]->add(s, values, n)) return s->ctx->err.code;
+    if (kinds[s->params->sketch]->add(s, values, n)) return s->ctx->err.code;
     s->count += (int64_t)n;
     return DLAB_OK;
 }
 
 int dlab_sketch_merge(dlab_sketch *into, dlab_sketch *from)
 {
-    if (kinds[into->is->sketch]->merge(into, from)) return into->ctx->err.code;
+    if (kinds[into->params->sketch]->merge(into, from)) return into->ctx->err.code;
     into->count += from->count;
     return DLAB_OK;
 }
 
 double dlab_sketch_quantile(dlab_sketch *s, double q)
 {
-    return s->count > 0 ? kinds[s->is->sketch]->quantile(s, q) : NAN;
+    return s->count > 0 ? kinds[s->params->sketch]->quantile(s, q) : NAN;
 }
 
-double dlab_sketch_bytes(dlab_sketch *s) { return kinds[s->is->sketch]->bytes(s); }
+double dlab_sketch_bytes(dlab_sketch *s) { return kinds[s->params->sketch]->bytes(s); }

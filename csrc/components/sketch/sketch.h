@@ -64,11 +64,12 @@ typedef struct dlab_centroid {
 
 typedef struct dlab_tdigest {
     dlab_centroid *centroids, *merged, *waiting;
-    size_t n, n_waiting; /* centroids, sorted; values and centroids that wait to be merged */
+    size_t n, n_waiting; /* numbers of sorted centroids, and of buffered ones that are not merged yet */
     double min, max;
 } dlab_tdigest;
 
-/* The bucket of the smallest values with these leading bits, and the last value in it; 0: not known yet. */
+/* For one bucket of distlab's histogram: the DDSketch bucket of its smallest value, and the largest value of
+ * that DDSketch bucket. `last` is 0 until it is computed. */
 typedef struct dlab_border {
     int64_t bucket, last;
 } dlab_border;
@@ -76,13 +77,13 @@ typedef struct dlab_border {
 typedef struct dlab_ddsketch {
     double gamma, log_gamma;
     uint64_t *counts;         /* of buckets first .. first + bins - 1 */
-    int64_t first, low, high; /* buckets low .. high may hold something; low > high: none does */
+    int64_t first, low, high; /* only buckets low .. high can be in use; empty if low > high */
     uint64_t zeros;
-    dlab_border *borders; /* of each bucket of distlab's histogram; NULL: they are too wide */
+    dlab_border *borders; /* one for each bucket of distlab's histogram; NULL if those are too wide */
 } dlab_ddsketch;
 
 typedef struct dlab_sketch {
-    const dlab_sketch_params *is;
+    const dlab_sketch_params *params;
     dlab_ctx *ctx;
     int64_t count; /* values in it */
     union {
@@ -94,8 +95,8 @@ typedef struct dlab_sketch {
     } as;
 } dlab_sketch;
 
-/* Begin an empty sketch. Its memory is that of the run. */
-int dlab_sketch_open(dlab_sketch *s, const dlab_sketch_params *is, dlab_ctx *ctx);
+/* Open an empty sketch in the arena of the run. */
+int dlab_sketch_open(dlab_sketch *s, const dlab_sketch_params *params, dlab_ctx *ctx);
 
 /* Make it empty again. */
 void dlab_sketch_clear(dlab_sketch *s);
@@ -111,7 +112,7 @@ double dlab_sketch_quantile(dlab_sketch *s, double q);
 /* Bytes that it takes to send the sketch: 8 for each counter or value, 16 for each centroid. */
 double dlab_sketch_bytes(dlab_sketch *s);
 
-/* What a kind of sketch can do; sketch.c asks one of these. */
+/* The operations of one kind of sketch, which sketch.c calls. */
 typedef struct dlab_sketch_kind {
     int (*open)(dlab_sketch *s);
     void (*clear)(dlab_sketch *s);

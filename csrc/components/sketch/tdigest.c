@@ -1,14 +1,14 @@
 /* t-digest (Dunning and Ertl, Computing extremely accurate quantiles using t-digests, arXiv 1902.04023,
  * 2019), in its merging form.
  *
- * New values wait. When there are enough, they and the centroids are sorted, and one pass merges neighbours
- * as long as a centroid spans at most 1 on the scale k. The scale here is the paper's k2 with its
+ * New values are buffered. When there are enough, they and the centroids are sorted, and one pass merges
+ * neighbours as long as a centroid spans at most 1 on the scale k. The scale here is the paper's k2 with its
  * normaliser: k(q) = d / Z log(q / (1 - q)), Z = 4 log(n / d) + 24, so one step of k multiplies the odds q /
  * (1 - q) by e^(Z / d). The first and the last centroid then hold one value each.
  *
  * A quantile is read between the middles of two centroids, linearly; centroids of a single value are exact.
- * Merging two digests merges their centroids, so, unlike with the other sketches, the result depends a
- * little on who merged what first. Ordered values with a gap among them are the hardest. */
+ * Merging two digests merges their centroids, so, unlike with the other sketches, the result depends a little
+ * on the order of the merges. Ordered values with a gap among them are the hardest. */
 #include <math.h>
 
 #include <distlab/real.h>
@@ -16,11 +16,11 @@
 
 #include "components/sketch/sketch.h"
 
-enum { WAITING = 8 }; /* values that wait, in multiples of the compression */
+enum { WAITING = 8 }; /* size of the buffer, in multiples of the compression */
 
 /* k2 allows fewer than 2 d centroids for d up to 10^4. */
-static size_t centroids_max(const dlab_sketch *s) { return 2 * (size_t)s->is->compression + 16; }
-static size_t waiting_max(const dlab_sketch *s) { return WAITING * (size_t)s->is->compression; }
+static size_t centroids_max(const dlab_sketch *s) { return 2 * (size_t)s->params->compression + 16; }
+static size_t waiting_max(const dlab_sketch *s) { return WAITING * (size_t)s->params->compression; }
 
 static int open_tdigest(dlab_sketch *s)
 {
@@ -57,7 +57,8 @@ static void merge_parts(const dlab_centroid *a, size_t n_a, const dlab_centroid 
     while (b < b_end) *to++ = *b++;
 }
 
-/* Merge sort: the order of equal means is the same everywhere, which qsort does not promise. */
+/* Stable merge sort; returns the array that holds the result. It is not that of containers/sort.h, because
+ * sorting random values takes most of a digest's time, and merge_parts avoids mispredicted branches. */
 static dlab_centroid *sort(dlab_centroid *x, dlab_centroid *other, size_t n)
 {
     for (size_t width = 1; width < n; width *= 2) {
@@ -73,11 +74,11 @@ static dlab_centroid *sort(dlab_centroid *x, dlab_centroid *other, size_t n)
     return x;
 }
 
-/* Centroids and what waits, in order; returns how many there are. */
+/* Put the centroids and the buffered values into `merged`, in order. Returns their number. */
 static size_t merge_sorted(dlab_tdigest *t)
 {
     dlab_centroid *sorted = sort(t->waiting, t->merged, t->n_waiting);
-    if (sorted == t->merged) { /* make room for the result */
+    if (sorted == t->merged) { /* swap the arrays, so that `merged` is free for the result */
         t->merged = t->waiting;
         t->waiting = sorted;
     }
@@ -99,7 +100,7 @@ static void compress(dlab_sketch *s)
     const size_t n = merge_sorted(t);
     double total = 0, before = 0; /* before: weight in front of the current centroid */
     for (size_t i = 0; i < n; i++) total += t->merged[i].weight;
-    const double d = s->is->compression, spread = total > d ? dlab_log(total / d) : 0;
+    const double d = s->params->compression, spread = total > d ? dlab_log(total / d) : 0;
     const double step = dlab_exp((4 * spread + 24) / d);
     double limit = 0;
     dlab_centroid *c = t->centroids;

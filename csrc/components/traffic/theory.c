@@ -18,7 +18,7 @@
 static const double negligible = 1e-13; /* probability */
 enum { TERMS_MAX = 1000000 };
 
-/* How many of the requests go to slow servers, which come first in each round; and to all. */
+/* The number of requests that go to slow servers, which come first in each round. */
 static double slow_requests(const dlab_traffic *t)
 {
     const int64_t rounds = t->jobs / t->servers, rest = t->jobs % t->servers;
@@ -32,7 +32,8 @@ static double exceeds(const dlab_traffic *t, int64_t i, double x, const dlab_poo
     return 1 - dlab_distribution_cdf(&t->service, pool, x / factor);
 }
 
-/* Time that all requests together lose by freeze k, in seconds. waits: those that are due in it count. */
+/* Total delay in seconds that freeze k adds to all requests. With `waits`, this includes the requests that
+ * are due during the freeze. */
 static double lost_by_freeze(const dlab_traffic *t, const dlab_freezes *f, int64_t k, bool waits,
                              dlab_ctx *ctx)
 {
@@ -41,11 +42,11 @@ static double lost_by_freeze(const dlab_traffic *t, const dlab_freezes *f, int64
     double lost = 0;
     if (waits) {
         const int64_t until = dlab_traffic_from(t, end), n = until - from;
-        if (n > 0) /* equal distances: as many times the mean of the first and the last wait */
+        if (n > 0) /* the waits are evenly spaced, so their mean is that of the first and the last */
             lost = (double)n * 0.5e-9 *
                    (double)(2 * end - dlab_traffic_due(t, from) - dlab_traffic_due(t, until - 1));
     }
-    int64_t quiet = 0; /* requests in a row that were over before the freeze: a round of all servers */
+    int64_t quiet = 0; /* consecutive requests that surely end before the freeze */
     for (int64_t i = from - 1; i >= 0 && quiet < t->servers; i--) {
         const double hit = exceeds(t, i, (double)(begin - dlab_traffic_due(t, i)) * 1e-9, ctx->pool);
         quiet = hit < negligible ? quiet + 1 : 0;
@@ -61,7 +62,7 @@ double dlab_traffic_mean(const dlab_traffic *t, dlab_ctx *ctx)
     const double n = (double)t->jobs, slow = slow_requests(t),
                  work =
                      dlab_distribution_mean(&t->service, ctx->pool) * (n + slow * (t->slow_factor - 1)) / n;
-    if (t->load != DLAB_SEND_OPEN) return NAN; /* who is left out depends on every reply */
+    if (t->load != DLAB_SEND_OPEN) return NAN; /* which requests are omitted depends on every reply */
     if (f.length == 0) return work;
     /* A request that lasts from one freeze to the next is stopped by both; rare enough to be left out. */
     if (t->stalls > 1 && work * 100 > (double)(f.every - f.length) * 1e-9) return NAN;
@@ -71,7 +72,7 @@ double dlab_traffic_mean(const dlab_traffic *t, dlab_ctx *ctx)
     return work + lost / n;
 }
 
-/* `groups` times the value of rank k among n, of servers with these factors. */
+/* `times` equal groups of n requests; each group reports its value of this rank. */
 typedef struct group {
     double times, n, rank, slow; /* slow: share of slow requests in it */
 } group;
@@ -100,7 +101,8 @@ static double rank_below(const group *g, double fast, double slow)
     return fmin(sum, 1);
 }
 
-/* P(all <= x), or the mean number of those that are. */
+/* The integrand: the probability that the greatest of the groups' values exceeds x or, for an average, the
+ * expected number of values that exceed x. */
 static double above(double x, void *data)
 {
     const order *o = data;

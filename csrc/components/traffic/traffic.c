@@ -1,12 +1,14 @@
-/* See traffic.h. Freezes are passed by counting them, not one by one: time without freezes is a second
- * clock, on which work takes as long as it takes. */
+/* See traffic.h. The end of a request is computed on a second clock that stops during freezes, so the cost
+ * does not depend on how many freezes the request spans. */
 #include "components/traffic/traffic.h"
 
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/sort.h"
+
 enum { BLOCK = 1024, DIGIT = 11, PER_STEP = 20 }; /* requests drawn at a time; bits; requests in 1 us */
 
-static const int64_t longest = DLAB_TIME_MAX / 4; /* of a run, and of the work of a request: sums fit */
+static const int64_t longest = DLAB_TIME_MAX / 4; /* limit of a run and of a service time, so that sums fit */
 
 const dlab_field dlab_traffic_fields[] = {
     DLAB_FIELD(dlab_traffic, jobs, .dflt = 100000, .min = 1, .max = 1e8, .low = 1000, .high = 1e6,
@@ -85,7 +87,7 @@ int64_t dlab_freeze_work(const dlab_freezes *f, int64_t start, int64_t work)
     return done + (begun > passed ? begun : passed) * f->length;
 }
 
-/* One request of a client that is free again at *client: when it is sent; -1: never. */
+/* When a request is sent, if its client is busy until the time `client`; -1 if it is skipped. */
 static inline int64_t send_time(int32_t load, int64_t due, int64_t client)
 {
     if (load == DLAB_SEND_OPEN || client <= due) return due;
@@ -97,19 +99,19 @@ static inline int64_t clock_start(const dlab_traffic *t, int64_t due, int64_t se
     return t->measure == DLAB_MEASURE_INTENDED_START ? due : t->measure == DLAB_MEASURE_SEND ? sent : started;
 }
 
-/* Sort by place, digit by digit from the lowest. */
+#define DIGIT_OF(shift, record) ((record)->place >> *(shift) & ((1u << DIGIT) - 1))
+DLAB_DEFINE_COUNTING_SORT(sort_by_digit, dlab_traffic_record, const int *, DIGIT_OF);
+
+/* Radix sort by place; `last` is the largest place. */
 static int sort_records(dlab_measured *m, uint64_t last, dlab_ctx *ctx)
 {
     if (last == 0) return DLAB_OK;
-    dlab_record *from = m->records, *to = dlab_alloc(ctx, m->n_records, sizeof *to);
+    dlab_traffic_record *from = m->records, *to = dlab_alloc(ctx, m->n_records, sizeof *to);
     if (to == NULL) return ctx->err.code;
     for (int shift = 0; shift < 64 && last >> shift > 0; shift += DIGIT) {
-        size_t at[(1 << DIGIT) + 1] = { 0 };
-        const uint64_t mask = (1 << DIGIT) - 1;
-        for (size_t i = 0; i < m->n_records; i++) at[(from[i].place >> shift & mask) + 1]++;
-        for (size_t k = 1; k <= mask; k++) at[k] += at[k - 1];
-        for (size_t i = 0; i < m->n_records; i++) to[at[from[i].place >> shift & mask]++] = from[i];
-        dlab_record *const sorted = to;
+        uint32_t ends[1 << DIGIT];
+        sort_by_digit(&shift, from, to, m->n_records, ends, 1 << DIGIT);
+        dlab_traffic_record *const sorted = to;
         to = from;
         from = sorted;
         if (dlab_step(ctx, m->n_records / 500)) return ctx->err.code;
@@ -150,7 +152,7 @@ int dlab_traffic_run(const dlab_traffic *t, int64_t window, dlab_measured *out, 
             const uint64_t place = (uint64_t)(done / window) * (uint64_t)t->servers + (uint64_t)server;
             free_at[client] = done < 2 * longest ? done : 2 * longest;
             out->records[out->n_records++] =
-                (dlab_record){ done - clock_start(t, due, sent, started), place };
+                (dlab_traffic_record){ done - clock_start(t, due, sent, started), place };
             last = place > last ? place : last;
         }
         if (++client == t->clients) client = 0;

@@ -1,13 +1,14 @@
-/* Measured traffic: requests that are due on a fixed schedule, what their users wait, and what somebody who
- * measures them records.
+/* Measured traffic: requests that are due on a fixed schedule, the latency that their users see, and the
+ * latency that a load generator records.
  *
- * Servers answer in turn, each request in a time drawn for it: there is no queue. Some servers may be
- * slower, and all may freeze for a while: work in progress then stops, and new requests wait for the end of
- * the freeze.
+ * Requests go to the servers in round robin, and each takes a random service time: there is no queue. Some
+ * servers may be slower, and all may freeze for a while: work in progress then stops, and new requests wait
+ * for the end of the freeze.
  *
  * A load generator may hide that (coordinated omission; Tene, How NOT to Measure Latency, 2013). With
  * load=skipping a client that still waits for a reply leaves out the requests that are due meanwhile. With
- * load=paced it sends them late. Where the clock starts decides what of this can be seen. */
+ * load=paced it sends them late. How much of the delay is recorded depends on when the measurement starts
+ * (`measure`). */
 #ifndef DISTLAB_TRAFFIC_TRAFFIC_H
 #define DISTLAB_TRAFFIC_TRAFFIC_H
 #include <distlab/model.h>
@@ -40,14 +41,14 @@ int dlab_traffic_check(const dlab_traffic *t, dlab_error *err);
 
 /* One recorded latency. Its place is the number of the window in which the reply came, times the number of
  * servers, plus the number of the server. */
-typedef struct dlab_record {
+typedef struct dlab_traffic_record {
     int64_t latency; /* ns */
     uint64_t place;
-} dlab_record;
+} dlab_traffic_record;
 
 typedef struct dlab_measured {
-    int64_t *latency; /* ns that the user of each request waits, in the order in which they are due */
-    dlab_record *records;
+    int64_t *latency; /* ns, as the user of each request sees it; in the order of the schedule */
+    dlab_traffic_record *records;
     size_t n_records; /* sorted by place */
 } dlab_measured;
 
@@ -69,9 +70,10 @@ int64_t dlab_traffic_from(const dlab_traffic *t, int64_t time);
     X(DLAB_AGGREGATE_MERGE, "merge") X(DLAB_AGGREGATE_AVERAGE, "average") X(DLAB_AGGREGATE_MAX, "max")
 enum { DLAB_AGGREGATIONS(DLAB_CODE) };
 
-/* Closed forms (theory.c), NaN where none is known: the mean latency that is recorded, and the expected
- * q-quantile of the whole run, exact but for the choice of aggregation. In seconds. */
+/* The expected mean of the recorded latencies in seconds; NaN where no closed form is known. */
 double dlab_traffic_mean(const dlab_traffic *t, dlab_ctx *ctx);
+
+/* The expected q-quantile of the whole run in seconds, with an exact sketch and this aggregation; or NaN. */
 double dlab_traffic_quantile(const dlab_traffic *t, double q, int32_t aggregation, dlab_ctx *ctx);
 
 /* Freezes, evenly spaced: number k begins at first + k every, for k < count. */
@@ -81,7 +83,7 @@ typedef struct dlab_freezes {
 
 dlab_freezes dlab_freezes_of(const dlab_traffic *t);
 
-/* The freeze that began last until `now`: its number, or -1. */
+/* The number of the latest freeze that began at or before `now`; -1 if none did. */
 static inline int64_t dlab_freeze_before(const dlab_freezes *f, int64_t now)
 {
     if (f->length == 0 || now < f->first) return -1;
@@ -96,7 +98,7 @@ static inline int64_t dlab_freeze_end(const dlab_freezes *f, int64_t now)
     return k >= 0 && now < end ? end : now;
 }
 
-/* When work that begins at `start`, while the servers run, is done. */
+/* The time at which work ends, including freezes. `start` must not be in a freeze. */
 int64_t dlab_freeze_work(const dlab_freezes *f, int64_t start, int64_t work);
 
 #endif

@@ -134,7 +134,7 @@ static void few_buckets_cost_only_low_quantiles(void **state)
  * A quantile is read between the middles of two, so its rank is off by less than two steps. */
 static void check_ranks(dlab_sketch *s, const int64_t *sorted, int steps)
 {
-    const double d = s->is->compression, odds = exp(steps * (4 * log(N / d) + 24) / d);
+    const double d = s->params->compression, odds = exp(steps * (4 * log(N / d) + 24) / d);
     assert_true(dlab_sketch_quantile(s, 0) == (double)sorted[0]);
     assert_true(dlab_sketch_quantile(s, 1) == (double)sorted[N - 1]);
     for (int k = 1; k < QUANTILES - 1; k++) {
@@ -202,7 +202,8 @@ static void merging_loses_nothing(void **state)
     dlab_arena_free(&ctx.arena);
 }
 
-/* The example of the Prometheus documentation's kind: 4 values up to 10 ms, 4 up to 25 ms, 2 above 10 s. */
+/* An example like those in the documentation of Prometheus: 4 values up to 10 ms, 4 up to 25 ms, 2 above 10
+ * s. */
 static void buckets_are_read_as_prometheus_reads_them(void **state)
 {
     const int64_t ms = 1000000, x[] = { 6 * ms,  7 * ms,  8 * ms,  10 * ms,    11 * ms,

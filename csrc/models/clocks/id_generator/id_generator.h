@@ -88,13 +88,13 @@ typedef struct dlab_id_metrics {
 } dlab_id_metrics;
 extern const dlab_field dlab_id_metric_fields[];
 
-/* A textbook mistake of a Snowflake generator. */
-typedef struct dlab_id_mistakes {
+/* The planted bugs of a Snowflake generator. */
+typedef struct dlab_id_bugs {
     bool rollback_restarts, sequence_wraps;
-} dlab_id_mistakes;
+} dlab_id_bugs;
 
 /* Issue all ids, in the order of their times; NULL with the error set. */
-dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_mistakes mistakes, dlab_id_metrics *out,
+dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_bugs planted, dlab_id_metrics *out,
                                      dlab_ctx *ctx);
 
 /* Rank the ids; count duplicates and ids that sort before earlier ones. */
@@ -123,8 +123,8 @@ dlab_string dlab_id_text(const dlab_id_params *p, dlab_id id);
 
 enum { DLAB_ID_BLOCK = 256 }; /* values that go into a histogram at a time */
 
-/* The number of inserts after which a page that none of them hit has left the memory; infinite where all
- * have room. This is the characteristic time of an LRU cache (Che, Tung and Wang, IEEE JSAC 20(7), 2002). */
+/* The number of inserts after which a page that none of them hit has been evicted; infinite if all pages fit.
+ * This is the characteristic time of an LRU cache (Che, Tung and Wang, IEEE JSAC 20(7), 2002). */
 double dlab_id_inserts_in_memory(const dlab_id_params *p, double rows);
 
 /* A sort key with the place it came from. */
@@ -132,7 +132,7 @@ typedef struct dlab_id_key {
     uint64_t high, low, index;
 } dlab_id_key;
 
-/* Sort by high, low and index; `aside` has the same size. What is in order already costs one comparison. */
+/* Sort by high, low and index; `aside` is a spare array of the same size. Sorted keys take linear time. */
 int dlab_id_sort(dlab_id_key *keys, dlab_id_key *aside, size_t count, dlab_ctx *ctx);
 
 /* The keys of all ids, sorted; NULL with the error set. */

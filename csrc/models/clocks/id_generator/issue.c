@@ -16,19 +16,19 @@
 typedef struct generator {
     dlab_clock clock;
     uint64_t syncs;    /* synchronisations so far */
-    int64_t set_back;  /* when the clock is set back; INT64_MAX: no more */
+    int64_t set_back;  /* when the clock is set back; INT64_MAX if it never is, or already was */
     int64_t free;      /* when the last id was issued */
     int64_t last;      /* timestamp of the last id */
-    uint64_t sequence; /* of the last id, or numbers left of those fetched */
+    uint64_t sequence; /* sequence of the last id; for a database sequence, the cached numbers left */
     dlab_id id;        /* the last one, or the last number fetched */
     uint32_t index, worker;
     int64_t counted; /* the tick whose requests are counted in in_tick */
     uint64_t in_tick;
 } generator;
 
-typedef struct maker {
+typedef struct issuer {
     const dlab_id_params *p;
-    dlab_id_mistakes mistakes;
+    dlab_id_bugs planted;
     dlab_ctx *ctx;
     dlab_rng rng;
     int64_t tick, sync, rtt; /* ns; sync 0: never */
@@ -36,18 +36,16 @@ typedef struct maker {
     uint64_t limit;          /* ids of a worker in a tick */
     uint64_t fetched;        /* numbers of the sequence that were given to generators */
     uint64_t overflows;
-} maker;
+} issuer;
 
-/* --- Clocks --- */
-
-static void set_back(const maker *m, generator *g)
+static void set_back(const issuer *m, generator *g)
 {
     dlab_clock_jump(&g->clock, g->set_back, -(int64_t)(m->p->rollback * 1e9));
     g->set_back = INT64_MAX;
 }
 
 /* Of several synchronisations since the last reading only the last one matters. */
-static void synchronise(const maker *m, generator *g, int64_t now)
+static void synchronise(const issuer *m, generator *g, int64_t now)
 {
     g->syncs = (uint64_t)(now / m->sync);
     const int64_t at = (int64_t)g->syncs * m->sync;
@@ -57,16 +55,16 @@ static void synchronise(const maker *m, generator *g, int64_t now)
 }
 
 /* Unix time on the generator's clock, ns. */
-static inline int64_t read_clock(const maker *m, generator *g, int64_t now)
+static inline int64_t read_clock(const issuer *m, generator *g, int64_t now)
 {
     if (m->sync > 0 && now - (int64_t)g->syncs * m->sync >= m->sync) synchronise(m, g, now);
     if (g->set_back <= now) set_back(m, g);
     return START + dlab_clock_wall(&g->clock, now);
 }
 
-/* The earliest time from `now` on at which the clock reads `wanted`; what changes the clock meanwhile
- * counts. */
-static int64_t wait_for(const maker *m, generator *g, int64_t now, int64_t wanted)
+/* The earliest time from `now` on at which the clock reads `wanted`, allowing for synchronisations and a
+ * rollback meanwhile. */
+static int64_t wait_for(const issuer *m, generator *g, int64_t now, int64_t wanted)
 {
     for (int64_t reading; (reading = read_clock(m, g, now)) < wanted && !dlab_step(m->ctx, 1);) {
         int64_t next = dlab_clock_after(&g->clock, now, wanted - reading);
@@ -78,25 +76,25 @@ static int64_t wait_for(const maker *m, generator *g, int64_t now, int64_t wante
     return now;
 }
 
-/* --- Schemes --- */
-
-static int64_t milliseconds(const maker *m, generator *g, int64_t now)
+static int64_t milliseconds(const issuer *m, generator *g, int64_t now)
 {
     return read_clock(m, g, now) / MILLISECOND;
 }
 
-/* The timestamp and sequence of the next id; returns when it is issued. */
-static int64_t next_in_tick(const maker *m, generator *g, int64_t now)
+/* Advance a Snowflake generator to the timestamp and sequence of its next id. Returns the time at which that
+ * is issued. */
+static int64_t next_in_tick(const issuer *m, generator *g, int64_t now)
 {
     while (!m->ctx->err.code) {
         const int64_t tick = read_clock(m, g, now) / m->tick;
-        if (tick >= g->last && g->sequence + 1 < m->limit) { /* the usual cases, which take turns at random */
+        /* the two usual cases, without a branch between them */
+        if (tick >= g->last && g->sequence + 1 < m->limit) {
             g->sequence = (g->sequence + 1) * (tick == g->last);
             g->last = tick;
             break;
         }
         const bool back = tick < g->last;
-        if (tick > g->last || (back && m->mistakes.rollback_restarts)) {
+        if (tick > g->last || (back && m->planted.rollback_restarts)) {
             g->last = tick;
             g->sequence = 0;
             break;
@@ -106,8 +104,8 @@ static int64_t next_in_tick(const maker *m, generator *g, int64_t now)
             g->sequence++;
             break;
         }
-        if (m->p->when_exhausted == DLAB_ID_RUNS_AHEAD || (full && !back && m->mistakes.sequence_wraps)) {
-            g->last += !m->mistakes.sequence_wraps;
+        if (m->p->when_exhausted == DLAB_ID_RUNS_AHEAD || (full && !back && m->planted.sequence_wraps)) {
+            g->last += !m->planted.sequence_wraps;
             g->sequence = 0;
             break;
         }
@@ -116,7 +114,7 @@ static int64_t next_in_tick(const maker *m, generator *g, int64_t now)
     return now;
 }
 
-static int64_t snowflake(const maker *m, generator *g, int64_t now, dlab_id *id)
+static int64_t snowflake(const issuer *m, generator *g, int64_t now, dlab_id *id)
 {
     now = next_in_tick(m, g, now);
     const int64_t since = g->last - m->epoch;
@@ -125,12 +123,12 @@ static int64_t snowflake(const maker *m, generator *g, int64_t now, dlab_id *id)
     return now;
 }
 
-static dlab_id ulid(maker *m, generator *g, int64_t now)
+static dlab_id ulid(issuer *m, generator *g, int64_t now)
 {
     const int64_t time = milliseconds(m, g, now);
     if (m->p->scheme == DLAB_ID_ULID_MONOTONIC && time <= g->last) {
         g->id.low++;
-        g->id.high += g->id.low == 0; /* past the last random value: into the time */
+        g->id.high += g->id.low == 0; /* an overflow carries into the timestamp */
     } else {
         g->last = time;
         g->id.high = (uint64_t)time << 16 | dlab_rng_u64(&m->rng) >> 48;
@@ -145,7 +143,7 @@ static dlab_id uuid(uint64_t high, uint64_t low, uint64_t version)
     return (dlab_id){ (high & ~UINT64_C(0xf000)) | version << 12, low >> 2 | UINT64_C(1) << 63 };
 }
 
-static dlab_id uuid7(maker *m, generator *g, int64_t now)
+static dlab_id uuid7(issuer *m, generator *g, int64_t now)
 {
     const int64_t time = milliseconds(m, g, now);
     const uint64_t random = dlab_rng_u64(&m->rng), more = dlab_rng_u64(&m->rng);
@@ -160,7 +158,7 @@ static dlab_id uuid7(maker *m, generator *g, int64_t now)
 }
 
 /* 12 bits behind the milliseconds are their fraction. An id is at least one step above the last one. */
-static dlab_id uuid7_fraction(maker *m, generator *g, int64_t now)
+static dlab_id uuid7_fraction(issuer *m, generator *g, int64_t now)
 {
     const int64_t step = MILLISECOND / 4096 + 1, time = read_clock(m, g, now);
     g->last = time > g->last + step ? time : g->last + step;
@@ -168,8 +166,8 @@ static dlab_id uuid7_fraction(maker *m, generator *g, int64_t now)
     return uuid((uint64_t)(g->last / MILLISECOND) << 16 | fraction, dlab_rng_u64(&m->rng), 7);
 }
 
-/* The next number fetched, or one that has to be fetched first. */
-static int64_t number(maker *m, generator *g, int64_t now, dlab_id *id)
+/* The next number of a database sequence, from the cache or after a round trip. Returns when it is issued. */
+static int64_t number(issuer *m, generator *g, int64_t now, dlab_id *id)
 {
     if (g->sequence == 0) {
         g->sequence = (uint64_t)m->p->sequence_cache;
@@ -183,14 +181,14 @@ static int64_t number(maker *m, generator *g, int64_t now, dlab_id *id)
     return now > g->last ? now : g->last;
 }
 
-static dlab_id random_bits(maker *m)
+static dlab_id random_bits(issuer *m)
 {
     const int64_t bits = m->p->id_bits;
     const uint64_t high = dlab_rng_u64(&m->rng), low = dlab_rng_u64(&m->rng);
     return (dlab_id){ bits <= 64 ? 0 : high >> (128 - bits), bits >= 64 ? low : low >> (64 - bits) };
 }
 
-static int64_t make(maker *m, generator *g, int64_t now, dlab_id *id)
+static int64_t make(issuer *m, generator *g, int64_t now, dlab_id *id)
 {
     switch (m->p->scheme) {
     case DLAB_ID_SNOWFLAKE: return snowflake(m, g, now, id);
@@ -208,9 +206,7 @@ static int64_t make(maker *m, generator *g, int64_t now, dlab_id *id)
     }
 }
 
-/* --- A run --- */
-
-static generator *open_generators(const maker *m)
+static generator *open_generators(const issuer *m)
 {
     const dlab_id_params *p = m->p;
     const double duration = (double)p->ids / p->arrival_rate * 1e9;
@@ -229,8 +225,8 @@ static generator *open_generators(const maker *m)
     return all;
 }
 
-/* Does a generator get more requests in a tick than its sequence has numbers? */
-static void count_request(maker *m, generator *g, int64_t now)
+/* Count a request, and the tick as an overflow once it has more requests than the sequence has numbers. */
+static void count_request(issuer *m, generator *g, int64_t now)
 {
     const int64_t tick = now / m->tick;
     g->in_tick = g->in_tick * (tick == g->counted) + 1;
@@ -238,7 +234,7 @@ static void count_request(maker *m, generator *g, int64_t now)
     m->overflows += g->in_tick == m->limit + 1;
 }
 
-/* In the order of their times; ids of the same time stay in the order of their requests. */
+/* The ids sorted by time of issue. Ties stay in the order of their requests. */
 static dlab_issued *in_order(const dlab_issued *ids, size_t count, dlab_ctx *ctx)
 {
     dlab_id_key *keys = dlab_alloc(ctx, count, sizeof *keys), *aside = dlab_alloc(ctx, count, sizeof *aside);
@@ -250,18 +246,18 @@ static dlab_issued *in_order(const dlab_issued *ids, size_t count, dlab_ctx *ctx
     return sorted;
 }
 
-dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_mistakes mistakes, dlab_id_metrics *out,
+dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_bugs planted, dlab_id_metrics *out,
                                      dlab_ctx *ctx)
 {
     const size_t count = (size_t)p->ids;
     const bool synced = !isinf(p->clocks.sync_interval);
-    maker m = { .p = p,
-                .mistakes = mistakes,
-                .ctx = ctx,
-                .tick = (int64_t)rint(p->tick * 1e9),
-                .sync = synced ? (int64_t)(p->clocks.sync_interval * 1e9) : 0,
-                .rtt = (int64_t)(p->rtt * 1e9),
-                .limit = UINT64_C(1) << p->sequence_bits };
+    issuer m = { .p = p,
+                 .planted = planted,
+                 .ctx = ctx,
+                 .tick = (int64_t)rint(p->tick * 1e9),
+                 .sync = synced ? (int64_t)(p->clocks.sync_interval * 1e9) : 0,
+                 .rtt = (int64_t)(p->rtt * 1e9),
+                 .limit = UINT64_C(1) << p->sequence_bits };
     m.epoch = TWITTER * MILLISECOND / m.tick;
     dlab_issued *ids = dlab_alloc(ctx, count, sizeof *ids);
     generator *all = open_generators(&m);
@@ -298,15 +294,13 @@ dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_mistakes m
                          : NAN;
     out->delayed = (dlab_ratio){ (double)delayed, (double)count };
     out->throughput = (dlab_ratio){ (double)count, (double)latest / 1e9 };
-    if (p->scheme ==
-        DLAB_ID_SNOWFLAKE) { /* the last tick may have just begun, and clocks that are set back repeat some */
+    if (p->scheme == DLAB_ID_SNOWFLAKE) {
+        /* The last tick may have just begun, and clocks that are set back repeat some ticks. */
         const double ticks = (double)p->generators * (floor(time / (double)m.tick) + 1);
         out->tick_overflow = (dlab_ratio){ fmin((double)m.overflows, ticks), ticks };
     }
     return ordered ? ids : in_order(ids, count, ctx);
 }
-
-/* --- Parameters --- */
 
 int dlab_id_generator_check(const dlab_id_params *p, dlab_error *err)
 {

@@ -1,5 +1,5 @@
-/* Ids from many generators without a meeting: are they unique, do they sort by time, how long does one wait
- * for them, and what do they cost in the index of a table?
+/* Ids from many generators without coordination: are they unique, do they sort by time, how long does one
+ * wait for them, and what do they cost in the index of a table?
  *
  * The ids have the real layouts, and the output table `ids` shows them. Clocks drift, are off, are
  * synchronised and set back; generators share worker ids by mistake. All ids of a run are then inserted
@@ -63,7 +63,7 @@ static const dlab_table output_tables[] = {
     DLAB_ROWS(ids, "Every id of the run, in the order in which they were issued."), { .name = NULL }
 };
 
-static int tell_ids(const dlab_id_params *p, const dlab_issued *ids, const uint32_t *pages, dlab_ctx *ctx)
+static int emit_ids(const dlab_id_params *p, const dlab_issued *ids, const uint32_t *pages, dlab_ctx *ctx)
 {
     for (int64_t i = 0; i < p->ids; i++) {
         const ids_row row = { (double)ids[i].time / 1e9, ids[i].generator, dlab_id_text(p, ids[i].id),
@@ -77,17 +77,17 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     dlab_id_metrics *out = &((metrics *)metrics_)->ids;
-    const dlab_id_mistakes mistakes = { p->bug == BUG_ROLLBACK_RESTARTS_SEQUENCE,
-                                        p->bug == BUG_SEQUENCE_WRAPS_IN_TICK };
+    const dlab_id_bugs planted = { p->bug == BUG_ROLLBACK_RESTARTS_SEQUENCE,
+                                   p->bug == BUG_SEQUENCE_WRAPS_IN_TICK };
     const size_t count = (size_t)p->ids.ids;
     uint32_t *pages = NULL;
     if (dlab_wants(ctx, 0) && (pages = dlab_alloc(ctx, count, sizeof *pages)) == NULL) return ctx->err.code;
-    dlab_issued *ids = dlab_id_generator_issue(&p->ids, mistakes, out, ctx);
+    dlab_issued *ids = dlab_id_generator_issue(&p->ids, planted, out, ctx);
     if (ids == NULL || dlab_id_generator_order(ids, count, out, ctx) ||
         dlab_id_generator_insert(&p->ids, ids, out, pages, ctx))
         return ctx->err.code;
     dlab_id_generator_lifetime(&p->ids, out);
-    return pages != NULL ? tell_ids(&p->ids, ids, pages, ctx) : DLAB_OK;
+    return pages != NULL ? emit_ids(&p->ids, ids, pages, ctx) : DLAB_OK;
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

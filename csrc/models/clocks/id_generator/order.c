@@ -1,8 +1,8 @@
 /* Are the ids unique, and do they sort as they were issued? See id_generator.h. */
 #include "models/clocks/id_generator/id_generator.h"
 
-/* From the highest id down, `earliest` is the first one issued of those so far. An id that was issued after
- * it is out of order, and a reader has to look back that far. */
+/* Go from the highest id down; `earliest` is the first issued of those seen so far. An id that was issued
+ * after it is out of order, and a reader has to look back that far. */
 int dlab_id_generator_order(dlab_issued *ids, size_t count, dlab_id_metrics *out, dlab_ctx *ctx)
 {
     const dlab_id_key *keys = dlab_id_generator_sorted(ids, count, ctx);
@@ -15,8 +15,10 @@ int dlab_id_generator_order(dlab_issued *ids, size_t count, dlab_id_metrics *out
         late += earliest < keys[k].index;
         earliest = earliest < keys[k].index ? earliest : keys[k].index;
         backs[filled++] = id->time - ids[earliest].time;
-        if (filled == DLAB_ID_BLOCK || k == 0)
-            dlab_histogram_record_all(&out->lookback, backs, filled), filled = 0;
+        if (filled == DLAB_ID_BLOCK || k == 0) {
+            dlab_histogram_record_all(&out->lookback, backs, filled);
+            filled = 0;
+        }
         if (k == 0 || keys[k].low != keys[k - 1].low || keys[k].high != keys[k - 1].high) continue;
         out->duplicates++;
         if (id->time < first) first = id->time;

@@ -1,7 +1,7 @@
 /* The leaf pages of a B-tree into which the ids are inserted. See id_generator.h.
  *
- * All ids are known and ranked before the first insert, so a page is a range of ranks and finding the page
- * of an id is one look at a table. A split renames the smaller side of the range. No key is compared.
+ * All ids are known and ranked before the first insert, so a page is a range of ranks and finding the page of
+ * an id is one table lookup. A split renames the smaller side of the range. No key is compared.
  *
  * The table may have rows already. Ids that grow with time lie behind them and begin a new page. Ids that
  * are spread evenly fall between them: the pages they hit have a size from the steady state of random
@@ -9,7 +9,7 @@
  * they lie is drawn only when the page splits; until then nothing depends on it, so this loses nothing.
  *
  * A page is in memory if it was hit by one of the last inserts, as many as LRU keeps: see
- * dlab_id_inserts_in_memory. When an old page was hit last before the run is drawn at its first insert.
+ * dlab_id_inserts_in_memory. The time of an old page's last hit before the run is drawn at its first insert.
  *
  * The last page splits as in PostgreSQL (documentation of the index parameter fillfactor): the left page
  * keeps this share of the rows. All others are halved. */
@@ -37,17 +37,17 @@ typedef struct tree {
     uint32_t *page_of;   /* by rank */
     bool *inserted;      /* by rank */
     page *pages;
-    size_t count, capacity;      /* of the pages */
-    dlab_id_key *keys, *aside;   /* of one page */
-    double in_memory, rows_then; /* inserts that a page stays in memory, and for how many rows */
+    size_t count, capacity;    /* of the pages */
+    dlab_id_key *keys, *aside; /* of one page */
+    /* inserts for which a page stays in memory; the table size when that was computed */
+    double in_memory, rows_then;
     dlab_rng rng;
     dlab_ctx *ctx;
 } tree;
 
-/* --- The table before the run --- */
-
-/* Rows c of a page after many random inserts: a share proportional to 1 / ((c + 1) (c + 2)) of the pages
- * has c rows, from half a page to a full one. A page that a key hits is more likely to be a large one. */
+/* Draw the number of rows c of a page after many random inserts. Its probability is proportional to 1 / ((c +
+ * 1) (c + 2)), from half a page to a full one. With `hit`, the page is chosen by a key, which favours large
+ * pages. */
 static double draw_rows(tree *t, bool hit)
 {
     const double most = (double)t->p->page_fanout + 2, least = floor(most / 2), u = dlab_rng_unit(&t->rng);
@@ -56,7 +56,7 @@ static double draw_rows(tree *t, bool hit)
     return fmin(floor(above), most - 1) - 1;
 }
 
-/* The pages that the ids of the run fall on, in order. */
+/* Create the old pages that the ids of the run fall on, in order. */
 static void lay_pages(tree *t, uint32_t ids)
 {
     const double rows = (double)t->p->rows;
@@ -75,7 +75,10 @@ static void lay_pages(tree *t, uint32_t ids)
                 low = high;
                 high += size / rows;
             }
-            if (high >= 1) size = rint(size * (1 - low) / (high - low)), high = 1;
+            if (high >= 1) {
+                size = rint(size * (1 - low) / (high - low));
+                high = 1;
+            }
             t->pages[t->count++] = (page){ .first = rank, .old = (uint32_t)size, .low = low, .high = high };
         }
         t->pages[t->count - 1].end = rank + 1;
@@ -85,10 +88,8 @@ static void lay_pages(tree *t, uint32_t ids)
     t->pages[t->count - 1].is_last = t->pages[t->count - 1].high >= 1;
 }
 
-/* --- Splits --- */
-
-/* Old rows lie anywhere in the page's interval; where they do is drawn now. The right page begins with row
- * number `left` of all. Returns the first rank that falls on it, and divides the old rows. */
+/* Split a page that has old rows. Their keys are drawn here, uniformly in the page's interval. The first
+ * `left` rows stay. Returns the first rank of the right page, and divides the old rows between the pages. */
 static uint32_t cut_among_old(tree *t, page *p, page *right, uint32_t left)
 {
     const uint64_t new_row = UINT64_C(1) << 63;
@@ -159,8 +160,6 @@ static int split(tree *t, uint32_t number)
     return dlab_step(t->ctx, 1 + (renamed->end - renamed->first) / 256);
 }
 
-/* --- A run --- */
-
 static const double *places(const dlab_id_params *p, const dlab_issued *ids, dlab_ctx *ctx)
 {
     double *place = dlab_alloc(ctx, (size_t)p->ids, sizeof *place);
@@ -193,8 +192,8 @@ static int open_tree(tree *t, const dlab_issued *ids)
     return DLAB_OK;
 }
 
-/* Pages before the run: those of random inserts are ln 2 full, those of growing ids as their splits left
- * them. */
+/* The number of pages before the run. After random inserts they are ln 2 full; with growing ids, as full as
+ * their splits left them. */
 static double old_pages(const dlab_id_params *p)
 {
     const double kept =
@@ -226,7 +225,10 @@ int dlab_id_generator_insert(const dlab_id_params *p, const dlab_issued *ids, dl
     const size_t first = t.count;
     uint32_t flush = 0;
     for (int64_t i = 0, flush_at = 0; i < p->ids; i++) {
-        if (i == flush_at) flush++, flush_at += p->flush_inserts;
+        if (i == flush_at) {
+            flush++;
+            flush_at += p->flush_inserts;
+        }
         const uint32_t rank = ids[i].rank, number = t.page_of[rank];
         page *home = &t.pages[number];
         t.inserted[rank] = true;

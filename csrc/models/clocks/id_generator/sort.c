@@ -3,56 +3,32 @@
 #include <string.h>
 
 #include "models/clocks/id_generator/id_generator.h"
+#include "engine/containers/sort.h"
 
 enum { RUN = 8 };            /* keys that are sorted by insertion */
 enum { FIELDS_MAX = 4 };     /* of a digest */
 enum { BUCKETS_PER_ID = 2 }; /* at most */
 enum { POLL_IDS = 1 << 16 };
 
-static bool is_above(const dlab_id_key *a, const dlab_id_key *b)
+static inline bool precedes(const dlab_id_key *a, const dlab_id_key *b)
 {
     const dlab_u128 x = (dlab_u128)a->high << 64 | a->low, y = (dlab_u128)b->high << 64 | b->low;
-    return __builtin_expect(x == y, 0) ? a->index > b->index : x > y;
+    return __builtin_expect(x == y, 0) ? a->index < b->index : x < y;
 }
 
-static void insert_all(dlab_id_key *keys, size_t count)
-{
-    for (size_t i = 1; i < count; i++) {
-        if (!is_above(&keys[i - 1], &keys[i])) continue;
-        const dlab_id_key key = keys[i];
-        size_t at = i;
-        do keys[at] = keys[at - 1];
-        while (--at > 0 && is_above(&keys[at - 1], &key));
-        keys[at] = key;
-    }
-}
+DLAB_DEFINE_SORT(key_sort, dlab_id_key, precedes);
 
-/* Two sorted neighbours become one: the left one steps aside, as far as it overlaps the right one, and both
- * are merged from the front. */
-static void merge(dlab_id_key *keys, size_t left, size_t count, dlab_id_key *aside)
-{
-    size_t overlap = 1;
-    while (overlap < left && is_above(&keys[left - overlap - 1], &keys[left])) overlap *= 2;
-    size_t a = 0, b = left, to = left - overlap; /* left is a power of two */
-    memcpy(aside, keys + to, overlap * sizeof *keys);
-    while (a < overlap && b < count) {
-        const bool right = is_above(&aside[a], &keys[b]);
-        keys[to++] = *(right ? &keys[b] : &aside[a]);
-        a += !right;
-        b += right;
-    }
-    memcpy(keys + to, aside + a, (overlap - a) * sizeof *keys);
-}
-
+/* Bottom up, so that each merge charges its steps. */
 int dlab_id_sort(dlab_id_key *keys, dlab_id_key *aside, size_t count, dlab_ctx *ctx)
 {
     for (size_t from = 0; from < count; from += RUN)
-        insert_all(keys + from, count - from < RUN ? count - from : RUN);
+        key_sort_insert(keys + from, count - from < RUN ? count - from : RUN);
     for (size_t width = RUN; width < count; width *= 2)
         for (size_t from = 0; from + width < count; from += 2 * width) {
             const size_t end = from + 2 * width < count ? 2 * width : count - from;
             if (dlab_step(ctx, end / 64)) return ctx->err.code;
-            if (is_above(&keys[from + width - 1], &keys[from + width])) merge(keys + from, width, end, aside);
+            if (precedes(&keys[from + width], &keys[from + width - 1]))
+                key_sort_merge(keys + from, width, end, aside);
         }
     return DLAB_OK;
 }
@@ -71,17 +47,18 @@ static int varying_fields(const dlab_issued *ids, size_t count, field fields[FIE
         varies[0] |= ids[i].id.high ^ ids[0].id.high;
         varies[1] |= ids[i].id.low ^ ids[0].id.low;
     }
-    int found = 0, capacity = 63;
+    int found = 0, bits_left = 63;
     for (int half = 0; half < 2; half++)
-        for (int bit = 64; bit > 0 && capacity > 0 && found < FIELDS_MAX; bit--) {
+        for (int bit = 64; bit > 0 && bits_left > 0 && found < FIELDS_MAX; bit--) {
             const int top = bit;
-            for (; bit > 0 && capacity > 0 && (varies[half] >> (bit - 1) & 1); bit--) capacity--;
+            for (; bit > 0 && bits_left > 0 && (varies[half] >> (bit - 1) & 1); bit--) bits_left--;
             if (bit < top) fields[found++] = (field){ half == 1, bit, top - bit };
         }
     return found;
 }
 
-/* These bits side by side are a digest: a number that never falls as the id grows. Append one field. */
+/* Append one field to the digests. A digest is the varying bits of an id side by side, so it never falls as
+ * the id grows. */
 static void append_field(uint64_t *digests, const dlab_issued *ids, size_t count, field f)
 {
     const uint64_t mask = (UINT64_C(1) << f.width) - 1;
@@ -89,7 +66,8 @@ static void append_field(uint64_t *digests, const dlab_issued *ids, size_t count
         digests[i] = digests[i] << f.width | ((f.low ? ids[i].id.low : ids[i].id.high) >> f.shift & mask);
 }
 
-/* The passes of the counting sort cost no steps, but with millions of ids they must let a run be stopped. */
+/* The passes of the counting sort cost no steps, but with millions of ids they must let a run be stopped.
+ * That is why they do not use DLAB_DEFINE_COUNTING_SORT. */
 static bool is_stopped(dlab_ctx *ctx, size_t i) { return (i + 1) % POLL_IDS == 0 && dlab_step_slow(ctx); }
 
 const dlab_id_key *dlab_id_generator_sorted(const dlab_issued *ids, size_t count, dlab_ctx *ctx)

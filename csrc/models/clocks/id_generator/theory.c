@@ -7,6 +7,7 @@
 #include <distlab/real.h>
 
 #include "models/clocks/id_generator/id_generator.h"
+#include "engine/containers/bisect.h"
 
 static bool has_perfect_clocks(const dlab_id_params *p)
 {
@@ -19,7 +20,7 @@ static bool is_monotonic(const dlab_id_params *p)
            p->scheme == DLAB_ID_UUID7_FRACTION;
 }
 
-/* Requests in a tick: of one generator, where ids without a sequence have ticks of 1 ms. */
+/* Mean requests of one generator in a tick. Schemes other than Snowflake have ticks of 1 ms. */
 static double mean_in_tick(const dlab_id_params *p)
 {
     const double tick = p->scheme == DLAB_ID_SNOWFLAKE ? p->tick : 1e-3;
@@ -47,9 +48,9 @@ static double random_duplicates(double n, double values)
     return n * (n - 1) / (2 * values) * (1 - (n - 2) / (3 * values));
 }
 
-/* Generators with the same worker id repeat each other's sequences: of their requests in a tick, as many
- * ids are different as the busiest has requests. The number of generators that share one of `workers`
- * worker ids is binomial. */
+/* Expected duplicates if generators share worker ids. Those with the same worker id repeat each other's
+ * sequences, so a tick has only as many distinct ids as the busiest of them has requests. The number of
+ * generators for each worker id is binomial. */
 static double shared_duplicates(const dlab_id_params *p)
 {
     const double g = (double)p->generators, mean = mean_in_tick(p),
@@ -88,7 +89,7 @@ static double none_before(double a, void *unused)
 static double inversions(const dlab_id_params *p)
 {
     const double n = (double)p->ids, g = (double)p->generators, all = mean_in_tick(p) * g;
-    if (dlab_id_is_spread(p)) { /* all orders are equally likely; n - H(n) are no record */
+    if (dlab_id_is_spread(p)) { /* in a random order, H(n) of n ids exceed all earlier ones */
         double records = 0;
         if (random_duplicates(n, values_of(p)) > 1e-6) return NAN;
         for (double k = fmin(n, 1e6); k >= 1; k--) records += 1 / k;
@@ -116,8 +117,8 @@ static double duplicates(const dlab_id_params *p)
     return has_perfect_clocks(p) && fits(p) ? shared_duplicates(p) : NAN;
 }
 
-/* A generator without a number fetches some, and requests that come meanwhile wait for the same answer: the
- * k-th of them for what is left of the round trip after k gaps. */
+/* Mean wait for an id. A generator whose cache is empty fetches numbers, and requests that arrive meanwhile
+ * wait for the same reply: the k-th waits for what is left of the round trip after k gaps. */
 static double latency(const dlab_id_params *p)
 {
     const double rate = p->arrival_rate / (double)p->generators, trip = rate * p->rtt;
@@ -130,9 +131,9 @@ static double latency(const dlab_id_params *p)
     return sum / rate / (double)p->sequence_cache;
 }
 
-/* Pages of random inserts in the steady state that pages.c describes: how many there are, how many of
- * them so many inserts hit, and the share of later inserts that fall on another one. All inserts miss a page
- * with c of all rows with probability (1 - c / rows)^inserts. */
+/* Pages in the steady state of random inserts (see pages.c): their number, how many of them the inserts hit,
+ * and the share of later inserts that fall on a page that was not hit. A page with c rows is missed with
+ * probability (1 - c / rows)^inserts. */
 typedef struct spread {
     double pages, hit, missed;
 } spread;
@@ -159,16 +160,15 @@ double dlab_id_inserts_in_memory(const dlab_id_params *p, double rows)
     if (!dlab_id_is_spread(p)) return capacity * (double)dlab_id_rows_left(p, true);
     if (rows < 1 || spread_over(p, rows, 0).pages <= capacity) return INFINITY;
     double low = 0, high = capacity;
-    while (spread_over(p, rows, high).hit < capacity) low = high, high *= 2;
-    for (int i = 0; i < 40; i++) {
-        const double middle = (low + high) / 2;
-        if (spread_over(p, rows, middle).hit < capacity) low = middle;
-        else high = middle;
+    while (spread_over(p, rows, high).hit < capacity) {
+        low = high;
+        high *= 2;
     }
+    DLAB_BISECT(inserts, low, high, 40, !(spread_over(p, rows, inserts).hit < capacity));
     return high;
 }
 
-/* Pages that random inserts change and read, for each 1000; every split changes one more. */
+/* Pages dirtied and read per 1000 random inserts. Every split dirties one more. */
 static void spread_pages(const dlab_id_params *p, double *dirtied, double *read)
 {
     const double rows = (double)p->rows, inserts = (double)p->flush_inserts;
@@ -213,7 +213,9 @@ void dlab_id_generator_lifetime(const dlab_id_params *p, dlab_id_metrics *out)
     if (!dlab_id_is_spread(p)) return;
     out->lifetime_collision = dlab_birthday((double)p->lifetime_ids, values);
     double high = ceil(0.5 + sqrt(0.25 + 2 * values * even)), low = 1;
-    if (high < 0x1p50) { /* whole numbers: search for the exact one, which is at most this */
+    /* Search for the exact whole number, which is at most `high`. At large numbers the result depends on the
+     * midpoints, which differ from those of DLAB_FIRST_WHERE. */
+    if (high < 0x1p50) {
         high = fmin(high, values + 1);
         while (high - low > 1) {
             const double middle = floor(low + (high - low) / 2);

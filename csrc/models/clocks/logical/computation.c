@@ -1,4 +1,4 @@
-/* See computation.h. Messages that have arrived wait in a line for each process; a message is known by the
+/* See computation.h. Messages that have arrived wait in a queue for each process; a message is known by the
  * event that sent it. */
 #include "models/clocks/logical/computation.h"
 
@@ -20,7 +20,7 @@ const char *const dlab_computation_coins[] = {
 const dlab_field dlab_computation_fields[] = {
     PARAM(processes, .dflt = 4, .min = 1, .max = DLAB_PROCESSES_MAX, .low = 2, .high = 32, .log_scale = true,
           .group = "Computation", .doc = "Number of processes."),
-    PARAM(events, .dflt = 200, .min = 1, .max = DLAB_HAPPENINGS_MAX, .low = 50, .high = 2000,
+    PARAM(events, .dflt = 200, .min = 1, .max = DLAB_LOGICAL_EVENTS_MAX, .low = 50, .high = 2000,
           .log_scale = true, .doc = "Number of events, at all processes together."),
     PARAM(send_fraction, DLAB_SHARE, .dflt = 0.3,
           .doc = "Share of steps that send a message, among those that do not receive one."),
@@ -53,10 +53,18 @@ enum { WHEN, WHO, WHAT, WHOM, TRAVEL, STREAMS };
 
 enum { STEP, ARRIVAL };
 
+/* An ARRIVAL carries its message, which is the number of the event that sent it. */
+static inline dlab_event arrival_event(int64_t time, uint32_t to, uint32_t message)
+{
+    return (dlab_event){ .time = time, .kind = ARRIVAL, .node = to, .a = message };
+}
+
+static inline uint32_t event_message(const dlab_event *e) { return (uint32_t)e->a; }
+
 typedef struct computation_process {
     dlab_clock clock;
-    int64_t lowest, highest;                  /* offset of its clock from true time */
-    uint32_t latest, first, last, mail_count; /* its latest event; the messages that wait for it */
+    int64_t lowest, highest;               /* offset of its clock from true time */
+    uint32_t latest, first, last, pending; /* its latest event; the messages that wait for it */
 } computation_process;
 
 typedef struct machine {
@@ -96,9 +104,9 @@ static void note_offset(computation_process *p, int64_t now)
 }
 
 /* The timestamps of a new event. `from` is the sending of the message that it receives, or NULL. */
-static void stamp(const dlab_computation *c, dlab_happening *e, const dlab_happening *from)
+static void stamp(const dlab_computation *c, dlab_logical_event *e, const dlab_logical_event *from)
 {
-    const dlab_happening *before = e->earlier != DLAB_NO_HAPPENING ? &c->events[e->earlier] : NULL;
+    const dlab_logical_event *before = e->earlier != DLAB_LOGICAL_NO_EVENT ? &c->events[e->earlier] : NULL;
     const uint32_t one = from == NULL || !c->no_increment_on_receive;
     e->lamport = before != NULL ? before->lamport : 0;
     if (from != NULL && from->lamport > e->lamport) e->lamport = from->lamport;
@@ -113,20 +121,20 @@ static void stamp(const dlab_computation *c, dlab_happening *e, const dlab_happe
     if (own || sent) e->hlc_counter += one;
 }
 
-static void happen(machine *m, uint32_t at, uint32_t kind, uint32_t peer, uint32_t cause)
+static void add_event(machine *m, uint32_t at, uint32_t kind, uint32_t peer, uint32_t cause)
 {
     dlab_computation *c = m->c;
     computation_process *p = &m->processes[at];
     const int64_t now = m->scheduler.now;
-    dlab_happening *e = &c->events[c->count];
-    *e = (dlab_happening){ .time = now,
-                           .wall = ticks(c, dlab_clock_wall(&p->clock, now)),
-                           .process = at,
-                           .peer = peer,
-                           .kind = kind,
-                           .earlier = p->latest,
-                           .cause = cause };
-    stamp(c, e, cause != DLAB_NO_HAPPENING ? &c->events[cause] : NULL);
+    dlab_logical_event *e = &c->events[c->count];
+    *e = (dlab_logical_event){ .time = now,
+                               .wall = ticks(c, dlab_clock_wall(&p->clock, now)),
+                               .process = at,
+                               .peer = peer,
+                               .kind = kind,
+                               .earlier = p->latest,
+                               .cause = cause };
+    stamp(c, e, cause != DLAB_LOGICAL_NO_EVENT ? &c->events[cause] : NULL);
     p->latest = c->count++;
     if (!m->jumped && c->count >= (uint32_t)c->p->events / 4) {
         m->jumped = true;
@@ -140,28 +148,28 @@ static void happen(machine *m, uint32_t at, uint32_t kind, uint32_t peer, uint32
 static bool receive(machine *m, uint32_t at, uint32_t message)
 {
     dlab_computation *c = m->c;
-    const dlab_happening *from = &c->events[message];
+    const dlab_logical_event *from = &c->events[message];
     const int64_t now = m->scheduler.now, wall = ticks(c, dlab_clock_wall(&m->processes[at].clock, now));
     if ((double)(from->hlc - wall) * (double)c->tick_ns > c->p->max_offset * 1e9) {
         c->refusals[c->refusal_count++] = (dlab_refusal){ now, message, c->count };
         return false;
     }
-    happen(m, at, DLAB_HAPPENING_RECEIVE, from->process, message);
+    add_event(m, at, DLAB_LOGICAL_RECEIVE, from->process, message);
     return true;
 }
 
 /* Take the k-th message that waits for a process. */
 static uint32_t take(machine *m, computation_process *p, uint32_t k)
 {
-    uint32_t before = DLAB_NO_HAPPENING, message = p->first;
+    uint32_t before = DLAB_LOGICAL_NO_EVENT, message = p->first;
     for (; k > 0; k--) {
         before = message;
         message = m->next[message];
     }
-    if (before == DLAB_NO_HAPPENING) p->first = m->next[message];
+    if (before == DLAB_LOGICAL_NO_EVENT) p->first = m->next[message];
     else m->next[before] = m->next[message];
     if (p->last == message) p->last = before;
-    p->mail_count--;
+    p->pending--;
     return message;
 }
 
@@ -172,10 +180,8 @@ static int send_message(machine *m, uint32_t from)
     const uint32_t along = 1 + dlab_pick(m->ctx, &m->rng[WHOM], DLAB_COIN_RECEIVER, m->steps, peers);
     const uint32_t to = (from + along) % m->c->processes, message = m->c->count;
     const int64_t travels = dlab_sample_ns_inline(&m->delay, &m->rng[TRAVEL]), now = m->scheduler.now;
-    happen(m, from, DLAB_HAPPENING_SEND, to, DLAB_NO_HAPPENING);
-    const dlab_event arrival = {
-        .time = dlab_later(travels, now), .kind = ARRIVAL, .node = to, .a = message
-    };
+    add_event(m, from, DLAB_LOGICAL_SEND, to, DLAB_LOGICAL_NO_EVENT);
+    const dlab_event arrival = arrival_event(dlab_later(travels, now), to, message);
     return dlab_schedule(&m->scheduler, &arrival, 0).word == 0 ? m->ctx->err.code : DLAB_OK;
 }
 
@@ -188,19 +194,19 @@ static int step(machine *m)
     const uint32_t at = dlab_pick(m->ctx, &m->rng[WHO], DLAB_COIN_PROCESS, m->steps, c->processes);
     computation_process *p = &m->processes[at];
     const bool any = c->p->receive == DLAB_RECEIVE_ANY_TIME;
-    while (p->mail_count > 0) {
+    while (p->pending > 0) {
         if (any && dlab_coin(chooser, &m->rng[WHAT],
-                             dlab_coin_name(DLAB_COIN_LEAVES_MAIL, about | (p->mail_count & 0x3fff)), 0.5))
+                             dlab_coin_name(DLAB_COIN_DEFERS_RECEIVE, about | (p->pending & 0x3fff)), 0.5))
             break;
-        const uint32_t k = any ? dlab_pick(m->ctx, &m->rng[WHAT], DLAB_COIN_LATER_MAIL, m->steps,
-                                           p->mail_count < 1 << 14 ? p->mail_count : 1 << 14)
+        const uint32_t k = any ? dlab_pick(m->ctx, &m->rng[WHAT], DLAB_COIN_LATER_MESSAGE, m->steps,
+                                           p->pending < 1 << 14 ? p->pending : 1 << 14)
                                : 0;
         if (receive(m, at, take(m, p, k))) return DLAB_OK;
     }
     if (c->processes > 1 &&
         dlab_coin(chooser, &m->rng[WHAT], dlab_coin_name(DLAB_COIN_SENDS, about), c->p->send_fraction))
         return send_message(m, at);
-    happen(m, at, DLAB_HAPPENING_LOCAL, DLAB_NO_HAPPENING, DLAB_NO_HAPPENING);
+    add_event(m, at, DLAB_LOGICAL_LOCAL, DLAB_LOGICAL_NO_EVENT, DLAB_LOGICAL_NO_EVENT);
     return DLAB_OK;
 }
 
@@ -211,8 +217,8 @@ static void arrive(machine *m, uint32_t at, uint32_t message)
         (void)receive(m, at, message);
         return;
     }
-    m->next[message] = DLAB_NO_HAPPENING;
-    if (p->mail_count++ == 0) p->first = message;
+    m->next[message] = DLAB_LOGICAL_NO_EVENT;
+    if (p->pending++ == 0) p->first = message;
     else m->next[p->last] = message;
     p->last = message;
 }
@@ -231,7 +237,7 @@ static int computation_run(machine *m)
     if (plan_step(m)) return m->ctx->err.code;
     while (m->c->count < (uint32_t)m->c->p->events && dlab_next(&m->scheduler, INT64_MAX, &event)) {
         if (dlab_step(m->ctx, 1)) return m->ctx->err.code;
-        if (event.kind == ARRIVAL) arrive(m, event.node, (uint32_t)event.a);
+        if (event.kind == ARRIVAL) arrive(m, event.node, event_message(&event));
         else if (step(m) || plan_step(m)) return m->ctx->err.code;
     }
     return m->ctx->err.code;
@@ -259,14 +265,17 @@ static int open(machine *m)
     dlab_stream(ctx, &m->rng[TRAVEL], dlab_purpose_of("clocks.causality.travel"), 0);
     for (uint32_t k = 0; k < c->processes; k++) {
         computation_process *p = &m->processes[k];
-        *p = (computation_process){ .latest = DLAB_NO_HAPPENING, .lowest = INT64_MAX, .highest = INT64_MIN };
+        *p = (computation_process){ .latest = DLAB_LOGICAL_NO_EVENT,
+                                    .lowest = INT64_MAX,
+                                    .highest = INT64_MIN };
         dlab_clock_open(&p->clock, &clocks, ctx, k);
         note_offset(p, 0);
     }
     return DLAB_OK;
 }
 
-/* Offsets change evenly between the start, the jump and the end, so these three tell the extremes. */
+/* The largest difference between any two clock offsets. Offsets change linearly between the start, the jump
+ * and the end, so the extremes are at these times. */
 static int64_t difference(const machine *m)
 {
     int64_t lowest = INT64_MAX, highest = INT64_MIN;

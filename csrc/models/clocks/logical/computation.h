@@ -8,16 +8,16 @@
 #define DISTLAB_CLOCKS_LOGICAL_COMPUTATION_H
 #include <distlab/clock.h>
 
-enum { DLAB_HAPPENINGS_MAX = 20000, DLAB_PROCESSES_MAX = 10000 };
-#define DLAB_NO_HAPPENING UINT32_MAX
+enum { DLAB_LOGICAL_EVENTS_MAX = 20000, DLAB_PROCESSES_MAX = 10000 };
+#define DLAB_LOGICAL_NO_EVENT UINT32_MAX
 
-#define DLAB_HAPPENING_KINDS(X)          \
-    X(DLAB_HAPPENING_LOCAL, "local")     \
-    X(DLAB_HAPPENING_SEND, "send")       \
-    X(DLAB_HAPPENING_RECEIVE, "receive") \
-    X(DLAB_HAPPENING_GET, "get")         \
-    X(DLAB_HAPPENING_PUT, "put")
-enum { DLAB_HAPPENING_KINDS(DLAB_CODE) };
+#define DLAB_LOGICAL_KINDS(X)          \
+    X(DLAB_LOGICAL_LOCAL, "local")     \
+    X(DLAB_LOGICAL_SEND, "send")       \
+    X(DLAB_LOGICAL_RECEIVE, "receive") \
+    X(DLAB_LOGICAL_GET, "get")         \
+    X(DLAB_LOGICAL_PUT, "put")
+enum { DLAB_LOGICAL_KINDS(DLAB_CODE) };
 
 #define DLAB_RECEIVE_RULES(X)             \
     X(DLAB_RECEIVE_FIRST, "first")        \
@@ -28,8 +28,8 @@ enum { DLAB_RECEIVE_RULES(DLAB_CODE) };
 /* What the coins decide. */
 enum {
     DLAB_COIN_PROCESS = DLAB_COIN_OWN,
-    DLAB_COIN_LEAVES_MAIL,
-    DLAB_COIN_LATER_MAIL,
+    DLAB_COIN_DEFERS_RECEIVE,
+    DLAB_COIN_LATER_MESSAGE,
     DLAB_COIN_SENDS,
     DLAB_COIN_RECEIVER,
     DLAB_COIN_CLIENT
@@ -50,16 +50,16 @@ extern const dlab_field dlab_computation_fields[];
 
 /* An event. `earlier` is the event before it at its process, `cause` the sending of a received message: these
  * two are all that can have influenced it directly. */
-typedef struct dlab_happening {
+typedef struct dlab_logical_event {
     int64_t time; /* ns of true time */
     int64_t wall; /* its process's clock, in ticks */
     int64_t hlc;  /* physical part of the hybrid clock, in ticks */
     uint32_t hlc_counter, lamport;
     uint32_t process, peer; /* peer: other end of a message */
     uint32_t kind, earlier, cause;
-} dlab_happening;
+} dlab_logical_event;
 
-/* A message that its receiver refused: it was sent by event `cause`, and `position` events came before. */
+/* A message that its receiver refused. It was sent by event `cause`, and refused after `position` events. */
 typedef struct dlab_refusal {
     int64_t time;
     uint32_t cause, position;
@@ -69,7 +69,7 @@ typedef struct dlab_computation {
     const dlab_computation_params *p;
     bool no_increment_on_receive; /* planted bug */
     uint32_t processes, count;
-    dlab_happening *events;
+    dlab_logical_event *events;
     dlab_refusal *refusals;
     uint32_t refusal_count;
     int64_t tick_ns;
@@ -79,11 +79,11 @@ typedef struct dlab_computation {
 /* Run the computation until it has p->events events. */
 int dlab_computation_run(dlab_computation *c, dlab_ctx *ctx);
 
-/* One of n alternatives (n >= 1), all equally likely, by coins; about: what this choice is called, below
- * 2^33. */
+/* Choose one of n >= 1 equally likely alternatives by a series of coins. `about`, below 2^33, identifies the
+ * choice. */
 uint32_t dlab_pick(dlab_ctx *ctx, dlab_rng *rng, unsigned decides, uint64_t about, uint32_t n);
 
-/* Is no entry of vector a above that of b? */
+/* Whether every entry of vector a is at most that of b. */
 static inline bool dlab_vector_is_below(const uint32_t *a, const uint32_t *b, uint32_t width)
 {
     uint32_t above = 0;
@@ -92,7 +92,7 @@ static inline bool dlab_vector_is_below(const uint32_t *a, const uint32_t *b, ui
 }
 
 /* How far the hybrid clock is ahead of its process's clock, ns. */
-static inline int64_t dlab_hlc_lead(const dlab_computation *c, const dlab_happening *e)
+static inline int64_t dlab_hlc_lead(const dlab_computation *c, const dlab_logical_event *e)
 {
     return (e->hlc - e->wall) * c->tick_ns;
 }

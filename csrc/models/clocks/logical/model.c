@@ -7,7 +7,7 @@
  * Assumptions: processes do not fail and messages are not lost, except those that a hybrid clock refuses; a
  * process handles an event in no time; clients carry no clocks, and each always uses the same process.
  *
- * The computation is in computation.c, the judgement in order.c, the versions in versions.c. */
+ * The computation is in computation.c, the comparison of orders in order.c, the versions in versions.c. */
 #include <math.h>
 #include <stdio.h>
 
@@ -120,7 +120,7 @@ typedef struct events_row {
 static const dlab_field events_columns[] = {
     DLAB_FIELD(events_row, time, .unit = "s", .display = "ms", .max = INFINITY, .doc = "When (true time)."),
     DLAB_FIELD(events_row, process, .max = INFINITY, .doc = "Where."),
-    DLAB_FIELD(events_row, kind, .choices = DLAB_NAMES(DLAB_HAPPENING_KINDS), .doc = "What happened."),
+    DLAB_FIELD(events_row, kind, .choices = DLAB_NAMES(DLAB_LOGICAL_KINDS), .doc = "What happened."),
     DLAB_FIELD(events_row, lamport, .max = INFINITY, .doc = "Lamport timestamp."),
     DLAB_FIELD(events_row, wall, .unit = "s", .display = "ms", .min = -INFINITY, .max = INFINITY,
                .doc = "Reading of the process's wall clock."),
@@ -168,19 +168,24 @@ static const dlab_table output_tables[] = {
     X(NOTE_GET, "get", "Lamport time", "versions") \
     X(NOTE_PUT, "put", "Lamport time", "versions")
 enum { NOTES(DLAB_CODE) };
+
+/* The arguments of trace records, as MESSAGES and NOTES label them. */
+static inline void set_lamport_time(dlab_record *r, uint32_t time) { r->a = time; }
+static inline void set_versions(dlab_record *r, uint32_t versions) { r->b = versions; }
+static inline void set_drop_reason(dlab_record *r, uint32_t reason) { r->a = reason; }
 static const char *const roles[] = { "process", NULL };
 static const dlab_trace_schema schema = { .messages = DLAB_LABELS(MESSAGES),
                                           .notes = DLAB_LABELS(NOTES),
                                           .roles = roles,
                                           .coins = dlab_computation_coins };
 
-typedef struct judged {
+typedef struct analysis {
     const params *p;
     dlab_computation computation;
     dlab_truth truth;
     dlab_vectors vectors;
     uint32_t *siblings;
-} judged;
+} analysis;
 
 static int emit_record(dlab_ctx *ctx, const dlab_record *record)
 {
@@ -189,37 +194,38 @@ static int emit_record(dlab_ctx *ctx, const dlab_record *record)
     return dlab_emit(ctx, TRACE_TABLE, &row);
 }
 
-static int emit_event(const judged *j, uint32_t k, dlab_ctx *ctx)
+static int emit_event(const analysis *j, uint32_t k, dlab_ctx *ctx)
 {
-    const dlab_happening *e = &j->computation.events[k];
-    dlab_record r = { .time = e->time, .node = (uint16_t)e->process, .peer = DLAB_NO_NODE, .a = e->lamport };
-    if (e->kind == DLAB_HAPPENING_SEND || e->kind == DLAB_HAPPENING_RECEIVE) {
-        r.type = e->kind == DLAB_HAPPENING_SEND ? DLAB_TRACE_SEND : DLAB_TRACE_DELIVER;
+    const dlab_logical_event *e = &j->computation.events[k];
+    dlab_record r = { .time = e->time, .node = (uint16_t)e->process, .peer = DLAB_NO_NODE };
+    set_lamport_time(&r, e->lamport);
+    if (e->kind == DLAB_LOGICAL_SEND || e->kind == DLAB_LOGICAL_RECEIVE) {
+        r.type = e->kind == DLAB_LOGICAL_SEND ? DLAB_TRACE_SEND : DLAB_TRACE_DELIVER;
         r.peer = (uint16_t)e->peer;
-        r.id = 1 + (e->kind == DLAB_HAPPENING_SEND ? k : e->cause);
+        r.id = 1 + (e->kind == DLAB_LOGICAL_SEND ? k : e->cause);
     } else {
         r.type = DLAB_TRACE_NOTE;
-        r.label = e->kind == DLAB_HAPPENING_GET   ? NOTE_GET
-                  : e->kind == DLAB_HAPPENING_PUT ? NOTE_PUT
-                                                  : NOTE_LOCAL;
-        r.b = j->siblings[k];
+        r.label = e->kind == DLAB_LOGICAL_GET   ? NOTE_GET
+                  : e->kind == DLAB_LOGICAL_PUT ? NOTE_PUT
+                                                : NOTE_LOCAL;
+        set_versions(&r, j->siblings[k]);
     }
     return emit_record(ctx, &r);
 }
 
-static int emit_trace(const judged *j, dlab_ctx *ctx)
+static int emit_trace(const analysis *j, dlab_ctx *ctx)
 {
     const dlab_computation *c = &j->computation;
     uint32_t refusal = 0;
     for (uint32_t k = 0; k <= c->count; k++) {
         for (; refusal < c->refusal_count && c->refusals[refusal].position == k; refusal++) {
-            const dlab_happening *from = &c->events[c->refusals[refusal].cause];
-            const dlab_record r = { .time = c->refusals[refusal].time,
-                                    .type = DLAB_TRACE_DROP,
-                                    .node = (uint16_t)from->process,
-                                    .peer = (uint16_t)from->peer,
-                                    .id = 1 + c->refusals[refusal].cause,
-                                    .a = DLAB_DROP_REFUSED };
+            const dlab_logical_event *from = &c->events[c->refusals[refusal].cause];
+            dlab_record r = { .time = c->refusals[refusal].time,
+                              .type = DLAB_TRACE_DROP,
+                              .node = (uint16_t)from->process,
+                              .peer = (uint16_t)from->peer,
+                              .id = 1 + c->refusals[refusal].cause };
+            set_drop_reason(&r, DLAB_DROP_REFUSED);
             if (emit_record(ctx, &r)) return ctx->err.code;
         }
         if (k < c->count && emit_event(j, k, ctx)) return ctx->err.code;
@@ -227,12 +233,12 @@ static int emit_trace(const judged *j, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int emit_events(const judged *j, dlab_ctx *ctx)
+static int emit_events(const analysis *j, dlab_ctx *ctx)
 {
     const dlab_computation *c = &j->computation;
     const double tick = j->p->computation.tick;
     for (uint32_t k = 0; k < c->count; k++) {
-        const dlab_happening *e = &c->events[k];
+        const dlab_logical_event *e = &c->events[k];
         events_row row = { (double)e->time / 1e9,  e->process,
                            (int32_t)e->kind,       e->lamport,
                            (double)e->wall * tick, (double)e->hlc * tick,
@@ -244,13 +250,13 @@ static int emit_events(const judged *j, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int emit_processes(const judged *j, dlab_ctx *ctx)
+static int emit_processes(const analysis *j, dlab_ctx *ctx)
 {
     const dlab_computation *c = &j->computation;
     processes_row *rows = dlab_alloc(ctx, c->processes, sizeof *rows);
     if (rows == NULL) return ctx->err.code;
     for (uint32_t k = 0; k < c->count; k++) {
-        const dlab_happening *e = &c->events[k];
+        const dlab_logical_event *e = &c->events[k];
         rows[e->process].clock_offset = (double)(e->wall * c->tick_ns - e->time) / 1e9;
         rows[e->process].hlc_lead = fmax(rows[e->process].hlc_lead, (double)dlab_hlc_lead(c, e) / 1e9);
     }
@@ -262,7 +268,7 @@ static int emit_processes(const judged *j, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int emit_tables(const judged *j, dlab_ctx *ctx)
+static int emit_tables(const analysis *j, dlab_ctx *ctx)
 {
     int code = dlab_wants(ctx, TRACE_TABLE) ? emit_trace(j, ctx) : DLAB_OK;
     if (code == DLAB_OK && dlab_wants(ctx, EVENTS_TABLE)) code = emit_events(j, ctx);
@@ -274,11 +280,11 @@ static int emit_tables(const judged *j, dlab_ctx *ctx)
 static void check_timestamps(const dlab_computation *c, metrics *m)
 {
     for (uint32_t k = 0; k < c->count; k++) {
-        const dlab_happening *e = &c->events[k];
+        const dlab_logical_event *e = &c->events[k];
         const uint32_t from[] = { e->earlier, e->cause };
         const int64_t lead = dlab_hlc_lead(c, e);
         for (int i = 0; i < 2; i++) {
-            const dlab_happening *cause = from[i] != DLAB_NO_HAPPENING ? &c->events[from[i]] : NULL;
+            const dlab_logical_event *cause = from[i] != DLAB_LOGICAL_NO_EVENT ? &c->events[from[i]] : NULL;
             if (cause == NULL) continue;
             if (cause->lamport >= e->lamport) dlab_break(&m->invariants, INVARIANT_LAMPORT_ORDER);
             if (cause->hlc > e->hlc || (cause->hlc == e->hlc && cause->hlc_counter >= e->hlc_counter))
@@ -288,14 +294,14 @@ static void check_timestamps(const dlab_computation *c, metrics *m)
             dlab_break(&m->invariants, INVARIANT_HLC_BOUND);
         dlab_histogram_record(&m->hlc_lead, lead);
         dlab_histogram_record(&m->hlc_counter, e->hlc_counter);
-        m->messages += e->kind == DLAB_HAPPENING_SEND;
-        if (e->kind == DLAB_HAPPENING_RECEIVE) dlab_ratio_add(&m->refused, 0, 1);
+        m->messages += e->kind == DLAB_LOGICAL_SEND;
+        if (e->kind == DLAB_LOGICAL_RECEIVE) dlab_ratio_add(&m->refused, 0, 1);
     }
     dlab_ratio_add(&m->refused, 1, c->refusal_count);
     m->clock_difference_max = (double)c->clock_difference / 1e9;
 }
 
-/* Can a message overtake another one to the same process? */
+/* Whether messages to the same process always arrive, and in order. */
 static bool keeps_order(const dlab_computation_params *c)
 {
     return c->delay.kind == DLAB_DIST_CONSTANT && c->receive != DLAB_RECEIVE_ANY_TIME && isinf(c->max_offset);
@@ -307,7 +313,7 @@ static bool is_exact(const params *p)
     return p->vector == DLAB_VECTOR_CHANGES ? keeps_order(&p->computation) : p->vector != DLAB_VECTOR_PRUNED;
 }
 
-static int evaluate(judged *j, metrics *m, dlab_ctx *ctx)
+static int evaluate(analysis *j, metrics *m, dlab_ctx *ctx)
 {
     const params *p = j->p;
     dlab_verdict v = { 0 };
@@ -334,12 +340,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    judged j = { .p = p,
-                 .computation = { .p = &p->computation,
-                                  .no_increment_on_receive = p->bug == BUG_NO_INCREMENT_ON_RECEIVE },
-                 .vectors = { .entries = (uint32_t)p->vector_entries,
-                              .form = p->vector,
-                              .overwritten = p->bug == BUG_VECTOR_OVERWRITTEN_NOT_MERGED } };
+    analysis j = { .p = p,
+                   .computation = { .p = &p->computation,
+                                    .no_increment_on_receive = p->bug == BUG_NO_INCREMENT_ON_RECEIVE },
+                   .vectors = { .entries = (uint32_t)p->vector_entries,
+                                .form = p->vector,
+                                .overwritten = p->bug == BUG_VECTOR_OVERWRITTEN_NOT_MERGED } };
     j.siblings = dlab_alloc(ctx, (size_t)p->computation.events, sizeof *j.siblings);
     if (j.siblings == NULL || dlab_computation_run(&j.computation, ctx)) return ctx->err.code;
     check_timestamps(&j.computation, m);
@@ -395,8 +401,8 @@ static double false_order_alone(double processes, int64_t events)
     double smaller = 0;
     for (int64_t both = 1; both <= events; both++) {
         const int64_t half = (both + 1) / 2;
-        const double spread =
-            (double)half * dlab_binomial_pmf(half, both, 0.5); /* mean distance from both / 2 */
+        /* The mean distance from both / 2. */
+        const double spread = (double)half * dlab_binomial_pmf(half, both, 0.5);
         smaller += dlab_binomial_pmf(both, events, 2 / processes) * ((double)both / 2 - spread);
     }
     const double equal = processes * (processes - 1) / 2 * smaller;

@@ -12,7 +12,7 @@ int dlab_truth_find(dlab_truth *t, const dlab_computation *c, dlab_ctx *ctx)
         const uint32_t from[] = { c->events[e].earlier, c->events[e].cause };
         uint64_t *row = t->past + e * t->words;
         for (int k = 0; k < 2; k++) {
-            if (from[k] == DLAB_NO_HAPPENING) continue;
+            if (from[k] == DLAB_LOGICAL_NO_EVENT) continue;
             const uint64_t *before = t->past + from[k] * t->words;
             for (size_t w = 0; w <= e / 64; w++) row[w] |= before[w];
             row[from[k] / 64] |= UINT64_C(1) << from[k] % 64;
@@ -26,17 +26,18 @@ int dlab_truth_find(dlab_truth *t, const dlab_computation *c, dlab_ctx *ctx)
 static uint32_t message_before(const dlab_computation *c, uint32_t e)
 {
     const uint32_t to = c->events[e].peer;
-    for (uint32_t k = c->events[e].earlier; k != DLAB_NO_HAPPENING; k = c->events[k].earlier)
-        if (c->events[k].kind == DLAB_HAPPENING_SEND && c->events[k].peer == to) return k;
-    return DLAB_NO_HAPPENING;
+    for (uint32_t k = c->events[e].earlier; k != DLAB_LOGICAL_NO_EVENT; k = c->events[k].earlier)
+        if (c->events[k].kind == DLAB_LOGICAL_SEND && c->events[k].peer == to) return k;
+    return DLAB_LOGICAL_NO_EVENT;
 }
 
-/* The vector as it travels with message e: left-out entries are 0. Returns the number of others. */
+/* The vector that message e carries, with 0 for the entries that are left out. Returns the number of entries
+ * sent. */
 static uint32_t pack(const dlab_vectors *v, const dlab_computation *c, uint32_t e, uint32_t *packed)
 {
     const uint32_t *row = v->rows + (size_t)e * v->width;
-    const uint32_t last = v->form == DLAB_VECTOR_CHANGES ? message_before(c, e) : DLAB_NO_HAPPENING;
-    const uint32_t *known = last != DLAB_NO_HAPPENING ? v->rows + (size_t)last * v->width : NULL;
+    const uint32_t last = v->form == DLAB_VECTOR_CHANGES ? message_before(c, e) : DLAB_LOGICAL_NO_EVENT;
+    const uint32_t *known = last != DLAB_LOGICAL_NO_EVENT ? v->rows + (size_t)last * v->width : NULL;
     uint32_t entries = 0;
     for (uint32_t k = 0; k < v->width; k++) {
         packed[k] = known != NULL && known[k] == row[k] ? 0 : row[k];
@@ -45,7 +46,7 @@ static uint32_t pack(const dlab_vectors *v, const dlab_computation *c, uint32_t 
     return entries;
 }
 
-/* Forget the oldest entries until so many are left. */
+/* Forget the oldest entries until at most `most` are left. */
 static void prune(uint32_t *row, uint32_t width, uint32_t most)
 {
     uint32_t entries = 0;
@@ -65,18 +66,18 @@ int dlab_vectors_stamp(dlab_vectors *v, const dlab_computation *c, dlab_ctx *ctx
     uint32_t *carried = dlab_alloc(ctx, v->width, sizeof *carried);
     if (v->rows == NULL || carried == NULL) return ctx->err.code;
     for (uint32_t e = 0; e < c->count; e++) {
-        const dlab_happening *event = &c->events[e];
+        const dlab_logical_event *event = &c->events[e];
         uint32_t *row = v->rows + (size_t)e * v->width;
-        if (event->earlier != DLAB_NO_HAPPENING)
+        if (event->earlier != DLAB_LOGICAL_NO_EVENT)
             memcpy(row, v->rows + (size_t)event->earlier * v->width, v->width * sizeof *row);
-        if (event->kind == DLAB_HAPPENING_RECEIVE) {
+        if (event->kind == DLAB_LOGICAL_RECEIVE) {
             (void)pack(v, c, event->cause, carried);
             for (uint32_t k = 0; k < v->width; k++)
                 if (v->overwritten || carried[k] > row[k]) row[k] = carried[k];
         }
         row[event->process] = e + 1;
         if (v->form == DLAB_VECTOR_PRUNED) prune(row, v->width, v->entries);
-        if (event->kind == DLAB_HAPPENING_SEND) {
+        if (event->kind == DLAB_LOGICAL_SEND) {
             const uint32_t entries = pack(v, c, e, carried);
             const double size = v->form == DLAB_VECTOR_FULL ? v->width : 2.0 * entries;
             dlab_ratio_add(&v->bytes, DLAB_ENTRY_BYTES * size, 1);
@@ -95,13 +96,13 @@ static bool is_less(const dlab_vectors *v, const dlab_computation *c, uint32_t a
     return x[own] <= y[own] && dlab_vector_is_below(x, y, v->width) && !dlab_vector_is_below(y, x, v->width);
 }
 
-/* Timestamps that are numbers, the first word before the second. */
+/* A scalar timestamp. `second` breaks ties of `first`. */
 typedef struct order_stamp {
     int64_t first;
     uint32_t second;
 } order_stamp;
 
-static order_stamp stamp_of(const dlab_happening *e, int32_t scheme)
+static order_stamp stamp_of(const dlab_logical_event *e, int32_t scheme)
 {
     return scheme == DLAB_SCHEME_HLC    ? (order_stamp){ e->hlc, e->hlc_counter }
            : scheme == DLAB_SCHEME_WALL ? (order_stamp){ e->wall, 0 }
@@ -113,7 +114,7 @@ static bool is_before(order_stamp a, order_stamp b)
     return a.first < b.first || (a.first == b.first && a.second < b.second);
 }
 
-/* Which of up to 64 events, from `first` on, do timestamps put before event b, and which after it? */
+/* Bit sets over up to 64 events: those that timestamps put before a given event, and those after it. */
 typedef struct relation {
     uint64_t before, after;
 } relation;
@@ -171,7 +172,7 @@ int dlab_logical_check_order(dlab_verdict *verdict, int32_t scheme, const dlab_c
     return DLAB_OK;
 }
 
-/* A snapshot with an event but without its direct cause: its time is in [effect, cause). */
+/* An effect whose timestamp is earlier than its cause's. Snapshots at times in [effect, cause) are broken. */
 typedef struct gap {
     order_stamp effect, cause;
 } gap;
@@ -185,7 +186,7 @@ int dlab_logical_check_snapshots(dlab_ratio *broken, int32_t scheme, const dlab_
         const uint32_t from[] = { c->events[e].earlier, c->events[e].cause };
         const order_stamp effect = stamp_of(&c->events[e], scheme);
         for (int k = 0; k < 2; k++) {
-            if (from[k] == DLAB_NO_HAPPENING) continue;
+            if (from[k] == DLAB_LOGICAL_NO_EVENT) continue;
             const order_stamp cause = stamp_of(&c->events[from[k]], scheme);
             if (is_before(effect, cause)) gaps[gaps_count++] = (gap){ effect, cause };
         }

@@ -25,9 +25,10 @@ enum { DLAB_SCHEMES(DLAB_CODE) };
     X(DLAB_VECTOR_PRUNED, "pruned")
 enum { DLAB_VECTORS(DLAB_CODE) };
 
-enum { DLAB_ENTRY_BYTES = 8 }; /* a counter, or the id of its process, where that is not clear */
+enum { DLAB_ENTRY_BYTES = 8 }; /* size of a counter, and of a process id where one is needed */
 
-/* Sets of events: one bit each. past: who happened before each event, a row of `words` words. */
+/* The happened-before relation. For each event, `past` has a bit set of `words` words with the events before
+ * it. */
 typedef struct dlab_truth {
     uint64_t *past;
     size_t words;
@@ -41,7 +42,7 @@ static inline bool dlab_happened_before(const dlab_truth *t, uint32_t a, uint32_
 
 /* Vector timestamps: a row of `width` entries for each event. An entry is the number (from 1) of the latest
  * known event of that process, counted over the whole computation; 0: none is known. Any numbers that grow
- * along a process do, and these also say which entry is the oldest. */
+ * along a process would work, but these also show which entry is the oldest. */
 typedef struct dlab_vectors {
     uint32_t *rows, width, entries; /* entries: kept, if pruned */
     int32_t form;                   /* DLAB_VECTOR_* */
@@ -52,14 +53,14 @@ int dlab_vectors_stamp(dlab_vectors *v, const dlab_computation *c, dlab_ctx *ctx
 
 /* What a kind of timestamps says about all pairs of events. */
 typedef struct dlab_verdict {
-    uint64_t concurrent, concurrent_ordered; /* pairs that are concurrent; ... that timestamps put in order */
-    uint64_t causal, missed, reversed; /* pairs of cause and effect; ... not in order; ... in reverse order */
+    uint64_t concurrent, concurrent_ordered; /* concurrent pairs; those of them that timestamps order */
+    uint64_t causal, missed, reversed;       /* causal pairs; those left unordered; those ordered backwards */
 } dlab_verdict;
 int dlab_logical_check_order(dlab_verdict *verdict, int32_t scheme, const dlab_computation *c,
                              const dlab_truth *t, const dlab_vectors *v, dlab_ctx *ctx);
 
-/* A snapshot at the time of an event has every event whose timestamp is not later. This is the share of
- * snapshots that lack a cause of an event they have; NaN for vectors, which are no points in time. */
+/* A snapshot at the time of an event has every event whose timestamp is not later. Compute the share of
+ * snapshots that have an event but lack one of its causes; NaN for vectors, which are not totally ordered. */
 int dlab_logical_check_snapshots(dlab_ratio *broken, int32_t scheme, const dlab_computation *c,
                                  dlab_ctx *ctx);
 

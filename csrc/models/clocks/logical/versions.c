@@ -41,8 +41,8 @@ const dlab_field dlab_get_columns[] = {
     DLAB_END,
 };
 
-/* A write. `vector` covers the versions it replaces and, but for dots, itself; `history` is the truth: every
- * write that its client had read, or that had been replaced by one of those. */
+/* A write. `vector` covers the versions that it replaces and, except with dvv, the write itself. `history` is
+ * the truth: every write that its client had read, or that one of those had replaced. */
 typedef struct version {
     uint32_t writer, number; /* the entry of the vector that counts it, and its number there */
     uint32_t *vector;
@@ -50,10 +50,10 @@ typedef struct version {
 } version;
 
 /* What a replica, a message or a client has: versions, and the vector of all of them if that is shared. */
-typedef struct bag {
+typedef struct version_set {
     uint64_t *versions;
     uint32_t *vector;
-} bag;
+} version_set;
 
 typedef struct store {
     const dlab_versions_params *p;
@@ -61,8 +61,8 @@ typedef struct store {
     size_t words;
     uint32_t width, count, *written; /* width of vectors; writes so far, and those of each entry */
     version *versions;
-    uint64_t *lost, *seen, *before; /* writes that got lost; space for sets */
-    bag *replicas, *clients, *messages;
+    uint64_t *lost, *seen, *before; /* sets: the lost writes, and two for scratch use */
+    version_set *replicas, *clients, *messages;
     bool *has_read;
 } store;
 
@@ -114,8 +114,9 @@ static bool is_replaced(const store *s, uint32_t a, uint32_t b)
     return s->p->siblings_policy == DLAB_VERSIONS_DVV || dlab_vector_is_below(x->vector, y->vector, s->width);
 }
 
-/* A replica has `versions` in place of those in `seen`. It drops what others replace, if that is decided
- * version by version, and what it has dropped although nobody had read it is lost. */
+/* Finish a put or a merge; `seen` holds all versions involved. Unless the vector is shared, remove from
+ * `versions` those that others replace. A version that is gone although no writer of the rest had read it is
+ * lost. */
 static int settle(store *s, uint64_t *versions)
 {
     const bool one_by_one = s->p->siblings_policy != DLAB_VERSIONS_SHARED;
@@ -133,31 +134,32 @@ static int settle(store *s, uint64_t *versions)
     return DLAB_OK;
 }
 
-static int open_bag(store *s, bag *b)
+static int open_set(store *s, version_set *b)
 {
     b->versions = dlab_alloc(s->ctx, s->words, sizeof *b->versions);
     b->vector = dlab_alloc(s->ctx, s->width, sizeof *b->vector);
     return b->versions == NULL || b->vector == NULL ? s->ctx->err.code : DLAB_OK;
 }
 
-static void copy_bag(const store *s, bag *to, const bag *from)
+static void copy_set(const store *s, version_set *to, const version_set *from)
 {
     memcpy(to->versions, from->versions, s->words * sizeof *to->versions);
     memcpy(to->vector, from->vector, s->width * sizeof *to->vector);
 }
 
 /* The client takes the versions of its process, and a vector that covers them. */
-static int get(store *s, const dlab_happening *e, uint32_t client, int table, dlab_versions_metrics *m)
+static int get(store *s, const dlab_logical_event *e, uint32_t client, int table, dlab_versions_metrics *m)
 {
-    const bag *from = &s->replicas[e->process];
-    bag *to = &s->clients[client];
+    const version_set *from = &s->replicas[e->process];
+    version_set *to = &s->clients[client];
     uint32_t entries = 0;
-    copy_bag(s, to, from);
+    copy_set(s, to, from);
     if (s->p->siblings_policy != DLAB_VERSIONS_SHARED)
         for (EACH(v, to->versions, s)) {
-            const version *is = &s->versions[v];
-            raise_to(to->vector, is->vector, s->width);
-            if (is->number > to->vector[is->writer]) to->vector[is->writer] = is->number;
+            const version *this_version = &s->versions[v];
+            raise_to(to->vector, this_version->vector, s->width);
+            if (this_version->number > to->vector[this_version->writer])
+                to->vector[this_version->writer] = this_version->number;
         }
     for (uint32_t k = 0; k < s->width; k++) entries += to->vector[k] != 0;
     replaced_by(s, to->versions, s->before);
@@ -178,14 +180,14 @@ static int put(store *s, uint32_t process, uint32_t client)
 {
     const uint32_t w = s->count++, policy = (uint32_t)s->p->siblings_policy;
     const uint32_t writer = policy == DLAB_VERSIONS_CLIENTS ? client : process;
-    bag *here = &s->replicas[process], *read = &s->clients[client], mine;
-    version *is = &s->versions[w];
-    if (open_bag(s, &mine)) return s->ctx->err.code;
-    *is = (version){ writer, ++s->written[writer], mine.vector, mine.versions };
-    replaced_by(s, read->versions, is->history);
-    for (size_t k = 0; k < s->words; k++) is->history[k] |= read->versions[k];
-    memcpy(is->vector, read->vector, s->width * sizeof *is->vector);
-    if (policy != DLAB_VERSIONS_DVV) is->vector[writer] = is->number;
+    version_set *here = &s->replicas[process], *read = &s->clients[client], mine;
+    version *this_version = &s->versions[w];
+    if (open_set(s, &mine)) return s->ctx->err.code;
+    *this_version = (version){ writer, ++s->written[writer], mine.vector, mine.versions };
+    replaced_by(s, read->versions, this_version->history);
+    for (size_t k = 0; k < s->words; k++) this_version->history[k] |= read->versions[k];
+    memcpy(this_version->vector, read->vector, s->width * sizeof *this_version->vector);
+    if (policy != DLAB_VERSIONS_DVV) this_version->vector[writer] = this_version->number;
     add(here->versions, w);
     memcpy(s->seen, here->versions, s->words * sizeof *s->seen);
     if (policy == DLAB_VERSIONS_SHARED) {
@@ -194,18 +196,18 @@ static int put(store *s, uint32_t process, uint32_t client)
             memset(here->versions, 0, s->words * sizeof *here->versions);
             add(here->versions, w);
         }
-        raise_to(here->vector, is->vector, s->width);
+        raise_to(here->vector, this_version->vector, s->width);
     }
     return settle(s, here->versions);
 }
 
 /* A replica merges the versions in a message with its own. */
-static int merge(store *s, bag *here, const bag *other)
+static int merge(store *s, version_set *here, const version_set *other)
 {
     const bool shared = s->p->siblings_policy == DLAB_VERSIONS_SHARED;
     for (size_t w = 0; w < s->words; w++) s->seen[w] = here->versions[w] | other->versions[w];
     if (shared && dlab_vector_is_below(here->vector, other->vector, s->width)) {
-        copy_bag(s, here, other);
+        copy_set(s, here, other);
     } else if (!shared || !dlab_vector_is_below(other->vector, here->vector, s->width)) {
         memcpy(here->versions, s->seen, s->words * sizeof *s->seen);
         raise_to(here->vector, other->vector, s->width);
@@ -214,7 +216,7 @@ static int merge(store *s, bag *here, const bag *other)
 }
 
 /* A local event: one of the clients of its process acts, if there are any. */
-static int act(store *s, dlab_happening *e, uint32_t about, dlab_rng *rng, int table,
+static int act(store *s, dlab_logical_event *e, uint32_t about, dlab_rng *rng, int table,
                dlab_versions_metrics *m, uint32_t processes)
 {
     const uint32_t clients = (uint32_t)s->p->clients;
@@ -222,7 +224,7 @@ static int act(store *s, dlab_happening *e, uint32_t about, dlab_rng *rng, int t
     const uint32_t here = (clients - e->process + processes - 1) / processes;
     const uint32_t client = e->process + processes * dlab_pick(s->ctx, rng, DLAB_COIN_CLIENT, about, here);
     s->has_read[client] = !s->has_read[client];
-    e->kind = s->has_read[client] ? DLAB_HAPPENING_GET : DLAB_HAPPENING_PUT;
+    e->kind = s->has_read[client] ? DLAB_LOGICAL_GET : DLAB_LOGICAL_PUT;
     e->peer = client;
     return s->has_read[client] ? get(s, e, client, table, m) : put(s, e->process, client);
 }
@@ -231,7 +233,7 @@ static int versions_open(store *s, const dlab_computation *c)
 {
     dlab_ctx *ctx = s->ctx;
     uint32_t local = 0;
-    for (uint32_t e = 0; e < c->count; e++) local += c->events[e].kind == DLAB_HAPPENING_LOCAL;
+    for (uint32_t e = 0; e < c->count; e++) local += c->events[e].kind == DLAB_LOGICAL_LOCAL;
     const size_t clients = (size_t)s->p->clients, most = local / 2 + 1; /* a put follows a get */
     s->words = most / 64 + 1;
     s->width = s->p->siblings_policy == DLAB_VERSIONS_CLIENTS ? (uint32_t)clients : c->processes;
@@ -246,9 +248,9 @@ static int versions_open(store *s, const dlab_computation *c)
     s->has_read = dlab_alloc(ctx, clients, sizeof *s->has_read);
     if (ctx->err.code) return ctx->err.code;
     for (uint32_t k = 0; k < c->processes; k++)
-        if (open_bag(s, &s->replicas[k])) return ctx->err.code;
+        if (open_set(s, &s->replicas[k])) return ctx->err.code;
     for (size_t k = 0; k < clients; k++)
-        if (open_bag(s, &s->clients[k])) return ctx->err.code;
+        if (open_set(s, &s->clients[k])) return ctx->err.code;
     return DLAB_OK;
 }
 
@@ -261,16 +263,16 @@ int dlab_versions_run(const dlab_versions_params *p, dlab_computation *c, int ge
     dlab_stream(ctx, &rng, dlab_purpose_of("clocks.causality.clients"), 0);
     if (versions_open(&s, c)) return ctx->err.code;
     for (uint32_t e = 0; e < c->count; e++) {
-        dlab_happening *event = &c->events[e];
-        bag *here = &s.replicas[event->process];
+        dlab_logical_event *event = &c->events[e];
+        version_set *here = &s.replicas[event->process];
         int code = DLAB_OK;
-        if (event->kind == DLAB_HAPPENING_LOCAL) {
+        if (event->kind == DLAB_LOGICAL_LOCAL) {
             code = act(&s, event, e, &rng, gets_table, metrics, c->processes);
-        } else if (event->kind == DLAB_HAPPENING_RECEIVE) {
+        } else if (event->kind == DLAB_LOGICAL_RECEIVE) {
             code = merge(&s, here, &s.messages[event->cause]);
         } else {
-            code = open_bag(&s, &s.messages[e]);
-            if (code == DLAB_OK) copy_bag(&s, &s.messages[e], here);
+            code = open_set(&s, &s.messages[e]);
+            if (code == DLAB_OK) copy_set(&s, &s.messages[e], here);
         }
         if (code != DLAB_OK) return code;
         siblings[e] = size_of(&s, here->versions);

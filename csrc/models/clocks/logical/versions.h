@@ -5,7 +5,7 @@
  * are siblings, and a get returns all of them.
  *
  * Replicas decide which versions are replaced by their version vectors (Parker et al., IEEE TSE 9(3), 1983).
- * What a client had really read is kept beside them, as sets of writes, and judges what they decide. */
+ * What a client had really read is kept beside them, as sets of writes, to check their decisions. */
 #ifndef DISTLAB_CLOCKS_LOGICAL_VERSIONS_H
 #define DISTLAB_CLOCKS_LOGICAL_VERSIONS_H
 #include "models/clocks/logical/computation.h"

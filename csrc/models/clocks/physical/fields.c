@@ -1,5 +1,5 @@
-/* What a disciplined clock can be told. Drift, skew and their spread mean the same as in distlab/clock.h; the
- * defaults are those of a server that asks a time server in another building. */
+/* The parameters of a disciplined clock. Drift, skew and their spread mean the same as in distlab/clock.h;
+ * the defaults are those of a server that asks a time server in another building. */
 #include <distlab/vocabulary.h>
 
 #include "models/clocks/physical/physical.h"

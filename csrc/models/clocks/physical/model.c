@@ -135,23 +135,23 @@ static const dlab_table output_tables[] = {
 static double bound_of(int64_t ns) { return ns == INT64_MAX ? NAN : dlab_seconds(ns); }
 
 /* All clocks of a run, at true time 0. */
-static dlab_kept_clock *open_clocks(const params *p, const dlab_physical *d, dlab_ctx *ctx)
+static dlab_synced_clock *open_clocks(const params *p, const dlab_physical *d, dlab_ctx *ctx)
 {
-    dlab_kept_clock *clocks = dlab_alloc(ctx, (size_t)p->nodes, sizeof *clocks);
+    dlab_synced_clock *clocks = dlab_alloc(ctx, (size_t)p->nodes, sizeof *clocks);
     if (clocks == NULL || dlab_step(ctx, (uint64_t)p->nodes / 4)) return NULL;
-    for (uint32_t i = 0; i < (uint32_t)p->nodes; i++) dlab_kept_clock_open(&clocks[i], d, i);
+    for (uint32_t i = 0; i < (uint32_t)p->nodes; i++) dlab_synced_clock_open(&clocks[i], d, i);
     return clocks;
 }
 
-/* One who reads all clocks, from time to time. */
+/* An observer that reads all clocks at regular intervals. */
 typedef struct reader {
-    dlab_kept_clock *clocks;
+    dlab_synced_clock *clocks;
     int64_t from; /* ns: measured from then on */
     metrics *m;
     dlab_ctx *ctx;
 } reader;
 
-static int note_sync(const reader *r, const dlab_kept_clock *k)
+static int note_sync(const reader *r, const dlab_synced_clock *k)
 {
     const int64_t now = k->corrected_at, offset = dlab_clock_wall(&k->clock, now) - now;
     const syncs_row row = { dlab_seconds(now),
@@ -159,7 +159,7 @@ static int note_sync(const reader *r, const dlab_kept_clock *k)
                             dlab_seconds(k->found.offset),
                             dlab_seconds(k->found.round_trip),
                             dlab_seconds(offset),
-                            bound_of(dlab_kept_clock_error(k, now)) };
+                            bound_of(dlab_synced_clock_error(k, now)) };
     if (now >= r->from) {
         dlab_histogram_record(&r->m->sync_error, llabs(offset));
         dlab_histogram_record(&r->m->correction, llabs(k->found.offset));
@@ -168,20 +168,20 @@ static int note_sync(const reader *r, const dlab_kept_clock *k)
     return dlab_emit(r->ctx, SYNCS_TABLE, &row);
 }
 
-static int advance(const reader *r, dlab_kept_clock *k, int64_t now)
+static int advance(const reader *r, dlab_synced_clock *k, int64_t now)
 {
-    for (int done; (done = dlab_kept_clock_step(k, now)) != DLAB_CLOCK_RESTS;)
-        if (dlab_step(r->ctx, dlab_kept_clock_cost(k)) || (done == DLAB_CLOCK_SYNCED && note_sync(r, k)))
+    for (int done; (done = dlab_synced_clock_step(k, now)) != DLAB_CLOCK_RESTS;)
+        if (dlab_step(r->ctx, dlab_synced_clock_cost(k)) || (done == DLAB_CLOCK_SYNCED && note_sync(r, k)))
             return r->ctx->err.code;
     return DLAB_OK;
 }
 
-/* One node's clock: how far it is ahead. */
-static int64_t read_clock(const reader *r, const dlab_kept_clock *k, int64_t now)
+/* Measure one node's clock, and return how far it is ahead. */
+static int64_t read_clock(const reader *r, const dlab_synced_clock *k, int64_t now)
 {
     metrics *m = r->m;
-    const int64_t offset = dlab_kept_clock_reads(k, now) - dlab_time_of_day(k->by, now),
-                  bound = dlab_kept_clock_error(k, now);
+    const int64_t offset = dlab_synced_clock_reads(k, now) - dlab_time_of_day(k->by, now),
+                  bound = dlab_synced_clock_error(k, now);
     const clocks_row row = { dlab_seconds(now), k->node, dlab_seconds(offset), bound_of(bound) };
     if (now >= r->from) dlab_histogram_record(&m->offset, llabs(offset));
     if (now >= r->from && bound != INT64_MAX) {
@@ -210,15 +210,15 @@ static int read_clocks(const params *p, const reader *r)
     return DLAB_OK;
 }
 
-/* The clocks are opened twice: they are the same for everybody who reads them. */
+/* The observer and the writers each open the clocks, and both see the same ones. */
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
     dlab_physical d;
-    const dlab_physical_bugs mistakes = { .half_rtt_not_added = p->bug == BUG_HALF_RTT_NOT_ADDED,
-                                          .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
-    if (dlab_physical_open(&d, &p->discipline, mistakes, ctx)) return ctx->err.code;
+    const dlab_physical_bugs planted = { .half_rtt_not_added = p->bug == BUG_HALF_RTT_NOT_ADDED,
+                                         .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
+    if (dlab_physical_open(&d, &p->discipline, planted, ctx)) return ctx->err.code;
     const reader r = { open_clocks(p, &d, ctx), dlab_ns(p->warmup), m, ctx };
     if (r.clocks == NULL || read_clocks(p, &r) || p->order.write_gap.kind < 0) return ctx->err.code;
     dlab_order writes = { .p = &p->order,

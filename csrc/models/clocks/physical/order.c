@@ -45,32 +45,32 @@ const dlab_field dlab_stamped_write_columns[] = {
     DLAB_END,
 };
 
-/* A write ends when its node's clock says that its timestamp has surely passed; with a lower factor earlier.
- * The clock runs at nearly true speed, so a few steps reach that time. */
-static int64_t wait_for(const dlab_order *o, dlab_kept_clock *k, int64_t now, int64_t stamp, dlab_ctx *ctx)
+/* The end of a commit-wait: when the node's clock shows that `stamp` has surely passed, or earlier with a
+ * lower wait_factor. The clock runs at nearly true speed, so a few iterations reach that time. */
+static int64_t wait_for(const dlab_order *o, dlab_synced_clock *k, int64_t now, int64_t stamp, dlab_ctx *ctx)
 {
     while (now <= o->last) {
-        if (dlab_kept_clock_advance(k, now) || dlab_step(ctx, 1)) return now;
-        const double early = (1 - o->p->wait_factor) * (double)dlab_kept_clock_error(k, now);
-        const int64_t missing = stamp - dlab_kept_clock_reads(k, now) - (int64_t)early;
+        if (dlab_synced_clock_advance(k, now) || dlab_step(ctx, 1)) return now;
+        const double early = (1 - o->p->wait_factor) * (double)dlab_synced_clock_error(k, now);
+        const int64_t missing = stamp - dlab_synced_clock_reads(k, now) - (int64_t)early;
         if (missing <= 0) return now;
-        const int64_t due = dlab_kept_clock_due(k);
+        const int64_t due = dlab_synced_clock_due(k);
         now = due > now && due - now < missing ? due : now + missing;
     }
     return now;
 }
 
-static int64_t stamp_of(const dlab_order *o, const dlab_kept_clock *k, int64_t now, const dlab_ctx *ctx)
+static int64_t stamp_of(const dlab_order *o, const dlab_synced_clock *k, int64_t now, const dlab_ctx *ctx)
 {
     if (!o->by_uptime)
-        return dlab_kept_clock_reads(k, now) + (o->p->commit_wait ? dlab_kept_clock_error(k, now) : 0);
+        return dlab_synced_clock_reads(k, now) + (o->p->commit_wait ? dlab_synced_clock_error(k, now) : 0);
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("clocks.discipline.uptime"), k->node);
     return dlab_clock_mono(&k->clock, now) + 1000000000 * (int64_t)dlab_rng_below(&rng, UPTIME_MAX);
 }
 
 /* What clients see: a write, and a read by the same client before the next write. */
-static int tell_history(const dlab_order *o, int64_t start, int64_t end, int64_t gap, dlab_ctx *ctx)
+static int emit_history(const dlab_order *o, int64_t start, int64_t end, int64_t gap, dlab_ctx *ctx)
 {
     if (!dlab_wants(ctx, o->history_table)) return DLAB_OK;
     const struct {
@@ -92,12 +92,12 @@ static int tell_history(const dlab_order *o, int64_t start, int64_t end, int64_t
     return DLAB_OK;
 }
 
-/* The next write by this node: when it ends. */
+/* Perform a write at this node, and return when it ends. `copied` is the time that replication takes. */
 static int64_t write_once(dlab_order *o, uint32_t node, int64_t start, int64_t copied, dlab_ctx *ctx)
 {
     dlab_order_metrics *m = o->metrics;
-    dlab_kept_clock *k = &o->clocks[node];
-    if (dlab_kept_clock_advance(k, start)) return start;
+    dlab_synced_clock *k = &o->clocks[node];
+    if (dlab_synced_clock_advance(k, start)) return start;
     const int64_t stamp = stamp_of(o, k, start, ctx),
                   sure = o->p->commit_wait ? wait_for(o, k, start, stamp, ctx) : start,
                   end = sure > start + copied ? sure : start + copied;
@@ -139,7 +139,7 @@ int dlab_order_run(dlab_order *o, dlab_ctx *ctx)
         if (copied > o->last - start) break; /* it does not end in this run */
         const int64_t end = write_once(o, node, start, copied, ctx);
         if (ctx->err.code || end > o->last || gap > o->last - end) break;
-        if (tell_history(o, start, end, gap, ctx) || dlab_step(ctx, 1)) break;
+        if (emit_history(o, start, end, gap, ctx) || dlab_step(ctx, 1)) break;
         start = end + gap;
     }
     o->metrics->throughput.den = dlab_seconds(o->last - o->from);

@@ -17,7 +17,7 @@ typedef struct dlab_order_params {
 } dlab_order_params;
 extern const dlab_field dlab_order_fields[];
 
-/* Metrics, likewise. */
+/* Metrics, as a model holds them. */
 typedef struct dlab_order_metrics {
     dlab_ratio inversions, lost_updates;
     dlab_histogram latency;
@@ -37,7 +37,7 @@ extern const dlab_field dlab_stamped_write_columns[];
 /* The writes of one run. */
 typedef struct dlab_order {
     const dlab_order_params *p;
-    dlab_kept_clock *clocks; /* at true time 0 */
+    dlab_synced_clock *clocks; /* at true time 0 */
     uint32_t nodes;
     int64_t from, last;              /* ns: measured from, and until the end of the run */
     int writes_table, history_table; /* output tables; the history is that of dlab_client_event */
@@ -50,8 +50,8 @@ typedef struct dlab_order {
 } dlab_order;
 int dlab_order_run(dlab_order *order, dlab_ctx *ctx);
 
-/* Writes in a run of this many seconds, at most. Clocks are first set after half an interval on average.
- * Until then they claim the skew as their bound, which may be 0. */
+/* An upper estimate of the writes in a run of this many seconds. Clocks are first set after half an interval
+ * on average. Until then they claim the skew as their bound, which may be 0. */
 double dlab_order_writes(const dlab_order_params *p, const dlab_physical_params *d, double duration,
                          const dlab_pool *pool);
 

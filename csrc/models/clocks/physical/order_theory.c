@@ -66,8 +66,8 @@ double dlab_order_writes(const dlab_order_params *p, const dlab_physical_params 
     return before + (duration - early) / (gap + fmax(copied, factor * dlab_physical_bound_min(d)));
 }
 
-/* With a growing bound, the closed form takes waits as short against the interval between synchronisations,
- * and regular gaps too: those keep the rhythm of an earlier bound. */
+/* With a growing bound, the closed form needs at least this many waits in a sync_interval. The same holds for
+ * gaps that are not exponential, because they keep the rhythm of an earlier bound. */
 enum { CYCLES_MIN = 1000 };
 
 /* Writes that wait for `least` + slope * age seconds, where each node's age is uniform on 0..1. */
@@ -84,8 +84,8 @@ static double transform(double s, void *data)
     return exp(-s * c->least) * (x > 0 ? pow(-expm1(-x) / x, c->nodes) : 1);
 }
 
-/* A synchronisation in the middle of a wait moves the clock. Forward, that ends the wait at most; back, it
- * makes it longer. For errors that are uniform within +-e before and after, this is the mean gain. */
+/* The mean time that synchronisations add to a wait, for errors that are uniform within +-e. A step forward
+ * can at most end the wait, while a step back lengthens it. */
 static double wait_for_syncs(double e, double wait, double interval)
 {
     return (pow(2 * e, 4) - pow(fmax(2 * e - wait, 0), 4)) / (96 * e * e * interval);

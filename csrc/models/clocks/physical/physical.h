@@ -8,11 +8,11 @@
  *              long they held each message (IEEE 1588): queueing drops out as well.
  * gps          No exchange: the node has a receiver, which is right to within clock_error.
  *
- * No exchange can tell a slow way there from a slow way back. Half of the difference stays as an error, and
- * half of the round trip is the bound that the node claims. The bound then grows at the largest drift until
- * the next synchronisation (Corbett et al., "Spanner", OSDI 2012, section 3).
+ * No exchange can tell a slow outbound path from a slow return path. Half of the difference stays as an
+ * error, and half of the round trip is the bound that the node claims. The bound then grows at the largest
+ * drift until the next synchronisation (Corbett et al., "Spanner", OSDI 2012, section 3).
  *
- * A clock depends on its own streams alone, not on who reads it: several readers open it several times. */
+ * A clock depends on its own streams alone, not on who reads it: each reader opens its own copy. */
 #ifndef DISTLAB_CLOCKS_PHYSICAL_PHYSICAL_H
 #define DISTLAB_CLOCKS_PHYSICAL_PHYSICAL_H
 #include <distlab/clock.h>
@@ -73,58 +73,61 @@ static inline dlab_exchange dlab_exchange_of(int64_t t1, int64_t t2, int64_t t3,
     return (dlab_exchange){ ((t2 - t1) + (t3 - t4)) / 2, (t4 - t1) - (t3 - t2) };
 }
 
-typedef struct dlab_kept_clock {
+typedef struct dlab_synced_clock {
     const dlab_physical *by;
     dlab_clock clock;
     uint32_t node;
-    uint64_t syncs;                       /* so far */
-    int64_t begins_at, ends_at, jumps_at; /* the next of each; INT64_MAX: none */
-    int64_t began, first; /* the synchronisation under way, and its first exchange that counts */
+    uint64_t syncs; /* so far */
+    /* the next start and end of a synchronisation, and jump; INT64_MAX: none */
+    int64_t begins_at, ends_at, jumps_at;
+    int64_t began, first; /* start of the current synchronisation, and of the exchange that it uses */
     bool heard;
     dlab_exchange found;
     int64_t corrected_at;  /* the last correction; -1: none yet */
     double ppm, taken_off; /* its own rate, and how much of it the discipline has corrected */
     dlab_rng link, jumps;
-} dlab_kept_clock;
+} dlab_synced_clock;
 
-/* What dlab_kept_clock_step did. */
+/* What dlab_synced_clock_step did. */
 enum { DLAB_CLOCK_RESTS, DLAB_CLOCK_SYNCED, DLAB_CLOCK_CHANGED };
 
 int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_physical_bugs bugs,
                        dlab_ctx *ctx);
-void dlab_kept_clock_open(dlab_kept_clock *k, const dlab_physical *d, uint32_t node);
+void dlab_synced_clock_open(dlab_synced_clock *k, const dlab_physical *d, uint32_t node);
 
-/* When something next happens to the clock. */
-static inline int64_t dlab_kept_clock_due(const dlab_kept_clock *k)
+/* The time of the clock's next event. */
+static inline int64_t dlab_synced_clock_due(const dlab_synced_clock *k)
 {
     const int64_t sync = k->begins_at < k->ends_at ? k->begins_at : k->ends_at;
     return sync < k->jumps_at ? sync : k->jumps_at;
 }
 
-/* Let that happen, if it is due by `until`; DLAB_CLOCK_RESTS otherwise. The clock can then be read for times
- * up to the next change. */
-int dlab_kept_clock_step(dlab_kept_clock *k, int64_t until);
+/* Handle the clock's next event if it is due by `until`; otherwise return DLAB_CLOCK_RESTS. The clock can
+ * then be read for times up to its next event. */
+int dlab_synced_clock_step(dlab_synced_clock *k, int64_t until);
 
 /* What a step costs, for dlab_step. */
-static inline uint64_t dlab_kept_clock_cost(const dlab_kept_clock *k)
+static inline uint64_t dlab_synced_clock_cost(const dlab_synced_clock *k)
 {
     return 1 + (uint64_t)k->by->p->samples / 8;
 }
 
-/* Let everything happen that is due by then. Nonzero: the budget is spent. */
-int dlab_kept_clock_advance(dlab_kept_clock *k, int64_t now);
+/* Handle all events of the clock that are due by `now`. The result is nonzero if the budget is exhausted. */
+int dlab_synced_clock_advance(dlab_synced_clock *k, int64_t now);
 
-/* What the node takes for the time of day, leap second included; and what the time of day is. */
-int64_t dlab_kept_clock_reads(const dlab_kept_clock *k, int64_t now);
+/* The time of day that the node reads, leap second included. */
+int64_t dlab_synced_clock_reads(const dlab_synced_clock *k, int64_t now);
+
+/* The true time of day, leap second included. */
 int64_t dlab_time_of_day(const dlab_physical *d, int64_t now);
 
 /* Half the width of the interval that it claims; INT64_MAX: it claims none. */
-static inline int64_t dlab_kept_clock_error(const dlab_kept_clock *k, int64_t now)
+static inline int64_t dlab_synced_clock_error(const dlab_synced_clock *k, int64_t now)
 {
     return dlab_clock_error(&k->clock, now);
 }
 
-/* What the closed forms ask of a time that may be off. */
+/* For the closed forms: a time that is switched off counts as the constant 0. */
 static inline bool dlab_time_is_constant(const dlab_distribution *d)
 {
     return d->kind < 0 || d->kind == DLAB_DIST_CONSTANT;
@@ -143,7 +146,7 @@ typedef struct dlab_physical_theory {
 dlab_physical_theory dlab_physical_theory_of(const dlab_physical_params *p, int64_t nodes,
                                              const dlab_pool *pool);
 
-/* Time for the parts of one exchange that are always the same, s; and the bound that it leaves at least. */
+/* The smallest error bound that a synchronisation can leave, in seconds. */
 double dlab_physical_bound_min(const dlab_physical_params *p);
 
 #endif

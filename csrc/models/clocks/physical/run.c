@@ -8,7 +8,7 @@
 #define SECOND INT64_C(1000000000)
 #define LONGEST INT64_C(1000000000000000) /* a message is under way for at most 11 days */
 
-static int64_t away(int64_t now, double ns)
+static int64_t time_after(int64_t now, double ns)
 {
     return ns < (double)(DLAB_TIME_MAX - now) ? now + (int64_t)(ns + 0.5) : DLAB_TIME_MAX;
 }
@@ -24,16 +24,16 @@ int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_phy
     return ctx->err.code;
 }
 
-static void await_jump(dlab_kept_clock *k, int64_t now)
+static void await_jump(dlab_synced_clock *k, int64_t now)
 {
     const double rate = k->by->p->jump_rate;
-    k->jumps_at = rate > 0 ? away(now, 1e9 * dlab_rng_exponential(&k->jumps) / rate) : INT64_MAX;
+    k->jumps_at = rate > 0 ? time_after(now, 1e9 * dlab_rng_exponential(&k->jumps) / rate) : INT64_MAX;
 }
 
-void dlab_kept_clock_open(dlab_kept_clock *k, const dlab_physical *d, uint32_t node)
+void dlab_synced_clock_open(dlab_synced_clock *k, const dlab_physical *d, uint32_t node)
 {
     const dlab_ctx *ctx = d->ctx;
-    *k = (dlab_kept_clock){ .by = d, .node = node, .ends_at = INT64_MAX, .corrected_at = -1 };
+    *k = (dlab_synced_clock){ .by = d, .node = node, .ends_at = INT64_MAX, .corrected_at = -1 };
     dlab_clock_open(&k->clock, &d->p->clocks, ctx, node);
     if (d->bugs.bound_not_widened) k->clock.bound_ppb = 0;
     k->ppm = 1e-3 * (double)k->clock.ppb;
@@ -50,8 +50,8 @@ static int64_t draw(const dlab_sampler *sampler, dlab_rng *rng)
     return ns < LONGEST ? ns : LONGEST;
 }
 
-/* One way of the odd nodes is as long as the other way of the even ones. */
-static int64_t way(dlab_kept_clock *k, bool there)
+/* The delay of one direction. The asymmetry of odd nodes is the opposite of that of even nodes. */
+static int64_t one_way_delay(dlab_synced_clock *k, bool there)
 {
     const dlab_physical *d = k->by;
     const double longer = (k->node % 2 == 0) == there ? d->p->path_asymmetry : -d->p->path_asymmetry;
@@ -59,13 +59,13 @@ static int64_t way(dlab_kept_clock *k, bool there)
     return (int64_t)((1 + longer) * (double)d->half_rtt + 0.5) + (d->p->sync == DLAB_SYNC_PTP ? 0 : queued);
 }
 
-/* One exchange that begins at `now`; *end: when its reply is there. */
-static dlab_exchange ask(dlab_kept_clock *k, int64_t now, int64_t *end)
+/* One exchange that begins at `now`. *end receives the time at which its reply arrives. */
+static dlab_exchange ask(dlab_synced_clock *k, int64_t now, int64_t *end)
 {
     const dlab_physical *d = k->by;
     const int64_t t1 = dlab_clock_wall(&k->clock, now);
-    const int64_t t2 = now + way(k, true), t3 = t2 + draw(&d->service, &k->link);
-    *end = t3 + way(k, false);
+    const int64_t t2 = now + one_way_delay(k, true), t3 = t2 + draw(&d->service, &k->link);
+    *end = t3 + one_way_delay(k, false);
     const int64_t t4 = dlab_clock_wall(&k->clock, *end);
     /* Cristian's client knows one reading of the server only: it takes t2 = t3. */
     dlab_exchange x = dlab_exchange_of(t1, d->p->sync == DLAB_SYNC_CRISTIAN ? t3 : t2, t3, t4);
@@ -74,7 +74,7 @@ static dlab_exchange ask(dlab_kept_clock *k, int64_t now, int64_t *end)
 }
 
 /* All exchanges of one synchronisation. Its result is applied when the last reply is there. */
-static void begin(dlab_kept_clock *k, int64_t now)
+static void begin(dlab_synced_clock *k, int64_t now)
 {
     const dlab_physical *d = k->by;
     int64_t at = now, offsets = 0, trips = 0, count = 0;
@@ -99,9 +99,9 @@ static void begin(dlab_kept_clock *k, int64_t now)
     k->ends_at = at;
 }
 
-/* The clock went wrong by `offset` since its last correction: a share of that rate is taken off. The node
- * knows no more than that its quartz is within the drift, so its bound has to grow faster by as much. */
-static void correct_rate(dlab_kept_clock *k, int64_t now, int64_t offset)
+/* The clock went wrong by `offset` since its last correction: correct a share of that rate. The node knows
+ * only that its oscillator is within `drift`, so its bound has to grow faster by the correction. */
+static void correct_rate(dlab_synced_clock *k, int64_t now, int64_t offset)
 {
     const dlab_physical *d = k->by;
     const double most = fabs(d->p->clocks.drift);
@@ -114,9 +114,9 @@ static void correct_rate(dlab_kept_clock *k, int64_t now, int64_t offset)
     k->corrected_at = now;
 }
 
-/* The last reply is there. The bound is half of the round trip, and what the clock may have drifted since
- * the exchange began. */
-static int finish(dlab_kept_clock *k, int64_t now)
+/* Apply a synchronisation when its last reply arrives. The bound is half of the round trip, plus what the
+ * clock may have drifted since the exchange began. */
+static int finish(dlab_synced_clock *k, int64_t now)
 {
     const dlab_physical *d = k->by;
     const dlab_clocks *clocks = &d->p->clocks;
@@ -140,9 +140,9 @@ static int finish(dlab_kept_clock *k, int64_t now)
     return DLAB_CLOCK_SYNCED;
 }
 
-int dlab_kept_clock_step(dlab_kept_clock *k, int64_t until)
+int dlab_synced_clock_step(dlab_synced_clock *k, int64_t until)
 {
-    const int64_t due = dlab_kept_clock_due(k);
+    const int64_t due = dlab_synced_clock_due(k);
     if (due > until || due >= DLAB_TIME_MAX) return DLAB_CLOCK_RESTS;
     if (due == k->jumps_at) {
         dlab_clock_jump(&k->clock, due, (int64_t)(k->by->p->jump * 1e9));
@@ -155,17 +155,17 @@ int dlab_kept_clock_step(dlab_kept_clock *k, int64_t until)
     return DLAB_CLOCK_CHANGED;
 }
 
-int dlab_kept_clock_advance(dlab_kept_clock *k, int64_t now)
+int dlab_synced_clock_advance(dlab_synced_clock *k, int64_t now)
 {
-    while (dlab_kept_clock_due(k) <= now) {
-        if (dlab_kept_clock_step(k, now) == DLAB_CLOCK_RESTS) break;
-        if (dlab_step(k->by->ctx, dlab_kept_clock_cost(k))) return k->by->ctx->err.code;
+    while (dlab_synced_clock_due(k) <= now) {
+        if (dlab_synced_clock_step(k, now) == DLAB_CLOCK_RESTS) break;
+        if (dlab_step(k->by->ctx, dlab_synced_clock_cost(k))) return k->by->ctx->err.code;
     }
     return DLAB_OK;
 }
 
-/* A clock that keeps counting shows this at a leap second: the last second again, or a slower day around it
- * (linear, as Google's and Amazon's time servers do it). */
+/* The time of day for a count of ns around a leap second: the last second repeats or, with `smears`, the
+ * clock runs slower (linearly, as at Google's and Amazon's time servers). */
 static int64_t leap(const dlab_physical *d, bool smears, int64_t count)
 {
     const int64_t end = dlab_ns(d->p->leap_time);
@@ -174,7 +174,7 @@ static int64_t leap(const dlab_physical *d, bool smears, int64_t count)
     return count - (int64_t)(1e9 * fmax(0, fmin(1, part)));
 }
 
-int64_t dlab_kept_clock_reads(const dlab_kept_clock *k, int64_t now)
+int64_t dlab_synced_clock_reads(const dlab_synced_clock *k, int64_t now)
 {
     const int32_t how = k->by->p->leap;
     const int64_t count = dlab_clock_wall(&k->clock, now);

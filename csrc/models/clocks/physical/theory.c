@@ -49,7 +49,7 @@ static double over_drifts(double a, void *data)
     return (integral(x->noise, x->bias + reach) - integral(x->noise, x->bias - reach)) / (2 * reach);
 }
 
-/* Mean distance over ages from..to; worst: every clock has this very drift. */
+/* Mean distance over ages from..to. With `worst`, every clock has exactly this drift. */
 static double over_ages(ages x, bool worst, double from, double to)
 {
     if (x.drift == 0) return distance(x.noise, x.bias);
@@ -93,7 +93,8 @@ dlab_physical_theory dlab_physical_theory_of(const dlab_physical_params *p, int6
                  queued = p->sync == DLAB_SYNC_PTP ? 0 : 2 * dlab_time_mean(&p->queueing, pool),
                  trip = gps ? 0 : p->rtt + queued, counted = p->sync == DLAB_SYNC_CRISTIAN ? served : 0,
                  exchange = trip + served;
-    if (!gps && exchange * (double)p->samples > c->sync_interval) return theory; /* never at rest */
+    /* synchronisations would overlap */
+    if (!gps && exchange * (double)p->samples > c->sync_interval) return theory;
     theory.sync_error = theory.offset = 0;
     for (int odd = 0; odd < 2; odd++) {
         const double sign = odd ? -1 : 1, share = (double)((nodes + !odd) / 2) / (double)nodes;

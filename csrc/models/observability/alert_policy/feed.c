@@ -2,12 +2,14 @@
 #include <distlab/real.h>
 
 #include "models/observability/alert_policy/feed.h"
+#include "engine/containers/pool.h"
 
 enum { INCIDENT, BLIP, KINDS };
 
 /* A time that may be infinite. */
 static int64_t capped_ns(double seconds) { return seconds < 4e9 ? dlab_ns(seconds) : DLAB_TIME_MAX; }
 
+/* Draw the start of the service's next incident or blip, after the time `from`. */
 static void plan(const dlab_feed *f, dlab_feed_service *s, int kind, int64_t from)
 {
     const double rate = f->rates[kind];
@@ -15,7 +17,8 @@ static void plan(const dlab_feed *f, dlab_feed_service *s, int kind, int64_t fro
     s->next_ns[kind] = dlab_later(from, capped_ns(wait));
 }
 
-static double judged(const dlab_feed_params *p, double value)
+/* With bad_above, 1 for a bad value and 0 for a good one; otherwise the value itself. */
+static double classified(const dlab_feed_params *p, double value)
 {
     return isfinite(p->bad_above) ? value > p->bad_above : value;
 }
@@ -29,7 +32,8 @@ static void share_traffic(dlab_feed *f)
         dlab_feed_service *s = &f->services[i];
         const double factor = (double)p->services / sum * dlab_pow((double)(i + 1), -p->zipf);
         s->error_ratio = i == p->services - 1 && p->outlier_ratio >= 0 ? p->outlier_ratio : p->error_ratio;
-        dlab_ratio_add(&s->usual, p->signal == DLAB_FEED_GAUGE ? judged(p, p->gauge_mean) : s->error_ratio,
+        dlab_ratio_add(&s->usual,
+                       p->signal == DLAB_FEED_GAUGE ? classified(p, p->gauge_mean) : s->error_ratio,
                        p->traffic * p->interval * factor);
         s->noise = dlab_rng_normal(&s->rng);
         s->carry = 0.5;
@@ -73,9 +77,9 @@ int dlab_feed_open(dlab_feed *f, const dlab_feed_params *p, bool falls, dlab_ctx
 /* Begin an episode of the service e.first, or of all if that is -1. */
 static int begin(dlab_feed *f, dlab_episode e)
 {
-    dlab_episode *place = f->spare != NULL ? f->spare : dlab_alloc(f->ctx, 1, sizeof(dlab_episode));
+    dlab_episode *place = dlab_free_chain_pop(&f->spare, next);
+    if (place == NULL) place = dlab_alloc(f->ctx, 1, sizeof *place);
     if (place == NULL) return f->ctx->err.code;
-    f->spare = place->next;
     e.last = e.first < 0 ? f->shape.services - 1 : e.first == 0 && !e.blip ? f->p->dependents : e.first;
     if (e.first < 0) e.first = 0;
     e.next = f->episodes;
@@ -125,8 +129,7 @@ static int apply_episodes(dlab_feed *f)
         const int64_t covered = (e->end < f->now ? e->end : f->now) - (e->begin > from ? e->begin : from);
         if (e->closed || (e->blip && covered <= 0)) {
             *link = e->next;
-            e->next = f->spare;
-            f->spare = e;
+            dlab_free_chain_push(&f->spare, next, e);
             continue;
         }
         const double severity = f->p->signal == DLAB_FEED_GAUGE ? e->severity : fmin(1, e->severity);
@@ -149,7 +152,7 @@ static dlab_ratio generate(const dlab_feed *f, dlab_feed_service *s)
         const double r = f->correlation;
         s->noise = r * s->noise + sqrt(1 - r * r) * dlab_rng_normal(&s->rng);
         const double value = p->gauge_mean + p->gauge_noise * s->noise + f->sign * s->severity;
-        return (dlab_ratio){ weight * judged(p, value), weight };
+        return (dlab_ratio){ weight * classified(p, value), weight };
     }
     const double bad = s->severity < 1 ? s->error_ratio + (1 - s->error_ratio) * s->severity : 1;
     if (p->signal == DLAB_FEED_EXPECTED) return (dlab_ratio){ weight * bad, weight };
@@ -164,7 +167,7 @@ static int read_rows(dlab_feed *f)
         const dlab_feed_row *row = &f->shape.rows[f->row];
         if (dlab_feed_slot(&f->shape, row->time, f->p->interval) >= f->checks || dlab_step(f->ctx, 1)) break;
         if (isfinite(row->value))
-            dlab_ratio_add(&f->services[row->service].reading, judged(f->p, row->value), row->weight);
+            dlab_ratio_add(&f->services[row->service].reading, classified(f->p, row->value), row->weight);
     }
     return f->ctx->err.code;
 }

@@ -36,7 +36,7 @@ typedef struct dlab_feed_incident {
 
 extern const dlab_field dlab_feed_fields[];
 
-/* What the parameters and their tables amount to. */
+/* The dimensions of the metric, derived from the parameters and their tables. */
 typedef struct dlab_feed_shape {
     const dlab_feed_row *rows;           /* NULL: generated */
     const dlab_feed_incident *incidents; /* NULL: none are listed */
@@ -56,7 +56,7 @@ static inline int64_t dlab_feed_slot(const dlab_feed_shape *s, double time, doub
     return (int64_t)((time - s->origin) / interval + s->margin);
 }
 
-/* The truth about a service at a check; of several that apply, the last counts. */
+/* The true state of a service at a check. If several apply, the last one in this list counts. */
 typedef enum dlab_feed_truth {
     DLAB_FEED_HEALTHY,
     DLAB_FEED_RECENT,  /* an incident ended within incident_grace before the interval */
@@ -71,14 +71,14 @@ typedef struct dlab_episode {
     double severity;
     bool blip;
     dlab_feed_truth truth; /* what it means for its services at this check */
-    /* For whoever scores incidents, 0 at first. The feed keeps an incident until it is closed. */
+    /* For the scoring of incidents; 0 at first. The feed keeps an incident until it is `closed`. */
     int64_t detected_at, paged_at, cleared_at;
     double spent;
     bool answered, closed;
 } dlab_episode;
 
 typedef struct dlab_feed_service {
-    dlab_ratio reading, usual; /* of this interval; expected of a healthy one (no data for a table) */
+    dlab_ratio reading, usual; /* of this interval; expected without an incident (empty for a given metric) */
     dlab_feed_truth truth;
     double severity, noise, error_ratio, carry; /* carry: the part of a request that is left over */
     int64_t next_ns[2];                         /* the next incident and the next blip */

@@ -3,8 +3,8 @@
  *
  * The metric is generated, or given as a table: the output of another model, or a series from production.
  * Assumptions: checks are regular and see the interval that has just ended without delay; before the run, a
- * generated service was healthy; a page does not shorten an incident. The parts are in alerts/: the metric
- * (feed.h), the detectors (rule.h), paging (pager.h) and scoring (score.h). */
+ * generated service was healthy; a page does not shorten an incident. The parts are the metric (feed.h), the
+ * detectors (rule.h), paging (pager.h) and scoring (score.h). */
 #include <stdio.h>
 
 #include <distlab/vocabulary.h>
@@ -69,8 +69,8 @@ static dlab_alert_policy setup_of(const params *p)
     };
 }
 
-/* What the fast burn rate means in other terms. */
-static void translate(const params *p, const dlab_pool *pool, metrics *m)
+/* Express the fast burn rate as an error ratio, a share of the budget and a detection time. */
+static void describe_fast_burn(const params *p, const dlab_pool *pool, metrics *m)
 {
     const dlab_alert_rule *rule = &p->rule;
     m->fast_threshold = m->fast_budget = m->fast_detection = NAN;
@@ -90,7 +90,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_alert_policy setup = setup_of(&p);
     if (p.bug == BUG_SINGLE_WINDOW_BURN) p.rule.short_share = 1;
     setup.unweighted = p.bug == BUG_AVERAGE_OF_SERVICE_RATIOS;
-    translate(&p, ctx->pool, m);
+    describe_fast_burn(&p, ctx->pool, m);
     return dlab_alert_policy_run(&setup, &m->scores, ctx);
 }
 

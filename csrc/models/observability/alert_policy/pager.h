@@ -2,8 +2,8 @@
  * on call.
  *
  * Without grouping, every alert pages when it fires. With it, all alerts form one group: the first starts a
- * timer of group_wait, and later ones wait for the next group_interval. An alert that clears before its turn
- * pages nobody. A timer between two checks sees the alerts as they were at the earlier one. */
+ * timer of group_wait, and later ones wait for the next group_interval. An alert that clears before the timer
+ * expires sends no page. A timer between two checks sees the alerts as they were at the earlier one. */
 #ifndef DISTLAB_OBSERVABILITY_ALERT_POLICY_PAGER_H
 #define DISTLAB_OBSERVABILITY_ALERT_POLICY_PAGER_H
 #include <distlab/model.h>
@@ -27,7 +27,8 @@ typedef struct dlab_page_row {
 
 extern const dlab_field dlab_paging_fields[], dlab_paging_metric_fields[], dlab_page_columns[];
 
-/* An alert as the pager sees it. The caller sets the first line, and zeroes all when the alert clears. */
+/* An alert as the pager sees it. The caller sets `firing` and `justified`, and zeroes the struct when the
+ * alert clears. */
 typedef struct dlab_notice {
     bool firing, justified;
     bool paged, answered;

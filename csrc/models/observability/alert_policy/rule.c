@@ -1,4 +1,5 @@
-/* The detectors of rule.h. Every window is the difference of two cumulative sums in one ring. */
+/* The detectors of rule.h. Every window is the difference of two cumulative sums in one ring. The ring is
+ * exactly as long as the longest window; a DLAB_RING could take twice the memory. */
 #include <distlab/real.h>
 #include <distlab/statistics.h>
 
@@ -88,7 +89,8 @@ int dlab_alert_open(dlab_alert *a, const dlab_alert_rule *rule, double interval,
     return ctx->err.code;
 }
 
-/* The long window says that enough of the budget is gone, the short one that it is still burning. */
+/* Whether a pair of windows fires. The long one shows that enough of the budget is gone, and the short one
+ * that it is still burning. */
 static bool burns(const dlab_alert *a, int which)
 {
     const dlab_burn *b = &a->burns[which];
@@ -140,7 +142,8 @@ static bool by_cusum(dlab_alert *a, dlab_ratio reading)
     return exceeds(a->statistic, rule->cusum_limit);
 }
 
-/* Keeping the uniform draw makes mistakes last without changing their probability. */
+/* The classifier. It sometimes keeps its last uniform draw, which makes mistakes last without changing their
+ * probability. */
 static bool by_chance(dlab_alert *a, bool incident, dlab_rng *rng)
 {
     const double draw = dlab_rng_unit(rng);

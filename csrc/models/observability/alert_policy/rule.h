@@ -70,8 +70,8 @@ typedef struct dlab_alert {
 
     const dlab_alert_rule *rule;
     dlab_burn burns[DLAB_BURNS];
-    int64_t window, hold, linger;    /* in checks */
-    int64_t seen, streak;            /* checks so far; checks in a row at which positive was not firing */
+    int64_t window, hold, linger; /* in checks */
+    int64_t seen, streak; /* checks so far; consecutive checks at which `positive` differed from `firing` */
     struct dlab_alert_total *totals; /* ring of cumulative readings */
     int64_t size, newest;
     dlab_ratio before, smoothed;

@@ -130,7 +130,8 @@ static int evaluate_all(scorer *s)
     return s->setup->total ? evaluate(s, 0, total, worst) : DLAB_OK;
 }
 
-/* Record the time from `from` to `at` and return it in seconds; NaN if `at` never came. */
+/* Record the time from `from` to `at` and return it in seconds. If `at` is 0, nothing happened: return
+ * NaN. */
 static double record(dlab_histogram *h, int64_t from, int64_t at)
 {
     if (at == 0) return NAN;
@@ -181,7 +182,8 @@ static response response_to(const scorer *s, const dlab_episode *e)
     return r;
 }
 
-/* After its grace, an incident is followed only while its alerts fire and no other incident explains that. */
+/* Update the times at which an incident was detected, paged and cleared. After incident_grace it stays open
+ * only while its alerts fire and no other incident explains that. */
 static int follow(scorer *s, dlab_episode *e)
 {
     const int64_t now = s->feed.now;

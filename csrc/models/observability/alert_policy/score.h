@@ -49,7 +49,7 @@ typedef struct dlab_incident_log_row {
 extern const dlab_field dlab_alert_policy_metric_fields[];
 extern const dlab_table dlab_alert_policy_outputs[];
 
-/* One run, for a model whose output tables are dlab_alerting_outputs. */
+/* One run, for a model whose output tables are dlab_alert_policy_outputs. */
 int dlab_alert_policy_run(const dlab_alert_policy *setup, dlab_alert_policy_metrics *m, dlab_ctx *ctx);
 
 /* Closed forms: a value for each of the columns, NaN where none holds. */

@@ -19,8 +19,8 @@
 enum { COLUMNS(DLAB_CODE) COLUMN_COUNT };
 const char *const dlab_alert_policy_theory_columns[] = { COLUMNS(DLAB_NAME_) NULL };
 
-/* A run of this many mean incidents has forgotten that it started healthy. Lengths that vary more than
- * exponential ones take longer, in proportion to their mean residual life. */
+/* After this many mean incident lengths, the healthy start of a run has no more effect. Lengths that vary
+ * more than exponential ones take longer, in proportion to their mean residual life. */
 static const double LONG_RUN = 200;
 
 double dlab_alert_policy_fill(double ratio, double error_ratio, double severity)

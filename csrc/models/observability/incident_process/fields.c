@@ -1,4 +1,4 @@
-/* The parameters, metrics and tables of the life of incidents. See incident_process.h. */
+/* The parameters, metrics and tables of incidents. See incident_process.h. */
 #include "models/observability/incident_process/incident_process.h"
 
 #define FIELD(...) DLAB_FIELD(dlab_incident_process_params, __VA_ARGS__)

@@ -1,6 +1,6 @@
-/* The life of incidents: detection, acknowledgement, diagnosis and mitigation, then action items.
+/* The course of incidents: detection, acknowledgement, diagnosis and mitigation, then action items.
  *
- * Each cause strikes as a Poisson process, with Zipf shares of the total rate. Incidents do not wait for each
+ * Each cause occurs as a Poisson process, with Zipf shares of the total rate. Incidents do not wait for each
  * other, and the service is down while any is open. A mitigated incident files action items, which one team
  * closes one at a time in exponential times. Each closed item makes its cause rarer. An exact test compares
  * the numbers of incidents in the two halves of the run. */
@@ -59,7 +59,7 @@ double dlab_incident_process_p_value(int64_t before, int64_t after);
 /* The mean length of an incident without a runbook. */
 double dlab_incident_process_length(const dlab_incident_process_params *p, const dlab_pool *pool);
 
-/* The values of dlab_incidents_law_columns. */
+/* The values of dlab_incident_process_theory_columns. */
 int dlab_incident_process_theory(const dlab_incident_process_params *p, double *values, dlab_ctx *ctx);
 
 #endif

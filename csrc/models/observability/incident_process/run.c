@@ -3,10 +3,13 @@
 #include <distlab/real.h>
 
 #include "models/observability/incident_process/incident_process.h"
+#include "engine/containers/bisect.h"
+#include "engine/containers/pool.h"
 
 enum { DETECT, ACKNOWLEDGE, DIAGNOSE, MITIGATE, PARTS };
 
-/* First in the list of open incidents, then in the list of its cause until its action items are closed. */
+/* An incident is first in the list of open incidents, then in that of its cause until its action items are
+ * closed. */
 typedef struct incident {
     struct incident *next;
     double start, end;
@@ -20,7 +23,7 @@ typedef struct cause {
     incident *first, *last;
 } cause;
 
-typedef struct history {
+typedef struct simulation {
     const dlab_incident_process_params *p;
     dlab_incident_process_metrics *m;
     dlab_ctx *ctx;
@@ -29,21 +32,16 @@ typedef struct history {
     dlab_sampler parts[PARTS];
     dlab_rng failures, team;
     double now, next_close, incident_area, action_area;
-} history;
+} simulation;
 
-static int64_t draw_cause(history *h)
+static int64_t draw_cause(simulation *h)
 {
-    int64_t low = 0, high = h->p->root_causes - 1;
-    const double u = dlab_rng_unit(&h->failures) * h->causes[high].below;
-    while (low < high) {
-        const int64_t middle = (low + high) / 2;
-        if (u < h->causes[middle].below) high = middle;
-        else low = middle + 1;
-    }
-    return low;
+    const int64_t last = h->p->root_causes - 1;
+    const double u = dlab_rng_unit(&h->failures) * h->causes[last].below;
+    return DLAB_FIRST_WHERE(int64_t, k, 0, last, u < h->causes[k].below);
 }
 
-static int log_incident(history *h, int64_t k, const double *part)
+static int log_incident(simulation *h, int64_t k, const double *part)
 {
     dlab_incident_process_row row = {
         .start = h->now, .cause = k, .repeat = h->causes[k].seen > 1, .runbook = h->causes[k].runbook
@@ -57,7 +55,8 @@ static int log_incident(history *h, int64_t k, const double *part)
     return dlab_emit(h->ctx, INCIDENT_PROCESS_LOG, &row);
 }
 
-static int inject(history *h)
+/* A candidate incident arrives. It begins unless a fix or the improvement prevents it. */
+static int begin_incident(simulation *h)
 {
     dlab_incident_process_metrics *m = h->m;
     const int64_t k = draw_cause(h);
@@ -69,9 +68,9 @@ static int inject(history *h)
     dlab_ratio_add(&m->prevented_share, prevented, 1);
     if (prevented) return DLAB_OK;
 
-    incident *fresh = h->spare != NULL ? h->spare : dlab_alloc(h->ctx, 1, sizeof(incident));
+    incident *fresh = dlab_free_chain_pop(&h->spare, next);
+    if (fresh == NULL) fresh = dlab_alloc(h->ctx, 1, sizeof *fresh);
     if (fresh == NULL) return h->ctx->err.code;
-    h->spare = fresh->next;
     *fresh = (incident){ .start = h->now, .end = h->now, .cause = k };
     if (c->runbook) part[DIAGNOSE] *= h->p->runbook_factor;
     dlab_ratio *const means[] = { &m->detect_part, &m->acknowledge_part, &m->diagnose_part,
@@ -92,19 +91,15 @@ static int inject(history *h)
     return dlab_wants(h->ctx, INCIDENT_PROCESS_LOG) ? log_incident(h, k, part) : DLAB_OK;
 }
 
-static void start_action(history *h)
+static void start_action(simulation *h)
 {
     const bool works = h->m->actions_open > 0 && h->p->close_rate > 0;
     h->next_close = works ? h->now + dlab_rng_exponential(&h->team) / h->p->close_rate : INFINITY;
 }
 
-static void release(history *h, incident *done)
-{
-    done->next = h->spare;
-    h->spare = done;
-}
+static void release(simulation *h, incident *done) { dlab_free_chain_push(&h->spare, next, done); }
 
-static void mitigate(history *h)
+static void mitigate(simulation *h)
 {
     incident *done = h->open;
     cause *c = &h->causes[done->cause];
@@ -124,14 +119,14 @@ static void mitigate(history *h)
     if (isinf(h->next_close)) start_action(h);
 }
 
-static bool goes_first(const history *h, const cause *a, const cause *b)
+static bool goes_first(const simulation *h, const cause *a, const cause *b)
 {
     if (h->p->action_order == INCIDENT_PROCESS_FREQUENT && a->seen != b->seen) return a->seen > b->seen;
     return a->first->end < b->first->end;
 }
 
-/* Work on an item has no memory, so it is enough to choose the item when the work ends. */
-static void close_action(history *h)
+/* Close an action item. The work is exponential, so the item can be chosen when the work ends. */
+static void close_action(simulation *h)
 {
     cause *best = h->causes;
     for (cause *c = h->causes; c < h->causes + h->p->root_causes; c++)
@@ -148,7 +143,7 @@ static void close_action(history *h)
     start_action(h);
 }
 
-static void pass_time(history *h, double until)
+static void pass_time(simulation *h, double until)
 {
     const double span = until - h->now;
     h->incident_area += span * (double)h->m->open_incidents;
@@ -157,10 +152,10 @@ static void pass_time(history *h, double until)
     h->now = until;
 }
 
-/* The two ways to add up the same time differ by rounding only. */
-static bool agree(const history *h, double a, double b) { return fabs(a - b) <= 1e-7 * (b + h->now); }
+/* Whether two sums of the same times agree, except for rounding. */
+static bool agree(const simulation *h, double a, double b) { return fabs(a - b) <= 1e-7 * (b + h->now); }
 
-static void finish(history *h, bool forgets_open)
+static void finish(simulation *h, bool forgets_open)
 {
     dlab_incident_process_metrics *m = h->m;
     m->restore_time = m->restore_time_closed;
@@ -182,7 +177,7 @@ static void finish(history *h, bool forgets_open)
     m->halved = (dlab_ratio){ m->incidents_before > 0 && 2 * m->incidents_after <= m->incidents_before, 1 };
 }
 
-static int prepare(history *h)
+static int prepare(simulation *h)
 {
     const dlab_incident_process_params *p = h->p;
     dlab_ctx *ctx = h->ctx;
@@ -202,7 +197,7 @@ static int prepare(history *h)
     return DLAB_OK;
 }
 
-static double next_failure(history *h)
+static double next_failure(simulation *h)
 {
     const double rate = h->p->incident_rate;
     return rate > 0 ? h->now + dlab_rng_exponential(&h->failures) / rate : INFINITY;
@@ -211,7 +206,7 @@ static double next_failure(history *h)
 int dlab_incident_process_run(const dlab_incident_process_params *p, bool forgets_open,
                               dlab_incident_process_metrics *m, dlab_ctx *ctx)
 {
-    history h = { .p = p, .m = m, .ctx = ctx, .next_close = INFINITY };
+    simulation h = { .p = p, .m = m, .ctx = ctx, .next_close = INFINITY };
     if (prepare(&h)) return ctx->err.code;
     dlab_incident_process_backlog shown = { .open_incidents = -1 };
     for (double failure = next_failure(&h);;) {
@@ -228,7 +223,7 @@ int dlab_incident_process_run(const dlab_incident_process_params *p, bool forget
         if (next == end) {
             mitigate(&h);
         } else if (next == failure) {
-            if (inject(&h)) return ctx->err.code;
+            if (begin_incident(&h)) return ctx->err.code;
             failure = next_failure(&h);
         } else {
             close_action(&h);

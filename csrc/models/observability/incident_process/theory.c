@@ -37,7 +37,8 @@ enum {
     COLUMNS
 };
 
-/* Sum over the first count. The largest second count that is significant grows with it. */
+/* The power of the test and the probability of a halving, summed over the count of the first half.
+ * `critical`, the largest significant second count, grows with it. */
 static int compare_halves(const dlab_incident_process_params *p, double *values, dlab_ctx *ctx)
 {
     const double before = p->incident_rate * p->duration / 2, after = before * (1 - p->improvement);

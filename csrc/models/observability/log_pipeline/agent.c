@@ -3,7 +3,7 @@
 
 static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
 
-static int64_t capacity(const dlab_log_agent *a)
+static int64_t free_lines(const dlab_log_agent *a)
 {
     return (int64_t)(a->p->agent_buffer / a->p->line_size) - a->buffered;
 }
@@ -51,7 +51,7 @@ static void send_for(dlab_log_agent *a, double time)
     int64_t left = possible < (double)waiting ? (int64_t)possible : waiting;
     a->progress = left < waiting ? possible - (double)left : 0;
     a->m->lines_sent += left;
-    read_lines(a, capacity(a) + left);
+    read_lines(a, free_lines(a) + left);
     for (dlab_log_batch *b = a->head; left > 0;) {
         b = first_buffered(b);
         const int64_t lines = least(left, b->buffered);
@@ -75,7 +75,7 @@ static void abandon(dlab_log_agent *a, dlab_log_batch *b)
     a->buffered -= b->buffered;
     b->buffered = 0;
     a->progress = 0;
-    read_lines(a, capacity(a));
+    read_lines(a, free_lines(a));
 }
 
 void dlab_log_agent_advance(dlab_log_agent *a, double time)
@@ -108,7 +108,7 @@ void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *b)
     const bool file = a->p->log_source == LOG_PIPELINE_FILE;
     b->next = NULL;
     b->expires = INFINITY;
-    b->unread = file ? b->request.kept : least(b->request.kept, capacity(a));
+    b->unread = file ? b->request.kept : least(b->request.kept, free_lines(a));
     lose(a, b, b->request.kept - b->unread, &a->m->lines_dropped);
     *(a->head != NULL ? &a->tail->next : &a->head) = b;
     a->tail = b;
@@ -117,7 +117,7 @@ void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *b)
     a->unread += b->unread;
     if (a->reading == NULL) a->reading = b;
     if (a->fresh == NULL) a->fresh = b;
-    read_lines(a, capacity(a));
+    read_lines(a, free_lines(a));
     a->m->buffer_peak = fmax(a->m->buffer_peak, (double)a->buffered * a->p->line_size);
     a->file_bytes += (double)b->request.kept * a->p->line_size;
     if (!file || a->file_bytes < a->p->rotate_size) return;

@@ -1,5 +1,5 @@
-/* The way of a log line: a request writes it, a sampler keeps it or not, an agent buffers and sends it, and a
- * store parses, redacts and keeps it.
+/* The path of a log line: a request writes it, a sampler keeps it or not, an agent buffers and sends it, and
+ * a store parses, redacts and keeps it.
  *
  * Requests are Poisson, spread evenly over the hosts, and write all their lines at once. Lines have one size.
  * One host with its agent is simulated (run.c, agent.h); volume and cost are those of all hosts and
@@ -83,16 +83,20 @@ size_t dlab_log_pipeline_phases(const dlab_log_pipeline_params *p);
 dlab_log_pipeline_phase dlab_log_pipeline_phase_at(const dlab_log_pipeline_params *p, const dlab_pool *pool,
                                                    size_t i);
 
-/* The expected number of requests of one host, and the length of the run. */
+/* The expected number of requests of one host. */
 double dlab_log_pipeline_requests(const dlab_log_pipeline_params *p, const dlab_pool *pool);
+
+/* The length of the run in seconds. */
 double dlab_log_pipeline_length(const dlab_log_pipeline_params *p, const dlab_pool *pool);
 
 int dlab_log_pipeline_check(const dlab_log_pipeline_params *p, const dlab_pool *pool, dlab_error *err);
 int dlab_log_pipeline_run(const dlab_log_pipeline_params *p, dlab_log_pipeline_bugs bugs,
                           dlab_log_pipeline_metrics *m, dlab_ctx *ctx);
 
-/* Volume and cost of a day, and the values of dlab_logs_law_columns. */
+/* Volume and cost of a day. */
 int dlab_log_pipeline_price(const dlab_log_pipeline_params *p, dlab_log_pipeline_bill *bill, dlab_ctx *ctx);
+
+/* The values of dlab_log_pipeline_theory_columns. */
 int dlab_log_pipeline_theory(const dlab_log_pipeline_params *p, double *values, dlab_ctx *ctx);
 
 #endif

@@ -3,6 +3,8 @@
 #include <distlab/real.h>
 
 #include "models/observability/log_pipeline/agent.h"
+#include "engine/containers/bisect.h"
+#include "engine/containers/pool.h"
 
 typedef struct key {
     double below; /* total weight of this key and the more frequent ones */
@@ -29,14 +31,9 @@ static int64_t some_of(dlab_rng *rng, int64_t n, double p)
 
 static key *draw_key(host *h)
 {
-    int64_t low = 0, high = h->p->log_keys - 1;
-    const double u = dlab_rng_unit(&h->arrivals) * h->keys[high].below;
-    while (low < high) {
-        const int64_t middle = (low + high) / 2;
-        if (u < h->keys[middle].below) high = middle;
-        else low = middle + 1;
-    }
-    return &h->keys[low];
+    const int64_t last = h->p->log_keys - 1;
+    const double u = dlab_rng_unit(&h->arrivals) * h->keys[last].below;
+    return &h->keys[DLAB_FIRST_WHERE(int64_t, k, 0, last, u < h->keys[k].below)];
 }
 
 /* The number of a request's lines that the sampler keeps. */
@@ -94,7 +91,8 @@ static int settle(host *h, dlab_log_batch *b)
                                                         : DLAB_OK;
 }
 
-/* The agent stops at every whole second, whether or not somebody wants the timeline. */
+/* Advance the agent to this time. It stops at every whole second even without a timeline, so that results do
+ * not depend on the tables. */
 static int advance(host *h, double time)
 {
     for (bool more = true; more;) {
@@ -107,14 +105,14 @@ static int advance(host *h, double time)
         h->second += more;
         for (dlab_log_batch *b; (b = dlab_log_agent_finished(&h->agent)) != NULL;) {
             if (settle(h, b)) return h->ctx->err.code;
-            b->next = h->spare;
-            h->spare = b;
+            dlab_free_chain_push(&h->spare, next, b);
         }
         if (dlab_step(h->ctx, 1)) return h->ctx->err.code;
     }
     return DLAB_OK;
 }
 
+/* Allocate more batches if none is free. */
 static int restock(host *h)
 {
     enum { BATCHES = 512 };
@@ -129,8 +127,7 @@ static int request(host *h, const dlab_log_pipeline_phase *phase, double time)
     const dlab_log_pipeline_params *p = h->p;
     dlab_log_pipeline_metrics *m = h->m;
     if (advance(h, time) || restock(h)) return h->ctx->err.code;
-    dlab_log_batch *b = h->spare;
-    h->spare = b->next;
+    dlab_log_batch *b = dlab_free_chain_pop(&h->spare, next);
     *b = (dlab_log_batch){ .request.time = time, .incident = phase->incident };
 
     dlab_log_pipeline_request *r = &b->request;

@@ -21,7 +21,7 @@ static double requests(dlab_rng *rng, double mean)
     return n;
 }
 
-/* The expected requests between two times. The burst begins half-way through the scrapes. */
+/* The expected requests between two times. The burst begins halfway through the scrapes. */
 static double expected(const dlab_metric_store *p, double from, double to)
 {
     const double begin = (double)p->scrapes * p->scrape_interval / 2;

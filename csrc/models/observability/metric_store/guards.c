@@ -5,30 +5,38 @@
 #include <distlab/statistics.h>
 
 #include "engine/base/words.h"
+#include "engine/containers/heap.h"
+#include "engine/containers/index.h"
 #include "models/observability/metric_store/metric_store.h"
 
-/* Exact: gives different keys the numbers 1, 2, ... */
+/* A hash index that numbers distinct keys 1, 2, ... in the order of their first use. */
 typedef struct numbering {
-    uint64_t *keys, mask;
-    uint32_t *numbers, count;
+    uint32_t *slots, count; /* a slot holds a number; 0: unused */
+    size_t capacity;
+    uint64_t *keys; /* by number; they are hashes already */
 } numbering;
+
+#define KEY_OF(t, slot) ((t)->keys[*(slot)])
+#define HAS_KEY(t, slot, key) (KEY_OF(t, slot) == (key))
+DLAB_DEFINE_INDEX(number_index, uint32_t, const numbering *, uint64_t, DLAB_NONZERO, HAS_KEY, KEY_OF);
 
 static int open_numbering(numbering *t, double most, dlab_ctx *ctx)
 {
     size_t capacity = 4;
     while ((double)capacity < 1.5 * most) capacity *= 2;
-    *t = (numbering){ .keys = dlab_alloc(ctx, capacity, sizeof *t->keys), .mask = capacity - 1 };
-    if (t->keys != NULL) t->numbers = dlab_alloc(ctx, capacity, sizeof *t->numbers);
+    *t = (numbering){ .keys = dlab_alloc(ctx, capacity, sizeof *t->keys), .capacity = capacity };
+    if (t->keys != NULL) t->slots = dlab_alloc(ctx, capacity, sizeof *t->slots);
     return ctx->err.code;
 }
 
 static uint32_t number_of(numbering *t, uint64_t hash)
 {
-    uint64_t i = hash & t->mask;
-    while (t->numbers[i] != 0 && t->keys[i] != hash) i = (i + 1) & t->mask;
-    t->keys[i] = hash;
-    if (t->numbers[i] == 0) t->numbers[i] = ++t->count;
-    return t->numbers[i];
+    uint32_t *slot = number_index_find(t, t->slots, t->capacity, hash, hash);
+    if (*slot == 0) {
+        *slot = ++t->count;
+        t->keys[*slot] = hash;
+    }
+    return *slot;
 }
 
 static double hll_estimate(const uint8_t *registers, size_t m)
@@ -46,7 +54,7 @@ static double hll_estimate(const uint8_t *registers, size_t m)
     return (double)m * (double)m / (2 * M_LN2 * (sum + (double)m * sigma));
 }
 
-/* Space-Saving: k counters in a heap, from place 1 on, the smallest first. */
+/* Space-Saving: k counters in a heap, the smallest first. Unused counters belong to user 0. */
 typedef struct counter {
     uint32_t user, count;
 } counter;
@@ -54,17 +62,21 @@ typedef struct counter {
 typedef struct top {
     numbering users;
     counter *heap;
-    uint32_t *place; /* of each user; 0: has no counter */
+    uint32_t *place; /* of each user's counter in the heap, plus one; 0: the user has none */
     int64_t *exact;  /* requests of each user */
     uint32_t k;
 } top;
+
+#define IS_SMALLER(t, x, y) ((x)->count < (y)->count)
+#define NOTE_PLACE(t, entry, at) ((t)->place[(entry)->user] = (uint32_t)(at) + 1)
+DLAB_DEFINE_OWNED_HEAP(counter_heap, counter, top *, IS_SMALLER, NOTE_PLACE);
 
 static int open_top(top *t, const dlab_metric_store *p, dlab_ctx *ctx)
 {
     const size_t most = (size_t)(p->users < p->jobs ? p->users : p->jobs);
     t->k = (uint32_t)((size_t)p->top_k < most ? (size_t)p->top_k : most);
     if (open_numbering(&t->users, (double)most, ctx) == DLAB_OK &&
-        (t->heap = dlab_alloc(ctx, t->k + 1, sizeof *t->heap)) != NULL &&
+        (t->heap = dlab_alloc(ctx, t->k, sizeof *t->heap)) != NULL &&
         (t->place = dlab_alloc(ctx, most + 1, sizeof *t->place)) != NULL)
         t->exact = dlab_alloc(ctx, most + 1, sizeof *t->exact);
     return ctx->err.code;
@@ -74,19 +86,12 @@ static int open_top(top *t, const dlab_metric_store *p, dlab_ctx *ctx)
 static void count_user(top *t, uint32_t user)
 {
     t->exact[user]++;
-    uint32_t i = t->place[user] > 0 ? t->place[user] : 1;
-    const counter raised = { user, t->heap[i].count + 1 };
-    t->place[t->heap[i].user] = 0;
-    for (uint32_t child; (child = 2 * i) <= t->k; i = child) {
-        if (child < t->k && t->heap[child + 1].count < t->heap[child].count) child++;
-        if (t->heap[child].count >= raised.count) break;
-        t->heap[i] = t->heap[child];
-        t->place[t->heap[i].user] = i;
-    }
-    t->heap[i] = raised;
-    t->place[user] = i;
+    const size_t at = t->place[user] > 0 ? t->place[user] - 1 : 0;
+    t->place[t->heap[at].user] = 0;
+    counter_heap_sink(t, t->heap, t->k, at, (counter){ user, t->heap[at].count + 1 });
 }
 
+/* Score the users that Space-Saving kept, and check its error bound of jobs / k. */
 static void check_top(dlab_metric_store_run *r, const top *t)
 {
     const uint32_t n = t->users.count, k = t->k < n ? t->k : n;
@@ -98,7 +103,7 @@ static void check_top(dlab_metric_store_run *r, const top *t)
             r->count_outside_bound |= exact > slack;
             continue;
         }
-        const int64_t over = t->heap[t->place[user]].count - exact;
+        const int64_t over = t->heap[t->place[user] - 1].count - exact;
         r->count_outside_bound |= over < 0 || over > slack;
         found += exact >= least;
         requests += (double)exact;

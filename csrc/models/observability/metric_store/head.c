@@ -5,11 +5,12 @@
 #include <distlab/real.h>
 
 #include "models/observability/metric_store/metric_store.h"
+#include "engine/containers/bisect.h"
 
 enum { CLASSES_MAX = 1024, ROWS = 240, HALVINGS = 50, BUCKET_BYTES = 8 };
 
-/* Label sets that are about equally likely: their number, and the log of the chance that a request misses
- * one. */
+/* Classes of about equally likely label sets. `sets` is their number, and `miss` the logarithm of the
+ * probability that a request does not have a given one. */
 typedef struct popularity {
     double sets[CLASSES_MAX], miss[CLASSES_MAX], total;
     int n;
@@ -82,15 +83,11 @@ static dlab_metric_store_head_row head_at(const head *h, double time)
 /* When memory passes its limit, between two times without a roll-out or a cut. */
 static double time_to_full(const head *h, double low, double high)
 {
-    for (int i = 0; i < HALVINGS; i++) {
-        const double middle = (low + high) / 2;
-        if (head_at(h, middle).memory > h->p->memory_limit) high = middle;
-        else low = middle;
-    }
+    DLAB_BISECT(time, low, high, HALVINGS, head_at(h, time).memory > h->p->memory_limit);
     return high;
 }
 
-/* The mean number of active series between two such times, by the midpoint rule. */
+/* The mean number of active series between two times without a roll-out or a cut, by the midpoint rule. */
 static double mean_active(const head *h, double from, double to)
 {
     enum { PIECES = 4 };
@@ -108,8 +105,9 @@ static double query_time(const dlab_metric_store *p, double active, double numbe
            numbers_per_second * range * p->sample_read_time;
 }
 
-/* A native histogram is charged as one counter for each bucket in use, and for its sum and count. */
-static void charge(const dlab_metric_store_run *r, double active)
+/* Fill in disk space, cost and query times. A native histogram counts as one counter for each bucket in use,
+ * plus its sum and count. */
+static void fill_costs(const dlab_metric_store_run *r, double active)
 {
     const dlab_metric_store *p = r->p;
     dlab_metric_store_metrics *m = r->m;
@@ -130,8 +128,8 @@ int dlab_metric_store_head(dlab_metric_store_run *r)
     dlab_metric_store_metrics *m = r->m;
     head h = { .p = p, .classes = popularity_of(p, p->top_k > 0 ? p->top_k : INT64_MAX, r->ctx) };
     if (h.classes == NULL) return r->ctx->err.code;
-    h.width =
-        p->metric_type == DLAB_METRIC_STORE_CLASSIC ? r->classic_bounds + 3 : 1; /* +Inf, sum and count */
+    /* A classic histogram has three more series: +Inf, sum and count. */
+    h.width = p->metric_type == DLAB_METRIC_STORE_CLASSIC ? r->classic_bounds + 3 : 1;
     h.bytes = p->bytes_per_series +
               (p->metric_type == DLAB_METRIC_STORE_NATIVE ? BUCKET_BYTES * m->native_buckets : 0);
     m->series_bound = h.width * h.classes->total;
@@ -163,6 +161,6 @@ int dlab_metric_store_head(dlab_metric_store_run *r)
         }
         if (dlab_step(r->ctx, 1 + (uint64_t)h.classes->n / 8)) return r->ctx->err.code;
     }
-    charge(r, area / p->duration);
+    fill_costs(r, area / p->duration);
     return DLAB_OK;
 }

@@ -64,7 +64,7 @@ typedef struct dlab_metric_store_metrics {
     double max_quantile, native_buckets;
 } dlab_metric_store_metrics;
 
-/* One run: its inputs, the mistakes that it makes on purpose, and the promises that it found broken. */
+/* One run: its inputs, its planted bugs, and the invariants that it found violated. */
 typedef struct dlab_metric_store_run {
     const dlab_metric_store *p;
     dlab_metric_store_metrics *m;
@@ -89,14 +89,15 @@ double dlab_metric_store_label_sets(const dlab_metric_store *p, const dlab_pool 
 /* The expected number of different label sets among `jobs` requests; NaN after an error. */
 double dlab_metric_store_occupancy(const dlab_metric_store *p, dlab_ctx *ctx);
 
-/* The four parts. The head comes last: it uses the sizes of samples and histograms that the others found. */
+/* Run the four parts. The head comes last: it uses the sizes of samples and histograms that the others
+ * found. */
 int dlab_metric_store_guards(dlab_metric_store_run *r);
 int dlab_metric_store_counters(dlab_metric_store_run *r);
 int dlab_metric_store_quantiles(dlab_metric_store_run *r);
 int dlab_metric_store_head(dlab_metric_store_run *r);
 
 /* Compress 1 to DLAB_METRIC_STORE_CHUNK samples, with times in whole ms, and decode them again. Returns the
- * number of bytes, or 0 if other samples came out. */
+ * number of bytes, or 0 if the decoded samples differ. */
 enum { DLAB_METRIC_STORE_CHUNK = 120 };
 size_t dlab_metric_store_compress(const dlab_metric_store_sample *samples, size_t n);
 

@@ -3,7 +3,8 @@
  * rates and quantiles. The simulation knows the truth, so each answer can be scored.
  *
  * Series, memory and cost are expected values, which takes the same time for any number of series. Label sets
- * for the guards, scrapes and latencies are drawn one by one. The parts and their sources are in tsdb/. */
+ * for the guards, scrapes and latencies are drawn one by one. metric_store.h lists the parts, and each names
+ * its sources. */
 #include <stdio.h>
 
 #include <distlab/vocabulary.h>
@@ -33,23 +34,23 @@ DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_INVARIANTS(INVARIANTS);
 
 typedef struct params {
-    dlab_metric_store tsdb;
+    dlab_metric_store store;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_metric_store_metrics tsdb;
+    dlab_metric_store_metrics store;
     dlab_violations invariants;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, tsdb, dlab_metric_store_fields),
+    DLAB_GROUP(params, store, dlab_metric_store_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, tsdb, dlab_metric_store_metric_fields),
+    DLAB_GROUP(metrics, store, dlab_metric_store_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
 };
@@ -58,8 +59,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_metric_store_run r = { .p = &p->tsdb,
-                                .m = &m->tsdb,
+    dlab_metric_store_run r = { .p = &p->store,
+                                .m = &m->store,
                                 .ctx = ctx,
                                 .ignores_resets = p->bug == BUG_RESET_IS_NEGATIVE_RATE,
                                 .averages_histograms = p->bug == BUG_HISTOGRAMS_AVERAGED,
@@ -76,12 +77,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_metric_store_check(&((const params *)params_)->tsdb, pool, err);
+    return dlab_metric_store_check(&((const params *)params_)->store, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_metric_store *p = &((const params *)params_)->tsdb;
+    const dlab_metric_store *p = &((const params *)params_)->store;
     const char *why = NULL;
     (void)pool;
     if (p->users == 0 && (p->top_k > 0 || p->zipf > 0))
@@ -104,7 +105,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_metric_store *p = &((const params *)params_)->tsdb;
+    const dlab_metric_store *p = &((const params *)params_)->store;
     const double events = 240 + p->duration * (p->rollout_rate + 1 / p->block_duration);
     (void)pool;
     return 0.55 * (double)p->jobs + 2.25 * (double)(p->servers * p->scrapes) +
@@ -116,7 +117,7 @@ static const char *const theory_columns[] = { "seen_label_sets", "shown_rate", "
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_metric_store *p = &((const params *)params_)->tsdb;
+    const dlab_metric_store *p = &((const params *)params_)->store;
     const dlab_traffic traffic = { .jobs = p->jobs,
                                    .arrival_rate = 100,
                                    .service = p->service,

@@ -1,5 +1,5 @@
 /* One quantile of the latencies of many servers, in every way that a dashboard gets it, beside the exact one.
- * Histograms are added and read as in queueing/sketch. Native histograms have the bounds 2^(i/8), schema
+ * Histograms are added and read as in components/sketch. Native histograms have the bounds 2^(i/8), schema
  * 3. */
 #include <distlab/keys.h>
 #include <distlab/real.h>
@@ -11,10 +11,10 @@
 enum { PER_DOUBLING = 8, NATIVE_FIRST = -20 * PER_DOUBLING, NATIVE_BOUNDS = 40 * PER_DOUBLING + 1 };
 
 /* All latencies in ns, by server: those of server i are at start[i] .. start[i + 1] - 1. */
-typedef struct quantiles_latencies {
+typedef struct server_latencies {
     int64_t *ns;
     size_t *start, n, servers;
-} quantiles_latencies;
+} server_latencies;
 
 static const dlab_metric_store_latency *draw(dlab_metric_store_run *r)
 {
@@ -38,7 +38,7 @@ static const dlab_metric_store_latency *draw(dlab_metric_store_run *r)
     return rows;
 }
 
-static int gather(dlab_metric_store_run *r, quantiles_latencies *l)
+static int gather(dlab_metric_store_run *r, server_latencies *l)
 {
     const dlab_ref given = r->p->request_latencies;
     const dlab_metric_store_latency *rows =
@@ -56,20 +56,20 @@ static int gather(dlab_metric_store_run *r, quantiles_latencies *l)
     return dlab_step(r->ctx, l->n / 50);
 }
 
-static int open_with(dlab_sketch *s, const dlab_sketch_params *is, const int64_t *bounds, size_t n,
+static int open_with(dlab_sketch *s, const dlab_sketch_params *params, const int64_t *bounds, size_t n,
                      dlab_ctx *ctx)
 {
-    *s = (dlab_sketch){ .is = is, .ctx = ctx };
+    *s = (dlab_sketch){ .params = params, .ctx = ctx };
     s->as.buckets = (dlab_buckets){ bounds, dlab_alloc(ctx, n + 1, sizeof(uint64_t)), n };
     return ctx->err.code;
 }
 
 /* Add the histogram of each server to `all`, and return its quantile in seconds. */
-static double merged(dlab_metric_store_run *r, const quantiles_latencies *l, dlab_sketch *all)
+static double merged(dlab_metric_store_run *r, const server_latencies *l, dlab_sketch *all)
 {
     dlab_sketch one;
     double sum = 0, busy = 0;
-    if (open_with(&one, all->is, all->as.buckets.bounds, all->as.buckets.n, r->ctx)) return NAN;
+    if (open_with(&one, all->params, all->as.buckets.bounds, all->as.buckets.n, r->ctx)) return NAN;
     for (size_t i = 0; i < l->servers; i++) {
         const size_t n = l->start[i + 1] - l->start[i];
         if (n == 0) continue;
@@ -83,7 +83,7 @@ static double merged(dlab_metric_store_run *r, const quantiles_latencies *l, dla
     return 1e-9 * (r->averages_histograms ? sum / busy : dlab_sketch_quantile(all, r->p->quantile));
 }
 
-/* Does the estimate lie in a bucket that holds something from low to high? */
+/* Whether the estimate lies in one of the buckets that cover the values from `low` to `high`. */
 static bool inside(const dlab_buckets *b, double seconds, int64_t low, int64_t high)
 {
     size_t i = 0, j = 0;
@@ -95,15 +95,15 @@ static bool inside(const dlab_buckets *b, double seconds, int64_t low, int64_t h
 
 /* The first servers have other bounds. `sum by (le)` adds only buckets of equal bounds, so the cumulative
  * counts may fall; histogram_quantile raises each to the highest before it. */
-static double drifted(dlab_metric_store_run *r, const quantiles_latencies *l, const dlab_sketch *usual)
+static double drifted(dlab_metric_store_run *r, const server_latencies *l, const dlab_sketch *usual)
 {
     const size_t n = usual->as.buckets.n, servers = (size_t)r->p->drifted_servers;
     const size_t split = l->start[servers < l->servers ? servers : l->servers];
     int64_t *other = dlab_alloc(r->ctx, 3 * n, sizeof *other);
     dlab_sketch part[2], sum;
-    if (other == NULL || open_with(&part[0], usual->is, other, n, r->ctx) ||
-        open_with(&part[1], usual->is, usual->as.buckets.bounds, n, r->ctx) ||
-        open_with(&sum, usual->is, other + n, 2 * n, r->ctx))
+    if (other == NULL || open_with(&part[0], usual->params, other, n, r->ctx) ||
+        open_with(&part[1], usual->params, usual->as.buckets.bounds, n, r->ctx) ||
+        open_with(&sum, usual->params, other + n, 2 * n, r->ctx))
         return NAN;
     for (size_t i = 0; i < n; i++)
         other[i] = dlab_ns(fmin(1e9, dlab_seconds(usual->as.buckets.bounds[i]) * r->p->drift_factor));
@@ -130,7 +130,7 @@ static double drifted(dlab_metric_store_run *r, const quantiles_latencies *l, co
 }
 
 /* Summaries: each server reports its own exact quantile. */
-static int summarise(dlab_metric_store_run *r, const quantiles_latencies *l)
+static int summarise(dlab_metric_store_run *r, const server_latencies *l)
 {
     double sum = 0, weighted = 0, busy = 0;
     for (size_t i = 0; i < l->servers; i++) {
@@ -159,7 +159,7 @@ int dlab_metric_store_quantiles(dlab_metric_store_run *r)
     int64_t bounds[NATIVE_BOUNDS];
     for (int i = 0; i < NATIVE_BOUNDS; i++)
         bounds[i] = dlab_ns(dlab_pow(2, (double)(NATIVE_FIRST + i) / PER_DOUBLING));
-    quantiles_latencies l = { .n = 0 };
+    server_latencies l = { .n = 0 };
     dlab_sketch classic, native;
     if (gather(r, &l) || summarise(r, &l) || dlab_sketch_open(&classic, &linear, ctx) ||
         open_with(&native, &exponential, bounds, NATIVE_BOUNDS, ctx))

@@ -6,10 +6,11 @@
  * the decision; afterwards they count as a new trace. */
 #include <string.h>
 
+#include "engine/containers/sort.h"
 #include "engine/frame/too_large.h"
 #include "models/observability/trace_pipeline/trace_pipeline.h"
 
-enum { FEW = 16, PART_MAX = 4096 }; /* spans that are sorted by insertion, and by merging */
+enum { PART_MAX = 4096 }; /* up to this many spans are sorted by merging */
 
 typedef struct span {
     double time; /* of its end, and then of its arrival at the collector */
@@ -19,11 +20,11 @@ typedef struct span {
     int side;
 } span;
 
-typedef struct collect_entry {
+typedef struct trace_entry {
     double due, first, last, bytes;
     uint32_t trace;
     bool failed, keep;
-} collect_entry;
+} trace_entry;
 
 static inline bool is_before(const span *a, const span *b)
 {
@@ -45,27 +46,8 @@ static size_t partition(span *spans, size_t count, const span pivot)
     }
 }
 
-/* A merge sort that is quick for spans that are nearly in order; `aside` has room for half of them. */
-static void sort_part(span *spans, size_t count, span *aside)
-{
-    if (count <= FEW) {
-        for (size_t i = 1, at; i < count; i++) {
-            const span s = spans[i];
-            for (at = i; at > 0 && is_before(&s, &spans[at - 1]); at--) spans[at] = spans[at - 1];
-            spans[at] = s;
-        }
-        return;
-    }
-    const size_t half = count / 2;
-    size_t to = half;
-    sort_part(spans, half, aside);
-    sort_part(spans + half, count - half, aside);
-    while (to > 0 && is_before(&spans[half], &spans[to - 1])) to--;
-    const size_t overlap = half - to;
-    memcpy(aside, spans + to, overlap * sizeof *spans);
-    for (size_t a = 0, b = half; a < overlap;)
-        spans[to++] = b < count && is_before(&spans[b], &aside[a]) ? spans[b++] : aside[a++];
-}
+/* A merge sort, which is quick for spans that are nearly in order. */
+DLAB_DEFINE_SORT(sort_part, span, is_before);
 
 /* Quicksort splits the spans into parts that take less than a millisecond, so that a run can be stopped. No
  * two spans are equal, so the order does not depend on the pivots. */
@@ -81,7 +63,8 @@ static int sort(dlab_ctx *ctx, span *spans, size_t count, span *aside)
     return dlab_step(ctx, count / 8);
 }
 
-/* Only a tail sampler needs the times at which spans arrive; without one, a queue is a counter. */
+/* Export the batches of a host that begin by `now`. Only a tail sampler needs the arrival times of spans;
+ * without one, the queue is just a counter. */
 static void export_until(const dlab_trace_pipeline_params *p, trace_pipeline_host *h, span *spans, double now)
 {
     while (h->waiting > 0) {
@@ -122,15 +105,17 @@ static void export_all(tracing *t, span *spans, size_t count)
 /* Uniform bits that all collectors derive from a trace, as they would from its id. */
 static uint64_t hash_of(const tracing *t, uint32_t trace) { return dlab_child_key(t->ctx->key, trace); }
 
-static void conclude(tracing *t, collect_entry *e, bool evicted)
+/* Decide whether the tail sampler keeps a trace. */
+static void conclude(tracing *t, trace_entry *e, bool evicted)
 {
     const bool lucky = (double)(int64_t)(hash_of(t, e->trace) >> 11) < t->p->sample_rate * 0x1p53;
     e->keep = !evicted && (e->failed || e->last - e->first >= t->p->slow_trace || lucky);
     dlab_ratio_add(&t->m->evicted_traces, evicted, 1);
 }
 
-/* One collector. Its entries begin at `used`, and it returns their end; latest[trace] is an entry + 1. */
-static size_t sample_tail(tracing *t, span *spans, size_t count, collect_entry *entries, size_t used,
+/* Run the tail sampler of one collector. It adds entries from index `used` on and returns their end.
+ * latest[trace] is the trace's latest entry plus one. */
+static size_t sample_tail(tracing *t, span *spans, size_t count, trace_entry *entries, size_t used,
                           size_t *latest)
 {
     const dlab_trace_pipeline_params *p = t->p;
@@ -138,7 +123,7 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, collect_entry *
     double bytes = 0, peak = 0;
     for (span *s = spans; s < spans + count; s++) {
         if (dlab_step(t->ctx, 1)) return used;
-        const dlab_graph_span *is = &s->call->is;
+        const dlab_graph_span *truth = &s->call->truth;
         const uint32_t trace = s->call->trace[s->side];
         for (; undecided < used && entries[undecided].due < s->time; undecided++) {
             conclude(t, &entries[undecided], false);
@@ -149,7 +134,7 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, collect_entry *
                 conclude(t, &entries[undecided], true);
                 bytes -= entries[undecided++].bytes;
             }
-            entries[used] = (collect_entry){
+            entries[used] = (trace_entry){
                 .due = s->time + p->decision_wait, .first = INFINITY, .last = -INFINITY, .trace = trace
             };
             latest[trace] = ++used;
@@ -157,11 +142,12 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, collect_entry *
         s->next = latest[trace] - 1;
         dlab_ratio_add(&t->m->late_spans, s->next < undecided, 1);
         if (s->next < undecided) continue;
-        collect_entry *e = &entries[s->next];
+        trace_entry *e = &entries[s->next];
         const double offset = t->hosts[s->host].offset;
         e->failed |= trace_pipeline_failed(s->call, s->side);
-        e->first = fmin(e->first, offset + (s->side == TRACE_PIPELINE_CLIENT ? is->start : is->arrived));
-        e->last = fmax(e->last, offset + (s->side == TRACE_PIPELINE_CLIENT ? is->end : is->finished));
+        e->first =
+            fmin(e->first, offset + (s->side == TRACE_PIPELINE_CLIENT ? truth->start : truth->arrived));
+        e->last = fmax(e->last, offset + (s->side == TRACE_PIPELINE_CLIENT ? truth->end : truth->finished));
         e->bytes += p->span_size;
         peak = fmax(peak, bytes += p->span_size);
     }
@@ -183,7 +169,7 @@ static int collect_tail(tracing *t, span *spans, size_t count, span *aside)
         if (s->call->kept[s->side]) spans[n++] = *s;
     }
     const size_t most = (size_t)t->traces + 1;
-    collect_entry *entries = dlab_alloc(t->ctx, n + 1, sizeof *entries);
+    trace_entry *entries = dlab_alloc(t->ctx, n + 1, sizeof *entries);
     size_t *latest = dlab_alloc(t->ctx, most, sizeof *latest);
     if (t->ctx->err.code || sort(t->ctx, spans, n, aside)) return t->ctx->err.code;
     for (size_t from = 0, to = 0; from < n && !t->ctx->err.code; from = to) {
@@ -205,27 +191,23 @@ static int refuse_too_many(tracing *t, double bytes, double calls)
 
 int dlab_trace_pipeline_reserve(tracing *t, double requests, size_t calls_each)
 {
-    const size_t held = t->calls.count;
-    const double more = requests * (double)calls_each, calls = (double)held + more;
+    const double more = requests * (double)calls_each, calls = (double)t->calls.count + more;
     const double growth = fmax(calls - (double)t->calls.capacity, (double)t->calls.capacity);
-    const double tail =
-        t->p->sampling == TRACE_PIPELINE_TAIL ? 2 * (sizeof(span) + sizeof(collect_entry)) : 0;
-    if (refuse_too_many(t, growth * sizeof(trace_pipeline_call) + (more - requests) * tail, calls) ||
-        dlab_buffer_push(&t->calls, t->ctx->arena.memory, NULL, (size_t)more, &t->ctx->err))
+    const double tail = t->p->sampling == TRACE_PIPELINE_TAIL ? 2 * (sizeof(span) + sizeof(trace_entry)) : 0;
+    if (refuse_too_many(t, growth * sizeof(trace_pipeline_call) + (more - requests) * tail, calls))
         return t->ctx->err.code;
-    t->calls.count = held;
-    return DLAB_OK;
+    return dlab_rows_reserve(&t->calls, (size_t)more, t->ctx->arena.memory, &t->ctx->err);
 }
 
 /* The recorded spans that end between the last collection and `until`; only counted if spans is NULL. */
 static size_t gather(tracing *t, double until, span *spans)
 {
-    trace_pipeline_call *calls = (void *)t->calls.rows, *root = calls;
+    trace_pipeline_call *calls = t->calls.rows, *root = calls;
     size_t count = 0;
     for (trace_pipeline_call *c = calls; c < calls + t->calls.count; c++) {
-        if (c->is.parent == 0) root = c;
+        if (c->truth.parent == 0) root = c;
         for (int side = TRACE_PIPELINE_CLIENT; side <= TRACE_PIPELINE_SERVER; side++) {
-            const double time = side == TRACE_PIPELINE_CLIENT ? c->is.end : c->is.finished;
+            const double time = side == TRACE_PIPELINE_CLIENT ? c->truth.end : c->truth.finished;
             if (!c->kept[side] || time < t->exported_until || (time >= until && until < INFINITY)) continue;
             const uint32_t host = side == TRACE_PIPELINE_CLIENT ? root[c->up].host : c->host;
             if (spans != NULL) spans[count] = (span){ .time = time, .call = c, .host = host, .side = side };

@@ -3,7 +3,7 @@
  * tracestate and baggage as well. */
 #include "models/observability/trace_pipeline/trace_pipeline.h"
 
-enum { CURRENT = -1 }; /* beside the old libraries */
+enum { CURRENT = -1 }; /* the up-to-date library, as opposed to the old ones */
 
 static bool chance(dlab_rng *rng, double probability) { return dlab_rng_unit(rng) < probability; }
 
@@ -61,15 +61,15 @@ static void new_id(tracing *t, trace_pipeline_call *c)
     while (c->context.low == 0);
     c->context.high = bits > 64 ? dlab_rng_u64(&t->id_rng) >> (128 - bits) : 0;
     c->new_trace = true;
-    if (bits <= 64) (void)dlab_buffer_push(&t->ids, t->ctx->arena.memory, &c->context.low, 1, &t->ctx->err);
+    if (bits <= 64) (void)dlab_rows_push(&t->ids, t->ctx->arena.memory, &t->ctx->err, c->context.low);
 }
 
-/* Does the service record? `follow`: it has a valid parent, whose flag is in the context. `share`: of the
- * spans that it keeps of its own accord. */
+/* Whether the service records its span. `follow` says that it has a valid parent, whose flag is in the
+ * context. *share receives its own sampling rate, or 1 if it follows the flag. */
 static inline bool decide(tracing *t, const trace_pipeline_call *c, bool follow, double *share)
 {
     const dlab_trace_pipeline_params *p = t->p;
-    const bool inner = c->is.parent != 0;
+    const bool inner = c->truth.parent != 0;
     *share = 1;
     if (follow && p->sampling != TRACE_PIPELINE_CONSISTENT && p->sampling != TRACE_PIPELINE_INDEPENDENT)
         return (c->context.flags & DLAB_TRACE_SAMPLED) != 0;
@@ -89,7 +89,7 @@ static inline bool decide(tracing *t, const trace_pipeline_call *c, bool follow,
 static int32_t library_of(const dlab_trace_pipeline_params *p, const trace_pipeline_call *c)
 {
     const bool old =
-        (uint64_t)(c->is.service - p->old_first) < (uint64_t)p->old_services && c->is.parent != 0;
+        (uint64_t)(c->truth.service - p->old_first) < (uint64_t)p->old_services && c->truth.parent != 0;
     return old ? p->old_library : CURRENT;
 }
 
@@ -108,7 +108,7 @@ static bool carry(tracing *t, const trace_pipeline_call *caller, trace_pipeline_
     const bool sent = chance(&t->hop_rng, own_rate ? p->async_propagate : p->propagate);
     const bool cleared = chance(&t->hop_rng, p->flag_loss) || sender == TRACE_PIPELINE_CLEAR_FLAG;
     if (!sent || sender == TRACE_PIPELINE_SILENT) return false;
-    dlab_traceparent context = { caller->context.high, caller->context.low, (uint64_t)c->is.span,
+    dlab_traceparent context = { caller->context.high, caller->context.low, (uint64_t)c->truth.span,
                                  caller->sampled && !cleared };
     if (sender == TRACE_PIPELINE_ZERO_ID) context.high = context.low = context.flags = 0;
     const bool baggage = caller->has_baggage && p->baggage <= p->baggage_limit;
@@ -124,9 +124,9 @@ static bool carry(tracing *t, const trace_pipeline_call *caller, trace_pipeline_
 
 static void begin_request(tracing *t, trace_pipeline_call *root)
 {
-    const bool follow = root->is.trace == 1 && incoming(t, &root->context);
+    const bool follow = root->truth.trace == 1 && incoming(t, &root->context);
     double share;
-    if (t->p->sampling == TRACE_PIPELINE_ADAPTIVE) adapt(t, root->is.start);
+    if (t->p->sampling == TRACE_PIPELINE_ADAPTIVE) adapt(t, root->truth.start);
     if (!follow) new_id(t, root);
     root->new_trace = root->has_baggage = root->continued = true;
     root->sampled = root->kept[TRACE_PIPELINE_SERVER] = decide(t, root, follow, &share);
@@ -138,18 +138,18 @@ static void record(dlab_histogram *h, double seconds)
     dlab_histogram_record(h, dlab_ns(seconds < 1e9 ? seconds : 1e9));
 }
 
-/* Count what is true of a request. Whatever is stored of it is added to these ratios later. */
+/* Count the true properties of a request. score.c later adds what was stored of it to the same ratios. */
 static void count_request(tracing *t, const trace_pipeline_call *calls, size_t count)
 {
     dlab_trace_pipeline_metrics *m = t->m;
-    double last = calls[0].is.end;
+    double last = calls[0].truth.end;
     int64_t hops = 0, recorded = 0, reached = 0;
     bool intact = true, failed = false;
     for (const trace_pipeline_call *c = calls; c < calls + count; c++) {
         failed |= trace_pipeline_failed(c, TRACE_PIPELINE_CLIENT) ||
                   trace_pipeline_failed(c, TRACE_PIPELINE_SERVER);
         recorded += c->kept[TRACE_PIPELINE_CLIENT] + c->kept[TRACE_PIPELINE_SERVER];
-        if (c->is.finished > last) last = c->is.finished;
+        if (c->truth.finished > last) last = c->truth.finished;
         if (!trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER)) continue;
         if ((c->context.high | c->context.low) == 0) dlab_break(&m->invariants, TRACE_PIPELINE_VALID_IDS);
         if (c == calls) continue;
@@ -157,14 +157,17 @@ static void count_request(tracing *t, const trace_pipeline_call *calls, size_t c
         intact &= !c->new_trace;
         reached += c->has_baggage;
     }
-    if (t->p->baggage > 0) m->baggage_reach.num += (double)reached, m->baggage_reach.den += (double)hops;
+    if (t->p->baggage > 0) {
+        m->baggage_reach.num += (double)reached;
+        m->baggage_reach.den += (double)hops;
+    }
     dlab_ratio_add(&m->intact_ratio, intact, 1);
     dlab_ratio_add(&m->hops, (double)hops, 1);
     dlab_ratio_add(&m->tracing_overhead, (double)recorded * t->p->span_cost, 1);
     m->errors_kept.den += failed;
-    record(&m->completion_time, last - calls[0].is.start);
-    if (t->system->topology.count == 0 && calls[0].is.status == DLAB_CALL_OK)
-        record(&m->latency, calls[0].is.end - calls[0].is.start);
+    record(&m->completion_time, last - calls[0].truth.start);
+    if (t->system->topology.count == 0 && calls[0].truth.status == DLAB_CALL_OK)
+        record(&m->latency, calls[0].truth.end - calls[0].truth.start);
 }
 
 int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t count)
@@ -174,9 +177,9 @@ int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t
     for (trace_pipeline_call *c = calls + 1; c < calls + count; c++) {
         const trace_pipeline_call *caller = &calls[c->up];
         double share;
-        c->kept[TRACE_PIPELINE_CLIENT] = caller->kept[TRACE_PIPELINE_SERVER] && !isnan(c->is.end);
+        c->kept[TRACE_PIPELINE_CLIENT] = caller->kept[TRACE_PIPELINE_SERVER] && !isnan(c->truth.end);
         if (!trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER)) continue;
-        const bool has_state = c->is.trace == 1 && caller->context.low == calls[0].context.low;
+        const bool has_state = c->truth.trace == 1 && caller->context.low == calls[0].context.low;
         const int32_t library = library_of(t->p, c);
         c->continued = carry(t, caller, c, library, has_state ? t->state_bytes : 0);
         if (!c->continued || t->bugs.new_id_per_hop) new_id(t, c);
@@ -186,12 +189,14 @@ int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t
     count_request(t, calls, count);
     if (dlab_step(t->ctx, count) || !any) return t->ctx->err.code;
     for (trace_pipeline_call *c = calls; c < calls + count; c++) {
-        c->kept[TRACE_PIPELINE_SERVER] &= !isnan(c->is.finished); /* a span is exported when it ends */
+        c->kept[TRACE_PIPELINE_SERVER] &= !isnan(c->truth.finished); /* a span is exported when it ends */
         c->trace[TRACE_PIPELINE_CLIENT] = calls[c->up].trace[TRACE_PIPELINE_SERVER];
         c->trace[TRACE_PIPELINE_SERVER] = c->new_trace ? ++t->traces : c->trace[TRACE_PIPELINE_CLIENT];
     }
     if (count > t->largest) t->largest = count;
     if (t->calls.count + count > t->calls.capacity && dlab_trace_pipeline_reserve(t, 1, count))
         return t->ctx->err.code;
-    return dlab_buffer_push(&t->calls, t->ctx->arena.memory, calls, count, &t->ctx->err);
+    memcpy(t->calls.rows + t->calls.count, calls, count * sizeof *calls);
+    t->calls.count += count;
+    return DLAB_OK;
 }

@@ -55,13 +55,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                   .m = &((metrics *)metrics_)->tracing,
                   .ctx = ctx,
                   .bugs = { .new_id_per_hop = p->bug == BUG_NEW_TRACE_ID_PER_HOP,
-                            .zero_id_accepted = p->bug == BUG_ZERO_ID_ACCEPTED },
-                  .calls = { .row_size = sizeof(trace_pipeline_call) },
-                  .ids = { .row_size = sizeof(uint64_t) } };
+                            .zero_id_accepted = p->bug == BUG_ZERO_ID_ACCEPTED } };
     dlab_trace_pipeline_open(&t);
     if (!dlab_trace_pipeline_trees(&t)) (void)dlab_trace_pipeline_finish(&t);
-    dlab_buffer_free(&t.calls, ctx->arena.memory);
-    dlab_buffer_free(&t.ids, ctx->arena.memory);
+    dlab_rows_free(&t.calls, ctx->arena.memory);
+    dlab_rows_free(&t.ids, ctx->arena.memory);
     return ctx->err.code;
 }
 

@@ -1,4 +1,4 @@
-/* What the back end has of each request, against the truth.
+/* Compare what the back end has stored of each request with the truth.
  *
  * The critical path is found backwards, as in CRISP (Zhang et al., USENIX ATC 2022): from the end of a span
  * to the call that ended last, through that call, and on from its start. A span is cut to the bounds of its
@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "models/observability/trace_pipeline/trace_pipeline.h"
+#include "engine/containers/index.h"
 
 typedef struct child {
     double end;
@@ -45,12 +46,12 @@ static bool is_joined(const trace_pipeline_call *c)
     return c->kept[TRACE_PIPELINE_CLIENT] && c->kept[TRACE_PIPELINE_SERVER] && !c->new_trace;
 }
 
-/* What is added to the true times of a server span, if `outer` is added to those of its client span. The
- * adjustment centres a span that does not fit into its parent, as Jaeger's does. */
+/* The shift of a server span from its true times, given the shift `outer` of its client span. Like Jaeger's,
+ * the skew adjustment centres a span that does not fit into its parent. */
 static double shift_of(const scored_request *r, const trace_pipeline_call *c, double outer)
 {
-    const double own = offset_of(r, c), before = c->is.arrived - c->is.start,
-                 after = c->is.end - c->is.finished;
+    const double own = offset_of(r, c), before = c->truth.arrived - c->truth.start,
+                 after = c->truth.end - c->truth.finished;
     if (!r->t->p->skew_adjustment || (before + own >= outer && after + outer >= own)) return own;
     return outer - before + fmax(0, before + after) / 2;
 }
@@ -59,12 +60,14 @@ static double shift_of(const scored_request *r, const trace_pipeline_call *c, do
 static double first_try(const scored_request *r, const trace_pipeline_call *c)
 {
     for (const trace_pipeline_call *b = c; b > r->calls + c->up; b--)
-        if (b->up == c->up && b->is.service == c->is.service && b->is.attempt <= 1 && b->is.hedge == 0)
-            return b->is.start;
-    return c->is.start;
+        if (b->up == c->up && b->truth.service == c->truth.service && b->truth.attempt <= 1 &&
+            b->truth.hedge == 0)
+            return b->truth.start;
+    return c->truth.start;
 }
 
-/* Share the time from `low` to `high` among server span k and its descendants. */
+/* Divide the critical path from `low` to `high` among server span k and its descendants. With `seen`, only
+ * stored spans count. */
 static void walk(scored_request *r, uint32_t k, int seen, double shift, double low, double high)
 {
     double cursor = high, own = high - low, tried = INFINITY;
@@ -72,18 +75,19 @@ static void walk(scored_request *r, uint32_t k, int seen, double shift, double l
     for (size_t i = r->places[k].first; i + 1 < r->count && r->children[i].up == k; i++) {
         const uint32_t number = r->children[i].call;
         const trace_pipeline_call *c = &r->calls[number];
-        const double start = fmax(c->is.start + shift, low), end = fmin(r->children[i].end + shift, high);
-        if (end > cursor || end <= start || c->is.status == DLAB_CALL_CANCELLED) continue;
+        const double start = fmax(c->truth.start + shift, low), end = fmin(r->children[i].end + shift, high);
+        if (end > cursor || end <= start || c->truth.status == DLAB_CALL_CANCELLED) continue;
         if (seen && !c->kept[TRACE_PIPELINE_CLIENT]) continue;
         /* A retry waited for the attempt before it, not for another call that ended in between. */
-        if (c->is.service != service && r->children[i].end > tried) continue;
-        service = c->is.service;
-        tried = c->is.attempt > 1 || c->is.hedge > 0 ? first_try(r, c) : INFINITY;
+        if (c->truth.service != service && r->children[i].end > tried) continue;
+        service = c->truth.service;
+        tried = c->truth.attempt > 1 || c->truth.hedge > 0 ? first_try(r, c) : INFINITY;
         const bool awaited = !c->asynchronous || r->t->system->topology.count > 0;
         double inside = 0;
         if (awaited && trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER) && (!seen || is_joined(c))) {
             const double inner = seen ? shift_of(r, c, shift) : 0;
-            const double from = fmax(c->is.arrived + inner, start), to = fmin(c->is.finished + inner, end);
+            const double from = fmax(c->truth.arrived + inner, start),
+                         to = fmin(c->truth.finished + inner, end);
             if ((inside = fmax(0, to - from)) > 0) walk(r, number, seen, inner, from, to);
         }
         r->places[number].time[seen][TRACE_PIPELINE_CLIENT] = end - start - inside;
@@ -95,12 +99,12 @@ static void walk(scored_request *r, uint32_t k, int seen, double shift, double l
 
 static void score_path(scored_request *r)
 {
-    const dlab_graph_span *root = &r->calls[0].is;
+    const dlab_graph_span *root = &r->calls[0].truth;
     const double shift = offset_of(r, r->calls);
     for (uint32_t k = 0; k < r->count; k++) {
         const trace_pipeline_call *c = &r->calls[k];
         r->places[k] = (score_place){ .first = r->count };
-        if (k > 0) r->children[k - 1] = (child){ isnan(c->is.end) ? INFINITY : c->is.end, c->up, k };
+        if (k > 0) r->children[k - 1] = (child){ isnan(c->truth.end) ? INFINITY : c->truth.end, c->up, k };
     }
     size_t sorted = 1;
     while (sorted + 1 < r->count && by_parent(&r->children[sorted - 1], &r->children[sorted]) < 0) sorted++;
@@ -127,7 +131,7 @@ static void score_path(scored_request *r)
 static bool is_orphan(const scored_request *r, const trace_pipeline_call *c, int side)
 {
     if (side == TRACE_PIPELINE_CLIENT) return !r->calls[c->up].kept[TRACE_PIPELINE_SERVER];
-    return c->is.parent != 0 && c->continued && !is_joined(c);
+    return c->truth.parent != 0 && c->continued && !is_joined(c);
 }
 
 static void score_spans(scored_request *r)
@@ -146,7 +150,8 @@ static void score_spans(scored_request *r)
             m->stored_bytes.num += r->t->p->span_size;
             dlab_ratio_add(&m->orphan_ratio, is_orphan(r, c, side), 1);
         }
-        const double early = c->is.start + offset_of(r, &r->calls[c->up]) - c->is.arrived - offset_of(r, c);
+        const double early =
+            c->truth.start + offset_of(r, &r->calls[c->up]) - c->truth.arrived - offset_of(r, c);
         if (is_joined(c)) dlab_ratio_add(&m->inverted_calls, early > 0, 1);
     }
     m->complete_ratio.num += complete;
@@ -163,11 +168,11 @@ static int emit(const scored_request *r, size_t k, int32_t side)
     const uint32_t trace =
         c->trace[side == TRACE_PIPELINE_CLIENT ? TRACE_PIPELINE_CLIENT : TRACE_PIPELINE_SERVER];
     const double here = offset_of(r, caller), there = side == TRACE_PIPELINE_CLIENT ? NAN : offset_of(r, c);
-    dlab_stored_call row = { .call = c->is,
-                             .request = c->is.trace,
+    dlab_stored_call row = { .call = c->truth,
+                             .request = c->truth.trace,
                              .side = side,
-                             .caller = c->up == 0 ? -1 : caller->is.service,
-                             .caller_replica = caller->is.replica,
+                             .caller = c->up == 0 ? -1 : caller->truth.service,
+                             .caller_replica = caller->truth.replica,
                              .asynchronous = c->asynchronous,
                              .critical_time = r->places[k].time[0][TRACE_PIPELINE_SERVER],
                              .critical_seen = r->places[k].time[1][TRACE_PIPELINE_SERVER] };
@@ -175,9 +180,9 @@ static int emit(const scored_request *r, size_t k, int32_t side)
     row.call.arrived += there;
     row.call.began += there;
     row.call.finished += there;
-    row.call.start = side == TRACE_PIPELINE_SERVER ? row.call.arrived : c->is.start + here;
-    row.call.end = side == TRACE_PIPELINE_SERVER ? row.call.finished : c->is.end + here;
-    if (side == TRACE_PIPELINE_SERVER) row.call.status = c->is.outcome;
+    row.call.start = side == TRACE_PIPELINE_SERVER ? row.call.arrived : c->truth.start + here;
+    row.call.end = side == TRACE_PIPELINE_SERVER ? row.call.finished : c->truth.end + here;
+    if (side == TRACE_PIPELINE_SERVER) row.call.status = c->truth.outcome;
     if (side == TRACE_PIPELINE_SERVER && !c->continued) row.call.parent = 0;
     if (side == TRACE_PIPELINE_CLIENT) row.critical_time = row.critical_seen = 0;
     if (k == 0) row.call.arrived = row.call.began = row.call.finished = NAN;
@@ -199,17 +204,21 @@ static int score_request(scored_request *r)
     return DLAB_OK;
 }
 
-/* Count the ids that were drawn before, with an open hash table. They are random and never zero. */
+#define ID_HASH(owner, slot) (*(slot)*UINT64_C(0x9e3779b97f4a7c15) >> 32)
+#define IS_ID(owner, slot, id) (*(slot) == (id))
+DLAB_DEFINE_INDEX(id_index, uint64_t, void *, uint64_t, DLAB_NONZERO, IS_ID, ID_HASH);
+
+/* Count the trace ids that were drawn before. They are never zero. */
 static int score_ids(tracing *t)
 {
-    const uint64_t *ids = (const void *)t->ids.rows;
-    const size_t size = 2 * t->ids.count + 1;
+    const uint64_t *ids = t->ids.rows;
+    size_t size = 1;
+    while (size <= t->ids.count + t->ids.count / 2) size *= 2;
     uint64_t *seen = dlab_alloc(t->ctx, size, sizeof *seen);
     for (size_t i = 0; seen != NULL && i < t->ids.count && !dlab_step(t->ctx, 1); i++) {
-        size_t at = (size_t)((ids[i] * 0x9e3779b97f4a7c15u >> 16) % size);
-        while (seen[at] != 0 && seen[at] != ids[i]) at = (at + 1) % size;
-        t->m->id_collisions += seen[at] != 0;
-        seen[at] = ids[i];
+        uint64_t *slot = id_index_find(NULL, seen, size, ID_HASH(NULL, &ids[i]), ids[i]);
+        t->m->id_collisions += *slot != 0;
+        *slot = ids[i];
     }
     dlab_ratio_add(&t->m->any_id_collision, t->m->id_collisions > 0, 1);
     return t->ctx->err.code;
@@ -219,13 +228,13 @@ static bool is_collected(const scored_request *r)
 {
     const double until = r->t->exported_until;
     for (const trace_pipeline_call *c = r->calls; c < r->calls + r->count && until < INFINITY; c++)
-        if (c->is.end >= until || c->is.finished >= until) return false;
+        if (c->truth.end >= until || c->truth.finished >= until) return false;
     return true;
 }
 
 int dlab_trace_pipeline_score(tracing *t)
 {
-    trace_pipeline_call *calls = (void *)t->calls.rows;
+    trace_pipeline_call *calls = t->calls.rows;
     const size_t size = t->largest + 1,
                  bytes = size * (sizeof(score_place) + sizeof(child) + sizeof(uint32_t));
     scored_request r = { .t = t, .places = dlab_memory_zeroed(t->ctx->arena.memory, bytes, &t->ctx->err) };
@@ -235,7 +244,7 @@ int dlab_trace_pipeline_score(tracing *t)
     r.stored = (void *)(r.children + size);
     for (; first < t->calls.count && !t->ctx->err.code; first += r.count) {
         r.calls = calls + first;
-        for (r.count = 1; first + r.count < t->calls.count && r.calls[r.count].is.parent != 0;) r.count++;
+        for (r.count = 1; first + r.count < t->calls.count && r.calls[r.count].truth.parent != 0;) r.count++;
         if (!is_collected(&r)) break;
         if (!dlab_step(t->ctx, r.count)) (void)score_request(&r);
     }

@@ -14,6 +14,7 @@
 #define DISTLAB_OBSERVABILITY_TRACE_PIPELINE_TRACE_PIPELINE_H
 #include "models/observability/trace_pipeline/trace_context.h"
 #include "components/call_graph/call_graph.h"
+#include "engine/containers/rows.h"
 
 enum { TRACE_PIPELINE_CALLS_MAX = 10000 };
 
@@ -93,7 +94,7 @@ typedef struct dlab_trace_pipeline_bugs {
 
 /* A call. The calls of a request lie together, the request first and each call after its parent. */
 typedef struct trace_pipeline_call {
-    dlab_graph_span is;
+    dlab_graph_span truth;
     dlab_traceparent context; /* of the server span */
     uint32_t up, host;        /* place of the parent in the request; number of the callee's host */
     uint32_t trace[2];        /* by side: number of the trace among those with a recorded span, from 1 */
@@ -117,7 +118,8 @@ typedef struct tracing {
     dlab_rng hop_rng, id_rng, sample_rng;
     trace_pipeline_host *hosts; /* the first is the client */
     size_t host_count, largest, state_bytes;
-    dlab_buffer calls, ids; /* of requests with a recorded span; of all traces, if they can collide */
+    DLAB_TYPED_ROWS(trace_pipeline_call) calls; /* of requests with a recorded span */
+    DLAB_TYPED_ROWS(uint64_t) ids;              /* of all traces, if they can collide */
     uint32_t traces;
     double exported_until; /* spans that ended before this time have passed their export queue */
     double rate, window_end, window_count; /* of the sampler at the root */
@@ -129,18 +131,18 @@ static inline bool trace_pipeline_is_error(int32_t status)
 }
 static inline bool trace_pipeline_has_side(const trace_pipeline_call *c, int side)
 {
-    return side == TRACE_PIPELINE_CLIENT ? c->is.parent != 0 : !isnan(c->is.arrived);
+    return side == TRACE_PIPELINE_CLIENT ? c->truth.parent != 0 : !isnan(c->truth.arrived);
 }
 static inline bool trace_pipeline_failed(const trace_pipeline_call *c, int side)
 {
     return trace_pipeline_has_side(c, side) &&
-           trace_pipeline_is_error(side == TRACE_PIPELINE_CLIENT ? c->is.status : c->is.outcome);
+           trace_pipeline_is_error(side == TRACE_PIPELINE_CLIENT ? c->truth.status : c->truth.outcome);
 }
 
 /* The number of calls in a synthetic tree, without the request itself. */
 double dlab_trace_pipeline_hops(int64_t depth, int64_t fanout);
 
-/* Make the hosts and the tree of each request, and hand each tree to dlab_tracing_propagate. */
+/* Make the hosts and the tree of each request, and hand each tree to dlab_trace_pipeline_propagate. */
 int dlab_trace_pipeline_trees(tracing *t);
 
 /* Read the headers that come with the first request. */
@@ -149,7 +151,7 @@ void dlab_trace_pipeline_open(tracing *t);
 /* Send the context through one request, and remember the request if any of its spans is recorded. */
 int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t count);
 
-/* Make room for the calls of `requests` more requests of this size, or refuse the setting as too large. */
+/* Make space for the calls of `requests` more requests of this size, or refuse the setting as too large. */
 int dlab_trace_pipeline_reserve(tracing *t, double requests, size_t calls_each);
 
 /* Clear `kept` for the spans that export queues and collectors lose, among those that end before `until`. No

@@ -7,7 +7,7 @@
 
 enum { GAPS = 128 }; /* a power of two */
 
-enum { BATCH_CALLS = 1 << 17 }; /* more calls than before wait for the next batch: at least these */
+enum { BATCH_CALLS = 1 << 17 }; /* a batch is scored once at least this many calls have been added */
 
 double dlab_trace_pipeline_hops(int64_t depth, int64_t fanout)
 {
@@ -34,55 +34,55 @@ typedef struct visit {
     double worked; /* when the service had done its own work */
 } visit;
 
-typedef struct grower {
+typedef struct tree_builder {
     tracing *t;
     trace_pipeline_call *calls;
     visit *visits;
     size_t count;
     dlab_sampler service, delay, queue;
     dlab_rng rng;
-} grower;
+} tree_builder;
 
-static inline double transit(grower *g)
+static inline double transit(tree_builder *g)
 {
     return g->t->system->delay.kind < 0 ? 0 : dlab_sample_inline(&g->delay, &g->rng);
 }
 
 /* Call k arrives, and its service works. */
-static inline void arrive(grower *g, size_t k, double time)
+static inline void arrive(tree_builder *g, size_t k, double time)
 {
-    dlab_graph_span *is = &g->calls[k].is;
-    is->arrived = is->began = time;
-    is->finished = g->visits[k].worked = time + (k == 0 ? 0 : dlab_sample_inline(&g->service, &g->rng));
+    dlab_graph_span *truth = &g->calls[k].truth;
+    truth->arrived = truth->began = time;
+    truth->finished = g->visits[k].worked = time + (k == 0 ? 0 : dlab_sample_inline(&g->service, &g->rng));
 }
 
 /* Walk through the tree, depth first. A service is finished when its work and all its calls are. */
-static void grow(grower *g, double start)
+static void grow(tree_builder *g, double start)
 {
     const dlab_traced_system *o = g->t->system;
     const size_t fanout = (size_t)o->fanout;
     const double async_share = g->t->p->async_share;
     trace_pipeline_call *const calls = g->calls;
-    calls[0].is.start = start;
+    calls[0].truth.start = start;
     arrive(g, 0, start);
     for (size_t k = 0, next = 1;;) {
         trace_pipeline_call *c = &calls[k];
         if (next <= (k + 1) * fanout && next < g->count) { /* k makes its next call */
             const bool asynchronous = dlab_rng_unit(&g->rng) < async_share;
             calls[next].asynchronous = asynchronous;
-            calls[next].is.start =
-                o->call_order == DLAB_CALL_GRAPH_PARALLEL ? g->visits[k].worked : c->is.finished;
-            const double there = g->visits[next].there = calls[next].is.start + transit(g);
+            calls[next].truth.start =
+                o->call_order == DLAB_CALL_GRAPH_PARALLEL ? g->visits[k].worked : c->truth.finished;
+            const double there = g->visits[next].there = calls[next].truth.start + transit(g);
             arrive(g, next, there + (asynchronous ? dlab_sample_inline(&g->queue, &g->rng) : 0));
             k = next;
             next = k * fanout + 1;
         } else if (k > 0) { /* k replies; a broker acknowledges at once */
-            c->is.end = (c->asynchronous ? g->visits[k].there : c->is.finished) + transit(g);
-            if (c->is.end > calls[c->up].is.finished) calls[c->up].is.finished = c->is.end;
+            c->truth.end = (c->asynchronous ? g->visits[k].there : c->truth.finished) + transit(g);
+            if (c->truth.end > calls[c->up].truth.finished) calls[c->up].truth.finished = c->truth.end;
             next = k + 1;
             k = c->up;
         } else {
-            c->is.end = c->is.finished;
+            c->truth.end = c->truth.finished;
             return;
         }
     }
@@ -92,32 +92,32 @@ static void grow(grower *g, double start)
 static void fail(trace_pipeline_call *calls, size_t k)
 {
     for (;; k = calls[k].up) {
-        calls[k].is.outcome = DLAB_CALL_ERROR;
+        calls[k].truth.outcome = DLAB_CALL_ERROR;
         if (calls[k].asynchronous) return;
-        calls[k].is.status = DLAB_CALL_ERROR;
+        calls[k].truth.status = DLAB_CALL_ERROR;
         if (k == 0) return;
     }
 }
 
-/* All requests have the same tree. */
-static void shape(grower *g)
+/* Build the shape of the tree, which is the same for all requests. */
+static void shape(tree_builder *g)
 {
-    g->calls[0].is.replica = -1;
+    g->calls[0].truth.replica = -1;
     for (uint32_t k = 1; k < g->count; k++)
-        g->calls[k] = (trace_pipeline_call){ .is = { .service = k - 1, .attempt = 1 },
+        g->calls[k] = (trace_pipeline_call){ .truth = { .service = k - 1, .attempt = 1 },
                                              .up = (uint32_t)((k - 1) / g->t->system->fanout),
                                              .host = k };
 }
 
-/* Number the calls for another request, and forget what became of the last one. */
-static void renew(grower *g, int64_t request)
+/* Number the calls for the next request, and reset what the previous one left in them. */
+static void renew(tree_builder *g, int64_t request)
 {
     const int64_t first = (request - 1) * (int64_t)g->count + 1;
     for (trace_pipeline_call *c = g->calls, *end = c + g->count; c < end; c++) {
-        c->is.trace = request;
-        c->is.span = first + c->host;
-        c->is.parent = c->host > 0 ? first + c->up : 0;
-        c->is.status = c->is.outcome = DLAB_CALL_OK;
+        c->truth.trace = request;
+        c->truth.span = first + c->host;
+        c->truth.parent = c->host > 0 ? first + c->up : 0;
+        c->truth.status = c->truth.outcome = DLAB_CALL_OK;
         c->context = (dlab_traceparent){ 0 };
         c->trace[TRACE_PIPELINE_SERVER] = 0;
         c->has_baggage = c->new_trace = false;
@@ -128,7 +128,7 @@ static int synthetic(tracing *t)
 {
     const dlab_traced_system *s = t->system;
     dlab_ctx *ctx = t->ctx;
-    grower g = { .t = t, .count = 1 + (size_t)dlab_trace_pipeline_hops(t->p->depth, s->fanout) };
+    tree_builder g = { .t = t, .count = 1 + (size_t)dlab_trace_pipeline_hops(t->p->depth, s->fanout) };
     dlab_arrivals arrivals;
     dlab_stream(ctx, &g.rng, dlab_purpose_of("observability.tracing.trees"), 0);
     if ((g.calls = dlab_alloc(ctx, g.count, sizeof *g.calls)) == NULL ||
@@ -195,12 +195,12 @@ static int replay(tracing *t, const dlab_graph_span *spans, size_t count, const 
     for (size_t root = 0; root < count && !ctx->err.code; root++) {
         if (spans[root].parent != 0) continue;
         size_t n = 1;
-        calls[0] = (trace_pipeline_call){ .is = spans[root] };
-        calls[0].is.arrived = calls[0].is.began = spans[root].start;
-        calls[0].is.finished = spans[root].end;
+        calls[0] = (trace_pipeline_call){ .truth = spans[root] };
+        calls[0].truth.arrived = calls[0].truth.began = spans[root].start;
+        calls[0].truth.finished = spans[root].end;
         for (uint32_t i = next[root]; i != 0; i = next[i])
             calls[n++] =
-                (trace_pipeline_call){ .is = spans[i],
+                (trace_pipeline_call){ .truth = spans[i],
                                        .up = place[spans[i].parent - 1],
                                        .host = first_host[spans[i].service] +
                                                (uint32_t)(spans[i].replica > 0 ? spans[i].replica : 0),
@@ -237,7 +237,7 @@ static int simulated(tracing *t)
     (void)dlab_call_graph_run(&graph, &measured, ctx);
     ctx->wanted = wanted;
     t->m->latency = measured.latency;
-    if (!ctx->err.code) (void)replay(t, (const void *)spans.rows, spans.count, first_host);
+    if (!ctx->err.code) (void)replay(t, DLAB_ROWS_OF(const dlab_graph_span, spans), spans.count, first_host);
     dlab_buffer_free(&spans, ctx->arena.memory);
     return ctx->err.code;
 }

@@ -1,8 +1,8 @@
 /* See analytic.h: which closed form answers which question of which system.
  *
- * Many systems share a law. M/G/1 with exponential service is M/M/1, processor sharing and preemptive last
- * come first served have the states of M/M/1, a full house of G servers keeps nobody waiting; so each
- * question is answered by the law, and the law is found once. */
+ * Many systems share their distributions. M/G/1 with exponential service is M/M/1, processor sharing and
+ * preemptive last come first served have the states of M/M/1, and in a loss system no job waits. So theory_of
+ * maps a system to its family of formulas, and each question is answered once for each family. */
 #include <math.h>
 
 #include <distlab/numerics.h>
@@ -56,7 +56,7 @@ static dlab_batching batching_of(const dlab_analytic *s)
     return (dlab_batching){ s->arrival_rate, service_distribution(s), s->batch, s->batch_overhead };
 }
 
-/* Preemptive: a job is served at once, its wait is what others take out of its stay. */
+/* Preemptive LIFO: a job starts at once, and its wait is the time for which it is preempted. */
 static dlab_queue lifo_queue(const dlab_analytic *s)
 {
     dlab_queue q = dlab_mmc(s->arrival_rate, s->service_rate, 1);
@@ -146,7 +146,7 @@ dlab_queue dlab_analytic_priorities(const dlab_analytic *s, dlab_priority_class 
         c[i].latency = preemptive ? times[i] : times[i] + distributions[i].mean;
     }
     dlab_queue q = average_class(c, n);
-    /* Poisson arrivals of any class find the server busy that often; preemption lets some start at once. */
+    /* Poisson arrivals wait if they find the server busy. With preemption some of them start at once. */
     if (!preemptive) q.wait_probability = q.utilisation;
     return q;
 }
@@ -243,7 +243,8 @@ void dlab_analytic_quantiles(const dlab_analytic *s, size_t n, const double *p, 
     }
 }
 
-/* GI/M/1 at any time: idle with 1 - rho, else the geometric law that arrivals see, shifted by one. */
+/* GI/M/1 at any time: idle with 1 - rho, else the geometric distribution that arrivals see, shifted by
+ * one. */
 static double geometric_state(const dlab_analytic *s, int64_t n)
 {
     const double load = s->arrival_rate / s->service_rate;
@@ -303,9 +304,8 @@ double dlab_analytic_wait_bound(const dlab_analytic *s)
     }
 }
 
-/* A parameter that a system does not know would be ignored in silence: name it, and a system that has it. */
-/* Where to turn with the parameters `used`: to a system that differs from the chosen one only by them. Others
- * would accept them too, but lose jobs or serve them in another order. */
+/* Advice for an error message: a system that accepts the parameters `used` and differs from the chosen one
+ * only by them. Other systems may accept them too, but lose jobs or serve them in another order. */
 static const char *advice(const dlab_analytic *s, int used)
 {
     static const struct {
@@ -342,6 +342,7 @@ static const char *advice(const dlab_analytic *s, int used)
                : "no system here combines these settings, but queueing.station simulates such queues";
 }
 
+/* A parameter that the system does not use would be ignored silently. Name it, and a system that uses it. */
 static int check_uses(const dlab_analytic *s, size_t classes, dlab_error *err)
 {
     static const char *const names[] = {

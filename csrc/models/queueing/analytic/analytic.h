@@ -1,5 +1,5 @@
-/* Queueing systems that theory solves, under one roof: the same questions asked of each, answered by the
- * closed forms, and by a second route that shares no formula with the first. */
+/* Queueing systems that theory solves, behind one interface. Each is answered by its closed forms, and
+ * checked by a second method that shares no formula with them. */
 #ifndef DISTLAB_QUEUEING_ANALYTIC_ANALYTIC_H
 #define DISTLAB_QUEUEING_ANALYTIC_ANALYTIC_H
 #include <stdbool.h>
@@ -7,7 +7,8 @@
 #include <distlab/closed_forms.h>
 #include <distlab/model.h>
 
-/* What a system looks at beside arrival_rate and service_rate; the rest must keep its default. */
+/* The parameters that a system uses beside arrival_rate and service_rate. The others must keep their
+ * defaults. */
 enum {
     DLAB_USES_SERVERS = 1,
     DLAB_USES_CAPACITY = 2,
@@ -59,7 +60,7 @@ typedef struct dlab_analytic {
     dlab_ref classes;
 } dlab_analytic;
 
-/* What is asked of it beyond the means. */
+/* The arguments of the answers other than the means. */
 typedef struct dlab_analytic_questions {
     double deadline;
     int64_t state;
@@ -76,7 +77,7 @@ typedef struct dlab_analytic_answers {
     double in_system_after, empty_after, busy_period_mean, in_system_variance_rate, run_time;
 } dlab_analytic_answers;
 
-/* Rows of the input table `classes` and of the output tables, in the order of dlab_system_outputs. */
+/* Rows of the input table `classes` and of the output tables, in the order of dlab_analytic_outputs. */
 typedef struct dlab_class_row {
     double share, service_rate, scv_service;
 } dlab_class_row;
@@ -100,16 +101,16 @@ typedef struct dlab_priority_class {
     double wait, latency; /* filled by dlab_analytic_priorities: means */
 } dlab_priority_class;
 
-/* Does every parameter that is set mean something to this system? A parameter left at its default (servers 1,
- * capacity 0, scv 1, batch 1, no overhead, endless patience, no classes) always does. */
+/* Refuse a parameter that is set but that this system does not use. The defaults (servers 1, capacity 0, scv
+ * 1, batch 1, no overhead, endless patience, no classes) are always accepted. */
 int dlab_analytic_check(const dlab_analytic *system, size_t classes, dlab_error *err);
 
-/* Means; fields that a system does not define are NaN. loss counts those who give up, too. Priority systems
+/* Means; fields that a system does not define are NaN. `loss` includes jobs that give up. Priority systems
  * are answered by dlab_analytic_priorities instead, which fills the classes and returns their average. */
 dlab_queue dlab_analytic_queue(const dlab_analytic *system);
 dlab_queue dlab_analytic_priorities(const dlab_analytic *system, dlab_priority_class *classes, size_t n);
 
-/* Laws of accepted jobs and of the state, NaN where no exact one is known. */
+/* Distributions of wait and latency of accepted jobs, and of the number of jobs; NaN where none is known. */
 double dlab_analytic_wait_tail(const dlab_analytic *system, double t);
 double dlab_analytic_latency_cdf(const dlab_analytic *system, double t);
 void dlab_analytic_quantiles(const dlab_analytic *system, size_t n, const double *p, double *wait,

@@ -59,7 +59,10 @@ static size_t read_classes(const params *p, dlab_ctx *ctx, dlab_priority_class *
     const dlab_class_row alone = { 1, p->setup.service_rate, p->setup.scv_service };
     const dlab_class_row *rows = dlab_table_rows(ctx, &dlab_analytic_classes, p->setup.classes, &n);
     if (ctx->err.code) return 0;
-    if (rows == NULL) rows = &alone, n = 1;
+    if (rows == NULL) {
+        rows = &alone;
+        n = 1;
+    }
     for (size_t i = 0; i < n; i++) shares += rows[i].share;
     for (size_t i = 0; i < n; i++)
         classes[i] = (dlab_priority_class){ .arrival_rate = p->setup.arrival_rate * (rows[i].share / shares),
@@ -67,7 +70,7 @@ static size_t read_classes(const params *p, dlab_ctx *ctx, dlab_priority_class *
     return n;
 }
 
-static int tell_classes(const dlab_priority_class *c, size_t n, dlab_ctx *ctx)
+static int emit_classes(const dlab_priority_class *c, size_t n, dlab_ctx *ctx)
 {
     for (size_t i = 0; i < n && dlab_wants(ctx, DLAB_CLASSES_OUTPUT); i++) {
         const dlab_class_answer row = { (int64_t)i, c[i].arrival_rate, c[i].arrival_rate * c[i].service.mean,
@@ -77,7 +80,7 @@ static int tell_classes(const dlab_priority_class *c, size_t n, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int tell_states(const dlab_analytic *s, dlab_ctx *ctx)
+static int emit_states(const dlab_analytic *s, dlab_ctx *ctx)
 {
     double left = 1;
     for (int64_t n = 0; n < STATES_MAX && left > 1e-15 && dlab_wants(ctx, DLAB_STATES_OUTPUT); n++) {
@@ -90,7 +93,8 @@ static int tell_states(const dlab_analytic *s, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* One quantile: that of a room sums a few Poisson widths of departures some ten times over. */
+/* Steps for one quantile. With a capacity, about ten sums over a few standard deviations of a Poisson
+ * distribution are needed. */
 static double quantile_cost(const params *p)
 {
     const bool capacity = p->setup.system == DLAB_ANALYTIC_MMCK && p->setup.capacity > 0;
@@ -98,7 +102,7 @@ static double quantile_cost(const params *p)
            (p->setup.system == DLAB_ANALYTIC_MM1_LIFO ? 100 : 5);
 }
 
-/* Everything that is not a quantile. */
+/* Steps for everything except the quantiles. */
 static double base_cost(const params *p)
 {
     return 20 + (double)p->setup.servers / 5 + (p->setup.system == DLAB_ANALYTIC_MG1_SRPT ? 2000 : 0) +
@@ -136,14 +140,18 @@ static int fill_distributions(const params *p, const dlab_analytic *s, const dla
         if (dlab_step(ctx, at_once * cost)) return ctx->err.code;
         dlab_analytic_quantiles(s, at_once, levels + i, waits + i, latencies + i);
     }
-    for (int i = 0; i < LEVELS; i++) *latency[i] = latencies[i], *wait[i] = waits[i];
+    for (int i = 0; i < LEVELS; i++) {
+        *latency[i] = latencies[i];
+        *wait[i] = waits[i];
+    }
     const bool always = isinf(p->ask.deadline);
     out->wait_within = always ? 1 : 1 - dlab_analytic_wait_tail(s, p->ask.deadline);
     out->latency_within = always ? 1 : dlab_analytic_latency_cdf(s, p->ask.deadline);
-    /* Overloaded last come first served: those who ever leave are the departures. */
+    /* Without losses, latency_within is a share of all arrivals, also in overloaded LIFO, where some never
+     * leave. */
     out->goodput =
         always ? q->throughput : (q->loss == 0 ? p->setup.arrival_rate : q->throughput) * out->latency_within;
-    /* Rates that went through their reciprocals may be an ulp above. */
+    /* Rounding can put the goodput one ulp above the arrival rate. */
     out->success_ratio = out->goodput > p->setup.arrival_rate ? 1 : out->goodput / p->setup.arrival_rate;
     return DLAB_OK;
 }
@@ -172,7 +180,7 @@ static void fill_questions(const params *p, const dlab_analytic *s, dlab_analyti
     out->run_time = single ? dlab_mm1_run_time(lambda, mu, p->ask.relative_error, 0.95) : NAN;
 }
 
-/* The planted bug: the loss formula's number everywhere the delay formula's belongs. */
+/* The planted bug: Erlang B in place of Erlang C. */
 static void mistake_loss_for_delay(const params *p, dlab_analytic_answers *out)
 {
     const double c = (double)p->setup.servers, spare = c * p->setup.service_rate - p->setup.arrival_rate;
@@ -198,7 +206,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         const size_t n = read_classes(p, ctx, classes);
         if (n == 0) return ctx->err.code;
         q = dlab_analytic_priorities(&s, classes, n);
-        if (tell_classes(classes, n, ctx)) return ctx->err.code;
+        if (emit_classes(classes, n, ctx)) return ctx->err.code;
         out->offered_load = 0;
         for (size_t i = 0; i < n; i++) out->offered_load += classes[i].arrival_rate * classes[i].service.mean;
     } else {
@@ -208,7 +216,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (fill_distributions(p, &s, &q, out, ctx)) return ctx->err.code;
     fill_questions(p, &s, out);
     if (p->bug == BUG_ERLANG_B_FOR_C) mistake_loss_for_delay(p, out);
-    return tell_states(&s, ctx);
+    return emit_states(&s, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -227,7 +235,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const params *p = params_;
     const dlab_analytic s = p->setup;
     (void)pool;
-    if (by_class(p)) return false; /* an overloaded class is told by its infinite wait */
+    if (by_class(p)) return false; /* an overloaded class shows as an infinite wait */
     const dlab_queue q = dlab_analytic_queue(&s);
     if (!isinf(q.latency)) return false;
     (void)snprintf(text, size, "load %.4g on %lld server%s: no steady state exists, waits are infinite",

@@ -13,7 +13,7 @@
 enum { WITNESS_STATES_MAX = 4000000, CHARGE = 4000, ROUNDS_MAX = 2000000 };
 static const double huge_weight = 1e250;
 
-/* A birth-death chain: births at one rate below the limit, deaths min(n, servers) mu and what gives up. */
+/* A birth-death chain. Births have a constant rate below `limit`; deaths are departures and abandonments. */
 typedef struct chain {
     double birth, service_rate, abandon_rate, servers, limit;
 } chain;
@@ -38,13 +38,17 @@ static int chain_means(const chain *c, dlab_queue *q, dlab_ctx *ctx)
         const double ratio = c->birth / death(c, n + 1);
         const double waits = isinf(c->servers) ? sum : waiting;
         if (ratio < 1 && (n + 1) * weight <= 1e-18 * (1 - ratio) * (1 - ratio) * waits) {
-            weight = 0; /* the rest is nothing: no state is at the limit */
+            weight = 0; /* the remaining states are negligible, including the one at the limit */
             break;
         }
         weight *= ratio;
         if (weight > huge_weight) {
-            weight /= huge_weight, sum /= huge_weight, waiting /= huge_weight, serving /= huge_weight;
-            busy /= huge_weight, gone /= huge_weight;
+            weight /= huge_weight;
+            sum /= huge_weight;
+            waiting /= huge_weight;
+            serving /= huge_weight;
+            busy /= huge_weight;
+            gone /= huge_weight;
         }
     }
     const double full = isinf(c->limit) ? 0 : weight / sum;
@@ -68,7 +72,8 @@ static void residual_means(double arrival_rate, dlab_law service, dlab_queue *q)
     const double mean = service.mean, load = arrival_rate * mean;
     double half_square = 0;
     if (!(load < 1)) return;
-    /* Cut where a narrow law falls, lest the rule steps over it. */
+    /* Split the integral around the mean, or the quadrature could miss the steep fall of a narrow
+     * distribution. */
     const double spread = mean * fmin(sqrt(service.scv), 0.1);
     const double cuts[] = { 0, mean - 9 * spread, mean, mean + 9 * spread, 20 * mean, INFINITY };
     for (int i = 0; i < 5; i++)
@@ -94,7 +99,7 @@ static int fixed_point_means(const dlab_analytic *s, dlab_queue *q, dlab_ctx *ct
         last = sigma;
         sigma = exp(dlab_law_log_laplace(gaps, mu * (1 - sigma)));
     }
-    if (sigma > 0.999) return DLAB_OK; /* what is left of 1 - sigma has lost its digits */
+    if (sigma > 0.999) return DLAB_OK; /* 1 - sigma would be imprecise */
     q->wait_probability = sigma;
     q->wait = sigma / (1 - sigma) / mu;
     q->latency = 1 / (mu * (1 - sigma));
@@ -105,7 +110,7 @@ static int fixed_point_means(const dlab_analytic *s, dlab_queue *q, dlab_ctx *ct
     return DLAB_OK;
 }
 
-/* One server of M/M/1 whose order of service leaves the states alone. */
+/* Processor sharing and preemptive LIFO, whose number of jobs is distributed as in M/M/1. */
 static int shared_means(const dlab_analytic *s, dlab_queue *q, dlab_ctx *ctx)
 {
     const chain one = { s->arrival_rate, s->service_rate, 0, 1, INFINITY };

@@ -2,7 +2,7 @@
  *
  * A block works while at least `required` of its units do. A unit fails after an exponential time with mean
  * mttf, and is down for detect + diagnose + mttr on average, also exponential; a crew works on one failed
- * unit at a time. The share common_cause of a unit's failures strikes all units together (the beta-factor
+ * unit at a time. The share common_cause of a unit's failures takes down all units together (the beta-factor
  * model of Fleming, 1975): then the whole block is down for as long as one repair takes. Both parts are
  * independent. */
 #ifndef DISTLAB_QUEUEING_AVAILABILITY_MARKOV_AVAILABILITY_MARKOV_H

@@ -20,8 +20,8 @@ double dlab_availability_markov_repairs(const dlab_repairable *b, int64_t failed
     return (double)crews / dlab_availability_markov_down(b);
 }
 
-/* Probabilities follow from their neighbours by detailed balance. The walk begins at the most likely state,
- * so that no weight overflows. */
+/* Probabilities follow from their neighbours by detailed balance. The recurrence begins at the most likely
+ * state, so that no weight overflows. */
 static void fill_states(const dlab_repairable *b, double *p)
 {
     int64_t mode = 0;
@@ -50,24 +50,25 @@ int dlab_availability_markov_steady(const dlab_repairable *b, double *states, dl
     for (int64_t i = b->units; i > spare; i--) down += p[i];
     for (int64_t i = spare; i >= 0; i--) up += p[i];
     /* The outages of a common cause are a unit of their own, in series with the others. */
-    const double strike = common_rate(b) * dlab_availability_markov_down(b), common = strike / (1 + strike);
+    const double shock = common_rate(b) * dlab_availability_markov_down(b), common = shock / (1 + shock);
     out->share = fmin(1, down + up * common);
     out->rate = (1 - common) * (p[spare] * dlab_availability_markov_failures(b, spare) + up * common_rate(b));
     return DLAB_OK;
 }
 
-/* With i units down, the time left is time + next T(i + 1): the chance `next` of seeing i + 1 before the end,
- * and its complement `end`, follow from those of i - 1. */
+/* First-step analysis. With i units down, the mean time to an outage is T(i) = time + (1 - end) T(i + 1),
+ * where `end` is the probability of a common-cause outage before state i + 1 is reached. Both follow from
+ * their values for i - 1. */
 double dlab_availability_markov_first(const dlab_repairable *b)
 {
-    const double strike = common_rate(b);
+    const double shock = common_rate(b);
     double end = 0, time = 0, reached = 1, total = 0;
     for (int64_t i = 0; i <= b->units - b->required; i++) {
         const double fail = dlab_availability_markov_failures(b, i),
                      repair = i > 0 ? dlab_availability_markov_repairs(b, i) : 0;
-        const double leave = fail + strike + repair * end;
+        const double leave = fail + shock + repair * end;
         time = (1 + repair * time) / leave;
-        end = (strike + repair * end) / leave;
+        end = (shock + repair * end) / leave;
         total += reached * time;
         reached *= fail / leave;
     }
@@ -93,7 +94,7 @@ static int multiply(const matrix *a, const matrix *b, matrix *out, dlab_ctx *ctx
     return DLAB_OK;
 }
 
-/* Rows of probabilities add up to 1; what rounding did to the sum would double with each squaring. */
+/* Scale each row to a sum of 1. Otherwise the rounding error of the sum would double with each squaring. */
 static void normalise(matrix *m)
 {
     for (size_t i = 0; i < m->size; i++) {
@@ -109,13 +110,13 @@ static void fill_steps(const dlab_repairable *b, double rate, matrix *m)
     const size_t n = m->size;
     for (size_t i = 0; i + 1 < n; i++) {
         const double fail = dlab_availability_markov_failures(b, (int64_t)i) / rate,
-                     strike = common_rate(b) / rate;
+                     shock = common_rate(b) / rate;
         const double repair = i > 0 ? dlab_availability_markov_repairs(b, (int64_t)i) / rate : 0;
         double *const row = m->cells + i * n;
         row[i + 1] += fail;
-        row[n - 1] += strike;
+        row[n - 1] += shock;
         if (i > 0) row[i - 1] = repair;
-        row[i] = 1 - fail - strike - repair;
+        row[i] = 1 - fail - shock - repair;
     }
     m->cells[n * n - 1] = 1;
 }
@@ -145,14 +146,16 @@ int dlab_availability_markov_loss(const dlab_repairable *b, double window, doubl
         for (size_t i = 0; i < cells; i++) sum->cells[i] += weight * power->cells[i];
         if (multiply(power, step, next, ctx)) return ctx->err.code;
         matrix *const free = power;
-        power = next, next = free;
+        power = next;
+        next = free;
         weight *= mean / k;
     }
     for (int k = 0; k < squares; k++) {
         normalise(sum);
         if (multiply(sum, sum, next, ctx)) return ctx->err.code;
         matrix *const free = sum;
-        sum = next, next = free;
+        sum = next;
+        next = free;
     }
     *out = fmin(1, sum->cells[(size_t)b->failed_units * n + n - 1]);
     return DLAB_OK;

@@ -6,7 +6,7 @@
  * common cause takes down all units of a block.
  *
  * The same chain describes storage: units are disks or fragments, and data is lost when fewer than `required`
- * are left. mttdl and loss_probability then answer for one site, which gets no data back from the others.
+ * are left. mttdl and loss_probability then refer to one site, which gets no data back from the others.
  *
  * Steady states and first outages are exact. Rare outages do not show in a simulation of a year, so the
  * simulated path answers another question: what one year looks like. Downtime comes in few long outages, and
@@ -102,9 +102,10 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-/* What is down, and how often, for a system of blocks in series and sites in parallel. */
-static int add_up(const dlab_repairable *blocks, size_t count, int64_t sites, dlab_downtime *out,
-                  dlab_downtime *each, dlab_ctx *ctx)
+/* The share of downtime and the rate of outages of blocks in series and sites in parallel. `each` receives
+ * those of the single blocks. */
+static int system_downtime(const dlab_repairable *blocks, size_t count, int64_t sites, dlab_downtime *out,
+                           dlab_downtime *each, dlab_ctx *ctx)
 {
     double log_up = 0, rate = 0;
     for (size_t i = 0; i < count; i++) {
@@ -112,7 +113,7 @@ static int add_up(const dlab_repairable *blocks, size_t count, int64_t sites, dl
         log_up += log1p(-each[i].share);
         rate += each[i].rate / (1 - each[i].share);
     }
-    /* A block goes down as an outage of the site only while the others are up. */
+    /* The outage of a block begins an outage of the site only while the other blocks are up. */
     const double down = 0 - expm1(log_up), up = exp(log_up), others = pow(down, (double)sites - 1);
     *out = (dlab_downtime){ down * others, up > 0 ? (double)sites * up * rate * others : 0 };
     return DLAB_OK;
@@ -127,25 +128,25 @@ static void scale_repairs(dlab_repairable *blocks, size_t count, double factor)
     }
 }
 
-/* The same system with other repair times, and without common causes. */
-static int compare(dlab_repairable *blocks, size_t count, int64_t sites, metrics *m, dlab_ctx *ctx)
+/* Compute the sensitivity to repair times and the downtime without common causes. This changes `blocks`. */
+static int fill_comparisons(dlab_repairable *blocks, size_t count, int64_t sites, metrics *m, dlab_ctx *ctx)
 {
     const double step = 1e-3;
     dlab_downtime all[3], each[BLOCKS_MAX];
     scale_repairs(blocks, count, 1 + step);
-    if (add_up(blocks, count, sites, &all[0], each, ctx)) return ctx->err.code;
+    if (system_downtime(blocks, count, sites, &all[0], each, ctx)) return ctx->err.code;
     scale_repairs(blocks, count, 1 / (1 + step) / (1 + step));
-    if (add_up(blocks, count, sites, &all[1], each, ctx)) return ctx->err.code;
+    if (system_downtime(blocks, count, sites, &all[1], each, ctx)) return ctx->err.code;
     scale_repairs(blocks, count, 1 + step);
     for (size_t i = 0; i < count; i++) blocks[i].common_cause = 0;
-    if (add_up(blocks, count, sites, &all[2], each, ctx)) return ctx->err.code;
+    if (system_downtime(blocks, count, sites, &all[2], each, ctx)) return ctx->err.code;
     m->sensitivity = all[1].share > 0 ? fmax(0, log(all[0].share / all[1].share) / (2 * log1p(step))) : NAN;
     m->downtime_independent = YEAR * all[2].share;
     return DLAB_OK;
 }
 
-/* Each block's part of the downtime, divided like the time that its failed units are down. */
-static void divide(const dlab_repairable *blocks, size_t count, const dlab_downtime *each, metrics *m)
+/* Split the downtime into detection, diagnosis and repair, in proportion to their times in each block. */
+static void split_downtime(const dlab_repairable *blocks, size_t count, const dlab_downtime *each, metrics *m)
 {
     double sum = 0;
     for (size_t i = 0; i < count; i++) sum += each[i].share;
@@ -175,13 +176,16 @@ static int fill_losses(const params *p, const dlab_repairable *blocks, size_t co
     return DLAB_OK;
 }
 
-/* The blocks as a copy that may be changed; 0 with the error set. */
+/* Copy the blocks to `out` and return their number; 0 with the error set. */
 static size_t read_blocks(const params *p, dlab_repairable *out, dlab_ctx *ctx)
 {
     size_t count = 0;
     const dlab_repairable *rows = dlab_table_rows(ctx, &dlab_blocks_table, p->blocks, &count);
     if (ctx->err.code) return 0;
-    if (rows == NULL) rows = &p->block, count = 1;
+    if (rows == NULL) {
+        rows = &p->block;
+        count = 1;
+    }
     for (size_t i = 0; i < count; i++) out[i] = rows[i];
     return count;
 }
@@ -199,13 +203,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         if (p->bug == BUG_CREW_PER_UNIT) blocks[i].repair_crews = 0;
         if (p->bug == BUG_COMMON_CAUSE_IGNORED) blocks[i].common_cause = 0;
     }
-    if (add_up(blocks, count, p->sites, &all, each, ctx)) return ctx->err.code;
+    if (system_downtime(blocks, count, p->sites, &all, each, ctx)) return ctx->err.code;
     m->availability = 1 - all.share;
     m->nines = all.share > 0 ? fmax(0, -log10(all.share)) : INFINITY;
     m->downtime_per_year = YEAR * all.share;
     m->outages_per_year = YEAR * all.rate;
     m->outage_mean = all.rate > 0 ? all.share / all.rate : NAN;
-    divide(blocks, count, each, m);
+    split_downtime(blocks, count, each, m);
     if (fill_losses(p, blocks, count, m, ctx)) return ctx->err.code;
     if (dlab_availability_markov_simulate(blocks, count, p->sites, p->duration, &m->outage_length, &path,
                                           ctx))
@@ -213,7 +217,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     m->simulated_availability = (dlab_ratio){ p->duration - path.down, p->duration };
     m->simulated_downtime = path.down;
     m->simulated_outages = (double)path.outages;
-    return compare(blocks, count, p->sites, m, ctx);
+    return fill_comparisons(blocks, count, p->sites, m, ctx);
 }
 
 /* The rows of the table, or the single block. */
@@ -225,7 +229,8 @@ static const dlab_repairable *blocks_of(const params *p, const dlab_pool *pool, 
                : (const dlab_repairable *)pool->tables[p->blocks.table].rows + p->blocks.first;
 }
 
-/* Failures on the simulated path: each has a crew after a while, or the units wait for one. */
+/* Expected failures on the simulated path. Their rate is limited by the units, or by what the crews can
+ * repair. */
 static double failures(const params *p, const dlab_pool *pool)
 {
     uint32_t count;

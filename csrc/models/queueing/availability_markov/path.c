@@ -3,24 +3,25 @@
 
 #include "models/queueing/availability_markov/availability_markov.h"
 
-typedef struct place {
+typedef struct block_state {
     const dlab_repairable *block;
     int64_t failed;
-    bool struck, up; /* struck: a common cause has it down */
+    bool common_outage, up; /* struck: down by a common cause */
     size_t site;
-} place;
+} block_state;
 
 typedef struct region {
-    place *places;
+    block_state *block_states;
     size_t count;
     int64_t *broken; /* blocks of each site that are down */
     int64_t sites_up;
     dlab_rng rng;
 } region;
 
-static void path_check(region *r, place *p)
+/* Recompute whether the block is up, and with it the number of sites that are up. */
+static void update_up(region *r, block_state *p)
 {
-    const bool up = !p->struck && p->block->units - p->failed >= p->block->required;
+    const bool up = !p->common_outage && p->block->units - p->failed >= p->block->required;
     if (up == p->up) return;
     p->up = up;
     int64_t *const broken = &r->broken[p->site];
@@ -29,53 +30,54 @@ static void path_check(region *r, place *p)
     if (*broken == 0) r->sites_up++;
 }
 
-static void rates_of(const place *p, double *rates)
+static void rates_of(const block_state *p, double *rates)
 {
     const dlab_repairable *b = p->block;
     rates[0] = dlab_availability_markov_failures(b, p->failed);
     rates[1] = p->failed > 0 ? dlab_availability_markov_repairs(b, p->failed) : 0;
-    rates[2] = p->struck ? 1 / dlab_availability_markov_down(b) : b->common_cause / b->mttf;
+    rates[2] = p->common_outage ? 1 / dlab_availability_markov_down(b) : b->common_cause / b->mttf;
 }
 
 /* Draw the state of every block from its steady state. */
 static int begin(region *r, const dlab_repairable *blocks, size_t count, int64_t sites, dlab_ctx *ctx)
 {
     r->count = count * (size_t)sites;
-    r->places = dlab_alloc(ctx, r->count, sizeof(place));
+    r->block_states = dlab_alloc(ctx, r->count, sizeof(block_state));
     r->broken = dlab_alloc(ctx, (size_t)sites, sizeof(int64_t));
-    if (r->places == NULL || r->broken == NULL) return ctx->err.code;
+    if (r->block_states == NULL || r->broken == NULL) return ctx->err.code;
     r->sites_up = sites;
     for (size_t k = 0; k < count; k++) {
         const dlab_repairable *b = &blocks[k];
-        const double strike = b->common_cause / b->mttf * dlab_availability_markov_down(b);
+        const double shock = b->common_cause / b->mttf * dlab_availability_markov_down(b);
         dlab_downtime ignored;
         double *const states = dlab_alloc(ctx, (size_t)b->units + 1, sizeof(double));
         if (states == NULL || dlab_availability_markov_steady(b, states, &ignored, ctx)) return ctx->err.code;
         for (size_t site = 0; site < (size_t)sites; site++) {
-            place *const p = &r->places[site * count + k];
-            *p = (place){ .block = b, .up = true, .site = site };
+            block_state *const p = &r->block_states[site * count + k];
+            *p = (block_state){ .block = b, .up = true, .site = site };
             double left = dlab_rng_unit(&r->rng);
             while (p->failed < b->units && left >= states[p->failed]) left -= states[p->failed++];
-            p->struck = dlab_rng_unit(&r->rng) < strike / (1 + strike);
-            path_check(r, p);
+            p->common_outage = dlab_rng_unit(&r->rng) < shock / (1 + shock);
+            update_up(r, p);
         }
     }
     return DLAB_OK;
 }
 
-/* The time to the next event, and that event, unless it comes after `left` seconds. */
+/* Draw and apply the next event, and return the time to it. If that exceeds `left` seconds, return `left` and
+ * change nothing. */
 static double advance(region *r, double left)
 {
     double rates[3], total = 0;
     for (size_t i = 0; i < r->count; i++) {
-        rates_of(&r->places[i], rates);
+        rates_of(&r->block_states[i], rates);
         total += rates[0] + rates[1] + rates[2];
     }
     const double time = dlab_rng_exponential(&r->rng) / total;
     if (time >= left) return left;
     double mark = dlab_rng_unit(&r->rng) * total;
     for (size_t i = 0; i < r->count; i++) {
-        place *const p = &r->places[i];
+        block_state *const p = &r->block_states[i];
         rates_of(p, rates);
         const double sum = rates[0] + rates[1] + rates[2];
         if (mark >= sum && i + 1 < r->count) {
@@ -84,8 +86,8 @@ static double advance(region *r, double left)
         }
         if (mark < rates[0]) p->failed++;
         else if (mark < rates[0] + rates[1]) p->failed--;
-        else p->struck = !p->struck;
-        path_check(r, p);
+        else p->common_outage = !p->common_outage;
+        update_up(r, p);
         break;
     }
     return time;
@@ -106,7 +108,10 @@ int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t coun
         const double time = advance(&r, duration - now);
         now += time;
         if (down) out->down += time;
-        if (!down && r.sites_up == 0) since = now, out->outages++;
+        if (!down && r.sites_up == 0) {
+            since = now;
+            out->outages++;
+        }
         if (down && r.sites_up > 0 && !isnan(since))
             dlab_histogram_record(outages, (int64_t)((now - since) * 1e9));
         if (dlab_step(ctx, 1 + r.count / 20)) return ctx->err.code;

@@ -1,7 +1,7 @@
-/* The second witness: all states of a block, written down one by one, and removed again by the state
- * reduction of Grassmann, Taksar and Heyman (Oper. Res. 33, 1985). It never subtracts, so it keeps its digits
- * where failures are many orders rarer than repairs. A state is the number of failed units, and whether a
- * common cause has the block down. */
+/* The second witness: all states of a block, listed one by one and then eliminated by the state reduction of
+ * Grassmann, Taksar and Heyman (Oper. Res. 33, 1985). It never subtracts, so it stays precise where failures
+ * are many orders rarer than repairs. A state is the number of failed units, and whether a common cause has
+ * the block down. */
 #include <math.h>
 #include <string.h>
 
@@ -17,8 +17,8 @@ typedef struct chain {
     int count;
 } chain;
 
-/* Remove all states but the first. A way through a removed state brings its rewards along. The chain ends
- * at the rate reward[ENDS]. */
+/* Eliminate all states but the first. A path through an eliminated state keeps that state's rewards. The
+ * chain ends at the rate reward[ENDS]. */
 static void reduce(chain *c)
 {
     for (int n = c->count - 1; n > 0; n--) {

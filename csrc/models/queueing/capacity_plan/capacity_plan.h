@@ -6,49 +6,51 @@
 
 #define DLAB_CAPACITY_MONTH (365 * 86400.0 / 12)
 
-typedef struct dlab_capacity {
+typedef struct dlab_capacity_plan {
     double peak_rate, peak_to_mean, burst_factor, burst_share, service_time;
     double monthly_growth, growth_deviation, forecast_cv, lead_time, plan_quantile;
     double wait_target;
     int64_t pools, zones, zones_lost, spare_nodes, servers;
     double node_availability, zone_availability, miss_budget, unit_price, runway_max;
     int64_t futures;
-} dlab_capacity;
+} dlab_capacity_plan;
 
-extern const dlab_field dlab_capacity_fields[];
+extern const dlab_field dlab_capacity_plan_fields[];
 
 /* Rules across the fields. */
-int dlab_capacity_check(const dlab_capacity *c, dlab_error *err);
+int dlab_capacity_plan_check(const dlab_capacity_plan *c, dlab_error *err);
 
 /* The load of a burst at the daily peak at a time from now (s), z standard deviations above the median. */
-double dlab_capacity_load(const dlab_capacity *c, double time, double z);
+double dlab_capacity_plan_load(const dlab_capacity_plan *c, double time, double z);
 
 /* The load that the plan provides for. */
-double dlab_capacity_planned(const dlab_capacity *c);
+double dlab_capacity_plan_planned(const dlab_capacity_plan *c);
 
-/* The servers left when the largest zones_lost zones and then spare_nodes servers fail, and the fewest
- * servers of which `left` are left. */
-int64_t dlab_capacity_survivors(const dlab_capacity *c, int64_t servers);
-int64_t dlab_capacity_reserve(const dlab_capacity *c, int64_t left);
+/* The servers that are left when the largest zones_lost zones and then spare_nodes servers fail. */
+int64_t dlab_capacity_plan_survivors(const dlab_capacity_plan *c, int64_t servers);
+
+/* The inverse: the fewest servers of which `left` survive these failures. */
+int64_t dlab_capacity_plan_reserve(const dlab_capacity_plan *c, int64_t left);
 
 /* The highest load at which these servers meet wait_target. */
-double dlab_capacity_limit(const dlab_capacity *c, int64_t servers);
+double dlab_capacity_plan_limit(const dlab_capacity_plan *c, int64_t servers);
 
-/* The probability that the load of dlab_capacity_load exceeds `limit` at a time. */
-double dlab_capacity_shortfall(const dlab_capacity *c, double time, double limit);
+/* The probability that the load of dlab_capacity_plan_load exceeds `limit` at a time. */
+double dlab_capacity_plan_shortfall(const dlab_capacity_plan *c, double time, double limit);
 
 /* The time at which the load at z >= 0 reaches `limit`, at most runway_max. */
-double dlab_capacity_runway(const dlab_capacity *c, double z, double limit);
+double dlab_capacity_plan_runway(const dlab_capacity_plan *c, double z, double limit);
 
 /* Probabilities of missing wait_target at lead_time with random failures: in a burst at the daily peak, and
  * at a random moment. */
-typedef struct dlab_capacity_risk {
+typedef struct dlab_capacity_plan_risk {
     double at_peak, any_time;
-} dlab_capacity_risk;
-int dlab_capacity_miss(const dlab_capacity *c, int64_t servers, dlab_capacity_risk *risk, dlab_ctx *ctx);
+} dlab_capacity_plan_risk;
+int dlab_capacity_plan_miss(const dlab_capacity_plan *c, int64_t servers, dlab_capacity_plan_risk *risk,
+                            dlab_ctx *ctx);
 
 /* Draw one future: whether it misses the target (0 or 1), and when its load reaches `limit`. */
-int dlab_capacity_draw(const dlab_capacity *c, int64_t servers, double limit, uint64_t future,
-                       dlab_capacity_risk *missed, double *runway, dlab_ctx *ctx);
+int dlab_capacity_plan_draw(const dlab_capacity_plan *c, int64_t servers, double limit, uint64_t future,
+                            dlab_capacity_plan_risk *missed, double *runway, dlab_ctx *ctx);
 
 #endif

@@ -6,8 +6,8 @@
 static const double LOAD_MAX = 5e5; /* Erlang: with all reserves a pool stays below 1e7 servers */
 
 #define DAY 86400.0
-#define F(...) DLAB_FIELD(dlab_capacity, __VA_ARGS__)
-const dlab_field dlab_capacity_fields[] = {
+#define F(...) DLAB_FIELD(dlab_capacity_plan, __VA_ARGS__)
+const dlab_field dlab_capacity_plan_fields[] = {
     F(peak_rate, .unit = "1/s", .dflt = 1e4, .min = 1e-6, .max = 1e9, .low = 1000, .high = 1e6,
       .log_scale = true, .group = "Demand", .doc = "Requests per second at today's peak, without bursts."),
     F(peak_to_mean, .dflt = 2.5, .min = 1, .max = 1000, .low = 1, .high = 5,
@@ -56,12 +56,12 @@ const dlab_field dlab_capacity_fields[] = {
     DLAB_END,
 };
 
-int dlab_capacity_check(const dlab_capacity *c, dlab_error *err)
+int dlab_capacity_plan_check(const dlab_capacity_plan *c, dlab_error *err)
 {
     if (c->zones_lost >= c->zones)
         return dlab_fail(err, DLAB_EINVAL, "zones_lost = %d leaves none of zones = %d: lower it or add zones",
                          (int)c->zones_lost, (int)c->zones);
-    const double load = dlab_capacity_planned(c) * (double)c->pools;
+    const double load = dlab_capacity_plan_planned(c) * (double)c->pools;
     if (load > LOAD_MAX)
         return dlab_fail(
             err, DLAB_ERANGE,

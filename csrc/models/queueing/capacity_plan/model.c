@@ -30,12 +30,12 @@ enum { FORECAST_STEPS = 24, SERVERS_MAX = 10000000 };
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_capacity plan;
+    dlab_capacity_plan plan;
     int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, plan, dlab_capacity_fields),
+    DLAB_GROUP(params, plan, dlab_capacity_plan_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -139,32 +139,32 @@ static const dlab_table outputs[] = {
     DLAB_END,
 };
 
-static int64_t staff(const dlab_capacity *c)
+static int64_t staff(const dlab_capacity_plan *c)
 {
-    return dlab_erlang_c_servers(dlab_capacity_planned(c), c->wait_target);
+    return dlab_erlang_c_servers(dlab_capacity_plan_planned(c), c->wait_target);
 }
-static int64_t needed(const dlab_capacity *c) { return dlab_capacity_reserve(c, staff(c)); }
+static int64_t needed(const dlab_capacity_plan *c) { return dlab_capacity_plan_reserve(c, staff(c)); }
 
-static double waiting(const dlab_capacity *c, int64_t servers)
+static double waiting(const dlab_capacity_plan *c, int64_t servers)
 {
-    return servers > 0 ? dlab_erlang_c(servers, dlab_capacity_planned(c)) : 1;
+    return servers > 0 ? dlab_erlang_c(servers, dlab_capacity_plan_planned(c)) : 1;
 }
 
 /* The peak_rate whose bursts are this load in each pool. */
-static double rate_of(const dlab_capacity *c, double load)
+static double rate_of(const dlab_capacity_plan *c, double load)
 {
-    return c->peak_rate * load / dlab_capacity_load(c, 0, 0);
+    return c->peak_rate * load / dlab_capacity_plan_load(c, 0, 0);
 }
 
-static int emit_headroom(const dlab_capacity *c, dlab_ctx *ctx)
+static int emit_headroom(const dlab_capacity_plan *c, dlab_ctx *ctx)
 {
-    const double burst = dlab_capacity_load(c, 0, 0);
+    const double burst = dlab_capacity_plan_load(c, 0, 0);
     const double totals[REASON_COUNT] = {
         [FOR_MEAN] = burst / c->burst_factor / c->peak_to_mean,
         [FOR_PEAK] = burst / c->burst_factor,
         [FOR_BURSTS] = burst,
-        [FOR_GROWTH] = dlab_capacity_load(c, c->lead_time, 0),
-        [FOR_ERROR] = dlab_capacity_planned(c),
+        [FOR_GROWTH] = dlab_capacity_plan_load(c, c->lead_time, 0),
+        [FOR_ERROR] = dlab_capacity_plan_planned(c),
         [FOR_QUEUEING] = (double)staff(c),
         [FOR_SPARES] = (double)(staff(c) + c->spare_nodes),
         [FOR_ZONES] = (double)needed(c),
@@ -178,23 +178,23 @@ static int emit_headroom(const dlab_capacity *c, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int emit_forecast(const dlab_capacity *c, double limit, dlab_ctx *ctx)
+static int emit_forecast(const dlab_capacity_plan *c, double limit, dlab_ctx *ctx)
 {
     const double z = dlab_normal_quantile(c->plan_quantile);
     for (int i = 0; i <= FORECAST_STEPS && dlab_wants(ctx, FORECAST); i++) {
         const double time = c->runway_max * i / FORECAST_STEPS;
-        const forecast_row row = { time, rate_of(c, dlab_capacity_load(c, time, -z)),
-                                   rate_of(c, dlab_capacity_load(c, time, 0)),
-                                   rate_of(c, dlab_capacity_load(c, time, z)),
-                                   dlab_capacity_shortfall(c, time, limit) };
+        const forecast_row row = { time, rate_of(c, dlab_capacity_plan_load(c, time, -z)),
+                                   rate_of(c, dlab_capacity_plan_load(c, time, 0)),
+                                   rate_of(c, dlab_capacity_plan_load(c, time, z)),
+                                   dlab_capacity_plan_shortfall(c, time, limit) };
         if (dlab_emit(ctx, FORECAST, &row)) return ctx->err.code;
     }
     return DLAB_OK;
 }
 
-static void size_up(dlab_capacity c, metrics *m)
+static void fill_sizes(dlab_capacity_plan c, metrics *m)
 {
-    const double pools = (double)c.pools, load = dlab_capacity_planned(&c);
+    const double pools = (double)c.pools, load = dlab_capacity_plan_planned(&c);
     m->servers_needed = pools * (double)needed(&c);
     m->servers_erlang = pools * (double)staff(&c);
     m->servers_square_root = pools * (load + dlab_halfin_whitt_beta(c.wait_target) * sqrt(load));
@@ -202,34 +202,35 @@ static void size_up(dlab_capacity c, metrics *m)
     m->servers_pooled = (double)needed(&c);
 }
 
-/* How these servers of each pool fare. */
-static int assess(const dlab_capacity *c, int64_t servers, metrics *m, dlab_ctx *ctx)
+/* The metrics of a plan with this many servers in each pool. */
+static int assess(const dlab_capacity_plan *c, int64_t servers, metrics *m, dlab_ctx *ctx)
 {
-    const int64_t left = dlab_capacity_survivors(c, servers);
-    const double all = (double)(servers * c->pools), limit = dlab_capacity_limit(c, left);
+    const int64_t left = dlab_capacity_plan_survivors(c, servers);
+    const double all = (double)(servers * c->pools), limit = dlab_capacity_plan_limit(c, left);
     const double mean_rate = c->peak_rate / c->peak_to_mean * (1 + c->burst_share * (c->burst_factor - 1));
     m->utilisation = fmin(1, mean_rate * c->service_time / all);
     m->peak_utilisation = fmin(1, c->peak_rate * c->service_time / all);
     m->wait_probability = waiting(c, servers);
     m->wait_after_loss = waiting(c, left);
     m->safe_rate = rate_of(c, limit);
-    m->runway_median = dlab_capacity_runway(c, 0, limit);
-    m->runway_early = dlab_capacity_runway(c, dlab_normal_quantile(c->plan_quantile), limit);
-    dlab_capacity further = *c; /* the end of the forecast must not make an order look overdue */
+    m->runway_median = dlab_capacity_plan_runway(c, 0, limit);
+    m->runway_early = dlab_capacity_plan_runway(c, dlab_normal_quantile(c->plan_quantile), limit);
+    dlab_capacity_plan further = *c; /* the end of the forecast must not make an order look overdue */
     further.runway_max += c->lead_time;
     m->order_within =
-        dlab_capacity_runway(&further, dlab_normal_quantile(c->plan_quantile), limit) - c->lead_time;
+        dlab_capacity_plan_runway(&further, dlab_normal_quantile(c->plan_quantile), limit) - c->lead_time;
     m->cost = all * c->unit_price;
     m->cost_per_million = m->cost * 1e6 / (3600 * mean_rate);
 
-    dlab_capacity_risk risk;
-    if (dlab_capacity_miss(c, servers, &risk, ctx)) return ctx->err.code;
+    dlab_capacity_plan_risk risk;
+    if (dlab_capacity_plan_miss(c, servers, &risk, ctx)) return ctx->err.code;
     m->miss_probability = risk.at_peak;
     m->miss_share = risk.any_time;
     m->budget_spent = risk.any_time / c->miss_budget;
     for (int64_t i = 0; i < c->futures; i++) {
         double runway;
-        if (dlab_capacity_draw(c, servers, limit, (uint64_t)i, &risk, &runway, ctx)) return ctx->err.code;
+        if (dlab_capacity_plan_draw(c, servers, limit, (uint64_t)i, &risk, &runway, ctx))
+            return ctx->err.code;
         dlab_histogram_record(&m->runway, dlab_ns(runway));
         dlab_ratio_add(&m->simulated_miss_probability, risk.at_peak, 1);
         dlab_ratio_add(&m->simulated_miss_share, risk.any_time, 1);
@@ -240,30 +241,30 @@ static int assess(const dlab_capacity *c, int64_t servers, metrics *m, dlab_ctx 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_capacity believed = p->plan;
+    dlab_capacity_plan believed = p->plan;
     if (p->bug == BUG_ZONE_LOSS_NOT_RESERVED) believed.zones_lost = 0;
     if (p->bug == BUG_MEAN_LOAD_FOR_PEAK) {
         believed.peak_rate /= believed.peak_to_mean;
         believed.peak_to_mean = 1;
     }
-    size_up(believed, metrics_);
+    fill_sizes(believed, metrics_);
     if (dlab_wants(ctx, HEADROOM) && emit_headroom(&believed, ctx)) return ctx->err.code;
     return assess(&p->plan, p->plan.servers > 0 ? p->plan.servers : needed(&believed), metrics_, ctx);
 }
 
-static const dlab_capacity *plan_of(const void *params_) { return &((const params *)params_)->plan; }
+static const dlab_capacity_plan *plan_of(const void *params_) { return &((const params *)params_)->plan; }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     (void)pool;
-    return dlab_capacity_check(plan_of(params_), err);
+    return dlab_capacity_plan_check(plan_of(params_), err);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     (void)pool;
-    const dlab_capacity *c = plan_of(params_);
-    return (300 + (double)c->futures) * (1 + floor(sqrt(dlab_capacity_planned(c)) / 16));
+    const dlab_capacity_plan *c = plan_of(params_);
+    return (300 + (double)c->futures) * (1 + floor(sqrt(dlab_capacity_plan_planned(c)) / 16));
 }
 
 static const char *const theory_columns[] = { "servers_needed", "simulated_miss_probability",
@@ -272,23 +273,24 @@ static const char *const theory_columns[] = { "servers_needed", "simulated_miss_
 /* Fewer expected cases in a run than this say little about their probability. */
 static const double CASES_LEAST = 3;
 
-static double if_visible(const dlab_capacity *c, double p)
+static double if_visible(const dlab_capacity_plan *c, double p)
 {
     return fmin(p, 1 - p) * (double)c->futures >= CASES_LEAST ? p : NAN;
 }
 
-/* The second way to the servers replays the losses on fleets of different sizes. */
+/* The second method searches for the smallest fleet that meets the target after the losses. It doubles the
+ * size before it bisects, because Erlang C is slow for large fleets. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_capacity *c = plan_of(params_);
+    const dlab_capacity_plan *c = plan_of(params_);
     int64_t few = 0, enough = SERVERS_MAX;
     while (enough - few > 1) {
         const int64_t tried = 2 * few + 1 < enough ? 2 * few + 1 : (few + enough) / 2;
-        if (waiting(c, dlab_capacity_survivors(c, tried)) <= c->wait_target) enough = tried;
+        if (waiting(c, dlab_capacity_plan_survivors(c, tried)) <= c->wait_target) enough = tried;
         else few = tried;
     }
-    dlab_capacity_risk risk;
-    if (dlab_capacity_miss(c, c->servers > 0 ? c->servers : enough, &risk, ctx)) return ctx->err.code;
+    dlab_capacity_plan_risk risk;
+    if (dlab_capacity_plan_miss(c, c->servers > 0 ? c->servers : enough, &risk, ctx)) return ctx->err.code;
     values[0] = (double)(enough * c->pools);
     dlab_explain_nan(ctx, NULL, "enough futures to expect at least 3 with a miss and 3 without");
     values[1] = if_visible(c, risk.at_peak);

@@ -9,18 +9,25 @@
 #include <distlab/statistics.h>
 
 #include "models/queueing/fanout_latency/queues.h"
+#include "engine/containers/pool.h"
 #include "engine/sim/scheduler_inline.h"
 
 enum { DEPARTURE, CANCELLATION, HEDGE }; /* at one instant in this order, and before arrivals */
 enum { ABSENT, WAITING, IN_SERVICE, GONE };
-enum {
-    RECENT = 8192,
-    REFRESH = 1024
-}; /* hedge_quantile: latencies remembered, and how often they are read */
-#define NOBODY UINT64_MAX
+/* For hedge_quantile: the latencies that are remembered, and the replies between two updates of the
+ * quantile. */
+enum { RECENT = 8192, REFRESH = 1024 };
+#define NO_VISIT UINT64_MAX
 
-/* A call or its copy is named by the slot of its request and its place there: 2 * call + copy. */
-static uint64_t name_of(uint32_t slot, uint32_t place) { return (uint64_t)slot << 32 | place; }
+/* A visit is a call or its copy. Its id holds the slot of its request and its place there, 2 * call + copy.
+ * Every event carries the id of a visit; the hedging timer carries that of its request's first call. */
+static inline uint64_t call_id(uint32_t slot, uint32_t call) { return (uint64_t)slot << 32 | 2 * call; }
+static inline uint32_t slot_of(uint64_t id) { return (uint32_t)(id >> 32); }
+static inline uint32_t place_of(uint64_t id) { return (uint32_t)id; }
+static inline bool is_copy(uint64_t id) { return (id & 1) != 0; }
+static inline uint64_t copy_of(uint64_t id) { return id | 1; }
+static inline uint64_t twin_of(uint64_t id) { return id ^ 1; }
+static inline uint64_t event_visit(const dlab_event *e) { return e->a; }
 
 typedef struct visit {
     int64_t service, start;
@@ -29,64 +36,59 @@ typedef struct visit {
     int state;
 } visit;
 
-typedef struct events_request {
+typedef struct request_state {
     int64_t number, arrival, common, hedge_after;
     int64_t unanswered; /* calls without a reply */
     int64_t references;
     int64_t *latencies; /* of each call; -1: no reply yet */
     visit *visits;      /* 2 * fanout */
     uint32_t next_free;
-} events_request;
+} request_state;
 
-typedef struct events_server {
+typedef struct server_state {
     uint64_t head, tail, serving;
     dlab_handle departure;
-} events_server;
+} server_state;
 
 typedef struct events {
-    dlab_fanout_door door;
+    dlab_fanout_source source;
     dlab_fanout *f;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
-    events_request **requests;
-    uint32_t count, capacity, free_slot;
-    events_server *servers;
+    DLAB_POOL(request_state) requests;
+    server_state *servers;
     int64_t server_count, from;
-    double finished, before; /* server time of all that left a server; when the measurement began */
-    int64_t *recent;         /* hedge_quantile: latencies of the latest calls; NULL: a fixed time */
+    /* server time of the visits that have ended; server time at the start of the measurement */
+    double finished, before;
+    int64_t *recent; /* hedge_quantile: latencies of the latest calls; NULL: a fixed time */
     int64_t replies;
 } events;
 
-static visit *visit_of(const events *v, uint64_t name)
-{
-    return &v->requests[name >> 32]->visits[(uint32_t)name];
-}
+static request_state *request_of(const events *v, uint64_t id) { return &v->requests.rows[slot_of(id)]; }
 
+static visit *visit_of(const events *v, uint64_t id) { return &request_of(v, id)->visits[place_of(id)]; }
+
+/* Drop one reference to a request; the last one frees its slot. */
 static void release(events *v, uint32_t slot)
 {
-    events_request *const r = v->requests[slot];
-    if (--r->references > 0) return;
-    r->next_free = v->free_slot;
-    v->free_slot = slot;
+    if (--v->requests.rows[slot].references == 0) dlab_pool_give(&v->requests, next_free, slot);
 }
 
-static int plan(events *v, int64_t delay, uint32_t kind, uint64_t name, dlab_handle *handle)
+static int schedule(events *v, int64_t delay, uint32_t kind, uint64_t id, dlab_handle *handle)
 {
     const int64_t now = v->scheduler.now;
     if (delay > DLAB_TIME_MAX - now)
         return dlab_fail(&v->ctx->err, DLAB_ELIMIT, "a call ends after 146 years of simulated time");
-    const dlab_handle h = dlab_schedule_inline(&v->scheduler, now + delay, kind, 0, name, 0, kind);
+    const dlab_handle h = dlab_schedule_inline(&v->scheduler, now + delay, kind, 0, id, 0, kind);
     if (handle != NULL) *handle = h;
     return v->ctx->err.code;
 }
 
-/* --- Servers and their queues --------------------------------------------------------------- */
-
-static int tell(events *v, uint64_t name, int outcome)
+static int emit_visit(events *v, uint64_t id, int outcome)
 {
-    const events_request *const r = v->requests[name >> 32];
-    const visit *const c = visit_of(v, name);
-    const uint32_t place = (uint32_t)name;
+    const request_state *const r = request_of(v, id);
+    const visit *const c = visit_of(v, id);
+    const uint32_t place = place_of(id);
     const dlab_fanout_call row = { .request = r->number,
                                    .call = place / 2,
                                    .copy = place % 2,
@@ -99,90 +101,88 @@ static int tell(events *v, uint64_t name, int outcome)
     return dlab_emit(v->ctx, DLAB_FANOUT_CALLS_TABLE, &row);
 }
 
-/* It leaves its server, or its place in the queue. */
-static int leave(events *v, uint64_t name, int outcome)
+/* A visit ends, in service or in the queue: count its server time and emit its row. */
+static int leave(events *v, uint64_t id, int outcome)
 {
-    const events_request *const r = v->requests[name >> 32];
-    visit *const c = visit_of(v, name);
+    const request_state *const r = request_of(v, id);
+    visit *const c = visit_of(v, id);
     const double time = c->start < 0 ? 0 : (double)(v->scheduler.now - c->start);
-    const bool free = v->f->copies_are_free && (name & 1) != 0;
+    const bool free = v->f->copies_are_free && is_copy(id);
     c->state = GONE;
     if (!free) v->finished += time;
-    if (!free && r->number >= v->door.skip) v->f->m->server_time.num += time * 1e-9;
-    return dlab_wants(v->ctx, DLAB_FANOUT_CALLS_TABLE) ? tell(v, name, outcome) : DLAB_OK;
+    if (!free && r->number >= v->source.skip) v->f->m->server_time.num += time * 1e-9;
+    return dlab_wants(v->ctx, DLAB_FANOUT_CALLS_TABLE) ? emit_visit(v, id, outcome) : DLAB_OK;
 }
 
-static int cancel(events *v, uint64_t name);
+static int cancel(events *v, uint64_t id);
 
-/* Cancel the other one of two, when the message gets there. */
-static int cancel_other(events *v, uint64_t name)
+/* Cancel the twin of this visit, after cancel_delay. */
+static int cancel_other(events *v, uint64_t id)
 {
-    const uint64_t other = name ^ 1;
+    const uint64_t other = twin_of(id);
     const visit *const c = visit_of(v, other);
     const bool tied = v->f->p->cancel == DLAB_CANCEL_START;
     if (c->state != WAITING && (tied || c->state != IN_SERVICE)) return DLAB_OK;
-    if (v->f->copies_are_free && (other & 1) != 0) return DLAB_OK;
+    if (v->f->copies_are_free && is_copy(other)) return DLAB_OK;
     if (v->f->cancel_delay == 0) return cancel(v, other);
-    v->requests[name >> 32]->references++;
-    return plan(v, v->f->cancel_delay, CANCELLATION, other, NULL);
+    request_of(v, id)->references++;
+    return schedule(v, v->f->cancel_delay, CANCELLATION, other, NULL);
 }
 
-static int start(events *v, uint32_t index, uint64_t name)
+static int start(events *v, uint32_t index, uint64_t id)
 {
-    events_server *const s = &v->servers[index];
-    visit *const c = visit_of(v, name);
-    s->serving = name;
+    server_state *const s = &v->servers[index];
+    visit *const c = visit_of(v, id);
+    s->serving = id;
     c->state = IN_SERVICE;
     c->start = v->scheduler.now;
-    if (plan(v, c->service, DEPARTURE, name, &s->departure)) return v->ctx->err.code;
-    return v->f->p->cancel == DLAB_CANCEL_START ? cancel_other(v, name) : DLAB_OK;
+    if (schedule(v, c->service, DEPARTURE, id, &s->departure)) return v->ctx->err.code;
+    return v->f->p->cancel == DLAB_CANCEL_START ? cancel_other(v, id) : DLAB_OK;
 }
 
-/* The server is free: take the next one that was not cancelled meanwhile. */
+/* The server is free: start the next visit in its queue that has not been cancelled. */
 static int start_next(events *v, uint32_t index)
 {
-    events_server *const s = &v->servers[index];
-    s->serving = NOBODY;
-    while (s->head != NOBODY) {
-        const uint64_t name = s->head;
-        const visit *const c = visit_of(v, name);
+    server_state *const s = &v->servers[index];
+    s->serving = NO_VISIT;
+    while (s->head != NO_VISIT) {
+        const uint64_t id = s->head;
+        const visit *const c = visit_of(v, id);
         s->head = c->next;
-        if (c->state == WAITING) return start(v, index, name);
-        release(v, (uint32_t)(name >> 32));
+        if (c->state == WAITING) return start(v, index, id);
+        release(v, slot_of(id));
     }
     return DLAB_OK;
 }
 
-static int enqueue(events *v, uint64_t name, uint32_t index, int64_t service)
+static int enqueue(events *v, uint64_t id, uint32_t index, int64_t service)
 {
-    events_server *const s = &v->servers[index];
-    visit *const c = visit_of(v, name);
-    *c = (visit){ .service = service, .start = -1, .next = NOBODY, .server = index, .state = WAITING };
-    v->requests[name >> 32]->references++;
-    if (s->serving == NOBODY) return start(v, index, name);
-    if (s->head == NOBODY) s->head = name;
-    else visit_of(v, s->tail)->next = name;
-    s->tail = name;
+    server_state *const s = &v->servers[index];
+    visit *const c = visit_of(v, id);
+    *c = (visit){ .service = service, .start = -1, .next = NO_VISIT, .server = index, .state = WAITING };
+    request_of(v, id)->references++;
+    if (s->serving == NO_VISIT) return start(v, index, id);
+    if (s->head == NO_VISIT) s->head = id;
+    else visit_of(v, s->tail)->next = id;
+    s->tail = id;
     return DLAB_OK;
 }
 
-/* The cancellation has arrived. Who waits keeps the place in the queue until its turn, as a dead entry. */
-static int cancel(events *v, uint64_t name)
+/* A cancellation arrives. A waiting visit stays in the queue as a dead entry, which start_next skips. */
+static int cancel(events *v, uint64_t id)
 {
-    visit *const c = visit_of(v, name);
+    visit *const c = visit_of(v, id);
     const int state = c->state;
     if (state != WAITING && (state != IN_SERVICE || v->f->p->cancel != DLAB_CANCEL_REPLY)) return DLAB_OK;
-    if (leave(v, name, DLAB_CALL_CANCELLED) || state == WAITING) return v->ctx->err.code;
+    if (leave(v, id, DLAB_CALL_CANCELLED) || state == WAITING) return v->ctx->err.code;
     (void)dlab_cancel_inline(&v->scheduler, v->servers[c->server].departure);
     const int code = start_next(v, c->server);
-    release(v, (uint32_t)(name >> 32));
+    release(v, slot_of(id));
     return code;
 }
 
-/* --- Requests ------------------------------------------------------------------------------- */
-
 /* Clients send copies after a quantile of the latencies that they have measured lately. */
-static void learn(events *v, int64_t latency)
+static void update_hedge_time(events *v, int64_t latency)
 {
     v->recent[v->replies++ % RECENT] = latency;
     if (v->replies % REFRESH != 0) return;
@@ -191,95 +191,83 @@ static void learn(events *v, int64_t latency)
     v->f->hedge_after = dlab_value_of_rank(v->recent, (size_t)n, (size_t)(rank < n ? rank + 1 : n));
 }
 
-static int depart(events *v, uint64_t name)
+static int depart(events *v, uint64_t id)
 {
-    events_request *const r = v->requests[name >> 32];
-    const uint32_t index = visit_of(v, name)->server, call = (uint32_t)name / 2;
-    const bool first = r->latencies[call] < 0, ghost = v->servers[index].serving != name;
-    if (leave(v, name, first ? DLAB_CALL_FIRST : DLAB_CALL_LATE)) return v->ctx->err.code;
+    request_state *const r = request_of(v, id);
+    const uint32_t index = visit_of(v, id)->server, call = place_of(id) / 2;
+    const bool first = r->latencies[call] < 0, ghost = v->servers[index].serving != id;
+    if (leave(v, id, first ? DLAB_CALL_FIRST : DLAB_CALL_LATE)) return v->ctx->err.code;
     if (first) {
         r->latencies[call] = v->scheduler.now - r->arrival;
-        if (v->recent != NULL) learn(v, r->latencies[call]);
-        if (v->f->p->cancel == DLAB_CANCEL_REPLY && cancel_other(v, name)) return v->ctx->err.code;
-        if (--r->unanswered == 0 && r->number >= v->door.skip) dlab_fanout_count(v->f, r->latencies);
+        if (v->recent != NULL) update_hedge_time(v, r->latencies[call]);
+        if (v->f->p->cancel == DLAB_CANCEL_REPLY && cancel_other(v, id)) return v->ctx->err.code;
+        if (--r->unanswered == 0 && r->number >= v->source.skip) dlab_fanout_count(v->f, r->latencies);
     }
     if (!ghost && start_next(v, index)) return v->ctx->err.code;
-    release(v, (uint32_t)(name >> 32));
+    release(v, slot_of(id));
     return DLAB_OK;
 }
 
-static int send_copy(events *v, uint64_t name)
+static int send_copy(events *v, uint64_t id)
 {
-    const events_request *const r = v->requests[name >> 32];
-    const visit *const own = visit_of(v, name);
+    const request_state *const r = request_of(v, id);
+    const visit *const own = visit_of(v, id);
     const int64_t replicas = v->f->p->replicas, now = v->scheduler.now;
     const int64_t own_replica = own->server % replicas;
     const int64_t replica = dlab_fanout_choose_other(v->f, own_replica);
     const uint32_t index = (uint32_t)(own->server - own_replica + replica);
     const int64_t service = dlab_fanout_slowed(v->f, dlab_fanout_draw_copy(v->f, r->common), replica);
-    if (r->number >= v->door.skip) v->f->m->extra_load.num++;
+    if (r->number >= v->source.skip) v->f->m->extra_load.num++;
     if (v->f->copies_are_free) {
-        *visit_of(v, name | 1) =
+        *visit_of(v, copy_of(id)) =
             (visit){ .service = service, .start = now, .server = index, .state = IN_SERVICE };
-        v->requests[name >> 32]->references++;
-        return plan(v, service, DEPARTURE, name | 1, NULL);
+        request_of(v, id)->references++;
+        return schedule(v, service, DEPARTURE, copy_of(id), NULL);
     }
     const bool started = v->f->p->cancel == DLAB_CANCEL_START && own->state == IN_SERVICE;
     const int64_t since = now - own->start;
     if (started && since >= v->f->cancel_delay) { /* the cancellation was there before the copy */
-        *visit_of(v, name | 1) = (visit){ .start = -1, .server = index, .state = WAITING };
-        return leave(v, name | 1, DLAB_CALL_CANCELLED);
+        *visit_of(v, copy_of(id)) = (visit){ .start = -1, .server = index, .state = WAITING };
+        return leave(v, copy_of(id), DLAB_CALL_CANCELLED);
     }
-    if (enqueue(v, name | 1, index, service) || !started) return v->ctx->err.code;
-    v->requests[name >> 32]->references++;
-    return plan(v, v->f->cancel_delay - since, CANCELLATION, name | 1, NULL);
+    if (enqueue(v, copy_of(id), index, service) || !started) return v->ctx->err.code;
+    request_of(v, id)->references++;
+    return schedule(v, v->f->cancel_delay - since, CANCELLATION, copy_of(id), NULL);
 }
 
-/* Whoever has no reply by now gets a copy. */
+/* The hedging timer of a request fires: send a copy of each call that has no reply yet. */
 static int hedge(events *v, uint32_t slot)
 {
-    const events_request *const r = v->requests[slot];
+    const request_state *const r = &v->requests.rows[slot];
     const bool done = v->f->calls - r->unanswered >= v->f->needed; /* then nobody waits for the others */
     for (int64_t i = 0, seen = 0, missing = done ? 0 : r->unanswered; seen < missing; i++) {
         if (r->latencies[i] >= 0) continue;
         seen++;
-        if (dlab_fanout_spend(v->f) && send_copy(v, name_of(slot, 2 * (uint32_t)i))) return v->ctx->err.code;
+        if (dlab_fanout_spend(v->f) && send_copy(v, call_id(slot, (uint32_t)i))) return v->ctx->err.code;
     }
     release(v, slot);
     return DLAB_OK;
 }
 
-static events_request *new_request(events *v, uint32_t *slot)
+static request_state *new_request(events *v, uint32_t *slot)
 {
     const size_t n = (size_t)v->f->calls;
-    if (v->free_slot != UINT32_MAX) {
-        *slot = v->free_slot;
-        v->free_slot = v->requests[*slot]->next_free;
-        return v->requests[*slot];
-    }
-    if (v->count == v->capacity) {
-        const uint32_t more = v->capacity ? 2 * v->capacity : 64;
-        events_request **const requests = dlab_alloc(v->ctx, more, sizeof *requests);
-        if (requests == NULL) return NULL;
-        if (v->count > 0) memcpy(requests, v->requests, v->count * sizeof *requests);
-        v->requests = requests;
-        v->capacity = more;
-    }
-    events_request *const r = dlab_alloc(v->ctx, 1, sizeof *r);
-    if (r == NULL || (r->latencies = dlab_alloc(v->ctx, n, sizeof *r->latencies)) == NULL ||
-        (r->visits = dlab_alloc(v->ctx, 2 * n, sizeof *r->visits)) == NULL)
-        return NULL;
-    *slot = v->count;
-    return v->requests[v->count++] = r;
+    *slot = dlab_pool_take(&v->requests, next_free, v->ctx->arena.memory, &v->ctx->err);
+    if (*slot == DLAB_NO_ROW) return NULL;
+    request_state *const r = &v->requests.rows[*slot];
+    if (r->visits != NULL) return r; /* a used slot keeps its arrays */
+    r->latencies = dlab_alloc(v->ctx, n, sizeof *r->latencies);
+    r->visits = r->latencies != NULL ? dlab_alloc(v->ctx, 2 * n, sizeof *r->visits) : NULL;
+    return r->visits != NULL ? r : NULL;
 }
 
 static int arrive(events *v)
 {
     const int64_t n = v->f->calls, replicas = v->f->p->replicas;
     uint32_t slot;
-    events_request *const r = new_request(v, &slot);
+    request_state *const r = new_request(v, &slot);
     if (r == NULL) return v->ctx->err.code;
-    r->number = v->door.arrived;
+    r->number = v->source.arrived;
     r->arrival = v->scheduler.now;
     r->unanswered = n;
     r->references = 1; /* its timer */
@@ -288,15 +276,15 @@ static int arrive(events *v)
     dlab_fanout_earn(v->f);
     for (int64_t i = 0; i < n; i++) {
         const int64_t service = r->latencies[i];
-        const uint64_t name = name_of(slot, 2 * (uint32_t)i);
+        const uint64_t id = call_id(slot, (uint32_t)i);
         const int64_t replica = dlab_fanout_choose(v->f);
         const uint32_t index = (uint32_t)(i * replicas + replica);
         r->latencies[i] = -1;
-        visit_of(v, name | 1)->state = ABSENT;
-        if (enqueue(v, name, index, dlab_fanout_slowed(v->f, service, replica))) return v->ctx->err.code;
+        visit_of(v, copy_of(id))->state = ABSENT;
+        if (enqueue(v, id, index, dlab_fanout_slowed(v->f, service, replica))) return v->ctx->err.code;
     }
     if (r->hedge_after <= DLAB_TIME_MAX - v->scheduler.now)
-        return plan(v, r->hedge_after, HEDGE, name_of(slot, 0), NULL);
+        return schedule(v, r->hedge_after, HEDGE, call_id(slot, 0), NULL);
     release(v, slot);
     return DLAB_OK;
 }
@@ -306,43 +294,43 @@ static double spent(const events *v)
 {
     double sum = v->finished;
     for (int64_t i = 0; i < v->server_count; i++)
-        if (v->servers[i].serving != NOBODY)
+        if (v->servers[i].serving != NO_VISIT)
             sum += (double)(v->scheduler.now - visit_of(v, v->servers[i].serving)->start);
     return sum;
 }
 
 static int next_request(events *v)
 {
-    dlab_advance(&v->scheduler, v->door.next, HEDGE + 1, 0);
-    if (v->door.arrived == v->door.skip) {
+    dlab_advance(&v->scheduler, v->source.next, HEDGE + 1, 0);
+    if (v->source.arrived == v->source.skip) {
         v->from = v->scheduler.now;
         v->before = spent(v);
     }
-    if (v->door.arrived == v->f->p->jobs - 1) {
+    if (v->source.arrived == v->f->p->jobs - 1) {
         v->f->m->busy.den = (double)(v->scheduler.now - v->from) * (double)v->server_count;
         v->f->m->busy.num = fmin(spent(v) - v->before, v->f->m->busy.den);
     }
     if (arrive(v)) return v->ctx->err.code;
-    if (++v->door.arrived < v->f->p->jobs) return dlab_fanout_next_arrival(&v->door);
-    v->door.next = INT64_MAX;
+    if (++v->source.arrived < v->f->p->jobs) return dlab_fanout_next_arrival(&v->source);
+    v->source.next = INT64_MAX;
     return DLAB_OK;
 }
 
-static int go(events *v)
+static int run_events(events *v)
 {
     dlab_event e;
     for (;;) {
         if (dlab_step(v->ctx, (v->scheduler.fired & 7) == 0)) return v->ctx->err.code;
-        if (v->door.next < dlab_peek_inline(&v->scheduler)) {
+        if (v->source.next < dlab_peek_inline(&v->scheduler)) {
             if (next_request(v)) return v->ctx->err.code;
             continue;
         }
         if (!dlab_next_inline(&v->scheduler, INT64_MAX, &e)) return v->ctx->err.code;
-        if (e.kind == DEPARTURE) (void)depart(v, e.a);
-        if (e.kind == HEDGE) (void)hedge(v, (uint32_t)(e.a >> 32));
+        if (e.kind == DEPARTURE) (void)depart(v, event_visit(&e));
+        if (e.kind == HEDGE) (void)hedge(v, slot_of(event_visit(&e)));
         if (e.kind == CANCELLATION) {
-            (void)cancel(v, e.a);
-            release(v, (uint32_t)(e.a >> 32));
+            (void)cancel(v, event_visit(&e));
+            release(v, slot_of(event_visit(&e)));
         }
         if (v->ctx->err.code) return v->ctx->err.code;
     }
@@ -350,14 +338,16 @@ static int go(events *v)
 
 int dlab_fanout_by_events(dlab_fanout *f)
 {
-    events v = { .f = f, .ctx = f->ctx, .free_slot = UINT32_MAX, .server_count = f->calls * f->p->replicas };
+    events v = { .f = f, .ctx = f->ctx, .server_count = f->calls * f->p->replicas };
     v.servers = dlab_alloc(f->ctx, (size_t)v.server_count, sizeof *v.servers);
-    if (!isinf(f->p->hedge_quantile)) { v.recent = dlab_alloc(f->ctx, RECENT, sizeof *v.recent); }
-    if (f->ctx->err.code || dlab_fanout_door_open(&v.door, f) || dlab_fanout_next_arrival(&v.door))
+    if (!isinf(f->p->hedge_quantile)) v.recent = dlab_alloc(f->ctx, RECENT, sizeof *v.recent);
+    if (f->ctx->err.code || dlab_fanout_source_open(&v.source, f) || dlab_fanout_next_arrival(&v.source))
         return f->ctx->err.code;
-    for (int64_t i = 0; i < v.server_count; i++) v.servers[i].head = v.servers[i].serving = NOBODY;
-    if (dlab_scheduler_open(&v.scheduler, f->ctx->arena.memory, &f->ctx->err) == DLAB_OK) (void)go(&v);
+    for (int64_t i = 0; i < v.server_count; i++) v.servers[i].head = v.servers[i].serving = NO_VISIT;
+    if (dlab_scheduler_open(&v.scheduler, f->ctx->arena.memory, &f->ctx->err) == DLAB_OK)
+        (void)run_events(&v);
     f->ctx->fingerprint = v.scheduler.fingerprint;
     dlab_scheduler_close(&v.scheduler);
+    dlab_rows_free(&v.requests, f->ctx->arena.memory);
     return f->ctx->err.code;
 }

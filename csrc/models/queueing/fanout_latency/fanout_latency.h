@@ -16,11 +16,11 @@
 #define DISTLAB_QUEUEING_FANOUT_LATENCY_FANOUT_LATENCY_H
 #include <distlab/model.h>
 
-/* What ends the work on the slower copy. */
-#define DLAB_FANOUT_CANCELS(X)                                                 \
-    X(DLAB_CANCEL_NONE, "none")   /* nothing: both are served to the end */    \
-    X(DLAB_CANCEL_REPLY, "reply") /* the first reply, waiting or in service */ \
-    X(DLAB_CANCEL_START, "start") /* tied: the start of the other one, while it waits */
+/* When the slower of a call and its copy is cancelled. */
+#define DLAB_FANOUT_CANCELS(X)                                              \
+    X(DLAB_CANCEL_NONE, "none")   /* never: both are served to the end */   \
+    X(DLAB_CANCEL_REPLY, "reply") /* at the first reply, even in service */ \
+    X(DLAB_CANCEL_START, "start") /* tied requests: when the other one starts */
 enum { DLAB_FANOUT_CANCELS(DLAB_CODE) };
 
 enum { DLAB_FANOUT_MAX = 100000, DLAB_FANOUT_REPLICAS_MAX = 10000 };
@@ -68,15 +68,16 @@ typedef struct dlab_fanout {
     const dlab_fanout_params *p;
     dlab_fanout_metrics *m;
     dlab_ctx *ctx;
-    int64_t calls, needed; /* of a request: sent, and replies waited for */
+    int64_t calls, needed; /* for each request: calls sent, and replies waited for */
     dlab_sampler service;
     int64_t work;        /* of each call, in addition to the service */
     double common_share; /* probability that a call takes the common latency */
     int64_t hedge_after; /* INT64_MAX: no copies */
     int64_t cancel_delay, deadline, slow_after;
-    double tokens, tokens_max;             /* copies that the budget allows now */
-    dlab_rng choices;                      /* of replicas */
-    dlab_rng first, second, common, coin;  /* services of calls and of copies; who takes the common one */
+    double tokens, tokens_max; /* copies that the budget allows now */
+    dlab_rng choices;          /* of replicas */
+    /* service times of calls, of copies and common ones; which calls take the common one */
+    dlab_rng first, second, common, coin;
     bool common_per_call, copies_are_free; /* planted bugs */
 } dlab_fanout;
 
@@ -89,26 +90,34 @@ void dlab_fanout_draw(dlab_fanout *f, int64_t *services, int64_t *common);
 /* The service time of a copy. */
 int64_t dlab_fanout_draw_copy(dlab_fanout *f, int64_t common);
 
-/* The replica that a call goes to, and one for its copy. */
+/* A random replica for a call. */
 int64_t dlab_fanout_choose(dlab_fanout *f);
+
+/* A random replica for the copy of a call that went to `replica`. */
 int64_t dlab_fanout_choose_other(dlab_fanout *f, int64_t replica);
 
 /* The time that a call takes on this replica. */
 int64_t dlab_fanout_slowed(const dlab_fanout *f, int64_t service, int64_t replica);
 
-/* Copies that an untouched budget allows at once. */
+/* The size of the token bucket for copies. */
 double dlab_fanout_budget(const dlab_fanout_params *p);
 
-/* A request adds to the budget; a copy takes from it, or is not sent. */
+/* Add the tokens that one request earns. */
 void dlab_fanout_earn(dlab_fanout *f);
+
+/* Take the token for one copy; false if there is none, and the copy is not sent. */
 bool dlab_fanout_spend(dlab_fanout *f);
 
-/* All latencies of one request are known: count it. */
+/* Count a request in the metrics, once the latencies of all its calls are known. */
 void dlab_fanout_count(dlab_fanout *f, const int64_t *latencies);
 
-/* Run all requests on idle servers, on servers with queues and no copies, or event by event. */
+/* Run all requests on idle servers. */
 int dlab_fanout_by_draws(dlab_fanout *f);
+
+/* Run all requests on servers with queues, without copies. */
 int dlab_fanout_by_recursion(dlab_fanout *f);
+
+/* Run all requests on servers with queues, with copies. */
 int dlab_fanout_by_events(dlab_fanout *f);
 
 /* Requests per second that keep the servers as busy as `utilisation` says, before copies. */
@@ -120,7 +129,7 @@ double dlab_fanout_call_quantile(const dlab_fanout_params *p, const dlab_pool *p
 /* The share of calls to idle servers that get a copy, without a budget. */
 double dlab_fanout_copies(const dlab_fanout_params *p, const dlab_pool *pool);
 
-/* Closed forms, NaN where none holds, in the order of dlab_fanout_theory_columns. */
+/* Closed forms, NaN where none holds, in the order of the theory columns. */
 #define DLAB_FANOUT_EXACT(X) \
     X(latency_mean)          \
     X(latency_p50)           \

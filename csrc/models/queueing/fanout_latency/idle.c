@@ -3,12 +3,12 @@
 
 #include <math.h>
 
-/* A call and its place. */
+/* A call of a request, and the replica that serves it. */
 typedef struct idle_visit {
     int64_t request, call, server;
 } idle_visit;
 
-static int idle_tell(dlab_fanout *f, idle_visit v, int copy, int64_t start, int64_t end, int outcome)
+static int idle_emit(dlab_fanout *f, idle_visit v, int copy, int64_t start, int64_t end, int outcome)
 {
     const double sent = copy ? (double)f->hedge_after * 1e-9 : 0;
     const dlab_fanout_call row = { .request = v.request,
@@ -31,11 +31,11 @@ static int64_t idle_hedge(dlab_fanout *f, idle_visit own, int64_t service, int64
     if (!dlab_fanout_spend(f)) {
         f->m->server_time.num += (double)service;
         if (dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE))
-            (void)idle_tell(f, own, 0, 0, service, DLAB_CALL_FIRST);
+            (void)idle_emit(f, own, 0, 0, service, DLAB_CALL_FIRST);
         return service;
     }
     f->m->extra_load.num++;
-    /* Tied: the first one has started at once, and its cancellation may be there before the copy. */
+    /* With tied requests the call has started at once, so its cancellation may arrive before the copy. */
     const bool starts = f->p->cancel != DLAB_CANCEL_START || sent < f->cancel_delay;
     const idle_visit copy = { own.request, own.call, dlab_fanout_choose_other(f, own.server) };
     const int64_t longer = starts ? dlab_fanout_slowed(f, dlab_fanout_draw_copy(f, common), copy.server) : 0;
@@ -52,8 +52,8 @@ static int64_t idle_hedge(dlab_fanout *f, idle_visit own, int64_t service, int64
                           : first != DLAB_CALL_FIRST ? DLAB_CALL_FIRST
                           : end > stop               ? DLAB_CALL_CANCELLED
                                                      : DLAB_CALL_LATE;
-        (void)idle_tell(f, own, 0, 0, least(service, stop), first);
-        (void)idle_tell(f, copy, 1, starts ? sent : -1, least(end, stop), other);
+        (void)idle_emit(f, own, 0, 0, least(service, stop), first);
+        (void)idle_emit(f, copy, 1, starts ? sent : -1, least(end, stop), other);
     }
     return latency;
 }
@@ -67,10 +67,10 @@ static bool is_done_before_copies(const dlab_fanout *f, const int64_t *latencies
     return replies >= f->needed;
 }
 
-/* One request; its calls are on these servers, NULL where that does not matter. */
+/* Run one request. `servers` are the replicas of its calls; NULL if they do not matter. */
 static void serve(dlab_fanout *f, int64_t request, int64_t *latencies, const int64_t *servers, int64_t common)
 {
-    const bool heard = dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE);
+    const bool emits = dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE);
     const int64_t hedge_after = is_done_before_copies(f, latencies) ? INT64_MAX : f->hedge_after;
     dlab_u128 served = 0;
     for (int64_t i = 0; i < f->calls; i++) {
@@ -80,7 +80,7 @@ static void serve(dlab_fanout *f, int64_t request, int64_t *latencies, const int
             continue;
         }
         served += (uint64_t)latencies[i];
-        if (heard) (void)idle_tell(f, v, 0, 0, latencies[i], DLAB_CALL_FIRST);
+        if (emits) (void)idle_emit(f, v, 0, 0, latencies[i], DLAB_CALL_FIRST);
     }
     f->m->server_time.num += (double)served;
     dlab_fanout_count(f, latencies);
@@ -104,6 +104,6 @@ int dlab_fanout_by_draws(dlab_fanout *f)
         if (f->ctx->err.code || dlab_step(f->ctx, 1 + n / 50)) return f->ctx->err.code;
     }
     f->m->server_time.num *= 1e-9;
-    f->m->busy.den = (double)f->p->jobs; /* none of them waits; 1 would make the run a single trial */
+    f->m->busy.den = (double)f->p->jobs; /* always idle; a denominator of 1 would count as a single trial */
     return DLAB_OK;
 }

@@ -8,8 +8,8 @@
  *
  * Assumptions: requests arrive at random (Poisson), each call goes to a random replica, a server serves one
  * call at a time in the order of arrival, and the network takes no time. A request that has enough replies
- * sends no more copies, but servers finish the calls that it no longer waits for. The simulation is in
- * fanout/. */
+ * sends no more copies, but servers finish the calls that it no longer waits for. The simulations are in
+ * idle.c, queues.c and events.c. */
 #include <stdio.h>
 #include <string.h>
 
@@ -90,7 +90,8 @@ static dlab_empty_start busiest_queue(const dlab_fanout_params *p, const dlab_po
                                p->warmup_fraction * calls, (1 - p->warmup_fraction) * calls };
 }
 
-/* The budget keeps copies back, slow servers cannot keep up, or the run is too short for its queues. */
+/* Warn if slow servers cannot keep up, the budget holds copies back, or the run is too short for its
+ * queues. */
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_fanout_params *p = &((const params *)params_)->fanout;
@@ -111,7 +112,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     return true;
 }
 
-/* About a microsecond each, see where the work is charged. */
+/* A step is about a microsecond. The factors match the calls of dlab_step in the three simulations. */
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const dlab_fanout_params *p = &((const params *)params_)->fanout;

@@ -11,16 +11,16 @@ double dlab_fanout_rate(const dlab_fanout_params *p, const dlab_pool *pool)
     return p->utilisation * (double)p->replicas / service;
 }
 
-int dlab_fanout_door_open(dlab_fanout_door *d, dlab_fanout *f)
+int dlab_fanout_source_open(dlab_fanout_source *d, dlab_fanout *f)
 {
-    *d = (dlab_fanout_door){ .f = f,
-                             .gap = 1e9 / dlab_fanout_rate(f->p, f->ctx->pool),
-                             .skip = (int64_t)(f->p->warmup_fraction * (double)f->p->jobs) };
+    *d = (dlab_fanout_source){ .f = f,
+                               .gap = 1e9 / dlab_fanout_rate(f->p, f->ctx->pool),
+                               .skip = (int64_t)(f->p->warmup_fraction * (double)f->p->jobs) };
     dlab_stream(f->ctx, &d->arrivals, DLAB_PURPOSE_ARRIVAL, 0);
     return DLAB_OK;
 }
 
-int dlab_fanout_next_arrival(dlab_fanout_door *d)
+int dlab_fanout_next_arrival(dlab_fanout_source *d)
 {
     const double gap = dlab_rng_exponential(&d->arrivals) * d->gap;
     if (!(gap < (double)(DLAB_TIME_MAX - d->next)))
@@ -30,40 +30,40 @@ int dlab_fanout_next_arrival(dlab_fanout_door *d)
     return DLAB_OK;
 }
 
-typedef struct desk {
-    dlab_fanout_door door;
+typedef struct recursion {
+    dlab_fanout_source source;
     int64_t *free_at; /* of each server */
     int64_t servers;
     double given; /* server time of all calls so far */
-} desk;
+} recursion;
 
 /* Server time spent until now: what was given out, less what is still to be done. */
-static double queues_spent(const desk *d, int64_t now)
+static double queues_spent(const recursion *d, int64_t now)
 {
     double left = 0;
     for (int64_t i = 0; i < d->servers; i++) left += d->free_at[i] > now ? (double)(d->free_at[i] - now) : 0;
     return d->given - left;
 }
 
-static int queues_tell(const desk *d, int64_t call, int64_t server, int64_t start, int64_t end)
+static int queues_emit(const recursion *d, int64_t call, int64_t server, int64_t start, int64_t end)
 {
-    const int64_t now = d->door.next;
-    const dlab_fanout_call row = { .request = d->door.arrived,
+    const int64_t now = d->source.next;
+    const dlab_fanout_call row = { .request = d->source.arrived,
                                    .call = call,
                                    .server = server,
                                    .arrival = (double)now * 1e-9,
                                    .start = (double)(start - now) * 1e-9,
                                    .end = (double)(end - now) * 1e-9,
                                    .outcome = DLAB_CALL_FIRST };
-    return dlab_emit(d->door.f->ctx, DLAB_FANOUT_CALLS_TABLE, &row);
+    return dlab_emit(d->source.f->ctx, DLAB_FANOUT_CALLS_TABLE, &row);
 }
 
-/* Queue all calls of a request; their services become their latencies. */
-static int queues_serve(desk *d, int64_t *times)
+/* Queue all calls of a request. `times` holds their service times before, and their latencies afterwards. */
+static int queues_serve(recursion *d, int64_t *times)
 {
-    dlab_fanout *const f = d->door.f;
-    const int64_t now = d->door.next, replicas = f->p->replicas;
-    const bool heard = dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE);
+    dlab_fanout *const f = d->source.f;
+    const int64_t now = d->source.next, replicas = f->p->replicas;
+    const bool emits = dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE);
     double given = 0;
     for (int64_t i = 0; i < f->calls; i++) {
         const int64_t server = dlab_fanout_choose(f);
@@ -75,33 +75,33 @@ static int queues_serve(desk *d, int64_t *times)
         *free_at = start + times[i];
         given += (double)times[i];
         times[i] = *free_at - now;
-        if (heard && queues_tell(d, i, server, start, *free_at)) return f->ctx->err.code;
+        if (emits && queues_emit(d, i, server, start, *free_at)) return f->ctx->err.code;
     }
     d->given += given;
-    if (d->door.arrived >= d->door.skip) f->m->server_time.num += given * 1e-9;
+    if (d->source.arrived >= d->source.skip) f->m->server_time.num += given * 1e-9;
     return DLAB_OK;
 }
 
 int dlab_fanout_by_recursion(dlab_fanout *f)
 {
-    desk d = { .servers = f->calls * f->p->replicas };
+    recursion d = { .servers = f->calls * f->p->replicas };
     int64_t *times = dlab_alloc(f->ctx, (size_t)f->calls, sizeof *times), common = 0, from = 0;
     double before = 0;
     d.free_at = dlab_alloc(f->ctx, (size_t)d.servers, sizeof *d.free_at);
-    if (times == NULL || d.free_at == NULL || dlab_fanout_door_open(&d.door, f)) return f->ctx->err.code;
-    for (; d.door.arrived < f->p->jobs; d.door.arrived++) {
-        if (dlab_fanout_next_arrival(&d.door)) return f->ctx->err.code;
-        if (d.door.arrived == d.door.skip) {
-            from = d.door.next;
+    if (times == NULL || d.free_at == NULL || dlab_fanout_source_open(&d.source, f)) return f->ctx->err.code;
+    for (; d.source.arrived < f->p->jobs; d.source.arrived++) {
+        if (dlab_fanout_next_arrival(&d.source)) return f->ctx->err.code;
+        if (d.source.arrived == d.source.skip) {
+            from = d.source.next;
             before = queues_spent(&d, from);
         }
-        if (d.door.arrived == f->p->jobs - 1) {
-            f->m->busy.den = (double)(d.door.next - from) * (double)d.servers;
-            f->m->busy.num = fmin(queues_spent(&d, d.door.next) - before, f->m->busy.den);
+        if (d.source.arrived == f->p->jobs - 1) {
+            f->m->busy.den = (double)(d.source.next - from) * (double)d.servers;
+            f->m->busy.num = fmin(queues_spent(&d, d.source.next) - before, f->m->busy.den);
         }
         dlab_fanout_draw(f, times, &common);
         if (queues_serve(&d, times)) return f->ctx->err.code;
-        if (d.door.arrived >= d.door.skip) dlab_fanout_count(f, times);
+        if (d.source.arrived >= d.source.skip) dlab_fanout_count(f, times);
         if (dlab_step(f->ctx, 1 + (uint64_t)f->calls / 25)) return f->ctx->err.code;
     }
     return DLAB_OK;

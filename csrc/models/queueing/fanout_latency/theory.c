@@ -21,15 +21,16 @@
 static const double tolerance = 1e-11;
 enum { OFFSETS = 4, SPEEDS = 4, SAMPLES_MAX = 1000000, FORMS = sizeof(dlab_fanout_theory) / sizeof(double) };
 
-/* How many times as long the servers of a call and of its copy take. */
+/* The slowdown factors of the servers of a call and of its copy, and the probability of this pair. */
 typedef struct speeds {
     double probability, first, second;
 } speeds;
 
-typedef struct own_theory {
+typedef struct call_theory {
     const dlab_distribution *service;
     const dlab_pool *pool;
-    double work, after, cancel_delay; /* after: when the copy is sent, INFINITY: never or in vain */
+    /* after: when the copy is sent; INFINITY if it is never sent or never served */
+    double work, after, cancel_delay;
     double waiting; /* P(a request still waits when copies are sent), for a call without a reply by then */
     double correlation, common_share;
     speeds speeds[SPEEDS]; /* of a random replica and another one; without slow replicas there is one case */
@@ -38,20 +39,20 @@ typedef struct own_theory {
     int64_t calls, spare; /* spare: replies that may be missing */
     double *cuts;         /* where an integrand may bend or jump, in order */
     size_t cut_count;
-    bool steps; /* it only jumps */
+    bool steps; /* the integrand is a step function */
     dlab_ctx *ctx;
-} own_theory;
+} call_theory;
 
-typedef double tail_function(const own_theory *l, double x);
+typedef double tail_function(const call_theory *l, double x);
 
 /* P(X > x) of one call to an idle server of normal speed. */
-static double exceeds(const own_theory *l, double x)
+static double exceeds(const call_theory *l, double x)
 {
     return dlab_distribution_tail(l->service, l->pool, x - l->work);
 }
 
 /* P(the call > x). */
-static double exceeds_alone(const own_theory *l, double x)
+static double exceeds_alone(const call_theory *l, double x)
 {
     double sum = 0;
     for (int i = 0; i < l->speed_count; i++)
@@ -60,7 +61,7 @@ static double exceeds_alone(const own_theory *l, double x)
 }
 
 /* P(the call > x and its copy > y). */
-static double both_exceed(const own_theory *l, double x, double y)
+static double both_exceed(const call_theory *l, double x, double y)
 {
     double sum = 0;
     for (int i = 0; i < l->speed_count; i++) {
@@ -72,33 +73,33 @@ static double both_exceed(const own_theory *l, double x, double y)
 }
 
 /* P(a call > x) in a request that still waits when copies are sent. */
-static double copied_tail(const own_theory *l, double x)
+static double copied_tail(const call_theory *l, double x)
 {
     return isinf(l->after) ? exceeds_alone(l, x) : both_exceed(l, x, x - l->after);
 }
 
 /* The same in any request: one that has enough replies by then sends no copies. */
-static double call_tail(const own_theory *l, double x)
+static double call_tail(const call_theory *l, double x)
 {
     return l->waiting == 1 ? copied_tail(l, x)
                            : l->waiting * copied_tail(l, x) + (1 - l->waiting) * exceeds_alone(l, x);
 }
 
 /* P(more than `spare` of the calls are without a reply), if each is with probability q. */
-static double too_many(const own_theory *l, double q)
+static double too_many(const call_theory *l, double q)
 {
     return l->spare == 0 ? -expm1((double)l->calls * log1p(-q)) : dlab_binomial_tail(l->spare, l->calls, q);
 }
 
-/* The common latency C at time x: it matters on which side of some thresholds it is. The probability of each
- * interval between them, and q there. */
+/* Cases of the common latency C at time x. Thresholds divide its range into intervals; each has a
+ * probability, and a probability q that a call has no reply. */
 enum { CASES = 2 * SPEEDS + 1 };
 typedef struct cases {
     double probability[CASES], q[CASES];
 } cases;
 
 /* P(a call to a server of this speed > x), if C is above `common`. */
-static double exceeds_given(const own_theory *l, double x, double speed, double common)
+static double exceeds_given(const call_theory *l, double x, double speed, double common)
 {
     const double s = l->common_share, limit = x / speed;
     return (limit <= common ? s : 0) + (1 - s) * exceeds(l, limit);
@@ -110,7 +111,7 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static cases cases_at(const own_theory *l, double x)
+static cases cases_at(const call_theory *l, double x)
 {
     const bool copied = !isinf(l->after);
     double from[CASES] = { -INFINITY };
@@ -134,7 +135,7 @@ static cases cases_at(const own_theory *l, double x)
     return c;
 }
 
-static double request_tail(const own_theory *l, double x)
+static double request_tail(const call_theory *l, double x)
 {
     if (l->common_share == 0) return too_many(l, copied_tail(l, x));
     const cases c = cases_at(l, x);
@@ -144,9 +145,9 @@ static double request_tail(const own_theory *l, double x)
     return sum;
 }
 
-/* Replies at time x, at most those waited for: E[min(k, N)] = n p P(N' <= k - 2) + k P(N >= k), where N' has
- * one call less. */
-static double replies(const own_theory *l, double x)
+/* Expected replies at time x, at most those waited for: E[min(k, N)] = n p P(N' <= k - 2) + k P(N >= k),
+ * where N' has one call less. */
+static double replies(const call_theory *l, double x)
 {
     const double n = (double)l->calls, k = n - (double)l->spare;
     const cases c = cases_at(l, x);
@@ -160,14 +161,18 @@ static double replies(const own_theory *l, double x)
     return sum;
 }
 
-/* The least x that at most 1 - p of the values exceed. */
-static double quantile(const own_theory *l, tail_function *tail, double p)
+/* The least x that at most 1 - p of the values exceed. The bisection stops at adjacent doubles, which
+ * DLAB_BISECT does not. */
+static double quantile(const call_theory *l, tail_function *tail, double p)
 {
     enum { HALVINGS = 200 };
     double low = dlab_distribution_quantile(l->service, l->pool, 0) + l->work;
     double high = fmax(dlab_distribution_quantile(l->service, l->pool, p) + l->work, 1e-9);
     if (tail(l, low) <= 1 - p) return low;
-    while (tail(l, high) > 1 - p && high < 1e300) low = high, high *= 2;
+    while (tail(l, high) > 1 - p && high < 1e300) {
+        low = high;
+        high *= 2;
+    }
     for (int i = 0; i < HALVINGS; i++) {
         const double middle = low + 0.5 * (high - low);
         if (!(middle > low && middle < high)) break;
@@ -177,10 +182,8 @@ static double quantile(const own_theory *l, tail_function *tail, double p)
     return high;
 }
 
-/* --- Means ---------------------------------------------------------------------------------- */
-
 typedef struct integrand {
-    const own_theory *l;
+    const call_theory *l;
     tail_function *f;
 } integrand;
 
@@ -190,14 +193,15 @@ static double value_at(double x, void *data)
     return i->f(i->l, x);
 }
 
-static double digits(double sum, double piece)
+/* The relative tolerance for a piece of at most this size that is added to `sum`. */
+static double piece_tolerance(double sum, double piece)
 {
     return fmin(fmax(tolerance * sum / piece, tolerance), 0.01);
 }
 
-/* The area under a tail. It never rises, so a piece is at most as large as its left edge says, and needs no
- * more digits than matter in the sum. */
-static double integral(const own_theory *l, tail_function *f)
+/* The integral of a tail. A tail never rises, so its value at the left edge bounds a piece, and small pieces
+ * need less precision. */
+static double integral(const call_theory *l, tail_function *f)
 {
     integrand i = { l, f };
     double sum = 0, low = 0;
@@ -206,25 +210,28 @@ static double integral(const own_theory *l, tail_function *f)
         if (!(high > low)) continue;
         if (dlab_step(l->ctx, l->steps ? 1 : 20)) return NAN;
         if (l->steps) sum += (high - low) * f(l, low + 0.5 * (high - low));
-        else sum += dlab_integrate(value_at, &i, low, high, digits(sum, (high - low) * f(l, low)), NULL);
+        else
+            sum +=
+                dlab_integrate(value_at, &i, low, high, piece_tolerance(sum, (high - low) * f(l, low)), NULL);
         low = high;
     }
     return l->steps ? sum
-                    : sum + dlab_integrate(value_at, &i, low, INFINITY, digits(sum, low * f(l, low)), NULL);
+                    : sum + dlab_integrate(value_at, &i, low, INFINITY, piece_tolerance(sum, low * f(l, low)),
+                                           NULL);
 }
 
-/* Time that the call itself is in service, and that its copy is, when the first reply cancels the other. */
-static double first_served(const own_theory *l, double x)
+/* Tails of the time in service of the call and of its copy, when the first reply cancels the other. */
+static double first_served(const call_theory *l, double x)
 {
     return both_exceed(l, x, x - l->cancel_delay - l->after);
 }
-static double copy_served(const own_theory *l, double x)
+static double copy_served(const call_theory *l, double x)
 {
     return both_exceed(l, l->after + fmax(0, x - l->cancel_delay), x);
 }
-static double copy_served_to_the_end(const own_theory *l, double x) { return both_exceed(l, l->after, x); }
+static double copy_served_to_the_end(const call_theory *l, double x) { return both_exceed(l, l->after, x); }
 
-static void add_cuts_of(own_theory *l, double x)
+static void add_cuts_of(call_theory *l, double x)
 {
     const double after = isinf(l->after) ? 0 : l->after;
     const double offsets[OFFSETS] = { 0, after, after + l->cancel_delay, l->cancel_delay - after };
@@ -232,14 +239,15 @@ static void add_cuts_of(own_theory *l, double x)
         if (x + offsets[i] > 0 && !isinf(x)) l->cuts[l->cut_count++] = x + offsets[i];
 }
 
-static void add_cuts(own_theory *l, double x)
+static void add_cuts(call_theory *l, double x)
 {
     add_cuts_of(l, x);
     if (l->slow_factor > 1) add_cuts_of(l, l->slow_factor * x);
 }
 
-/* One distribution without parts: its jumps, or points that divide it evenly. Counts where l has no room. */
-static size_t cut_part(own_theory *l, const dlab_distribution *d, double shift)
+/* Add the cuts of a distribution that is not a mixture: its jumps, or some quantiles. While l->cuts is NULL,
+ * only return their number. */
+static size_t cut_part(call_theory *l, const dlab_distribution *d, double shift)
 {
     static const double levels[] = { 0,    0.001, 0.05, 0.3,  0.7,   0.95,  0.99, 0.999,
                                      1e-4, 1e-5,  1e-6, 1e-8, 1e-10, 1e-12, 1 };
@@ -257,7 +265,7 @@ static size_t cut_part(own_theory *l, const dlab_distribution *d, double shift)
     return 0;
 }
 
-static size_t cut_parts(own_theory *l)
+static size_t cut_parts(call_theory *l)
 {
     const dlab_distribution *const d = l->service;
     if (d->kind != DLAB_DIST_MIXTURE) return cut_part(l, d, l->work);
@@ -267,11 +275,11 @@ static size_t cut_parts(own_theory *l)
     return count;
 }
 
-static int make_cuts(own_theory *l)
+static int make_cuts(call_theory *l)
 {
     l->steps = true;
     const size_t count = cut_parts(l);
-    if (count > SAMPLES_MAX) return DLAB_OK; /* no cuts, no means */
+    if (count > SAMPLES_MAX) return DLAB_OK; /* too many samples: the means stay NaN */
     l->cuts = dlab_alloc(l->ctx, 2 * OFFSETS * (count + 1), sizeof *l->cuts);
     if (l->cuts == NULL) return l->ctx->err.code;
     (void)cut_parts(l);
@@ -280,9 +288,7 @@ static int make_cuts(own_theory *l)
     return DLAB_OK;
 }
 
-/* --- All columns ---------------------------------------------------------------------------- */
-
-static void fill_quantiles(const own_theory *l, dlab_fanout_theory *out)
+static void fill_quantiles(const call_theory *l, dlab_fanout_theory *out)
 {
     out->latency_p50 = quantile(l, request_tail, 0.5);
     out->latency_p90 = quantile(l, request_tail, 0.9);
@@ -295,16 +301,16 @@ static void fill_quantiles(const own_theory *l, dlab_fanout_theory *out)
     out->call_latency_p999 = quantile(l, call_tail, 0.999);
 }
 
-/* How many times as long a random replica takes. */
-static double slowness(const own_theory *l)
+/* The mean slowdown factor of a random replica. */
+static double slowness(const call_theory *l)
 {
     double sum = 0;
     for (int i = 0; i < l->speed_count; i++) sum += l->speeds[i].probability * l->speeds[i].first;
     return sum;
 }
 
-/* Servers work on the call, and on the copy if there is one that is not sent in vain. */
-static double mean_server_time(const own_theory *l, const dlab_fanout_params *p)
+/* Mean server time of a call, including its copy if that is served. */
+static double mean_server_time(const call_theory *l, const dlab_fanout_params *p)
 {
     const double mean = slowness(l) * (dlab_distribution_mean(l->service, l->pool) + l->work);
     if (isinf(l->after)) return mean;
@@ -312,12 +318,13 @@ static double mean_server_time(const own_theory *l, const dlab_fanout_params *p)
     return l->waiting * (integral(l, first_served) + integral(l, copy_served)) + (1 - l->waiting) * mean;
 }
 
-static int expect_idle(own_theory *l, const dlab_fanout_params *p, dlab_fanout_theory *out)
+static int expect_idle(call_theory *l, const dlab_fanout_params *p, dlab_fanout_theory *out)
 {
     const double slow_after = dlab_distribution_quantile(l->service, l->pool, 1 - p->slow_share) + l->work;
     const double n = (double)l->calls;
     fill_quantiles(l, out);
-    out->slow = isinf(slow_after) ? 0 : request_tail(l, slow_after * (1 + 1e-15)); /* not before a jump */
+    /* just past a possible jump */
+    out->slow = isinf(slow_after) ? 0 : request_tail(l, slow_after * (1 + 1e-15));
     out->success_ratio = isinf(p->deadline) ? 1 : 1 - request_tail(l, p->deadline);
     out->completeness = isinf(p->deadline) ? 1 - (double)l->spare / n : replies(l, p->deadline) / n;
     out->busy = 0;
@@ -332,7 +339,7 @@ static int expect_idle(own_theory *l, const dlab_fanout_params *p, dlab_fanout_t
 }
 
 /* Without copies each server is an M/G/1 queue, whatever the others do. */
-static void expect_queues(const own_theory *l, const dlab_fanout_params *p, dlab_fanout_theory *out)
+static void expect_queues(const call_theory *l, const dlab_fanout_params *p, dlab_fanout_theory *out)
 {
     const double mean = dlab_distribution_mean(l->service, l->pool) + l->work;
     const dlab_law service = { mean, dlab_distribution_variance(l->service, l->pool) / (mean * mean) };
@@ -372,16 +379,16 @@ static bool budget_suffices(const dlab_fanout_params *p, double copies)
     return p->correlation == 0 && 2 * (p->hedge_budget - copies) * dlab_fanout_budget(p) > 20 * copies;
 }
 
-/* Of the other calls, fewer than the request waits for have a reply. Where they are correlated with this one,
- * no closed form is known. */
-static double still_waiting(const own_theory *l, double copies)
+/* P(the request still waits when copies are sent), for a call without a reply: too few of the other calls
+ * have one. NaN if calls are correlated. */
+static double still_waiting(const call_theory *l, double copies)
 {
     if (l->spare == 0 || copies == 0) return 1;
     return l->correlation > 0 ? NAN : dlab_binomial_cdf(l->calls - l->spare - 1, l->calls - 1, 1 - copies);
 }
 
 /* The replicas of a call and of its copy are two different ones, chosen at random. */
-static void set_speeds(own_theory *l, const dlab_fanout_params *p)
+static void set_speeds(call_theory *l, const dlab_fanout_params *p)
 {
     const double n = (double)p->replicas, slow = (double)p->slow_replicas, usual = n - slow;
     l->slow_factor = slow > 0 ? p->slow_factor : 1;
@@ -397,25 +404,25 @@ static void set_speeds(own_theory *l, const dlab_fanout_params *p)
     for (int i = 0; i < SPEEDS; i++) l->speeds[i] = all[i];
 }
 
-static own_theory theory_of(const dlab_fanout_params *p, const dlab_pool *pool)
+static call_theory theory_of(const dlab_fanout_params *p, const dlab_pool *pool)
 {
-    own_theory l = { .service = &p->service,
-                     .pool = pool,
-                     .work = p->work / (double)p->fanout,
-                     .after = INFINITY,
-                     .waiting = 1,
-                     .cancel_delay = p->cancel_delay,
-                     .correlation = p->correlation,
-                     .common_share = sqrt(p->correlation),
-                     .calls = p->fanout,
-                     .spare = p->wait_for > 0 ? p->fanout - p->wait_for : 0 };
+    call_theory l = { .service = &p->service,
+                      .pool = pool,
+                      .work = p->work / (double)p->fanout,
+                      .after = INFINITY,
+                      .waiting = 1,
+                      .cancel_delay = p->cancel_delay,
+                      .correlation = p->correlation,
+                      .common_share = sqrt(p->correlation),
+                      .calls = p->fanout,
+                      .spare = p->wait_for > 0 ? p->fanout - p->wait_for : 0 };
     set_speeds(&l, p);
     return l;
 }
 
 double dlab_fanout_call_quantile(const dlab_fanout_params *p, const dlab_pool *pool, double q)
 {
-    const own_theory l = theory_of(p, pool);
+    const call_theory l = theory_of(p, pool);
     const double usual = dlab_distribution_quantile(l.service, pool, q) + l.work;
     if (l.slow_factor == 1 || q == 0 || isinf(usual)) return usual;
     return q == 1 ? l.slow_factor * usual : quantile(&l, call_tail, q);
@@ -423,7 +430,7 @@ double dlab_fanout_call_quantile(const dlab_fanout_params *p, const dlab_pool *p
 
 double dlab_fanout_copies(const dlab_fanout_params *p, const dlab_pool *pool)
 {
-    const own_theory l = theory_of(p, pool);
+    const call_theory l = theory_of(p, pool);
     const double after =
         isinf(p->hedge_quantile) ? p->hedge_after : dlab_fanout_call_quantile(p, pool, p->hedge_quantile);
     const double late = isinf(after) ? 0 : exceeds_alone(&l, after), waiting = still_waiting(&l, late);
@@ -432,7 +439,7 @@ double dlab_fanout_copies(const dlab_fanout_params *p, const dlab_pool *pool)
 
 int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_theory *out, dlab_ctx *ctx)
 {
-    own_theory l = theory_of(p, ctx->pool);
+    call_theory l = theory_of(p, ctx->pool);
     l.ctx = ctx;
     l.after = isinf(p->hedge_quantile) ? p->hedge_after
                                        : dlab_fanout_call_quantile(p, ctx->pool, p->hedge_quantile);

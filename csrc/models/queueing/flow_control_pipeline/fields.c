@@ -190,7 +190,7 @@ const dlab_flow_control_stage *dlab_flow_control_stages(const dlab_flow_control 
     return stages;
 }
 
-/* A pause without an end would keep its items, and the run, for ever. */
+/* A pause without an end would hold its items, so the run would never end. */
 static int check_faults(dlab_ref plan, const dlab_pool *pool, dlab_error *err)
 {
     if (plan.count == 0 || plan.table >= pool->count) return DLAB_OK;

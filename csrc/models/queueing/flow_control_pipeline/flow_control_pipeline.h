@@ -1,13 +1,12 @@
-/* A pipeline as a core: a source and stages in a row, each with servers and a buffer, and between two of them
- * a rule that says when an item may be handed on (flow control). fields.c describes what goes in and
- * what comes out, stages.c and plain.c hand items on, run.c runs and measures, theory.c has the
- * closed forms.
+/* A pipeline: a source and stages in a row, each with servers and a buffer, and between two of them a rule
+ * that says when an item may be handed on (flow control). fields.c describes what goes in and what comes out,
+ * stages.c and plain.c hand items on, run.c runs and measures, theory.c has the closed forms.
  *
  * push: at once, the buffer has no limit. drop_newest, drop_oldest: at once, and a full buffer loses an item.
- * block: a server keeps its finished item until the next buffer has room, and does nothing else meanwhile
+ * block: a server keeps its finished item until the next buffer has space, and does nothing else meanwhile
  * (blocking after service). pull: the next stage asks for one item for each idle server. credits: the sender
- * may have this much on the way and in the next buffer; what leaves the buffer returns its credit at once.
- * request_n: the same, but credit is returned in portions, as by request(n) of Reactive Streams. */
+ * may have `credits` in flight and in the next buffer; an item that leaves the buffer returns its credit at
+ * once. request_n: the same, but credit is returned in portions, as by request(n) of Reactive Streams. */
 #ifndef DISTLAB_QUEUEING_FLOW_CONTROL_PIPELINE_FLOW_CONTROL_PIPELINE_H
 #define DISTLAB_QUEUEING_FLOW_CONTROL_PIPELINE_FLOW_CONTROL_PIPELINE_H
 #include <distlab/faults.h>
@@ -104,11 +103,11 @@ typedef struct dlab_flow_control_interval {
     dlab_ratio queue_length, busy, blocked, memory, throughput, lost;
 } dlab_flow_control_interval;
 
-/* Mistakes that a model can ask for. */
-typedef struct dlab_flow_control_mistakes {
+/* The planted bugs. */
+typedef struct dlab_flow_control_bugs {
     bool credit_on_receive;  /* credit returns when an item comes, not when it leaves the buffer */
     bool dropped_are_served; /* lost items are counted as served ones too */
-} dlab_flow_control_mistakes;
+} dlab_flow_control_bugs;
 
 /* The stages of a run: the rows of per_stage, or equal ones. NULL with the error set. */
 const dlab_flow_control_stage *dlab_flow_control_stages(const dlab_flow_control *flow, size_t *count,
@@ -118,7 +117,7 @@ const dlab_flow_control_stage *dlab_flow_control_stages(const dlab_flow_control 
 double dlab_flow_control_load(const dlab_flow_control *flow, const dlab_pool *pool);
 
 int dlab_flow_control_check(const dlab_flow_control *flow, const dlab_pool *pool, dlab_error *err);
-int dlab_flow_control_run(const dlab_flow_control *flow, dlab_flow_control_mistakes mistakes,
+int dlab_flow_control_run(const dlab_flow_control *flow, dlab_flow_control_bugs planted,
                           dlab_flow_control_metrics *out, dlab_ctx *ctx);
 
 /* Closed forms, NaN where none holds. */
@@ -127,15 +126,15 @@ typedef struct dlab_flow_control_theory {
 } dlab_flow_control_theory;
 int dlab_flow_control_exact(const dlab_flow_control *flow, dlab_flow_control_theory *theory, dlab_ctx *ctx);
 
-/* Two stations with exponential service and one server each; items come at rate `arrival`. A station has room
- * for `buffer` waiting items. Where the second is full, the first keeps its item (blocks) or the item is
- * lost. Where the first is full, an arrival is lost, or the source keeps it and stops (holds). The steady
- * state, exactly. */
+/* Two stations, each with one exponential server and space for `buffer` waiting items. If the second is full,
+ * the first keeps its item (`blocks`) or the item is lost. If the first is full, the source keeps the item
+ * and stops (`holds`) or the item is lost. */
 typedef struct dlab_flow_control_chain {
     double arrival, service[2]; /* rates, 1/s */
     int64_t buffer[2];
     bool blocks, holds;
 } dlab_flow_control_chain;
+/* The exact steady state; NaN if the chain is too large. */
 int dlab_flow_control_chain_solve(const dlab_flow_control_chain *chain, dlab_flow_control_theory *theory,
                                   dlab_ctx *ctx);
 

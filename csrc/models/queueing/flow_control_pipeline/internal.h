@@ -5,18 +5,30 @@
 #include <distlab/intervals.h>
 
 #include "models/queueing/flow_control_pipeline/flow_control_pipeline.h"
+#include "engine/containers/pool.h"
 #include "engine/sim/scheduler_inline.h"
+#include "engine/sim/node_faults.h"
 
-#define NO_ITEM UINT32_MAX
-#define HOT static inline __attribute__((always_inline)) /* on the way of every item */
+#define NO_ITEM DLAB_NO_ROW
+#define HOT static inline __attribute__((always_inline)) /* for functions that every item passes through */
 enum { BLOCK = 128 };
-enum { PLAIN_STAGES_MAX = 16 }; /* beyond, the scheduler finds the next event sooner than a look at all */
+enum { PLAIN_STAGES_MAX = 16 }; /* with more stages, the scheduler is quicker than a scan */
 
-/* In this order within one instant. */
-enum { EVENT_SERVED, EVENT_CREDIT, EVENT_COME, EVENT_FAULT, EVENT_HEAL, EVENT_ARRIVAL };
+/* Kinds of events, in the order in which they happen within one instant. An event's node is its stage. */
+enum { EVENT_SERVED, EVENT_CREDIT, EVENT_DELIVERY, EVENT_FAULT, EVENT_HEAL, EVENT_ARRIVAL };
+
+/* EVENT_SERVED and EVENT_DELIVERY carry the number of an item. */
+static inline uint32_t event_item(const dlab_event *e) { return (uint32_t)e->a; }
+
+/* EVENT_CREDIT carries a stream and an amount. The stream after the last one stands for the shared credit. */
+static inline uint64_t event_stream(const dlab_event *e) { return e->a; }
+static inline int64_t event_credit(const dlab_event *e) { return (int64_t)e->b; }
+
+/* EVENT_FAULT and EVENT_HEAL carry the process of the fault plan. */
+static inline size_t event_process(const dlab_event *e) { return (size_t)e->a; }
 
 typedef struct item {
-    int64_t arrival, since; /* since: in the buffer where it waits */
+    int64_t arrival, since; /* since: when it entered its current buffer */
     int64_t bytes;
     uint32_t next, stream;
     bool measured;
@@ -27,7 +39,7 @@ typedef struct line {
     int64_t count;
 } line;
 
-/* A limit on what is on the way and in a buffer. */
+/* A limit on the items or bytes that are in flight or in a buffer. */
 typedef struct credit {
     int64_t left; /* the sender may send while this is above 0 */
     int64_t owed; /* used up, not returned yet */
@@ -35,43 +47,41 @@ typedef struct credit {
 
 /* Station 0 is the source. `held` are items for this station that their sender keeps. */
 typedef struct station {
-    const dlab_flow_control_stage *is; /* NULL: the source */
-    int64_t buffer;                    /* INT64_MAX: no limit */
+    const dlab_flow_control_stage *settings; /* NULL: the source */
+    int64_t buffer;                          /* INT64_MAX: no limit */
     int64_t servers;
     bool has_credits, in_bytes; /* is it given credits, and do they count bytes? */
-    bool asks;                  /* by credits or by pulling */
-    int64_t capacity;           /* in the buffer, where the sender is blocked without it; else INT64_MAX */
+    bool asks;                  /* it uses credits or pulls */
+    int64_t capacity;           /* `buffer` if a full buffer blocks the sender; else INT64_MAX */
     line waiting, held;
     int64_t credited; /* waiting, in the unit of the credits */
     int64_t busy, bytes, one_way;
     credit *streams, shared;
     int64_t portion, shared_portion; /* credit that is returned at once */
-    int pauses;
-    double slow;
+    dlab_node_faults faults;
     int work_next;
     dlab_sampler distribution;
     dlab_rng rng;
     int64_t works[BLOCK];
-    int64_t touched; /* until then these are complete: */
+    int64_t touched; /* the four sums below are complete up to this time */
     double queue_time, busy_time, blocked_time, wait_time;
     int64_t begun, left, lost; /* in the measured time */
 } station;
 
 /* What plain.c keeps of a stage, beside the count of `held`. */
 typedef struct plain_stage {
-    uint64_t due;      /* the end of its service */
-    int64_t inside;    /* items that wait, are served or are kept */
-    uint64_t sequence; /* of services that end together, the one that began first does so first */
+    uint64_t due;      /* the end of its service; IDLE + its number if there is none */
+    int64_t inside;    /* items that wait, are in service or are held for the next stage */
+    uint64_t sequence; /* breaks ties: the service that began first ends first */
 } plain_stage;
 
 typedef struct flow {
     dlab_scheduler scheduler;
-    const dlab_flow_control *what;
-    dlab_flow_control_mistakes mistakes;
+    const dlab_flow_control *settings;
+    dlab_flow_control_bugs planted;
     dlab_flow_control_metrics *out;
     dlab_ctx *ctx;
-    item *items;
-    uint32_t item_count, item_capacity, free_item;
+    DLAB_POOL(item) items;
     station *stations;
     int count; /* stages; the last station */
     dlab_faults faults;
@@ -81,27 +91,27 @@ typedef struct flow {
     dlab_sampler sizes;
     dlab_rng size_rng;
     int64_t largest, deadline;
-    int64_t skip;    /* items of the warm-up */
-    uint32_t stream; /* of the next item */
-    bool watched;    /* somebody wants a table about the stations */
-    bool stopped;    /* the source, until its item is taken */
+    int64_t skip;     /* items of the warm-up */
+    uint32_t stream;  /* of the next item */
+    bool per_station; /* a table about the stations is wanted */
+    bool stopped;     /* the source has stopped until its item is taken */
     bool out_of_memory;
     int64_t started, served, dropped; /* items in all */
     int64_t inside, bytes, bytes_peak, touched;
     double inside_time, bytes_time;
     int64_t from, until;                               /* the measured time */
-    bool counting;                                     /* it is now */
+    bool counting;                                     /* within the measured time */
     int64_t departures, departures_in_time;            /* in the measured time */
     int64_t measured, measured_lost, measured_in_time; /* of the items that arrived in it */
     dlab_flow_control_total *totals;
     dlab_flow_control_interval *loads;
     dlab_intervals intervals;
-    bool plain; /* plain.c runs it, with these: */
+    bool plain; /* plain.c runs the pipeline, with the two members below */
     line all_items;
     plain_stage plain_stages[PLAIN_STAGES_MAX + 1];
 } flow;
 
-/* Servers that keep a finished item; for the source: whether it does. */
+/* The number of servers that hold a finished item. For the source it is 1 if it holds any. */
 static inline int64_t blocked_at(const flow *f, int i)
 {
     const int64_t held = f->stations[i + 1].held.count; /* an empty station follows the last */
@@ -114,7 +124,7 @@ static inline int64_t queue_at(const flow *f, int i)
     return i == 0 ? f->stations[1].held.count : f->stations[i].waiting.count;
 }
 
-/* Nothing has changed at a station until this time; something is about to. */
+/* Add the state of station i to the time averages, up to `time`. Call this before the state changes. */
 HOT void touch_at(flow *f, int i, int64_t time)
 {
     station *s = &f->stations[i];
@@ -135,13 +145,13 @@ HOT void touch_at(flow *f, int i, int64_t time)
     dlab_ratio_add(&load->memory, (double)s->bytes, span);
 }
 
-/* The same for now. Without tables, only the time for which the source is blocked matters. */
+/* touch_at for the current time. Without tables, only the source is measured. */
 HOT void touch(flow *f, int i)
 {
-    if (f->watched || i == 0) touch_at(f, i, f->scheduler.now);
+    if (f->per_station || i == 0) touch_at(f, i, f->scheduler.now);
 }
 
-/* The same for the pipeline as a whole. */
+/* Add the items and bytes in the whole pipeline to their time averages, up to the current time. */
 static inline void touch_all(flow *f)
 {
     const double span = (double)(f->scheduler.now - f->touched) * 1e-9;
@@ -151,21 +161,16 @@ static inline void touch_all(flow *f)
     f->bytes_time += (double)f->bytes * span;
 }
 
-/* stages.c: room for more items. */
-int dlab_flow_control_grow(flow *f);
-
 static inline uint32_t new_item(flow *f, int64_t bytes, bool measured)
 {
-    uint32_t at = f->free_item;
-    if (at != NO_ITEM) f->free_item = f->items[at].next;
-    else if (f->item_count == f->item_capacity && dlab_flow_control_grow(f)) return NO_ITEM;
-    else at = f->item_count++;
-    f->items[at] = (item){ .arrival = f->scheduler.now,
-                           .bytes = bytes,
-                           .next = NO_ITEM,
-                           .stream = f->stream,
-                           .measured = measured };
-    if (++f->stream == f->what->streams) f->stream = 0;
+    const uint32_t at = dlab_pool_take(&f->items, next, f->ctx->arena.memory, &f->ctx->err);
+    if (at == NO_ITEM) return NO_ITEM;
+    f->items.rows[at] = (item){ .arrival = f->scheduler.now,
+                                .bytes = bytes,
+                                .next = NO_ITEM,
+                                .stream = f->stream,
+                                .measured = measured };
+    if (++f->stream == f->settings->streams) f->stream = 0;
     touch_all(f);
     f->inside++;
     f->bytes += bytes;
@@ -179,30 +184,29 @@ static inline void free_item(flow *f, uint32_t at)
 {
     touch_all(f);
     f->inside--;
-    f->bytes -= f->items[at].bytes;
-    f->items[at].next = f->free_item;
-    f->free_item = at;
+    f->bytes -= f->items.rows[at].bytes;
+    dlab_pool_give(&f->items, next, at);
 }
 
 static inline void append(flow *f, line *l, uint32_t at)
 {
-    f->items[at].next = NO_ITEM;
+    f->items.rows[at].next = NO_ITEM;
     if (l->count++ == 0) l->first = at;
-    else f->items[l->last].next = at;
+    else f->items.rows[l->last].next = at;
     l->last = at;
 }
 
 static inline uint32_t remove_first(flow *f, line *l)
 {
     const uint32_t at = l->first;
-    l->first = f->items[at].next;
+    l->first = f->items.rows[at].next;
     l->count--;
     return at;
 }
 
 static inline void finish(flow *f, uint32_t at)
 {
-    const item *it = &f->items[at];
+    const item *it = &f->items.rows[at];
     const int64_t latency = f->scheduler.now - it->arrival;
     const bool in_time = latency <= f->deadline;
     f->served++;
@@ -221,28 +225,42 @@ static inline void draw_works(station *s)
     s->work_next = 0;
 }
 
-static inline bool goes_on(const flow *f)
+static inline bool is_running(const flow *f)
 {
-    return (f->started < f->what->jobs || f->inside > 0) && !f->out_of_memory;
+    return (f->started < f->settings->jobs || f->inside > 0) && !f->out_of_memory;
 }
 
-/* stages.c: an item arrives at the source (number counts from 0); an event of a stage happens. */
+/* An item arrives at the source. */
 int dlab_flow_control_arrive(flow *f, int64_t bytes, bool measured);
+
+/* Stage i finishes the service of item `at`. */
 int dlab_flow_control_served(flow *f, int i, uint32_t at);
-int dlab_flow_control_come(flow *f, int i, uint32_t at);
+
+/* Item `at`, which was in flight, reaches stage i. */
+int dlab_flow_control_deliver(flow *f, int i, uint32_t at);
+
+/* Credit that stage i returned reaches its sender. */
 int dlab_flow_control_credit(flow *f, int i, uint64_t stream, int64_t amount);
 
-/* A pause of a station has ended: begin all that can begin. */
+/* A pause of a station has ended: begin all work that can begin. */
 int dlab_flow_control_resume(flow *f, int i);
 
-/* plain.c: can it run this pipeline? An item arrives at its source; all its events happen. */
+/* Whether the fast path of plain.c can run this pipeline. */
 bool dlab_flow_control_is_plain(const flow *f);
+
+/* An item arrives at the source, on the fast path. */
 int dlab_flow_control_plain_arrive(flow *f, int64_t bytes, bool measured);
+
+/* Run all events on the fast path. */
 void dlab_flow_control_plain_run(flow *f);
 
-/* run.c: the next arrival happens; the source may go on. */
+/* Advance to the next arrival and handle it. */
 int dlab_flow_control_arrival(flow *f);
+
+/* Draw the time of the next arrival. */
 int dlab_flow_control_next_arrival(flow *f);
+
+/* Fail because simulated time has reached its limit. */
 int dlab_flow_control_fail_time(flow *f);
 
 #endif

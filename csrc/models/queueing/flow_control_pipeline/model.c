@@ -35,11 +35,9 @@ static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, flow, dlab_flow_
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_flow_control_mistakes mistakes = { .credit_on_receive =
-                                                      p->bug == BUG_CREDIT_RETURNED_ON_RECEIVE,
-                                                  .dropped_are_served =
-                                                      p->bug == BUG_DROPPED_COUNTED_AS_SERVED };
-    return dlab_flow_control_run(&p->flow, mistakes, &((metrics *)metrics_)->flow, ctx);
+    const dlab_flow_control_bugs planted = { .credit_on_receive = p->bug == BUG_CREDIT_RETURNED_ON_RECEIVE,
+                                             .dropped_are_served = p->bug == BUG_DROPPED_COUNTED_AS_SERVED };
+    return dlab_flow_control_run(&p->flow, planted, &((metrics *)metrics_)->flow, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

@@ -1,22 +1,23 @@
-/* A short row of single servers that block, with a source that waits, no faults and no tables. Draws, order
- * of events and results are those of stages.c, which can run every such pipeline too (tests compare the two).
- * No item overtakes another one here, so a stage only counts its items, and its one event needs no scheduler.
- * Whether a server has a next item is a matter of chance: it is computed, where a branch would be
- * mispredicted. */
+/* A fast path for a short row of single servers that block, with a source that waits, no faults and no
+ * tables. Draws, order of events and results are those of stages.c, which can run every such pipeline too
+ * (tests compare the two). No item overtakes another one here, so a stage only counts its items, and its one
+ * event needs no scheduler. Whether a server has a next item is random, so masks replace a branch that would
+ * often be mispredicted. */
 #include "models/queueing/flow_control_pipeline/internal.h"
 
 #define IDLE ((uint64_t)INT64_MAX) /* plus the number of the stage: later than everything, and never a tie */
 
 bool dlab_flow_control_is_plain(const flow *f)
 {
-    bool plain = f->count <= PLAIN_STAGES_MAX && !f->watched && f->what->faults.count == 0 &&
-                 f->what->when_blocked == DLAB_FLOW_CONTROL_SOURCE_WAIT;
+    bool plain = f->count <= PLAIN_STAGES_MAX && !f->per_station && f->settings->faults.count == 0 &&
+                 f->settings->when_blocked == DLAB_FLOW_CONTROL_SOURCE_WAIT;
     for (int i = 1; i <= f->count; i++)
-        plain = plain && f->stations[i].servers == 1 && f->stations[i].is->mode == DLAB_FLOW_CONTROL_BLOCK;
+        plain =
+            plain && f->stations[i].servers == 1 && f->stations[i].settings->mode == DLAB_FLOW_CONTROL_BLOCK;
     return plain;
 }
 
-/* The server of stage i begins a service if `begins`; else its event is `otherwise`. */
+/* If `begins`, the server of stage i begins a service. Otherwise its `due` becomes `otherwise`. */
 HOT void serve(flow *f, int i, bool begins, uint64_t otherwise)
 {
     station *s = &f->stations[i];
@@ -34,7 +35,7 @@ HOT bool has_capacity(const flow *f, int i) { return f->plain_stages[i].inside <
 
 HOT void enter(flow *f, int i) { serve(f, i, f->plain_stages[i].inside++ == 0, f->plain_stages[i].due); }
 
-/* An item has left stage i. That makes room for one that its sender holds, and so on up to the source. */
+/* An item has left stage i. That makes space for one that its sender holds, and so on up to the source. */
 HOT void left(flow *f, int i)
 {
     for (; i > 0; i--) {
@@ -89,7 +90,7 @@ void dlab_flow_control_plain_run(flow *f)
 {
     f->plain_stages[0].sequence = UINT64_MAX;
     for (int i = 1; i <= f->count; i++) f->plain_stages[i].due = IDLE + (uint64_t)i;
-    while (goes_on(f) && !f->ctx->err.code && !dlab_step(f->ctx, 1)) {
+    while (is_running(f) && !f->ctx->err.code && !dlab_step(f->ctx, 1)) {
         const int i = next_stage(f);
         if (i == 0) {
             (void)dlab_flow_control_arrival(f);

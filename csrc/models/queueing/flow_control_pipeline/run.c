@@ -1,4 +1,4 @@
-/* See flow_control_pipeline.h. Items arrive at the source, faults strike, and what happens is measured:
+/* See flow_control_pipeline.h. Items arrive at the source, faults are injected, and what happens is measured:
  * latencies of the items that arrive in the measured time, rates and levels over that time. A paused stage
  * finishes what it has in service and begins nothing; a paused source hands nothing on; a slow stage takes
  * `amount` times as long for the work that it begins. The run ends when the last item has left, or when
@@ -7,18 +7,12 @@
 
 #include "models/queueing/flow_control_pipeline/internal.h"
 
-/* --- Faults --------------------------------------------------------------------------------------------- */
-
 static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     flow *f = self;
     const int i = (int)fault->blow.victim;
-    if (fault->blow.kind == DLAB_FAULT_SLOW) {
-        f->stations[i].slow = dlab_faults_factor(faults, DLAB_FAULT_SLOW, (uint32_t)i);
-        return DLAB_OK;
-    }
-    f->stations[i].pauses += begins ? 1 : -1;
-    return begins || f->stations[i].pauses > 0 ? DLAB_OK : dlab_flow_control_resume(f, i);
+    const bool changed = dlab_node_faults_apply(&f->stations[i].faults, faults, fault, begins);
+    return changed && !begins ? dlab_flow_control_resume(f, i) : DLAB_OK;
 }
 
 static int64_t now(void *self) { return ((flow *)self)->scheduler.now; }
@@ -41,14 +35,12 @@ static int open_faults(flow *f)
                                    .now = now,
                                    .at = at_time,
                                    .strike = inject };
-    return dlab_faults_open(&f->faults, f->what->faults, NULL, 0, &host);
+    return dlab_faults_open(&f->faults, f->settings->faults, NULL, 0, &host);
 }
-
-/* --- The source ----------------------------------------------------------------------------------------- */
 
 int dlab_flow_control_next_arrival(flow *f)
 {
-    if (f->started == f->what->jobs) {
+    if (f->started == f->settings->jobs) {
         f->next_arrival = INT64_MAX;
         return DLAB_OK;
     }
@@ -57,7 +49,7 @@ int dlab_flow_control_next_arrival(flow *f)
         f->gap_next = 0;
     }
     int64_t gap = f->gaps[f->gap_next++];
-    if (f->stations[0].slow != 1) gap = dlab_ns((double)gap * f->stations[0].slow * 1e-9);
+    if (f->stations[0].faults.slow != 1) gap = dlab_ns((double)gap * f->stations[0].faults.slow * 1e-9);
     f->next_arrival = f->scheduler.now + gap;
     return gap > DLAB_TIME_MAX - f->scheduler.now ? dlab_flow_control_fail_time(f) : DLAB_OK;
 }
@@ -81,7 +73,7 @@ int dlab_flow_control_arrival(flow *f)
 {
     dlab_advance(&f->scheduler, f->next_arrival, EVENT_ARRIVAL, 0);
     if (f->started == f->skip) count(f, true);
-    if (f->started == f->what->jobs - 1) count(f, false);
+    if (f->started == f->settings->jobs - 1) count(f, false);
     const bool measured = f->started >= f->skip;
     f->measured += measured;
     const int64_t bytes = size_of_next(f);
@@ -89,16 +81,14 @@ int dlab_flow_control_arrival(flow *f)
                  : dlab_flow_control_arrive(f, bytes, measured))
         return f->ctx->err.code;
     f->started++;
-    f->out_of_memory = (double)f->bytes > f->what->memory_limit;
+    f->out_of_memory = (double)f->bytes > f->settings->memory_limit;
     if (!f->stopped) return dlab_flow_control_next_arrival(f);
     f->next_arrival = INT64_MAX;
     return DLAB_OK;
 }
 
-/* --- The run -------------------------------------------------------------------------------------------- */
-
-/* Tell of all intervals that end by this time. */
-static int tell(flow *f, int64_t time)
+/* Emit the rows of all intervals that end by this time. */
+static int emit_intervals(flow *f, int64_t time)
 {
     while (time >= f->intervals.end) {
         for (int i = 0; i <= f->count; i++) touch_at(f, i, f->intervals.end);
@@ -112,71 +102,75 @@ static int one_event(flow *f)
     const int64_t pending = dlab_peek_inline(&f->scheduler);
     const int64_t time = f->next_arrival < pending ? f->next_arrival : pending;
     dlab_event e;
-    if (time >= f->intervals.end && tell(f, time)) return f->ctx->err.code;
+    if (time >= f->intervals.end && emit_intervals(f, time)) return f->ctx->err.code;
     if (f->next_arrival < pending) return dlab_flow_control_arrival(f);
     if (!dlab_next_inline(&f->scheduler, INT64_MAX, &e))
         return DLAB_CHECK(&f->ctx->err, f->ctx->err.code != DLAB_OK);
     switch (e.kind) {
-    case EVENT_SERVED: return dlab_flow_control_served(f, (int)e.node, (uint32_t)e.a);
-    case EVENT_CREDIT: return dlab_flow_control_credit(f, (int)e.node, e.a, (int64_t)e.b);
-    case EVENT_COME: return dlab_flow_control_come(f, (int)e.node, (uint32_t)e.a);
-    case EVENT_FAULT: return dlab_faults_begin(&f->faults, e.a);
-    default: return dlab_faults_end(&f->faults, e.a);
+    case EVENT_SERVED: return dlab_flow_control_served(f, (int)e.node, event_item(&e));
+    case EVENT_CREDIT: return dlab_flow_control_credit(f, (int)e.node, event_stream(&e), event_credit(&e));
+    case EVENT_DELIVERY: return dlab_flow_control_deliver(f, (int)e.node, event_item(&e));
+    case EVENT_FAULT: return dlab_faults_begin(&f->faults, event_process(&e));
+    default: return dlab_faults_end(&f->faults, event_process(&e));
     }
 }
 
 /* Credit that is returned at once: single items, or a portion as request(n) does. */
-static int64_t portion_of(const dlab_flow_control_stage *is, int64_t credits)
+static int64_t portion_of(const dlab_flow_control_stage *settings, int64_t credits)
 {
-    if (is->mode != DLAB_FLOW_CONTROL_REQUEST_N) return 1;
-    const double portion = ceil(is->replenish * (double)credits);
+    if (settings->mode != DLAB_FLOW_CONTROL_REQUEST_N) return 1;
+    const double portion = ceil(settings->replenish * (double)credits);
     return portion < 1 ? 1 : (int64_t)portion;
 }
 
-static int open_stage(flow *f, int i, const dlab_flow_control_stage *is)
+static int open_stage(flow *f, int i, const dlab_flow_control_stage *settings)
 {
     station *s = &f->stations[i];
-    const bool credits = is->mode == DLAB_FLOW_CONTROL_CREDITS || is->mode == DLAB_FLOW_CONTROL_REQUEST_N;
-    const size_t streams = credits ? (size_t)f->what->streams : 1;
-    s->is = is;
-    s->servers = is->servers;
+    const bool credits =
+        settings->mode == DLAB_FLOW_CONTROL_CREDITS || settings->mode == DLAB_FLOW_CONTROL_REQUEST_N;
+    const size_t streams = credits ? (size_t)f->settings->streams : 1;
+    s->settings = settings;
+    s->servers = settings->servers;
     s->has_credits = credits;
-    s->in_bytes = credits && is->credit_unit == DLAB_FLOW_CONTROL_IN_BYTES;
-    s->asks = credits || is->mode == DLAB_FLOW_CONTROL_PULL;
-    s->buffer = is->mode == DLAB_FLOW_CONTROL_PUSH || is->buffer < 0 ? INT64_MAX : is->buffer;
-    s->capacity = is->mode == DLAB_FLOW_CONTROL_BLOCK ? s->buffer : INT64_MAX;
-    s->one_way = is->mode == DLAB_FLOW_CONTROL_BLOCK ? 0 : dlab_ns(is->rtt / 2);
+    s->in_bytes = credits && settings->credit_unit == DLAB_FLOW_CONTROL_IN_BYTES;
+    s->asks = credits || settings->mode == DLAB_FLOW_CONTROL_PULL;
+    s->buffer =
+        settings->mode == DLAB_FLOW_CONTROL_PUSH || settings->buffer < 0 ? INT64_MAX : settings->buffer;
+    s->capacity = settings->mode == DLAB_FLOW_CONTROL_BLOCK ? s->buffer : INT64_MAX;
+    s->one_way = settings->mode == DLAB_FLOW_CONTROL_BLOCK ? 0 : dlab_ns(settings->rtt / 2);
     s->work_next = BLOCK;
-    s->portion = credits ? portion_of(is, is->credits) : 1;
-    if (credits && is->shared_credits > 0) s->shared_portion = portion_of(is, is->shared_credits);
-    s->shared.left = is->shared_credits;
+    s->portion = credits ? portion_of(settings, settings->credits) : 1;
+    if (credits && settings->shared_credits > 0)
+        s->shared_portion = portion_of(settings, settings->shared_credits);
+    s->shared.left = settings->shared_credits;
     s->streams = dlab_alloc(f->ctx, streams, sizeof *s->streams);
     if (s->streams == NULL) return f->ctx->err.code;
-    for (size_t k = 0; k < streams; k++) s->streams[k].left = credits ? is->credits : is->servers;
+    for (size_t k = 0; k < streams; k++) s->streams[k].left = credits ? settings->credits : settings->servers;
     dlab_stream(f->ctx, &s->rng, DLAB_PURPOSE_SERVICE, (uint64_t)i - 1);
-    return dlab_sampler_init(&s->distribution, &is->service, f->ctx->pool, 0, &f->ctx->arena, &f->ctx->err);
+    return dlab_sampler_init(&s->distribution, &settings->service, f->ctx->pool, 0, &f->ctx->arena,
+                             &f->ctx->err);
 }
 
 static int open_flow(flow *f)
 {
     dlab_ctx *ctx = f->ctx;
     size_t count;
-    const dlab_flow_control_stage *stages = dlab_flow_control_stages(f->what, &count, ctx);
+    const dlab_flow_control_stage *stages = dlab_flow_control_stages(f->settings, &count, ctx);
     if (stages == NULL) return ctx->err.code;
     f->count = (int)count;
     f->stations = dlab_alloc(ctx, count + 2, sizeof *f->stations);
     f->totals = dlab_alloc(ctx, count + 1, sizeof *f->totals);
     f->loads = dlab_alloc(ctx, count + 1, sizeof *f->loads);
     if (ctx->err.code || dlab_open_rows(ctx, DLAB_FLOW_CONTROL_TOTALS, f->totals, count + 1) ||
-        dlab_intervals_open(&f->intervals, ctx, DLAB_FLOW_CONTROL_OCCUPANCY, f->what->interval, f->loads,
+        dlab_intervals_open(&f->intervals, ctx, DLAB_FLOW_CONTROL_OCCUPANCY, f->settings->interval, f->loads,
                             (uint32_t)count + 1))
         return ctx->err.code;
-    for (int i = 0; i <= f->count; i++) f->stations[i].slow = 1;
+    for (int i = 0; i <= f->count; i++) f->stations[i].faults = DLAB_NO_FAULTS;
     for (int i = 1; i <= f->count; i++)
         if (open_stage(f, i, &stages[i - 1])) return ctx->err.code;
     dlab_stream(ctx, &f->size_rng, dlab_purpose_of("queueing.flow.size"), 0);
-    if (dlab_sampler_init(&f->sizes, &f->what->item_size, ctx->pool, 0, &ctx->arena, &ctx->err) ||
-        dlab_arrivals_open(&f->arrivals, &f->what->workload, ctx) || open_faults(f))
+    if (dlab_sampler_init(&f->sizes, &f->settings->item_size, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_arrivals_open(&f->arrivals, &f->settings->workload, ctx) || open_faults(f))
         return ctx->err.code;
     return dlab_flow_control_next_arrival(f);
 }
@@ -201,7 +195,7 @@ static int report(flow *f)
     for (int i = 0; i <= f->count; i++) {
         const station *s = &f->stations[i];
         touch(f, i); /* for the last interval */
-        const double servers = (i > 0 ? (double)s->is->servers : 1) * seconds;
+        const double servers = (i > 0 ? (double)s->settings->servers : 1) * seconds;
         f->totals[i].throughput = (dlab_ratio){ (double)s->left, seconds };
         f->totals[i].lost = (dlab_ratio){ (double)s->lost, seconds };
         f->totals[i].utilisation = (dlab_ratio){ s->busy_time, i > 0 ? servers : 0 };
@@ -213,31 +207,31 @@ static int report(flow *f)
     return dlab_intervals_close(&f->intervals, f->scheduler.now);
 }
 
-int dlab_flow_control_run(const dlab_flow_control *what, dlab_flow_control_mistakes mistakes,
+int dlab_flow_control_run(const dlab_flow_control *settings, dlab_flow_control_bugs planted,
                           dlab_flow_control_metrics *out, dlab_ctx *ctx)
 {
     flow *f = dlab_alloc(ctx, 1, sizeof *f);
     if (f == NULL) return ctx->err.code;
-    *f = (flow){ .what = what,
-                 .mistakes = mistakes,
+    *f = (flow){ .settings = settings,
+                 .planted = planted,
                  .out = out,
                  .ctx = ctx,
-                 .free_item = NO_ITEM,
                  .gap_next = BLOCK,
-                 .skip = (int64_t)(what->warmup_fraction * (double)what->jobs),
-                 .watched = dlab_wants(ctx, DLAB_FLOW_CONTROL_TOTALS) ||
-                            dlab_wants(ctx, DLAB_FLOW_CONTROL_OCCUPANCY),
-                 .deadline = isinf(what->deadline) ? INT64_MAX : dlab_ns(what->deadline) };
+                 .skip = (int64_t)(settings->warmup_fraction * (double)settings->jobs),
+                 .per_station = dlab_wants(ctx, DLAB_FLOW_CONTROL_TOTALS) ||
+                                dlab_wants(ctx, DLAB_FLOW_CONTROL_OCCUPANCY),
+                 .deadline = isinf(settings->deadline) ? INT64_MAX : dlab_ns(settings->deadline) };
     if (dlab_scheduler_open(&f->scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
         open_flow(f) == DLAB_OK) {
         f->plain = dlab_flow_control_is_plain(f);
         if (f->plain) dlab_flow_control_plain_run(f);
-        while (!f->plain && goes_on(f))
+        while (!f->plain && is_running(f))
             if (dlab_step(ctx, 1) || one_event(f)) break;
         if (f->counting) count(f, false);
         if (ctx->err.code == DLAB_OK) (void)report(f);
     }
     ctx->fingerprint = f->scheduler.fingerprint;
     dlab_scheduler_close(&f->scheduler);
+    dlab_rows_free(&f->items, ctx->arena.memory);
     return ctx->err.code;
 }

@@ -1,7 +1,7 @@
 /* See flow_control_pipeline.h. An item is at the source, on the way, in a buffer, in service, or finished and
- * held by its server until the next stage takes it. Whatever makes room (a service that begins, a credit that
- * comes back) lets the sender hand on what it holds; that frees its server, which begins with the next item
- * in its own buffer, and so the news travels up the pipeline.
+ * held by its server until the next stage takes it. Whatever makes space (a service that begins, a credit
+ * that comes back) lets the sender hand on what it holds; that frees its server, which begins with the next
+ * item in its own buffer, and so on towards the source.
  *
  * Credit is spent as HTTP/2 does: an item is sent while any is left, and may use more than that. So an item
  * that is larger than the limit gets through, and a limit is exceeded by less than one item. */
@@ -24,45 +24,40 @@ HOT int schedule(flow *f, int64_t wait, uint32_t kind, int i, uint64_t a, int64_
     return f->ctx->err.code;
 }
 
-/* --- Items ---------------------------------------------------------------------------------------------- */
-
-int dlab_flow_control_grow(flow *f)
+HOT int schedule_item(flow *f, int64_t wait, uint32_t kind, int i, uint32_t at)
 {
-    const uint32_t more = f->item_capacity ? 2 * f->item_capacity : 256;
-    item *items = dlab_alloc(f->ctx, more, sizeof *items);
-    if (items == NULL) return f->ctx->err.code;
-    if (f->item_count > 0) memcpy(items, f->items, f->item_count * sizeof *items);
-    f->items = items;
-    f->item_capacity = more;
-    return DLAB_OK;
+    return schedule(f, wait, kind, i, at, 0);
+}
+
+static int schedule_credit(flow *f, int i, uint64_t stream, int64_t amount)
+{
+    return schedule(f, f->stations[i].one_way, EVENT_CREDIT, i, stream, amount);
 }
 
 static void lose(flow *f, int i, uint32_t at)
 {
-    const item *it = &f->items[at];
+    const item *it = &f->items.rows[at];
     f->dropped++;
     f->stations[i].lost += f->counting;
     f->loads[i].lost.num++;
     f->measured_lost += it->measured;
-    if (f->mistakes.dropped_are_served) {
+    if (f->planted.dropped_are_served) {
         f->served++;
         f->departures += f->counting;
     }
     free_item(f, at);
 }
 
-/* --- Credits -------------------------------------------------------------------------------------------- */
-
 static int64_t price(const station *s, const item *it) { return s->in_bytes ? it->bytes : 1; }
 
-/* What an item used may be used again; the sender hears of it when a portion is full. */
+/* Return the credit of an item. It is sent to the sender once a whole portion is owed. */
 static int give_back(flow *f, int i, uint32_t stream, int64_t amount)
 {
     station *s = &f->stations[i];
     credit *own = &s->streams[stream];
     own->owed += amount;
     if (own->owed >= s->portion) {
-        if (schedule(f, s->one_way, EVENT_CREDIT, i, stream, own->owed)) return f->ctx->err.code;
+        if (schedule_credit(f, i, stream, own->owed)) return f->ctx->err.code;
         own->owed = 0;
     }
     if (s->shared_portion == 0) return DLAB_OK;
@@ -70,24 +65,22 @@ static int give_back(flow *f, int i, uint32_t stream, int64_t amount)
     if (s->shared.owed < s->shared_portion) return DLAB_OK;
     amount = s->shared.owed;
     s->shared.owed = 0;
-    return schedule(f, s->one_way, EVENT_CREDIT, i, (uint64_t)f->what->streams, amount);
+    return schedule_credit(f, i, (uint64_t)f->settings->streams, amount);
 }
-
-/* --- Stages --------------------------------------------------------------------------------------------- */
 
 HOT bool can_begin(const flow *f, int i)
 {
     const station *s = &f->stations[i];
-    return s->pauses == 0 && s->busy + s[1].held.count < s->servers;
+    return s->faults.pauses == 0 && s->busy + s[1].held.count < s->servers;
 }
 
 /* May the sender hand this item to stage i now? */
 HOT bool may_send(const flow *f, int i, uint32_t at)
 {
     const station *s = &f->stations[i];
-    if (f->stations[0].pauses > 0 && i == 1) return false;
+    if (f->stations[0].faults.pauses > 0 && i == 1) return false;
     if (!s->asks) return s->waiting.count < s->capacity || can_begin(f, i);
-    return s->streams[s->has_credits ? f->items[at].stream : 0].left > 0 &&
+    return s->streams[s->has_credits ? f->items.rows[at].stream : 0].left > 0 &&
            (s->shared_portion == 0 || s->shared.left > 0);
 }
 
@@ -96,27 +89,27 @@ HOT int begin(flow *f, int i, uint32_t at)
     station *s = &f->stations[i];
     if (s->work_next == BLOCK) draw_works(s);
     int64_t work = s->works[s->work_next++];
-    if (__builtin_expect(s->slow != 1, 0)) work = dlab_ns((double)work * s->slow * 1e-9);
+    if (__builtin_expect(s->faults.slow != 1, 0)) work = dlab_ns((double)work * s->faults.slow * 1e-9);
     s->busy++;
-    if (f->watched && f->counting) {
+    if (f->per_station && f->counting) {
         s->begun++;
-        s->wait_time += (double)(f->scheduler.now - f->items[at].since) * 1e-9;
+        s->wait_time += (double)(f->scheduler.now - f->items.rows[at].since) * 1e-9;
     }
-    if (schedule(f, work, EVENT_SERVED, i, at, 0)) return f->ctx->err.code;
-    if (!s->has_credits || f->mistakes.credit_on_receive) return DLAB_OK;
-    return give_back(f, i, f->items[at].stream, price(s, &f->items[at]));
+    if (schedule_item(f, work, EVENT_SERVED, i, at)) return f->ctx->err.code;
+    if (!s->has_credits || f->planted.credit_on_receive) return DLAB_OK;
+    return give_back(f, i, f->items.rows[at].stream, price(s, &f->items.rows[at]));
 }
 
-/* A buffer holds what flow control promises: its size, or the credits. */
+/* The invariant buffer_bounded: a buffer holds no more than its size, or than the credits allow. */
 static void check_buffer(flow *f, const station *s)
 {
-    const dlab_flow_control_stage *is = s->is;
-    const int64_t over = is->credit_unit == DLAB_FLOW_CONTROL_IN_BYTES ? f->largest - 1 : 0;
-    double most = is->mode == DLAB_FLOW_CONTROL_PUSH ? INFINITY : (double)s->buffer;
-    if (is->mode == DLAB_FLOW_CONTROL_PULL) most = (double)is->servers;
+    const dlab_flow_control_stage *settings = s->settings;
+    const int64_t over = settings->credit_unit == DLAB_FLOW_CONTROL_IN_BYTES ? f->largest - 1 : 0;
+    double most = settings->mode == DLAB_FLOW_CONTROL_PUSH ? INFINITY : (double)s->buffer;
+    if (settings->mode == DLAB_FLOW_CONTROL_PULL) most = (double)settings->servers;
     if (s->has_credits) {
-        most = (double)f->what->streams * (double)(is->credits + over);
-        if (is->shared_credits > 0) most = fmin(most, (double)(is->shared_credits + over));
+        most = (double)f->settings->streams * (double)(settings->credits + over);
+        if (settings->shared_credits > 0) most = fmin(most, (double)(settings->shared_credits + over));
     }
     if ((double)s->credited > most) dlab_break(&f->out->invariants, DLAB_FLOW_CONTROL_BUFFER_BOUNDED);
 }
@@ -125,14 +118,14 @@ static void check_buffer(flow *f, const station *s)
 HOT int stages_enter(flow *f, int i, uint32_t at)
 {
     station *s = &f->stations[i];
-    const int32_t mode = s->is->mode;
+    const int32_t mode = s->settings->mode;
     touch(f, i);
-    f->items[at].since = f->scheduler.now;
-    if (f->mistakes.credit_on_receive && s->has_credits &&
-        give_back(f, i, f->items[at].stream, price(s, &f->items[at])))
+    f->items.rows[at].since = f->scheduler.now;
+    if (f->planted.credit_on_receive && s->has_credits &&
+        give_back(f, i, f->items.rows[at].stream, price(s, &f->items.rows[at])))
         return f->ctx->err.code;
     if (can_begin(f, i) && s->waiting.count == 0) {
-        s->bytes += f->items[at].bytes;
+        s->bytes += f->items.rows[at].bytes;
         return begin(f, i, at);
     }
     const bool drops = mode == DLAB_FLOW_CONTROL_DROP_NEWEST || mode == DLAB_FLOW_CONTROL_DROP_OLDEST;
@@ -142,61 +135,63 @@ HOT int stages_enter(flow *f, int i, uint32_t at)
             return DLAB_OK;
         }
         const uint32_t oldest = remove_first(f, &s->waiting);
-        s->credited -= price(s, &f->items[oldest]);
-        s->bytes -= f->items[oldest].bytes;
+        s->credited -= price(s, &f->items.rows[oldest]);
+        s->bytes -= f->items.rows[oldest].bytes;
         lose(f, i, oldest);
     }
-    s->bytes += f->items[at].bytes;
-    s->credited += price(s, &f->items[at]);
+    s->bytes += f->items.rows[at].bytes;
+    s->credited += price(s, &f->items.rows[at]);
     append(f, &s->waiting, at);
     if (s->asks || s->credited > s->buffer) check_buffer(f, s);
     return DLAB_OK;
 }
 
-/* Hand an item to stage i; its sender has none of it any more. */
+/* Hand an item to stage i and spend the credit for it. */
 HOT int send(flow *f, int i, uint32_t at)
 {
     station *s = &f->stations[i];
-    if (s->is->mode == DLAB_FLOW_CONTROL_PULL) s->streams[0].left--;
+    if (s->settings->mode == DLAB_FLOW_CONTROL_PULL) s->streams[0].left--;
     if (s->has_credits) {
-        s->streams[f->items[at].stream].left -= price(s, &f->items[at]);
-        s->shared.left -= price(s, &f->items[at]);
+        s->streams[f->items.rows[at].stream].left -= price(s, &f->items.rows[at]);
+        s->shared.left -= price(s, &f->items.rows[at]);
     }
-    return s->one_way > 0 ? schedule(f, s->one_way, EVENT_COME, i, at, 0) : stages_enter(f, i, at);
+    return s->one_way > 0 ? schedule_item(f, s->one_way, EVENT_DELIVERY, i, at) : stages_enter(f, i, at);
 }
 
-/* An item leaves a station: for the next one, or for good. */
+/* Count an item that leaves station i, for the next one or out of the pipeline. */
 HOT void leave(flow *f, int i, uint32_t at)
 {
     station *s = &f->stations[i];
-    s->bytes -= f->items[at].bytes;
-    if (!f->watched) return;
+    s->bytes -= f->items.rows[at].bytes;
+    if (!f->per_station) return;
     s->left += f->counting;
     f->loads[i].throughput.num++;
 }
 
 static int take_held(flow *f, int i);
 
-/* Stage i begins all that it can, which may make room for what its sender holds. */
-HOT int go_on(flow *f, int i)
+/* Stage i begins all the work that it can. That may make space for items that its sender holds. */
+HOT int begin_waiting(flow *f, int i)
 {
     station *s = &f->stations[i];
     while (s->waiting.count > 0 && can_begin(f, i)) {
         const uint32_t at = remove_first(f, &s->waiting);
-        s->credited -= price(s, &f->items[at]);
+        s->credited -= price(s, &f->items.rows[at]);
         if (begin(f, i, at)) return f->ctx->err.code;
     }
     return s->held.count > 0 || f->stopped ? take_held(f, i) : DLAB_OK;
 }
 
-/* A server of stage i, which has been touched, is free; where stages pull, it asks for an item. */
+/* A server of stage i is free; in pull mode it asks for an item. The caller has called touch for the
+ * stage. */
 HOT int freed(flow *f, int i)
 {
-    if (f->stations[i].is->mode == DLAB_FLOW_CONTROL_PULL && give_back(f, i, 0, 1)) return f->ctx->err.code;
-    return go_on(f, i);
+    if (f->stations[i].settings->mode == DLAB_FLOW_CONTROL_PULL && give_back(f, i, 0, 1))
+        return f->ctx->err.code;
+    return begin_waiting(f, i);
 }
 
-/* Hand on what is held for stage i, as far as it is taken. */
+/* Send the items that are held for stage i, while it accepts them. */
 static int take_held(flow *f, int i)
 {
     station *s = &f->stations[i];
@@ -215,7 +210,7 @@ int dlab_flow_control_resume(flow *f, int i)
 {
     if (i == 0) return take_held(f, 1);
     touch(f, i);
-    return go_on(f, i);
+    return begin_waiting(f, i);
 }
 
 int dlab_flow_control_served(flow *f, int i, uint32_t at)
@@ -236,12 +231,12 @@ int dlab_flow_control_served(flow *f, int i, uint32_t at)
     return freed(f, i);
 }
 
-int dlab_flow_control_come(flow *f, int i, uint32_t at) { return stages_enter(f, i, at); }
+int dlab_flow_control_deliver(flow *f, int i, uint32_t at) { return stages_enter(f, i, at); }
 
 int dlab_flow_control_credit(flow *f, int i, uint64_t stream, int64_t amount)
 {
     station *s = &f->stations[i];
-    credit *c = stream < (uint64_t)f->what->streams ? &s->streams[stream] : &s->shared;
+    credit *c = stream < (uint64_t)f->settings->streams ? &s->streams[stream] : &s->shared;
     c->left += amount;
     return take_held(f, i);
 }
@@ -257,12 +252,12 @@ int dlab_flow_control_arrive(flow *f, int64_t bytes, bool measured)
         leave(f, 0, at);
         return send(f, 1, at);
     }
-    if (f->what->when_blocked == DLAB_FLOW_CONTROL_SOURCE_REFUSE) {
+    if (f->settings->when_blocked == DLAB_FLOW_CONTROL_SOURCE_REFUSE) {
         f->stations[0].bytes -= bytes;
         lose(f, 0, at);
         return DLAB_OK;
     }
     append(f, &first->held, at);
-    f->stopped = f->what->when_blocked == DLAB_FLOW_CONTROL_SOURCE_PAUSE;
+    f->stopped = f->settings->when_blocked == DLAB_FLOW_CONTROL_SOURCE_PAUSE;
     return DLAB_OK;
 }

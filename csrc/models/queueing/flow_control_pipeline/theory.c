@@ -11,8 +11,6 @@
 
 #include "models/queueing/flow_control_pipeline/flow_control_pipeline.h"
 
-/* --- Two stations --------------------------------------------------------------------------------------- */
-
 enum { CHAIN_WORK_MAX = 200000000 };
 
 /* The states (a, b): a items that station 1 has not finished, including one that the source holds; b items
@@ -39,7 +37,7 @@ static void fill(const dlab_flow_control_chain *c, const band *q, int64_t b_max)
     for (int64_t n = 0; n < q->states; n++) {
         const int64_t a = n % q->width, b = n / q->width;
         const bool blocked = c->blocks && b == b_max;
-        if (a > fullest(c, b)) { /* cannot be reached; any way out will do */
+        if (a > fullest(c, b)) { /* unreachable state; it only needs some transition */
             *rate(q, n, n - 1) = 1;
             continue;
         }
@@ -85,7 +83,7 @@ int dlab_flow_control_chain_solve(const dlab_flow_control_chain *c, dlab_flow_co
     if (filled.rates == NULL || share == NULL) return ctx->err.code;
     fill(c, &filled, b_max);
     if (reduce(&filled, share, ctx)) return ctx->err.code;
-    double idle = 0, inside = 0, working = 0; /* the second idle, the first working */
+    double idle = 0, inside = 0, working = 0; /* P(station 2 is idle), mean items, P(station 1 works) */
     for (int64_t n = 0; n < q.states; n++) {
         if (n < width) idle += share[n];
         if (n % width > 0 && !(c->blocks && n / width == b_max)) working += share[n];
@@ -99,14 +97,12 @@ int dlab_flow_control_chain_solve(const dlab_flow_control_chain *c, dlab_flow_co
     return DLAB_OK;
 }
 
-/* --- Constant times ------------------------------------------------------------------------------------- */
-
 static bool drops(const dlab_flow_control_stage *s)
 {
     return s->mode == DLAB_FLOW_CONTROL_DROP_NEWEST || s->mode == DLAB_FLOW_CONTROL_DROP_OLDEST;
 }
 
-/* Does everything find room there? */
+/* Whether the stage accepts every item, without a limit. */
 static bool is_open(const dlab_flow_control_stage *s)
 {
     return s->mode == DLAB_FLOW_CONTROL_PUSH || (s->buffer < 0 && s->mode <= DLAB_FLOW_CONTROL_DROP_OLDEST);
@@ -119,7 +115,7 @@ static double capacity_of(const dlab_flow_control_stage *s, const dlab_pool *poo
     return (double)s->servers / (dlab_distribution_mean(&s->service, pool) + trip);
 }
 
-/* Items per second that flow control lets through to a stage; NaN where it depends on more than this. */
+/* Items per second that flow control lets through to a stage; NaN where no closed form is known. */
 static double ceiling_of(const dlab_flow_control *pipeline, const dlab_flow_control_stage *s, double size,
                          double bottleneck)
 {
@@ -157,8 +153,9 @@ static void constant_theory(const dlab_flow_control *pipeline, const dlab_flow_c
     theory->loss = loses ? 1 - lowest / pipeline->workload.arrival_rate : 0;
 }
 
-/* Items that wait without a limit do so at the source or in a stage that is open; behind it, all stages up to
- * the next such place, or to one that drops, can hold them up. */
+/* The pipeline is divided into sections, each beginning at the source or at a stage that is open or drops. A
+ * section passes what its slowest stage does, and it can be overloaded only if the queue at its start has no
+ * limit. */
 double dlab_flow_control_load(const dlab_flow_control *pipeline, const dlab_pool *pool)
 {
     const dlab_ref given = pipeline->per_stage;
@@ -183,8 +180,6 @@ double dlab_flow_control_load(const dlab_flow_control *pipeline, const dlab_pool
     }
     return worst;
 }
-
-/* --- Exponential times ---------------------------------------------------------------------------------- */
 
 /* Stages without limits, one after the other. */
 static void tandem_theory(const dlab_flow_control *pipeline, const dlab_flow_control_stage *stages,

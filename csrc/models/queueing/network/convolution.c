@@ -23,7 +23,8 @@ typedef struct table {
     double *first, *second;                         /* tables of `size` weights */
 } table;
 
-/* Approximate throughputs (Schweitzer and Bard), several servers as a fast one and a delay (Seidmann). */
+/* Approximate throughputs (Schweitzer and Bard). Several servers count as one fast server and a delay
+ * (Seidmann). */
 static void guess_rates(table *t)
 {
     const dlab_queueing_network_layout *net = t->net;
@@ -49,7 +50,7 @@ static void guess_rates(table *t)
     }
 }
 
-/* One step of work per pass over the table. */
+/* Charge the steps of one pass over the table. */
 static int charge(const table *t, dlab_ctx *ctx)
 {
     return dlab_step(ctx, (uint64_t)(t->size * t->classes / 300 + 1));
@@ -96,7 +97,7 @@ static int multiply(const table *t, const double *w, int64_t c, int shift, const
         int64_t n[DLAB_QUEUEING_NETWORK_CLASSES_MAX];
         memcpy(n, t->jobs, sizeof n);
         for (int r = 0; r < t->classes; r++) step[r] = w[r] / (double)(j + 1);
-        for (int64_t i = t->size - 1; i >= 0; i--) { /* large ones first: smaller ones are still old */
+        for (int64_t i = t->size - 1; i >= 0; i--) { /* downwards, so smaller ones are still unchanged */
             out[i] = a * g[i] + one_less(t, out, step, n, i);
             for (int r = 0; r < t->classes && --n[r] < 0; r++) n[r] = t->jobs[r];
         }
@@ -105,7 +106,7 @@ static int multiply(const table *t, const double *w, int64_t c, int shift, const
     return DLAB_OK;
 }
 
-/* Only ratios of weights matter. A power of two keeps all digits. */
+/* Scale the weights, of which only ratios matter. A power of two causes no rounding. */
 static void normalise(const table *t, double *g)
 {
     double most = 0;
@@ -121,7 +122,7 @@ static void weigh(const table *t, int k, double *w)
     for (int r = 0; r < t->classes; r++) w[r] = t->rate[r] * t->net->demand[r * t->stations + k];
 }
 
-/* Everything that only delays: independent Poisson numbers. */
+/* The weights of think times and delay stations: a product of Poisson probabilities. */
 static int delays(const table *t, double *g, dlab_ctx *ctx)
 {
     for (int64_t i = 0; i < t->size; i++) g[i] = 1;
@@ -139,7 +140,7 @@ static int delays(const table *t, double *g, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* The product of all stations but one; `with` -1: of all. The result is in t->first. */
+/* The product of all stations except `without` (-1 for none). The result is in t->first. */
 static int product(table *t, int without, dlab_ctx *ctx)
 {
     if (delays(t, t->first, ctx)) return ctx->err.code;

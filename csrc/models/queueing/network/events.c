@@ -10,24 +10,26 @@
 #include <distlab/scheduler.h>
 
 #include "models/queueing/network/network.h"
+#include "engine/containers/heap.h"
+#include "engine/containers/pool.h"
 #include "engine/sim/think.h"
 
 enum { SEND, LEAVE, PAUSE, RESUME };
-#define NONE UINT32_MAX
+#define NONE DLAB_NO_ROW
 
 typedef struct job {
     double end;             /* on the clock of its station */
     int64_t due, sent;      /* ns */
-    uint32_t client, next;  /* next: waiting behind it, or free */
+    uint32_t client, next;  /* next: the job behind it in the queue, or the link of the free list */
     int32_t class, station; /* where it is */
     int64_t round;          /* how often it went through the rows already */
 } job;
 
 typedef struct station {
     double clock;
-    int64_t since;  /* when clock and areas were last brought up to date */
-    uint32_t *heap; /* jobs in service, the next to leave first */
-    uint32_t count, capacity, waiting, head, tail;
+    int64_t since;                  /* when clock and areas were last brought up to date */
+    DLAB_TYPED_ROWS(uint32_t) heap; /* jobs in service, the next to leave first */
+    uint32_t waiting, head, tail;
     dlab_handle leave;
     double busy, present; /* areas over the measured time, ns */
     int64_t visits;
@@ -38,66 +40,54 @@ typedef struct customer {
     int32_t class;
 } customer;
 
-typedef struct world {
+typedef struct simulation {
     const dlab_queueing_network_layout *net;
     const dlab_queueing_network_run *how;
-    dlab_queueing_network_seen *seen;
+    dlab_queueing_network_measured *seen;
     dlab_ctx *ctx;
     dlab_scheduler events;
     int64_t from, until;
     station *stations;
-    job *jobs;
-    uint32_t job_count, job_capacity, free;
+    DLAB_POOL(job) jobs;
     customer *clients;
     dlab_sampler *service, think[DLAB_QUEUEING_NETWORK_CLASSES_MAX], pause;
     dlab_rng service_rng, think_rng, route_rng, pause_rng;
     int64_t awaited; /* jobs in the network that fell due in time to be measured */
-    bool paused, crowded;
-} world;
+    bool paused, overloaded;
+} simulation;
 
-/* Grow an array of the run's memory to twice its size. */
-static void *grown(world *v, const void *old, uint32_t *capacity, size_t size)
-{
-    const uint32_t more = *capacity > 0 ? 2 * *capacity : 16;
-    void *new = dlab_alloc(v->ctx, more, size);
-    if (new != NULL &&*capacity > 0) memcpy(new, old, *capacity * size);
-    if (new != NULL) *capacity = more;
-    return new;
-}
-
-/* --- Stations ------------------------------------------------------------------------------------------- */
-
-static double speed(const world *v, const station *s, int k)
+static double speed(const simulation *v, const station *s, int k)
 {
     const int64_t servers = v->net->station[k].is.servers;
     if (v->paused) return 0;
-    return servers == 0 || s->count <= servers ? 1 : (double)servers / s->count;
+    return servers == 0 || (int64_t)s->heap.count <= servers ? 1 : (double)servers / (double)s->heap.count;
 }
 
 /* Bring the clock and what is measured up to the present. */
-static void update(world *v, int k)
+static void update(simulation *v, int k)
 {
     station *s = &v->stations[k];
     const int64_t now = v->events.now, servers = v->net->station[k].is.servers;
     const int64_t a = s->since > v->from ? s->since : v->from, b = now < v->until ? now : v->until;
     if (b > a) {
         const double span = (double)(b - a);
-        s->busy += span * (servers > 0 && s->count > servers ? (double)servers : (double)s->count);
-        s->present += span * ((double)s->count + (double)s->waiting);
+        s->busy += span * (servers > 0 && (int64_t)s->heap.count > servers ? (double)servers
+                                                                           : (double)s->heap.count);
+        s->present += span * ((double)s->heap.count + (double)s->waiting);
     }
     s->clock += speed(v, s, k) * (double)(now - s->since);
     s->since = now;
 }
 
-/* The event of the next departure follows every change. */
-static int plan(world *v, int k)
+/* Reschedule the next departure of station k. Call this after every change. */
+static int plan_departure(simulation *v, int k)
 {
     station *s = &v->stations[k];
     const double pace = speed(v, s, k);
     (void)dlab_cancel(&v->events, s->leave);
     s->leave = (dlab_handle){ 0 };
-    if (s->count == 0 || pace == 0) return DLAB_OK;
-    const double left = fmax(0, v->jobs[s->heap[0]].end - s->clock) / pace;
+    if (s->heap.count == 0 || pace == 0) return DLAB_OK;
+    const double left = fmax(0, v->jobs.rows[s->heap.rows[0]].end - s->clock) / pace;
     const int64_t end = v->events.now + (left < 4e18 ? dlab_to_ns(left) : DLAB_TIME_MAX);
     const int64_t time = end < DLAB_TIME_MAX ? end : DLAB_TIME_MAX;
     s->leave =
@@ -105,60 +95,44 @@ static int plan(world *v, int k)
     return v->ctx->err.code;
 }
 
-static bool before(const world *v, uint32_t a, uint32_t b)
+static bool before(const simulation *v, uint32_t a, uint32_t b)
 {
-    return v->jobs[a].end < v->jobs[b].end || (v->jobs[a].end == v->jobs[b].end && a < b);
+    return v->jobs.rows[a].end < v->jobs.rows[b].end || (v->jobs.rows[a].end == v->jobs.rows[b].end && a < b);
 }
 
-static int begin_service(world *v, int k, uint32_t i)
+#define LEAVES_BEFORE(v, x, y) before(v, *(x), *(y))
+DLAB_DEFINE_OWNED_HEAP(service_heap, uint32_t, const simulation *, LEAVES_BEFORE, DLAB_UNTRACKED);
+
+static int begin_service(simulation *v, int k, uint32_t i)
 {
     station *s = &v->stations[k];
-    job *j = &v->jobs[i];
-    if (s->count == s->capacity && (s->heap = grown(v, s->heap, &s->capacity, sizeof *s->heap)) == NULL)
-        return v->ctx->err.code;
-    if (s->count == 0) s->clock = 0; /* keeps small differences exact */
+    job *j = &v->jobs.rows[i];
+    if (dlab_rows_reserve(&s->heap, 1, v->ctx->arena.memory, &v->ctx->err)) return v->ctx->err.code;
+    if (s->heap.count == 0) s->clock = 0; /* keeps small differences exact */
     j->end = s->clock + (double)dlab_sample_ns(&v->service[j->class * v->net->stations + k], &v->service_rng);
-    uint32_t at = s->count++;
-    for (; at > 0 && before(v, i, s->heap[(at - 1) / 2]); at = (at - 1) / 2)
-        s->heap[at] = s->heap[(at - 1) / 2];
-    s->heap[at] = i;
+    service_heap_push(v, s->heap.rows, s->heap.count++, i);
     return DLAB_OK;
 }
 
-static uint32_t end_service(world *v, station *s)
-{
-    const uint32_t first = s->heap[0], last = s->heap[--s->count];
-    uint32_t at = 0;
-    for (uint32_t child = 1; child < s->count; child = 2 * at + 1) {
-        if (child + 1 < s->count && before(v, s->heap[child + 1], s->heap[child])) child++;
-        if (!before(v, s->heap[child], last)) break;
-        s->heap[at] = s->heap[child];
-        at = child;
-    }
-    s->heap[at] = last;
-    return first;
-}
-
-static int come(world *v, int k, uint32_t i)
+static int arrive(simulation *v, int k, uint32_t i)
 {
     station *s = &v->stations[k];
     const dlab_queueing_network_station *is = &v->net->station[k].is;
     update(v, k);
-    v->jobs[i].station = k;
-    if (is->discipline == DLAB_QUEUEING_NETWORK_FIFO && is->servers > 0 && s->count >= is->servers) {
-        v->jobs[i].next = NONE;
+    v->jobs.rows[i].station = k;
+    if (is->discipline == DLAB_QUEUEING_NETWORK_FIFO && is->servers > 0 &&
+        (int64_t)s->heap.count >= is->servers) {
+        v->jobs.rows[i].next = NONE;
         if (s->waiting++ == 0) s->head = i;
-        else v->jobs[s->tail].next = i;
+        else v->jobs.rows[s->tail].next = i;
         s->tail = i;
         return DLAB_OK;
     }
-    return begin_service(v, k, i) ? v->ctx->err.code : plan(v, k);
+    return begin_service(v, k, i) ? v->ctx->err.code : plan_departure(v, k);
 }
 
-/* --- Ways and clients ----------------------------------------------------------------------------------- */
-
 /* The station after this one; -1: the request is finished. */
-static int next_station(world *v, job *j)
+static int next_station(simulation *v, job *j)
 {
     const dlab_queueing_network_layout *net = v->net;
     const int outside = net->stations;
@@ -181,16 +155,16 @@ static int next_station(world *v, job *j)
     return -1;
 }
 
-static int later(world *v, int64_t time, uint32_t client)
+static int schedule_send(simulation *v, int64_t time, uint32_t client)
 {
     if (time > DLAB_TIME_MAX) time = DLAB_TIME_MAX;
     (void)dlab_schedule(&v->events, &(dlab_event){ .time = time, .kind = SEND, .node = client }, 2);
     return v->ctx->err.code;
 }
 
-static bool is_measured(const world *v, int64_t due) { return due >= v->from && due < v->until; }
+static bool is_measured(const simulation *v, int64_t due) { return due >= v->from && due < v->until; }
 
-static void measure(world *v, int32_t class, int64_t due, int64_t sent, bool omitted)
+static void measure(simulation *v, int32_t class, int64_t due, int64_t sent, bool omitted)
 {
     const int64_t now = v->events.now;
     const bool intended = v->how->measure == DLAB_QUEUEING_NETWORK_INTENDED;
@@ -204,88 +178,84 @@ static void measure(world *v, int32_t class, int64_t due, int64_t sent, bool omi
     v->seen->sum[class] += (double)(now - (intended ? due : sent)) * 1e-9;
 }
 
-/* A skipping client has a schedule: what falls due while it waits is never sent. */
-static int64_t pace_of(const world *v, int32_t class)
+/* The time between the requests of a skipping client. Those that are due while it waits are never sent. */
+static int64_t pace_of(const simulation *v, int32_t class)
 {
-    const dlab_queueing_network_crowd *c = &v->net->class[class].is;
+    const dlab_queueing_network_clients *c = &v->net->class[class].is;
     const int64_t pace = dlab_to_ns((double)c->clients / c->arrival_rate * 1e9);
     return pace > 0 ? pace : 1;
 }
 
-static int reply(world *v, uint32_t i)
+static int reply(simulation *v, uint32_t i)
 {
-    const job j = v->jobs[i];
+    const job j = v->jobs.rows[i];
     const int64_t now = v->events.now;
     measure(v, j.class, j.due, j.sent, false);
     v->awaited -= j.due < v->until;
     v->seen->replies[j.class] += is_measured(v, now);
-    v->jobs[i].next = v->free;
-    v->free = i;
+    dlab_pool_give(&v->jobs, next, i);
     if (v->net->load == DLAB_QUEUEING_NETWORK_OPEN) return DLAB_OK;
     customer *c = &v->clients[j.client];
     if (v->net->load == DLAB_QUEUEING_NETWORK_CLOSED) {
         c->due = now;
-        return later(v, now + dlab_sample_ns(&v->think[j.class], &v->think_rng), j.client);
+        return schedule_send(v, now + dlab_sample_ns(&v->think[j.class], &v->think_rng), j.client);
     }
     const int64_t pace = pace_of(v, j.class);
     for (; c->due < now; c->due += pace) {
         measure(v, j.class, c->due, now, true);
         if (dlab_step(v->ctx, 1)) return v->ctx->err.code;
     }
-    return later(v, c->due, j.client);
+    return schedule_send(v, c->due, j.client);
 }
 
-static int go_on(world *v, uint32_t i)
+static int route_job(simulation *v, uint32_t i)
 {
-    const int to = next_station(v, &v->jobs[i]);
-    return to < 0 ? reply(v, i) : come(v, to, i);
+    const int to = next_station(v, &v->jobs.rows[i]);
+    return to < 0 ? reply(v, i) : arrive(v, to, i);
 }
 
-static int send(world *v, uint32_t index)
+static int send(simulation *v, uint32_t index)
 {
     customer *c = &v->clients[index];
     const int64_t now = v->events.now;
-    uint32_t i = v->free;
     if (v->net->load == DLAB_QUEUEING_NETWORK_OPEN) {
         const double gap = dlab_rng_exponential(&v->think_rng) / v->net->class[c->class].is.arrival_rate;
-        if (v->crowded && now >= v->until) return DLAB_OK; /* the rest would never be done */
-        if (later(v, now + dlab_to_ns(gap * 1e9), index)) return v->ctx->err.code;
+        /* overloaded: stop arrivals so that the run ends */
+        if (v->overloaded && now >= v->until) return DLAB_OK;
+        if (schedule_send(v, now + dlab_to_ns(gap * 1e9), index)) return v->ctx->err.code;
     }
-    if (i != NONE) v->free = v->jobs[i].next;
-    else if (v->job_count == v->job_capacity &&
-             (v->jobs = grown(v, v->jobs, &v->job_capacity, sizeof *v->jobs)) == NULL)
-        return v->ctx->err.code;
-    else i = v->job_count++;
+    const uint32_t i = dlab_pool_take(&v->jobs, next, v->ctx->arena.memory, &v->ctx->err);
+    if (i == NONE) return v->ctx->err.code;
     const int64_t due = v->how->thinks_too && v->net->load == DLAB_QUEUEING_NETWORK_CLOSED ? c->due : now;
-    v->jobs[i] = (job){ .due = due, .sent = due, .client = index, .class = c->class, .station = -1 };
+    v->jobs.rows[i] = (job){ .due = due, .sent = due, .client = index, .class = c->class, .station = -1 };
     v->awaited += due < v->until;
     if (v->net->load == DLAB_QUEUEING_NETWORK_SKIPPING) c->due += pace_of(v, c->class);
-    return go_on(v, i);
+    return route_job(v, i);
 }
 
-static int leave(world *v, int k)
+static int leave(simulation *v, int k)
 {
     station *s = &v->stations[k];
     update(v, k);
     s->leave = (dlab_handle){ 0 };
-    s->clock = v->jobs[s->heap[0]].end; /* without the rounding of the event's time */
-    const uint32_t i = end_service(v, s);
+    s->clock = v->jobs.rows[s->heap.rows[0]].end; /* without the rounding of the event's time */
+    const uint32_t i = service_heap_pop(v, s->heap.rows, s->heap.count--);
     s->visits += is_measured(v, v->events.now);
     if (s->waiting > 0) {
         const uint32_t next = s->head;
-        s->head = v->jobs[next].next;
+        s->head = v->jobs.rows[next].next;
         s->waiting--;
         if (begin_service(v, k, next)) return v->ctx->err.code;
     }
-    return plan(v, k) ? v->ctx->err.code : go_on(v, i);
+    return plan_departure(v, k) ? v->ctx->err.code : route_job(v, i);
 }
 
-static int pause(world *v, bool begins)
+static int pause(simulation *v, bool begins)
 {
     for (int k = 0; k < v->net->stations; k++) update(v, k);
     v->paused = begins;
     for (int k = 0; k < v->net->stations; k++)
-        if (plan(v, k)) return v->ctx->err.code;
+        if (plan_departure(v, k)) return v->ctx->err.code;
     if (!begins && isinf(v->how->pause_interval)) return DLAB_OK;
     const double wait = begins ? (double)dlab_sample_ns(&v->pause, &v->pause_rng)
                                : v->how->pause_interval * 1e9 * dlab_rng_exponential(&v->pause_rng);
@@ -294,9 +264,7 @@ static int pause(world *v, bool begins)
     return v->ctx->err.code;
 }
 
-/* --- The run -------------------------------------------------------------------------------------------- */
-
-static int open_samplers(world *v)
+static int open_samplers(simulation *v)
 {
     dlab_ctx *ctx = v->ctx;
     const int cells = v->net->stations * v->net->classes;
@@ -320,8 +288,9 @@ static int open_samplers(world *v)
     return dlab_sampler_init(&v->pause, &v->how->pause, ctx->pool, 0, &ctx->arena, &ctx->err);
 }
 
-/* Everybody's first request; an open class is one source. Paced clients take turns. */
-static int open_clients(world *v)
+/* Schedule the first request of every client. An open class is one source; skipping clients start evenly
+ * spaced. */
+static int open_clients(simulation *v)
 {
     const dlab_queueing_network_layout *net = v->net;
     const bool open = net->load == DLAB_QUEUEING_NETWORK_OPEN;
@@ -329,7 +298,7 @@ static int open_clients(world *v)
     v->clients = dlab_alloc(v->ctx, (size_t)(open ? net->classes : net->clients), sizeof *v->clients);
     if (v->clients == NULL) return v->ctx->err.code;
     for (int32_t r = 0; r < net->classes; r++) {
-        const dlab_queueing_network_crowd *c = &net->class[r].is;
+        const dlab_queueing_network_clients *c = &net->class[r].is;
         for (int64_t n = 0; n < (open ? 1 : c->clients); n++, i++) {
             const int64_t first =
                 net->load == DLAB_QUEUEING_NETWORK_CLOSED
@@ -338,13 +307,13 @@ static int open_clients(world *v)
                        : dlab_to_ns((double)n * 1e9 / c->arrival_rate);
             v->clients[i] =
                 (customer){ .due = net->load == DLAB_QUEUEING_NETWORK_CLOSED ? 0 : first, .class = r };
-            if (later(v, first, i) || dlab_step(v->ctx, 1)) return v->ctx->err.code;
+            if (schedule_send(v, first, i) || dlab_step(v->ctx, 1)) return v->ctx->err.code;
         }
     }
     return DLAB_OK;
 }
 
-static int one_event(world *v)
+static int one_event(simulation *v)
 {
     dlab_event e;
     if (!dlab_next(&v->events, INT64_MAX, &e)) return DLAB_CHECK(&v->ctx->err, v->ctx->err.code != DLAB_OK);
@@ -356,14 +325,18 @@ static int one_event(world *v)
 }
 
 int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,
-                                   const dlab_queueing_network_run *how, dlab_queueing_network_seen *seen,
+                                   const dlab_queueing_network_run *how, dlab_queueing_network_measured *seen,
                                    dlab_ctx *ctx)
 {
-    world *v = dlab_alloc(ctx, 1, sizeof *v);
+    simulation *v = dlab_alloc(ctx, 1, sizeof *v);
     if (v == NULL || dlab_scheduler_open(&v->events, ctx->arena.memory, &ctx->err)) return ctx->err.code;
-    v->net = net, v->how = how, v->seen = seen, v->ctx = ctx, v->free = NONE;
-    v->from = dlab_ns(how->warmup), v->until = dlab_ns(how->duration);
-    v->crowded = dlab_queueing_network_is_overloaded(
+    v->net = net;
+    v->how = how;
+    v->seen = seen;
+    v->ctx = ctx;
+    v->from = dlab_ns(how->warmup);
+    v->until = dlab_ns(how->duration);
+    v->overloaded = dlab_queueing_network_is_overloaded(
         net, dlab_queueing_network_running(&how->pause, how->pause_interval, ctx->pool));
     if (open_samplers(v) == DLAB_OK && open_clients(v) == DLAB_OK)
         while (ctx->err.code == DLAB_OK && (dlab_peek(&v->events) < v->until || v->awaited > 0))
@@ -378,5 +351,8 @@ int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,
     }
     ctx->fingerprint = v->events.fingerprint;
     dlab_scheduler_close(&v->events);
+    for (int k = 0; k < net->stations && v->stations != NULL; k++)
+        dlab_rows_free(&v->stations[k].heap, ctx->arena.memory);
+    dlab_rows_free(&v->jobs, ctx->arena.memory);
     return ctx->err.code;
 }

@@ -1,6 +1,5 @@
 /* The steady state of a network, exactly: Jackson's theorem for open networks and mean value analysis for
- * closed ones. convolution.c computes closed networks in another way, which also knows several
- * servers. */
+ * closed ones. convolution.c computes closed networks in another way, which also handles several servers. */
 #include <math.h>
 
 #include <distlab/closed_forms.h>
@@ -41,8 +40,6 @@ void dlab_queueing_network_jackson(const dlab_queueing_network_layout *net, dlab
         }
     }
 }
-
-/* --- Closed networks ------------------------------------------------------------------------------------ */
 
 static int64_t jobs_of(const dlab_queueing_network_layout *net, int r, int extra)
 {

@@ -18,14 +18,14 @@ static const dlab_field station_fields[] = {
     DLAB_END,
 };
 
-static const dlab_field crowd_fields[] = {
-    DLAB_FIELD(dlab_queueing_network_crowd, clients, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 500,
-               .log_scale = true, .doc = "Number of clients (closed, skipping)."),
-    DLAB_FIELD(dlab_queueing_network_crowd, think_time, .unit = "s", .display = "ms",
+static const dlab_field client_fields[] = {
+    DLAB_FIELD(dlab_queueing_network_clients, clients, .dflt = 10, .min = 1, .max = 1e6, .low = 1,
+               .high = 500, .log_scale = true, .doc = "Number of clients (closed, skipping)."),
+    DLAB_FIELD(dlab_queueing_network_clients, think_time, .unit = "s", .display = "ms",
                .text = "exponential(1s)", .min = 0, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
                .doc = "Time between a reply and the next request of the same client (closed)."),
-    DLAB_FIELD(dlab_queueing_network_crowd, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6, .max = 1e7,
-               .low = 5, .high = 99,
+    DLAB_FIELD(dlab_queueing_network_clients, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6,
+               .max = 1e7, .low = 5, .high = 99,
                .doc = "Requests due per second, from all clients together (open, skipping)."),
     DLAB_END,
 };
@@ -63,7 +63,7 @@ const dlab_table dlab_queueing_network_routes = {
 
 static const dlab_field class_columns[] = {
     DLAB_FIELD(dlab_queueing_network_class_row, name, .doc = "Name of the class."),
-    DLAB_GROUP(dlab_queueing_network_class_row, is, crowd_fields, .blank = true),
+    DLAB_GROUP(dlab_queueing_network_class_row, is, client_fields, .blank = true),
     DLAB_END,
 };
 const dlab_table dlab_queueing_network_classes = {
@@ -99,7 +99,7 @@ const dlab_field dlab_queueing_network_fields[] = {
         .doc = "How requests are sent. closed: each client waits for a reply, thinks and sends its next "
                "request; open: independent of replies; skipping: each client sends on a schedule, but skips "
                "what is due while it waits for a reply, as many load generators do."),
-    DLAB_GROUP(dlab_queueing_network_settings, crowd, crowd_fields),
+    DLAB_GROUP(dlab_queueing_network_settings, population, client_fields),
     DLAB_FIELD(dlab_queueing_network_settings, classes, .table = &dlab_queueing_network_classes,
                .doc = "Classes of requests. None: all requests are alike."),
     DLAB_FIELD(dlab_queueing_network_settings, stations, .table = &dlab_queueing_network_stations,

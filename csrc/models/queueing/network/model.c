@@ -1,12 +1,12 @@
-/* Requests visit several stations, each with a queue of its own: a web server, an application and a
- * database, for example. How many requests a second does the whole carry, how long does one take, and which
- * station is the bottleneck?
+/* Requests visit several stations, each with a queue of its own: a web server, an application and a database,
+ * for example. How many requests per second can the system serve, how long does one take, and which station
+ * is the bottleneck?
  *
  * The steady state of networks with a product form is computed exactly, and the same network can be
- * simulated. The simulation also knows what has no formula: percentiles, pauses, and clients that send on a
- * schedule. These show coordinated omission: a load generator that waits for a reply does not send what
- * falls due meanwhile, so the slowest times are the ones it does not measure (Tene, How NOT to Measure
- * Latency, 2013).
+ * simulated. The simulation also covers what has no formula: percentiles, pauses, and clients that send on a
+ * schedule. These show coordinated omission: a load generator that waits for a reply does not send what falls
+ * due meanwhile, so the slowest times are the ones it does not measure (Tene, How NOT to Measure Latency,
+ * 2013).
  *
  * The network is in network.h. */
 #include <math.h>
@@ -158,7 +158,7 @@ typedef struct answer {
     double *throughput, *response;   /* by class */
 } answer;
 
-static int tell(const dlab_queueing_network_layout *net, const answer *a, metrics *m, dlab_ctx *ctx)
+static int report(const dlab_queueing_network_layout *net, const answer *a, metrics *m, dlab_ctx *ctx)
 {
     const dlab_queueing_network_bounds bounds = dlab_queueing_network_bound(net);
     double replies = 0;
@@ -207,30 +207,30 @@ static int open_answer(const dlab_queueing_network_layout *net, answer *a, dlab_
 }
 
 /* Mean response time of all classes together. */
-static double mean_response(const dlab_queueing_network_layout *net, const dlab_queueing_network_means *is)
+static double mean_response(const dlab_queueing_network_layout *net, const dlab_queueing_network_means *means)
 {
     double sum = 0, replies = 0;
     for (int r = 0; r < net->classes; r++) {
-        replies += is->throughput[r];
-        sum += is->throughput[r] * is->response[r];
+        replies += means->throughput[r];
+        sum += means->throughput[r] * means->response[r];
     }
     return sum / replies;
 }
 
 static int solve(const dlab_queueing_network_layout *net, int extra, bool second,
-                 dlab_queueing_network_means *is, dlab_ctx *ctx)
+                 dlab_queueing_network_means *means, dlab_ctx *ctx)
 {
     if (net->load == DLAB_QUEUEING_NETWORK_OPEN) {
-        dlab_queueing_network_jackson(net, is);
+        dlab_queueing_network_jackson(net, means);
         return DLAB_OK;
     }
     return dlab_queueing_network_fits_mva(net) && !second
-               ? dlab_queueing_network_mva(net, extra, is, ctx)
-               : dlab_queueing_network_convolution(net, extra, is, ctx);
+               ? dlab_queueing_network_mva(net, extra, means, ctx)
+               : dlab_queueing_network_convolution(net, extra, means, ctx);
 }
 
 /* The planted bug: a request of a class sees one job of its class too many. */
-static int mistake_own_job(const dlab_queueing_network_layout *net, dlab_queueing_network_means *is,
+static int mistake_own_job(const dlab_queueing_network_layout *net, dlab_queueing_network_means *means,
                            dlab_ctx *ctx)
 {
     dlab_queueing_network_means more;
@@ -238,8 +238,8 @@ static int mistake_own_job(const dlab_queueing_network_layout *net, dlab_queuein
         return ctx->err.code;
     for (int r = 0; r < net->classes; r++) {
         if (solve(net, r, false, &more, ctx)) return ctx->err.code;
-        is->response[r] = more.response[r];
-        is->throughput[r] = (double)net->class[r].is.clients / (net->think[r] + more.response[r]);
+        means->response[r] = more.response[r];
+        means->throughput[r] = (double)net->class[r].is.clients / (net->think[r] + more.response[r]);
     }
     return DLAB_OK;
 }
@@ -247,29 +247,29 @@ static int mistake_own_job(const dlab_queueing_network_layout *net, dlab_queuein
 static int run_exactly(const params *p, const dlab_queueing_network_layout *net, answer *a, metrics *m,
                        dlab_ctx *ctx)
 {
-    dlab_queueing_network_means is;
+    dlab_queueing_network_means means;
     if (dlab_queueing_network_check_product_form(net, &ctx->err) ||
-        dlab_queueing_network_means_open(net, &is, ctx) || solve(net, -1, false, &is, ctx))
+        dlab_queueing_network_means_open(net, &means, ctx) || solve(net, -1, false, &means, ctx))
         return ctx->err.code;
-    if (p->bug == BUG_ARRIVAL_SEES_OWN_JOB && mistake_own_job(net, &is, ctx)) return ctx->err.code;
+    if (p->bug == BUG_ARRIVAL_SEES_OWN_JOB && mistake_own_job(net, &means, ctx)) return ctx->err.code;
     for (int r = 0; r < net->classes; r++) {
         if (p->bug == BUG_THINK_TIME_IN_RESPONSE && net->load == DLAB_QUEUEING_NETWORK_CLOSED)
-            is.response[r] += net->think[r];
-        a->throughput[r] = is.throughput[r];
-        a->response[r] = is.response[r];
-        m->throughput.num += is.throughput[r];
+            means.response[r] += net->think[r];
+        a->throughput[r] = means.throughput[r];
+        a->response[r] = means.response[r];
+        m->throughput.num += means.throughput[r];
         for (int k = 0; k < net->stations; k++) {
             const int at = r * net->stations + k;
-            a->busy[k] += is.throughput[r] * net->demand[at];
-            a->visits[k] += is.throughput[r] * net->visits[at];
-            a->present[k] += is.in_station[at];
+            a->busy[k] += means.throughput[r] * net->demand[at];
+            a->visits[k] += means.throughput[r] * net->visits[at];
+            a->present[k] += means.in_station[at];
         }
     }
     /* An overloaded station passes on what it can. */
     if (dlab_queueing_network_is_overloaded(net, 1))
         m->throughput.num = dlab_queueing_network_bound(net).throughput;
     m->throughput.den = 1;
-    m->response = (dlab_ratio){ mean_response(net, &is), 1 };
+    m->response = (dlab_ratio){ mean_response(net, &means), 1 };
     return DLAB_OK;
 }
 
@@ -284,14 +284,15 @@ static int run_events(const params *p, const dlab_queueing_network_layout *net, 
                                             .pause_start = p->pause_start,
                                             .pause_interval = p->pause_interval,
                                             .thinks_too = p->bug == BUG_THINK_TIME_IN_RESPONSE };
-    dlab_queueing_network_seen seen = { .latency = &m->latency,
-                                        .true_latency = &m->true_latency,
-                                        .busy = a->busy,
-                                        .present = a->present,
-                                        .visits = a->visits,
-                                        .replies = a->throughput,
-                                        .sum = a->response,
-                                        .sent = dlab_alloc(ctx, (size_t)net->classes, sizeof *seen.sent) };
+    dlab_queueing_network_measured seen = { .latency = &m->latency,
+                                            .true_latency = &m->true_latency,
+                                            .busy = a->busy,
+                                            .present = a->present,
+                                            .visits = a->visits,
+                                            .replies = a->throughput,
+                                            .sum = a->response,
+                                            .sent =
+                                                dlab_alloc(ctx, (size_t)net->classes, sizeof *seen.sent) };
     if (seen.sent == NULL || dlab_queueing_network_simulate(net, &how, &seen, ctx)) return ctx->err.code;
     m->throughput.den = span;
     for (int r = 0; r < net->classes; r++) {
@@ -314,7 +315,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (dlab_queueing_network_read(&p->net, &net, ctx) || open_answer(&net, &a, ctx)) return ctx->err.code;
     if (p->method == METHOD_EXACT ? run_exactly(p, &net, &a, m, ctx) : run_events(p, &net, &a, m, ctx))
         return ctx->err.code;
-    return tell(&net, &a, m, ctx);
+    return report(&net, &a, m, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -331,12 +332,12 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return DLAB_OK;
 }
 
-/* If the clients give a station more work than it can do, the time in which its queue settles; otherwise 0.
- * It fills within about a think time. Unless service is exponential, each client must have had a turn. */
+/* If the clients overload a station, the time in which its queue settles; otherwise 0. The queue fills within
+ * about a think time. Unless service is exponential, each client must also have been served once. */
 static double settling_time(const dlab_queueing_network_layout *net)
 {
-    double load[DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 }, turn[DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 },
-           think = 0, time = 0;
+    double load[DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 },
+           round_time[DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 }, think = 0, time = 0;
     for (int r = 0; r < net->classes; r++) {
         const double *demand = net->demand + r * net->stations, clients = (double)net->class[r].is.clients;
         double cycle = net->think[r];
@@ -344,13 +345,13 @@ static double settling_time(const dlab_queueing_network_layout *net)
         for (int k = 0; k < net->stations; k++) {
             load[k] += clients * demand[k] / cycle;
             if (net->service[r * net->stations + k]->kind != DLAB_DIST_EXPONENTIAL)
-                turn[k] += clients * demand[k];
+                round_time[k] += clients * demand[k];
         }
         think = fmax(think, net->think[r]);
     }
     for (int k = 0; k < net->stations; k++) {
         const double servers = (double)net->station[k].is.servers;
-        if (servers > 0 && load[k] > servers) time = fmax(time, fmax(think, turn[k] / servers));
+        if (servers > 0 && load[k] > servers) time = fmax(time, fmax(think, round_time[k] / servers));
     }
     return time;
 }
@@ -402,8 +403,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     if (p->method == METHOD_SIMULATION && p->net.load != DLAB_QUEUEING_NETWORK_SKIPPING &&
         warn_of_filling(p, pool, text, size))
         return true;
-    /* Of a single station; the exact means of larger networks say it by an infinite response time. */
-    const double load = p->net.crowd.arrival_rate * dlab_distribution_mean(&p->net.station.service, pool) /
+    /* Only for a single station. Larger networks show overload as an infinite exact response time. */
+    const double load = p->net.population.arrival_rate *
+                        dlab_distribution_mean(&p->net.station.service, pool) /
                         dlab_queueing_network_running(&p->pause, p->pause_interval, pool);
     const int64_t servers = p->net.station.servers;
     const bool single = p->net.stations.count + p->net.classes.count + p->net.demands.count == 0;
@@ -420,15 +422,15 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static const char *const theory_columns[] = { "throughput", "response", "utilisation", "in_system_mean",
                                               NULL };
 
-/* Of a simulation, the steady state; of mean value analysis, the same by convolution. */
+/* A simulation is compared with the exact steady state, and mean value analysis with convolution. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     dlab_queueing_network_layout net;
-    dlab_queueing_network_means is;
+    dlab_queueing_network_means means;
     dlab_error none = { .code = DLAB_OK };
     for (int i = 0; i < 4; i++) values[i] = NAN;
-    if (dlab_queueing_network_read(&p->net, &net, ctx) || dlab_queueing_network_means_open(&net, &is, ctx))
+    if (dlab_queueing_network_read(&p->net, &net, ctx) || dlab_queueing_network_means_open(&net, &means, ctx))
         return ctx->err.code;
     const bool simulated = p->method == METHOD_SIMULATION;
     if (!dlab_assume(ctx, p->pause.kind < 0 && net.load != DLAB_QUEUEING_NETWORK_SKIPPING, NULL,
@@ -445,16 +447,16 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
             "with method = exact a closed network of single servers, for which a second method is known"))
         return DLAB_OK;
     dlab_explain_nan(ctx, "utilisation", "a station with a limited number of servers");
-    if (solve(&net, -1, true, &is, ctx)) return ctx->err.code;
+    if (solve(&net, -1, true, &means, ctx)) return ctx->err.code;
     const int k = dlab_queueing_network_bound(&net).bottleneck;
     double busy = 0;
     values[0] = values[3] = 0;
     for (int r = 0; r < net.classes; r++) {
-        values[0] += is.throughput[r];
-        if (k >= 0) busy += is.throughput[r] * net.demand[r * net.stations + k];
-        for (int i = 0; i < net.stations; i++) values[3] += is.in_station[r * net.stations + i];
+        values[0] += means.throughput[r];
+        if (k >= 0) busy += means.throughput[r] * net.demand[r * net.stations + k];
+        for (int i = 0; i < net.stations; i++) values[3] += means.in_station[r * net.stations + i];
     }
-    values[1] = mean_response(&net, &is);
+    values[1] = mean_response(&net, &means);
     values[2] = k >= 0 ? fmin(1, busy / (double)net.station[k].is.servers) : NAN;
     return DLAB_OK;
 }
@@ -462,7 +464,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_queueing_network_crowd *c = &p->net.crowd;
+    const dlab_queueing_network_clients *c = &p->net.population;
     const double stations = p->net.stations.count > 0 ? p->net.stations.count : 1;
     if (p->net.classes.count > 0) return 0;
     if (p->method == METHOD_EXACT) return floor((double)c->clients * stations / 300);

@@ -1,5 +1,5 @@
-/* A network of stations as a core: requests of one or several classes visit stations, each with a queue of
- * its own. fields.c describes what goes in and what comes out, read.c makes a network of it.
+/* A network of stations: requests of one or several classes visit stations, each with a queue of its own.
+ * fields.c describes what goes in and what comes out, read.c makes a network of it.
  *
  * Its steady state is computed exactly (exact.c, convolution.c), and the same network is
  * simulated (events.c).
@@ -28,23 +28,23 @@ enum { DLAB_QUEUEING_NETWORK_DISCIPLINES(DLAB_CODE) };
     X(DLAB_QUEUEING_NETWORK_INTENDED, "intended_start") X(DLAB_QUEUEING_NETWORK_SENT, "send")
 enum { DLAB_QUEUEING_NETWORK_MEASURES(DLAB_CODE) };
 
-/* A station, whoever comes: parameters of a model, and columns of its table. */
+/* The settings of a station that hold for all classes: parameters of the model, and columns of `stations`. */
 typedef struct dlab_queueing_network_station {
     dlab_distribution service;
     int64_t servers; /* 0: as many as there are jobs */
     int32_t discipline;
 } dlab_queueing_network_station;
 
-/* Those who send requests: parameters of a model, and columns of its table of classes. */
-typedef struct dlab_queueing_network_crowd {
+/* The clients of one class: parameters of the model, and columns of `classes`. */
+typedef struct dlab_queueing_network_clients {
     int64_t clients;
     dlab_distribution think_time;
     double arrival_rate;
-} dlab_queueing_network_crowd;
+} dlab_queueing_network_clients;
 
 typedef struct dlab_queueing_network_settings {
     int32_t load;
-    dlab_queueing_network_crowd crowd;
+    dlab_queueing_network_clients population;
     dlab_ref stations, routes, classes, demands;
     dlab_queueing_network_station station;
 } dlab_queueing_network_settings;
@@ -60,7 +60,7 @@ typedef struct dlab_queueing_network_route_row {
 } dlab_queueing_network_route_row;
 typedef struct dlab_queueing_network_class_row {
     dlab_name name;
-    dlab_queueing_network_crowd is;
+    dlab_queueing_network_clients is;
 } dlab_queueing_network_class_row;
 typedef struct dlab_queueing_network_demand_row {
     dlab_list job_class, station;
@@ -92,8 +92,8 @@ int dlab_queueing_network_read(const dlab_queueing_network_settings *params,
 /* Does the network have a product form? If not, the error says where and what to do. */
 int dlab_queueing_network_check_product_form(const dlab_queueing_network_layout *net, dlab_error *err);
 
-/* Clients whose times are all constant can fall into step and then meet at stations for ever, so that a
- * closed network has no steady state of its own. */
+/* Whether a closed network has several clients whose times are all constant. They keep the phases with which
+ * they started, so there is no unique steady state. */
 bool dlab_queueing_network_falls_into_step(const dlab_queueing_network_layout *net, const dlab_pool *pool);
 
 /* Does an open network get more work than its stations can do, if they run for this share of the time? */
@@ -115,18 +115,21 @@ int dlab_queueing_network_means_open(const dlab_queueing_network_layout *net,
 /* Open: each station is M/M/c (Jackson, Management Science 10(1), 1963). */
 void dlab_queueing_network_jackson(const dlab_queueing_network_layout *net, dlab_queueing_network_means *out);
 
-/* Can nobody ever wait at station k of a closed network? */
+/* Whether station k of a closed network has so many servers that no job ever waits. */
 static inline bool dlab_queueing_network_only_delays(const dlab_queueing_network_layout *net, int k)
 {
     return net->station[k].is.servers == 0 || net->station[k].is.servers > net->clients;
 }
 
-/* Closed: exact mean value analysis (Reiser and Lavenberg, J. ACM 27(2), 1980), for stations with one
- * server or a server for every job; and convolution (Buzen, Comm. ACM 16(9), 1973), for any. `extra` is one
- * more job of this class; -1: none. */
+/* Whether every station of a closed network has one server, or one for every job. */
 bool dlab_queueing_network_fits_mva(const dlab_queueing_network_layout *net);
+
+/* Solve such a network by exact mean value analysis (Reiser and Lavenberg, J. ACM 27(2), 1980). Class `extra`
+ * has one more job; -1 for none. */
 int dlab_queueing_network_mva(const dlab_queueing_network_layout *net, int extra,
                               dlab_queueing_network_means *out, dlab_ctx *ctx);
+
+/* The same for any closed network, by convolution (Buzen, Comm. ACM 16(9), 1973). */
 int dlab_queueing_network_convolution(const dlab_queueing_network_layout *net, int extra,
                                       dlab_queueing_network_means *out, dlab_ctx *ctx);
 
@@ -148,17 +151,17 @@ typedef struct dlab_queueing_network_run {
     bool thinks_too; /* planted bug: latency begins when the client begins to think */
 } dlab_queueing_network_run;
 
-typedef struct dlab_queueing_network_seen {
+typedef struct dlab_queueing_network_measured {
     dlab_histogram *latency, *true_latency;
     double *busy, *present; /* by station: mean numbers of busy servers and of jobs */
     double *visits;         /* by station: completed visits per second */
     double *sent, *sum;     /* by class: measured requests and their total latency, s */
     double *replies;        /* by class: in the measured time */
     int64_t due, omitted;   /* requests that fell due; those of them that were never sent */
-} dlab_queueing_network_seen;
+} dlab_queueing_network_measured;
 
 int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,
-                                   const dlab_queueing_network_run *how, dlab_queueing_network_seen *seen,
+                                   const dlab_queueing_network_run *how, dlab_queueing_network_measured *seen,
                                    dlab_ctx *ctx);
 
 #endif

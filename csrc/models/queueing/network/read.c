@@ -1,11 +1,11 @@
-/* From parameters to a network: rows of the tables, what each class needs where, and the ways between
+/* From parameters to a network: rows of the tables, what each class needs where, and the routes between
  * stations. */
 #include <math.h>
 #include <string.h>
 
 #include "models/queueing/network/network.h"
 
-/* One station, from a list in a cell. */
+/* The one row that a list in a cell names; -1 with the error set. */
 static int one_of(const dlab_ctx *ctx, dlab_list cell, const char *what, dlab_error *err)
 {
     const uint32_t *rows = dlab_list_rows(ctx->pool, cell);
@@ -14,7 +14,7 @@ static int one_of(const dlab_ctx *ctx, dlab_list cell, const char *what, dlab_er
     return -1;
 }
 
-/* Probabilities of the ways; the last row and column are the world outside. */
+/* Read the routing matrix. Its last row and column stand for the outside of the network. */
 static int read_routes(const dlab_queueing_network_settings *p, dlab_queueing_network_layout *net,
                        dlab_ctx *ctx)
 {
@@ -48,9 +48,9 @@ static int read_routes(const dlab_queueing_network_settings *p, dlab_queueing_ne
     return DLAB_OK;
 }
 
-/* Mean visits of a request from the traffic equations v = entry + v P. Stations are eliminated one after
- * the other without a subtraction but for 1 - P[k][k], which is the sum of the other ways from k
- * (Grassmann, Taksar and Heyman, Operations Research 33(5), 1985). */
+/* Mean visits of a request from the traffic equations v = entry + v P. Stations are eliminated one after the
+ * other without subtraction: 1 - P[k][k] is computed as the sum of the other routes from k (Grassmann, Taksar
+ * and Heyman, Operations Research 33(5), 1985). */
 static int solve_traffic(const dlab_queueing_network_layout *net, double *visits, dlab_ctx *ctx)
 {
     const int n = net->stations, width = n + 1;
@@ -66,7 +66,7 @@ static int solve_traffic(const dlab_queueing_network_layout *net, double *visits
             if (comes > 0)
                 return dlab_fail(&ctx->err, DLAB_EINVAL, "routes: requests at station %d are never finished",
                                  k);
-            leaves = 1; /* nobody comes here */
+            leaves = 1; /* no request reaches this station */
         }
         for (int from = 0; from <= n; from++) {
             if (from >= k && from < n) continue;
@@ -122,7 +122,7 @@ static int read_rows(const dlab_queueing_network_settings *p, dlab_queueing_netw
         net->class = dlab_table_rows(ctx, &dlab_queueing_network_classes, p->classes, &classes);
     } else {
         dlab_queueing_network_class_row *one = dlab_alloc(ctx, 1, sizeof *one);
-        if (one != NULL) *one = (dlab_queueing_network_class_row){ .is = p->crowd };
+        if (one != NULL) *one = (dlab_queueing_network_class_row){ .is = p->population };
         net->class = one;
     }
     net->stations = (int)stations;
@@ -238,7 +238,10 @@ dlab_queueing_network_bounds dlab_queueing_network_bound(const dlab_queueing_net
                                                                            : net->class[r].is.arrival_rate;
             load += share * net->demand[r * net->stations + k];
         }
-        if (servers > 0 && load / servers > most) most = load / servers, b.bottleneck = k;
+        if (servers > 0 && load / servers > most) {
+            most = load / servers;
+            b.bottleneck = k;
+        }
     }
     if (net->classes > 1) return (dlab_queueing_network_bounds){ b.bottleneck, NAN, NAN, NAN };
     for (int k = 0; k < net->stations; k++) all += net->demand[k];

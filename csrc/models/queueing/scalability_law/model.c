@@ -18,6 +18,8 @@
 #include <distlab/scalability.h>
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/bisect.h"
+
 enum { NODES_MAX = 10000, SEARCH_MAX = 1000000000 };
 
 #define BUGS(X)                                                                                         \
@@ -155,14 +157,8 @@ static bool more_helps(const params *p, double n)
 /* The number of machines after which one more does not help; INFINITY beyond SEARCH_MAX. */
 static double peak_of(const params *p)
 {
-    int64_t helps = 0, enough = SEARCH_MAX;
     if (more_helps(p, SEARCH_MAX)) return INFINITY;
-    while (enough - helps > 1) {
-        const int64_t n = helps + (enough - helps) / 2;
-        if (more_helps(p, (double)n)) helps = n;
-        else enough = n;
-    }
-    return (double)enough;
+    return (double)DLAB_FIRST_WHERE(int64_t, n, 1, SEARCH_MAX, !more_helps(p, (double)n));
 }
 
 /* The same for real numbers: the speed-up has the derivative 0 at n^2 = (1 - contention) / coherency. */
@@ -180,7 +176,9 @@ static double limit_of(const params *p, double peak)
     return share > 0 ? 1 / share : INFINITY;
 }
 
-/* The fewest machines with at least this speed-up, up to the peak; NAN: no number has it. */
+/* The fewest machines with at least this speed-up, up to the peak; NaN if there are none. Where the speed-up
+ * is nearly flat, rounding makes the result depend on the midpoints, which differ from those of
+ * DLAB_FIRST_WHERE. */
 static double nodes_for(const params *p, double speedup, double peak)
 {
     int64_t few = 0, enough = isfinite(peak) ? (int64_t)peak : SEARCH_MAX;
@@ -244,8 +242,8 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static const char *const theory_columns[] = { "speedup", "throughput", "peak_nodes", NULL };
 
-/* The second witness counts time: a unit of work takes its serial part, a share of its parallel part, and one
- * exchange with each other machine. The peak is where the derivative of that time is 0. */
+/* The second witness adds up times: a unit of work takes its serial part, a share of its parallel part, and
+ * one exchange with each other machine. The peak is where the derivative of that time is 0. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;

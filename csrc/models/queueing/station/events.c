@@ -3,17 +3,18 @@
  * before jobs arrive; so for first come first served under open load both give the same numbers to the
  * last bit.
  *
- * A job costs about as much as in a bare heap loop, most of it the processor's wrong guesses of whether an
- * arrival or a departure is next. Patience adds half of that again: a third event, which is sorted into the
- * scheduler and mostly cancelled. So does processor sharing, where the next departure is known only after a
- * division, at every event. */
+ * A job costs about as much as in a bare heap loop, most of it mispredicted branches on whether an arrival or
+ * a departure is next. Patience adds half of that again: a third event, which is sorted into the scheduler
+ * and mostly cancelled. So does processor sharing, where the next departure is known only after a division,
+ * at every event. */
 #include <math.h>
 
 #include <distlab/real.h>
 #include <distlab/sampler_inline.h>
 
-#include "models/queueing/station/floor.h"
+#include "models/queueing/station/servers.h"
 #include "engine/sim/think.h"
+#include "engine/containers/pool.h"
 
 enum { BLOCK = DLAB_SERVED_MAX };
 #define INLINE static inline __attribute__((always_inline))
@@ -26,7 +27,7 @@ typedef struct client {
 } client;
 
 typedef struct events {
-    const dlab_station_setup *what;
+    const dlab_station_setup *setup;
     dlab_measure *m;
     dlab_histogram *latency;
     dlab_ctx *ctx;
@@ -36,16 +37,15 @@ typedef struct events {
     int64_t present;      /* jobs in the station */
     int64_t capacity;     /* INT64_MAX: no limit */
     int64_t unfinished;   /* measured jobs that have not left, those to come included */
-    int64_t next_mark;    /* the job whose arrival begins or ends the time measured */
+    int64_t next_mark;    /* the job whose arrival opens or closes the window of measurement */
     int32_t load;
     bool from_intended, impatient;
-    bool followed; /* a client or the table of jobs wants to hear of each job that leaves */
+    bool reports_departures; /* a client or the table of jobs needs to know of each departure */
     int gap_next, patience_next, served_count;
     dlab_queue_series *series;
-    int64_t told_queue, told_system;
-    client *clients;
-    uint32_t client_count, client_capacity, free_client;
-    dlab_floor floor;
+    int64_t series_queue, series_system;
+    DLAB_POOL(client) clients;
+    dlab_servers servers;
     dlab_arrivals arrivals;
     dlab_sampler services[DLAB_CLASSES_MAX], think, patience, pause, pace;
     double class_below[DLAB_CLASSES_MAX];
@@ -65,21 +65,18 @@ static int time_is_up(const events *v)
 static int schedule(events *v, int64_t time, uint32_t kind, uint32_t node)
 {
     if (time > DLAB_TIME_MAX) return time_is_up(v);
-    (void)dlab_schedule_inline(&v->floor.scheduler, time, kind, node, 0, 0, kind);
+    (void)dlab_schedule_inline(&v->servers.scheduler, time, kind, node, 0, 0, kind);
     return v->ctx->err.code;
 }
 
-static int64_t now_of(const events *v) { return v->floor.scheduler.now; }
-
-/* --- Where jobs come from
- * ------------------------------------------------------------------------------------- */
+static int64_t now_of(const events *v) { return v->servers.scheduler.now; }
 
 static bool from_outside(const events *v)
 {
     return v->load == DLAB_LOAD_OPEN || v->load == DLAB_LOAD_PARTLY_OPEN;
 }
 
-/* Arrivals from outside come one after the other, so they need no place in the scheduler. */
+/* Arrivals from outside are generated in order of time, so they bypass the scheduler. */
 INLINE int next_arrival(events *v)
 {
     if (v->gap_next == BLOCK) {
@@ -90,43 +87,31 @@ INLINE int next_arrival(events *v)
     return v->next_arrival > DLAB_TIME_MAX ? time_is_up(v) : DLAB_OK;
 }
 
+/* The number of an unused client; DLAB_NO_ROW with the context's error set. */
 static uint32_t new_client(events *v)
 {
-    if (v->free_client != UINT32_MAX) {
-        const uint32_t c = v->free_client;
-        v->free_client = v->clients[c].next_free;
-        return c;
-    }
-    if (v->client_count == v->client_capacity) {
-        const uint32_t more = v->client_capacity ? 2 * v->client_capacity : 64;
-        client *clients = dlab_alloc(v->ctx, more, sizeof *clients);
-        if (clients == NULL) return UINT32_MAX;
-        for (uint32_t i = 0; i < v->client_count; i++) clients[i] = v->clients[i];
-        v->clients = clients;
-        v->client_capacity = more;
-    }
-    return v->client_count++;
+    return dlab_pool_take(&v->clients, next_free, v->ctx->arena.memory, &v->ctx->err);
 }
 
-/* A geometric number of jobs after the first, mean session_jobs - 1: "at least k more" has (1 - 1/mean)^k. */
+/* The number of jobs of a session after its first. It is geometric: P(at least k) = (1 -
+ * 1/session_jobs)^k. */
 static int64_t draw_session(events *v)
 {
-    const double rate =
-        -dlab_log1p(-1 / v->what->is.workload.session_jobs); /* infinite for one job a session */
+    /* The rate is infinite if sessions have one job. */
+    const double rate = -dlab_log1p(-1 / v->setup->station.workload.session_jobs);
     const double more = dlab_rng_exponential(&v->client_rng) / rate;
     return more < (double)INT64_MAX / 2 ? (int64_t)more : INT64_MAX / 2;
 }
 
-/* The job of a client left the station: what does the client do? */
-INLINE int client_goes_on(events *v, uint32_t index)
+/* A client's job has left the station: schedule its next job, or end its session. */
+INLINE int continue_client(events *v, uint32_t index)
 {
-    client *c = &v->clients[index];
+    client *c = &v->clients.rows[index];
     if (v->load == DLAB_LOAD_PACED)
         return schedule(v, c->next_intended > now_of(v) ? c->next_intended : now_of(v), DLAB_EVENT_CLIENT,
                         index);
     if (v->load == DLAB_LOAD_PARTLY_OPEN && c->jobs_left-- == 0) {
-        c->next_free = v->free_client;
-        v->free_client = index;
+        dlab_pool_give(&v->clients, next_free, index);
         return DLAB_OK;
     }
     return schedule(v, now_of(v) + dlab_sample_ns_inline(&v->think, &v->client_rng), DLAB_EVENT_CLIENT,
@@ -135,39 +120,35 @@ INLINE int client_goes_on(events *v, uint32_t index)
 
 static int open_clients(events *v)
 {
-    const dlab_workload *w = &v->what->is.workload;
-    v->free_client = UINT32_MAX;
+    const dlab_workload *w = &v->setup->station.workload;
     v->next_arrival = INT64_MAX;
     if (from_outside(v)) return next_arrival(v);
     for (int64_t i = 0; i < w->clients; i++) {
         const uint32_t c = new_client(v);
-        if (c == UINT32_MAX || dlab_step(v->ctx, 1)) return v->ctx->err.code;
+        if (c == DLAB_NO_ROW || dlab_step(v->ctx, 1)) return v->ctx->err.code;
         const bool paced = w->load == DLAB_LOAD_PACED;
-        const double cycle =
-            (double)w->clients / w->arrival_rate * 1e9; /* paced: they begin spread over one cycle */
+        /* Paced clients start at random times within one cycle. */
+        const double cycle = (double)w->clients / w->arrival_rate * 1e9;
         const double phase = paced ? dlab_rng_unit(&v->client_rng) * cycle : 0;
         const int64_t first = !paced ? dlab_think_first(&w->think_time, &v->think, &v->client_rng)
                               : phase < (double)DLAB_TIME_MAX ? (int64_t)phase
                                                               : INT64_MAX;
-        v->clients[c] = (client){ .next_intended = first };
+        v->clients.rows[c] = (client){ .next_intended = first };
         if (schedule(v, first, DLAB_EVENT_CLIENT, c)) return v->ctx->err.code;
     }
     return DLAB_OK;
 }
 
-/* --- What happens to jobs
- * --------------------------------------------------------------------------------------- */
-
-static __attribute__((noinline)) int tell_series(events *v)
+static __attribute__((noinline)) int update_series(events *v)
 {
-    const dlab_floor *f = &v->floor;
+    const dlab_servers *f = &v->servers;
     const int64_t serving = f->in_service < f->servers ? f->in_service : f->servers;
     const int64_t queue = f->shares ? v->present - serving : f->line.count + f->held;
-    if (queue == v->told_queue && v->present == v->told_system) return DLAB_OK;
-    const int code = dlab_queue_series_change(v->series, v->ctx, now_of(v), (int)(queue - v->told_queue),
-                                              (int)(v->present - v->told_system));
-    v->told_queue = queue;
-    v->told_system = v->present;
+    if (queue == v->series_queue && v->present == v->series_system) return DLAB_OK;
+    const int code = dlab_queue_series_change(v->series, v->ctx, now_of(v), (int)(queue - v->series_queue),
+                                              (int)(v->present - v->series_system));
+    v->series_queue = queue;
+    v->series_system = v->present;
     return code;
 }
 
@@ -177,15 +158,15 @@ static void measure_served(events *v)
     v->served_count = 0;
 }
 
-static __attribute__((noinline)) int follow(events *v, const dlab_job *j, int outcome)
+static __attribute__((noinline)) int report_departure(events *v, const dlab_job *j, int outcome)
 {
     if (dlab_wants(v->ctx, DLAB_JOBS_TABLE) &&
-        dlab_station_tell(v->ctx, j->number, j->class, j->arrival, j->start, now_of(v), outcome))
+        dlab_station_emit_job(v->ctx, j->number, j->class, j->arrival, j->start, now_of(v), outcome))
         return v->ctx->err.code;
-    return v->load == DLAB_LOAD_OPEN ? DLAB_OK : client_goes_on(v, j->client);
+    return v->load == DLAB_LOAD_OPEN ? DLAB_OK : continue_client(v, j->client);
 }
 
-/* A job that gives up or is dropped has been waiting, too. Its service has never begun. */
+/* Count a job that gave up or was dropped before its service began, and the time that it waited. */
 static void measure_unserved(events *v, const dlab_job *j, int outcome)
 {
     dlab_measure *m = v->m;
@@ -194,7 +175,7 @@ static void measure_unserved(events *v, const dlab_job *j, int outcome)
     m->unserved_wait += now_of(v) - (v->from_intended ? j->intended : j->arrival);
 }
 
-/* A job leaves, one way or another. */
+/* A job leaves the station with this outcome. */
 INLINE int leave(events *v, dlab_job *j, int outcome)
 {
     const bool measured = j->number >= v->skip;
@@ -207,17 +188,17 @@ INLINE int leave(events *v, dlab_job *j, int outcome)
         v->served[v->served_count++] = (dlab_served){ j->number, now_of(v) - since, j->work, now_of(v) };
         if (__builtin_expect(v->served_count == BLOCK, 0)) measure_served(v);
     }
-    dlab_line_free_job(&v->floor.line, j); /* good until the next job is made */
-    return v->followed ? follow(v, j, outcome) : DLAB_OK;
+    dlab_line_free_job(&v->servers.line, j); /* the record stays valid until the next job is created */
+    return v->reports_departures ? report_departure(v, j, outcome) : DLAB_OK;
 }
 
 /* Start whoever is next, if a server is free. No event frees more than one. */
 INLINE int serve_waiting(events *v)
 {
-    dlab_floor *f = &v->floor;
+    dlab_servers *f = &v->servers;
     while (f->line.count > 0 && f->in_service < f->servers) {
         dlab_job *const j = dlab_line_pop(&f->line);
-        if (!dlab_floor_drops(f, j)) return dlab_floor_start(f, j);
+        if (!dlab_servers_drops(f, j)) return dlab_servers_start(f, j);
         (void)dlab_cancel(&f->scheduler, j->patience);
         if (leave(v, j, DLAB_OUTCOME_DROPPED)) return v->ctx->err.code;
     }
@@ -228,7 +209,7 @@ INLINE int serve_waiting(events *v)
 static __attribute__((noinline)) void draw_jobs(events *v)
 {
     const size_t count = v->jobs - v->started < BLOCK ? (size_t)(v->jobs - v->started) : BLOCK;
-    const size_t class_count = v->what->class_count;
+    const size_t class_count = v->setup->class_count;
     if (class_count == 0) {
         dlab_sample_fill_ns(&v->services[0], &v->service_rng, v->works, count);
         return;
@@ -244,14 +225,15 @@ static __attribute__((noinline)) void draw_jobs(events *v)
     v->class_rng = class_rng;
 }
 
-/* Time the measured jobs arrived in: from the last arrival before them to the last of them. */
+/* Open or close the window of measurement. It runs from the last arrival of the warm-up to the last arrival
+ * of the run. */
 static __attribute__((noinline)) void mark_window(events *v)
 {
     dlab_measure *m = v->m;
     measure_served(v);
     m->on = v->next_mark < v->jobs - 1;
     *(m->on ? &m->from : &m->until) = now_of(v);
-    m->busy = dlab_floor_used(&v->floor) - m->busy;
+    m->busy = dlab_servers_used(&v->servers) - m->busy;
     v->next_mark = v->jobs - 1;
 }
 
@@ -264,17 +246,17 @@ static __attribute__((noinline)) int admit_impatient(events *v, dlab_job *j)
     }
     const int64_t until = now_of(v) + v->patiences[v->patience_next++];
     if (until > DLAB_TIME_MAX) return time_is_up(v);
-    if (dlab_floor_admit(&v->floor, j) || j->start >= 0) return v->ctx->err.code;
-    j->patience = dlab_schedule_inline(&v->floor.scheduler, until, DLAB_EVENT_PATIENCE, j->index,
-                                       (uintptr_t)j, 0, DLAB_EVENT_PATIENCE);
+    if (dlab_servers_admit(&v->servers, j) || j->start >= 0) return v->ctx->err.code;
+    j->patience = dlab_schedule_inline(&v->servers.scheduler, until, DLAB_EVENT_PATIENCE, j->index,
+                                       job_payload(j), 0, DLAB_EVENT_PATIENCE);
     return v->ctx->err.code;
 }
 
 INLINE int arrive(events *v, uint32_t client_index, int64_t intended)
 {
-    dlab_floor *f = &v->floor;
+    dlab_servers *f = &v->servers;
     const int64_t now = now_of(v), number = v->started;
-    if (number >= v->jobs) return DLAB_OK; /* the run is being emptied */
+    if (number >= v->jobs) return DLAB_OK; /* the run is draining */
     const size_t drawn = (uint64_t)number % BLOCK;
     if (__builtin_expect(drawn == 0, 0)) draw_jobs(v);
     if (__builtin_expect(number == v->next_mark, 0)) mark_window(v);
@@ -289,9 +271,9 @@ INLINE int arrive(events *v, uint32_t client_index, int64_t intended)
     j->work = j->left = v->works[drawn];
     if (v->present >= v->capacity) return leave(v, j, DLAB_OUTCOME_LOST);
     v->present++;
-    if (now - intended > f->late && f->in_service < f->servers) /* its turn has come, too late */
+    if (now - intended > f->late && f->in_service < f->servers) /* a server is free, but it is too late */
         return leave(v, j, DLAB_OUTCOME_DROPPED);
-    return v->impatient ? admit_impatient(v, j) : dlab_floor_admit(f, j);
+    return v->impatient ? admit_impatient(v, j) : dlab_servers_admit(f, j);
 }
 
 INLINE int arrive_from_outside(events *v)
@@ -299,8 +281,8 @@ INLINE int arrive_from_outside(events *v)
     uint32_t session = 0;
     if (v->load == DLAB_LOAD_PARTLY_OPEN) {
         session = new_client(v);
-        if (session == UINT32_MAX) return v->ctx->err.code;
-        v->clients[session] = (client){ .jobs_left = draw_session(v) };
+        if (session == DLAB_NO_ROW) return v->ctx->err.code;
+        v->clients.rows[session] = (client){ .jobs_left = draw_session(v) };
     }
     if (arrive(v, session, now_of(v))) return v->ctx->err.code;
     if (v->started < v->jobs) return next_arrival(v);
@@ -310,7 +292,7 @@ INLINE int arrive_from_outside(events *v)
 
 static int arrive_from_client(events *v, uint32_t index)
 {
-    client *c = &v->clients[index];
+    client *c = &v->clients.rows[index];
     const int64_t intended = v->load == DLAB_LOAD_PACED ? c->next_intended : now_of(v);
     if (v->load == DLAB_LOAD_PACED) c->next_intended += dlab_sample_ns_inline(&v->pace, &v->client_rng);
     return arrive(v, index, intended);
@@ -318,53 +300,53 @@ static int arrive_from_client(events *v, uint32_t index)
 
 static int pause_or_resume(events *v, bool pause)
 {
-    if (dlab_floor_pause(&v->floor, pause)) return v->ctx->err.code;
+    if (dlab_servers_pause(&v->servers, pause)) return v->ctx->err.code;
     const int64_t until =
         pause ? dlab_sample_ns(&v->pause, &v->pause_rng)
-              : (int64_t)(v->what->is.pause_interval * 1e9 * dlab_rng_exponential(&v->pause_rng));
+              : (int64_t)(v->setup->station.pause_interval * 1e9 * dlab_rng_exponential(&v->pause_rng));
     return schedule(v, now_of(v) + until, pause ? DLAB_EVENT_RESUME : DLAB_EVENT_PAUSE, 0);
 }
 
 INLINE int depart(events *v, dlab_job *j)
 {
-    dlab_floor_take_off(&v->floor, j);
+    dlab_servers_take_off(&v->servers, j);
     return leave(v, j, DLAB_OUTCOME_SERVED) ? v->ctx->err.code : serve_waiting(v);
 }
 
 /* A departure that is not in the scheduler. */
 INLINE int depart_unscheduled(events *v)
 {
-    dlab_floor *f = &v->floor;
+    dlab_servers *f = &v->servers;
     dlab_advance(&f->scheduler, f->departure, DLAB_EVENT_DEPARTURE, 0);
-    if (!f->shares) return depart(v, dlab_floor_take_first(f));
-    dlab_job *const j = dlab_floor_finish_shared(f);
+    if (!f->shares) return depart(v, dlab_servers_take_first(f));
+    dlab_job *const j = dlab_servers_finish_shared(f);
     return j == NULL ? v->ctx->err.code : leave(v, j, DLAB_OUTCOME_SERVED);
 }
 
-/* The first event of the scheduler. */
+/* Handle the next event of the scheduler. */
 INLINE int handle(events *v)
 {
     dlab_event e;
-    if (!dlab_next_inline(&v->floor.scheduler, INT64_MAX, &e))
+    if (!dlab_next_inline(&v->servers.scheduler, INT64_MAX, &e))
         return DLAB_CHECK(&v->ctx->err, v->ctx->err.code != DLAB_OK);
     switch (e.kind) {
-    case DLAB_EVENT_DEPARTURE: return depart(v, dlab_job_of(&e));
+    case DLAB_EVENT_DEPARTURE: return depart(v, event_job(&e));
     case DLAB_EVENT_CLIENT: return arrive_from_client(v, e.node);
     case DLAB_EVENT_PAUSE: return pause_or_resume(v, true);
     case DLAB_EVENT_RESUME: return pause_or_resume(v, false);
     default: /* patience */
-        dlab_floor_abandon(&v->floor, dlab_job_of(&e));
-        return leave(v, dlab_job_of(&e), DLAB_OUTCOME_ABANDONED) ? v->ctx->err.code : serve_waiting(v);
+        dlab_servers_abandon(&v->servers, event_job(&e));
+        return leave(v, event_job(&e), DLAB_OUTCOME_ABANDONED) ? v->ctx->err.code : serve_waiting(v);
     }
 }
 
 static int open_classes(events *v)
 {
-    const dlab_station_setup *w = v->what;
+    const dlab_station_setup *w = v->setup;
     double total = 0, sum = 0;
     for (size_t c = 0; c < w->class_count; c++) total += w->classes[c].share;
     for (size_t c = 0; c < (w->class_count ? w->class_count : 1); c++) {
-        const dlab_distribution *distribution = w->class_count ? &w->classes[c].service : &w->is.service;
+        const dlab_distribution *distribution = w->class_count ? &w->classes[c].service : &w->station.service;
         if (dlab_sampler_init(&v->services[c], distribution, v->ctx->pool, 0, &v->ctx->arena, &v->ctx->err))
             return v->ctx->err.code;
         sum += w->class_count ? w->classes[c].share / total : 1;
@@ -375,17 +357,17 @@ static int open_classes(events *v)
 
 static int open_events(events *v)
 {
-    const dlab_station_setup *w = v->what;
+    const dlab_station_setup *w = v->setup;
     dlab_ctx *ctx = v->ctx;
     const struct {
         dlab_sampler *sampler;
         const dlab_distribution *distribution;
         double mean;
-    } distributions[] = { { &v->think, &w->is.workload.think_time, 0 },
-                          { &v->patience, &w->is.patience, 0 },
-                          { &v->pause, &w->is.pause, 0 },
-                          { &v->pace, &w->is.workload.interarrival,
-                            (double)w->is.workload.clients / w->is.workload.arrival_rate } };
+    } distributions[] = { { &v->think, &w->station.workload.think_time, 0 },
+                          { &v->patience, &w->station.patience, 0 },
+                          { &v->pause, &w->station.pause, 0 },
+                          { &v->pace, &w->station.workload.interarrival,
+                            (double)w->station.workload.clients / w->station.workload.arrival_rate } };
     for (size_t i = 0; i < sizeof distributions / sizeof distributions[0]; i++)
         if (distributions[i].distribution->kind >= 0 &&
             dlab_sampler_init(distributions[i].sampler, distributions[i].distribution, ctx->pool,
@@ -397,22 +379,22 @@ static int open_events(events *v)
     dlab_stream(ctx, &v->patience_rng, DLAB_PURPOSE_PATIENCE, 0);
     dlab_stream(ctx, &v->pause_rng, DLAB_PURPOSE_PAUSE, 0);
     v->gap_next = v->patience_next = BLOCK;
-    if (open_classes(v) || dlab_arrivals_open(&v->arrivals, &w->is.workload, ctx) || open_clients(v))
+    if (open_classes(v) || dlab_arrivals_open(&v->arrivals, &w->station.workload, ctx) || open_clients(v))
         return ctx->err.code;
     if (dlab_wants(ctx, DLAB_QUEUE_TABLE)) {
         v->series = dlab_queue_series_open(ctx, DLAB_QUEUE_TABLE);
         if (v->series == NULL) return ctx->err.code;
     }
-    if (w->is.pause.kind < 0) return DLAB_OK;
-    const double first = w->is.pause_interval * 1e9 * dlab_rng_exponential(&v->pause_rng);
+    if (w->station.pause.kind < 0) return DLAB_OK;
+    const double first = w->station.pause_interval * 1e9 * dlab_rng_exponential(&v->pause_rng);
     return schedule(v, (int64_t)first, DLAB_EVENT_PAUSE, 0);
 }
 
 /* The next event of the station; within an instant departures are first, arrivals from outside last. */
 INLINE int one_event(events *v)
 {
-    dlab_scheduler *s = &v->floor.scheduler;
-    const int64_t scheduled = s->live > 0 ? dlab_peek_inline(s) : INT64_MAX, departure = v->floor.departure;
+    dlab_scheduler *s = &v->servers.scheduler;
+    const int64_t scheduled = s->live > 0 ? dlab_peek_inline(s) : INT64_MAX, departure = v->servers.departure;
     if (v->next_arrival < (departure < scheduled ? departure : scheduled)) {
         dlab_advance(s, v->next_arrival, DLAB_EVENT_ARRIVAL, 0);
         return arrive_from_outside(v);
@@ -424,34 +406,37 @@ static int events_run(events *v)
 {
     dlab_ctx *const ctx = v->ctx;
     while (v->unfinished > 0)
-        if (dlab_step(ctx, 1) || one_event(v) || (v->series != NULL && tell_series(v))) return ctx->err.code;
+        if (dlab_step(ctx, 1) || one_event(v) || (v->series != NULL && update_series(v)))
+            return ctx->err.code;
     measure_served(v);
     v->m->arrivals = v->m->measured;
     return v->series != NULL ? dlab_queue_series_close(v->series, ctx) : DLAB_OK;
 }
 
-int dlab_station_by_events(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+int dlab_station_by_events(const dlab_station_setup *setup, dlab_measure *m, dlab_histogram *latency,
                            dlab_ctx *ctx)
 {
-    if (dlab_station_is_plain(what, ctx)) return dlab_station_plainly(what, m, latency, ctx);
+    if (dlab_station_is_plain(setup, ctx)) return dlab_station_plainly(setup, m, latency, ctx);
     events *v = dlab_alloc(ctx, 1, sizeof *v);
     if (v == NULL) return ctx->err.code;
-    *v = (events){ .what = what,
+    *v = (events){ .setup = setup,
                    .m = m,
                    .latency = latency,
                    .ctx = ctx,
-                   .jobs = what->jobs,
-                   .skip = what->skip,
-                   .capacity = what->is.capacity > 0 ? what->is.capacity : INT64_MAX,
+                   .jobs = setup->jobs,
+                   .skip = setup->skip,
+                   .capacity = setup->station.capacity > 0 ? setup->station.capacity : INT64_MAX,
                    .unfinished = m->measured,
-                   .next_mark = (what->skip > 0 ? what->skip : what->jobs) - 1,
-                   .load = what->is.workload.load,
-                   .from_intended = what->is.measure_from == DLAB_FROM_INTENDED,
-                   .impatient = what->is.patience.kind >= 0 };
-    v->followed = v->load != DLAB_LOAD_OPEN || dlab_wants(ctx, DLAB_JOBS_TABLE);
+                   .next_mark = (setup->skip > 0 ? setup->skip : setup->jobs) - 1,
+                   .load = setup->station.workload.load,
+                   .from_intended = setup->station.measure_from == DLAB_FROM_INTENDED,
+                   .impatient = setup->station.patience.kind >= 0 };
+    v->reports_departures = v->load != DLAB_LOAD_OPEN || dlab_wants(ctx, DLAB_JOBS_TABLE);
     m->on = m->skip == 0;
-    if (dlab_floor_open(&v->floor, what, ctx) == DLAB_OK && open_events(v) == DLAB_OK) (void)events_run(v);
-    ctx->fingerprint = v->floor.scheduler.fingerprint;
-    dlab_scheduler_close(&v->floor.scheduler);
+    if (dlab_servers_open(&v->servers, setup, ctx) == DLAB_OK && open_events(v) == DLAB_OK)
+        (void)events_run(v);
+    ctx->fingerprint = v->servers.scheduler.fingerprint;
+    dlab_scheduler_close(&v->servers.scheduler);
+    dlab_rows_free(&v->clients, ctx->arena.memory);
     return ctx->err.code;
 }

@@ -29,7 +29,7 @@ const dlab_table dlab_job_classes = { .name = "classes",
                                       .columns = class_columns,
                                       .row_size = sizeof(dlab_job_class) };
 
-/* A time that may be off: it is not waited for. */
+/* A time limit that can be switched off. */
 #define LIMIT .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY), .log_scale = true
 #define SPAN .unit = "s", .display = "ms", .min = 1e-9, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true
 
@@ -179,7 +179,7 @@ int dlab_station_check(const dlab_station *s, const dlab_pool *pool, dlab_error 
 dlab_station_setup dlab_station_of(const dlab_station *s, const dlab_pool *pool, bool warmup_counts)
 {
     const int64_t skip = s->warmup_jobs + (int64_t)(s->warmup_fraction * (double)s->jobs);
-    return (dlab_station_setup){ .is = *s,
+    return (dlab_station_setup){ .station = *s,
                                  .jobs = s->warmup_jobs + s->jobs,
                                  .skip = warmup_counts ? 0 : skip,
                                  .classes = s->classes.count > 0 ? pool->tables[s->classes.table].rows : NULL,

@@ -22,7 +22,7 @@ typedef struct walk {
     uint64_t waited;
 } walk;
 
-/* The latencies of eight jobs, of which only those in the set are real; the others have draws of 0. */
+/* The latencies of eight jobs. Lanes outside `real` are padding, and their draws are 0. */
 DLAB_LANE_STEP dlab_words walk_on(walk *w, dlab_words gap, dlab_words work, dlab_lane_set real)
 {
     const dlab_words zero = { 0 };
@@ -63,8 +63,7 @@ DLAB_LANE_CODE static dlab_block_sums lindley_in_lanes(const int64_t *gap, const
 }
 #endif
 
-/* The same walk, job by job: each needs the one before only for the minimum. The sums come after it, as
- * vector code. */
+/* The same recursion without lanes. The sums have a loop of their own, which the compiler vectorises. */
 DLAB_LOOP void walk_plainly_loop(const int64_t *gap, const int64_t *work, int64_t backlog, int64_t *latency,
                                  int n, dlab_block_sums *out)
 {

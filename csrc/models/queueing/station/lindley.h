@@ -5,7 +5,7 @@
 
 enum { DLAB_LINDLEY_BLOCK = 512 };
 
-/* With draws below the first and a backlog below the second, no sum of a block leaves 64 bits. */
+/* If all draws and the backlog are below these limits, no sum over a block overflows 64 bits. */
 #define DLAB_LINDLEY_DRAW_END (UINT64_C(1) << 43)
 #define DLAB_LINDLEY_BACKLOG_END (INT64_C(1) << 52)
 

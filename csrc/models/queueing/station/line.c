@@ -1,21 +1,22 @@
-/* See line.h. First and last come first served, adaptive lifo and the priorities are rings (one a
+/* See line.h. First and last come first served, adaptive lifo and the priorities are rings (one for each
  * class), so that a job that gives up leaves in constant time; random order is an unordered array. Jobs in
- * order of a key are a short sorted array, which costs one wrong guess of the processor a job where a heap
- * costs three, and behind it a binary heap for long lines. */
+ * order of a key are a short sorted array, which costs one mispredicted branch per job where a heap costs
+ * three, and behind it a binary heap for long lines. */
 #include <string.h>
 
 #include "models/queueing/station/line.h"
+#include "engine/containers/heap.h"
 
 enum { JOBS_FIRST = 64 };
 #define IN_FRONT UINT32_MAX /* as the place of a job */
 
-void dlab_line_open(dlab_line *line, const dlab_station_setup *what, dlab_ctx *ctx)
+void dlab_line_open(dlab_line *line, const dlab_station_setup *setup, dlab_ctx *ctx)
 {
-    const int32_t d = what->is.discipline;
+    const int32_t d = setup->station.discipline;
     *line = (dlab_line){ .discipline = d, .threshold = INT64_MAX };
     if (d == DLAB_DISCIPLINE_PRIORITY || d == DLAB_DISCIPLINE_PRIORITY_PREEMPTIVE) line->class_mask = -1;
     if (d == DLAB_DISCIPLINE_LIFO || d == DLAB_DISCIPLINE_LIFO_PREEMPTIVE) line->threshold = 0;
-    if (d == DLAB_DISCIPLINE_ADAPTIVE_LIFO) line->threshold = what->is.lifo_threshold;
+    if (d == DLAB_DISCIPLINE_ADAPTIVE_LIFO) line->threshold = setup->station.lifo_threshold;
     for (int c = 0; c < DLAB_CLASSES_MAX; c++)
         line->rings[c] = (dlab_link){ &line->rings[c], &line->rings[c] };
     dlab_stream(ctx, &line->rng, DLAB_PURPOSE_LINE, 0);
@@ -26,7 +27,7 @@ static bool by_key(const dlab_line *line)
     return line->discipline == DLAB_DISCIPLINE_SRPT || line->discipline == DLAB_DISCIPLINE_PS;
 }
 
-/* As many jobs again, and room for all of them to wait. */
+/* Double the number of job records, and the array in which they can wait. */
 static bool grow(dlab_line *line, dlab_ctx *ctx)
 {
     const size_t had = line->job_capacity, more = had > 0 ? had : JOBS_FIRST;
@@ -56,25 +57,14 @@ static bool precedes(dlab_ranked a, dlab_ranked b)
 
 static uint32_t in_heap(const dlab_line *line) { return (uint32_t)line->count - line->front_count; }
 
-static void put(dlab_line *line, uint32_t at, dlab_ranked entry)
-{
-    line->array[at] = entry;
-    entry.job->place = at;
-}
+#define HEAP_PRECEDES(line, x, y) precedes(*(x), *(y))
+#define HEAP_PLACED(line, entry, at) ((entry)->job->place = (uint32_t)(at))
+DLAB_DEFINE_OWNED_HEAP(ranked_heap, dlab_ranked, dlab_line *, HEAP_PRECEDES, HEAP_PLACED);
 
-/* Find an entry its place in the heap, from a hole at this one. */
+/* Fill the hole at this position of the heap with an entry, and restore the order. */
 static __attribute__((noinline)) void sift(dlab_line *line, uint32_t at, dlab_ranked entry)
 {
-    const dlab_ranked *const heap = line->array;
-    const uint32_t count = in_heap(line);
-    for (; at > 0 && precedes(entry, heap[(at - 1) / 2]); at = (at - 1) / 2)
-        put(line, at, heap[(at - 1) / 2]);
-    for (uint32_t child = 2 * at + 1; child < count; at = child, child = 2 * at + 1) {
-        if (child + 1 < count) child += precedes(heap[child + 1], heap[child]);
-        if (!precedes(heap[child], entry)) break;
-        put(line, at, heap[child]);
-    }
-    put(line, at, entry);
+    ranked_heap_replace(line, line->array, in_heap(line), at, entry);
 }
 
 static void take_from_front(dlab_line *line, uint32_t at)
@@ -82,7 +72,7 @@ static void take_from_front(dlab_line *line, uint32_t at)
     memmove(&line->front[at], &line->front[at + 1], (--line->front_count - at) * sizeof *line->front);
 }
 
-/* Does the entry belong to the front? Then there is room for it; else it is in the heap now. */
+/* If the entry belongs in `front`, make space there and return true. Otherwise put it into the heap. */
 static __attribute__((noinline)) bool goes_in_front(dlab_line *line, dlab_ranked entry)
 {
     const bool full = line->front_count == DLAB_LINE_FRONT;

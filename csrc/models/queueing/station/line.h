@@ -1,13 +1,14 @@
-/* Jobs of a station that is simulated event by event, and the line in which they wait: every discipline
- * is a way to put a job in and to take the next one out. What every job passes through is inline. */
+/* Jobs of a station that is simulated event by event, and the queue in which they wait. A discipline decides
+ * where a job is inserted and which one is taken next. The functions that every job passes through are
+ * inline. */
 #ifndef DISTLAB_QUEUEING_STATION_LINE_H
 #define DISTLAB_QUEUEING_STATION_LINE_H
 #include <distlab/scheduler.h>
 
 #include "models/queueing/station/station.h"
 
-/* A place in a ring whose head is no job: nothing that is put in or taken out has to ask whether it is the
- * first or the last, which the processor could not guess. */
+/* A link of a circular list with a sentinel. Insertion and removal need no test for the ends of the list,
+ * which the processor would often mispredict. */
 typedef struct dlab_link {
     struct dlab_link *previous, *next;
 } dlab_link;
@@ -16,17 +17,17 @@ typedef struct dlab_link {
 typedef struct dlab_job {
     dlab_link link; /* first, so that a link is its job; next also chains free jobs */
     int64_t number, intended, arrival, work;
-    int64_t left;   /* service still needed, ns; while in service: when it last began */
+    int64_t left;   /* service still needed, ns; during service, as of its latest start */
     int64_t start;  /* first time in service; -1: not yet */
     int64_t leaves; /* when its service ends if nothing happens */
     dlab_handle departure, patience;
-    uint32_t place; /* in an array */
-    uint32_t index; /* of this record among all: the name of a job in the fingerprint */
+    uint32_t place; /* index in `serving`, or in the array of the queue */
+    uint32_t index; /* number of this record; identifies the job in the fingerprint */
     uint32_t client;
     int32_t class;
 } dlab_job;
 
-/* A job among others in order of their keys, then of their numbers. */
+/* A job with its sort key. Ties are broken by job number. */
 typedef struct dlab_ranked {
     int64_t key;
     dlab_job *job;
@@ -38,23 +39,26 @@ typedef struct dlab_line {
     int32_t discipline;
     int32_t class_mask; /* class & class_mask is the ring of a job */
     int64_t count;
-    int64_t threshold; /* rings: newest first above this many */
+    int64_t threshold; /* with more jobs than this in the rings, the newest is served first */
     uint32_t filled;   /* a bit for each ring that holds a job */
     uint32_t job_count, job_capacity;
-    dlab_job *free_job, *unused; /* given back; never given out */
+    dlab_job *free_job, *unused; /* the free list; the next record that was never used */
     dlab_link rings[DLAB_CLASSES_MAX];
-    dlab_ranked *array; /* random: any order; by key: a heap of all that come after the front */
+    dlab_ranked *array; /* random: all jobs in any order; by key: a heap of the jobs behind `front` */
     uint32_t front_count;
-    dlab_ranked front[DLAB_LINE_FRONT]; /* by key: the first ones, sorted, the very first at the end */
+    dlab_ranked front[DLAB_LINE_FRONT]; /* by key: the smallest keys, sorted, the smallest last */
     dlab_rng rng;
 } dlab_line;
 
-/* The line must not move afterwards. */
-void dlab_line_open(dlab_line *line, const dlab_station_setup *what, dlab_ctx *ctx);
+/* Open an empty queue. The struct holds pointers into itself, so it must not move afterwards. */
+void dlab_line_open(dlab_line *line, const dlab_station_setup *setup, dlab_ctx *ctx);
 
-/* A job that nobody has served or put in line; whose it is remains to be said. NULL with the context's
- * error set. Field by field: clearing the whole record cost some 5 ns a job. */
+/* A job record that has never been used; NULL with the context's error set. */
 dlab_job *dlab_line_grow(dlab_line *line, dlab_ctx *ctx);
+
+/* A new job, for the caller to fill in; NULL with the context's error set. Only two members are reset,
+ * because clearing the whole record costs about 5 ns a job. The free list is not that of containers/pool.h,
+ * because it reuses the link of the rings, whose type is not a pointer to a job. */
 static inline dlab_job *dlab_line_new_job(dlab_line *line, dlab_ctx *ctx)
 {
     dlab_job *job = line->free_job;
@@ -74,13 +78,13 @@ static inline void dlab_line_free_job(dlab_line *line, dlab_job *job)
 /* Put a job in by a key: its remaining work (srpt) or the virtual time at which it is done (ps). */
 void dlab_line_rank(dlab_line *line, dlab_job *job, int64_t key);
 
-/* The first by key, of a line that is not empty. */
+/* The job with the smallest key. The queue must not be empty. */
 static inline dlab_ranked dlab_line_first(const dlab_line *line)
 {
     return line->front_count > 0 ? line->front[line->front_count - 1] : line->array[0];
 }
 
-/* Take this one out. */
+/* Remove a waiting job from the queue. */
 void dlab_line_remove(dlab_line *line, dlab_job *job);
 
 static inline dlab_job *dlab_line_pop_first(dlab_line *line)
@@ -95,7 +99,7 @@ static inline dlab_job *dlab_line_pop_first(dlab_line *line)
     return job;
 }
 
-/* Put a job in; again: it was in service before and goes ahead of its equals. */
+/* Insert a job. With `again` it was preempted, and goes ahead of the other jobs of its class. */
 static inline void dlab_line_push(dlab_line *line, dlab_job *job, bool again)
 {
     if (line->discipline == DLAB_DISCIPLINE_SRPT) {
@@ -133,7 +137,7 @@ static inline dlab_job *dlab_line_take_at(dlab_line *line, uint32_t at)
     return job;
 }
 
-/* Take the next one out of a line that is not empty. */
+/* Remove and return the job that is served next. The queue must not be empty. */
 static inline dlab_job *dlab_line_pop(dlab_line *line)
 {
     if (line->discipline == DLAB_DISCIPLINE_SRPT) return dlab_line_pop_first(line);

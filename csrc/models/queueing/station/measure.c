@@ -1,15 +1,15 @@
-/* What a station reports, shared by the recursion and the event simulation: the same sums of the same
- * integers, so the same doubles at the end. */
+/* The metrics of a station. The recursion and the event simulation both sum the same integers here, so they
+ * report the same doubles. */
 #include <math.h>
 #include <string.h>
 
 #include "models/queueing/station/station.h"
 
-void dlab_measure_open(dlab_measure *m, const dlab_station_setup *what)
+void dlab_measure_open(dlab_measure *m, const dlab_station_setup *setup)
 {
-    *m = (dlab_measure){ .skip = what->skip, .measured = what->jobs - what->skip, .first_job = -1 };
-    m->by_window = !dlab_station_is_recursive(what);
-    m->deadline = isinf(what->is.deadline) ? INT64_MAX : (int64_t)(what->is.deadline * 1e9 + 0.5);
+    *m = (dlab_measure){ .skip = setup->skip, .measured = setup->jobs - setup->skip, .first_job = -1 };
+    m->by_window = !dlab_station_is_recursive(setup);
+    m->deadline = isinf(setup->station.deadline) ? INT64_MAX : (int64_t)(setup->station.deadline * 1e9 + 0.5);
     m->batches = m->measured >= 2 * DLAB_BATCH_COUNT ? DLAB_BATCH_COUNT : 1;
 }
 
@@ -51,11 +51,11 @@ void dlab_measure_served(dlab_measure *m, int64_t job, int64_t latency, int64_t 
     m->batch_served[b]++;
 }
 
-/* Sharing rounds its events up: a wait is never below 0. */
+/* Latency minus service time, but at least 0, because processor sharing rounds its departures. */
 static int64_t wait_of(const dlab_served *s) { return s->latency > s->work ? s->latency - s->work : 0; }
 
-/* Jobs from this one on, as long as they are of the latest batch: their sums stay in registers. Gives the
- * first job that is left. */
+/* Sum the jobs from index `from` on while they belong to the current batch, which keeps the sums in
+ * registers. Returns the index of the first job that is not summed. */
 static size_t sum_batch(dlab_measure *m, const dlab_served *jobs, size_t from, size_t count,
                         int64_t *latencies)
 {
@@ -150,8 +150,8 @@ void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_
     out->in_system_mean = (dlab_ratio){ waits + work, arrived_in };
 }
 
-int dlab_station_tell(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
-                      int64_t departure, int outcome)
+int dlab_station_emit_job(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
+                          int64_t departure, int outcome)
 {
     if (!dlab_wants(ctx, DLAB_JOBS_TABLE)) return DLAB_OK;
     dlab_served_job row;

@@ -13,7 +13,7 @@
 
 #include <distlab/vocabulary.h>
 
-#include "models/queueing/station/exact.h"
+#include "models/queueing/station/theory.h"
 #include "models/queueing/station/station.h"
 #include "engine/base/empty_start.h"
 #include "engine/sim/think.h"
@@ -49,20 +49,20 @@ static const dlab_field param_fields[] = {
 static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, serve, dlab_station_metric_fields),
                                             DLAB_END };
 
-static bool is_recursive(const params *p, const dlab_station_setup *what)
+static bool is_recursive(const params *p, const dlab_station_setup *setup)
 {
-    return p->method != METHOD_EVENTS && dlab_station_is_recursive(what);
+    return p->method != METHOD_EVENTS && dlab_station_is_recursive(setup);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     dlab_station_metrics *out = &((metrics *)metrics_)->serve;
-    const dlab_station_setup what = dlab_station_of(&p->station, ctx->pool, p->bug == BUG_WARMUP_COUNTED);
+    const dlab_station_setup setup = dlab_station_of(&p->station, ctx->pool, p->bug == BUG_WARMUP_COUNTED);
     dlab_measure measure;
-    dlab_measure_open(&measure, &what);
-    if (is_recursive(p, &what) ? dlab_station_by_recursion(&what, &measure, &out->latency, ctx)
-                               : dlab_station_by_events(&what, &measure, &out->latency, ctx))
+    dlab_measure_open(&measure, &setup);
+    if (is_recursive(p, &setup) ? dlab_station_by_recursion(&setup, &measure, &out->latency, ctx)
+                                : dlab_station_by_events(&setup, &measure, &out->latency, ctx))
         return ctx->err.code;
     dlab_measure_close(&measure, p->station.servers, p->bug == BUG_SERVICE_COUNTED_AS_WAIT, out);
     return DLAB_OK;
@@ -71,8 +71,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_station_setup what = dlab_station_of(&p->station, pool, false);
-    if (p->method == METHOD_RECURSION && !dlab_station_is_recursive(&what))
+    const dlab_station_setup setup = dlab_station_of(&p->station, pool, false);
+    if (p->method == METHOD_RECURSION && !dlab_station_is_recursive(&setup))
         return dlab_fail(
             err, DLAB_EINVAL,
             "method = recursion needs discipline = fifo, load = open, and neither patience, drops, "
@@ -83,25 +83,26 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 /* Where clients saturate the servers, the queue fills within about one job for each client. */
 static bool fills_slowly(const dlab_station *s, const dlab_pool *pool, double service)
 {
-    const dlab_station_setup what = dlab_station_of(s, pool, false);
+    const dlab_station_setup setup = dlab_station_of(s, pool, false);
     const double clients = (double)s->workload.clients, servers = (double)s->servers;
     const double think = dlab_distribution_mean(&s->workload.think_time, pool);
     return s->workload.load == DLAB_LOAD_CLOSED && s->capacity == 0 &&
            clients * service > servers * (think + service) &&
-           dlab_think_is_unsettled(clients, (double)what.skip, (double)(what.jobs - what.skip));
+           dlab_think_is_unsettled(clients, (double)setup.skip, (double)(setup.jobs - setup.skip));
 }
 
-/* Of a steady, open load. A run of a few jobs is there to be looked at, not to be averaged. */
+/* Warn if the empty start biases the means under a steady, open load. Runs of few jobs are exempt: they are
+ * for looking at single jobs. */
 static bool warn_of_start(const dlab_station *s, const dlab_pool *pool, double load, char *text, size_t size)
 {
-    const dlab_station_setup what = dlab_station_of(s, pool, false);
+    const dlab_station_setup setup = dlab_station_of(s, pool, false);
     const dlab_workload *w = &s->workload;
     const dlab_empty_start queue = { load / (double)s->servers,
                                      dlab_distribution_scv(&w->interarrival, pool) +
                                          dlab_distribution_scv(&s->service, pool),
-                                     (double)what.skip, (double)(what.jobs - what.skip) };
+                                     (double)setup.skip, (double)(setup.jobs - setup.skip) };
     return w->load == DLAB_LOAD_OPEN && w->profile == DLAB_PROFILE_STEADY && w->arrival_times.count == 0 &&
-           what.jobs >= 1000 && dlab_empty_start_warn(queue, "jobs", text, size);
+           setup.jobs >= 1000 && dlab_empty_start_warn(queue, "jobs", text, size);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -132,8 +133,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_station_setup what = dlab_station_of(&p->station, pool, false);
-    return (is_recursive(p, &what) ? 1 : 2) * (double)what.jobs; /* an arrival and a departure each */
+    const dlab_station_setup setup = dlab_station_of(&p->station, pool, false);
+    return (is_recursive(p, &setup) ? 1 : 2) * (double)setup.jobs; /* an arrival and a departure each */
 }
 
 static const char *const theory_columns[] = { DLAB_STATION_EXACT_COLUMNS, NULL };

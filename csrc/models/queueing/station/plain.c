@@ -1,36 +1,37 @@
-/* The station event by event where nothing is asked of it but to serve in the order of arrival: open
- * load, no limits, no classes, and nobody wants to hear of single jobs. Scheduler, draws, order of events
- * and results are those of events.c, which can run every such station too (tests compare the two).
- * What falls away is the job: of one that waits only its arrival is needed, and one in service is its
- * departure event. Jobs start in the order of their numbers, so the k-th start takes the k-th service
- * time, and what is measured of waits is summed batch after batch. */
+/* A fast path of the event simulation, for FIFO under open load without limits, classes or output tables.
+ * Scheduler, draws, order of events and results are those of events.c, which can run every such station too
+ * (tests compare the two).
+ *
+ * There are no job records: a waiting job is its arrival time, and a job in service is its departure event.
+ * Jobs start in the order of their numbers, so the k-th start takes the k-th service time, and waits are
+ * summed one batch after another. */
 #include <math.h>
 
 #include "models/queueing/station/station.h"
-#include "models/queueing/station/floor.h"
+#include "models/queueing/station/servers.h"
+#include "engine/containers/ring.h"
 #include "engine/sim/scheduler_inline.h"
 
 enum { PLAIN_BLOCK = 256, LINE_FIRST = 64 };
 
 typedef struct plain {
     dlab_scheduler scheduler;
-    const dlab_station_setup *what;
+    const dlab_station_setup *setup;
     dlab_measure *m;
     dlab_histogram *latency;
     dlab_ctx *ctx;
-    int64_t next_arrival;   /* INT64_MAX: none */
-    int64_t arrived, begun; /* jobs that came; that have been in service */
-    int64_t left;           /* measured jobs that have been served */
-    int64_t next_mark;      /* the job whose arrival begins or ends the time measured */
-    int64_t *line;          /* when jobs begun .. arrived - 1 arrived, a ring */
-    uint64_t mask;          /* its size - 1 */
-    int64_t busy;           /* servers at work */
-    dlab_i128 used;         /* server time used, once busy * now is added: no work while busy stays */
-    int batch;              /* the jobs that begin now are in; -1: the warm-up */
+    int64_t next_arrival;    /* INT64_MAX: none */
+    int64_t arrived, begun;  /* jobs that have arrived; jobs whose service has begun */
+    int64_t left;            /* measured jobs that have been served */
+    int64_t next_mark;       /* the job whose arrival opens or closes the window of measurement */
+    DLAB_RING(int64_t) line; /* arrival times of the waiting jobs */
+    int64_t busy;            /* servers at work */
+    dlab_i128 used;          /* server time used, minus busy * now; changes only when `busy` does */
+    int batch;               /* of the jobs that begin now; -1 in the warm-up */
     int64_t batch_first, batch_end;
-    dlab_i128 waits, works; /* of those of the batch that have begun */
+    dlab_i128 waits, works; /* sums over the jobs of the batch that have begun */
     int64_t waited;
-    int64_t leaves; /* when the job that began last does */
+    int64_t leaves; /* departure time of the job that began last */
     int gap_next, work_next, latency_count;
     dlab_arrivals arrivals;
     dlab_sampler services;
@@ -38,14 +39,14 @@ typedef struct plain {
     int64_t gaps[PLAIN_BLOCK], service_times[PLAIN_BLOCK], latencies[PLAIN_BLOCK];
 } plain;
 
-bool dlab_station_is_plain(const dlab_station_setup *what, const dlab_ctx *ctx)
+bool dlab_station_is_plain(const dlab_station_setup *setup, const dlab_ctx *ctx)
 {
-    return dlab_station_is_recursive(what) && what->is.capacity == 0 && ctx->wanted == 0;
+    return dlab_station_is_recursive(setup) && setup->station.capacity == 0 && ctx->wanted == 0;
 }
 
 static int plain_next_arrival(plain *p)
 {
-    if (p->arrived == p->what->jobs) {
+    if (p->arrived == p->setup->jobs) {
         p->next_arrival = INT64_MAX;
         return DLAB_OK;
     }
@@ -101,25 +102,17 @@ static inline int begin(plain *p, int64_t arrival)
     p->waits += now - arrival;
     p->works += work;
     p->waited += now > arrival;
-    const dlab_handle departure =
-        dlab_schedule_inline(&p->scheduler, p->leaves, DLAB_EVENT_DEPARTURE, 0, (uint64_t)arrival,
-                             (uint64_t)number, DLAB_EVENT_DEPARTURE);
+    const dlab_handle departure = schedule_plain_departure(&p->scheduler, p->leaves, arrival, number);
     return __builtin_expect(departure.word == 0, 0) ? p->ctx->err.code : DLAB_OK;
 }
 
 static __attribute__((noinline)) int grow_line(plain *p)
 {
-    const uint64_t size = 2 * (p->mask + 1);
-    int64_t *line = dlab_alloc(p->ctx, size, sizeof *line);
-    if (line == NULL) return p->ctx->err.code;
-    for (int64_t i = p->begun; i < p->arrived; i++)
-        line[(uint64_t)i & (size - 1)] = p->line[(uint64_t)i & p->mask];
-    p->line = line;
-    p->mask = size - 1;
-    return DLAB_OK;
+    return dlab_ring_reserve(&p->line, LINE_FIRST, &p->ctx->arena, &p->ctx->err);
 }
 
-/* The time measured goes from the last arrival before the measured jobs to the last of theirs. */
+/* Open or close the window of measurement. It runs from the last arrival of the warm-up to the last arrival
+ * of the run. */
 static __attribute__((noinline)) void plain_mark_window(plain *p, int64_t number)
 {
     const int64_t now = p->scheduler.now;
@@ -128,32 +121,32 @@ static __attribute__((noinline)) void plain_mark_window(plain *p, int64_t number
         p->m->from = now;
         p->m->busy = -used;
     }
-    if (number == p->what->jobs - 1) {
+    if (number == p->setup->jobs - 1) {
         p->m->until = now;
         p->m->busy += used;
     }
-    p->next_mark = p->what->jobs - 1;
+    p->next_mark = p->setup->jobs - 1;
 }
 
 static inline int plain_arrive(plain *p)
 {
     const int64_t now = p->next_arrival, number = p->arrived;
     dlab_advance(&p->scheduler, now, DLAB_EVENT_ARRIVAL, 0);
-    if (p->busy < p->what->is.servers) {
+    if (p->busy < p->setup->station.servers) {
         p->busy++;
         p->used -= now;
         p->arrived++;
         if (begin(p, now)) return p->ctx->err.code;
     } else {
-        if ((uint64_t)(number - p->begun) > p->mask && grow_line(p)) return p->ctx->err.code;
-        p->line[(uint64_t)number & p->mask] = now;
+        if (p->line.count == p->line.capacity && grow_line(p)) return p->ctx->err.code;
+        *dlab_ring_push(&p->line) = now;
         p->arrived++;
     }
     if (__builtin_expect(number == p->next_mark, 0)) plain_mark_window(p, number);
     return plain_next_arrival(p);
 }
 
-/* In blocks, which is faster; neither a histogram nor a count knows the order. */
+/* Record the buffered latencies. Blocks are faster, and the order does not matter. */
 static __attribute__((noinline)) void record_latencies(plain *p)
 {
     dlab_measure *m = p->m;
@@ -168,10 +161,10 @@ static __attribute__((noinline)) void record_latencies(plain *p)
 
 static inline int plain_depart(plain *p, const dlab_event *e)
 {
-    p->latencies[p->latency_count] = e->time - (int64_t)e->a;
-    p->latency_count += (int64_t)e->b >= p->m->skip;
+    p->latencies[p->latency_count] = e->time - departure_arrival(e);
+    p->latency_count += departure_number(e) >= p->m->skip;
     if (p->latency_count == PLAIN_BLOCK) record_latencies(p);
-    if (p->begun < p->arrived) return begin(p, p->line[(uint64_t)p->begun & p->mask]);
+    if (p->line.count > 0) return begin(p, *dlab_ring_pop(&p->line));
     p->busy--;
     p->used += e->time;
     return DLAB_OK;
@@ -182,7 +175,7 @@ static int plain_run(plain *p)
     dlab_scheduler *s = &p->scheduler;
     dlab_measure *m = p->m;
     dlab_event e;
-    while (p->arrived < p->what->jobs || p->left + p->latency_count < m->measured) {
+    while (p->arrived < p->setup->jobs || p->left + p->latency_count < m->measured) {
         if (dlab_step(p->ctx, 1)) return p->ctx->err.code;
         if (p->next_arrival < dlab_peek_inline(s)) {
             if (plain_arrive(p)) return p->ctx->err.code;
@@ -196,7 +189,7 @@ static int plain_run(plain *p)
     close_batch(p);
     m->arrivals = m->measured;
     m->first_job = m->skip;
-    m->last_job = p->what->jobs - 1;
+    m->last_job = p->setup->jobs - 1;
     m->last_departure = p->leaves;
     return DLAB_OK;
 }
@@ -205,22 +198,20 @@ static int open_plain(plain *p)
 {
     dlab_ctx *ctx = p->ctx;
     if (dlab_scheduler_open(&p->scheduler, ctx->arena.memory, &ctx->err) ||
-        dlab_sampler_init(&p->services, &p->what->is.service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
-        dlab_arrivals_open(&p->arrivals, &p->what->is.workload, ctx))
+        dlab_sampler_init(&p->services, &p->setup->station.service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_arrivals_open(&p->arrivals, &p->setup->station.workload, ctx))
         return ctx->err.code;
     dlab_stream(ctx, &p->service_rng, DLAB_PURPOSE_SERVICE, 0);
-    p->line = dlab_alloc(ctx, LINE_FIRST, sizeof *p->line);
-    return p->line == NULL ? ctx->err.code : plain_next_arrival(p);
+    return plain_next_arrival(p);
 }
 
-int dlab_station_plainly(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+int dlab_station_plainly(const dlab_station_setup *setup, dlab_measure *m, dlab_histogram *latency,
                          dlab_ctx *ctx)
 {
     plain *p = dlab_alloc(ctx, 1, sizeof *p);
     if (p == NULL) return ctx->err.code;
-    *p = (plain){ .what = what, .m = m, .latency = latency, .ctx = ctx };
-    p->mask = LINE_FIRST - 1;
-    p->next_mark = m->skip > 0 ? m->skip - 1 : what->jobs - 1;
+    *p = (plain){ .setup = setup, .m = m, .latency = latency, .ctx = ctx };
+    p->next_mark = m->skip > 0 ? m->skip - 1 : setup->jobs - 1;
     p->batch = -1;
     p->batch_end = m->skip; /* a warm-up of no jobs is closed by the first one */
     p->gap_next = p->work_next = PLAIN_BLOCK;

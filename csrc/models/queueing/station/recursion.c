@@ -1,10 +1,10 @@
-/* First come first served without events: a job starts when it has arrived and the earliest server is
- * free. With one server that is Lindley's recursion, with c servers Kiefer and Wolfowitz's (Trans. AMS
- * 78, 1955). Start times never decrease, so a full room is recognised by one start time: K or more are
- * present when the job that was accepted K - c acceptances ago has not started yet. All times are whole
- * nanoseconds, so sums are exact.
+/* First come first served without events: a job starts when it has arrived and the earliest server is free.
+ * With one server that is Lindley's recursion, with c servers Kiefer and Wolfowitz's (Trans. AMS 78, 1955).
+ * Start times never decrease, so a full station is recognised by one start time: K or more are present when
+ * the job that was accepted K - c acceptances ago has not started yet. All times are whole nanoseconds, so
+ * sums are exact.
  *
- * run_job can do everything. Where nobody listens to single jobs and no sum can overflow, whole pieces of a
+ * run_job handles every case. Where no output table is wanted and no sum can overflow, whole pieces of a
  * block run without a branch that depends on a draw: one server without a capacity in lindley.c, all other
  * stations in run_servers. */
 #include <math.h>
@@ -18,13 +18,13 @@ enum { RECURSION_BLOCK = DLAB_LINDLEY_BLOCK };
  * Entry 0 is the winner, entry i the loser of match i, whose winner goes on to match i / 2. */
 typedef struct player {
     int64_t free_at;
-    size_t match; /* its first one */
+    size_t match; /* the first match that this server plays */
 } player;
 
-typedef struct station {
+typedef struct recursion {
     int64_t gap[RECURSION_BLOCK], work[RECURSION_BLOCK], latency[RECURSION_BLOCK];
-    int drawn, used, kept; /* of gap and work; latencies that the histogram has not got yet */
-    const dlab_station_setup *what;
+    int drawn, used, kept; /* draws in gap and work, and those used; latencies not yet recorded */
+    const dlab_station_setup *setup;
     dlab_measure *m;
     dlab_ctx *ctx;
     dlab_arrivals arrivals;
@@ -32,21 +32,21 @@ typedef struct station {
     dlab_rng service_rng;
     int64_t now; /* latest arrival */
     player *players;
-    size_t player_count;       /* a power of two; those that are no servers are never free */
-    int64_t *starts;           /* starts of the latest room accepted jobs, a ring; NULL without a capacity */
-    int64_t capacity, oldest;  /* room = capacity - servers; oldest: place in the ring */
+    size_t player_count; /* a power of two; the padding players are never free */
+    int64_t *starts;     /* ring of the start times of the last `capacity` accepted jobs; NULL if unbounded */
+    int64_t capacity, oldest;  /* places for waiting jobs; position of the oldest start in the ring */
     dlab_queue_series *series; /* NULL: nobody wants it */
-} station;
+} recursion;
 
 bool dlab_station_is_recursive(const dlab_station_setup *w)
 {
-    return w->is.discipline == DLAB_DISCIPLINE_FIFO && w->is.workload.load == DLAB_LOAD_OPEN &&
-           w->is.patience.kind < 0 && w->is.pause.kind < 0 && !w->is.drop_late && isinf(w->is.codel_target) &&
-           w->class_count == 0;
+    return w->station.discipline == DLAB_DISCIPLINE_FIFO && w->station.workload.load == DLAB_LOAD_OPEN &&
+           w->station.patience.kind < 0 && w->station.pause.kind < 0 && !w->station.drop_late &&
+           isinf(w->station.codel_target) && w->class_count == 0;
 }
 
 /* The winner has a new time and plays its matches again. Returns the new winner. Masks take the place of
- * branches, which would be guessed wrong in every other match. */
+ * branches, which would be mispredicted in every other match. */
 static inline player replay(player *players, player p)
 {
     for (size_t i = p.match; i > 0; i /= 2) {
@@ -60,21 +60,21 @@ static inline player replay(player *players, player p)
     return p;
 }
 
-/* Jobs are lost until this time. The ring starts with zeros, so the first `room` jobs find a place. */
-static inline int64_t full_until(const station *s, int64_t oldest, int64_t earliest)
+/* Arrivals are lost until this time. The ring starts with zeros, so the first jobs find a place. */
+static inline int64_t full_until(const recursion *s, int64_t oldest, int64_t earliest)
 {
     return s->capacity == 0 ? earliest : s->starts[oldest];
 }
 
-/* What a piece of a block came to. */
+/* The results of a piece of a block. */
 typedef struct piece {
     dlab_block_sums sums;
     int served, last; /* last: the place of the last job that was served */
 } piece;
 
-/* The two recursions for the next n jobs; their latencies follow those that are kept. False, with nothing
- * changed, if a draw is too large. */
-static bool run_one_server(station *s, int n, piece *out)
+/* Lindley's recursion for the next n jobs; their latencies are appended to the kept ones. Returns false and
+ * changes nothing if a draw is too large. */
+static bool run_one_server(recursion *s, int n, piece *out)
 {
     int64_t *const latency = s->latency + s->kept;
     const int64_t backlog = s->players[0].free_at > s->now ? s->players[0].free_at - s->now : 0;
@@ -85,7 +85,8 @@ static bool run_one_server(station *s, int n, piece *out)
     return true;
 }
 
-static inline __attribute__((always_inline)) bool run_servers(station *s, int n, piece *out, bool bounded)
+/* The same by Kiefer and Wolfowitz's recursion, for several servers or a capacity (`bounded`). */
+static inline __attribute__((always_inline)) bool run_servers(recursion *s, int n, piece *out, bool bounded)
 {
     const int64_t *const gap = s->gap + s->used, *const work = s->work + s->used;
     int64_t *const latency = s->latency + s->kept, now = s->now, oldest = s->oldest;
@@ -120,7 +121,7 @@ static inline __attribute__((always_inline)) bool run_servers(station *s, int n,
     return true;
 }
 
-static void measure_piece(station *s, int64_t job, int n, const piece *p)
+static void measure_piece(recursion *s, int64_t job, int n, const piece *p)
 {
     dlab_measure *m = s->m;
     const int64_t *const latency = s->latency + s->kept;
@@ -143,7 +144,7 @@ static void measure_piece(station *s, int64_t job, int n, const piece *p)
 }
 
 /* The next n jobs at once, all of one batch; false if they have to run one by one. */
-static bool run_piece(station *s, int64_t job, int n)
+static bool run_piece(recursion *s, int64_t job, int n)
 {
     piece p;
     if (s->ctx->wanted != 0 || s->now >= DLAB_TIME_MAX / 2 ||
@@ -158,14 +159,14 @@ static bool run_piece(station *s, int64_t job, int n)
     return true;
 }
 
-static int recursion_time_is_up(const station *s, int64_t job)
+static int recursion_time_is_up(const recursion *s, int64_t job)
 {
     return dlab_fail(&s->ctx->err, DLAB_ELIMIT, "simulated time passes 146 years at job %lld",
                      (long long)job);
 }
 
-/* The next arrival, with every feature. */
-static int run_job(station *s, int64_t job)
+/* Run the next job on its own, with overflow checks and output tables. */
+static int run_job(recursion *s, int64_t job)
 {
     const int64_t gap = s->gap[s->used], work = s->work[s->used];
     player first = s->players[0];
@@ -175,7 +176,7 @@ static int run_job(station *s, int64_t job)
     if (s->m->on) s->m->arrivals++;
     if (s->starts != NULL && full_until(s, s->oldest, first.free_at) > s->now) {
         if (s->m->on) s->m->lost++;
-        return dlab_station_tell(s->ctx, job, 0, s->now, -1, 0, DLAB_OUTCOME_LOST);
+        return dlab_station_emit_job(s->ctx, job, 0, s->now, -1, 0, DLAB_OUTCOME_LOST);
     }
     int64_t departure;
     const int64_t start = s->now > first.free_at ? s->now : first.free_at;
@@ -193,11 +194,12 @@ static int run_job(station *s, int64_t job)
     }
     if (s->series != NULL && dlab_queue_series_job(s->series, s->ctx, s->now, start, departure))
         return s->ctx->err.code;
-    return dlab_station_tell(s->ctx, job, 0, s->now, start, departure, DLAB_OUTCOME_SERVED);
+    return dlab_station_emit_job(s->ctx, job, 0, s->now, start, departure, DLAB_OUTCOME_SERVED);
 }
 
-/* Server time promised beyond now, in ns. Nothing promised leaves a gap, so all of it will be busy time. */
-static dlab_i128 promised(const station *s)
+/* Work in ns that accepted jobs still need after `now`. The servers do it without gaps, so it is all busy
+ * time. */
+static dlab_i128 remaining_work(const recursion *s)
 {
     dlab_i128 sum = 0;
     for (size_t i = 0; i < s->player_count; i++) {
@@ -207,17 +209,17 @@ static dlab_i128 promised(const station *s)
     return sum;
 }
 
-static void record_kept(station *s, dlab_histogram *latency)
+static void record_kept(recursion *s, dlab_histogram *latency)
 {
     dlab_histogram_record_all(latency, s->latency, (size_t)s->kept);
     s->kept = 0;
 }
 
-/* Draw for the jobs from this one on. Steady arrivals are drawn beyond the end of the batch, because full
- * blocks cost less. Others can fail, which they should not do before their batch. */
-static int draw_block(station *s, int64_t job, int64_t batch_end)
+/* Draw a block of gaps and service times from this job on. Steady arrivals are drawn beyond the end of the
+ * batch, because full blocks cost less. Other arrivals can fail, so they are not drawn before their batch. */
+static int draw_block(recursion *s, int64_t job, int64_t batch_end)
 {
-    const int64_t left = (s->arrivals.steady ? s->what->jobs : batch_end) - job;
+    const int64_t left = (s->arrivals.steady ? s->setup->jobs : batch_end) - job;
     s->drawn = left < RECURSION_BLOCK ? (int)left : RECURSION_BLOCK;
     s->used = 0;
     if (dlab_step(s->ctx, (uint64_t)s->drawn) ||
@@ -228,7 +230,7 @@ static int draw_block(station *s, int64_t job, int64_t batch_end)
 }
 
 /* The jobs of the warm-up or of one batch. */
-static int run_batch(station *s, int64_t job, int64_t end, dlab_histogram *latency)
+static int run_batch(recursion *s, int64_t job, int64_t end, dlab_histogram *latency)
 {
     while (job < end) {
         if (s->used == s->drawn) {
@@ -246,9 +248,9 @@ static int run_batch(station *s, int64_t job, int64_t end, dlab_histogram *laten
 }
 
 /* At time 0 the left player wins every match, so the loser is the first player of the right half. */
-static int open_players(station *s)
+static int open_players(recursion *s)
 {
-    const size_t servers = (size_t)s->what->is.servers;
+    const size_t servers = (size_t)s->setup->station.servers;
     size_t count = 1;
     while (count < servers) count *= 2;
     s->player_count = count;
@@ -262,17 +264,17 @@ static int open_players(station *s)
     return DLAB_OK;
 }
 
-static int open_station(station *s)
+static int open_station(recursion *s)
 {
-    const dlab_station_setup *what = s->what;
+    const dlab_station_setup *setup = s->setup;
     dlab_ctx *ctx = s->ctx;
-    s->capacity = what->is.capacity > 0 ? what->is.capacity - what->is.servers : 0;
-    if (dlab_arrivals_open(&s->arrivals, &what->is.workload, ctx) ||
-        dlab_sampler_init(&s->services, &what->is.service, ctx->pool, 0, &ctx->arena, &ctx->err))
+    s->capacity = setup->station.capacity > 0 ? setup->station.capacity - setup->station.servers : 0;
+    if (dlab_arrivals_open(&s->arrivals, &setup->station.workload, ctx) ||
+        dlab_sampler_init(&s->services, &setup->station.service, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
     dlab_stream(ctx, &s->service_rng, DLAB_PURPOSE_SERVICE, 0);
     if (open_players(s)) return ctx->err.code;
-    if (what->is.capacity > 0) {
+    if (setup->station.capacity > 0) {
         s->starts = dlab_alloc(ctx, (size_t)(s->capacity > 0 ? s->capacity : 1), sizeof *s->starts);
         if (s->starts == NULL) return ctx->err.code;
     }
@@ -283,12 +285,12 @@ static int open_station(station *s)
     return DLAB_OK;
 }
 
-int dlab_station_by_recursion(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+int dlab_station_by_recursion(const dlab_station_setup *setup, dlab_measure *m, dlab_histogram *latency,
                               dlab_ctx *ctx)
 {
-    station *s = dlab_alloc(ctx, 1, sizeof *s);
+    recursion *s = dlab_alloc(ctx, 1, sizeof *s);
     if (s == NULL) return ctx->err.code;
-    s->what = what;
+    s->setup = setup;
     s->m = m;
     s->ctx = ctx;
     if (open_station(s)) return ctx->err.code;
@@ -300,10 +302,10 @@ int dlab_station_by_recursion(const dlab_station_setup *what, dlab_measure *m, d
         if (m->batch >= 0) continue;
         m->on = true;
         m->from = s->now;
-        m->busy = promised(s);
+        m->busy = remaining_work(s);
     }
     record_kept(s, latency);
     m->until = s->now;
-    m->busy += m->work_sum - promised(s);
+    m->busy += m->work_sum - remaining_work(s);
     return s->series != NULL ? dlab_queue_series_close(s->series, ctx) : DLAB_OK;
 }

@@ -2,12 +2,17 @@
 #include <string.h>
 
 #include "models/queueing/station/series.h"
+#include "engine/containers/heap.h"
 
-/* A change that lies ahead: a start takes one from the line, a departure one from the station. */
+/* A future change: a start shortens the queue, and a departure leaves the station. */
 typedef struct change {
     int64_t at;
     bool departure;
 } change;
+
+static bool is_earlier(const change *a, const change *b) { return a->at < b->at; }
+
+DLAB_DEFINE_HEAP(change_heap, change, is_earlier);
 
 struct dlab_queue_series {
     int table;
@@ -36,26 +41,8 @@ static int push(dlab_queue_series *s, dlab_ctx *ctx, change c)
         s->heap = bigger;
         s->capacity *= 2;
     }
-    size_t i = s->count++;
-    for (; i > 0 && s->heap[(i - 1) / 2].at > c.at; i = (i - 1) / 2) s->heap[i] = s->heap[(i - 1) / 2];
-    s->heap[i] = c;
+    change_heap_push(s->heap, s->count++, c);
     return DLAB_OK;
-}
-
-static change pop(dlab_queue_series *s)
-{
-    const change top = s->heap[0], last = s->heap[--s->count];
-    size_t i = 0;
-    for (;;) {
-        size_t child = 2 * i + 1;
-        if (child >= s->count) break;
-        if (child + 1 < s->count && s->heap[child + 1].at < s->heap[child].at) child++;
-        if (s->heap[child].at >= last.at) break;
-        s->heap[i] = s->heap[child];
-        i = child;
-    }
-    s->heap[i] = last;
-    return top;
 }
 
 static int emit(dlab_queue_series *s, dlab_ctx *ctx)
@@ -77,7 +64,7 @@ int dlab_queue_series_change(dlab_queue_series *s, dlab_ctx *ctx, int64_t at, in
 static int apply_until(dlab_queue_series *s, dlab_ctx *ctx, int64_t limit)
 {
     while (s->count > 0 && s->heap[0].at <= limit) {
-        const change c = pop(s);
+        const change c = change_heap_pop(s->heap, s->count--);
         if (dlab_queue_series_change(s, ctx, c.at, c.departure ? 0 : -1, c.departure ? -1 : 0))
             return ctx->err.code;
     }

@@ -1,4 +1,4 @@
-/* The number of jobs over time, from jobs told in order of arrival: a min-heap holds the starts and
+/* The number of jobs over time, from jobs reported in order of arrival: a min-heap holds the starts and
  * departures that still lie ahead, so changes come out in order of time without an event queue. */
 #ifndef DISTLAB_QUEUEING_STATION_SERIES_H
 #define DISTLAB_QUEUEING_STATION_SERIES_H
@@ -15,14 +15,14 @@ typedef struct dlab_queue_series dlab_queue_series;
 /* Emit to output table k; NULL with the context's error set. */
 dlab_queue_series *dlab_queue_series_open(dlab_ctx *ctx, int k);
 
-/* Tell of one accepted job; arrivals never decrease. Times in nanoseconds. */
+/* Add one accepted job, in order of arrival. Times are in nanoseconds. */
 int dlab_queue_series_job(dlab_queue_series *s, dlab_ctx *ctx, int64_t arrival, int64_t start,
                           int64_t departure);
 
-/* Tell of a change that happens now; times never decrease. */
+/* Add `queue` and `system` to the two counts at this time. Times must not decrease. */
 int dlab_queue_series_change(dlab_queue_series *s, dlab_ctx *ctx, int64_t time, int queue, int system);
 
-/* Emit what lies ahead. */
+/* Emit the remaining changes. */
 int dlab_queue_series_close(dlab_queue_series *s, dlab_ctx *ctx);
 
 #endif

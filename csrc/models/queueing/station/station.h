@@ -1,6 +1,6 @@
-/* One station as a core: what it serves, how it is measured, and the two ways to run it. The exact
- * recursion and the event simulation take the same draws and give the same numbers wherever both apply.
- * fields.c describes what goes in and what comes out. */
+/* One station: what it serves, how it is measured, and the two ways to run it. The exact recursion and the
+ * event simulation take the same draws and give the same numbers wherever both apply. fields.c describes what
+ * goes in and what comes out. */
 #ifndef DISTLAB_QUEUEING_STATION_STATION_H
 #define DISTLAB_QUEUEING_STATION_STATION_H
 #include <distlab/model.h>
@@ -9,7 +9,7 @@
 #include "engine/base/wide.h"
 #include "models/queueing/station/series.h"
 
-/* Who is next. code, name, meaning */
+/* The disciplines, which decide the order of service: X(code, name). */
 #define DLAB_DISCIPLINES(X)                                                         \
     X(FIFO, "fifo")                       /* first come, first served */            \
     X(LIFO, "lifo")                       /* last come next, service unbroken */    \
@@ -39,7 +39,7 @@ typedef struct dlab_job_class {
 extern const dlab_table dlab_job_classes;
 
 /* A station as its parameters describe it: DLAB_GROUP(params, station, dlab_station_fields). Times are in
- * seconds; 0 or INFINITY is off, and kind -1 of a distribution. */
+ * seconds; a feature is off if its value is 0 or INFINITY, or if its distribution has kind -1. */
 typedef struct dlab_station {
     dlab_workload workload;
     dlab_distribution service;
@@ -70,26 +70,26 @@ double dlab_station_load(const dlab_station *station, const dlab_pool *pool, dou
 
 /* One run of a station. */
 typedef struct dlab_station_setup {
-    dlab_station is;
+    dlab_station station;
     int64_t jobs, skip; /* arrivals in all; the first `skip` are not measured */
     const dlab_job_class *classes;
     size_t class_count;
 } dlab_station_setup;
 
-/* What a run is asked to do; warmup_counts: the warm-up is measured too, by mistake. */
+/* The setup of a run. With `warmup_counts` (a planted bug) the warm-up is measured too. */
 dlab_station_setup dlab_station_of(const dlab_station *station, const dlab_pool *pool, bool warmup_counts);
 
 /* Measured over jobs skip .. jobs - 1; exact integers until the end. */
 typedef struct dlab_measure {
     int64_t skip, measured, deadline;
-    bool on;             /* the next job counts */
-    int64_t from, until; /* the time measured jobs arrived in */
+    bool on;             /* the warm-up is over */
+    int64_t from, until; /* the window in which the measured jobs arrived */
     int64_t arrivals, served, waited, lost, abandoned, dropped, in_time;
     int64_t first_job, last_job, first_departure, last_departure; /* of served jobs */
-    bool by_window; /* departures are counted in the window of arrivals, whoever leaves in it */
+    bool by_window; /* throughput counts all departures within that window */
     int64_t left, left_in_time;
-    int batches,
-        batch; /* the batch of the latest job, which holds jobs batch_first .. batch_end - 1 of them */
+    /* `batch` is that of the latest job. It holds the measured jobs batch_first .. batch_end - 1. */
+    int batches, batch;
     int64_t batch_first, batch_end;
     dlab_i128 wait_sum, work_sum, busy;
     dlab_i128 unserved_wait; /* of jobs that gave up or were dropped */
@@ -121,16 +121,16 @@ enum {
 #undef X
 };
 
-/* Output tables, in the order of dlab_serve_outputs. */
+/* Output tables, in the order of dlab_station_outputs. */
 enum { DLAB_JOBS_TABLE, DLAB_QUEUE_TABLE };
 extern const dlab_table dlab_station_outputs[];
 
-void dlab_measure_open(dlab_measure *m, const dlab_station_setup *what);
+void dlab_measure_open(dlab_measure *m, const dlab_station_setup *setup);
 
 /* The batch of a measured job, by its number. */
 int dlab_measure_batch(dlab_measure *m, int64_t job);
 
-/* One measured job was served; departures are remembered by job number. */
+/* Count one measured job that was served. */
 void dlab_measure_served(dlab_measure *m, int64_t job, int64_t latency, int64_t wait, int64_t work,
                          int64_t departure);
 
@@ -141,7 +141,7 @@ typedef struct dlab_served {
 
 enum { DLAB_SERVED_MAX = 256 };
 
-/* Up to DLAB_SERVED_MAX jobs were served, in any order of their numbers, all while m->on was as it is now. */
+/* Count up to DLAB_SERVED_MAX served jobs, in any order. m->on must not have changed since they left. */
 void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, const dlab_served *jobs, size_t count);
 
 /* Metrics of a finished run; busy, from and until are set by then. */
@@ -149,22 +149,22 @@ void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_
                         dlab_station_metrics *out);
 
 /* Does the recursion cover this station? */
-bool dlab_station_is_recursive(const dlab_station_setup *what);
+bool dlab_station_is_recursive(const dlab_station_setup *setup);
 
 /* Run it by Lindley's and Kiefer and Wolfowitz's recursion, or event by event. */
-int dlab_station_by_recursion(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+int dlab_station_by_recursion(const dlab_station_setup *setup, dlab_measure *m, dlab_histogram *latency,
                               dlab_ctx *ctx);
-int dlab_station_by_events(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+int dlab_station_by_events(const dlab_station_setup *setup, dlab_measure *m, dlab_histogram *latency,
                            dlab_ctx *ctx);
 
-/* Event by event where nothing but the order of arrival matters and nobody listens to single jobs; the
- * event simulation uses it by itself. */
-bool dlab_station_is_plain(const dlab_station_setup *what, const dlab_ctx *ctx);
-int dlab_station_plainly(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+/* Whether the fast path of plain.c applies: open load, FIFO, no capacity, and no output tables.
+ * dlab_station_by_events takes that path by itself. */
+bool dlab_station_is_plain(const dlab_station_setup *setup, const dlab_ctx *ctx);
+int dlab_station_plainly(const dlab_station_setup *setup, dlab_measure *m, dlab_histogram *latency,
                          dlab_ctx *ctx);
 
-/* Tell the tables of one job; arrivals never decrease for the series of the recursion. */
-int dlab_station_tell(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
-                      int64_t departure, int outcome);
+/* Emit the row of one job to the table `jobs`, if that table is wanted. */
+int dlab_station_emit_job(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
+                          int64_t departure, int outcome);
 
 #endif

@@ -39,7 +39,7 @@ static void trees_of_services_are_stored_in_every_way(void **state)
         "sampling=tail, collectors=3, collector_routing=host, buffer_traces=20, decision_wait=0.1",
         "faults+=(kind=crash, node=1, time=0.1), faults+=(kind=crash, node=0, time=0.4)",
         "load=closed, topology.cart.hedge_after=5ms",
-        "sampling=tail, jobs=600", /* more spans than one qsort gets */
+        "sampling=tail, jobs=600", /* more spans than one merge sort gets */
     };
     dlab_setup *base = dlab_setup_open(SHOP, &all, NULL);
     assert_non_null(base);

@@ -1,7 +1,7 @@
 /* The station against a second witness that shares nothing with it but the draws: for each arrival, look
- * at the departures of all jobs so far. K of them ahead: lost. Else the job starts when fewer than c are
- * still there, at the c-th largest departure. Times must agree to the last nanosecond, metrics with what
- * the jobs say, and the series with counting. */
+ * at the departures of all jobs so far. If K of them lie ahead, the job is lost. Otherwise it starts when
+ * fewer than c are still there, at the c-th largest departure. Times must agree to the last nanosecond,
+ * metrics with what the jobs say, and the series with counting. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -175,7 +175,7 @@ static void check_metrics(const witness *w, const outcome *o, int servers, doubl
     check_close(value(o, "in_system_mean"), sojourns / ((double)(until - from) * 1e-9));
 }
 
-static void the_recursion_is_the_station(void **state)
+static void the_recursion_agrees_with_a_naive_simulation(void **state)
 {
     static const struct {
         const char *gaps, *works, *rate, *servers, *capacity;
@@ -213,7 +213,7 @@ static void the_recursion_is_the_station(void **state)
         check_metrics(w, &told, servers, cases[i].deadline);
         int n;
         double *a = all_columns(&told, &n), *b = all_columns(&quiet, &n);
-        assert_memory_equal(a, b, (size_t)n * sizeof *a); /* nobody listening changes nothing */
+        assert_memory_equal(a, b, (size_t)n * sizeof *a); /* the same without tables */
         set(params, "method", "events");
         outcome events = run_rows(&(dlab_sweep){ .wanted = 0 }, &dlab_queueing_station, params, 1, 1);
         double *c = all_columns(&events, &n);
@@ -236,9 +236,9 @@ static void set_number(void *params, const char *name, uint64_t number)
     set(params, name, text);
 }
 
-/* A listener makes the recursion go job by job. Batches of fewer than 16 jobs take the portable loop of one
- * server on every processor; the last service time has draws too large for a piece. */
-static void pieces_are_single_jobs_and_events(void **state)
+/* An output table makes the recursion go job by job. Batches of fewer than 16 jobs take the portable loop of
+ * one server on every processor; the last service time has draws too large for a piece. */
+static void blocks_agree_with_single_jobs_and_events(void **state)
 {
     static const char *const works[] = { "exponential(10ms)", "constant(10ms)", "weibull(0.5, 5ms)",
                                          "lognormal(median=5ms, sigma=1)", "bimodal(10ms, 20000s, 0.002)" };
@@ -274,8 +274,8 @@ static void pieces_are_single_jobs_and_events(void **state)
     }
 }
 
-/* Draws so long that the short loop's sums would not fit take the careful way and end in a named error. */
-static void time_has_an_end(void **state)
+/* Draws so long that the sums of a block would overflow are run job by job, and end in a clear error. */
+static void the_limit_of_simulated_time_is_an_error(void **state)
 {
     (void)state;
     const char *const settings[][2] = {
@@ -292,7 +292,7 @@ static void time_has_an_end(void **state)
     assert_true(value(&o, "utilisation") <= 1 && value(&o, "latency_mean") >= 1e6);
     drop(&o);
     set(params, "method", "events");
-    for (uint32_t wanted = 0; wanted < 2; wanted++) { /* the short loop of events, and the long one */
+    for (uint32_t wanted = 0; wanted < 2; wanted++) { /* plain.c, and events.c */
         set(params, "jobs", "100000");
         o = run_rows(&(dlab_sweep){ .wanted = wanted }, &dlab_queueing_station, params, 1, 1);
         assert_int_equal(o.err.code, DLAB_ELIMIT);
@@ -319,9 +319,9 @@ static void warmup_is_cut_where_it_should_be(void **state)
     free(params);
 }
 
-/* Without tables and limits, events run in a loop of their own; a capacity never reached or a listener
- * takes the loop that knows everything. Warm-ups, batches, a line that outgrows its ring, many servers. */
-static void the_short_loop_of_events_is_the_long_one(void **state)
+/* Without tables and limits, plain.c runs the events; with a table or a capacity that is never reached,
+ * events.c does. The cases cover warm-ups, batches, a queue that outgrows its ring, and many servers. */
+static void the_fast_path_agrees_with_the_general_one(void **state)
 {
     static const char *const cases[][4] = { /* rate, servers, warmup_jobs, jobs */
                                             { "95", "1", "0", "1500" },      { "95", "1", "700", "1500" },
@@ -361,10 +361,10 @@ static void the_short_loop_of_events_is_the_long_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_recursion_is_the_station),
-        cmocka_unit_test(the_short_loop_of_events_is_the_long_one),
-        cmocka_unit_test(pieces_are_single_jobs_and_events),
-        cmocka_unit_test(time_has_an_end),
+        cmocka_unit_test(the_recursion_agrees_with_a_naive_simulation),
+        cmocka_unit_test(the_fast_path_agrees_with_the_general_one),
+        cmocka_unit_test(blocks_agree_with_single_jobs_and_events),
+        cmocka_unit_test(the_limit_of_simulated_time_is_an_error),
         cmocka_unit_test(warmup_is_cut_where_it_should_be),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
-/* The line of a station against a list that anybody can read: at every step the naive line looks at all who
- * wait, in the order they were put in, and applies the sentence of the discipline. Random operations (put in,
+/* The queue of a station against a naive list: at every step the list looks at all waiting jobs, in the
+ * order of insertion, and applies the definition of the discipline. Random operations (put in,
  * put back, take the next, take one out) grow both far beyond the first allocation. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +23,7 @@ static int by_class(int discipline)
     return discipline == DLAB_DISCIPLINE_PRIORITY || discipline == DLAB_DISCIPLINE_PRIORITY_PREEMPTIVE;
 }
 
-/* Put back: ahead of its equals, which under "last come now" is behind everybody. */
+/* A preempted job goes to the front of the list, or to its end with preemptive LIFO. */
 static void naive_push(naive *n, int discipline, dlab_job *job, bool again)
 {
     int at = n->count++;
@@ -37,7 +37,7 @@ static void naive_remove(naive *n, int at)
     for (n->count--; at < n->count; at++) n->job[at] = n->job[at + 1];
 }
 
-/* The place of who is next. */
+/* The position of the job that is served next. */
 static int naive_next(const naive *n, int discipline)
 {
     int best = 0;
@@ -92,11 +92,11 @@ static void operate(int discipline, dlab_ctx *ctx)
     static naive n;
     dlab_line line;
     dlab_rng rng;
-    const dlab_station_setup what = { .is = { .discipline = discipline, .lifo_threshold = THRESHOLD } };
+    const dlab_station_setup setup = { .station = { .discipline = discipline, .lifo_threshold = THRESHOLD } };
     dlab_job *in_service = NULL;
     n.count = 0;
     dlab_rng_seed(&rng, 1, 2, (uint64_t)discipline);
-    dlab_line_open(&line, &what, ctx);
+    dlab_line_open(&line, &setup, ctx);
     int most = 0;
     for (int i = 0; i < OPERATIONS; i++) {
         const uint64_t filling = i % 8000 < 4000 ? 6 : 2; /* it grows, and empties, and grows */
@@ -126,7 +126,7 @@ static void operate(int discipline, dlab_ctx *ctx)
     dlab_arena_reset(&ctx->arena);
 }
 
-static void every_discipline_keeps_its_word(void **state)
+static void every_discipline_agrees_with_a_naive_list(void **state)
 {
     dlab_memory memory = { 0 };
     dlab_ctx ctx = { .key = 7, .arena = { .memory = &memory } };
@@ -137,17 +137,17 @@ static void every_discipline_keeps_its_word(void **state)
     assert_int_equal(memory.used, 0);
 }
 
-/* Ten wait; whoever is taken is put in again: each is taken alike often. */
-static void random_takes_anybody_alike(void **state)
+/* Ten jobs wait, and each one that is taken is put in again. All are taken equally often. */
+static void random_order_is_uniform(void **state)
 {
     enum { JOBS = 10, ROUNDS = 100000 };
     dlab_memory memory = { 0 };
     dlab_ctx ctx = { .key = 8, .arena = { .memory = &memory } };
-    const dlab_station_setup what = { .is.discipline = DLAB_DISCIPLINE_RANDOM };
+    const dlab_station_setup setup = { .station.discipline = DLAB_DISCIPLINE_RANDOM };
     dlab_line line;
     double taken[JOBS] = { 0 }, chi_square = 0;
     (void)state;
-    dlab_line_open(&line, &what, &ctx);
+    dlab_line_open(&line, &setup, &ctx);
     for (int i = 0; i < JOBS; i++) dlab_line_push(&line, dlab_line_new_job(&line, &ctx), false);
     for (int i = 0; i < ROUNDS; i++) {
         dlab_job *const job = dlab_line_pop(&line);
@@ -161,17 +161,18 @@ static void random_takes_anybody_alike(void **state)
 }
 
 /* Every allocation fails once: an error, never a lost job. */
-static void growth_that_fails_says_so(void **state)
+static void a_failed_allocation_is_an_error(void **state)
 {
     (void)state;
     for (uint64_t fail_at = 1;; fail_at++) {
         dlab_memory memory = { .fail_at = fail_at };
         dlab_ctx ctx = { .key = 9, .arena = { .memory = &memory } };
-        const dlab_station_setup what = { .is.discipline = DLAB_DISCIPLINE_SRPT }; /* jobs and an array */
+        const dlab_station_setup setup = { .station.discipline =
+                                               DLAB_DISCIPLINE_SRPT }; /* jobs and an array */
         dlab_line line;
         int64_t pushed = 0;
         bool failed = false;
-        dlab_line_open(&line, &what, &ctx);
+        dlab_line_open(&line, &setup, &ctx);
         while (!failed && pushed < 1000) {
             dlab_job *const job = dlab_line_new_job(&line, &ctx);
             failed = job == NULL;
@@ -190,9 +191,9 @@ static void growth_that_fails_says_so(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_discipline_keeps_its_word),
-        cmocka_unit_test(random_takes_anybody_alike),
-        cmocka_unit_test(growth_that_fails_says_so),
+        cmocka_unit_test(every_discipline_agrees_with_a_naive_list),
+        cmocka_unit_test(random_order_is_uniform),
+        cmocka_unit_test(a_failed_allocation_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

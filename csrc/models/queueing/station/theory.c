@@ -1,15 +1,15 @@
-/* See exact.h: which closed form answers which station. Shapes are recognised by kind, never by fitting:
- * a law that merely has the right mean and variance gets no exact quantile. */
+/* See theory.h: which closed form answers which station. Shapes are recognised by kind, never by fitting: a
+ * distribution that merely has the right mean and variance gets no exact quantile. */
 #include <math.h>
 
 #include <distlab/closed_forms.h>
 
-#include "models/queueing/station/exact.h"
+#include "models/queueing/station/theory.h"
 
 enum { QUANTILES = 5 };
 static const double levels[QUANTILES] = { 0.5, 0.9, 0.95, 0.99, 0.999 };
 
-/* What one closed form says; NaN where it is silent. */
+/* The values of one closed form; NaN for those that it does not give. */
 typedef struct answer {
     dlab_queue queue;
     double latency[QUANTILES];
@@ -24,7 +24,8 @@ static bool is_exponential(const dlab_distribution *d)
            (d->kind == DLAB_DIST_ERLANG && d->p[0] == 1) || (d->kind == DLAB_DIST_WEIBULL && d->p[0] == 1);
 }
 
-/* Laws that dlab_law describes completely by mean and scv: constants and Erlang or gamma of shape >= 1. */
+/* Distributions that dlab_law describes completely by mean and scv: constants and Erlang or gamma of shape >=
+ * 1. */
 static bool is_plain_distribution(const dlab_distribution *d)
 {
     return d->kind == DLAB_DIST_CONSTANT ||
@@ -116,9 +117,9 @@ static void answer_fifo(const dlab_station *s, const dlab_pool *pool, double mea
     }
 }
 
-/* Orders that do not look at sizes and do not break service have the means of first come first served
- * (Kleinrock's conservation law); the laws differ. */
-static void answer_blind(const dlab_station *s, const dlab_pool *pool, double mean, answer *a)
+/* Non-preemptive disciplines that ignore job sizes have the same means as FIFO (Kleinrock's conservation
+ * law), but other distributions. */
+static void answer_size_blind(const dlab_station *s, const dlab_pool *pool, double mean, answer *a)
 {
     const bool exponential = is_exponential(&s->service);
     if (!is_exponential(&s->workload.interarrival) || (s->servers > 1 && !exponential)) return;
@@ -128,8 +129,8 @@ static void answer_blind(const dlab_station *s, const dlab_pool *pool, double me
     for (int i = 0; i < QUANTILES; i++) a->latency[i] = NAN;
 }
 
-/* Orders that break service, one server: sharing and last come first served are insensitive to the law of
- * service. */
+/* Preemptive disciplines at one server. The means of processor sharing and preemptive LIFO depend only on the
+ * mean service time. */
 static void answer_preemptive(const dlab_station *s, const dlab_pool *pool, double mean, answer *a)
 {
     const double rate = s->workload.arrival_rate;
@@ -146,8 +147,8 @@ static void answer_preemptive(const dlab_station *s, const dlab_pool *pool, doub
     for (int i = 0; i < QUANTILES; i++) a->latency[i] = dlab_mm1_busy_quantile(rate, 1 / mean, levels[i]);
 }
 
-/* No steady state, but a preempting newcomer's latency is a busy period that may never end, so the jobs
- * that leave in time have a rate. */
+/* Overload has no steady state, but preemptive LIFO still has a goodput. There a job's latency is a busy
+ * period, which ends within the deadline with a known probability. */
 static void answer_overload(const dlab_station *s, double mean, answer *a)
 {
     if (s->discipline != DLAB_DISCIPLINE_LIFO_PREEMPTIVE || s->servers > 1 || isinf(s->deadline) ||
@@ -193,7 +194,7 @@ static void find_answer(const dlab_station *s, const dlab_pool *pool, answer *a)
     case DLAB_DISCIPLINE_FIFO: answer_fifo(s, pool, mean, a); break;
     case DLAB_DISCIPLINE_LIFO:
     case DLAB_DISCIPLINE_ADAPTIVE_LIFO:
-    case DLAB_DISCIPLINE_RANDOM: answer_blind(s, pool, mean, a); break;
+    case DLAB_DISCIPLINE_RANDOM: answer_size_blind(s, pool, mean, a); break;
     case DLAB_DISCIPLINE_PS:
     case DLAB_DISCIPLINE_LIFO_PREEMPTIVE:
     case DLAB_DISCIPLINE_SRPT: answer_preemptive(s, pool, mean, a); break;

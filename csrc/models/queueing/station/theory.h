@@ -1,6 +1,6 @@
-/* What theory knows exactly about a station, for any laws, orders and loads it covers. */
-#ifndef DISTLAB_QUEUEING_STATION_EXACT_H
-#define DISTLAB_QUEUEING_STATION_EXACT_H
+/* The closed forms of a station, for the distributions, disciplines and loads that have one. */
+#ifndef DISTLAB_QUEUEING_STATION_THEORY_H
+#define DISTLAB_QUEUEING_STATION_THEORY_H
 #include "models/queueing/station/station.h"
 
 /* The columns of queueing.station that have a closed form, in the order of dlab_station_exact. */

@@ -5,7 +5,7 @@
 
 #include <distlab/statistics.h>
 
-/* The budget lasts for what so many calls or requests earned, whichever is more. */
+/* The token bucket holds what this many calls, or this many requests, earn; whichever is more. */
 enum { BUDGET_CALLS = 1000, BUDGET_REQUESTS = 10 };
 
 double dlab_fanout_budget(const dlab_fanout_params *p)

@@ -1,0 +1,171 @@
+/* The servers of a station that is simulated event by event: the jobs in service, their departures, and
+ * pauses. The functions that every job passes through are inline. */
+#ifndef DISTLAB_QUEUEING_STATION_SERVERS_H
+#define DISTLAB_QUEUEING_STATION_SERVERS_H
+#include <distlab/codel.h>
+
+#include "models/queueing/station/line.h"
+#include "engine/sim/scheduler_inline.h"
+
+/* Kinds of events, in the order in which they happen within one instant. The exception is arrivals from
+ * outside, which bypass the scheduler and come last. */
+enum {
+    DLAB_EVENT_DEPARTURE,
+    DLAB_EVENT_PAUSE,
+    DLAB_EVENT_RESUME,
+    DLAB_EVENT_ARRIVAL,
+    DLAB_EVENT_CLIENT,
+    DLAB_EVENT_PATIENCE
+};
+
+enum { DLAB_SERVERS_RATES = 64, DLAB_SERVERS_FEW = 16 };
+
+typedef struct dlab_servers {
+    dlab_ctx *ctx;
+    dlab_job **serving; /* jobs in service, in any order; with processor sharing they are in `line` instead */
+    uint32_t in_service, servers;
+    uint32_t held; /* jobs that took a paused server, so their service has not begun */
+    bool paused, shares, preempts;
+    bool drops; /* drop_late or CoDel is on */
+    /* With few servers, or with processor sharing, departures bypass the scheduler. This is the time of the
+     * next one; INT64_MAX if there is none. */
+    int64_t departure;
+    dlab_ranked *first;                      /* the next departure, in `ahead` */
+    dlab_ranked ahead[1 + DLAB_SERVERS_FEW]; /* sorted, latest first; entry 0 is a sentinel */
+    dlab_i128 used;      /* server time used, minus busy servers * now; changes only when their number does */
+    double virtual;      /* processor sharing: service each job present has had since the start */
+    double rate;         /* at which it grows */
+    int64_t updated;     /* when it was last brought up to date */
+    dlab_job *unstarted; /* processor sharing: list of the jobs that arrived in this pause */
+    int64_t late;        /* a job that has waited longer is dropped; INT64_MAX: none is */
+    dlab_codel codel;
+    dlab_line line;
+    dlab_scheduler scheduler;
+    double rates[DLAB_SERVERS_RATES]; /* processor sharing: `rate` by the number of jobs */
+} dlab_servers;
+
+/* Open idle servers. The struct holds pointers into itself, so it must not move afterwards. */
+int dlab_servers_open(dlab_servers *servers, const dlab_station_setup *setup, dlab_ctx *ctx);
+
+/* Server time used so far, ns. */
+dlab_i128 dlab_servers_used(const dlab_servers *servers);
+
+/* A job whose service has not begun gives up, wherever it waits; a server may be free afterwards. */
+void dlab_servers_abandon(dlab_servers *servers, dlab_job *job);
+
+/* Freeze or continue all service. A job may take a paused server, but its service begins after the pause. */
+int dlab_servers_pause(dlab_servers *servers, bool pause);
+
+/* Processor sharing: a job enters service. */
+int dlab_servers_share(dlab_servers *servers, dlab_job *job);
+
+/* Processor sharing: remove and return the job that finishes first; NULL with the context's error set. */
+dlab_job *dlab_servers_finish_shared(dlab_servers *servers);
+
+/* All servers are taken and the discipline is preemptive: the job displaces another one, or waits. */
+int dlab_servers_contend(dlab_servers *servers, dlab_job *job);
+
+/* The error of a service that would end beyond simulated time. */
+int dlab_servers_too_long(dlab_servers *servers, const dlab_job *job);
+
+/* The payload of a departure or of the end of a job's patience is the address of the job. */
+static inline uint64_t job_payload(const dlab_job *job) { return (uintptr_t)job; }
+static inline dlab_job *event_job(const dlab_event *e) { return (dlab_job *)(uintptr_t)e->a; }
+
+/* In plain.c, which keeps no jobs, a departure carries the job's arrival time and number instead. */
+static inline int64_t departure_arrival(const dlab_event *e) { return (int64_t)e->a; }
+static inline int64_t departure_number(const dlab_event *e) { return (int64_t)e->b; }
+static inline dlab_handle schedule_plain_departure(dlab_scheduler *s, int64_t time, int64_t arrival,
+                                                   int64_t number)
+{
+    return dlab_schedule_inline(s, time, DLAB_EVENT_DEPARTURE, 0, (uint64_t)arrival, (uint64_t)number,
+                                DLAB_EVENT_DEPARTURE);
+}
+
+/* Insert the job's departure into `ahead`, to happen after others of the same instant. No branch depends on
+ * its position. */
+static inline void dlab_servers_expect(dlab_servers *f, dlab_job *job)
+{
+    const int64_t time = job->leaves;
+    dlab_ranked *hole = ++f->first;
+    for (dlab_ranked *other = hole - 1; other > f->ahead; other--) {
+        const dlab_ranked moved = *other;
+        const bool sooner = moved.key <= time;
+        other[sooner] = moved;
+        hole -= sooner;
+    }
+    *hole = (dlab_ranked){ time, job };
+    f->departure = time < f->departure ? time : f->departure;
+}
+
+/* Remove the next departure from `ahead` and return its job. */
+static inline dlab_job *dlab_servers_take_first(dlab_servers *f)
+{
+    dlab_job *const job = f->first->job;
+    f->departure = (--f->first)->key;
+    return job;
+}
+
+/* Begin or resume the service of a job, and schedule its departure. */
+static inline __attribute__((always_inline)) int dlab_servers_begin(dlab_servers *f, dlab_job *job)
+{
+    const int64_t now = f->scheduler.now;
+    if (__builtin_expect(job->left > DLAB_TIME_MAX - now, 0)) return dlab_servers_too_long(f, job);
+    if (job->patience.word != 0) (void)dlab_cancel_inline(&f->scheduler, job->patience);
+    job->start = job->start < 0 ? now : job->start;
+    job->leaves = now + job->left;
+    if (f->servers <= DLAB_SERVERS_FEW) {
+        dlab_servers_expect(f, job);
+        return DLAB_OK;
+    }
+    job->departure = dlab_schedule_inline(&f->scheduler, job->leaves, DLAB_EVENT_DEPARTURE, 0,
+                                          job_payload(job), 0, DLAB_EVENT_DEPARTURE);
+    return f->ctx->err.code;
+}
+
+/* A job takes a free server. */
+static inline __attribute__((always_inline)) int dlab_servers_start(dlab_servers *f, dlab_job *job)
+{
+    job->place = f->in_service;
+    f->serving[f->in_service++] = job;
+    if (__builtin_expect(f->paused, 0)) {
+        f->held += job->start < 0;
+        return DLAB_OK;
+    }
+    f->used -= f->scheduler.now;
+    return dlab_servers_begin(f, job);
+}
+
+/* A job gives up its server. If its departure is still scheduled, the caller must cancel it. */
+static inline void dlab_servers_take_off(dlab_servers *f, const dlab_job *job)
+{
+    dlab_job *const last = f->serving[--f->in_service];
+    f->serving[job->place] = last;
+    last->place = job->place;
+    if (__builtin_expect(f->paused, 0)) f->held -= job->start < 0;
+    else f->used += f->scheduler.now;
+}
+
+/* A job comes to the servers: it starts, preempts or waits. */
+static inline __attribute__((always_inline)) int dlab_servers_admit(dlab_servers *f, dlab_job *job)
+{
+    if (f->shares) return dlab_servers_share(f, job);
+    if (f->in_service < f->servers) {
+        f->codel.first_above = 0; /* "if (r.p == NULL) first_above_time_ = 0": nobody waited */
+        return dlab_servers_start(f, job);
+    }
+    if (f->preempts) return dlab_servers_contend(f, job);
+    dlab_line_push(&f->line, job, false);
+    return DLAB_OK;
+}
+
+/* Whether a job that was just taken from the queue is dropped instead of served. */
+static inline bool dlab_servers_drops(dlab_servers *f, const dlab_job *job)
+{
+    const int64_t now = f->scheduler.now;
+    return f->drops && job->start < 0 &&
+           (now - job->intended > f->late ||
+            dlab_codel_drops(&f->codel, now, now - job->arrival, f->line.count > 0));
+}
+
+#endif
