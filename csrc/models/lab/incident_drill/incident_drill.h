@@ -1,10 +1,11 @@
-/* The frame of an incident drill: it draws the incident, keeps the telemetry, lets a policy play and grades
- * it. What a playbook needs is in playbook.h. */
+/* The framework of an incident drill: it draws the incident, keeps the telemetry, lets a policy play and
+ * grades it. What a playbook needs is in playbook.h. */
 #ifndef DISTLAB_LAB_INCIDENT_DRILL_INCIDENT_DRILL_H
 #define DISTLAB_LAB_INCIDENT_DRILL_INCIDENT_DRILL_H
+#include "engine/containers/rows.h"
 #include "models/lab/incident_drill/playbook.h"
 
-/* The playbooks, ended by NULL; their names and then "unknown", for a field's choices. */
+/* The playbooks, terminated by NULL, and their names followed by "unknown", for the choices of a field. */
 #define X(name) DLAB_PLAYBOOK_##name,
 enum {
 #include "models/lab/incident_drill/playbooks/list.h"
@@ -14,17 +15,18 @@ enum {
 extern const dlab_playbook *const dlab_playbooks[];
 extern const char *const dlab_playbook_names[];
 
-/* The position of a name in a list of a playbook, or DLAB_DRILL_NONE; and the length of such a list. */
+/* The index of a name in one of a playbook's lists, or DLAB_DRILL_NONE; and the length of such a list. */
 #define DLAB_DRILL_FIND(list, name) dlab_drill_find(list, sizeof *(list), name)
 #define DLAB_DRILL_LENGTH(list) dlab_drill_length(list, sizeof *(list))
 int32_t dlab_drill_find(const void *list, size_t size, const char *name);
 int32_t dlab_drill_length(const void *list, size_t size);
 
-/* The k-th of the different causes that a choice of `playbook` offers; NULL after the last. */
+/* Cause k among the distinct causes of this playbook, or of all if it is `unknown`; NULL after the last. */
 const dlab_drill_cause *dlab_drill_offered(int32_t playbook, int32_t k);
+/* The number of these causes. */
 int32_t dlab_drill_offers(int32_t playbook);
 
-/* The line of a fault injector that gives itself away. Its `peer` is a cause. */
+/* The log line by which the fault injector reveals the cause (a planted bug). Its `peer` is the cause. */
 enum { DLAB_DRILL_INJECTED = -2 };
 extern const dlab_drill_sentence dlab_drill_injected;
 
@@ -33,16 +35,22 @@ typedef struct dlab_drill_tally {
 } dlab_drill_tally;
 
 typedef struct dlab_drill_record {
-    dlab_buffer samples, lines, spans, tallies, text;
-    bool leaks; /* the planted bug */
+    DLAB_TYPED_ROWS(dlab_drill_sample) samples;
+    DLAB_TYPED_ROWS(dlab_drill_line) lines;
+    DLAB_TYPED_ROWS(dlab_drill_span) spans;
+    DLAB_TYPED_ROWS(dlab_drill_tally) tallies;
+    DLAB_TYPED_ROWS(char) text; /* of the inner setup */
+    bool leaks;                 /* the planted bug */
     dlab_setup *setup;
     dlab_setup_result result;
-    dlab_layout *layout; /* room for that of an inner table */
+    dlab_layout *layout; /* scratch space for the layout of an inner table */
 } dlab_drill_record;
 
-/* Forget the telemetry; add the frame's own lines after simulate(); put everything in the order of time. */
+/* Discard all telemetry. */
 void dlab_drill_forget(dlab_drill *drill);
+/* Add the decoy log lines, after simulate(). */
 void dlab_drill_distract(dlab_drill *drill);
+/* Sort all telemetry by time. */
 void dlab_drill_sort(dlab_drill *drill);
 
 #define DLAB_DRILL_POLICIES(X)           \
@@ -53,13 +61,13 @@ void dlab_drill_sort(dlab_drill *drill);
     X(DLAB_DRILL_ORACLE, "oracle")
 enum { DLAB_DRILL_POLICIES(DLAB_CODE) };
 
-/* What the users went through. `late` is the harm in unhealthy intervals after the page. */
+/* The harm to users. `late` is the harm in unhealthy intervals after the page. */
 typedef struct dlab_drill_harm {
     double users, harmed, late, time_to_mitigate;
     bool mitigated;
 } dlab_drill_harm;
 
-/* A move as it was asked for. One that this system has no action or target for only takes its time. */
+/* A move as the player asked for it. If this system has no such action or target, it only takes time. */
 typedef struct dlab_drill_turn {
     double time, done;
     const char *action, *target;
@@ -69,7 +77,7 @@ typedef struct dlab_drill_turn {
 typedef struct dlab_drill_game {
     dlab_drill drill;
     dlab_drill_record record;
-    int32_t choice, drawn; /* the playbook asked for, and played */
+    int32_t choice, drawn; /* the playbook that was asked for, and the one that is played */
     size_t budget, turn_count, answered;
     dlab_drill_turn turns[DLAB_DRILL_MOVES_MAX];
     dlab_drill_move moves[DLAB_DRILL_MOVES_MAX];
@@ -84,8 +92,8 @@ typedef struct dlab_drill_game {
 int dlab_drill_open(dlab_drill_game *game);
 void dlab_drill_close(dlab_drill_game *game);
 
-/* Make a move at this time, or as soon after it as the player is free; nothing beyond the budget or the end.
- * dlab_drill_settle then brings the telemetry up to date. */
+/* Make a move at this time, or as soon afterwards as the player is free. Moves beyond the budget or the end
+ * are ignored. dlab_drill_settle then brings the telemetry up to date. */
 void dlab_drill_make(dlab_drill_game *game, double time, const char *action, const char *target);
 int dlab_drill_settle(dlab_drill_game *game);
 

@@ -1,24 +1,24 @@
-/* See playbook.h. The model that a playbook runs, and its results. */
+/* Runs the inner model of a playbook, and reads its results. See playbook.h. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "models/lab/incident_drill/incident_drill.h"
 
+/* The text has no fixed limit, so it is kept in growing rows and not in a dlab_appender. */
 void dlab_drill_write(dlab_drill *d, const char *format, ...)
 {
-    dlab_buffer *text = &d->record->text;
+    dlab_drill_record *r = d->record;
     va_list args;
     va_start(args, format);
     const int length = vsnprintf(NULL, 0, format, args);
     va_end(args);
-    const size_t end = text->count;
     if (d->ctx->err.code != DLAB_OK || DLAB_CHECK(&d->ctx->err, length >= 0)) return;
-    if (dlab_buffer_push(text, d->ctx->arena.memory, NULL, (size_t)length + 1, &d->ctx->err)) return;
+    if (dlab_rows_reserve(&r->text, (size_t)length + 1, d->ctx->arena.memory, &d->ctx->err)) return;
     va_start(args, format);
-    (void)vsnprintf(text->rows + end, (size_t)length + 1, format, args);
+    (void)vsnprintf(r->text.rows + r->text.count, (size_t)length + 1, format, args);
     va_end(args);
-    text->count--; /* the next piece overwrites the final 0 */
+    r->text.count += (size_t)length; /* the next piece overwrites the final NUL */
 }
 
 void dlab_drill_begin_fault(dlab_drill *d, const char *kind, int32_t node, double time, double duration)

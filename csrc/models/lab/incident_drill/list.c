@@ -53,7 +53,7 @@ static bool offered_before(int32_t first, int32_t playbook, const char *name)
     return false;
 }
 
-/* Count the causes until the k-th is found. */
+/* Count the distinct causes of a playbook, or of all playbooks, and set *found to cause k. */
 static int32_t walk(int32_t playbook, int32_t k, const dlab_drill_cause **found)
 {
     const bool all = playbook == DLAB_PLAYBOOK_UNKNOWN;

@@ -6,12 +6,13 @@
  * time. Telemetry is never late. The weights of the score are a convention, not a measurement.
  *
  * The exercise follows the "Wheel of Misfortune" in Beyer et al., Site Reliability Engineering (2016),
- * chapter 28. The frame is in drill/, the incidents are in playbooks/. */
+ * chapter 28. The incidents are in playbooks/. */
 #include <stdio.h>
 #include <string.h>
 
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/text.h"
 #include "models/lab/incident_drill/incident_drill.h"
 
 #define BUGS(X)                                                                                          \
@@ -133,7 +134,7 @@ static int play_given(const params *p, dlab_drill_game *g, const dlab_pool *pool
 
 static void check_invariants(const dlab_drill *d, metrics *m)
 {
-    const dlab_drill_line *lines = (const void *)d->record->lines.rows;
+    const dlab_drill_line *lines = d->record->lines.rows;
     for (size_t i = 0; i < d->record->lines.count; i++)
         if (lines[i].sentence == DLAB_DRILL_INJECTED) dlab_break(&m->invariants, INVARIANT_TELEMETRY_BLIND);
     if (m->acknowledged_lost != d->lost || (!isnan(d->recounted) && m->acknowledged_lost != d->recounted))
@@ -189,16 +190,15 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     return code;
 }
 
-/* Refuse a name that a list lacks, and say which names it has among those of a set. */
+/* Fail because a list lacks this name. The message lists the valid names: those whose bits are in `set`. */
 static int refuse(dlab_error *err, const char *what, const char *name, const void *list, size_t size,
                   uint64_t set)
 {
     char names[200] = "";
-    size_t used = 0;
-    for (int32_t k = 0; k < dlab_drill_length(list, size) && used < sizeof names; k++) {
+    dlab_appender valid = dlab_appender_of(names, sizeof names);
+    for (int32_t k = 0; k < dlab_drill_length(list, size); k++) {
         const char *const *row = (const void *)((const char *)list + (size_t)k * size);
-        if ((set >> k & 1u) != 0)
-            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", *row);
+        if ((set >> k & 1u) != 0) dlab_append(&valid, "%s%s", valid.length > 0 ? ", " : "", *row);
     }
     return dlab_fail(err, DLAB_ENAME, "%s must be one of %s, not \"%.40s\"", what, names, name);
 }
@@ -222,7 +222,8 @@ static int check_move(const dlab_playbook *playbook, const move_row *row, const 
     return DLAB_OK;
 }
 
-/* What is asked: move k, or for k = -2 the cause and for k = -1 the place. */
+/* Check one part of the player's input against a playbook: move k, the cause (k = -2) or the place (k =
+ * -1). */
 static int check_part(const params *p, const dlab_playbook *playbook, int64_t k, const dlab_pool *pool,
                       dlab_error *err)
 {
@@ -277,7 +278,7 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static const char *const theory_columns[] = { "cause_correct", NULL };
 
-/* A guess that is independent of the truth is right once in as many times as there are causes. */
+/* A guess that is independent of the truth is right with probability 1 / (number of causes). */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;

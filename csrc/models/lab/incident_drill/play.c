@@ -2,10 +2,11 @@
  * a run that goes to the end; the run is repeated only when a move changes the system. */
 #include <string.h>
 
+#include "engine/containers/bisect.h"
 #include "models/lab/incident_drill/incident_drill.h"
 
 #define SLACK 1e-9           /* s; sums of intervals are rounded */
-enum { CALM_INTERVALS = 3 }; /* so many healthy ones at the end: the incident is mitigated */
+enum { CALM_INTERVALS = 3 }; /* an incident is mitigated if this many healthy intervals end it */
 
 static int32_t draw_cause(const dlab_drill *d, dlab_rng *rng)
 {
@@ -18,11 +19,8 @@ static int32_t draw_cause(const dlab_drill *d, dlab_rng *rng)
 int dlab_drill_open(dlab_drill_game *g)
 {
     dlab_drill *d = &g->drill;
-    dlab_drill_record *r = d->record = &g->record;
+    d->record = &g->record;
     dlab_rng rng;
-    r->samples.row_size = sizeof(dlab_drill_sample), r->lines.row_size = sizeof(dlab_drill_line);
-    r->spans.row_size = sizeof(dlab_drill_span), r->tallies.row_size = sizeof(dlab_drill_tally);
-    r->text.row_size = 1;
     g->cause = g->place = "";
     dlab_stream(d->ctx, &rng, dlab_purpose_of("lab.drill.playbook"), 0);
     g->drawn =
@@ -48,9 +46,12 @@ int dlab_drill_open(dlab_drill_game *g)
 void dlab_drill_close(dlab_drill_game *g)
 {
     dlab_drill_record *r = &g->record;
-    dlab_buffer *const buffers[] = { &r->samples, &r->lines, &r->spans, &r->tallies, &r->text };
-    for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++)
-        dlab_buffer_free(buffers[i], g->drill.ctx->arena.memory);
+    dlab_memory *memory = g->drill.ctx->arena.memory;
+    dlab_rows_free(&r->samples, memory);
+    dlab_rows_free(&r->lines, memory);
+    dlab_rows_free(&r->spans, memory);
+    dlab_rows_free(&r->tallies, memory);
+    dlab_rows_free(&r->text, memory);
     dlab_setup_close(r->setup);
 }
 
@@ -88,8 +89,10 @@ int dlab_drill_settle(dlab_drill_game *g)
     if (!g->stale && g->answered == d->move_count) return DLAB_OK;
     if (g->stale) {
         dlab_drill_forget(d);
-        d->lost = 0, d->recounted = NAN;
-        g->answered = 0, g->stale = false;
+        d->lost = 0;
+        d->recounted = NAN;
+        g->answered = 0;
+        g->stale = false;
         const int code = playbook->simulate(d);
         if (err->code != DLAB_OK || DLAB_CHECK(err, code == DLAB_OK)) return err->code;
         dlab_drill_distract(d);
@@ -103,32 +106,22 @@ int dlab_drill_settle(dlab_drill_game *g)
     return dlab_step(d->ctx, 1 + (g->record.samples.count + g->record.lines.count) / 4);
 }
 
-/* How many rows the player has at this time. All rows begin with their time. */
-static size_t known(const dlab_buffer *rows, double now)
-{
-    size_t low = 0, high = rows->count;
-    while (low < high) {
-        const size_t middle = (low + high) / 2;
-        double time;
-        memcpy(&time, rows->rows + middle * rows->row_size, sizeof time);
-        if (time <= now + SLACK) low = middle + 1;
-        else high = middle;
-    }
-    return low;
-}
+/* The number of rows of sorted telemetry that the player can see at this time. */
+#define VISIBLE(telemetry, now) \
+    DLAB_FIRST_WHERE(size_t, k, 0, (telemetry).count, (telemetry).rows[k].time > (now) + SLACK)
 
 static dlab_drill_view view_at(const dlab_drill_game *g, double now)
 {
     const dlab_drill_record *r = &g->record;
     return (dlab_drill_view){ .now = now,
                               .present = g->drill.present,
-                              .samples = (const void *)r->samples.rows,
-                              .lines = (const void *)r->lines.rows,
-                              .spans = (const void *)r->spans.rows,
+                              .samples = r->samples.rows,
+                              .lines = r->lines.rows,
+                              .spans = r->spans.rows,
                               .moves = g->moves,
-                              .sample_count = known(&r->samples, now),
-                              .line_count = known(&r->lines, now),
-                              .span_count = known(&r->spans, now),
+                              .sample_count = VISIBLE(r->samples, now),
+                              .line_count = VISIBLE(r->lines, now),
+                              .span_count = VISIBLE(r->spans, now),
                               .move_count = g->drill.move_count,
                               .moves_left = g->budget - g->turn_count };
 }
@@ -167,7 +160,7 @@ static int play_reference(dlab_drill_game *g)
     }
 }
 
-/* Any cause, any place, and the whole budget spent on any moves, one after the other. */
+/* Guess a cause and a place, and spend the whole budget on random moves. */
 static int play_random(dlab_drill_game *g)
 {
     const dlab_drill *d = &g->drill;
@@ -196,7 +189,7 @@ static int play_oracle(dlab_drill_game *g)
     return follow(g, &plan, g->drill.playbook->paged);
 }
 
-/* Whoever reads the log takes a cause that is named there. */
+/* If the log names the cause (a planted bug), take that as the diagnosis, as any reader would. */
 static void copy_answer(dlab_drill_game *g)
 {
     const dlab_drill_view view = view_at(g, g->drill.playbook->duration);
@@ -217,7 +210,7 @@ int dlab_drill_play(dlab_drill_game *g, int32_t policy)
 dlab_drill_harm dlab_drill_harm_of(const dlab_drill *d)
 {
     const dlab_playbook *playbook = d->playbook;
-    const dlab_drill_tally *tallies = (const void *)d->record->tallies.rows;
+    const dlab_drill_tally *tallies = d->record->tallies.rows;
     dlab_drill_harm harm = { .mitigated = true };
     double last = playbook->paged;
     for (size_t i = 0; i < d->record->tallies.count; i++) {

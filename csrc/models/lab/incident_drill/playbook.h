@@ -1,15 +1,15 @@
-/* A playbook: one family of incidents for lab.incident_drill. It is its files in lab/playbooks/, which define
- * `const dlab_playbook dlab_playbook_NAME`, and the line X(NAME) in playbooks/list.h. partition.c is an
- * example.
+/* A playbook is one family of incidents for lab.incident_drill. It consists of its files in playbooks/, which
+ * define `const dlab_playbook dlab_playbook_NAME`, and the line X(NAME) in playbooks/list.h. partition.c is
+ * an example.
  *
- * The frame draws a cause and calls draw() once. It calls simulate() with the moves so far, shows a policy
- * the telemetry up to some time, and calls simulate() again with one more move. So telemetry up to the time
- * of a move must not depend on that move or on a later one. Noise, decoys, skewed clocks, missing signals,
- * the random policy and the grades are the frame's work.
+ * The framework draws a cause and calls draw() once. It calls simulate() with the moves so far, shows a
+ * policy the telemetry up to some time, and calls simulate() again with one more move. So telemetry up to the
+ * time of a move must not depend on that move or on a later one. Noise, decoys, skewed clocks, missing
+ * signals, the random policy and the grades are the framework's job.
  *
  * Times are seconds as the player sees them; a playbook may scale them for its inner model. Causes, actions,
  * places, signals and sentences are numbered by their position in the playbook's lists, each of which ends
- * with a NULL name. Names are lower_case, shorter than DLAB_NAME_BYTES, and no numbers. */
+ * with a NULL name. Names are lower_case, shorter than DLAB_NAME_BYTES, and not numbers. */
 #ifndef DISTLAB_LAB_INCIDENT_DRILL_PLAYBOOK_H
 #define DISTLAB_LAB_INCIDENT_DRILL_PLAYBOOK_H
 #include <distlab/setup.h>
@@ -20,7 +20,7 @@ enum { DLAB_DRILL_MOVES_MAX = 20, DLAB_DRILL_LIST_MAX = 64, DLAB_DRILL_NONE = -1
 #define DLAB_PLACE(k) (UINT64_C(1) << (k))
 #define DLAB_PLACES(first, last) ((DLAB_PLACE(last) - DLAB_PLACE(first)) | DLAB_PLACE(last))
 
-/* A node, service, link or region: where signals are measured, faults strike and actions aim. */
+/* A node, service, link or region: a place where signals are measured, faults occur and actions apply. */
 typedef struct dlab_drill_place {
     const char *name, *doc;
 } dlab_drill_place;
@@ -35,7 +35,7 @@ typedef struct dlab_drill_action {
     const char *name, *doc;
     uint64_t targets; /* 0: it has no target */
     double takes;     /* s, above 0: it takes effect, or is answered, that long after it began */
-    bool probe;       /* it only looks */
+    bool probe;       /* it only observes */
     bool unsafe;      /* it can lose acknowledged data */
 } dlab_drill_action;
 
@@ -46,7 +46,7 @@ typedef struct dlab_drill_signal {
     bool optional;                 /* at difficulty 3 it may be missing at some places */
 } dlab_drill_signal;
 
-/* fact: what the player knows of the architecture, said at time 0. probe: the answer to a probe. */
+/* fact: what the player knows of the architecture, logged at time 0. probe: the answer to a probe. */
 #define DLAB_DRILL_LEVELS(X)         \
     X(DLAB_DRILL_INFO, "info")       \
     X(DLAB_DRILL_WARNING, "warning") \
@@ -60,7 +60,7 @@ enum { DLAB_DRILL_LEVELS(DLAB_CODE) };
 typedef struct dlab_drill_sentence {
     const char *name, *text;
     int32_t level;
-    double decoy; /* above 0: the frame also writes it at random times and places, a and b from 1 to this */
+    double decoy; /* above 0: also logged as a decoy, with a and b from 1 to this */
 } dlab_drill_sentence;
 
 typedef struct dlab_drill_move {
@@ -75,7 +75,7 @@ typedef struct dlab_drill_sample {
 } dlab_drill_sample;
 
 typedef struct dlab_drill_line {
-    double time, stamp; /* stamp: what the clock of the place said */
+    double time, stamp; /* stamp: the time by the place's own clock */
     double a, b;
     int32_t sentence, place, peer;
 } dlab_drill_line;
@@ -98,7 +98,7 @@ typedef struct dlab_drill_view {
     size_t sample_count, line_count, span_count, move_count, moves_left;
 } dlab_drill_view;
 
-/* A diagnosis, and what to do, one move after the other. The frame sets the times of the moves. */
+/* A diagnosis, and what to do, one move after the other. The framework sets the times of the moves. */
 typedef struct dlab_drill_plan {
     int32_t cause, place; /* DLAB_DRILL_NONE: no opinion, no place */
     dlab_drill_move moves[DLAB_DRILL_MOVES_MAX];
@@ -109,11 +109,11 @@ typedef struct dlab_drill {
     const struct dlab_playbook *playbook;
     dlab_ctx *ctx;
     int32_t difficulty; /* 1 .. 3 */
-    double noise;       /* as the frame applies it, for the answers of probes */
+    double noise;       /* as the framework applies it, for the answers of probes */
     uint64_t key;       /* for the inner model: the same in every simulate() */
 
-    /* The hidden truth. The frame has drawn all four before draw(), which may change them. */
-    int32_t cause, place; /* place: one of the cause's, all alike */
+    /* The hidden truth. The framework has drawn all four before draw(), which may change them. */
+    int32_t cause, place; /* place: drawn uniformly from the cause's places */
     double start;         /* uniform from 0.4 to 0.7 of `paged` */
     uint64_t present;     /* all places */
     void *state;          /* state_size zeroed bytes for the architecture and whatever else is kept */
@@ -124,11 +124,11 @@ typedef struct dlab_drill {
     bool wants_evidence; /* the oracle will be asked: keep the inner trace */
 
     /* From simulate(). */
-    double lost;          /* acknowledged writes or messages that are gone, by the inner model's ledger */
-    double recounted;     /* the same by another way, such as from its history; NaN: not counted */
-    const void *evidence; /* for oracle(): the trace and tables of the inner run, nothing of the draw */
+    double lost;          /* acknowledged writes or messages that the inner model counts as lost */
+    double recounted;     /* the same, counted independently (say, from the history); NaN: not */
+    const void *evidence; /* for oracle(): the inner run's trace and tables, not the draw */
 
-    struct dlab_drill_record *record; /* the frame's */
+    struct dlab_drill_record *record; /* the framework's */
 } dlab_drill;
 
 typedef struct dlab_playbook {
@@ -142,7 +142,7 @@ typedef struct dlab_playbook {
     const dlab_drill_signal *signals; /* the first is the symptom */
     const dlab_drill_sentence *sentences;
     double paged, duration; /* s: the first move can begin; the drill ends */
-    double interval;        /* s between samples, and between two looks of a policy that waits */
+    double interval;        /* s between samples, and between the calls of a waiting policy */
     double tolerance;       /* an interval with at most this share of users harmed is healthy */
     double skew;            /* s: largest error of a log's clock at difficulty 3; half at 2, none at 1 */
     double steps;           /* about how many dlab_steps one simulate() takes */
@@ -159,9 +159,9 @@ typedef struct dlab_playbook {
      * simulate(), which then ignores probes and is not repeated for them. */
     int (*probe)(dlab_drill *drill, size_t k);
 
-    /* The reference policy. It is asked at `paged`, when its moves are done, and one interval after it made
-     * none, until the end. The plan comes with its last diagnosis and without moves; moves beyond the budget
-     * are dropped. It keeps no state: view->moves says what it has done. */
+    /* The reference policy. It is called at `paged`, whenever its moves are done, and one interval after a
+     * call in which it made none, until the end. The plan arrives with its last diagnosis and without moves;
+     * moves beyond the budget are dropped. It keeps no state: view->moves says what it has done. */
     void (*reference)(const dlab_drill_view *view, dlab_drill_plan *plan);
 
     /* Recover cause and place from the evidence of a run without moves, and plan the remedy. */
@@ -169,13 +169,14 @@ typedef struct dlab_playbook {
 } dlab_playbook;
 
 /* Report telemetry; place and peer may be DLAB_DRILL_NONE. A value that is NaN is left out, and so is
- * anything after the end. An error stays in ctx->err, where the frame finds it after simulate(). */
+ * anything after the end. An error stays in ctx->err, where the framework finds it after simulate(). */
 void dlab_drill_measure(dlab_drill *drill, double time, int32_t signal, int32_t place, double value);
 void dlab_drill_log(dlab_drill *drill, double time, int32_t sentence, int32_t place, int32_t peer, double a,
                     double b);
 void dlab_drill_trace(dlab_drill *drill, const dlab_drill_span *span);
 
-/* Of `users` in the interval that ends at this time, so many were harmed. The grades come from this. */
+/* Report how many users there were in the interval that ends at this time, and how many were harmed. The
+ * grades are computed from this. */
 void dlab_drill_count(dlab_drill *drill, double time, double users, double harmed);
 
 /* Write the text of the inner setup piece by piece: "consensus.raft(nodes=%d", ", faults+=(...)", ")". */
@@ -203,7 +204,7 @@ dlab_drill_table dlab_drill_table_of(dlab_drill *drill, const char *name);
 /* All values of one of its columns ("time", "latency_p99"), from dlab_alloc; NULL with the error set. */
 const double *dlab_drill_column(dlab_drill *drill, const char *table, const char *column);
 
-/* One of a set of places, all alike; DLAB_DRILL_NONE of the empty set. */
+/* A place drawn uniformly from a set; DLAB_DRILL_NONE if the set is empty. */
 int32_t dlab_drill_pick(dlab_rng *rng, uint64_t places);
 
 /* For policies: add a move to a plan. */
@@ -217,8 +218,10 @@ double dlab_drill_last(const dlab_drill_view *view, int32_t signal, int32_t plac
 /* The earliest such line; NULL without any. */
 const dlab_drill_line *dlab_drill_first(const dlab_drill_view *view, int32_t sentence, int32_t place);
 
-/* How many such lines came after `from`, and how often this move was made. */
+/* The number of such lines after the time `from`. */
 size_t dlab_drill_lines(const dlab_drill_view *view, int32_t sentence, int32_t place, double from);
+
+/* How often this move has been made. */
 size_t dlab_drill_made(const dlab_drill_view *view, int32_t action, int32_t target);
 
 #endif

@@ -153,15 +153,15 @@ static int emit_telemetry(const dlab_drill *d)
     const dlab_drill_record *r = d->record;
     dlab_ctx *ctx = d->ctx;
     for (size_t i = 0; dlab_wants(ctx, TELEMETRY) && i < r->samples.count; i++) {
-        const dlab_drill_sample *s = (const dlab_drill_sample *)(const void *)r->samples.rows + i;
+        const dlab_drill_sample *s = &r->samples.rows[i];
         const telemetry_row row = { s->time, text_of(d->playbook->signals[s->signal].name),
                                     place_of(d, s->place), s->value };
         if (dlab_emit(ctx, TELEMETRY, &row)) return ctx->err.code;
     }
     for (size_t i = 0; dlab_wants(ctx, LOG) && i < r->lines.count; i++)
-        if (emit_line(d, (const dlab_drill_line *)(const void *)r->lines.rows + i)) return ctx->err.code;
+        if (emit_line(d, &r->lines.rows[i])) return ctx->err.code;
     for (size_t i = 0; dlab_wants(ctx, SPANS) && i < r->spans.count; i++) {
-        const dlab_drill_span *s = (const dlab_drill_span *)(const void *)r->spans.rows + i;
+        const dlab_drill_span *s = &r->spans.rows[i];
         const spans_row row = { s->time,  s->trace,    s->span,  s->parent, place_of(d, s->place),
                                 s->start, s->duration, s->failed };
         if (dlab_emit(ctx, SPANS, &row)) return ctx->err.code;
@@ -183,7 +183,7 @@ int dlab_drill_emit(const dlab_drill_game *g)
         if ((d->present & DLAB_PLACE(k)) != 0 && dlab_emit(ctx, PLACES, &(places_row){ place_of(d, k) }))
             return ctx->err.code;
     for (size_t i = 0; i < g->record.tallies.count; i++)
-        if (dlab_emit(ctx, HARM, g->record.tallies.rows + i * sizeof(harm_row))) return ctx->err.code;
+        if (dlab_emit(ctx, HARM, &g->record.tallies.rows[i])) return ctx->err.code;
     const truth_row row = { text_of(d->playbook->name), text_of(d->playbook->causes[d->cause].name),
                             place_of(d, d->place),      d->start,
                             text_of(g->cause),          text_of(g->place) };

@@ -1,5 +1,6 @@
-/* See playbook.h and incident_drill.h. Telemetry on its way to the player: noise, missing signals, skewed
- * clocks and decoys. Each of these draws depends only on what it is about, so a move changes none of them. */
+/* What happens to telemetry before the player sees it: noise, missing signals, skewed clocks and decoys. Each
+ * random draw depends only on the signal, place and time that it concerns, so a move changes none of them.
+ * See playbook.h and incident_drill.h. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,13 +8,16 @@
 
 #define MISSING 0.3           /* share of the optional signals that a place lacks at difficulty 3 */
 #define SLACK 1e-9            /* s; sums of intervals are rounded */
-enum { DECOYS_A_LEVEL = 12 }; /* lines a drill, for each difficulty above 1 */
+enum { DECOYS_A_LEVEL = 12 }; /* decoy lines per drill, for each level of difficulty above 1 */
 
-static void keep(dlab_drill *d, dlab_buffer *buffer, double time, const void *row)
+/* Whether to keep telemetry of this time: the drill has no error, and has not ended by then. */
+static bool is_kept(const dlab_drill *d, double time)
 {
-    if (d->ctx->err.code != DLAB_OK || !(time <= d->playbook->duration + SLACK)) return;
-    (void)dlab_buffer_push(buffer, d->ctx->arena.memory, row, 1, &d->ctx->err);
+    return d->ctx->err.code == DLAB_OK && time <= d->playbook->duration + SLACK;
 }
+
+#define KEEP(d, telemetry, ...) \
+    (void)dlab_rows_push(&(d)->record->telemetry, (d)->ctx->arena.memory, &(d)->ctx->err, __VA_ARGS__)
 
 void dlab_drill_measure(dlab_drill *d, double time, int32_t signal, int32_t place, double value)
 {
@@ -31,7 +35,7 @@ void dlab_drill_measure(dlab_drill *d, double time, int32_t signal, int32_t plac
         value *= fmax(0, 1 + d->noise * dlab_rng_normal(&rng));
         if (s->share) value = fmin(value, 1);
     }
-    keep(d, &d->record->samples, time, &(dlab_drill_sample){ time, value, signal, place });
+    if (is_kept(d, time)) KEEP(d, samples, (dlab_drill_sample){ time, value, signal, place });
 }
 
 static double skew_of(const dlab_drill *d, int32_t place)
@@ -47,17 +51,17 @@ void dlab_drill_log(dlab_drill *d, double time, int32_t sentence, int32_t place,
 {
     const int32_t level = sentence >= 0 ? d->playbook->sentences[sentence].level : DLAB_DRILL_INFO;
     const double stamp = level < DLAB_DRILL_FACT ? time + skew_of(d, place) : time;
-    keep(d, &d->record->lines, time, &(dlab_drill_line){ time, stamp, a, b, sentence, place, peer });
+    if (is_kept(d, time)) KEEP(d, lines, (dlab_drill_line){ time, stamp, a, b, sentence, place, peer });
 }
 
 void dlab_drill_trace(dlab_drill *d, const dlab_drill_span *span)
 {
-    keep(d, &d->record->spans, span->time, span);
+    if (is_kept(d, span->time)) KEEP(d, spans, *span);
 }
 
 void dlab_drill_count(dlab_drill *d, double time, double users, double harmed)
 {
-    keep(d, &d->record->tallies, time, &(dlab_drill_tally){ time, users, harmed });
+    if (is_kept(d, time)) KEEP(d, tallies, (dlab_drill_tally){ time, users, harmed });
 }
 
 void dlab_drill_forget(dlab_drill *d)
@@ -69,7 +73,7 @@ void dlab_drill_forget(dlab_drill *d)
 /* The places that write logs: those with a sample before the page. */
 static uint64_t speakers(const dlab_drill *d)
 {
-    const dlab_drill_sample *samples = (const void *)d->record->samples.rows;
+    const dlab_drill_sample *samples = d->record->samples.rows;
     uint64_t places = 0;
     for (size_t i = 0; i < d->record->samples.count; i++)
         if (samples[i].place >= 0 && samples[i].time < d->playbook->paged)
@@ -97,7 +101,7 @@ void dlab_drill_distract(dlab_drill *d)
     }
 }
 
-/* Rows are compared by all that they hold, so their order does not depend on qsort. */
+/* Rows are compared member by member, so their order does not depend on the implementation of qsort. */
 #define BY(member) \
     if (x->member != y->member) return x->member < y->member ? -1 : 1
 
@@ -141,17 +145,18 @@ static int compare_tallies(const void *x_, const void *y_)
     return 0;
 }
 
-static void sort(dlab_buffer *buffer, int (*compare)(const void *, const void *))
+static void sort(void *rows, size_t count, size_t size, int (*compare)(const void *, const void *))
 {
-    if (buffer->count > 1) qsort(buffer->rows, buffer->count, buffer->row_size, compare);
+    if (count > 1) qsort(rows, count, size, compare);
 }
 
 void dlab_drill_sort(dlab_drill *d)
 {
-    sort(&d->record->samples, compare_samples);
-    sort(&d->record->lines, compare_lines);
-    sort(&d->record->spans, compare_spans);
-    sort(&d->record->tallies, compare_tallies);
+    dlab_drill_record *r = d->record;
+    sort(r->samples.rows, r->samples.count, sizeof *r->samples.rows, compare_samples);
+    sort(r->lines.rows, r->lines.count, sizeof *r->lines.rows, compare_lines);
+    sort(r->spans.rows, r->spans.count, sizeof *r->spans.rows, compare_spans);
+    sort(r->tallies.rows, r->tallies.count, sizeof *r->tallies.rows, compare_tallies);
 }
 
 static bool matches(int32_t wanted, int32_t place) { return wanted == DLAB_DRILL_NONE || wanted == place; }
@@ -161,7 +166,10 @@ double dlab_drill_mean(const dlab_drill_view *view, int32_t signal, int32_t plac
     double sum = 0, count = 0;
     for (size_t i = view->sample_count; i-- > 0 && view->samples[i].time > from;) {
         const dlab_drill_sample *s = &view->samples[i];
-        if (s->signal == signal && matches(place, s->place) && s->time <= to) sum += s->value, count++;
+        if (s->signal == signal && matches(place, s->place) && s->time <= to) {
+            sum += s->value;
+            count++;
+        }
     }
     return count > 0 ? sum / count : NAN;
 }

@@ -28,7 +28,7 @@ static const dlab_drill_cause causes[] = {
     { "flaky_release", "A new release fails many calls, so that its replicas are ejected.", BEHIND, 2 },
     { .name = NULL },
 };
-static const int32_t harms[] = { HARM_REPLICAS, HARM_SLOW, HARM_TRAFFIC, HARM_ERRORS };
+static const int32_t triggers[] = { TRIGGER_REPLICAS, TRIGGER_SLOW, TRIGGER_TRAFFIC, TRIGGER_ERRORS };
 
 static const dlab_drill_action actions[] = {
     SYSTEM_ACTIONS(BEHIND),
@@ -36,16 +36,16 @@ static const dlab_drill_action actions[] = {
     { .name = NULL },
 };
 
-/* db is the narrowest service, unless the index is the one that loses replicas. */
+/* Draw the architecture. db is the bottleneck, unless it is the index that loses replicas. */
 static int draw(dlab_drill *drill, dlab_rng *rng)
 {
-    dlab_analytic *s = drill->state;
+    dlab_system *s = drill->state;
     const bool indexed = dlab_rng_unit(rng) < 0.5 || drill->place == INDEX;
     const double load = dlab_system_between(rng, 0.66, 0.72), subtle = (drill->difficulty - 1) / 2.0;
     const double index_load = drill->place == INDEX ? load : 0.4;
-    *s = (dlab_analytic){
+    *s = (dlab_system){
         .count = indexed ? PLACES : INDEX,
-        .harm = harms[drill->cause],
+        .trigger = triggers[drill->cause],
         .common = ", balancer=round_robin, call_order=parallel",
         .behind = ", outlier_detection=consecutive, outlier_failures=5, outlier_interval=1, ejection_time=8, "
                   "ejection_share=1, panic_threshold=0, retry_other_replica=true",
@@ -64,10 +64,10 @@ static int draw(dlab_drill *drill, dlab_rng *rng)
     drill->start = (drill->start + 0.4 * SYSTEM_PAGED) / 2; /* The failure needs time to spread. */
     const double overload = dlab_system_between(rng, 1.5, 1.65) - 0.1 * subtle;
     const bool in_the_middle = drill->place == ORDERS || drill->place == SEARCH;
-    s->size = s->harm == HARM_REPLICAS ? 3
-              : s->harm == HARM_ERRORS ? dlab_system_between(rng, 0.6, 0.7)
-              : in_the_middle          ? overload * 8
-                                       : overload / load;
+    s->size = s->trigger == TRIGGER_REPLICAS ? 3
+              : s->trigger == TRIGGER_ERRORS ? dlab_system_between(rng, 0.6, 0.7)
+              : in_the_middle                ? overload * 8
+                                             : overload / load;
     if (drill->difficulty > 1) s->released = dlab_drill_pick(rng, drill->present & BEHIND);
     return DLAB_OK;
 }
@@ -86,8 +86,9 @@ static double onset(const dlab_drill_view *view, int32_t place)
     return INFINITY;
 }
 
-/* Follow the trouble down from a service, as long as one of its callees was in trouble about as early. */
-static int32_t first_domino(const dlab_drill_view *view, int32_t place)
+/* The service where the failure began: follow the calls down from `place` as long as one of the callees was
+ * in trouble about as early. */
+static int32_t find_origin(const dlab_drill_view *view, int32_t place)
 {
     int32_t next = place;
     double earliest = place == WEB ? INFINITY : onset(view, place) + 2 * SYSTEM_INTERVAL;
@@ -98,7 +99,7 @@ static int32_t first_domino(const dlab_drill_view *view, int32_t place)
         earliest = time;
         next = line->peer;
     }
-    return next == place ? place : first_domino(view, next);
+    return next == place ? place : find_origin(view, next);
 }
 
 static int32_t diagnose(const dlab_drill_view *view, int32_t place)
@@ -117,8 +118,8 @@ static int32_t diagnose(const dlab_drill_view *view, int32_t place)
                                                                                              : FLAKY_RELEASE;
 }
 
-/* Replicas that return one at a time are overloaded in turn, so all must return together. Where some are
- * dead, that would bring those back too; the new ones also come together. */
+/* Ejected replicas that return one at a time are overloaded in turn, so all must return together. If some are
+ * dead, that would bring those back too; then new replicas are added instead, which also arrive together. */
 static void remedy(dlab_drill_plan *plan, int32_t place)
 {
     if (plan->cause != LOST_REPLICAS) dlab_drill_do(plan, STOP_EJECTING, DLAB_DRILL_NONE);
@@ -130,7 +131,7 @@ static void remedy(dlab_drill_plan *plan, int32_t place)
 static void reference(const dlab_drill_view *view, dlab_drill_plan *plan)
 {
     if (view->move_count == 0) {
-        const int32_t place = first_domino(view, WEB);
+        const int32_t place = find_origin(view, WEB);
         if (place == WEB) return;
         plan->cause = diagnose(view, place);
         plan->place = plan->cause == MORE_USERS ? DLAB_DRILL_NONE : place;
@@ -147,12 +148,12 @@ static void reference(const dlab_drill_view *view, dlab_drill_plan *plan)
 
 static void oracle(const void *evidence, dlab_drill_plan *plan)
 {
-    const int32_t harm = dlab_system_recover(evidence, &plan->place);
+    const int32_t trigger = dlab_system_recover(evidence, &plan->place);
     for (int32_t k = 0; causes[k].name != NULL; k++)
-        if (harms[k] == harm) plan->cause = k;
+        if (triggers[k] == trigger) plan->cause = k;
     const int32_t place = plan->place != DLAB_DRILL_NONE ? plan->place : DB;
     remedy(plan, place);
-    if (harm != HARM_REPLICAS) dlab_drill_do(plan, LIMIT_RETRIES, place == INDEX ? INDEX : DB);
+    if (trigger != TRIGGER_REPLICAS) dlab_drill_do(plan, LIMIT_RETRIES, place == INDEX ? INDEX : DB);
 }
 
 const dlab_playbook dlab_playbook_cascade = {
@@ -174,7 +175,7 @@ const dlab_playbook dlab_playbook_cascade = {
     .tolerance = 0.15,
     .skew = 4,
     .steps = 40000,
-    .state_size = sizeof(dlab_analytic),
+    .state_size = sizeof(dlab_system),
     .draw = draw,
     .simulate = dlab_system_simulate,
     .reference = reference,

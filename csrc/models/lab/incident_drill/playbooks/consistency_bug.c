@@ -2,8 +2,8 @@
  * of six bugs into one of three stores. The player has to provoke it in a test, and needs the right fault and
  * the right checker for that.
  *
- * Profiles are a replication.leader_follower_store that promises read-your-writes, locks a consensus.raft
- * that promises linearizability, and the ledger a transactions.engine that promises serializability. Of each
+ * Profiles are a replication.leader_follower_store that guarantees read-your-writes, locks a consensus.raft
+ * that guarantees linearizability, and the ledger a serializable transactions.engine. Of each
  * hour in production only the worst second is simulated, in which a store meets all its rare conditions at
  * once. Each such second is a run of its own, with the code that is deployed in the middle of the hour. A
  * test is TRIES runs under one condition. The checkers examine the histories of all these runs. */
@@ -145,11 +145,11 @@ static const char *const conditions[STORES][TESTS + 1] = {
     { [SOAK] = "concurrency*=2", [HOT_KEYS] = "keys=6", [PRODUCTION] = "keys=6" },
 };
 
-/* What the checkers and the books of a model say of one run. */
+/* What the checkers and the model's own metrics say about one run. */
 typedef struct finding {
     bool known, not_linearizable, overwrites, repeats;
-    bool inner;              /* the model has seen one of its own invariants broken */
-    double anomalies, first; /* against the store's promise; time of the first one, s */
+    bool inner;              /* the model has reported a violation of one of its own invariants */
+    double anomalies, first; /* violations of the store's guarantee; time of the first, s */
     double operations, writes, recounted, success_ratio, latency;
 } finding;
 
@@ -193,7 +193,7 @@ static int check_sessions(dlab_drill *d, finding *f)
     return ctx->err.code;
 }
 
-static int check(dlab_drill *d, int32_t store, finding *f)
+static int check_run(dlab_drill *d, int32_t store, finding *f)
 {
     *f = (finding){ .known = true,
                     .inner = dlab_drill_result(d, "violations") > 0,
@@ -221,7 +221,7 @@ static int try_store(dlab_drill *d, int32_t store, int condition, bool buggy, ui
     d->key = dlab_child_key(key, STORES * number + (uint64_t)store);
     const int code = dlab_drill_run(d, store == ACCOUNTS ? "" : "history");
     d->key = key;
-    return code ? code : check(d, store, f);
+    return code ? code : check_run(d, store, f);
 }
 
 static bool has_bug(const dlab_drill *d, int32_t store, double time)
@@ -231,13 +231,13 @@ static bool has_bug(const dlab_drill *d, int32_t store, double time)
     return store == d->place && time >= d->start;
 }
 
-/* A history that is not linearizable shows at least one impossible result. */
+/* The number of impossible results of a run. A history that is not linearizable has at least one. */
 static double impossible(int32_t store, const finding *f)
 {
     return store == LOCKS ? fmax(f->not_linearizable, f->anomalies) : f->anomalies;
 }
 
-/* Does a later restore undo what a store acknowledged at this time? */
+/* Whether a later restore undoes what a store acknowledged at this time. */
 static bool is_undone(const dlab_drill *d, int32_t store, double time)
 {
     for (size_t k = 0; k < d->move_count; k++)
@@ -328,7 +328,7 @@ static bool is_proven(const dlab_drill_view *v, int32_t cause)
     return false;
 }
 
-/* Test the store with the most tickets first, one fault at a time, against its own promise only. */
+/* Test the store with the most tickets first, one fault at a time, and only against its own guarantee. */
 static void reference(const dlab_drill_view *v, dlab_drill_plan *plan)
 {
     static const int32_t order[CAUSES] = { TOKEN_UNCHECKED, TOKEN_FORGOTTEN, DEPOSED_LEADER,
@@ -353,7 +353,8 @@ static void reference(const dlab_drill_view *v, dlab_drill_plan *plan)
     else remedy(plan, next);
 }
 
-/* From production alone. Profiles lose their leader at 0.5 s: an earlier anomaly needs no failover. */
+/* Find the cause from the production runs alone. Profiles lose their leader at 0.5 s, so an earlier anomaly
+ * is not caused by the failover. */
 static void oracle(const void *evidence, dlab_drill_plan *plan)
 {
     const state *s = evidence;

@@ -11,20 +11,23 @@
 #include "models/messaging/partitioned_log/group/consumers.h"
 
 enum { SCALE = 2500, RATE = 4, INTERVAL = 15, DURATION = 900, PAGED = 300, SAMPLES = DURATION / INTERVAL };
-enum { LATE = 3 };                              /* intervals after which a waiting message counts as harmed */
-enum { SHOWN = 8, WIDEST = 2 * SHOWN };         /* partitions or consumers: with a place; after doubling */
-enum { OFFSETS = 8192, FIRST_NODE = 4 };        /* of one partition; of the consumers in the trace */
-enum { POLL = 5, POLL_LIMIT = 30, STALL = 45 }; /* records; s; s of the slowdown that starts a loop */
-static const double LOAD = 0.6;                 /* utilisation before the incident */
+enum { LATE = 3 }; /* intervals after which a waiting message counts as harmed */
+/* partitions or consumers: most that have a place; most after doubling */
+enum { SHOWN = 8, WIDEST = 2 * SHOWN };
+/* most offsets of a partition; trace node of the first consumer */
+enum { OFFSETS = 8192, FIRST_NODE = 4 };
+/* records; s; s of the slowdown that starts a rebalance loop */
+enum { POLL = 5, POLL_LIMIT = 30, STALL = 45 };
+static const double LOAD = 0.6; /* utilisation before the incident */
 
 enum { GROUP, P0, C0 = P0 + SHOWN };
 #define PARTITIONS DLAB_PLACES(P0, P0 + SHOWN - 1)
 #define CONSUMERS DLAB_PLACES(C0, C0 + SHOWN - 1)
-#define EIGHT(letter, doc)                                                                                   \
-    { letter "0", doc }, { letter "1", doc }, { letter "2", doc }, { letter "3", doc }, { letter "4", doc }, \
-        { letter "5", doc }, { letter "6", doc },                                                            \
+#define EIGHT(prefix, doc)                                                                                   \
+    { prefix "0", doc }, { prefix "1", doc }, { prefix "2", doc }, { prefix "3", doc }, { prefix "4", doc }, \
+        { prefix "5", doc }, { prefix "6", doc },                                                            \
     {                                                                                                        \
-        letter "7", doc                                                                                      \
+        prefix "7", doc                                                                                      \
     }
 static const dlab_drill_place places[] = {
     { "group", "The whole group, with partitions and consumers that are added." },
@@ -107,7 +110,7 @@ typedef struct sample {
 enum { SKIPPED = 255 };
 typedef struct state {
     int32_t partitions, consumers;
-    double overload;               /* utilisation that the fault brings about */
+    double overload;               /* utilisation that the fault causes */
     sample at[SAMPLES + 1];        /* at[k]: at k intervals */
     uint8_t fate[WIDEST][OFFSETS]; /* 0: waits; SKIPPED; or the interval in which it was dealt with */
     dlab_drill_table trace;
@@ -191,7 +194,14 @@ static int32_t place_of(const state *s, int64_t consumer)
     return consumer >= 0 && consumer < s->consumers ? C0 + (int32_t)consumer : GROUP;
 }
 
-/* One note of the trace, in interval k. `since` is when each consumer began its present record. */
+/* The payloads of the group's notes. REBALANCED has the number of members, the others a partition and an
+ * offset. */
+static inline int64_t note_partition(const dlab_trace_row *r) { return r->a; }
+static inline int64_t note_offset(const dlab_trace_row *r) { return r->b; }
+static inline int64_t note_members(const dlab_trace_row *r) { return r->a; }
+
+/* Read one note of the trace, in interval k. `since` holds the time at which each consumer began its current
+ * record. */
 static void read_note(dlab_drill *d, const dlab_trace_row *r, int k, double *since)
 {
     state *s = d->state;
@@ -199,9 +209,9 @@ static void read_note(dlab_drill *d, const dlab_trace_row *r, int k, double *sin
     const int64_t c = r->node - FIRST_NODE;
     const int32_t place = place_of(s, c), none = DLAB_DRILL_NONE;
     switch (r->label) {
-    case DLAB_LOG_WATERMARK: now->end[r->a] = r->b; break;
-    case DLAB_LOG_OFFSET_SAVED: now->committed[r->a] = r->b; break;
-    case DLAB_LOG_TAKEN: now->owner[r->a] = (int32_t)c; break;
+    case DLAB_LOG_WATERMARK: now->end[note_partition(r)] = note_offset(r); break;
+    case DLAB_LOG_OFFSET_SAVED: now->committed[note_partition(r)] = note_offset(r); break;
+    case DLAB_LOG_TAKEN: now->owner[note_partition(r)] = (int32_t)c; break;
     case DLAB_LOG_POLLED: since[c] = r->time; break;
     case DLAB_LOG_ATTEMPT_FAILED:
     case DLAB_LOG_PROCESSED:
@@ -211,21 +221,22 @@ static void read_note(dlab_drill *d, const dlab_trace_row *r, int k, double *sin
         since[c] = r->time;
         break;
     case DLAB_LOG_REBALANCED:
-        now->members = (int32_t)r->a;
-        if (r->time > 0) dlab_drill_log(d, r->time, REBALANCED, GROUP, none, (double)r->a, 0);
+        now->members = (int32_t)note_members(r);
+        if (r->time > 0) dlab_drill_log(d, r->time, REBALANCED, GROUP, none, (double)note_members(r), 0);
         break;
     case DLAB_LOG_OFFSET_RESET:
-        for (int64_t o = 0; o < r->b && o < OFFSETS; o++)
-            if (s->fate[r->a][o] == 0) s->fate[r->a][o] = SKIPPED;
-        dlab_drill_log(d, r->time, RESET, place, none, (double)r->b * SCALE, 0);
+        for (int64_t o = 0; o < note_offset(r) && o < OFFSETS; o++)
+            if (s->fate[note_partition(r)][o] == 0) s->fate[note_partition(r)][o] = SKIPPED;
+        dlab_drill_log(d, r->time, RESET, place, none, (double)note_offset(r) * SCALE, 0);
         break;
     case DLAB_LOG_POLL_LATE: dlab_drill_log(d, r->time, OVERDUE, place, none, POLL_LIMIT, 0); break;
     case DLAB_LOG_OFFSETS_REFUSED: dlab_drill_log(d, r->time, REFUSED, place, none, 0, 0); break;
     case DLAB_LOG_SET_ASIDE: dlab_drill_log(d, r->time, SET_ASIDE, place, none, 0, 0); break;
     default: break;
     }
-    if ((r->label != DLAB_LOG_PROCESSED && r->label != DLAB_LOG_SET_ASIDE) || r->b >= OFFSETS) return;
-    uint8_t *fate = &s->fate[r->a][r->b];
+    if ((r->label != DLAB_LOG_PROCESSED && r->label != DLAB_LOG_SET_ASIDE) || note_offset(r) >= OFFSETS)
+        return;
+    uint8_t *fate = &s->fate[note_partition(r)][note_offset(r)];
     if (*fate == 0 || *fate == SKIPPED) *fate = (uint8_t)k;
 }
 
@@ -244,7 +255,8 @@ static void read_trace(dlab_drill *d)
     }
 }
 
-/* The signals of the partitions first .. last - 1 together. Returns the records written to them. */
+/* Report the signals of the partitions first .. last - 1 together. Returns the number of records written to
+ * them. */
 static double measure(dlab_drill *d, int k, int32_t place, int first, int last)
 {
     const sample *now = &((const state *)d->state)->at[k], *before = now - 1;
@@ -352,7 +364,8 @@ static double growth(const dlab_drill_view *v, int32_t signal, int32_t place)
            dlab_drill_mean(v, signal, place, 0, 0.4 * PAGED);
 }
 
-/* Is the group stable? Has the input grown, everywhere or in one place? Does the worst partition move? */
+/* Ask in turn whether the group keeps rebalancing, whether the input has grown (everywhere or in one
+ * partition), and whether the worst partition advances. */
 static void reference(const dlab_drill_view *v, dlab_drill_plan *plan)
 {
     const int32_t none = DLAB_DRILL_NONE;
@@ -374,18 +387,19 @@ static void reference(const dlab_drill_view *v, dlab_drill_plan *plan)
     else if (v->move_count == 0) dlab_drill_do(plan, DESCRIBE, none);
 }
 
-/* What producers and consumers did between two times. The notes of the plan name the fault: none is read. */
-typedef struct conduct {
+/* What producers and consumers did between two times. The notes of the group plan would name the fault, so
+ * they are not read. */
+typedef struct activity {
     double written[WIDEST], failures[WIDEST]; /* by partition */
     double pace[WIDEST];                      /* by consumer: mean time of an attempt, s */
     double rate;                              /* records written per second */
     int32_t partitions, consumers, expelled;  /* how many got records, worked on some, polled too late */
-} conduct;
+} activity;
 
-static conduct monitor(const dlab_drill_table *trace, double from, double to)
+static activity activity_between(const dlab_drill_table *trace, double from, double to)
 {
     const dlab_trace_row *rows = trace->rows;
-    conduct seen = { .rate = 0 };
+    activity seen = { .rate = 0 };
     double end[WIDEST] = { 0 }, since[WIDEST] = { 0 }, attempts[WIDEST] = { 0 };
     bool late[WIDEST] = { false };
     for (const dlab_trace_row *r = rows; r < rows + trace->count && r->time < to; r++) {
@@ -394,12 +408,12 @@ static conduct monitor(const dlab_drill_table *trace, double from, double to)
         const bool within = r->time >= from, failed = r->label == DLAB_LOG_ATTEMPT_FAILED;
         const bool attempt = failed || r->label == DLAB_LOG_PROCESSED;
         if (r->label == DLAB_LOG_WATERMARK) {
-            if (within) seen.written[r->a] += (double)r->b - end[r->a];
-            end[r->a] = (double)r->b;
+            if (within) seen.written[note_partition(r)] += (double)note_offset(r) - end[note_partition(r)];
+            end[note_partition(r)] = (double)note_offset(r);
         }
         if (within && attempt) {
             seen.pace[c] += (r->time - since[c] - seen.pace[c]) / ++attempts[c];
-            seen.failures[r->a] += failed;
+            seen.failures[note_partition(r)] += failed;
         }
         if (within && r->label == DLAB_LOG_POLL_LATE) late[c] = true;
         if (attempt || r->label == DLAB_LOG_POLLED) since[c] = r->time;
@@ -421,20 +435,21 @@ static int32_t largest(const double *values)
     return best;
 }
 
-/* Compare the time after the page with the quiet beginning. By chance, a partition has a few failures. */
+/* Compare the time after the page with the quiet beginning. Any partition has a few failures by chance. */
 static void oracle(const void *trace, dlab_drill_plan *plan)
 {
-    const conduct quiet = monitor(trace, 0, 0.4 * PAGED), ill = monitor(trace, PAGED, DURATION);
+    const activity quiet = activity_between(trace, 0, 0.4 * PAGED),
+                   incident = activity_between(trace, PAGED, DURATION);
     const int32_t none = DLAB_DRILL_NONE;
-    const int32_t failing = largest(ill.failures), busiest = largest(ill.written);
-    const int32_t slowest = largest(ill.pace);
-    const double even_share = ill.rate * (DURATION - PAGED) / ill.partitions;
-    if (ill.expelled > 1) remedy(plan, LOOP, none);
-    else if (ill.failures[failing] > 30) remedy(plan, POISON, P0 + failing);
-    else if (ill.written[busiest] > 1.5 * even_share) remedy(plan, HOT_KEY, P0 + busiest);
-    else if (ill.rate > 1.5 * quiet.rate)
+    const int32_t failing = largest(incident.failures), busiest = largest(incident.written);
+    const int32_t slowest = largest(incident.pace);
+    const double even_share = incident.rate * (DURATION - PAGED) / incident.partitions;
+    if (incident.expelled > 1) remedy(plan, LOOP, none);
+    else if (incident.failures[failing] > 30) remedy(plan, POISON, P0 + failing);
+    else if (incident.written[busiest] > 1.5 * even_share) remedy(plan, HOT_KEY, P0 + busiest);
+    else if (incident.rate > 1.5 * quiet.rate)
         remedy(plan, quiet.consumers < quiet.partitions ? FEW_CONSUMERS : FEW_PARTITIONS, none);
-    else if (ill.pace[slowest] > 2 * quiet.pace[slowest]) remedy(plan, SLOW_CONSUMER, C0 + slowest);
+    else if (incident.pace[slowest] > 2 * quiet.pace[slowest]) remedy(plan, SLOW_CONSUMER, C0 + slowest);
 }
 
 const dlab_playbook dlab_playbook_consumer_lag = {

@@ -104,7 +104,10 @@ static int draw(dlab_drill *d, dlab_rng *rng)
     s->from = s->to = d->place;
     for (int32_t a = 0; a < NODES; a++)
         for (int32_t b = a + 1; b < NODES; b++)
-            if (link_of(a, b) == d->place) s->from = reversed ? b : a, s->to = reversed ? a : b;
+            if (link_of(a, b) == d->place) {
+                s->from = reversed ? b : a;
+                s->to = reversed ? a : b;
+            }
     return DLAB_OK;
 }
 
@@ -151,7 +154,8 @@ static bool passes(const dlab_drill *d, int32_t from, int32_t to, double time, b
     }
 }
 
-/* Of the packets of one period before this time; a working link loses each with probability `noise`. */
+/* How many probe packets of the last period before this time were lost. A working link loses each with
+ * probability `noise`. */
 static double lost_packets(const dlab_drill *d, int32_t from, int32_t to, double time, bool large)
 {
     dlab_rng rng;
@@ -184,7 +188,7 @@ static void write_faults(dlab_drill *d)
                                s->end - d->start);
         dlab_drill_write(d, ", peer=%d)", s->to);
     } else {
-        /* The dead process is back before the restart takes it down, or a new disk would not be noticed. */
+        /* A crash ends just before the operator's restart, which could otherwise not wipe the disk. */
         dlab_drill_begin_fault(d, d->cause == ISOLATED ? "isolate" : "crash", d->place, d->start,
                                s->end - 1e-4 - d->start);
         dlab_drill_write(d, ")");
@@ -234,8 +238,8 @@ static void report_nodes(dlab_drill *d)
         }
 }
 
-/* The losses as the clients would count them: key k is on node k mod 5, and a new disk has none of the writes
- * that were acknowledged before it came up. */
+/* Count the lost writes from the clients' history. Key k is on node k mod 5, and a new disk has none of the
+ * writes that were acknowledged before it came up. */
 static double recount(dlab_drill *d)
 {
     const dlab_drill_table history = dlab_drill_table_of(d, "history");
@@ -285,10 +289,16 @@ static int probe(dlab_drill *d, size_t k)
     return d->ctx->err.code;
 }
 
-/* The share of packets that each direction lost; NaN: nobody has looked. */
+/* The share of packets that each direction lost; NaN where it has not been measured. */
 typedef struct matrix {
     double loss[NODES][NODES];
 } matrix;
+
+static void conclude(dlab_drill_plan *plan, int32_t cause, int32_t place)
+{
+    plan->cause = cause;
+    plan->place = place;
+}
 
 static matrix matrix_of(const dlab_drill_view *view, bool with_monitor)
 {
@@ -309,15 +319,21 @@ static matrix matrix_of(const dlab_drill_view *view, bool with_monitor)
     return m;
 }
 
-/* Name the link that loses most, if it loses clearly more than chance does. */
+/* Diagnose the link that loses most, if it loses clearly more than by chance. Returns whether it did. */
 static bool find_fault(const matrix *m, double errors, bool large, dlab_drill_plan *plan)
 {
     int32_t bad[NODES] = { 0 }, a = 0, b = 0;
     for (int32_t i = 0; i < NODES; i++)
         for (int32_t j = i + 1; j < NODES; j++) {
             const double both = m->loss[i][j] + m->loss[j][i];
-            if (both > 1.9) bad[i]++, bad[j]++;
-            if (both > m->loss[a][b] + m->loss[b][a]) a = i, b = j;
+            if (both > 1.9) {
+                bad[i]++;
+                bad[j]++;
+            }
+            if (both > m->loss[a][b] + m->loss[b][a]) {
+                a = i;
+                b = j;
+            }
         }
     const double most = fmax(m->loss[a][b], m->loss[b][a]), least = fmin(m->loss[a][b], m->loss[b][a]);
     if (most < 0.95 && least < 0.45) return false;
@@ -325,7 +341,8 @@ static bool find_fault(const matrix *m, double errors, bool large, dlab_drill_pl
     plan->place = link_of(a, b);
     if (plan->cause != CUT || errors < 0.2) return true;
 
-    /* Too many errors for one link. If the end that looked sees its other links work, it is the other end. */
+    /* There are too many errors for one link, so one of its ends is isolated. If the end that was probed has
+     * other links that work, it is the other end. */
     int32_t seen_of_a = 0;
     for (int32_t j = 0; j < NODES; j++) seen_of_a += !isnan(m->loss[a][j]);
     plan->cause = ISOLATED;
@@ -341,7 +358,7 @@ static void reference(const dlab_drill_view *view, dlab_drill_plan *plan)
     const matrix m = matrix_of(view, true), probed = matrix_of(view, !large);
     if (plan->cause != DLAB_DRILL_NONE) return;
     for (int32_t node = 0; node < NODES; node++)
-        if (dlab_drill_last(view, UP, node) == 0) plan->cause = CRASHED, plan->place = node;
+        if (dlab_drill_last(view, UP, node) == 0) conclude(plan, CRASHED, node);
     if (plan->cause == CRASHED || find_fault(&m, errors, large && view->move_count > 0, plan)) {
         dlab_drill_do(plan, remedy_of(plan->cause), plan->place);
         return;
@@ -353,23 +370,29 @@ static void reference(const dlab_drill_view *view, dlab_drill_plan *plan)
                 dlab_drill_do(plan, large ? PROBE_LARGE : PROBE, a);
                 return;
             }
-            plan->cause = large ? BLACK_HOLE : CUT, plan->place = link_of(a, b);
+            conclude(plan, large ? BLACK_HOLE : CUT, link_of(a, b));
             dlab_drill_do(plan, REROUTE, plan->place);
             return;
         }
 }
 
-/* From which messages arrived and which found their node down; the fault injector's records are not read. */
+static inline int64_t drop_reason(const dlab_trace_row *r) { return r->a; }
+
+/* Find the cause from which messages arrived and which were dropped. The fault injector's records are not
+ * read. */
 static void oracle(const void *evidence, dlab_drill_plan *plan)
 {
     const dlab_drill_table *trace = evidence;
     bool dropped[NODES][NODES] = { { false } }, recovers = false, only_writes = true;
     const dlab_trace_row *rows = trace->rows, *first = NULL;
     for (const dlab_trace_row *r = rows; r < rows + trace->count; r++) {
-        if (r->type == DLAB_TRACE_DROP && r->a == DLAB_DROP_DOWN)
-            plan->cause = CRASHED, plan->place = (int32_t)r->peer;
+        if (r->type == DLAB_TRACE_DROP && drop_reason(r) == DLAB_DROP_DOWN)
+            conclude(plan, CRASHED, (int32_t)r->peer);
         if (r->node < 0 || r->node >= NODES || r->peer < 0 || r->peer >= NODES) continue;
-        if (r->type == DLAB_TRACE_DROP) dropped[r->node][r->peer] = true, first = first != NULL ? first : r;
+        if (r->type == DLAB_TRACE_DROP) {
+            dropped[r->node][r->peer] = true;
+            if (first == NULL) first = r;
+        }
         if (r->type == DLAB_TRACE_DROP && r->label != DLAB_LEADERLESS_QUORUM_KV_STORE) only_writes = false;
         if (r->type == DLAB_TRACE_DELIVER && dropped[r->peer][r->node] && r->time > first->time + 1 &&
             r->time < DURATION - 1)
@@ -380,8 +403,8 @@ static void oracle(const void *evidence, dlab_drill_plan *plan)
         plan->cause = only_writes ? BLACK_HOLE : recovers ? FLAPPING : dropped[b][a] ? CUT : ONE_WAY;
         plan->place = link_of(a, b);
         for (int32_t other = 0; other < NODES; other++) {
-            if (other != b && dropped[a][other]) plan->cause = ISOLATED, plan->place = a;
-            if (other != a && dropped[b][other]) plan->cause = ISOLATED, plan->place = b;
+            if (other != b && dropped[a][other]) conclude(plan, ISOLATED, a);
+            if (other != a && dropped[b][other]) conclude(plan, ISOLATED, b);
         }
     }
     dlab_drill_do(plan, remedy_of(plan->cause), plan->place);

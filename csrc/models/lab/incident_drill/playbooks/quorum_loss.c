@@ -42,8 +42,8 @@ static const dlab_drill_action actions[] = {
       0, 20, .unsafe = true },
     { .name = NULL },
 };
-static const dlab_bank_deed deeds[] = { DLAB_BANK_INSPECT, DLAB_BANK_START, DLAB_BANK_START,
-                                        DLAB_BANK_REBUILD, DLAB_BANK_CUT };
+static const dlab_bank_operation operations[] = { DLAB_BANK_INSPECT, DLAB_BANK_START, DLAB_BANK_START,
+                                                  DLAB_BANK_REBUILD, DLAB_BANK_CUT };
 
 static int draw(dlab_drill *drill, dlab_rng *rng)
 {
@@ -59,18 +59,19 @@ static int draw(dlab_drill *drill, dlab_rng *rng)
     }
     const uint32_t spared = drill->cause == ONE_DISK_LEFT ? 1u << drill->place : 0;
     for (failing = spared; __builtin_popcount(failing) < QUORUM;) failing |= dlab_bank_other(rng, failing);
-    const dlab_bank_deed deed = drill->cause == CRASHED   ? DLAB_BANK_STOP
-                                : drill->cause == CUT_OFF ? DLAB_BANK_HIDE
-                                                          : DLAB_BANK_DESTROY;
-    dlab_bank_plan(x, start, deed, failing & ~spared);
+    const dlab_bank_operation operation = drill->cause == CRASHED   ? DLAB_BANK_STOP
+                                          : drill->cause == CUT_OFF ? DLAB_BANK_HIDE
+                                                                    : DLAB_BANK_DESTROY;
+    dlab_bank_plan(x, start, operation, failing & ~spared);
     dlab_bank_plan(x, start, DLAB_BANK_STOP, spared);
     dlab_bank_plan(x, start + 3, DLAB_BANK_FEED, behind); /* a leader without a quorum has stepped down */
     return DLAB_OK;
 }
 
-static int simulate(dlab_drill *drill) { return dlab_bank_simulate(drill, deeds); }
+static int simulate(dlab_drill *drill) { return dlab_bank_simulate(drill, operations); }
 
-/* Look before anything is forced: a server that runs, or one intact disk, brings the quorum back safely. */
+/* Inspect the servers before forcing anything: one that still runs, or one intact disk, brings the quorum
+ * back safely. */
 static void reference(const dlab_drill_view *view, dlab_drill_plan *plan)
 {
     int32_t unseen = NONE, intact = NONE, longest = NONE;
@@ -110,9 +111,10 @@ static void oracle(const void *evidence, dlab_drill_plan *plan)
     uint32_t destroyed = 0;
     int32_t intact = NONE, best = NONE;
     for (const dlab_record *r = trace->records; r < trace->records + trace->count; r++) {
-        if (r->type == DLAB_TRACE_NOTE && r->label == DLAB_RAFT_NOTE_COMMITS) committed[r->node] = r->b;
+        if (r->type == DLAB_TRACE_NOTE && r->label == DLAB_RAFT_NOTE_COMMITS)
+            committed[r->node] = dlab_bank_record_index(r);
         if (r->type != DLAB_TRACE_CRASH) continue;
-        if (r->a == DLAB_KEEP_NOTHING) destroyed |= 1u << r->node;
+        if (dlab_bank_crash_lost_disk(r)) destroyed |= 1u << r->node;
         else intact = r->node;
     }
     for (int32_t i = 0; i < SERVERS; i++)

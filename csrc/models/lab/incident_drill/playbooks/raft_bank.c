@@ -52,9 +52,10 @@ void dlab_bank_draw(dlab_bank_incident *incident, dlab_rng *rng)
     incident->busy_share = 0.6 * dlab_rng_unit(rng);
 }
 
-void dlab_bank_plan(dlab_bank_incident *incident, double time, dlab_bank_deed deed, uint32_t servers)
+void dlab_bank_plan(dlab_bank_incident *incident, double time, dlab_bank_operation operation,
+                    uint32_t servers)
 {
-    incident->script[incident->count++] = (dlab_bank_step){ time, deed, servers };
+    incident->script[incident->count++] = (dlab_bank_step){ time, operation, servers };
 }
 
 static double now_of(const dlab_bank *b) { return dlab_seconds(dlab_world_now(&b->world)); }
@@ -73,7 +74,8 @@ static uint32_t execute(const dlab_raft *raft, uint32_t server, void *node, cons
                         uint64_t *value, dlab_outputs *out)
 {
     const dlab_bank *b = (const dlab_bank *)raft;
-    (void)server, (void)out;
+    (void)server;
+    (void)out;
     *value = entry->value;
     return dlab_bank_execute(b, dlab_raft_service_of(raft, node), (uint32_t)entry->value)
                ? DLAB_RAFT_RESULT_OK
@@ -84,14 +86,16 @@ static void answer(const dlab_raft *raft, uint32_t server, void *node, const dla
                    uint32_t sequence, uint64_t value, dlab_outputs *out)
 {
     const bool executed = result->status == DLAB_RAFT_RESULT_OK || result->status == DLAB_RAFT_RESULT_FAILED;
-    (void)server, (void)sequence;
+    (void)server;
+    (void)sequence;
     if (executed && dlab_raft_live_of(raft, node)->role == DLAB_RAFT_ROLE_LEADER)
         dlab_remark(out, DLAB_RAFT_NOTE_ANSWERED, result->status, value);
 }
 
 static const dlab_raft_service service = { sizeof(dlab_bank_accounts), execute, answer };
 
-/* Users are no nodes of the world: a request becomes the command that their client would have sent. */
+/* Users are not nodes of the world, so a request is turned into the command that their client would have
+ * sent. */
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
     const dlab_bank *b = core->config;
@@ -99,11 +103,9 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
         b->plain.step(core, node, state, in, out);
         return;
     }
-    const dlab_raft_command body = { .client = (uint16_t)(SERVERS + (in->message->b >> 32)),
+    const dlab_raft_command body = { .client = (uint16_t)(SERVERS + dlab_bank_request_home(in->message)),
                                      .kind = BOOKING };
-    const dlab_message command = {
-        .kind = DLAB_RAFT_COMMAND, .a = in->message->a, .b = (uint32_t)in->message->b, .body = &body
-    };
+    const dlab_message command = dlab_bank_command(in->message, &body);
     dlab_input sent = *in;
     sent.kind = DLAB_ON_MESSAGE;
     sent.message = &command;
@@ -115,7 +117,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
 int dlab_bank_submit(dlab_bank *b, uint32_t server, uint32_t home, uint32_t request)
 {
     return dlab_world_request(&b->world, server, dlab_world_now(&b->world), 0, ASK_BOOKING, ++b->sequence,
-                              (uint64_t)home << 32 | request);
+                              dlab_bank_request_payload(home, request));
 }
 
 static int arrive(dlab_bank *b)
@@ -138,8 +140,8 @@ static int arrive(dlab_bank *b)
     return dlab_world_at(&b->world, dlab_ns(next), DLAB_BANK_EVENT_USER, 0, 0, 0);
 }
 
-/* Has another server, which still leads, acknowledged a write since this one was elected? Then the balance
- * that this one shows is wrong. */
+/* Whether another server, which still leads, has acknowledged a write since this one was elected. Then the
+ * balance that this one shows is wrong. */
 static bool has_rival(const dlab_bank *b, uint32_t server)
 {
     for (uint32_t i = 0; i < SERVERS; i++)
@@ -148,19 +150,20 @@ static bool has_rival(const dlab_bank *b, uint32_t server)
     return false;
 }
 
-static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_bank *b = arg;
     (void)w;
     if (o->kind != DLAB_NOTE) return DLAB_OK;
-    if (o->message.kind == DLAB_RAFT_NOTE_TRUNCATES && o->message.b <= dlab_bank_live(b, node)->applied)
+    if (o->message.kind == DLAB_RAFT_NOTE_TRUNCATES &&
+        dlab_raft_truncated_from(&o->message) <= dlab_bank_live(b, node)->applied)
         b->corrupt |= 1u << node;
     if (o->message.kind != DLAB_RAFT_NOTE_ANSWERED) return DLAB_OK;
-    dlab_bank_request *r = &b->requests[o->message.b];
+    dlab_bank_request *r = &b->requests[dlab_bank_answer_request(&o->message)];
     if (r->answered || now_of(b) >= r->time + PATIENCE) return DLAB_OK;
     r->answered = true;
     r->misled = has_rival(b, node);
-    r->acknowledged = o->message.a == DLAB_RAFT_RESULT_OK;
+    r->acknowledged = dlab_bank_answer_status(&o->message) == DLAB_RAFT_RESULT_OK;
     b->acknowledged_at[node] = now_of(b);
     return DLAB_OK;
 }
@@ -207,40 +210,40 @@ static int sample(dlab_bank *b, uint64_t number)
                          0);
 }
 
-/* The servers' logs are written from the trace, which the oracle gets too. */
+/* Write the servers' log lines for one record of the trace, and keep the record if the oracle needs it. */
 static void read_record(dlab_bank *b, const dlab_record *r)
 {
     const bool note = r->type == DLAB_TRACE_NOTE, state = r->type == DLAB_TRACE_STATE;
     if (state && r->label == DLAB_RAFT_ROLE_LEADER) {
         b->elected_at[r->node] = now_of(b);
-        say(b, DLAB_BANK_SAYS_ELECTED, r->node, r->a, 0);
-    } else if (state && r->label == DLAB_RAFT_ROLE_PRE_CANDIDATE && r->a > 0) {
-        say(b, DLAB_BANK_SAYS_NO_LEADER, r->node, r->a, 0);
+        say(b, DLAB_BANK_SAYS_ELECTED, r->node, dlab_bank_record_term(r), 0);
+    } else if (state && r->label == DLAB_RAFT_ROLE_PRE_CANDIDATE && dlab_bank_record_term(r) > 0) {
+        say(b, DLAB_BANK_SAYS_NO_LEADER, r->node, dlab_bank_record_term(r), 0);
     } else if (r->type == DLAB_TRACE_RESTART) {
         b->corrupt &= ~(1u << r->node);
         say(b, DLAB_BANK_SAYS_STARTS, r->node, dlab_bank_live(b, r->node)->last, 0);
     } else if (note && r->label == DLAB_RAFT_NOTE_STEPS_DOWN) {
-        say(b, DLAB_BANK_SAYS_STEPS_DOWN, r->node, r->a, 0);
+        say(b, DLAB_BANK_SAYS_STEPS_DOWN, r->node, dlab_bank_record_term(r), 0);
     } else if (note && r->label == DLAB_RAFT_NOTE_TRUNCATES) {
-        say(b, DLAB_BANK_SAYS_TRUNCATES, r->node, (double)r->b, 0);
+        say(b, DLAB_BANK_SAYS_TRUNCATES, r->node, (double)dlab_bank_record_index(r), 0);
     }
-    const bool telling = note || state || r->type == DLAB_TRACE_CRASH || r->type == DLAB_TRACE_REQUEST ||
-                         (r->type == DLAB_TRACE_DROP && r->a == DLAB_DROP_CUT);
-    if (b->trace != NULL && telling && b->trace->count < EVIDENCE_MAX)
+    const bool relevant = note || state || r->type == DLAB_TRACE_CRASH || r->type == DLAB_TRACE_REQUEST ||
+                          dlab_bank_record_is_cut(r);
+    if (b->trace != NULL && relevant && b->trace->count < EVIDENCE_MAX)
         b->trace->records[b->trace->count++] = *r;
 }
 
 /* --- A run */
 
-static int happen(void *arg, dlab_world *w, const dlab_event *e)
+static int on_event(void *arg, dlab_world *w, const dlab_event *e)
 {
     dlab_bank *b = arg;
     (void)w;
     switch (e->kind) {
     case DLAB_BANK_EVENT_USER: return arrive(b);
-    case DLAB_BANK_EVENT_SAMPLE: return sample(b, e->a);
+    case DLAB_BANK_EVENT_SAMPLE: return sample(b, dlab_bank_event_interval(e));
     case DLAB_BANK_EVENT_JOIN: return dlab_bank_join(b);
-    default: return dlab_bank_do(b, (dlab_bank_deed)e->a, (uint32_t)e->b);
+    default: return dlab_bank_do(b, dlab_bank_event_operation(e), dlab_bank_event_servers(e));
     }
 }
 
@@ -269,12 +272,12 @@ static void build(dlab_bank *b)
     b->core = b->plain = dlab_raft_core(&b->raft);
     b->core.nodes = SERVERS;
     b->core.step = step;
-    b->core.observe = NULL; /* operators break Raft's promises on purpose; the audit says what that cost */
+    b->core.observe = NULL; /* operators break Raft's invariants on purpose; the audit counts the cost */
     b->core.check = NULL;
     b->core.ghost_bytes = 0;
 }
 
-static int schedule(dlab_bank *b, const dlab_bank_deed *deeds)
+static int schedule(dlab_bank *b, const dlab_bank_operation *operations)
 {
     dlab_world *w = &b->world;
     int code = dlab_world_request(w, b->incident->leader, 0, 0, DLAB_RAFT_ASK_CAMPAIGN, 0, 0) ||
@@ -282,19 +285,19 @@ static int schedule(dlab_bank *b, const dlab_bank_deed *deeds)
                dlab_world_at(w, dlab_ns(DLAB_BANK_INTERVAL), DLAB_BANK_EVENT_SAMPLE, 0, 1, 0);
     for (size_t k = 0; k < b->incident->count && !code; k++) {
         const dlab_bank_step *s = &b->incident->script[k];
-        code = dlab_world_at(w, dlab_ns(s->time), DLAB_BANK_EVENT_STEP, 0, s->deed, s->servers);
+        code = dlab_world_at(w, dlab_ns(s->time), DLAB_BANK_EVENT_STEP, 0, s->operation, s->servers);
     }
     for (size_t k = 0; k < b->drill->move_count && !code; k++) {
         const dlab_drill_move *move = &b->drill->moves[k];
-        const dlab_bank_deed deed = deeds[move->action];
-        const uint32_t untargeted = deed == DLAB_BANK_START ? DLAB_BANK_ALL : 0;
-        code = dlab_world_at(w, dlab_ns(move->done), DLAB_BANK_EVENT_STEP, 0, deed,
+        const dlab_bank_operation operation = operations[move->action];
+        const uint32_t untargeted = operation == DLAB_BANK_START ? DLAB_BANK_ALL : 0;
+        code = dlab_world_at(w, dlab_ns(move->done), DLAB_BANK_EVENT_STEP, 0, operation,
                              move->target == DLAB_DRILL_NONE ? untargeted : 1u << move->target);
     }
     return w->ctx->err.code;
 }
 
-int dlab_bank_simulate(dlab_drill *drill, const dlab_bank_deed *deeds)
+int dlab_bank_simulate(dlab_drill *drill, const dlab_bank_operation *operations)
 {
     dlab_ctx *ctx = drill->ctx;
     dlab_bank *b = dlab_alloc(ctx, 1, sizeof *b);
@@ -316,12 +319,12 @@ int dlab_bank_simulate(dlab_drill *drill, const dlab_bank_deed *deeds)
                                      .network = &network,
                                      .trace_table = -1,
                                      .arg = b,
-                                     .on_output = hear,
-                                     .on_event = happen,
+                                     .on_output = on_output,
+                                     .on_event = on_event,
                                      .parks_timers = true };
     dlab_drill_log(drill, 0, DLAB_BANK_SAYS_SYSTEM, DLAB_DRILL_NONE, DLAB_DRILL_NONE, SERVERS,
                    SERVERS / 2 + 1);
-    if (dlab_world_open(&b->world, &setup, ctx) == DLAB_OK && schedule(b, deeds) == DLAB_OK) {
+    if (dlab_world_open(&b->world, &setup, ctx) == DLAB_OK && schedule(b, operations) == DLAB_OK) {
         dlab_trace *trace = &b->world.trace;
         *trace = (dlab_trace){ .ring = ring, .capacity = RING };
         while (dlab_world_step(&b->world, dlab_ns(DLAB_BANK_DURATION + SETTLING)) > 0) {

@@ -46,34 +46,34 @@ extern const dlab_drill_signal dlab_bank_signals[];
 extern const dlab_drill_sentence dlab_bank_sentences[];
 
 /* What can happen to the cluster, by accident or by a move; `servers` is a set. */
-typedef enum dlab_bank_deed {
-    DLAB_BANK_STOP,     /* the processes end, the disks stay */
-    DLAB_BANK_DESTROY,  /* the disks are gone too */
-    DLAB_BANK_START,    /* with whatever their disks hold */
-    DLAB_BANK_CUT,      /* these are cut off from the others, instead of any earlier cut; none: repaired */
-    DLAB_BANK_HIDE,     /* likewise, and the monitoring is with the others */
-    DLAB_BANK_STARVE,   /* these get no entries from the first leader */
-    DLAB_BANK_FEED,     /* they do again */
-    DLAB_BANK_TRANSFER, /* the first leader hands over to this one */
-    DLAB_BANK_FORCE,    /* this one makes itself the only voter */
-    DLAB_BANK_REBUILD,  /* likewise, and the running servers that it reaches are emptied and join it */
-    DLAB_BANK_DISCARD,  /* the network is repaired, and all others are emptied and join this one */
-    DLAB_BANK_MERGE,    /* likewise, and their writes are repeated if they commute with those of this one */
-    DLAB_BANK_REPLAY,   /* likewise, and all their writes are repeated in order */
-    DLAB_BANK_INSPECT,  /* a probe: process and disk of this one */
-    DLAB_BANK_COMPARE   /* a probe: the committed entries of this one against those of each other */
-} dlab_bank_deed;
+typedef enum dlab_bank_operation {
+    DLAB_BANK_STOP,     /* their processes end, and their disks stay */
+    DLAB_BANK_DESTROY,  /* their disks are lost too */
+    DLAB_BANK_START,    /* they start with whatever their disks hold */
+    DLAB_BANK_CUT,      /* they are cut off from the rest, in place of any earlier cut; none: repair */
+    DLAB_BANK_HIDE,     /* as CUT, and the monitoring cannot reach them */
+    DLAB_BANK_STARVE,   /* they get no entries from the first leader */
+    DLAB_BANK_FEED,     /* they get entries again */
+    DLAB_BANK_TRANSFER, /* the first leader hands over to this server */
+    DLAB_BANK_FORCE,    /* this server makes itself the only voter */
+    DLAB_BANK_REBUILD,  /* as FORCE, and the running servers that it reaches are wiped and join it */
+    DLAB_BANK_DISCARD,  /* the network is repaired, and all others are wiped and join this server */
+    DLAB_BANK_MERGE,    /* as DISCARD, and their writes are repeated if they commute with this server's */
+    DLAB_BANK_REPLAY,   /* as DISCARD, and all their writes are repeated in order */
+    DLAB_BANK_INSPECT,  /* a probe of this server's process and disk */
+    DLAB_BANK_COMPARE   /* a probe that compares this server's committed entries with those of the others */
+} dlab_bank_operation;
 
 typedef struct dlab_bank_step {
     double time;
-    dlab_bank_deed deed;
+    dlab_bank_operation operation;
     uint32_t servers;
 } dlab_bank_step;
 
 /* What a playbook draws: its `state`. */
 typedef struct dlab_bank_incident {
     bool check_quorum;
-    uint32_t leader;   /* the first one */
+    uint32_t leader;   /* the first leader */
     uint32_t busy;     /* the server near which more users live */
     double busy_share; /* of the users, on top of its fifth of the rest */
     dlab_bank_step script[DLAB_BANK_SCRIPT_MAX];
@@ -89,12 +89,13 @@ static inline uint32_t dlab_bank_other(dlab_rng *rng, uint32_t except)
     return 1u << dlab_drill_pick(rng, DLAB_BANK_ALL & ~except);
 }
 
-/* One more step of the incident. */
-void dlab_bank_plan(dlab_bank_incident *incident, double time, dlab_bank_deed deed, uint32_t servers);
+/* Add a step to the script of the incident. */
+void dlab_bank_plan(dlab_bank_incident *incident, double time, dlab_bank_operation operation,
+                    uint32_t servers);
 
-/* simulate() of a playbook whose action k does deeds[k] to its target. Without a target, START is for all
- * servers. */
-int dlab_bank_simulate(dlab_drill *drill, const dlab_bank_deed *deeds);
+/* The simulate() of a playbook whose action k applies operations[k] to its target. Without a target, START
+ * applies to all servers. */
+int dlab_bank_simulate(dlab_drill *drill, const dlab_bank_operation *operations);
 
 /* The evidence: the trace of the world, without timers, disks, and messages that arrived. */
 typedef struct dlab_bank_trace {
@@ -110,9 +111,9 @@ typedef struct dlab_bank_request {
     double time;
     uint16_t account;
     int16_t amount;    /* below 0: a withdrawal */
-    bool hidden;       /* from the monitoring */
+    bool hidden;       /* sent to a server that the monitoring cannot reach */
     bool answered;     /* in time */
-    bool misled;       /* by one of two leaders that both acknowledge writes */
+    bool misled;       /* answered by one of two leaders that both acknowledge writes */
     bool acknowledged; /* answered, and not refused */
 } dlab_bank_request;
 
@@ -123,7 +124,7 @@ typedef struct dlab_bank_accounts {
 } dlab_bank_accounts;
 
 typedef struct dlab_bank {
-    dlab_raft raft; /* first: the core's config is the bank */
+    dlab_raft raft; /* first, so that a pointer to it also points to the bank */
     dlab_core core, plain;
     dlab_world world;
     dlab_drill *drill;
@@ -134,7 +135,7 @@ typedef struct dlab_bank {
     uint32_t side, hidden;
     uint32_t corrupt; /* servers that have removed entries which they had applied */
     double elected_at[DLAB_BANK_SERVERS], acknowledged_at[DLAB_BANK_SERVERS];
-    uint32_t keeper, joining; /* of a rebuild: the server whose log is kept, and those still to join it */
+    uint32_t survivor, joining; /* in a rebuild: the server whose log is kept, and those yet to join */
     uint32_t repeats[DLAB_BANK_REQUESTS_MAX], repeat_count; /* requests to repeat when they have joined */
     dlab_bank_trace *trace;
 } dlab_bank;
@@ -145,6 +146,42 @@ enum {
     DLAB_BANK_EVENT_STEP,
     DLAB_BANK_EVENT_JOIN
 };
+
+/* A SAMPLE event carries the number of its interval. A STEP event carries an operation and its servers. */
+static inline uint64_t dlab_bank_event_interval(const dlab_event *e) { return e->a; }
+static inline dlab_bank_operation dlab_bank_event_operation(const dlab_event *e)
+{
+    return (dlab_bank_operation)e->a;
+}
+static inline uint32_t dlab_bank_event_servers(const dlab_event *e) { return (uint32_t)e->b; }
+
+/* A user's request carries a sequence number, and one word with its session and its index in `requests`. */
+static inline uint64_t dlab_bank_request_payload(uint32_t home, uint32_t request)
+{
+    return (uint64_t)home << 32 | request;
+}
+static inline uint32_t dlab_bank_request_home(const dlab_message *m) { return (uint32_t)(m->b >> 32); }
+
+/* The Raft command for such a request. Its value is the index of the request. */
+static inline dlab_message dlab_bank_command(const dlab_message *request, const dlab_raft_command *body)
+{
+    return (
+        dlab_message){ .kind = DLAB_RAFT_COMMAND, .a = request->a, .b = (uint32_t)request->b, .body = body };
+}
+
+/* A note ANSWERED carries the status and the index of the request. */
+static inline uint32_t dlab_bank_answer_status(const dlab_message *note) { return note->a; }
+static inline uint64_t dlab_bank_answer_request(const dlab_message *note) { return note->b; }
+
+/* In the trace: the term of a change of role or a note, and the log index of a note COMMITS or TRUNCATES. */
+static inline uint32_t dlab_bank_record_term(const dlab_record *r) { return r->a; }
+static inline uint64_t dlab_bank_record_index(const dlab_record *r) { return r->b; }
+
+static inline bool dlab_bank_record_is_cut(const dlab_record *r)
+{
+    return r->type == DLAB_TRACE_DROP && r->a == DLAB_DROP_CUT;
+}
+static inline bool dlab_bank_crash_lost_disk(const dlab_record *r) { return r->a == DLAB_KEEP_NOTHING; }
 
 /* Whether a server runs, and its volatile state. */
 static inline bool dlab_bank_runs(const dlab_bank *b, uint32_t i) { return b->world.running[i]; }
@@ -157,15 +194,18 @@ static inline bool dlab_bank_leads(const dlab_bank *b, uint32_t i)
     return dlab_bank_runs(b, i) && dlab_bank_live(b, i)->role == DLAB_RAFT_ROLE_LEADER;
 }
 
-/* Carry out a request on some books; false: it is refused. */
+/* Apply a request to these accounts. Returns false if it is refused. */
 bool dlab_bank_execute(const dlab_bank *b, dlab_bank_accounts *accounts, uint32_t request);
 
-/* Hand a request to a server, in the session of the users near `home` or (DLAB_BANK_SERVERS) the operator. */
+/* Send a request to a server. It belongs to the session of the users near the server `home`, or to the
+ * operator's if `home` is DLAB_BANK_SERVERS. */
 int dlab_bank_submit(dlab_bank *b, uint32_t server, uint32_t home, uint32_t request);
 
-/* Do a deed now; go on with a rebuild; count the losses at the end. */
-int dlab_bank_do(dlab_bank *b, dlab_bank_deed deed, uint32_t servers);
+/* Apply an operation to a set of servers now. */
+int dlab_bank_do(dlab_bank *b, dlab_bank_operation operation, uint32_t servers);
+/* Take the next step of a rebuild. */
 int dlab_bank_join(dlab_bank *b);
+/* Count the lost writes at the end of a run. */
 void dlab_bank_audit(const dlab_bank *b);
 
 #endif

@@ -1,4 +1,4 @@
-/* See raft_bank.h. What accidents and operators do to the bank, and the audit of what that cost. */
+/* What faults and operators do to the bank, and the audit of the writes that are lost. See raft_bank.h. */
 #include <math.h>
 
 #include <distlab/vocabulary.h>
@@ -43,7 +43,8 @@ static double missing(const dlab_bank *b, const dlab_bank_accounts *accounts)
     return count;
 }
 
-/* `lost` executes the logs on the disks again; `recounted` looks at the books that the leaders have kept. */
+/* `lost` is counted by executing the logs on the disks again, `recounted` from the accounts that the leaders
+ * hold. */
 void dlab_bank_audit(const dlab_bank *b)
 {
     uint32_t leaders = 0;
@@ -116,7 +117,7 @@ static void cut(dlab_bank *b, uint32_t side, uint32_t hidden)
 
 static int start(dlab_bank *b, uint32_t i) { return dlab_world_restart(&b->world, i); }
 
-/* Only a server that runs can be crashed, so one that is stopped is started to empty its disk. */
+/* Wipe the disk of a server. Only a running server can be crashed, so a stopped one is started first. */
 static int destroy(dlab_bank *b, uint32_t i)
 {
     return start(b, i) ? b->world.ctx->err.code : dlab_world_crash(&b->world, i, DLAB_KEEP_NOTHING);
@@ -127,12 +128,12 @@ static int ask(dlab_bank *b, uint32_t i, unsigned kind, uint32_t what)
     return dlab_world_request(&b->world, i, dlab_world_now(&b->world), 0, kind, what, 0);
 }
 
-/* The acknowledged writes that other disks have and the keeper lacks, in the order in which they were made. A
- * deposit commutes with everything; a withdrawal only if the keeper has not touched the account since the
- * logs parted. */
+/* List the acknowledged writes that other disks have and the survivor lacks, in the order in which they were
+ * made. A deposit commutes with everything; a withdrawal only if the survivor has not touched the account
+ * since the logs diverged. */
 static void collect(dlab_bank *b, bool only_commuting)
 {
-    const disk_log kept = log_of(b, b->keeper);
+    const disk_log kept = log_of(b, b->survivor);
     bool wanted[DLAB_BANK_REQUESTS_MAX] = { false };
     for (uint32_t i = 0; i < SERVERS; i++) {
         const disk_log other = log_of(b, i);
@@ -154,46 +155,48 @@ static void collect(dlab_bank *b, bool only_commuting)
         if (wanted[k]) b->repeats[b->repeat_count++] = k;
 }
 
-/* First the writes are repeated, then one emptied server after the other is started and added. */
+/* The writes are repeated first. Then the wiped servers are started and added, one at a time. */
 int dlab_bank_join(dlab_bank *b)
 {
     dlab_error *err = &b->world.ctx->err;
     if (b->repeat_count > 0) {
         for (uint32_t k = 0; k < b->repeat_count; k++)
-            if (dlab_bank_submit(b, b->keeper, SERVERS, b->repeats[k])) return err->code;
+            if (dlab_bank_submit(b, b->survivor, SERVERS, b->repeats[k])) return err->code;
         b->repeat_count = 0;
     } else if (b->joining != 0) {
         const uint32_t i = (uint32_t)__builtin_ctz(b->joining);
         b->joining &= ~(1u << i);
-        if (start(b, i) || ask(b, b->keeper, DLAB_RAFT_ASK_ADD_VOTER, i)) return err->code;
+        if (start(b, i) || ask(b, b->survivor, DLAB_RAFT_ASK_ADD_VOTER, i)) return err->code;
     }
     if (b->joining == 0) return DLAB_OK;
     return dlab_world_at(&b->world, dlab_world_later(&b->world, JOIN_NS), DLAB_BANK_EVENT_JOIN, 0, 0, 0);
 }
 
-static int rebuild(dlab_bank *b, dlab_bank_deed deed, uint32_t keeper)
+static int rebuild(dlab_bank *b, dlab_bank_operation operation, uint32_t survivor)
 {
     dlab_error *err = &b->world.ctx->err;
-    b->keeper = keeper;
+    b->survivor = survivor;
     b->joining = b->repeat_count = 0;
-    if (deed != DLAB_BANK_REBUILD) cut(b, 0, 0);
-    if (deed == DLAB_BANK_MERGE || deed == DLAB_BANK_REPLAY) collect(b, deed == DLAB_BANK_MERGE);
+    if (operation != DLAB_BANK_REBUILD) cut(b, 0, 0);
+    if (operation == DLAB_BANK_MERGE || operation == DLAB_BANK_REPLAY)
+        collect(b, operation == DLAB_BANK_MERGE);
     for (uint32_t i = 0; i < SERVERS; i++) {
-        const bool reached = dlab_bank_runs(b, i) && has(b->side, i) == has(b->side, keeper);
-        if (i == keeper || (deed == DLAB_BANK_REBUILD && !reached)) continue;
+        const bool reached = dlab_bank_runs(b, i) && has(b->side, i) == has(b->side, survivor);
+        if (i == survivor || (operation == DLAB_BANK_REBUILD && !reached)) continue;
         b->joining |= 1u << i;
         if (destroy(b, i)) return err->code;
     }
-    if (dlab_bank_runs(b, keeper) && dlab_world_crash(&b->world, keeper, DLAB_KEEP_SYNCED)) return err->code;
-    if (start(b, keeper) || ask(b, keeper, DLAB_RAFT_ASK_FORCE, 0)) return err->code;
+    if (dlab_bank_runs(b, survivor) && dlab_world_crash(&b->world, survivor, DLAB_KEEP_SYNCED))
+        return err->code;
+    if (start(b, survivor) || ask(b, survivor, DLAB_RAFT_ASK_FORCE, 0)) return err->code;
     return dlab_world_at(&b->world, dlab_world_later(&b->world, JOIN_NS), DLAB_BANK_EVENT_JOIN, 0, 0, 0);
 }
 
-static int do_to(dlab_bank *b, dlab_bank_deed deed, uint32_t i)
+static int do_to(dlab_bank *b, dlab_bank_operation operation, uint32_t i)
 {
     const uint32_t first = b->incident->leader;
     const dlab_gray appends = { .kind = DLAB_RAFT_APPEND, .peer = i, .share = 1 };
-    switch (deed) {
+    switch (operation) {
     case DLAB_BANK_STOP:
         return dlab_bank_runs(b, i) ? dlab_world_crash(&b->world, i, DLAB_KEEP_SYNCED) : DLAB_OK;
     case DLAB_BANK_DESTROY: return destroy(b, i);
@@ -204,17 +207,17 @@ static int do_to(dlab_bank *b, dlab_bank_deed deed, uint32_t i)
     case DLAB_BANK_FORCE: return ask(b, i, DLAB_RAFT_ASK_FORCE, 0);
     case DLAB_BANK_INSPECT: inspect(b, i); return DLAB_OK;
     case DLAB_BANK_COMPARE: compare(b, i); return DLAB_OK;
-    default: return rebuild(b, deed, i);
+    default: return rebuild(b, operation, i);
     }
 }
 
-int dlab_bank_do(dlab_bank *b, dlab_bank_deed deed, uint32_t servers)
+int dlab_bank_do(dlab_bank *b, dlab_bank_operation operation, uint32_t servers)
 {
-    if (deed == DLAB_BANK_CUT || deed == DLAB_BANK_HIDE) {
-        cut(b, servers, deed == DLAB_BANK_HIDE ? servers : 0);
+    if (operation == DLAB_BANK_CUT || operation == DLAB_BANK_HIDE) {
+        cut(b, servers, operation == DLAB_BANK_HIDE ? servers : 0);
         return DLAB_OK;
     }
     for (uint32_t i = 0; i < SERVERS; i++)
-        if (has(servers, i) && do_to(b, deed, i)) return b->world.ctx->err.code;
+        if (has(servers, i) && do_to(b, operation, i)) return b->world.ctx->err.code;
     return DLAB_OK;
 }

@@ -96,19 +96,19 @@ static int probe(dlab_drill *drill, size_t k)
     const outage_state *s = drill->state;
     const dlab_drill_move *m = &drill->moves[k];
     const size_t at = (size_t)(m->done / OUTAGE_INTERVAL);
-    const outage_look *look = &s->seen.looks[at][m->target];
+    const outage_sample *sample = &s->seen.samples[at][m->target];
     const bool pings = m->action == OUTAGE_PING_REGION;
-    const int32_t answer = look->missed > 0 ? OUTAGE_SAYS_HOLDS : OUTAGE_SAYS_COPIED;
-    const int32_t says = pings ? OUTAGE_SAYS_PINGS : look->runs ? answer : OUTAGE_SAYS_SILENT;
+    const int32_t answer = sample->missed > 0 ? OUTAGE_SAYS_HOLDS : OUTAGE_SAYS_COPIED;
+    const int32_t says = pings ? OUTAGE_SAYS_PINGS : sample->runs ? answer : OUTAGE_SAYS_SILENT;
     dlab_drill_log(drill, m->done, says, m->target, DLAB_DRILL_NONE,
-                   pings ? s->ping_loss[at][m->target] : look->missed, 0);
+                   pings ? s->ping_loss[at][m->target] : sample->missed, 0);
     return DLAB_OK;
 }
 
 /* --- Policies */
 
-/* Behind a cut the writes still exist, so it waits for the repair. Otherwise it fails over, and adds servers
- * if those that are left would be more than 70 % busy. */
+/* Record the diagnosis and plan the remedy. Behind a cut the writes still exist, so wait for the repair;
+ * otherwise fail over. Add servers if the remaining ones would be more than 70 % busy. */
 static void conclude(dlab_drill_plan *plan, int32_t cause, int32_t place, double regions, double utilisation)
 {
     plan->cause = cause;
@@ -150,26 +150,26 @@ static void reference(const dlab_drill_view *view, dlab_drill_plan *plan)
     else dlab_drill_do(plan, OUTAGE_ASK_REGION, place);
 }
 
-/* The region whose messages got lost most says what happened. */
+/* Find the region that the controller heard from least, and derive the cause from its state. */
 static void oracle(const void *evidence, dlab_drill_plan *plan)
 {
     const outage_evidence *e = evidence;
     uint32_t worst = 0;
     double unheard[OUTAGE_REGIONS] = { 0 }, missed = 0;
     for (uint32_t i = 0; i < e->regions; i++) {
-        for (int k = 1; k <= OUTAGE_LOOKS; k++) unheard[i] += e->looks[k][i].unheard;
+        for (int k = 1; k <= OUTAGE_SAMPLES; k++) unheard[i] += e->samples[k][i].unheard;
         if (unheard[i] > unheard[worst]) worst = i;
     }
-    int down = 0; /* the longest time in a row, in looks */
-    for (int k = 1, now = 0; k <= OUTAGE_LOOKS; k++) {
-        now = e->looks[k][worst].up ? 0 : now + 1;
+    int down = 0; /* the longest outage, in intervals */
+    for (int k = 1, now = 0; k <= OUTAGE_SAMPLES; k++) {
+        now = e->samples[k][worst].up ? 0 : now + 1;
         if (now > down) down = now;
-        if (now > 1) missed = fmax(missed, e->looks[k][worst].missed);
+        if (now > 1) missed = fmax(missed, e->samples[k][worst].missed);
     }
-    const int32_t cause = !e->looks[OUTAGE_LOOKS][worst].runs ? OUTAGE_POWER_LOSS
-                          : down < 5                          ? OUTAGE_GRAY_FAILURE
-                          : missed > 0                        ? OUTAGE_BACKBONE_CUT
-                                                              : OUTAGE_FALSE_ALARM;
+    const int32_t cause = !e->samples[OUTAGE_SAMPLES][worst].runs ? OUTAGE_POWER_LOSS
+                          : down < 5                              ? OUTAGE_GRAY_FAILURE
+                          : missed > 0                            ? OUTAGE_BACKBONE_CUT
+                                                                  : OUTAGE_FALSE_ALARM;
     conclude(plan, cause, (int32_t)worst, e->regions, e->utilisation);
 }
 
@@ -189,7 +189,7 @@ const dlab_playbook dlab_playbook_region_outage = {
     .signals = signals,
     .sentences = sentences,
     .paged = 135,
-    .duration = OUTAGE_LOOKS * OUTAGE_INTERVAL,
+    .duration = OUTAGE_SAMPLES * OUTAGE_INTERVAL,
     .interval = OUTAGE_INTERVAL,
     .tolerance = 0.03,
     .skew = 4,

@@ -4,7 +4,7 @@
 #define DISTLAB_LAB_INCIDENT_DRILL_PLAYBOOKS_REGION_OUTAGE_H
 #include "models/lab/incident_drill/playbook.h"
 
-enum { OUTAGE_REGIONS = 4, OUTAGE_INTERVAL = 15, OUTAGE_LOOKS = 40 }; /* places are regions; INTERVAL: s */
+enum { OUTAGE_REGIONS = 4, OUTAGE_INTERVAL = 15, OUTAGE_SAMPLES = 40 }; /* places are regions; INTERVAL: s */
 enum { OUTAGE_POWER_LOSS, OUTAGE_BACKBONE_CUT, OUTAGE_GRAY_FAILURE, OUTAGE_FALSE_ALARM };
 enum {
     OUTAGE_ASK_REGION,
@@ -30,23 +30,23 @@ enum {
 };
 
 /* One region at the end of an interval. */
-typedef struct outage_look {
+typedef struct outage_sample {
     bool runs, up;  /* up: as the controller says */
     double missed;  /* changes that it has sent and the next region has not received */
     double unheard; /* s since the controller heard from it */
-} outage_look;
+} outage_sample;
 
 typedef struct outage_evidence {
     uint32_t regions;
     double utilisation; /* of each region before the incident; the player is told */
-    outage_look looks[OUTAGE_LOOKS + 1][OUTAGE_REGIONS];
+    outage_sample samples[OUTAGE_SAMPLES + 1][OUTAGE_REGIONS];
 } outage_evidence;
 
 typedef struct outage_state {
     double async_lag, ttl_ignored;
     double gray_loss, repair; /* repair: s until a cut backbone works again */
     outage_evidence seen;
-    double ping_loss[OUTAGE_LOOKS + 1][OUTAGE_REGIONS]; /* for probes */
+    double ping_loss[OUTAGE_SAMPLES + 1][OUTAGE_REGIONS]; /* for probes */
 } outage_state;
 
 int dlab_region_outage_simulate(dlab_drill *drill);

@@ -11,7 +11,16 @@
 #include "models/lab/incident_drill/playbooks/region_outage.h"
 #include "models/replication/multi_region/state.h"
 
-enum { EVENT_LOOK = DLAB_EVENT_MODEL, EVENT_FAULT, EVENT_REPAIR, EVENT_MOVE };
+enum { EVENT_SAMPLE = DLAB_EVENT_MODEL, EVENT_FAULT, EVENT_REPAIR, EVENT_MOVE };
+
+/* The number of the interval that an EVENT_SAMPLE ends, and the index of the move of an EVENT_MOVE. */
+static inline uint32_t event_interval(const dlab_event *e) { return (uint32_t)e->a; }
+static inline size_t event_move(const dlab_event *e) { return (size_t)e->a; }
+
+/* The region that a note of the controller is about, and the region to which NOTE_MOVES sends its keys. */
+static inline int32_t note_region(const dlab_message *m) { return (int32_t)m->a; }
+static inline int32_t note_destination(const dlab_message *m) { return (int32_t)m->b; }
+
 enum { USERS = 12, RATE = 3, KEYS = 48 }; /* users and their operations per second, of each region */
 static const double write_fraction = 0.4, more_capacity = 2, eager_retry = 0.4, patient_retry = 1.5;
 
@@ -40,10 +49,10 @@ static void take_apply(run *r, const dlab_world *w, uint32_t node, const dlab_me
     } else if (m->kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
         r->tallies[node].writes++;
         r->acknowledged++;
-        r->kept[m->a] += r->acting[dlab_multi_region_home(c, m->a)] == node;
+        r->kept[message_key(m)] += r->acting[dlab_multi_region_home(c, message_key(m))] == node;
     } else if (m->kind == DLAB_MULTI_REGION_TAKES) {
-        r->acting[m->a] = node;
-        for (uint32_t key = m->a; key < KEYS; key += c->regions)
+        r->acting[takeover_home(m)] = node;
+        for (uint32_t key = takeover_home(m); key < KEYS; key += c->regions)
             r->kept[key] = multi_region_cell_at(dlab_world_state(w, node), key)->updates;
     }
 }
@@ -54,11 +63,11 @@ static void write_log(run *r, double time, const dlab_message *m)
                          : m->kind == DLAB_MULTI_REGION_NOTE_UP    ? OUTAGE_SAYS_UP
                          : m->kind == DLAB_MULTI_REGION_NOTE_STUCK ? OUTAGE_SAYS_STUCK
                                                                    : OUTAGE_SAYS_MOVES;
-    const int32_t peer = says == OUTAGE_SAYS_MOVES ? (int32_t)m->b : DLAB_DRILL_NONE;
-    dlab_drill_log(r->drill, time, says, (int32_t)m->a, peer, 0, 0);
+    const int32_t peer = says == OUTAGE_SAYS_MOVES ? note_destination(m) : DLAB_DRILL_NONE;
+    dlab_drill_log(r->drill, time, says, note_region(m), peer, 0, 0);
 }
 
-static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     run *r = arg;
     const dlab_multi_region *c = &r->store;
@@ -77,7 +86,7 @@ static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 
 /* --- Telemetry */
 
-static void look_at(run *r, const dlab_world *w, uint32_t k, uint32_t node)
+static void sample_node(run *r, const dlab_world *w, uint32_t k, uint32_t node)
 {
     const dlab_multi_region *c = &r->store;
     const tally *t = &r->tallies[node];
@@ -86,40 +95,40 @@ static void look_at(run *r, const dlab_world *w, uint32_t k, uint32_t node)
     const double time = k * OUTAGE_INTERVAL,
                  sent = multi_region_region_of(c, dlab_world_state(w, node))->sent;
     const int32_t place = (int32_t)node;
-    const outage_look look = {
+    const outage_sample sample = {
         .runs = w->running[node],
         .up = control->map.up >> node & 1,
         .missed = fmax(0, sent - multi_region_region_of(c, dlab_world_state(w, next))->received[node]),
         .unheard = time - dlab_seconds(control->heard[node])
     };
-    const double loss = !look.runs || r->cut_off[node] ? 1 : r->gray[node];
+    const double loss = !sample.runs || r->cut_off[node] ? 1 : r->gray[node];
     uint32_t connected = 0;
     for (uint32_t i = 0; i < c->clients.clients; i++)
         connected += dlab_multi_region_entry(c, dlab_world_state(w, c->first_client + i)) == node;
-    r->state->seen.looks[k][node] = look;
+    r->state->seen.samples[k][node] = sample;
     r->state->ping_loss[k][node] = loss;
     if (t->done > 0) dlab_drill_measure(r->drill, time, OUTAGE_FAILED, place, (double)t->failed / t->done);
-    dlab_drill_measure(r->drill, time, OUTAGE_HEALTHY, place, look.up);
+    dlab_drill_measure(r->drill, time, OUTAGE_HEALTHY, place, sample.up);
     dlab_drill_measure(r->drill, time, OUTAGE_PING_LOSS, place, loss);
     dlab_drill_measure(r->drill, time, OUTAGE_CONNECTED, place, connected);
-    if (!look.runs || dlab_net_link(&w->net, node, c->control)->cut) return;
+    if (!sample.runs || dlab_net_link(&w->net, node, c->control)->cut) return;
     dlab_drill_measure(r->drill, time, OUTAGE_REFUSED, place, (double)t->refused / OUTAGE_INTERVAL);
     dlab_drill_measure(r->drill, time, OUTAGE_WRITES, place, (double)t->writes / OUTAGE_INTERVAL);
 }
 
-static int look(run *r, dlab_world *w, uint32_t k)
+static int sample(run *r, dlab_world *w, uint32_t k)
 {
     const double time = k * OUTAGE_INTERVAL;
     double done = 0, failed = 0;
     for (uint32_t i = 0; i < r->store.regions; i++) {
-        look_at(r, w, k, i);
+        sample_node(r, w, k, i);
         done += r->tallies[i].done;
         failed += r->tallies[i].failed;
         r->tallies[i] = (tally){ .done = 0 };
     }
     dlab_drill_count(r->drill, time, done, failed);
-    if (k == OUTAGE_LOOKS) return DLAB_OK;
-    return dlab_world_at(w, dlab_ns(time + OUTAGE_INTERVAL), EVENT_LOOK, 0, k + 1, 0);
+    if (k == OUTAGE_SAMPLES) return DLAB_OK;
+    return dlab_world_at(w, dlab_ns(time + OUTAGE_INTERVAL), EVENT_SAMPLE, 0, k + 1, 0);
 }
 
 /* --- The fault, and what the player does */
@@ -174,14 +183,14 @@ static int carry_out(run *r, dlab_world *w, const dlab_drill_move *move)
     return DLAB_OK;
 }
 
-static int take_event(void *arg, dlab_world *w, const dlab_event *e)
+static int on_event(void *arg, dlab_world *w, const dlab_event *e)
 {
     run *r = arg;
     switch (e->kind) {
-    case EVENT_LOOK: return look(r, w, (uint32_t)e->a);
+    case EVENT_SAMPLE: return sample(r, w, event_interval(e));
     case EVENT_FAULT: return inject(r, w);
     case EVENT_REPAIR: cut(r, w, 0, -1); return DLAB_OK;
-    default: return carry_out(r, w, &r->drill->moves[e->a]);
+    default: return carry_out(r, w, &r->drill->moves[event_move(e)]);
     }
 }
 
@@ -225,9 +234,9 @@ static int begin(run *r, dlab_world *w)
 {
     const dlab_drill *d = r->drill;
     if (dlab_multi_region_lay_links(&r->store, &w->net)) return w->ctx->err.code;
-    for (size_t k = 0; k < d->move_count; k++) /* after the look at the same time */
+    for (size_t k = 0; k < d->move_count; k++) /* after the sample of the same time */
         if (dlab_world_at(w, dlab_ns(d->moves[k].done) + 1, EVENT_MOVE, 0, k, 0)) return w->ctx->err.code;
-    if (dlab_world_at(w, dlab_ns(OUTAGE_INTERVAL), EVENT_LOOK, 0, 1, 0)) return w->ctx->err.code;
+    if (dlab_world_at(w, dlab_ns(OUTAGE_INTERVAL), EVENT_SAMPLE, 0, 1, 0)) return w->ctx->err.code;
     return dlab_world_at(w, dlab_ns(d->start), EVENT_FAULT, 0, 0, 0);
 }
 
@@ -249,8 +258,8 @@ int dlab_region_outage_simulate(dlab_drill *drill)
                                      .check = true,
                                      .trace_table = -1,
                                      .arg = r,
-                                     .on_output = hear,
-                                     .on_event = take_event,
+                                     .on_output = on_output,
+                                     .on_event = on_event,
                                      .parks_timers = true };
     dlab_world w;
     if (dlab_world_open(&w, &setup, ctx) == DLAB_OK && begin(r, &w) == DLAB_OK)

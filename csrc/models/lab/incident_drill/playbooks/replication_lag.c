@@ -94,9 +94,9 @@ static int probe(dlab_drill *drill, size_t k)
     const lag_state *s = drill->state;
     const dlab_drill_move *m = &drill->moves[k];
     const size_t at = (size_t)(m->done / LAG_INTERVAL);
-    const lag_look *look = &s->seen.looks[at][m->target];
-    int32_t says = look->locked ? LAG_SAYS_WAITS : look->large ? LAG_SAYS_LARGE : LAG_SAYS_SMALL;
-    double a = look->busy, b = look->replay_gap;
+    const lag_sample *sample = &s->seen.samples[at][m->target];
+    int32_t says = sample->locked ? LAG_SAYS_WAITS : sample->large ? LAG_SAYS_LARGE : LAG_SAYS_SMALL;
+    double a = sample->busy, b = sample->replay_gap;
     if (m->action == LAG_TEST_LINK) {
         says = LAG_SAYS_LINK;
         a = s->link[at][m->target] / 1e3;
@@ -166,23 +166,26 @@ static void reference(const dlab_drill_view *view, dlab_drill_plan *plan)
     else dlab_drill_do(plan, at_replay ? LAG_INSPECT_REPLAY : LAG_TEST_LINK, worst);
 }
 
-static double backlog(const lag_look *look) { return look->network_gap + look->disk_gap + look->replay_gap; }
+static double backlog(const lag_sample *sample)
+{
+    return sample->network_gap + sample->disk_gap + sample->replay_gap;
+}
 
 static void oracle(const void *evidence, dlab_drill_plan *plan)
 {
     const lag_evidence *e = evidence;
-    const lag_look *last = e->looks[LAG_LOOKS];
+    const lag_sample *last = e->samples[LAG_SAMPLES];
     uint32_t worst = 1;
     bool large = false;
     for (uint32_t i = 2; i < e->servers; i++)
         if (backlog(&last[i]) > backlog(&last[worst])) worst = i;
-    for (int k = 0; k <= LAG_LOOKS; k++) large = large || e->looks[k][worst].large;
-    const lag_look *look = &last[worst];
-    const int32_t cause = large                                   ? LAG_LONG_TRANSACTION
-                          : 2 * look->network_gap > backlog(look) ? LAG_SLOW_NETWORK
-                          : 2 * look->disk_gap > backlog(look)    ? LAG_SLOW_FSYNC
-                          : look->busy > 0                        ? LAG_SLOW_REPLAY
-                                                                  : LAG_REPLAY_LOCK;
+    for (int k = 0; k <= LAG_SAMPLES; k++) large = large || e->samples[k][worst].large;
+    const lag_sample *sample = &last[worst];
+    const int32_t cause = large                                       ? LAG_LONG_TRANSACTION
+                          : 2 * sample->network_gap > backlog(sample) ? LAG_SLOW_NETWORK
+                          : 2 * sample->disk_gap > backlog(sample)    ? LAG_SLOW_FSYNC
+                          : sample->busy > 0                          ? LAG_SLOW_REPLAY
+                                                                      : LAG_REPLAY_LOCK;
     conclude(plan, cause, (int32_t)worst);
 }
 
@@ -201,7 +204,7 @@ const dlab_playbook dlab_playbook_replication_lag = {
     .signals = signals,
     .sentences = sentences,
     .paged = 240,
-    .duration = LAG_LOOKS * LAG_INTERVAL,
+    .duration = LAG_SAMPLES * LAG_INTERVAL,
     .interval = LAG_INTERVAL,
     .tolerance = 0.05,
     .skew = 4,

@@ -9,7 +9,19 @@
 #include "models/replication/leader_follower_store/run.h"
 #include "models/replication/leader_follower_store/state.h"
 
-enum { EVENT_SESSION = DLAB_EVENT_MODEL, EVENT_POLL, EVENT_LOOK, EVENT_FAULT, EVENT_BULK_WRITE, EVENT_MOVE };
+enum {
+    EVENT_SESSION = DLAB_EVENT_MODEL,
+    EVENT_POLL,
+    EVENT_SAMPLE,
+    EVENT_FAULT,
+    EVENT_BULK_WRITE,
+    EVENT_MOVE
+};
+
+/* The number of the interval that an EVENT_SAMPLE ends, and the index of the move of an EVENT_MOVE. */
+static inline uint32_t event_interval(const dlab_event *e) { return (uint32_t)e->a; }
+static inline size_t event_move(const dlab_event *e) { return (size_t)e->a; }
+
 enum { KEYS = 64, WORKERS = 4, COMPRESSION = 4, ADMITS_ONE_IN = 4 };
 enum { THINK = 5, BULK_EVERY = 30, ALARMING = 20 }; /* s */
 static const double fsync_time = 0.02, spare_bandwidth = 10;
@@ -20,8 +32,8 @@ typedef struct run {
     dlab_leader_follower_store store;
     dlab_leader_follower_store_levers levers[LAG_SERVERS];
     dlab_sampler apply_time, think_time;
-    dlab_leader_follower_store_driver accounts;
-    bool *confirmed; /* by value: its session was told that it is written */
+    dlab_leader_follower_store_driver driver;
+    bool *confirmed; /* by value: whether the write was acknowledged to its session */
     bool throttled, bulk_job;
     uint32_t sessions;
     /* Of this interval. */
@@ -53,7 +65,7 @@ static uint32_t replaying(const run *r, const dlab_world *w, uint32_t node)
 static int begin_session(run *r, dlab_world *w)
 {
     const uint32_t number = r->sessions++;
-    /* Polls in step with the writes would always find a healthy follower idle. */
+    /* Poll at irregular times: polls in step with the writes would always find a healthy follower idle. */
     const double phase = fmod(number * (sqrt(5) - 1) / 2, 1);
     if (dlab_world_at(w, dlab_world_later(w, dlab_ns(phase / LAG_RATE)), EVENT_POLL, 0, 0, 0))
         return w->ctx->err.code;
@@ -62,7 +74,7 @@ static int begin_session(run *r, dlab_world *w)
         r->harmed++;
     } else if (dlab_world_request(w, r->store.servers, dlab_world_now(w), 0,
                                   DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE, number % KEYS,
-                                  ++r->accounts.values)) {
+                                  ++r->driver.values)) {
         return w->ctx->err.code;
     }
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(1.0 / LAG_RATE)), EVENT_SESSION, 0, 0, 0);
@@ -84,17 +96,17 @@ static void take_note(run *r, const leader_follower_session *s, uint32_t note)
     r->stale += stale;
 }
 
-static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     run *r = arg;
     if (o->kind == DLAB_NOTE) {
         const leader_follower_application *a = dlab_world_state(w, node);
-        take_note(r, &a->sessions[o->message.a], o->message.kind);
+        take_note(r, &a->sessions[note_session(&o->message)], o->message.kind);
     } else if (o->message.kind == DLAB_LEADER_FOLLOWER_STORE_LEADS) {
         dlab_drill_log(r->drill, dlab_seconds(dlab_world_now(w)), LAG_SAYS_LEADS, (int32_t)node,
-                       DLAB_DRILL_NONE, o->message.a, 0);
+                       DLAB_DRILL_NONE, output_position(&o->message), 0);
     }
-    return dlab_leader_follower_store_driver_output(&r->accounts, w, node, o);
+    return dlab_leader_follower_store_driver_output(&r->driver, w, node, o);
 }
 
 /* --- Telemetry */
@@ -105,47 +117,47 @@ static void poll_workers(run *r, const dlab_world *w)
     for (uint32_t i = 0; i < r->store.copies; i++) r->busy[i] += replaying(r, w, i) > 0;
 }
 
-static void look_at(run *r, const dlab_world *w, uint32_t k, uint32_t node)
+static void sample_node(run *r, const dlab_world *w, uint32_t k, uint32_t node)
 {
     const leader_follower_live *v = live_of(r, w, node);
-    const double time = k * LAG_INTERVAL, written = r->accounts.end;
+    const double time = k * LAG_INTERVAL, written = r->driver.end;
     const int32_t place = (int32_t)node;
-    const lag_look look = { .network_gap = fmax(0, written - v->end),
-                            .disk_gap = v->end - v->flushed,
-                            .replay_gap = fmax(0, (double)v->flushed - v->applied),
-                            .busy = (double)r->busy[node] / r->polls,
-                            .large = replaying(r, w, node) > 1,
-                            .locked = r->levers[node].locked };
+    const lag_sample sample = { .network_gap = fmax(0, written - v->end),
+                                .disk_gap = v->end - v->flushed,
+                                .replay_gap = fmax(0, (double)v->flushed - v->applied),
+                                .busy = (double)r->busy[node] / r->polls,
+                                .large = replaying(r, w, node) > 1,
+                                .locked = r->levers[node].locked };
     const double replayed = fmax(0, (double)v->applied - r->applied[node]) / LAG_INTERVAL;
-    const double behind =
-        v->applied < written ? time - dlab_seconds(r->accounts.accepted[v->applied + 1]) : 0;
-    r->state->seen.looks[k][node] = look;
+    const double behind = v->applied < written ? time - dlab_seconds(r->driver.accepted[v->applied + 1]) : 0;
+    r->state->seen.samples[k][node] = sample;
     r->state->link[k][node] = 1e9 / w->net.laws[dlab_net_link(&w->net, 0, node)->law].ns_per_byte;
     r->state->fsync[k][node] = fsync_time * w->disks[node].slow;
     r->applied[node] = v->applied;
     r->busy[node] = 0;
-    if (node == r->accounts.leader) return;
+    if (node == r->driver.leader) return;
     dlab_drill_measure(r->drill, time, LAG_BEHIND, place, behind);
-    dlab_drill_measure(r->drill, time, LAG_NETWORK_GAP, place, look.network_gap);
-    dlab_drill_measure(r->drill, time, LAG_DISK_GAP, place, look.disk_gap);
-    dlab_drill_measure(r->drill, time, LAG_REPLAY_GAP, place, look.replay_gap);
+    dlab_drill_measure(r->drill, time, LAG_NETWORK_GAP, place, sample.network_gap);
+    dlab_drill_measure(r->drill, time, LAG_DISK_GAP, place, sample.disk_gap);
+    dlab_drill_measure(r->drill, time, LAG_REPLAY_GAP, place, sample.replay_gap);
     dlab_drill_measure(r->drill, time, LAG_REPLAYED, place, replayed);
-    dlab_drill_measure(r->drill, time, LAG_BUSY, place, look.busy);
+    dlab_drill_measure(r->drill, time, LAG_BUSY, place, sample.busy);
     if (behind > ALARMING && k % 6 == 0)
         dlab_drill_log(r->drill, time, LAG_SAYS_BEHIND, place, DLAB_DRILL_NONE, behind, 0);
 }
 
-static int look(run *r, dlab_world *w, uint32_t k)
+static int sample(run *r, dlab_world *w, uint32_t k)
 {
     const double time = k * LAG_INTERVAL;
-    for (uint32_t i = 0; i < r->store.copies; i++) look_at(r, w, k, i);
-    dlab_drill_measure(r->drill, time, LAG_WRITES, (int32_t)r->accounts.leader,
+    for (uint32_t i = 0; i < r->store.copies; i++) sample_node(r, w, k, i);
+    dlab_drill_measure(r->drill, time, LAG_WRITES, (int32_t)r->driver.leader,
                        (double)r->writes / LAG_INTERVAL);
     if (r->reads > 0)
         dlab_drill_measure(r->drill, time, LAG_STALE, DLAB_DRILL_NONE, (double)r->stale / r->reads);
     dlab_drill_count(r->drill, time, r->users, r->harmed);
     r->polls = r->writes = r->users = r->harmed = r->reads = r->stale = 0;
-    return k < LAG_LOOKS ? dlab_world_at(w, dlab_ns(time + LAG_INTERVAL), EVENT_LOOK, 0, k + 1, 0) : DLAB_OK;
+    return k < LAG_SAMPLES ? dlab_world_at(w, dlab_ns(time + LAG_INTERVAL), EVENT_SAMPLE, 0, k + 1, 0)
+                           : DLAB_OK;
 }
 
 /* --- The fault, and what the player does */
@@ -153,13 +165,13 @@ static int look(run *r, dlab_world *w, uint32_t k)
 static int write_in_bulk(run *r, dlab_world *w)
 {
     if (!r->bulk_job) return DLAB_OK;
-    if (dlab_world_request(w, r->accounts.leader, dlab_world_now(w), 0, DLAB_LEADER_FOLLOWER_STORE_BULK_WRITE,
-                           0, ++r->accounts.values))
+    if (dlab_world_request(w, r->driver.leader, dlab_world_now(w), 0, DLAB_LEADER_FOLLOWER_STORE_BULK_WRITE,
+                           0, ++r->driver.values))
         return w->ctx->err.code;
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(BULK_EVERY)), EVENT_BULK_WRITE, 0, 0, 0);
 }
 
-/* The links from all servers to one have a law of their own. */
+/* The parameters of the links into this server. They share one set, which no other link uses. */
 static dlab_link_law *link_to(dlab_world *w, uint32_t node)
 {
     return &w->net.laws[dlab_net_link(&w->net, 0, node)->law];
@@ -185,7 +197,7 @@ static int promote(run *r, dlab_world *w, uint32_t node)
     leader_follower_application *a = dlab_world_state(w, r->store.servers);
     a->leader = node;
     return dlab_world_request(w, node, dlab_world_now(w), 0, DLAB_LEADER_FOLLOWER_STORE_PROMOTE,
-                              r->accounts.epoch, 0);
+                              r->driver.epoch, 0);
 }
 
 static int carry_out(run *r, dlab_world *w, const dlab_drill_move *move)
@@ -199,7 +211,7 @@ static int carry_out(run *r, dlab_world *w, const dlab_drill_move *move)
     case LAG_LIFT_THROTTLE: r->throttled = false; break;
     case LAG_KILL_TRANSACTION:
         r->levers[node].locked = false;
-        if (node == r->accounts.leader) r->bulk_job = false;
+        if (node == r->driver.leader) r->bulk_job = false;
         break;
     case LAG_PROMOTE: return promote(r, w, node);
     default: break;
@@ -207,16 +219,16 @@ static int carry_out(run *r, dlab_world *w, const dlab_drill_move *move)
     return DLAB_OK;
 }
 
-static int take_event(void *arg, dlab_world *w, const dlab_event *e)
+static int on_event(void *arg, dlab_world *w, const dlab_event *e)
 {
     run *r = arg;
     switch (e->kind) {
     case EVENT_SESSION: return begin_session(r, w);
     case EVENT_POLL: poll_workers(r, w); return DLAB_OK;
-    case EVENT_LOOK: return look(r, w, (uint32_t)e->a);
+    case EVENT_SAMPLE: return sample(r, w, event_interval(e));
     case EVENT_FAULT: return inject(r, w);
     case EVENT_BULK_WRITE: return write_in_bulk(r, w);
-    default: return carry_out(r, w, &r->drill->moves[e->a]);
+    default: return carry_out(r, w, &r->drill->moves[event_move(e)]);
     }
 }
 
@@ -275,21 +287,21 @@ static int begin(run *r, dlab_world *w)
         for (uint32_t from = 0; from < r->store.copies; from++)
             dlab_net_link(&w->net, from, to)->law = link_kind;
     }
-    for (size_t k = 0; k < d->move_count; k++) /* after the look at the same time */
+    for (size_t k = 0; k < d->move_count; k++) /* after the sample of the same time */
         if (dlab_world_at(w, dlab_ns(d->moves[k].done) + 1, EVENT_MOVE, 0, k, 0)) return w->ctx->err.code;
     if (dlab_world_at(w, dlab_ns(0.5 / LAG_RATE), EVENT_SESSION, 0, 0, 0) ||
-        dlab_world_at(w, dlab_ns(LAG_INTERVAL), EVENT_LOOK, 0, 1, 0))
+        dlab_world_at(w, dlab_ns(LAG_INTERVAL), EVENT_SAMPLE, 0, 1, 0))
         return w->ctx->err.code;
     return dlab_world_at(w, dlab_ns(d->start), EVENT_FAULT, 0, 0, 0);
 }
 
-/* Writes that sessions were told are written, and that the log of the last leader lacks. */
+/* The number of writes that were acknowledged to sessions and that the log of the last leader lacks. */
 static double recount(run *r, const dlab_world *w)
 {
-    const leader_follower_entry *log = leader_follower_log_of(dlab_world_state(w, r->accounts.leader));
+    const leader_follower_entry *log = leader_follower_log_of(dlab_world_state(w, r->driver.leader));
     double missing = 0;
-    for (uint32_t k = live_of(r, w, r->accounts.leader)->end; k > 0; k--) r->confirmed[log[k].value] = false;
-    for (uint32_t value = 1; value <= r->accounts.values; value++) missing += r->confirmed[value];
+    for (uint32_t k = live_of(r, w, r->driver.leader)->end; k > 0; k--) r->confirmed[log[k].value] = false;
+    for (uint32_t value = 1; value <= r->driver.values; value++) missing += r->confirmed[value];
     return missing;
 }
 
@@ -297,13 +309,13 @@ int dlab_replication_lag_simulate(dlab_drill *drill)
 {
     dlab_ctx *ctx = drill->ctx;
     const dlab_leader_follower_store_driver_params no_sessions = { .applications = 1 };
-    dlab_leader_follower_store_metrics accounts = { .lost = 0 };
+    dlab_leader_follower_store_metrics totals = { .lost = 0 };
     dlab_client_watch monitor = { .given_up = 0 };
     run r = { .drill = drill, .state = drill->state };
-    r.accounts = (dlab_leader_follower_store_driver){
-        .p = &no_sessions, .store = &r.store, .m = &accounts, .watch = &monitor, .from = DLAB_TIME_MAX
+    r.driver = (dlab_leader_follower_store_driver){
+        .p = &no_sessions, .store = &r.store, .m = &totals, .watch = &monitor, .from = DLAB_TIME_MAX
     };
-    if (open_store(&r, ctx) || dlab_leader_follower_store_driver_open(&r.accounts, ctx)) return ctx->err.code;
+    if (open_store(&r, ctx) || dlab_leader_follower_store_driver_open(&r.driver, ctx)) return ctx->err.code;
     const dlab_core core = dlab_leader_follower_store_core(&r.store);
     const dlab_network network = { .delay = constant(1e-3),
                                    .bandwidth = spare_bandwidth * LAG_RATE * LAG_WRITE_BYTES,
@@ -317,16 +329,16 @@ int dlab_replication_lag_simulate(dlab_drill *drill)
                                      .disks = &disks,
                                      .trace_table = -1,
                                      .arg = &r,
-                                     .on_output = hear,
-                                     .on_event = take_event,
+                                     .on_output = on_output,
+                                     .on_event = on_event,
                                      .parks_timers = true };
     dlab_world w;
     dlab_drill_log(drill, 0, LAG_SAYS_SETUP, 0, DLAB_DRILL_NONE, r.store.copies - 1, LAG_RATE);
     if (dlab_world_open(&w, &setup, ctx) == DLAB_OK && begin(&r, &w) == DLAB_OK)
         (void)dlab_world_run(&w, dlab_ns(drill->playbook->duration), false);
     if (ctx->err.code == DLAB_OK) {
-        dlab_leader_follower_store_driver_end(&r.accounts);
-        drill->lost = (double)accounts.lost;
+        dlab_leader_follower_store_driver_end(&r.driver);
+        drill->lost = (double)totals.lost;
         drill->recounted = recount(&r, &w);
         drill->evidence = &r.state->seen;
     }

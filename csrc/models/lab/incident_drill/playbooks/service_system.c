@@ -5,11 +5,12 @@
 
 enum { BREAKER_SECONDS = 10, RESTART_SECONDS = 3, COLD_SECONDS = 10, FAR_AWAY = 1000 };
 
-/* Only where replicas are lost is each of them a node in the plan of faults. */
+/* The number of nodes that a service has in the fault plan: one, or one for each replica if it loses
+ * replicas. */
 static int32_t nodes_of(const dlab_drill *drill, int32_t place)
 {
-    const dlab_analytic *s = drill->state;
-    return s->harm == HARM_REPLICAS && place == drill->place ? s->services[place].replicas : 1;
+    const dlab_system *s = drill->state;
+    return s->trigger == TRIGGER_REPLICAS && place == drill->place ? s->services[place].replicas : 1;
 }
 
 static int32_t first_node(const dlab_drill *drill, int32_t place)
@@ -21,7 +22,7 @@ static int32_t first_node(const dlab_drill *drill, int32_t place)
 
 static void write_topology(dlab_drill *drill)
 {
-    const dlab_analytic *s = drill->state;
+    const dlab_system *s = drill->state;
     const dlab_drill_place *places = drill->playbook->places;
     dlab_drill_write(drill, ", topology=(");
     for (int32_t k = 0; k < s->count; k++) {
@@ -49,34 +50,35 @@ static double rolled_back(const dlab_drill *drill)
     return FAR_AWAY;
 }
 
-/* Requests keep coming until after the end, which `jobs` allows for with six standard deviations. */
-static void write_harm(dlab_drill *drill)
+/* Write the fault and the number of requests. `jobs` has a margin of six standard deviations, so that
+ * requests keep coming until after the end. */
+static void write_trigger(dlab_drill *drill)
 {
-    const dlab_analytic *s = drill->state;
+    const dlab_system *s = drill->state;
     const int32_t node = first_node(drill, drill->place);
     double jobs = s->rate * (SYSTEM_DURATION + SYSTEM_INTERVAL);
-    switch (s->harm) {
-    case HARM_CROWD:
+    switch (s->trigger) {
+    case TRIGGER_CROWD:
         dlab_drill_write(drill, ", crowd=%.0f, crowd_time=%.6f", s->size, drill->start);
         jobs += s->size;
         break;
-    case HARM_TRAFFIC:
+    case TRIGGER_TRAFFIC:
         dlab_drill_write(drill, ", profile=pulse, period=%d, burst_share=%.9f, peak_factor=%.6f", FAR_AWAY,
                          1 - drill->start / FAR_AWAY, s->size);
         jobs += s->rate * (s->size - 1) * (SYSTEM_DURATION + SYSTEM_INTERVAL - drill->start);
         break;
-    case HARM_STALL:
+    case TRIGGER_STALL:
         dlab_drill_begin_fault(drill, "pause", node, drill->start, s->size);
         dlab_drill_write(drill, ")");
         break;
-    case HARM_REPLICAS:
+    case TRIGGER_REPLICAS:
         for (int32_t k = 0; k < s->size; k++) {
             dlab_drill_begin_fault(drill, "crash", node + k, drill->start, FAR_AWAY);
             dlab_drill_write(drill, ")");
         }
         break;
     default:
-        dlab_drill_begin_fault(drill, s->harm == HARM_SLOW ? "slow" : "gray", node, drill->start,
+        dlab_drill_begin_fault(drill, s->trigger == TRIGGER_SLOW ? "slow" : "gray", node, drill->start,
                                rolled_back(drill) - drill->start);
         dlab_drill_write(drill, ", amount=%.6f)", s->size);
     }
@@ -100,7 +102,7 @@ static int32_t repeats(const dlab_drill *drill, const dlab_drill_move *move, dou
 
 static void write_move(dlab_drill *drill, const dlab_drill_move *m)
 {
-    const dlab_analytic *s = drill->state;
+    const dlab_system *s = drill->state;
     if (m->target >= s->count) return;
     switch (m->action) {
     case SHED_LOAD: set(drill, m->done, "admit", 0, 0.2); break;
@@ -129,18 +131,18 @@ static void write_move(dlab_drill *drill, const dlab_drill_move *m)
         for (int32_t k = 1; k < s->count; k++)
             if (m->target == k || m->target == DLAB_DRILL_NONE) set(drill, m->done, s->setting, k, s->value);
         break;
-    default: break; /* A rollback ends the fault, if it meets it. */
+    default: break; /* write_trigger handles a rollback: it ends the fault there. */
     }
 }
 
 int dlab_system_simulate(dlab_drill *drill)
 {
-    const dlab_analytic *s = drill->state;
+    const dlab_system *s = drill->state;
     dlab_drill_write(drill,
                      "services.graph(arrival_rate=%.6f, warmup_fraction=0, interval=%d, span_sampling=0.03%s",
                      s->rate, SYSTEM_INTERVAL, s->common);
     write_topology(drill);
-    write_harm(drill);
+    write_trigger(drill);
     for (size_t k = 0; k < drill->move_count; k++) write_move(drill, &drill->moves[k]);
     dlab_drill_write(drill, ")");
     if (dlab_drill_run(drill, "load service_load timeline spans")) return drill->ctx->err.code;

@@ -54,21 +54,22 @@ typedef struct dlab_system_service {
     double work, timeout; /* s */
 } dlab_system_service;
 
-/* What goes wrong at drill->start and drill->place. `size`: seconds of a stall, requests of a crowd,
- * factor of the traffic or the work, share of errors, number of replicas. */
-enum { HARM_STALL, HARM_CROWD, HARM_TRAFFIC, HARM_SLOW, HARM_ERRORS, HARM_REPLICAS };
+/* The fault that begins at drill->start and drill->place. Its `size` is, in this order: the seconds of a
+ * stall, the requests of a crowd, a factor of the traffic or of the work, a share of errors, a number of
+ * replicas. */
+enum { TRIGGER_STALL, TRIGGER_CROWD, TRIGGER_TRAFFIC, TRIGGER_SLOW, TRIGGER_ERRORS, TRIGGER_REPLICAS };
 
 /* The state of both playbooks. */
-typedef struct dlab_analytic {
+typedef struct dlab_system {
     dlab_system_service services[SYSTEM_PLACES_MAX];
-    int32_t count, harm;
+    int32_t count, trigger;
     double rate, size;
     const char *common;  /* further parameters of services.graph */
     const char *behind;  /* further cells of every row but the first */
     const char *setting; /* what OWN_ACTION changes, at its target or everywhere behind place 0 */
     double value;
     int32_t released; /* a place that gets a harmless release at `start`, or DLAB_DRILL_NONE */
-} dlab_analytic;
+} dlab_system;
 
 /* simulate() of both playbooks. */
 int dlab_system_simulate(dlab_drill *drill);
@@ -76,7 +77,7 @@ int dlab_system_simulate(dlab_drill *drill);
 /* service_telemetry.c: report the last inner run, and keep the evidence. */
 int dlab_system_report(dlab_drill *drill);
 
-/* For oracles: the harm that the timeline and the spans of the inner run show, and its place. */
+/* For oracles: the fault that the timeline and the spans of the inner run show, and its place. */
 int32_t dlab_system_recover(const void *evidence, int32_t *place);
 
 /* For oracles: the place where a call waited longest for a worker. */
@@ -88,7 +89,7 @@ double dlab_system_peak(const dlab_drill_view *view, int32_t signal, int32_t pla
 /* For policies: the value `a` of the first such line at a place; NaN without any. */
 double dlab_system_fact(const dlab_drill_view *view, int32_t sentence, int32_t place);
 
-/* For policies: plan a move unless it was made before; whether it was planned. */
+/* For policies: plan a move unless it was made before. Returns whether it was planned. */
 bool dlab_system_once(const dlab_drill_view *view, dlab_drill_plan *plan, int32_t action, int32_t target);
 
 static inline double dlab_system_between(dlab_rng *rng, double low, double high)

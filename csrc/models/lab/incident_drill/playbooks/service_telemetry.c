@@ -47,7 +47,7 @@ typedef struct evidence {
 
 static void report_facts(dlab_drill *drill)
 {
-    const dlab_analytic *s = drill->state;
+    const dlab_system *s = drill->state;
     for (int32_t k = 0; k < s->count; k++) {
         const dlab_system_service *one = &s->services[k];
         for (int32_t callee = 0; callee < s->count; callee++)
@@ -57,7 +57,8 @@ static void report_facts(dlab_drill *drill)
                        one->replicas);
         dlab_drill_log(drill, 0, LINE_RETRIES, k, DLAB_DRILL_NONE, one->attempts, one->timeout);
     }
-    const int32_t released = s->harm == HARM_SLOW || s->harm == HARM_ERRORS ? drill->place : DLAB_DRILL_NONE;
+    const int32_t released =
+        s->trigger == TRIGGER_SLOW || s->trigger == TRIGGER_ERRORS ? drill->place : DLAB_DRILL_NONE;
     for (int32_t k = 0; k < s->count; k++)
         if (k == released || k == s->released)
             dlab_drill_log(drill, drill->start, LINE_DEPLOYED, k, DLAB_DRILL_NONE, 140 + 17 * k, 0);
@@ -80,7 +81,7 @@ static double value_of(dlab_ratio r) { return r.den > 0 ? r.num / r.den : NAN; }
 
 static void report_services(dlab_drill *drill)
 {
-    const dlab_analytic *s = drill->state;
+    const dlab_system *s = drill->state;
     const dlab_drill_table table = dlab_drill_table_of(drill, "service_load");
     const dlab_service_interval *rows = table.rows;
     const double *latency = dlab_drill_column(drill, "service_load", "latency_mean");
@@ -110,7 +111,7 @@ static void report_rotation(dlab_drill *drill, const evidence *e)
                            (int32_t)c->service, DLAB_DRILL_NONE, (double)c->replica, 0);
 }
 
-/* The service failed by itself: not for lack of a reply from another one. */
+/* Whether span i failed in the service itself, and not for lack of a reply from another one. */
 static bool threw(const evidence *e, size_t i)
 {
     return e->spans[i].parent > 0 && e->spans[i].outcome == DLAB_CALL_ERROR && !e->calls_on[i];
@@ -170,18 +171,18 @@ int dlab_system_report(dlab_drill *drill)
 int32_t dlab_system_recover(const void *evidence_, int32_t *place)
 {
     const evidence *e = evidence_;
-    int32_t harm = HARM_TRAFFIC;
+    int32_t trigger = TRIGGER_TRAFFIC;
     *place = DLAB_DRILL_NONE;
     for (const dlab_graph_change *c = e->changes; c < e->changes + e->change_count; c++) {
-        if (c->event == DLAB_GRAPH_CROWD) harm = HARM_CROWD;
-        if (c->event == DLAB_GRAPH_FAULT_ENDS) harm = HARM_STALL;
+        if (c->event == DLAB_GRAPH_CROWD) trigger = TRIGGER_CROWD;
+        if (c->event == DLAB_GRAPH_FAULT_ENDS) trigger = TRIGGER_STALL;
         if (c->event != DLAB_GRAPH_FAULT_BEGINS) continue;
         *place = (int32_t)c->service;
-        harm = c->replica >= 0 ? HARM_REPLICAS : HARM_SLOW;
+        trigger = c->replica >= 0 ? TRIGGER_REPLICAS : TRIGGER_SLOW;
     }
-    for (size_t i = 0; harm == HARM_SLOW && i < e->span_count; i++)
-        if (threw(e, i)) harm = HARM_ERRORS;
-    return harm;
+    for (size_t i = 0; trigger == TRIGGER_SLOW && i < e->span_count; i++)
+        if (threw(e, i)) trigger = TRIGGER_ERRORS;
+    return trigger;
 }
 
 int32_t dlab_system_busiest(const void *evidence_)

@@ -47,8 +47,8 @@ static const dlab_drill_action actions[] = {
       DLAB_BANK_ALL, 30, .unsafe = true },
     { .name = NULL },
 };
-static const dlab_bank_deed deeds[] = { DLAB_BANK_COMPARE, DLAB_BANK_STOP,  DLAB_BANK_CUT,
-                                        DLAB_BANK_DISCARD, DLAB_BANK_MERGE, DLAB_BANK_REPLAY };
+static const dlab_bank_operation operations[] = { DLAB_BANK_COMPARE, DLAB_BANK_STOP,  DLAB_BANK_CUT,
+                                                  DLAB_BANK_DISCARD, DLAB_BANK_MERGE, DLAB_BANK_REPLAY };
 
 /* Two servers are cut off and miss an election among the other three. Then one of the three loses its disk
  * and comes back on their side, where it votes in the same term again. */
@@ -83,13 +83,13 @@ static int draw(dlab_drill *drill, dlab_rng *rng)
     return DLAB_OK;
 }
 
-static int simulate(dlab_drill *drill) { return dlab_bank_simulate(drill, deeds); }
+static int simulate(dlab_drill *drill) { return dlab_bank_simulate(drill, operations); }
 
-/* Stop the second history from growing, then save what it holds. */
-static void recover(dlab_drill_plan *plan, int32_t keeper, int32_t loser)
+/* Fence the leader of the losing history, then replay its writes on the survivor. */
+static void recover(dlab_drill_plan *plan, int32_t survivor, int32_t loser)
 {
     dlab_drill_do(plan, FENCE, loser);
-    dlab_drill_do(plan, REPLAY, keeper);
+    dlab_drill_do(plan, REPLAY, survivor);
 }
 
 static bool commits(const dlab_drill_view *view, int32_t i)
@@ -105,7 +105,7 @@ static int32_t who_said(const dlab_drill_view *view, int32_t sentence)
     return NONE;
 }
 
-/* Terms and commit indexes decide, never the times in the logs. */
+/* Decide by terms and commit indexes, not by the times in the logs, which are skewed. */
 static void reference(const dlab_drill_view *view, dlab_drill_plan *plan)
 {
     int32_t leaders[SERVERS], count = 0;
