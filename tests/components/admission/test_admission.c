@@ -69,7 +69,7 @@ static void a_fixed_limit_loses_what_erlang_says(void **state)
     assert_near(1 - (double)entered / CALLS, dlab_erlang_b(20, 18), 0.003);
 }
 
-/* The caller fills every place, and one call ends. */
+/* Start calls up to the limit, then end one. */
 static void saturated_call(dlab_compartment *c, int64_t latency, bool success)
 {
     while (dlab_compartment_enter(c, now)) continue;
@@ -105,8 +105,8 @@ static void an_unused_limit_does_not_grow(void **state)
     }
 }
 
-/* A steady latency adds 0.2 * 4 per call. A far higher one leads to L = L / 2 + 4, until it is the
- * average. */
+/* At a steady latency the limit grows by 0.2 * 4 per call. A far higher latency takes it towards L = L / 2 +
+ * 4, until that latency has become the average. */
 static void gradient2_reacts_to_a_change_and_gets_used_to_it(void **state)
 {
     (void)state;

@@ -58,8 +58,8 @@ static void maglev_fills_the_table_of_the_paper(void **state)
     assert_memory_equal(table, rest, sizeof table);
 }
 
-/* Of each zone's weight the first copy gets its share, and of what is left the second one: CRUSH. The masks
- * of `down` are chosen so that `lost` tells which nodes have copies. */
+/* As in CRUSH, the first copy goes to each zone in proportion to its weight, and the second in proportion to
+ * its share of the rest. The masks of `down` are chosen so that `lost` tells which nodes have copies. */
 static void copies_in_zones_follow_the_weights(void **state)
 {
     enum { NODES = 5, ZONES = 3, KEYS = 200000 };
@@ -101,8 +101,8 @@ static void copies_in_zones_follow_the_weights(void **state)
     dlab_arena_free(&ctx.arena);
 }
 
-/* Equal scores but for their last bits are too rare to wait for, so the salts are made to give them: mix
- * (components/placement/internal.h) is undone step by step. */
+/* Scores that differ only in their last bits are too rare to wait for, so the salts are chosen to produce
+ * them, by inverting dlab_placement_mix step by step. */
 static uint64_t unmixed(uint64_t x)
 {
     x = (x ^ x >> 31 ^ x >> 62) * UINT64_C(0x319642b2d24d8ec3);
@@ -142,7 +142,8 @@ static void rendezvous_ranks_by_whole_scores(void **state)
     }
 }
 
-/* Keys that jump side by side end where each does alone, with all their copies. */
+/* Keys that are looked up in one batch get the same nodes, for all their copies, as when each is looked up
+ * alone. */
 static void jumps_do_not_depend_on_other_keys(void **state)
 {
     enum { KEYS = 150, MOST = 30 };

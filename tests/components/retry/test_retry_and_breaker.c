@@ -19,7 +19,7 @@ static dlab_ctx context(void) { return (dlab_ctx){ .arena = { .memory = &memory 
 
 #define TENTH .backoff = { .kind = DLAB_DIST_CONSTANT, .p = { 0.1 } }
 
-/* How many retries does a dead server see in so many calls, one every `gap`? */
+/* The number of retries that a dead server sees in this number of calls, one every `gap`. */
 static int retries_of(dlab_retry rule, int calls, int64_t gap)
 {
     dlab_ctx ctx = context();
@@ -167,7 +167,7 @@ static void trial_calls_decide_together(void **state)
     assert_int_equal(after_trials(5), DLAB_CIRCUIT_OPEN);
 }
 
-/* The ring against a plain look back over the last 100 calls. */
+/* The count-based window agrees with a plain count over the last 100 calls. */
 static void the_window_is_the_last_calls(void **state)
 {
     (void)state;

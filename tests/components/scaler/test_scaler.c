@@ -46,7 +46,7 @@ static void doubt_counts_against_a_change(void **state)
     assert_int_equal(wanted(0, 0, 10, 0), 10);
 }
 
-/* The fleet of ten after one period with these totals, on two signals. */
+/* The number of replicas, from ten, after one period with these totals on two signals. */
 static int64_t after(dlab_scaler_totals totals)
 {
     dlab_memory memory = { 0 };
@@ -69,7 +69,8 @@ static void the_largest_signal_wins_and_an_unreadable_one_forbids_shrinking(void
     assert_int_equal(after((dlab_scaler_totals){ .silent = 10, .waiting = 14 }), 14);
 }
 
-/* The queue signal dictates random recommendations; plain lists of them and of the replicas follow along. */
+/* The queue signal forces random recommendations. The scaler must agree with plain lists of these and of the
+ * replicas. */
 static void follow(const dlab_scaler *rule, dlab_rng *rng)
 {
     enum { TICKS = 300, MOST = 100 };

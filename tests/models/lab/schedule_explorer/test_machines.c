@@ -1,6 +1,6 @@
-/* The machines written by hand: their numbers of states against published ones, closed forms and a plain
- * enumeration; their symmetry and their independent actions, taken at their word in every state; and each
- * planted bug, which the explorer must find. */
+/* The hand-written machines: their numbers of states are compared with published ones, closed forms and a
+ * plain enumeration; their symmetries and independent actions are verified in every state; and the explorer
+ * must find each planted bug. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -70,7 +70,8 @@ static void check_actions(const dlab_machine *m, const whole *s)
     }
 }
 
-/* One form for each class: what stands for a state stands for itself, and the explorer finds as many. */
+/* The canonical form of a canonical form is itself, and the explorer finds as many classes as the
+ * enumeration. */
 static void check_symmetry(const dlab_machine *m, const listing *all, bool right)
 {
     listing classes = { .count = 0 };
@@ -175,7 +176,7 @@ static void a_white_node_hides_that_another_is_active(void **state)
         }
 }
 
-/* One set of waiting threads is enough if and only if the buffer has room for half of them. */
+/* One set of waiting threads is enough if and only if the buffer's capacity is at least half their number. */
 static void a_single_notify_needs_a_large_buffer(void **state)
 {
     (void)state;
@@ -195,8 +196,8 @@ static void a_single_notify_needs_a_large_buffer(void **state)
             }
 }
 
-/* Every schedule, with the time of each event of the bug: the machine must see it just when they are in
- * order. */
+/* Run every schedule and note when each event of the bug happens. The machine must report the bug exactly
+ * when they are in order. */
 typedef struct schedules {
     dlab_machine machine;
     const dlab_threads *config;
