@@ -14,7 +14,9 @@ PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
 PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
 PAGE_LINK  = -mexec-model=reactor -Wl,--gc-sections,-s,-z,stack-size=1048576,--max-memory=402653184 \
              $(PAGE_CALLS:%=-Wl,--export=page_%)
-PAGE_OBJECTS = $(patsubst %.c,build/page/%.o,$(wildcard page/*.c) $(filter-out csrc/app/registry.c,$(SOURCES)))
+PAGE_SINGLES = $(patsubst %,build/page/%.o,$(basename $(wildcard page/*.c)) $(filter-out csrc/app/registry,$(SINGLES)))
+PAGE_UNITS   = $(UNITS:%=build/page/%.o)
+PAGE_OBJECTS = $(PAGE_SINGLES) $(PAGE_UNITS)
 
 .PHONY: page-core
 page-core: $(PAGE_CORE)
@@ -31,9 +33,11 @@ build/page/zig: | $(BIN)/python
 	mkdir -p $(@D)
 	ln -sf "$$($(BIN)/python -c 'import ziglang; print(ziglang.__path__[0])')/zig" $@
 
-$(PAGE_OBJECTS): build/page/%.o: %.c $(shell find csrc page -name '*.h') | build/page/zig
+$(PAGE_SINGLES): build/page/%.o: %.c
+$(PAGE_UNITS): build/page/%.o: $(BUILD)/units/%.c $$(FILES_$$*)
+$(PAGE_OBJECTS): $(shell find csrc page -name '*.h') | build/page/zig
 	@mkdir -p $(@D)
-	@$(PAGE_CC) $(PAGE_FLAGS) -c $< -o $@
+	@$(PAGE_CC) $(PAGE_FLAGS) -c $(firstword $(filter %.c,$^)) -o $@
 
 $(PAGE_PARTS): python/distlab/_live/core-%.wasm.gz: csrc/app/registry.c $(PAGE_OBJECTS)
 	@mkdir -p build/page/$*/app

@@ -111,7 +111,8 @@ PORT_TARGETS = x86_64-windows-gnu aarch64-macos.11.0
 .PHONY: $(PORT_TARGETS:%=port-%)
 check-ports: $(PORT_TARGETS:%=port-%)
 $(PORT_TARGETS:%=port-%): port-%: build/page/zig
-	$(MAKE) VARIANT=$* CC='build/page/zig cc -target $* -O0 -g0 -fno-sanitize=undefined' AR='build/page/zig ar' lib
+	$(MAKE) VARIANT=$* CC='build/page/zig cc -target $*' AR='build/page/zig ar' \
+	    CFLAGS='-O0 -g0 -fno-sanitize=undefined -Wno-enum-float-conversion' lib
 	@echo 'the core compiles for $*'
 
 # The linter and the type checker of JavaScript, in the versions that package.json names.
