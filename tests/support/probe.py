@@ -1,4 +1,4 @@
-"""lab.probe, the model made to be looked through, and lab.letters: compiled from this folder and registered."""
+"""lab.probe, the model made to be looked through, and lab.messages: compiled and registered."""
 
 import ctypes
 import functools
@@ -19,8 +19,7 @@ NAME = "lab.probe"
 
 
 def compile_model(out, sources, *options):
-    """Sources of this folder as a shared library, linked with the static library that came with the package, as a
-    user would."""
+    """Sources of this folder as a shared library, linked with the static library of the package."""
     compiler = shutil.which("cc") or shutil.which("gcc") or sysconfig.get_config_var("CC").split()[0]
     command = [
         compiler,

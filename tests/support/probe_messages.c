@@ -1,4 +1,4 @@
-/* lab.letters: letters that want an answer, sent again until it comes or the attempts are spent. Every
+/* lab.messages: messages that want an answer, sent again until it comes or the attempts are spent. Every
  * request and every answer is a coin; whose turn it is is an event, which a chooser may decide. Compiled into
  * one shared library with probe_model.c. */
 #include <distlab/model.h>
@@ -18,7 +18,7 @@ typedef struct messages_metrics {
 enum { MESSAGES_MAX = 20 };
 
 static const dlab_field messages_param_fields[] = {
-    DLAB_FIELD(messages_params, messages, .dflt = 2, .min = 1, .max = MESSAGES_MAX, .doc = "Letters."),
+    DLAB_FIELD(messages_params, messages, .dflt = 2, .min = 1, .max = MESSAGES_MAX, .doc = "Messages."),
     DLAB_FIELD(messages_params, attempts, .dflt = 2, .min = 1, .max = 100, .doc = "Attempts of each."),
     DLAB_FIELD(messages_params, loss, .dflt = 0.2, .min = 0, .max = 1, .doc = "Chance of being lost."),
     DLAB_FIELD(messages_params, insist, .doc = "Fail when an outcome is unknown."),
@@ -26,10 +26,10 @@ static const dlab_field messages_param_fields[] = {
 };
 
 static const dlab_field messages_metric_fields[] = {
-    DLAB_FIELD(messages_metrics, delivered, .max = MESSAGES_MAX, .doc = "Letters that arrived."),
-    DLAB_FIELD(messages_metrics, answered, .max = MESSAGES_MAX, .doc = "Letters whose answer arrived."),
+    DLAB_FIELD(messages_metrics, delivered, .max = MESSAGES_MAX, .doc = "Messages that arrived."),
+    DLAB_FIELD(messages_metrics, answered, .max = MESSAGES_MAX, .doc = "Messages whose answer arrived."),
     DLAB_FIELD(messages_metrics, unknown, .max = MESSAGES_MAX, .doc = "Arrived, but nobody knows."),
-    DLAB_FIELD(messages_metrics, sent, .max = INFINITY, .doc = "Letters sent, again included."),
+    DLAB_FIELD(messages_metrics, sent, .max = INFINITY, .doc = "Messages sent, again included."),
     DLAB_FIELD(messages_metrics, noise, .max = 1, .doc = "A draw behind all coins."),
     DLAB_FIELD(messages_metrics, tries, .max = INFINITY, .doc = "Attempts of the answered."),
     DLAB_END,
@@ -40,7 +40,7 @@ typedef struct message {
     bool arrived, done;
 } message;
 
-/* Send letter k once. */
+/* Send message k once. */
 static void send(const messages_params *p, messages_metrics *m, message *l, uint64_t k, dlab_rng *rng,
                  dlab_ctx *ctx)
 {
@@ -95,11 +95,11 @@ static int messages_run(const void *params_, void *metrics_, dlab_ctx *ctx)
     return ctx->err.code;
 }
 
-extern const dlab_model probe_letters;
-const dlab_model probe_letters = {
+extern const dlab_model probe_messages;
+const dlab_model probe_messages = {
     .abi = DLAB_ABI,
-    .name = "lab.letters",
-    .title = "Letters that want an answer",
+    .name = "lab.messages",
+    .title = "Messages that want an answer",
     .doc = "Coins and events to choose.",
     .source = "none",
     .params = messages_param_fields,

@@ -12,13 +12,13 @@ import probe
 from distlab import _core, cli
 from distlab._engine.run import run_recipe
 
-STATION, LETTERS, PROBE = "queueing.station", "lab.letters", "lab.probe"
+STATION, MESSAGES, PROBE = "queueing.station", "lab.messages", "lab.probe"
 
 
 @pytest.fixture(autouse=True, scope="module")
 def models():
     probe.register()
-    dl.register(probe.address("probe_letters"))
+    dl.register(probe.address("probe_messages"))
 
 
 @pytest.fixture
@@ -41,8 +41,8 @@ def same(a, b):
 
 
 def test_the_line_is_the_one_people_read():
-    run = dl.sweep(LETTERS, loss=0.1, seed=7, reps=4).replay(0, 3)
-    assert run.recipe == "distlab replay lab.letters loss=0.1 seed=7 rep=3"
+    run = dl.sweep(MESSAGES, loss=0.1, seed=7, reps=4).replay(0, 3)
+    assert run.recipe == "distlab replay lab.messages loss=0.1 seed=7 rep=3"
     assert dl.run(STATION, jobs=100).recipe == "distlab replay queueing.station jobs=100 seed=1 rep=0"
 
 
@@ -84,8 +84,8 @@ def test_what_is_at_its_default_is_left_out():
 
 
 def test_keys_of_every_kind_of_row():
-    shared = dl.sweep(LETTERS, loss=[0.1, 0.3], reps=3, seed=5)
-    own = dl.sweep(LETTERS, loss=[0.1, 0.3], reps=3, seed=5, crn=False)
+    shared = dl.sweep(MESSAGES, loss=[0.1, 0.3], reps=3, seed=5)
+    own = dl.sweep(MESSAGES, loss=[0.1, 0.3], reps=3, seed=5, crn=False)
     part = own.sel(loss=0.3)
     for s, p, words in ((shared, 1, "rep=2"), (own, 1, "rep=2 point=1 crn=false"), (part, 0, "rep=2 key=")):
         run = s.replay(p, 2)
@@ -94,11 +94,11 @@ def test_keys_of_every_kind_of_row():
 
 
 def test_choices_are_part_of_the_line():
-    run = dl.run(LETTERS, choices="deliver:1,coin.1:10000", seed=3)
+    run = dl.run(MESSAGES, choices="deliver:1,coin.1:10000", seed=3)
     assert "choices=deliver:1,coin.1:10000" in run.recipe
     assert same(run_recipe(run.recipe), run)
-    assert "choices" not in dl.run(LETTERS, record=True).recipe  # the seed says it
-    asked = dl.run(LETTERS, ask=lambda options: len(options) - 1)
+    assert "choices" not in dl.run(MESSAGES, record=True).recipe  # the seed says it
+    asked = dl.run(MESSAGES, ask=lambda options: len(options) - 1)
     assert same(run_recipe(asked.recipe), asked)
 
 
@@ -109,7 +109,7 @@ def test_a_line_that_would_be_too_long():
 
 
 def test_lines_in_the_shell(inside):
-    run = dl.run(LETTERS, loss=0.1, letters=5, seed=7)
+    run = dl.run(MESSAGES, loss=0.1, messages=5, seed=7)
     for words in (
         [run.recipe],
         ["python -m " + run.recipe],
@@ -120,28 +120,28 @@ def test_lines_in_the_shell(inside):
         assert code == 0 and err == ""
         assert f"fingerprint {run.fingerprint:016x}" in out
         assert next(line for line in out.split("\n") if line.startswith("sent")).split()[1] == f"{run.sent:g}"
-    code, out, _ = inside(LETTERS, "choices=deliver:9")
+    code, out, _ = inside(MESSAGES, "choices=deliver:9")
     assert code == 0 and "1 choices were not on offer" in out
 
 
 @pytest.mark.parametrize(
     ("words", "part"),
     [
-        (["lab.letter"], "did you mean 'lab.letters'"),
+        (["lab.message"], "did you mean 'lab.messages'"),
         (["nothing"], "no file nothing"),
         (["missing.npz"], "missing.npz"),
-        ([LETTERS, "loss"], "expected name=value, got 'loss'"),
-        ([LETTERS, "los=1"], "did you mean 'loss'"),
-        ([LETTERS, "loss=1", "loss=1"], "loss is given twice"),
-        ([LETTERS, "loss=7"], "loss = 7"),
-        ([LETTERS, "rep=-1"], "rep = -1 is outside 0"),
-        ([LETTERS, "rep=x"], "rep must be an integer"),
-        ([LETTERS, "crn=maybe"], "crn must be true or false"),
-        ([LETTERS, "key=xyz"], "hexadecimal"),
-        ([LETTERS, "choices=boo:1"], "no kind of choice"),
-        ([LETTERS, "--point", "1"], "--point picks a row of a file"),
-        ([LETTERS, "--trace"], "lab.letters has no trace"),
-        ([LETTERS, "--html", "no/where.html"], "there is no directory no"),
+        ([MESSAGES, "loss"], "expected name=value, got 'loss'"),
+        ([MESSAGES, "los=1"], "did you mean 'loss'"),
+        ([MESSAGES, "loss=1", "loss=1"], "loss is given twice"),
+        ([MESSAGES, "loss=7"], "loss = 7"),
+        ([MESSAGES, "rep=-1"], "rep = -1 is outside 0"),
+        ([MESSAGES, "rep=x"], "rep must be an integer"),
+        ([MESSAGES, "crn=maybe"], "crn must be true or false"),
+        ([MESSAGES, "key=xyz"], "hexadecimal"),
+        ([MESSAGES, "choices=boo:1"], "no kind of choice"),
+        ([MESSAGES, "--point", "1"], "--point picks a row of a file"),
+        ([MESSAGES, "--trace"], "lab.messages has no trace"),
+        ([MESSAGES, "--html", "no/where.html"], "there is no directory no"),
         ([PROBE, "classes=[1]"], "list of rows"),
         ([PROBE, "classes=[{"], "not valid JSON"),
         ([PROBE, 'classes=[{"wight":1}]'], "did you mean 'weight'"),
@@ -160,11 +160,11 @@ def test_mistakes_in_lines(inside, words, part):
 
 
 def test_a_failing_row_names_its_line(inside):
-    given = {"letters": 4, "loss": [0.01, 0.6], "attempts": 1, "insist": True, "reps": 30, "seed": 4}
+    given = {"messages": 4, "loss": [0.01, 0.6], "attempts": 1, "insist": True, "reps": 30, "seed": 4}
     with pytest.raises(ValueError, match="row 3[0-9] .point 1, rep") as error:
-        dl.sweep(LETTERS, **{**given, "loss": [0.0, 0.6]})
+        dl.sweep(MESSAGES, **{**given, "loss": [0.0, 0.6]})
     text, _, line = str(error.value).partition("; repeat it with: ")
-    assert line.startswith("distlab replay lab.letters letters=4 attempts=1 loss=0.6 insist=true seed=4 rep=")
+    assert line.startswith("distlab replay lab.messages messages=4 attempts=1 loss=0.6 insist=true seed=4 rep=")
     with pytest.raises(ValueError) as again:
         run_recipe(line)
     assert text.endswith(str(again.value))
@@ -174,7 +174,7 @@ def test_a_failing_row_names_its_line(inside):
 
 def test_a_budget_belongs_to_the_line():
     with pytest.raises(dl.BudgetError) as error:
-        dl.sweep(LETTERS, letters=[1, 9], attempts=9, loss=0.9, reps=2, budget={"steps": 30})
+        dl.sweep(MESSAGES, messages=[1, 9], attempts=9, loss=0.9, reps=2, budget={"steps": 30})
     line = str(error.value).partition("repeat it with: ")[2]
     assert "budget=30" in line
     with pytest.raises(dl.BudgetError):
@@ -190,7 +190,7 @@ def test_rows_in_blocks_are_named_by_their_place_in_the_sweep():
 
 
 def test_masked_rows_say_their_line():
-    s = dl.sweep(LETTERS, loss=0.6, attempts=1, insist=True, reps=30, errors="mask")
+    s = dl.sweep(MESSAGES, loss=0.6, attempts=1, insist=True, reps=30, errors="mask")
     first = s.failures[0]
     assert s.recipe(first["point"], first["rep"]) in s.summary()
 
@@ -225,7 +225,7 @@ def test_a_row_of_a_file_is_the_same(inside, saved):
 
 
 def test_a_file_with_one_run(inside, tmp_path):
-    run = dl.run(LETTERS, choices="deliver:1,coin.1:10000")
+    run = dl.run(MESSAGES, choices="deliver:1,coin.1:10000")
     path = run.save(tmp_path / "run.npz")
     code, out, _ = inside(path)
     assert code == 0 and f"{run.fingerprint:016x}" in out
@@ -283,7 +283,7 @@ def test_another_version_cannot_be_judged(inside, saved, tmp_path):
 
 
 def test_a_row_that_failed_fails_again(inside, tmp_path):
-    s = dl.sweep(LETTERS, loss=0.6, attempts=1, insist=True, reps=10, errors="mask")
+    s = dl.sweep(MESSAGES, loss=0.6, attempts=1, insist=True, reps=10, errors="mask")
     path = s.save(tmp_path / "masked.npz")
     bad = s.failures[0]["rep"]
     good = next(r for r in range(10) if r not in {f["rep"] for f in s.failures})

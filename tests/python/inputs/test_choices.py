@@ -18,12 +18,12 @@ from distlab._base.checks import RESERVED
 from interrupts import heard
 
 STATION = "queueing.station"
-LETTERS = "lab.letters"
+MESSAGES = "lab.messages"
 
 
 @pytest.fixture(autouse=True, scope="module")
-def letters():
-    dl.register(probe.address("probe_letters"))
+def messages():
+    dl.register(probe.address("probe_messages"))
 
 
 @pytest.fixture(scope="module")
@@ -96,52 +96,52 @@ def same(a, b):
 
 def test_a_recorded_run_is_the_same_run_and_replays():
     for seed in range(40):
-        given = {"letters": 4, "attempts": 3, "loss": 0.4, "seed": seed}
-        plain, noted = dl.run(LETTERS, **given), dl.run(LETTERS, record=True, **given)
+        given = {"messages": 4, "attempts": 3, "loss": 0.4, "seed": seed}
+        plain, noted = dl.run(MESSAGES, **given), dl.run(MESSAGES, record=True, **given)
         assert same(plain, noted) and plain.choices is None
-        again = dl.run(LETTERS, choices=noted.choices, **given)
+        again = dl.run(MESSAGES, choices=noted.choices, **given)
         assert same(again, plain) and again.choices == noted.choices and again.skipped == 0
         loud = [c for c in noted.choices if c.startswith("coin")]
         assert len(loud) == plain.sent - plain.answered  # each attempt but the answered lost one coin
         # The list decides, not the seed: only what is no coin is drawn from it.
-        other = dl.run(LETTERS, choices=noted.choices, **given | {"seed": seed + 1000})
+        other = dl.run(MESSAGES, choices=noted.choices, **given | {"seed": seed + 1000})
         assert other.fingerprint == plain.fingerprint and other.noise != plain.noise
 
 
 def test_an_empty_list_is_the_quiet_run():
-    run = dl.run(LETTERS, choices="", letters=5, loss=0.9)
+    run = dl.run(MESSAGES, choices="", messages=5, loss=0.9)
     assert (run.answered, run.sent, run.unknown, run.skipped) == (5, 5, 0, 0)
     assert list(run.choices) == [f"deliver:{k}" for k in range(5)]
 
 
 def test_entries_not_on_offer_are_passed_over_and_counted():
-    run = dl.run(LETTERS, choices="deliver:1,deliver:7,deliver:0,deliver:9", letters=2)
+    run = dl.run(MESSAGES, choices="deliver:1,deliver:7,deliver:0,deliver:9", messages=2)
     assert list(run.choices) == ["deliver:1", "deliver:0"] and run.skipped == 2
 
 
 def test_shrinking_is_deleting():
     """From a run with unknown outcomes to the shortest list that still shows one."""
-    given = {"letters": 6, "attempts": 2, "loss": 0.5, "seed": 3}
-    run = dl.run(LETTERS, record=True, **given)
+    given = {"messages": 6, "attempts": 2, "loss": 0.5, "seed": 3}
+    run = dl.run(MESSAGES, record=True, **given)
     assert run.unknown > 0
     choices, k = run.choices, 0
     while k < len(choices):
         shorter = choices.without(k)
-        if dl.run(LETTERS, choices=shorter, **given).unknown > 0:
+        if dl.run(MESSAGES, choices=shorter, **given).unknown > 0:
             choices = shorter
         else:
             k += 1
     # An answer lost in each of the two attempts; the events go by themselves.
     assert [c.partition(":")[0] for c in choices if c.startswith("coin")] == ["coin.1", "coin.1"]
-    assert len(choices) <= 4 and dl.run(LETTERS, choices=choices, **given).unknown == 1
+    assert len(choices) <= 4 and dl.run(MESSAGES, choices=choices, **given).unknown == 1
 
 
 def test_a_replayed_run_is_saved_and_replayed(tmp_path):
-    run = dl.run(LETTERS, choices="deliver:1,coin.1:10000,deliver:7")
+    run = dl.run(MESSAGES, choices="deliver:1,coin.1:10000,deliver:7")
     again = dl.load(run.save(tmp_path / "run.npz"))
     assert (again.choices, again.skipped, again.fingerprint) == (run.choices, 1, run.fingerprint)
     assert same(again.replay(), run) and again.replay().choices == run.choices
-    assert dl.load(dl.run(LETTERS).save(tmp_path / "plain.npz")).choices is None
+    assert dl.load(dl.run(MESSAGES).save(tmp_path / "plain.npz")).choices is None
 
 
 # The list itself
@@ -189,13 +189,13 @@ def test_every_kind_survives_its_text(kind):
 )
 def test_texts_that_are_no_choices(bad, kind, part):
     with pytest.raises(kind, match="choices") as error:
-        dl.run(LETTERS, choices=bad)
+        dl.run(MESSAGES, choices=bad)
     assert part in str(error.value)
 
 
 def test_a_list_with_its_end_missing_warns():
     with pytest.warns(dl.DistlabWarning, match="incomplete"):
-        dl.run(LETTERS, choices=dl.Choices("deliver:1", incomplete=True))
+        dl.run(MESSAGES, choices=dl.Choices("deliver:1", incomplete=True))
 
 
 # Asking
@@ -208,7 +208,7 @@ def test_somebody_is_asked_for_every_choice():
         seen.append(options)
         return len(options) - 1
 
-    run = dl.run(LETTERS, ask=ask)
+    run = dl.run(MESSAGES, ask=ask)
     assert seen[0] == ["deliver 0", "deliver 1"]
     assert seen[1] == [
         "coin 1 about 10000: quiet (probability 0.8)",
@@ -216,11 +216,11 @@ def test_somebody_is_asked_for_every_choice():
     ]
     # The last option is the loudest: everything is lost.
     assert (run.sent, run.delivered, len(seen)) == (4, 0, 8) and run.skipped is None
-    assert same(dl.run(LETTERS, choices=run.choices), run) and same(run.replay(), run)
+    assert same(dl.run(MESSAGES, choices=run.choices), run) and same(run.replay(), run)
 
 
 def test_asking_and_drawing_agree_when_the_answers_do():
-    drawn = dl.run(LETTERS, record=True, letters=3, loss=0.5, seed=9)
+    drawn = dl.run(MESSAGES, record=True, messages=3, loss=0.5, seed=9)
     left = list(drawn.choices)
 
     def ask(options):
@@ -230,13 +230,13 @@ def test_asking_and_drawing_agree_when_the_answers_do():
         loud = bool(left) and left[0] == f"coin.1:{about}"
         return left.pop(0) and 1 if loud else 0
 
-    asked = dl.run(LETTERS, ask=ask, letters=3, loss=0.5, seed=9)
+    asked = dl.run(MESSAGES, ask=ask, messages=3, loss=0.5, seed=9)
     assert not left and same(asked, drawn) and asked.choices == drawn.choices
 
 
 def test_none_ends_the_run_and_nobody_is_asked_again():
     answers = [1, 0, 0, None]
-    run = dl.run(LETTERS, ask=lambda options: answers.pop(0), letters=5)
+    run = dl.run(MESSAGES, ask=lambda options: answers.pop(0), messages=5)
     assert not answers and run.sent == 1 and list(run.choices) == ["deliver:1"]
 
 
@@ -254,7 +254,7 @@ def test_none_ends_the_run_and_nobody_is_asked_again():
 )
 def test_answers_that_do_not_do(ask, kind, part):
     with pytest.raises(kind, match=part):
-        dl.run(LETTERS, ask=ask)
+        dl.run(MESSAGES, ask=ask)
 
 
 def test_an_exception_ends_a_long_run_soon():
@@ -265,7 +265,7 @@ def test_an_exception_ends_a_long_run_soon():
         raise KeyboardInterrupt
 
     with pytest.raises(KeyboardInterrupt):
-        dl.run(LETTERS, ask=ask, letters=20, attempts=100)
+        dl.run(MESSAGES, ask=ask, messages=20, attempts=100)
     assert len(calls) == 1
 
 
@@ -276,7 +276,7 @@ def test_interrupted_while_somebody_thinks():
         return 0
 
     with heard(), pytest.raises(KeyboardInterrupt):
-        dl.run(LETTERS, ask=ask)
+        dl.run(MESSAGES, ask=ask)
 
 
 def test_nothing_is_left_behind():
@@ -288,9 +288,9 @@ def test_nothing_is_left_behind():
     before = sys.getrefcount(ask), sys.getrefcount(choices.array)
     for _ in range(50):
         with pytest.raises(LookupError):
-            dl.run(LETTERS, ask=ask)
-        dl.run(LETTERS, choices=choices)
-        dl.enumerate(LETTERS)
+            dl.run(MESSAGES, ask=ask)
+        dl.run(MESSAGES, choices=choices)
+        dl.enumerate(MESSAGES)
     assert (sys.getrefcount(ask), sys.getrefcount(choices.array)) == before and len(set(held)) == 1
 
 
@@ -298,58 +298,58 @@ def test_a_run_inside_an_answer():
     inner = []
 
     def ask(options):
-        inner.append(dl.run(LETTERS, ask=lambda o: 0).answered)
+        inner.append(dl.run(MESSAGES, ask=lambda o: 0).answered)
         return 0
 
-    assert dl.run(LETTERS, ask=ask).answered == 2 and set(inner) == {2}
+    assert dl.run(MESSAGES, ask=ask).answered == 2 and set(inner) == {2}
 
 
 def test_people_in_several_threads():
     out = {}
 
     def play(k):
-        out[k] = dl.run(LETTERS, ask=lambda options: k % len(options), letters=20).fingerprint
+        out[k] = dl.run(MESSAGES, ask=lambda options: k % len(options), messages=20).fingerprint
 
     threads = [threading.Thread(target=play, args=(k,)) for k in (0, 1, 0, 1)]
     [t.start() for t in threads]
     [t.join() for t in threads]
-    assert out[0] != out[1] and out[0] == dl.run(LETTERS, choices="", letters=20).fingerprint
+    assert out[0] != out[1] and out[0] == dl.run(MESSAGES, choices="", messages=20).fingerprint
 
 
 def test_choices_are_for_one_run():
     with pytest.raises(dl.UnknownNameError, match="choices is an argument of dl.run"):
-        dl.sweep(LETTERS, choices="deliver:1")
+        dl.sweep(MESSAGES, choices="deliver:1")
     with pytest.raises(TypeError, match="either choices or ask"):
-        dl.run(LETTERS, choices="", ask=lambda options: 0)
+        dl.run(MESSAGES, choices="", ask=lambda options: 0)
     with pytest.raises(TypeError, match="record must be True or False"):
-        dl.run(LETTERS, record=1)
-    rows = np.repeat(np.asarray(_core.defaults(LETTERS)).reshape(1), 2)
+        dl.run(MESSAGES, record=1)
+    rows = np.repeat(np.asarray(_core.defaults(MESSAGES)).reshape(1), 2)
     with pytest.raises(ValueError, match="choices belong to one run, not to 2 rows"):
-        _core.sweep(LETTERS, rows, probe.keys(2), record=True)
+        _core.sweep(MESSAGES, rows, probe.keys(2), record=True)
 
 
 # Every way
 
 
-def unknown_outcomes(letters, attempts, loss):
-    """Nobody answered, though one of the attempts arrived: independent attempts of independent letters."""
-    return letters * ((1 - (1 - loss) ** 2) ** attempts - loss**attempts)
+def unknown_outcomes(messages, attempts, loss):
+    """Nobody answered, though one of the attempts arrived: independent attempts of independent messages."""
+    return messages * ((1 - (1 - loss) ** 2) ** attempts - loss**attempts)
 
 
 @pytest.mark.parametrize("loss", [0.1, 0.5, 0.93])
-@pytest.mark.parametrize(("letters", "attempts"), [(1, 1), (2, 2), (1, 8), (3, 3)])
-def test_expectations_are_those_of_the_closed_form(letters, attempts, loss):
-    walk = dl.enumerate(LETTERS, letters=letters, attempts=attempts, loss=loss)
-    assert walk.expect("unknown") == pytest.approx(unknown_outcomes(letters, attempts, loss), rel=1e-12)
-    assert walk.expect("delivered") == pytest.approx(letters * (1 - loss**attempts), rel=1e-12)
-    # A letter is lost, or its answer is, or neither: at most three ways for each attempt.
+@pytest.mark.parametrize(("messages", "attempts"), [(1, 1), (2, 2), (1, 8), (3, 3)])
+def test_expectations_are_those_of_the_closed_form(messages, attempts, loss):
+    walk = dl.enumerate(MESSAGES, messages=messages, attempts=attempts, loss=loss)
+    assert walk.expect("unknown") == pytest.approx(unknown_outcomes(messages, attempts, loss), rel=1e-12)
+    assert walk.expect("delivered") == pytest.approx(messages * (1 - loss**attempts), rel=1e-12)
+    # A message is lost, or its answer is, or neither: at most three ways for each attempt.
     one = 1 + 2 * sum(2**k for k in range(attempts)) if attempts < 2 else None
-    assert one is None or len(walk) == one**letters
+    assert one is None or len(walk) == one**messages
     assert abs(walk.weights.sum() - 1) < 1e-12
 
 
 def test_outcomes_are_binomial():
-    walk = dl.enumerate(LETTERS, letters=3, attempts=1, loss=0.25)
+    walk = dl.enumerate(MESSAGES, messages=3, attempts=1, loss=0.25)
     table = walk.outcomes(by="delivered")
     assert table.dtype.names == ("delivered", "probability")
     expected = [0.25**3, 3 * 0.75 * 0.25**2, 3 * 0.75**2 * 0.25, 0.75**3]
@@ -365,15 +365,15 @@ def test_outcomes_are_binomial():
 
 
 def test_expectations_agree_with_sampling():
-    walk = dl.enumerate(LETTERS, letters=2, attempts=3, loss=0.3)
-    s = dl.sweep(LETTERS, letters=2, attempts=3, loss=0.3, reps=4000)
+    walk = dl.enumerate(MESSAGES, messages=2, attempts=3, loss=0.3)
+    s = dl.sweep(MESSAGES, messages=2, attempts=3, loss=0.3, reps=4000)
     for column in ("unknown", "sent", "answered"):
         about = s.stats(column)
         assert abs(about["mean"] - walk.expect(column)) <= 4 * about["se"]
 
 
 def test_every_run_of_the_walk_replays():
-    walk = dl.enumerate(LETTERS, loss=0.3, seed=4)
+    walk = dl.enumerate(MESSAGES, loss=0.3, seed=4)
     assert len(np.unique(walk.fingerprints)) == len(walk)
     for k in range(len(walk)):
         run = walk.replay(k)
@@ -390,34 +390,34 @@ def test_a_model_without_coins_has_one_run():
 
 
 def test_walks_show_themselves():
-    for walk in (dl.enumerate(LETTERS), dl.enumerate(STATION, jobs=20)):
+    for walk in (dl.enumerate(MESSAGES), dl.enumerate(STATION, jobs=20)):
         assert len(repr(walk)) <= 100 and len(walk._repr_html_()) <= 8000
         assert max(map(len, walk.summary().split("\n"))) <= 100
-    assert "0.4096" in dl.enumerate(LETTERS)._repr_html_()
-    assert "0.1792" in dl.enumerate(LETTERS).summary()
+    assert "0.4096" in dl.enumerate(MESSAGES)._repr_html_()
+    assert "0.1792" in dl.enumerate(MESSAGES).summary()
 
 
 def test_walks_that_are_too_long():
     with pytest.raises(dl.BudgetError, match="more than 48 ways"):
-        dl.enumerate(LETTERS, runs_max=48)
-    assert len(dl.enumerate(LETTERS, runs_max=49)) == 49
+        dl.enumerate(MESSAGES, runs_max=48)
+    assert len(dl.enumerate(MESSAGES, runs_max=49)) == 49
     with pytest.raises(dl.BudgetError, match="more than 64 coins"):
-        dl.enumerate(LETTERS, letters=20, attempts=100, loss=0.5)
+        dl.enumerate(MESSAGES, messages=20, attempts=100, loss=0.5)
     with pytest.raises(dl.BudgetError, match="bytes"):
-        dl.enumerate(LETTERS, letters=3, attempts=3, budget={"total": 10_000})
+        dl.enumerate(MESSAGES, messages=3, attempts=3, budget={"total": 10_000})
     with pytest.raises(ValueError, match="way [0-9]+: .*outcomes are unknown"):
-        dl.enumerate(LETTERS, insist=True)
+        dl.enumerate(MESSAGES, insist=True)
     with pytest.raises(ValueError, match="runs_max = 0 is outside 1"):
-        dl.enumerate(LETTERS, runs_max=0)
+        dl.enumerate(MESSAGES, runs_max=0)
     with pytest.raises(TypeError, match="a single value in dl.enumerate"):
-        dl.enumerate(LETTERS, loss=[0.1, 0.2])
+        dl.enumerate(MESSAGES, loss=[0.1, 0.2])
 
 
 def test_a_token_stops_a_walk():
     token = dl.Token()
     threading.Timer(0.05, token.cancel).start()
     with pytest.raises(dl.Cancelled):
-        dl.enumerate(LETTERS, letters=20, attempts=1, runs_max=100_000_000, token=token)
+        dl.enumerate(MESSAGES, messages=20, attempts=1, runs_max=100_000_000, token=token)
 
 
 def test_arguments_of_calls_are_reserved_words():
