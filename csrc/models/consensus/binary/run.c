@@ -87,7 +87,7 @@ static dlab_record message_record(unsigned type, unsigned phase, uint8_t what)
     return value_record(type, phase + nothing, nothing ? 0 : (uint32_t)what - DLAB_SAID_0);
 }
 
-static int note(simulation *g, dlab_record record, double at)
+static inline __attribute__((always_inline)) int note(simulation *g, dlab_record record, double at)
 {
     if (g->run->trace < 0 || !dlab_wants(g->ctx, g->run->trace) || !(at < TIME_MAX)) return DLAB_OK;
     record.time = dlab_ns(at);

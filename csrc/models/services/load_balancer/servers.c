@@ -32,7 +32,7 @@ void dlab_load_balancer_add_busy(simulation *sim, int32_t i, int64_t workers)
     s->busy += workers;
 }
 
-static void set_length(simulation *sim, int32_t i, int64_t length)
+static inline void set_length(simulation *sim, int32_t i, int64_t length)
 {
     sim->long_queues += (length >= sim->p->tail_length) - (sim->lengths[i] >= sim->p->tail_length);
     sim->lengths[i] = length;

@@ -211,7 +211,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     cascade(p, m);
     for (int i = 0; i < count; i++)
         if (dlab_emit(ctx, FIXED_POINTS, &states[i])) return ctx->err.code;
-    for (int i = 0; i < DLAB_OVERLOAD_FLUID_POINTS; i++)
+    for (int i = 0; dlab_wants(ctx, HYSTERESIS) && i < DLAB_OVERLOAD_FLUID_POINTS; i++)
         if (dlab_emit(ctx, HYSTERESIS, &curve.at[i])) return ctx->err.code;
     return dlab_wants(ctx, RESPONSE) ? respond(p, &f, states[0].attempts - p->offered, ctx) : ctx->err.code;
 }
