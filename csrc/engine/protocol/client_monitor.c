@@ -1,4 +1,5 @@
-/* See client_watch.h. */
+/* Monitors the clients of a trial: their history, latency, staleness and progress. See
+ * <distlab/client_watch.h>. */
 #include <distlab/client_watch.h>
 
 #include <distlab/check.h>
@@ -74,7 +75,7 @@ static int put_history(dlab_client_watch *x, const dlab_client_event *e, int64_t
     return dlab_history_event_add(&x->history, &h, &x->ctx->err);
 }
 
-static int write_down(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s, int type)
+static int record_event(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s, int type)
 {
     dlab_client_event e = { .time = (double)now * 1e-9,
                             .process = x->process[client],
@@ -89,9 +90,10 @@ static int write_down(dlab_client_watch *x, int64_t now, uint32_t client, const 
     return x->keeps_history ? put_history(x, &e, now) : DLAB_OK;
 }
 
-static int tell(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s, int type)
+static int record_if_wanted(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s,
+                            int type)
 {
-    return x->keeps_history || dlab_wants(x->ctx, x->table) ? write_down(x, now, client, s, type) : DLAB_OK;
+    return x->keeps_history || dlab_wants(x->ctx, x->table) ? record_event(x, now, client, s, type) : DLAB_OK;
 }
 
 /* --- Answers */
@@ -108,8 +110,8 @@ static bool is_newer(const dlab_client_version *a, const dlab_client_version *b)
     return a->version != b->version ? a->version > b->version : a->value > b->value;
 }
 
-/* A reply is compared with the newest write that was acknowledged, to any client, when the operation
- * began. */
+/* Count a stale read or a lost write. The reply is compared with the newest write that had been acknowledged,
+ * to any client, when the operation began. */
 static void count_stale(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s)
 {
     const dlab_client_version *least = &x->least[client], got = { s->version, s->answer };
@@ -148,7 +150,7 @@ int dlab_client_watch_note(dlab_client_watch *x, const dlab_world *w, uint32_t n
     case DLAB_CLIENT_INVOKED:
         x->invoked[client] = now;
         if (x->staleness != NULL) x->least[client] = x->known[s->key];
-        return tell(x, now, client, s, DLAB_HISTORY_INVOKE);
+        return record_if_wanted(x, now, client, s, DLAB_HISTORY_INVOKE);
     case DLAB_CLIENT_ANSWERED:
         if (s->failed && s->kind != DLAB_CLIENT_CAS) { /* refused: it has not happened */
             x->given_up += measures(x, now);
@@ -157,12 +159,12 @@ int dlab_client_watch_note(dlab_client_watch *x, const dlab_world *w, uint32_t n
             count_answer(x, now, client, s);
         }
         x->invoked[client] = DLAB_NEVER;
-        return tell(x, now, client, s, s->failed ? DLAB_HISTORY_FAIL : DLAB_HISTORY_OK);
+        return record_if_wanted(x, now, client, s, s->failed ? DLAB_HISTORY_FAIL : DLAB_HISTORY_OK);
     case DLAB_CLIENT_GAVE_UP:
         x->given_up += measures(x, now);
         x->so_far.abandoned++;
         x->invoked[client] = DLAB_NEVER;
-        if (tell(x, now, client, s, DLAB_HISTORY_INFO)) return x->ctx->err.code;
+        if (record_if_wanted(x, now, client, s, DLAB_HISTORY_INFO)) return x->ctx->err.code;
         x->process[client] += x->rules->clients;
         return DLAB_OK;
     default: return DLAB_OK; /* a note of the protocol's own */
@@ -187,10 +189,10 @@ bool dlab_client_watch_in_vain(const dlab_client_watch *x, const dlab_world *w,
 
 /* --- The end */
 
-/* One check charges its states to the run: 1 us is about ten of them. */
+/* Charge the checker's states to the run. About ten states take 1 us. */
 static bool charge(void *arg, uint64_t states) { return dlab_step(arg, states / 8 + 1) != DLAB_OK; }
 
-static int evaluate(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
+static int check_history(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
 {
     const int64_t now = dlab_world_now(w) < x->until ? dlab_world_now(w) : x->until;
     dlab_check_result result = { 0 };
@@ -201,7 +203,8 @@ static int evaluate(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
                                          .states_max = 10000000,
                                          .poll = charge,
                                          .poll_arg = x->ctx };
-    if (now - x->last_answer > x->gap) x->outage += now - x->last_answer; /* a silence that lasts */
+    /* an outage that lasts to the end */
+    if (now - x->last_answer > x->gap) x->outage += now - x->last_answer;
     x->last_answer = now;
     *verdict = DLAB_VERDICT_UNKNOWN;
     if (!x->keeps_history) return DLAB_OK;
@@ -216,8 +219,8 @@ static int evaluate(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
 int dlab_client_watch_judge(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
 {
     const dlab_ctx *ctx = x->ctx;
-    const int code = evaluate(x, w, verdict);
-    if (code != DLAB_ELIMIT || ctx->steps >= ctx->steps_max) return code; /* not for want of memory */
+    const int code = check_history(x, w, verdict);
+    if (code != DLAB_ELIMIT || ctx->steps >= ctx->steps_max) return code; /* not the memory limit */
     const dlab_error why = ctx->err;
     x->ctx->err.code = DLAB_OK;
     return dlab_fail(&x->ctx->err, code, "%s; the history is long, and check_history = false saves its check",

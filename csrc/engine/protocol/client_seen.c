@@ -1,4 +1,4 @@
-/* What each client saw over the run, by the session checker. */
+/* Measures the session guarantees that the clients of a run got, with the session checker. */
 #include <distlab/client_watch.h>
 #include <distlab/session.h>
 #include <distlab/vocabulary.h>
@@ -15,7 +15,7 @@ const dlab_field dlab_seen_fields[] = {
     DLAB_END,
 };
 
-/* One check charges its operations to the run. */
+/* Charge the checker's work to the run. */
 static bool charge(void *ctx, uint64_t operations) { return dlab_step(ctx, operations / 8 + 1) != DLAB_OK; }
 
 int dlab_client_watch_see(dlab_client_watch *x)

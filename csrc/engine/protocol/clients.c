@@ -8,7 +8,19 @@
 
 #include "engine/protocol/warmup.h"
 
-enum { THINK, RETRY, GIVE_UP }; /* timers, from the client's first on */
+enum { THINK, RETRY, GIVE_UP }; /* timers, counted from rules->timers */
+
+/* The payload of a DLAB_ON_REQUEST input, which tells a client what to ask. */
+static inline uint32_t request_server(const dlab_message *m) { return m->a; }
+static inline uint32_t request_key(const dlab_message *m) { return (uint32_t)(m->b >> 48); }
+static inline uint64_t request_value(const dlab_message *m) { return m->b & UINT32_MAX; }
+
+/* A client's note carries the sequence number of its operation and the value that is sent or received. */
+static inline void note_operation(const dlab_client_rules *r, unsigned what, uint32_t sequence,
+                                  uint64_t value, dlab_outputs *out)
+{
+    dlab_remark(out, r->notes + what, sequence, value);
+}
 
 const dlab_field dlab_client_fields[] = {
     DLAB_FIELD(dlab_clients, clients, .dflt = 10, .min = 0, .max = DLAB_CLIENTS_MAX, .low = 1, .high = 50,
@@ -44,8 +56,9 @@ int dlab_retrying_clients_check(const dlab_retrying_clients *p, dlab_error *err)
                    : DLAB_OK;
 }
 
-/* Operations that a client is behind its rate after this many mean think times. It begins with a whole one,
- * uniform up to twice the mean, so it has had e^(t/2) - 1 at first, and about t - 1/3 later. */
+/* How many operations a client lags behind its rate after t mean think times. It starts with a whole think
+ * time, uniform up to twice the mean, so it has made e^(t/2) - 1 operations at first, and about t - 1/3
+ * later. */
 static double behind(double t) { return t < 2 ? t - expm1(t / 2) : 1.0 / 3; }
 
 bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, char *text, size_t size)
@@ -87,7 +100,7 @@ size_t dlab_client_bytes(const dlab_client_rules *r)
     return sizeof(dlab_client) + r->keys * sizeof(uint32_t);
 }
 
-/* To its server, and again if there is no reply. */
+/* Send the operation to the client's server, and set the timer for a retry. */
 static void ask(const dlab_client_rules *r, const void *protocol, uint32_t node, const dlab_client *s,
                 dlab_outputs *out)
 {
@@ -108,7 +121,7 @@ static void begin(const dlab_client_rules *r, const void *protocol, uint32_t nod
 {
     s->sequence++;
     s->waiting = 1;
-    dlab_remark(out, r->notes + DLAB_CLIENT_INVOKED, s->sequence, s->value);
+    note_operation(r, DLAB_CLIENT_INVOKED, s->sequence, s->value, out);
     ask(r, protocol, node, s, out);
     dlab_set_timer(out, r->timers + GIVE_UP, r->give_up_ns, r->give_up_ns);
 }
@@ -122,7 +135,7 @@ static uint32_t draw_kind(const dlab_client_rules *r, const dlab_input *in)
     return u < cas + r->delete_fraction ? DLAB_CLIENT_DELETE : DLAB_CLIENT_WRITE;
 }
 
-/* An operation at random. */
+/* Start a random operation. */
 static void invoke(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
                    const dlab_input *in, dlab_outputs *out)
 {
@@ -141,14 +154,14 @@ static void invoke(const dlab_client_rules *r, const void *protocol, uint32_t no
     begin(r, protocol, node, s, out);
 }
 
-/* Somebody else says what to ask, and whom. */
-static void take_order(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
-                       const dlab_message *m, dlab_outputs *out)
+/* Start the operation that a request from outside prescribes. */
+static void take_request(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
+                         const dlab_message *m, dlab_outputs *out)
 {
-    const uint64_t value = m->b & UINT32_MAX;
+    const uint64_t value = request_value(m);
     s->kind = m->kind - r->requests + DLAB_CLIENT_READ;
-    s->server = m->a % r->servers;
-    s->key = (uint32_t)(m->b >> 48) % r->keys;
+    s->server = request_server(m) % r->servers;
+    s->key = request_key(m) % r->keys;
     s->value = s->kind == DLAB_CLIENT_CAS ? (uint64_t)s->seen[s->key] << 32 | value : value;
     if (s->kind == DLAB_CLIENT_DELETE) {
         s->kind = DLAB_CLIENT_WRITE;
@@ -167,7 +180,10 @@ static void take_timer(const dlab_client_rules *r, const void *protocol, uint32_
         s->server = (s->server + 1) % r->servers;
         ask(r, protocol, node, s, out);
         break;
-    default: dlab_remark(out, r->notes + DLAB_CLIENT_GAVE_UP, s->sequence, 0); think(r, s, out);
+    default:
+        note_operation(r, DLAB_CLIENT_GAVE_UP, s->sequence, 0, out);
+        think(r, s, out);
+        break;
     }
 }
 
@@ -178,7 +194,7 @@ void dlab_client_step(const dlab_client_rules *r, const void *protocol, uint32_t
         s->server = node % r->servers;
         dlab_set_timer(out, r->timers + THINK, 0, r->think_ns);
     } else if (in->kind == DLAB_ON_REQUEST) {
-        take_order(r, protocol, node, s, in->message, out);
+        take_request(r, protocol, node, s, in->message, out);
     } else if (in->kind == DLAB_ON_TIMER) {
         take_timer(r, protocol, node, s, in, out);
     }
@@ -193,7 +209,7 @@ void dlab_client_reply(const dlab_client_rules *r, dlab_client *s, const dlab_cl
     s->version = result->version;
     s->server = result->from;
     s->seen[s->key] = (uint32_t)result->value;
-    dlab_remark(out, r->notes + DLAB_CLIENT_ANSWERED, s->sequence, result->value);
+    note_operation(r, DLAB_CLIENT_ANSWERED, s->sequence, result->value, out);
     think(r, s, out);
 }
 

@@ -125,7 +125,7 @@ bool dlab_trial_knows_time(const dlab_trial_params *p, const dlab_pool *pool)
 
 /* --- Hooks: the model's own, and the clients' */
 
-static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_trial *t = arg;
     if (t->on_output != NULL && t->on_output(t->arg, w, node, o)) return w->ctx->err.code;
@@ -141,14 +141,14 @@ static int pass_event(void *arg, dlab_world *w, const dlab_event *event)
 
 /* --- Phases */
 
-/* 1: the trial is over, 0: `until` is reached, < 0: an error. */
+/* Returns 1 if the trial is over, 0 if `until` is reached, and a negative number after an error. */
 static int run_until(dlab_trial *t, int64_t until)
 {
     const dlab_world_stop stop = { t->params->stop_on_violation, t->after, t->arg };
     return dlab_world_steps(&t->world, until, stop);
 }
 
-/* stopped: before its time. */
+/* End the measurement and write its metrics. `stopped` means that the run ended early. */
 static void measure(dlab_trial *t, bool stopped)
 {
     dlab_client_watch *x = &t->watch;
@@ -165,7 +165,7 @@ static void measure(dlab_trial *t, bool stopped)
     m->bytes = (double)w->net.bytes;
 }
 
-/* How far a trial had come when progress was demanded of it. */
+/* The counters of a trial at the moment from which it must make progress. */
 typedef struct demand {
     dlab_trial *trial;
     dlab_client_progress clients;
@@ -192,7 +192,7 @@ static bool has_done_more(const demand *d, const dlab_world *w)
     return d->trial->done != NULL && d->trial->done(d->trial->arg, w) > d->done;
 }
 
-/* Does anybody wait in vain? */
+/* Has there been no progress since the demand, although a client is waiting? */
 static bool is_stuck(const demand *d, const dlab_world *w)
 {
     const dlab_trial *t = d->trial;
@@ -207,7 +207,8 @@ static bool is_decided(void *arg, dlab_world *w)
            has_done_more(d, w);
 }
 
-/* A client ends its pause, and tries each server or gives up; twice, for its first operation may be old. */
+/* How long to wait for progress: time for a client to end its think time and then try each server or give up.
+ * That is doubled, because its first operation may have begun before the faults ended. */
 static int64_t patience_ns(const dlab_trial *t)
 {
     const dlab_client_rules *r = t->clients;
@@ -219,7 +220,7 @@ static int64_t patience_ns(const dlab_trial *t)
     return dlab_ns(fmin(fmax(seconds, t->params->heal_time), PATIENCE_MAX));
 }
 
-/* Time goes on until the demand is met, or the timers have had all the time they need. */
+/* Run until there is progress or a violation, or patience_ns has passed. */
 static int await_progress(demand *d, bool *stuck)
 {
     dlab_world *w = &d->trial->world;
@@ -232,8 +233,8 @@ static int await_progress(demand *d, bool *stuck)
     return 0;
 }
 
-/* No protocol can promise progress if its messages are lost or late for good.
- * So one that is stuck gets another try, without the loss, the limits and the overload of its settings. */
+/* No protocol can guarantee progress if its messages are lost or late forever. So a stuck one gets another
+ * try without the loss, the limits and the overload of its settings. */
 static int try_in_good_conditions(demand *d)
 {
     dlab_world *w = &d->trial->world;
@@ -247,7 +248,8 @@ static int try_in_good_conditions(demand *d)
     return 0;
 }
 
-/* Liveness, after heal_time: more time for slow timers, then the model's probe. */
+/* Check liveness after heal_time: wait longer for slow timers, then apply the model's `shake` and require
+ * progress again. */
 static int probe(demand *d, bool *stuck)
 {
     dlab_trial *t = d->trial;
@@ -263,9 +265,9 @@ static int probe(demand *d, bool *stuck)
     return 0;
 }
 
-/* The user has not asked for that time, so no table gets its rows. It is traced in a copy of the ring, which
- * is kept only if it shows a violation. */
-static int probe_unseen(demand *d, bool *stuck)
+/* Run the probe without writing table rows, because the user has not asked for this time. It is traced in a
+ * copy of the ring, which is kept only if it shows a violation. */
+static int probe_without_output(demand *d, bool *stuck)
 {
     dlab_trial *t = d->trial;
     dlab_world *w = &t->world;
@@ -287,7 +289,7 @@ static int probe_unseen(demand *d, bool *stuck)
     return end;
 }
 
-/* All faults end, and there must be progress. Returns as run_until does. */
+/* End all faults and run for heal_time, in which there must be progress. Returns as run_until does. */
 static int heal(dlab_trial *t, demand *d, bool *stuck)
 {
     const dlab_trial_params *p = t->params;
@@ -299,7 +301,7 @@ static int heal(dlab_trial *t, demand *d, bool *stuck)
     return end;
 }
 
-static int check(dlab_trial *t)
+static int check_history(dlab_trial *t)
 {
     int32_t verdict = DLAB_VERDICT_UNKNOWN;
     if (t->clients != NULL && dlab_client_watch_judge(&t->watch, &t->world, &verdict)) return -1;
@@ -331,7 +333,7 @@ static void conclude(const demand *d, bool stuck)
     t->metrics->broken_at = w->broken >= 0 ? (double)w->broken_time * 1e-9 : NAN;
 }
 
-/* --- */
+/* --- Opening, running and closing */
 
 static int open_monitor(dlab_trial *t, dlab_ctx *ctx)
 {
@@ -368,7 +370,7 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
                                    .check = true,
                                    .trace_table = TRACE_TABLE,
                                    .arg = t,
-                                   .on_output = hear,
+                                   .on_output = on_output,
                                    .on_event = t->on_event != NULL ? pass_event : NULL,
                                    .parks_timers = t->parks_timers };
     const int code = dlab_world_open(&t->world, &t->setup, ctx);
@@ -392,14 +394,15 @@ int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx)
     if (end < 0) return ctx->err.code;
     if (measures_healing(p)) measure(t, end != 0 || !heals);
 
-    if (check(t) < 0 || (heals && end == 0 && probe_unseen(&d, &stuck) < 0)) return ctx->err.code;
+    if (check_history(t) < 0 || (heals && end == 0 && probe_without_output(&d, &stuck) < 0))
+        return ctx->err.code;
     conclude(&d, stuck);
     return DLAB_OK;
 }
 
 int dlab_trial_close(dlab_trial *t, int code)
 {
-    if (code == DLAB_OK) count_violations(t); /* a model may have judged more since the run */
+    if (code == DLAB_OK) count_violations(t); /* a model may have checked more since the run */
     if (t->world.ctx != NULL) {
         if (code == DLAB_OK) code = dlab_world_finish(&t->world);
         dlab_world_close(&t->world);

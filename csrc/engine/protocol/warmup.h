@@ -4,7 +4,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* Does the run end before its warm-up does? That is not refused: its trace is still of use. */
+/* Write a warning if the run ends before its warm-up. This is not an error, because the trace is still
+ * useful. */
 static inline bool dlab_warmup_warn(double warmup, double duration, char *text, size_t size)
 {
     if (warmup <= duration) return false;

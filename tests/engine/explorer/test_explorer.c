@@ -22,7 +22,8 @@ static dlab_exploration explored(uint32_t managers, dlab_exploration x)
     return x;
 }
 
-/* "296448 distinct states found", "2744706 states generated", depth 23, says TLC of the specification. */
+/* TLC reports "296448 distinct states found", "2744706 states generated" and depth 23 for this
+ * specification. */
 static void two_phase_commit_has_the_published_states(void **state)
 {
     static const dlab_parallel two = { .n = 2, .run = dlab_parallel_run };
@@ -38,7 +39,7 @@ static void two_phase_commit_has_the_published_states(void **state)
     }
 }
 
-/* Seven equal managers: 920 states, if who is who does not matter. */
+/* Seven identical managers have 920 states up to symmetry. */
 static void symmetry_keeps_one_of_each_kind(void **state)
 {
     const dlab_exploration x = explored(7, (dlab_exploration){ .symmetry = true });
@@ -48,7 +49,7 @@ static void symmetry_keeps_one_of_each_kind(void **state)
     assert_int_equal(x.depth_reached, 23);
 }
 
-/* One first state leads to 4^6 * 6 others, more than the table of a new search has room for. The search for
+/* One first state leads to 4^6 * 6 others, more than the table of a new search has space for. The search for
  * liveness, which keeps whole states, is the witness. */
 static void a_state_may_have_any_number_of_successors(void **state)
 {

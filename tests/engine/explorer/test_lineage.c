@@ -1,8 +1,7 @@
-/* Faults guided by lineage: they find what breadth first finds, in fewer tries than random faults.
- *
- * The system here is a few workers. Each takes its steps in order, writes what it has done to its disk at
- * every third of them, and at the one before a certain write tells the world that it is done so far. A
- * crash between the two takes that back. */
+/* Lineage-driven faults find what breadth-first search finds, in fewer runs than random faults. The system
+ * has a few workers. Each takes its steps in order and writes its progress to disk at every third. It
+ * announces its progress one step before a certain write, so a crash between the two contradicts the
+ * announcement. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +19,7 @@ typedef struct work {
 } work;
 
 typedef struct scope {
-    bool honest; /* it tells after the write */
+    bool honest; /* it announces only after the write */
     uint8_t crashes;
 } scope;
 
@@ -193,7 +192,7 @@ static void search(dlab_schedule_search *s, const char *const *settings, const c
     if (dlab_search_schedules(s, &err)) fail_msg("%s", err.text);
 }
 
-/* Bugs that need a fault: without it every promise holds. */
+/* Bugs that need a fault: without it every invariant holds. */
 static const struct {
     const char *fault;
     const char *const settings[16];

@@ -26,7 +26,7 @@ static unsigned able(const dlab_machine *m, const whole *s)
     return processes;
 }
 
-/* The cycle comes back to where it begins, never meets the goal, and each process acts or rests in it. */
+/* The cycle returns to its start and never reaches the goal, and each process acts or is disabled in it. */
 static void check_lasso(const dlab_machine *m, const dlab_exploration *x)
 {
     const dlab_choice *schedule = dlab_choices_list(&x->schedule);
@@ -223,7 +223,7 @@ static void termination_is_detected_unless_nodes_stay_black(void **state)
         }
 }
 
-/* Its last ballot has nobody to fear. The counts are those of the search without the question. */
+/* Its last ballot has no rival. The counts equal those of the search without liveness. */
 static void paxos_chooses_a_value(void **state)
 {
     const dlab_paxos config = { .acceptors = 3, .values = 2, .ballots = 2 };

@@ -1,5 +1,4 @@
-/* Replay of whole, pruned and foreign lists against a second reading of the rule, and shrinking by
- * deleting. */
+/* Replay of whole, pruned and foreign schedules against a naive implementation, and shrinking by deletion. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,9 +15,9 @@ static uint64_t child(uint64_t prefix, uint64_t taken)
     return dlab_fingerprint56(3, pair, sizeof pair);
 }
 
-/* A toy: tokens on a ring of SPOTS places. An event moves token t; each move asks a coin whether it slips one
- * further. A token is on offer while it has moves left. The state is a hash of the whole history, so that
- * two runs agree only when they did the same. */
+/* A toy with tokens on a ring of SPOTS places. An event moves token t, and a coin decides whether it slips
+ * one further. A token is enabled while it has moves left. The state is a hash of the whole history, so two
+ * runs agree only if they did the same. */
 enum { TOKENS = 5, MOVES = 8, SPOTS = 7 };
 
 typedef struct toy {
@@ -105,7 +104,7 @@ static void a_list_replays_in_any_order_of_options(void **state)
         assert_true(t.history == u.history);
         assert_int_equal(r.next, list.list.count);
         assert_int_equal(r.skipped, 0);
-        /* What a replay records is what it read, and the streams behind both runs stand alike. */
+        /* A replay records what it read, and leaves the random streams as the first run did. */
         assert_int_equal(again.list.count, list.list.count);
         assert_memory_equal(again.list.rows, list.list.rows, list.list.count * sizeof(dlab_choice));
         assert_memory_equal(&rng, &other, sizeof rng);
@@ -116,7 +115,7 @@ static void a_list_replays_in_any_order_of_options(void **state)
 
 static bool same_toys(const toy *a, const toy *b) { return a->history == b->history; }
 
-/* The rule read a second time: a list is a text from which words are struck as they are used up. */
+/* A naive replay, which removes entries from the list as it uses them. */
 static toy naive(const dlab_choice *given, size_t count, size_t *skipped)
 {
     dlab_choice list[3 * 2 * TOKENS * MOVES];
@@ -205,7 +204,8 @@ static void foreign_events_are_counted(void **state)
     dlab_choices_free(&list);
 }
 
-/* The list waits while nothing of it is on offer, and a loud coin is quiet unless it comes next. */
+/* The list waits while none of its entries is enabled, and a coin gives its first outcome unless it is the
+ * next entry. */
 static void a_list_waits(void **state)
 {
     const dlab_choice a = token(0), b = token(1), x = token(3), coin = dlab_coin_name(16, 9);
@@ -267,8 +267,8 @@ static void shrinking_is_deleting(void **state)
             k = 0;
         }
         shrunk++;
-        /* Two moves of token 4, each with its loud coin, then the quiet events carry on: tokens 0 and 1 use
-         * up their moves and token 2 is next. Whatever the run was, only this is left. */
+        /* Only two moves of token 4 remain, each with its coin. The default choices then use up the moves of
+         * tokens 0 and 1, and token 2 is next. */
         assert_int_equal(count, 4);
         assert_true(at[0] == token(4) && at[2] == token(4));
         assert_true((at[1] & 1) != 0 && dlab_choice_kind(at[3]) == DLAB_CHOICE_COIN);

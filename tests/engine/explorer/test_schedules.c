@@ -99,7 +99,7 @@ static bool independent(const dlab_machine *m, dlab_choice a, dlab_choice b)
     return first->kind == second->kind && (first->kind == WAIT || first->kind == ADD);
 }
 
-/* With promises, and a wrong end is one of them; or without, to see all states. */
+/* With invariants, and a wrong end is one of them; or without, to see all states. */
 static dlab_machine machine_of(const program *p, bool invariants)
 {
     static const char *const names[] = { "the variables are never 3, 3, 1", NULL };
@@ -131,8 +131,8 @@ static program random_program(uint64_t number, uint32_t length)
     return p;
 }
 
-/* Explores and runs the schedule again: it breaks what it is said to break. `steps` are those of the
- * schedule, without its coins. */
+/* Explore, and check that a replay of the schedule gives the reported violation. `steps` receives its length
+ * without coins. */
 static dlab_exploration measured(const dlab_machine *m, dlab_exploration x, size_t *steps)
 {
     dlab_error err = { .code = DLAB_OK };
@@ -181,12 +181,12 @@ static void depth_first_agrees_with_breadth_first(void **state)
         }
         assert_true(without >= with);
     }
-    print_message("%d programs break a promise; %u generated, %u with sleep sets\n", broken,
+    print_message("%d programs violate an invariant; %u generated, %u with sleep sets\n", broken,
                   (unsigned)without, (unsigned)with);
     assert_in_range(broken, 20, 180);
 }
 
-/* However deep the search may go, it finds the states that are as near as that. */
+/* A search with a depth limit finds all states up to that depth. */
 static void a_depth_limit_hides_nothing_nearer(void **state)
 {
     (void)state;
@@ -337,7 +337,7 @@ static void what_is_not_possible_is_passed_over(void **state)
     }
 }
 
-/* A step that passes a limit of the machine leaves anything behind, here what looks like a broken promise. */
+/* A step that exceeds a limit of the machine may leave any state, here one that looks like a violation. */
 static int limited(const dlab_machine *m, void *state, dlab_choice action, dlab_chooser *chooser)
 {
     memory *s = state;
@@ -363,7 +363,7 @@ static void nothing_is_said_beyond_the_limits_of_a_machine(void **state)
     }
 }
 
-/* What the machine remembers by itself is part of the limit. */
+/* The machine's own memory counts against the limit. */
 static void memory_of_the_machine_counts(void **state)
 {
     const dlab_two_phase config = { .managers = 7 };

@@ -14,8 +14,8 @@
 
 enum { STEP = DLAB_CHOICE_PRIVATE, THREADS_MAX = 4, CONSTRAINTS_MAX = 3 };
 
-/* Threads of equal length that only count their steps. The promise breaks when each constraint is met: step
- * `step` of thread `first` comes before step `before` of thread `second`. */
+/* Threads of equal length that only count their steps. The invariant is violated when each constraint is met:
+ * step `step` of thread `first` comes before step `before` of thread `second`. */
 typedef struct threads {
     uint32_t n, length, dependent; /* the first threads that are not independent of each other */
     uint32_t constraints;
@@ -78,7 +78,7 @@ static bool independent(const dlab_machine *m, dlab_choice a, dlab_choice b)
     return a != b && (dlab_choice_what(a) >= of(m)->dependent || dlab_choice_what(b) >= of(m)->dependent);
 }
 
-/* Breaks its promise when the last schedule that was missing is seen. */
+/* Violates its invariant when the last schedule that was missing is seen. */
 static bool collect(const dlab_machine *m, const void *state)
 {
     const threads *t = of(m);
@@ -116,8 +116,8 @@ static dlab_exploration explored(const threads *config, dlab_exploration x)
     return x;
 }
 
-/* Bugs of two threads that need 1, 2 and 3 constraints: one overtakes; it comes in between two steps; and so
- * does the other. */
+/* Bugs of two threads that need 1, 2 and 3 ordering constraints: one overtakes the other; it runs between two
+ * steps of the other; each runs between two steps of the other. */
 static threads bug_of_depth(uint32_t d, uint32_t n)
 {
     if (d == 1) return (threads){ .n = n, .length = 4, .constraints = 1, .order = { { 1, 3, 0, 0 } } };
@@ -128,7 +128,7 @@ static threads bug_of_depth(uint32_t d, uint32_t n)
 
 /* For two threads these bugs need one order of priorities and the exact change points: the bound is the
  * probability itself. A third thread can only be in the way, so there it is a bound. */
-static void pct_finds_bugs_as_often_as_promised(void **state)
+static void pct_finds_bugs_as_often_as_its_bound_says(void **state)
 {
     const uint64_t runs = 100000;
     (void)state;
@@ -372,7 +372,7 @@ static void failing_states_are_counted_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pct_finds_bugs_as_often_as_promised),
+        cmocka_unit_test(pct_finds_bugs_as_often_as_its_bound_says),
         cmocka_unit_test(fixed_change_points_miss_bugs),
         cmocka_unit_test(the_random_walk_collects_all_schedules),
         cmocka_unit_test(one_delay_is_needed_and_enough),

@@ -91,7 +91,7 @@ static inline int counter(host *x, state *s, const dlab_hosted_input *in, dlab_j
     return x->bug == REPLIES_EARLY ? dlab_hosted_persist(x->h, (const char *)s, sizeof *s) : code;
 }
 
-/* Hands requests to a service and replies back; the number of a message says whose it is. */
+/* Forwards requests to a service and returns its replies. The number of a message identifies its client. */
 static inline int proxy(host *x, const dlab_hosted_input *in, dlab_json body)
 {
     const uint32_t service = dlab_hosted_find(x->h, x->service, strlen(x->service));
@@ -152,7 +152,8 @@ static inline int host_begin(void *arg, dlab_hosted *h, uint32_t servers)
 
 static inline int host_crash(void *arg, dlab_hosted *h, uint32_t node)
 {
-    (void)h, (void)node;
+    (void)h;
+    (void)node;
     ((host *)arg)->crashes++;
     return DLAB_OK;
 }

@@ -25,7 +25,7 @@ static const hosted_metrics *metrics_of(const outcome *o, size_t row)
     return metrics_row(o, row);
 }
 
-/* Of so many runs, those that are not valid. */
+/* The number of runs that are not valid. */
 static int invalid(host x, const char *workload, const char *options, const char *settings, size_t reps)
 {
     int count = 0;
@@ -267,8 +267,10 @@ static void what_is_kept_does_not_change_a_run(void **unused)
     double *a = all_columns(&bare, &columns), *b = all_columns(&full, &columns);
     assert_memory_equal(a, b, 2 * (size_t)columns * sizeof *a);
     assert_true(metrics_of(&bare, 0)->messages != metrics_of(&bare, 1)->messages);
-    free(a), free(b);
-    drop(&bare), drop(&full);
+    free(a);
+    free(b);
+    drop(&bare);
+    drop(&full);
     close_host(&x);
 }
 

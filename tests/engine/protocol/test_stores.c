@@ -12,7 +12,7 @@
 #include "engine/protocol/stores/stores.h"
 #include "engine/protocol/workloads/workload.h"
 
-typedef struct bench {
+typedef struct fixture {
     dlab_memory memory;
     dlab_stores stores;
     dlab_error err;
@@ -20,29 +20,29 @@ typedef struct bench {
     dlab_chooser *chooser;
     int store;
     uint32_t state;
-} bench;
+} fixture;
 
-static void begin(bench *b, int store, uint64_t seed)
+static void begin(fixture *b, int store, uint64_t seed)
 {
-    *b = (bench){ .store = store };
+    *b = (fixture){ .store = store };
     dlab_stores_open(&b->stores, &b->memory);
     dlab_rng_seed(&b->rng, seed, 1, 2);
 }
 
-static void end(bench *b)
+static void end(fixture *b)
 {
     dlab_stores_close(&b->stores);
     assert_int_equal(b->memory.used, 0);
 }
 
-static int serve(bench *b, uint32_t sender, const char *body)
+static int serve(fixture *b, uint32_t sender, const char *body)
 {
     const dlab_store_request request = { body, strlen(body), sender, b->chooser, &b->rng };
     return dlab_store_serve(&b->stores, b->store, &b->state, &request, &b->err);
 }
 
 /* Single quotes stand for double ones, in the request and in the reply. */
-__attribute__((format(printf, 3, 4))) static const char *ask(bench *b, uint32_t sender, const char *format,
+__attribute__((format(printf, 3, 4))) static const char *ask(fixture *b, uint32_t sender, const char *format,
                                                              ...)
 {
     char body[200];
@@ -56,7 +56,7 @@ __attribute__((format(printf, 3, 4))) static const char *ask(bench *b, uint32_t 
     return b->stores.reply.rows;
 }
 
-static int read_key(bench *b, uint32_t sender, int key)
+static int read_key(fixture *b, uint32_t sender, int key)
 {
     int value = -1;
     (void)sscanf(ask(b, sender, "{'key':%d,'type':'read'}", key), "{'type':'read_ok','value':%d}", &value);
@@ -84,7 +84,7 @@ static void with_quiet_coins_all_stores_tell_the_same_story(void **state)
     };
     (void)state;
     for (int store = 0; store < DLAB_STORE_LIN_TSO; store++) {
-        bench b;
+        fixture b;
         dlab_replay quiet;
         begin(&b, store, 1);
         dlab_replay_open(&quiet, NULL, 0);
@@ -100,7 +100,7 @@ static void with_quiet_coins_all_stores_tell_the_same_story(void **state)
 static void the_oracle_counts(void **state)
 {
     (void)state;
-    bench b;
+    fixture b;
     begin(&b, DLAB_STORE_LIN_TSO, 1);
     assert_string_equal(ask(&b, 0, "{'type':'ts'}"), "{'ts':0,'type':'ts_ok'}");
     assert_non_null(strstr(ask(&b, 0, "{'type':'read'}"), "'code':10"));
@@ -112,7 +112,7 @@ static void equal_contents_are_equal_states_and_old_states_stay(void **state)
 {
     enum { KEYS = 2000 };
     (void)state;
-    bench b;
+    fixture b;
     begin(&b, DLAB_STORE_LIN_KV, 1);
     for (int k = 0; k < KEYS; k++) (void)ask(&b, 0, "{'key':%d,'type':'write','value':%d}", k, 3 * k);
     const uint32_t forwards = b.state;
@@ -131,7 +131,7 @@ static void check_store(int store, int *linearizable, int *sequential)
 {
     *linearizable = *sequential = 0;
     for (uint64_t seed = 0; seed < 30; seed++) {
-        bench b;
+        fixture b;
         dlab_workload_run run;
         begin(&b, store, seed);
         const dlab_workload_run_setup setup = { .nodes = 3, .clients = 3, .options = "{\"key_count\":2}" };
@@ -177,7 +177,7 @@ static void each_store_is_as_strong_as_its_name_and_no_stronger(void **state)
 static void a_stale_read_is_any_of_the_kept_versions(void **state)
 {
     (void)state;
-    bench b;
+    fixture b;
     begin(&b, DLAB_STORE_SEQ_KV, 1);
     for (int k = 0; k < 50; k++) (void)ask(&b, 0, "{'key':0,'type':'write','value':%d}", k);
     const uint32_t written = b.state;
@@ -198,7 +198,7 @@ static void a_stale_read_is_any_of_the_kept_versions(void **state)
 static void last_write_wins_loses_increments_and_then_agrees(void **state)
 {
     (void)state;
-    bench b;
+    fixture b;
     begin(&b, DLAB_STORE_LWW_KV, 3);
     int acknowledged = 0;
     for (int k = 0; k < 300; k++) {
@@ -219,7 +219,7 @@ static void each_allocation_may_fail(void **state)
     (void)state;
     for (int store = 0; store < DLAB_STORE_LIN_TSO; store++)
         for (int code = DLAB_ENOMEM, fail_at = 1; code != DLAB_OK; fail_at++) {
-            bench b;
+            fixture b;
             begin(&b, store, 1);
             b.memory.fail_at = (uint64_t)fail_at;
             code = DLAB_OK;

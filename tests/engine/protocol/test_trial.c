@@ -1,5 +1,5 @@
-/* Trials: clients ask a single server that keeps registers. It writes to its disk before it answers, or it
- * does not; it goes on after faults, or it is too proud to. What a trial says of each is known beforehand. */
+/* Trials with a single server that keeps registers. It may or may not write to its disk before it answers,
+ * and may or may not answer again after a crash. The correct result of each trial is known in advance. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,8 +31,8 @@ static const dlab_trace_schema schema = { .messages = DLAB_LABELS(MESSAGES),
 
 typedef struct desk {
     dlab_client_rules clients;
-    bool forgets; /* nothing is written to disk */
-    bool sulks;   /* after a crash it answers nobody */
+    bool forgets;      /* nothing is written to disk */
+    bool stays_silent; /* after a crash it answers nobody */
 } desk;
 
 typedef struct question {
@@ -42,17 +42,18 @@ typedef struct question {
 static void ask(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
     const question q = { s->key, s->kind };
-    (void)protocol, (void)node;
+    (void)protocol;
+    (void)node;
     dlab_send(out, s->server, ASK, s->sequence, s->value, &q, sizeof q);
 }
 
-/* Registers, which the disk holds; behind them whether the server sulks. */
+/* The state is the registers, which the disk holds, and then whether the server has stopped answering. */
 static void serve(const desk *d, uint64_t *registers, const dlab_input *in, dlab_outputs *out)
 {
     const dlab_message *m = in->message;
-    uint64_t *sulks = &registers[d->clients.keys];
-    if (in->kind == DLAB_ON_START) *sulks = d->sulks && in->restarted;
-    if (in->kind != DLAB_ON_MESSAGE || *sulks) return;
+    uint64_t *stays_silent = &registers[d->clients.keys];
+    if (in->kind == DLAB_ON_START) *stays_silent = d->stays_silent && in->restarted;
+    if (in->kind != DLAB_ON_MESSAGE || *stays_silent) return;
     const question *q = m->body;
     uint64_t *at = &registers[q->key];
     if (q->kind == DLAB_CLIENT_WRITE) {
@@ -144,8 +145,8 @@ static void end(scene *s)
     free(s);
 }
 
-/* Two ways of 1 ms: every latency is 2 ms, and the clients do what is asked of them: a client thinks 30 ms on
- * average, so three of them finish 3 / 32 ms. */
+/* With a delay of 1 ms each way, every latency is 2 ms. A client thinks for 30 ms on average, so three of
+ * them finish 3 operations in 32 ms. */
 static void a_quiet_trial_measures_what_is_known(void **state)
 {
     scene *s = set_scene(1);
@@ -166,7 +167,7 @@ static void a_quiet_trial_measures_what_is_known(void **state)
     end(s);
 }
 
-/* A write that was acknowledged is gone after a crash: reads say so, and the checker. */
+/* An acknowledged write is lost in a crash, which the reads and the checker show. */
 static void a_server_that_forgets_breaks_its_invariant(void **state)
 {
     (void)state;
@@ -183,8 +184,8 @@ static void a_server_that_forgets_breaks_its_invariant(void **state)
     }
 }
 
-/* What is not promised is no violation. */
-static void a_no_of_the_checker_is_a_result_where_nothing_is_promised(void **state)
+/* Only a guarantee that the model gives can be violated. */
+static void nonlinearizable_history_is_no_violation_unless_guaranteed(void **state)
 {
     scene *s = set_scene(2);
     (void)state;
@@ -197,12 +198,12 @@ static void a_no_of_the_checker_is_a_result_where_nothing_is_promised(void **sta
     end(s);
 }
 
-/* Safe, and useless: nobody is answered after the first crash, faults or not. */
+/* Safe but not live: nobody gets an answer after the first crash, even when the faults have ended. */
 static void a_server_that_stays_silent_is_stuck(void **state)
 {
     scene *s = set_scene(3);
     (void)state;
-    s->desk.sulks = true;
+    s->desk.stays_silent = true;
     s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = distribution_from("20ms") };
     play(s);
     assert_int_equal(s->metrics.linearizable, DLAB_VERDICT_YES);
@@ -212,9 +213,9 @@ static void a_server_that_stays_silent_is_stuck(void **state)
     end(s);
 }
 
-/* Each operation has a row when it begins and one when it ends. Nothing is heard again of a process whose
- * operation has an unknown outcome; its client goes on under a number that is 3, the clients, higher. */
-static void who_gives_up_goes_on_as_another_process(void **state)
+/* Each operation has a row for its start and one for its end. A process never appears again after an unknown
+ * outcome; its client continues as a process whose number is higher by 3, the number of clients. */
+static void client_continues_as_a_new_process_after_giving_up(void **state)
 {
     static const dlab_table outputs[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE, { .name = NULL } };
     static const dlab_model model = { .name = "lab.desk", .outputs = outputs };
@@ -228,7 +229,7 @@ static void who_gives_up_goes_on_as_another_process(void **state)
     s->stage.ctx.output_max = SIZE_MAX;
     s->stage.ctx.wanted = 2;
     s->params.rates = (dlab_fault_rates){ .crash_rate = 1, .restart = distribution_from("200ms") };
-    s->params.heal_time = 0; /* which the history has, and the metrics have not */
+    s->params.heal_time = 0; /* the history would cover heal_time, but the metrics would not */
     play(s);
     const dlab_client_event *rows = (const void *)tables[1].rows;
     for (size_t k = 0; k < tables[1].count; k++) {
@@ -248,8 +249,8 @@ static void who_gives_up_goes_on_as_another_process(void **state)
     end(s);
 }
 
-/* What settings allow to promise, changed one at a time; the plan has one row. */
-static void settings_say_what_may_be_promised(void **state)
+/* What the settings allow a model to guarantee, changed one at a time; the plan has one row. */
+static void settings_decide_what_can_be_guaranteed(void **state)
 {
     dlab_fault_row row = { .kind = DLAB_FAULT_CRASH, .disk = DLAB_KEEP_SYNCED };
     const dlab_rows table = { .rows = &row, .count = 1, .row_size = sizeof row };
@@ -262,7 +263,7 @@ static void settings_say_what_may_be_promised(void **state)
     p.network.duplicate = 0.1;
     assert_false(dlab_trial_is_quiet(&p));
     p.network.duplicate = 0;
-    p.rates.crash_disk = DLAB_KEEP_NOTHING; /* without a crash it takes nothing */
+    p.rates.crash_disk = DLAB_KEEP_NOTHING; /* without a crash this loses nothing */
     assert_true(dlab_trial_keeps_disks(&p, NULL, &pool));
     p.rates.crash_rate = 1;
     assert_true(dlab_trial_has_crashes(&p, &pool) && !dlab_trial_keeps_disks(&p, NULL, &pool));
@@ -292,10 +293,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_quiet_trial_measures_what_is_known),
         cmocka_unit_test(a_server_that_forgets_breaks_its_invariant),
-        cmocka_unit_test(a_no_of_the_checker_is_a_result_where_nothing_is_promised),
+        cmocka_unit_test(nonlinearizable_history_is_no_violation_unless_guaranteed),
         cmocka_unit_test(a_server_that_stays_silent_is_stuck),
-        cmocka_unit_test(who_gives_up_goes_on_as_another_process),
-        cmocka_unit_test(settings_say_what_may_be_promised),
+        cmocka_unit_test(client_continues_as_a_new_process_after_giving_up),
+        cmocka_unit_test(settings_decide_what_can_be_guaranteed),
         cmocka_unit_test(a_partition_needs_two_servers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* The workloads lock and atomic-commit: short stories with known verdicts, and the judge of locks against a
+/* The workloads lock and atomic-commit: short stories with known verdicts, and the check of locks against a
  * comparison of all pairs of grants on random histories. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -55,7 +55,7 @@ static void exchange(int32_t phase, int32_t client, const char *request, const c
 }
 
 /* "valid", "unknown" or the invariant. */
-static const char *judged(void)
+static const char *final_verdict(void)
 {
     assert_int_equal(dlab_workload_run_check(&run, &verdict), DLAB_OK);
     dlab_workload_run_close(&run);
@@ -77,7 +77,7 @@ static const char *second_grant(bool released, int64_t at, const char *reply)
     if (released) ask(DLAB_WORKLOAD_MAIN, 0, "{'key':0,'owner':1,'type':'release'}");
     now = at;
     exchange(DLAB_WORKLOAD_MAIN, 1, "{'key':0,'lease':0.2,'owner':2,'type':'acquire'}", reply);
-    return judged();
+    return final_verdict();
 }
 
 static void a_lock_is_held_until_its_release_or_the_end_of_its_lease(void **state)
@@ -104,7 +104,7 @@ static const char *final_acquires(int64_t at, const char *reply)
         size_t length;
         assert_int_equal(dlab_workload_run_request(&run, DLAB_WORKLOAD_FINAL, 0, NULL, &body, &length),
                          DLAB_OK);
-        if (length == 0) return judged();
+        if (length == 0) return final_verdict();
         exchange(DLAB_WORKLOAD_FINAL, 0, body, reply);
     }
 }
@@ -176,7 +176,7 @@ static void the_check_of_locks_agrees_with_all_pairs(void **state)
         }
         int overlaps = 0, inversions = 0;
         compare_all_pairs(&overlaps, &inversions);
-        judged();
+        final_verdict();
         assert_int_equal(result("overlap_count"), overlaps);
         assert_int_equal(result("out_of_order_count"), inversions);
         clean += overlaps + inversions == 0;
@@ -199,7 +199,7 @@ static const char *commit_story(const char *vote, const char *committed, const c
     snprintf(text, sizeof text, "{'aborted':[%s],'committed':[%s],'prepared':[%s],'type':'read_ok'}", aborted,
              committed, prepared);
     exchange(DLAB_WORKLOAD_FINAL, 1, "{'type':'read'}", text);
-    return judged();
+    return final_verdict();
 }
 
 static void each_invariant_of_atomic_commit_is_checked(void **state)
@@ -219,7 +219,7 @@ static void each_invariant_of_atomic_commit_is_checked(void **state)
              "{'state':'aborted','type':'commit_ok'}");
     exchange(DLAB_WORKLOAD_FINAL, 0, "{'type':'read'}",
              "{'aborted':[0],'committed':[],'prepared':[],'type':'read_ok'}");
-    assert_string_equal(judged(), "unknown");
+    assert_string_equal(final_verdict(), "unknown");
 }
 
 static void votes_are_canonical_for_any_number_of_nodes(void **state)

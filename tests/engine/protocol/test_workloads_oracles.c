@@ -166,7 +166,10 @@ static void sets_agree_with_brute_force(void **state)
         assert_true(lab_result(&s.lab, "unexpected_count") == listed - t.explained);
         same_quantiles(&s.lab, "stable", t.stable_ticks, t.stable);
         same_quantiles(&s.lab, "lost", t.lost_ticks, t.lost);
-        valid += wrong == 0, lost += t.lost > 0, stale += t.stale > 0, duplicated += t.duplicated > 0;
+        valid += wrong == 0;
+        lost += t.lost > 0;
+        stale += t.stale > 0;
+        duplicated += t.duplicated > 0;
         lab_close(&s.lab);
     }
     assert_true(valid > 500 && lost > 200 && stale > 200 && duplicated > 50);
@@ -260,7 +263,8 @@ enum { SPELLINGS = sizeof spellings / sizeof spellings[0] };
 
 static void ask_id(story *s, op *o, char *body)
 {
-    (void)s, (void)o;
+    (void)s;
+    (void)o;
     snprintf(body, 100, "{\"type\":\"generate\"}");
 }
 

@@ -235,7 +235,7 @@ static void serve_logs(int64_t *lengths, dlab_json body, dlab_json_out *out)
     }
 }
 
-/* The workload's own clients. With `noise`, one character in so many replies is changed. */
+/* Run the workload's own clients. One reply in `noise` has a changed character. */
 static void consume(uint64_t seed, uint64_t noise, int turns)
 {
     trial t;

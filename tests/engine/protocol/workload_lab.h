@@ -1,4 +1,4 @@
-/* An exam driven by hand: one event every millisecond. */
+/* A workload run that is driven by hand: one event every millisecond. */
 #ifndef DISTLAB_TEST_WORKLOAD_LAB_H
 #define DISTLAB_TEST_WORKLOAD_LAB_H
 #include <setjmp.h>

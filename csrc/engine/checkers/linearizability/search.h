@@ -84,7 +84,7 @@ struct dlab_search {
     uint32_t *equal;                /* for each optional act: the previous equal one, or DLAB_NONE */
     uint64_t *open, *taken, *reads; /* masks over the slots: may be placed, is placed, only reads */
     uint64_t *used;                 /* optional acts placed */
-    unsigned char *placed;          /* of each act */
+    unsigned char *placed;          /* for each act */
     uint32_t *order, placed_count, placed_mandatory;
     dlab_words wide_windows, wide_used;
     uint32_t *key_words;

@@ -44,8 +44,8 @@ typedef struct shrinker {
     dlab_act *acts; /* as known at the end of the window */
     dlab_words facts;
     link_rows producers, users;              /* the acts that produce a fact, and those that depend on it */
-    uint32_t *made_by, *used_by, facts_made; /* of each fact: the first link */
-    uint32_t *start;                         /* of each act: its first link among the makers */
+    uint32_t *made_by, *used_by, facts_made; /* for each fact: the first link */
+    uint32_t *start;                         /* for each act: its first link among the makers */
     bool exact;                              /* there are few enough acts to look for outdated writes */
     /* the act whose dependencies are being listed; DLAB_NONE: need() keeps them instead */
     uint32_t user;

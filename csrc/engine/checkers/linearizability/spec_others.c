@@ -78,7 +78,7 @@ typedef struct product {
     dlab_search *parts; /* opened for their states; never run */
     dlab_problem *problems;
     uint32_t objects;
-    uint32_t *local; /* of each act: its number within its object */
+    uint32_t *local; /* for each act: its number within its object */
     dlab_words states;
     uint32_t *spare;
 } product;

@@ -21,7 +21,7 @@ typedef struct registers {
     /* For each mandatory act that reads a value: how many writes of that value are called before its
      * response. */
     uint32_t *in_time;
-    uint32_t *global;            /* of each value: its id in the plan */
+    uint32_t *global;            /* for each value: its id in the plan */
     uint32_t values, mismatches; /* mismatches: unplaced compare-and-sets that failed */
 } registers;
 

@@ -20,15 +20,15 @@
  * not "x1" and "x10"). Then the result of a get identifies the acts that wrote it. */
 typedef struct sequences {
     dlab_prefixes tree;
-    uint32_t *point;       /* of each act that reads */
-    const char **elements; /* of each other act: what it puts or appends */
+    uint32_t *point;       /* for each act that reads */
+    const char **elements; /* for each other act: what it puts or appends */
     uint32_t *length;
-    uint32_t *puts_in_time;          /* of each mandatory act: puts called before its answer */
+    uint32_t *puts_in_time;          /* for each mandatory act: puts called before its answer */
     uint32_t *reads, *rank;          /* the reads in response order; for each read, its index among them */
     uint32_t read_count, first_read; /* all reads before first_read are placed */
     uint32_t puts_placed, elsewhere;
     bool told_apart;
-    unsigned char *seen; /* of each act that writes: some get saw it */
+    unsigned char *seen; /* for each act that writes: some get saw it */
     uint32_t *origin;    /* for each string: the put that it starts with, plus one; 0 for the initial value */
     uint32_t *waiting;   /* for each origin: the unplaced gets that see it */
 } sequences;

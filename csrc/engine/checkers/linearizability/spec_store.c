@@ -11,7 +11,7 @@
 
 typedef struct store {
     dlab_words states;
-    uint32_t *wanted; /* of each read of a set or a counter: the state it saw */
+    uint32_t *wanted; /* for each read of a set or a counter: the state it saw */
     uint32_t *spare;  /* space for one vector */
 } store;
 

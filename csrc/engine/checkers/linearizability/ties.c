@@ -13,7 +13,7 @@ uint32_t *dlab_problem_ties(const dlab_problem *p, dlab_arena *arena, dlab_error
     if (!p->plan->ties || p->sequential) return NULL;
     uint32_t *behind = dlab_arena_alloc(arena, (size_t)n + p->plan->processes + 1, sizeof *behind, err);
     if (behind == NULL) return NULL;
-    uint32_t *last = behind + n; /* of each process: its latest mandatory act */
+    uint32_t *last = behind + n; /* for each process: its latest mandatory act */
     bool any = false;
     memset(behind, 0xff, ((size_t)n + p->plan->processes) * sizeof *behind);
     for (uint32_t c = 0, o = p->mandatory; c < p->mandatory || o < n;) {

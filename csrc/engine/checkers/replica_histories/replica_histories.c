@@ -55,11 +55,11 @@ typedef struct store {
     char *writes; /* rows of `written`, whose size depends on the number of sites */
     size_t size;
     int64_t made, called;
-    int64_t *last, *own; /* of each key, and of each client and key: the last write, + 1 */
-    int64_t *process;    /* of each client: its number */
+    int64_t *last, *own; /* for each key, and of each client and key: the last write, + 1 */
+    int64_t *process;    /* for each client: its number */
     /* for each client and site: the earliest time at which its next write may be shown */
     int64_t *follows;
-    uint32_t *ranks; /* of each client: its writes */
+    uint32_t *ranks; /* for each client: its writes */
     /* Vector clocks: how many writes of each client are known to each client, and were known at each
      * write. */
     uint32_t *known, *known_with;

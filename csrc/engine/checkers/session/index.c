@@ -25,7 +25,7 @@ typedef struct reader {
     dlab_value_ids keys, processes;
     uint32_t *slots; /* writes by key and value: cell + 1 */
     uint32_t mask;
-    uint32_t *session, *parent; /* of each operation */
+    uint32_t *session, *parent; /* for each operation */
     bool lists;                 /* writes append to lists */
     dlab_value *longest;        /* if `lists`: for each key, the longest list that was read */
     dlab_error err;

@@ -16,15 +16,15 @@ typedef struct dlab_order {
     const dlab_pasts *pasts;
     bool causal;                      /* all reads count, not only those of one session */
     uint32_t session;                 /* the session whose reads count if not `causal` */
-    uint32_t *rank;                   /* of each access */
+    uint32_t *rank;                   /* for each access */
     const bool *skip;                 /* reads that do not count */
-    uint32_t *first_reader, *readers; /* of each write */
+    uint32_t *first_reader, *readers; /* for each write */
     uint32_t *child;                  /* for each access: a session that starts after it, plus one */
     uint32_t *sibling;   /* for each session: another that starts after the same access, plus one */
-    uint32_t *from, *to; /* of each write: its last link, + 1 */
+    uint32_t *from, *to; /* for each write: its last link, + 1 */
     DLAB_TYPED_ROWS(dlab_link) links;
     uint32_t *linked, looks; /* for each write: the last dlab_order_look that found a link from it */
-    uint32_t *mark, marks;   /* of each access: the last search that found it */
+    uint32_t *mark, marks;   /* for each access: the last search that found it */
     uint32_t *found;         /* scratch space for accesses */
     uint32_t *moved, moves;  /* accesses whose rank changed */
     bool *has_moved;

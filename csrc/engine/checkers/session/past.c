@@ -156,10 +156,10 @@ typedef struct walk {
     dlab_pasts *pasts;
     const dlab_session_index *index;
     bool *skip;
-    uint32_t *next, *past; /* of each session: its next access, its past so far */
-    uint32_t *waits;       /* of each session: the access it waits for */
-    uint32_t *queue;       /* of each access: a session that waits for it, + 1 */
-    uint32_t *behind;      /* of each session: another one that waits for the same, + 1 */
+    uint32_t *next, *past; /* for each session: its next access, its past so far */
+    uint32_t *waits;       /* for each session: the access it waits for */
+    uint32_t *queue;       /* for each access: a session that waits for it, + 1 */
+    uint32_t *behind;      /* for each session: another one that waits for the same, + 1 */
     ready_session *ready;  /* a heap: the one that ends first is on top */
     uint32_t count, done;
     dlab_error *err;

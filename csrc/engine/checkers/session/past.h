@@ -17,7 +17,7 @@ typedef struct dlab_pasts {
     const dlab_session_index *index;
     DLAB_TYPED_ROWS(dlab_past_node) nodes;
     uint32_t depth;
-    uint32_t *of;   /* of each access: its past without its own session */
+    uint32_t *of;   /* for each access: its past without its own session */
     uint32_t *rank; /* a causal order of all accesses; if `timed`, it follows real time where it can */
     bool timed;
 } dlab_pasts;

@@ -54,7 +54,7 @@ typedef struct checker {
     uint64_t *until;  /* for each session, stamped: how much of it the current session has seen */
     uint32_t *closed; /* for each access: the last session that saw it overwritten, plus one */
     uint32_t *prior;  /* for each access: the previous access to its key in its session */
-    mark *last;       /* of each key: what this session read last */
+    mark *last;       /* for each key: what this session read last */
     dlab_uses uses;
     bool by_key; /* the floors of this session catch up key by key */
     uint64_t work;

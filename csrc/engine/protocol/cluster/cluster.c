@@ -1,4 +1,4 @@
-/* See cluster.h. The machine: which choices there are, and what they do to a state that holds numbers. */
+/* See cluster.h. The machine: which actions are enabled, and what they do to a state. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,28 +11,6 @@
 
 enum { ALARM = 256 }; /* alarm k is timer + ALARM * (k + 1) */
 
-const dlab_field dlab_scope_fields[] = {
-    DLAB_FIELD(dlab_scope, timeouts, .dflt = 3, .min = 0, .max = 200, .low = 0, .high = 6, .group = "Scope",
-               .doc = "Number of timers that may fire."),
-    DLAB_FIELD(dlab_scope, operations, .dflt = 0, .min = 0, .max = 30, .low = 0, .high = 4,
-               .doc = "Number of operations that may be asked, by clients or by an operator."),
-    DLAB_FIELD(dlab_scope, crashes, .dflt = 0, .min = 0, .max = 100, .low = 0, .high = 2,
-               .doc = "Number of crashes. Each server may restart at any time."),
-    DLAB_FIELD(dlab_scope, duplicates, .dflt = 0, .min = 0, .max = 100, .low = 0, .high = 2,
-               .doc = "Number of messages that may arrive twice."),
-    DLAB_FIELD(dlab_scope, partitions, .dflt = 0, .min = 0, .max = 100, .low = 0, .high = 2,
-               .doc = "Number of times that one server is cut off, or hears nobody, until this heals."),
-    DLAB_FIELD(dlab_scope, in_flight, .dflt = 16, .min = 1, .max = 200, .low = 4, .high = 32,
-               .doc = "Number of messages that can be on their way. What a step sends beyond it is lost."),
-    DLAB_FIELD(dlab_scope, torn_writes,
-               .doc = "Crashes may leave half of an asynchronous write on the disk."),
-    DLAB_FIELD(dlab_scope, tick, .unit = "s", .dflt = 0, .min = 0, .max = 10, .low = 0, .high = 0.1,
-               .doc = "Step of the clocks. With 0 they stand still, and any timer that runs may fire."),
-    DLAB_FIELD(dlab_scope, ticks_apart, .dflt = 0, .min = 0, .max = 100, .low = 0, .high = 3,
-               .doc = "Ticks that one clock may be ahead of another. With 0 all clocks agree."),
-    DLAB_END,
-};
-
 static size_t length(const dlab_machine *m, const void *state)
 {
     return cluster_of(m)->messages_offset + ((const head *)state)->messages * sizeof(uint64_t);
@@ -44,15 +22,16 @@ static void init(const dlab_machine *m, void *state)
     memcpy(state, c->first, length(m, c->first));
 }
 
-/* What is rare counts too: an operation asked, a crash. */
+/* The outline of a state: those of the nodes, and the budgets of rare events such as operations and
+ * crashes. */
 static uint64_t outline(const dlab_machine *m, const void *state)
 {
     const dlab_cluster *c = cluster_of(m);
     const head *h = state;
     uint64_t hash = (uint64_t)h->operations << 16 | (uint64_t)h->crashes << 8 | h->partitions;
     for (uint32_t i = 0; i < c->nodes; i++) {
-        const incarnation *l = incarnation_at(c, nodes_of(c, state)[i]);
-        hash = dlab_fingerprint_mix(hash + l->outline + ((uint64_t)l->writes << 56)) + i + 1;
+        const incarnation *self = incarnation_at(c, nodes_of(c, state)[i]);
+        hash = dlab_fingerprint_mix(hash + self->outline + ((uint64_t)self->writes << 56)) + i + 1;
     }
     return dlab_fingerprint_mix(hash * UINT64_C(0xff51afd7ed558ccd));
 }
@@ -73,32 +52,33 @@ static bool may_all_tick(const dlab_cluster *c, const void *state)
     return true;
 }
 
-/* The clock of a server may tick alone while it is not too far ahead, and no timer of it is overdue. Clients
- * only follow the time of all: no promise depends on their clocks. */
+/* The clock of a server may tick alone if it is not too far ahead and none of its timers is overdue. Clients
+ * tick only with all nodes, because no invariant depends on their clocks. */
 static bool may_tick(const dlab_cluster *c, const void *state, uint32_t node)
 {
     const uint8_t *ticks = ticks_of(c, state);
-    const incarnation *l = incarnation_at(c, nodes_of(c, state)[node]);
+    const incarnation *self = incarnation_at(c, nodes_of(c, state)[node]);
     for (uint32_t i = 0; i < c->target->servers; i++)
         if (ticks[node] + 1 - ticks[i] > c->scope.ticks_apart) return false;
-    return l->overdue == 0;
+    return self->overdue == 0;
 }
 
 static uint32_t offer_node(const dlab_cluster *c, const void *state, uint32_t i, dlab_choice *out)
 {
     const head *h = state;
-    const incarnation *l = incarnation_at(c, nodes_of(c, state)[i]);
+    const incarnation *self = incarnation_at(c, nodes_of(c, state)[i]);
     uint32_t n = 0;
-    if (l->writes > 0) out[n++] = dlab_choice_at(DLAB_CHOICE_PERSISTED, i, 0);
-    const unsigned may = (unsigned)l->ripe & ~c->still & (h->timeouts > 0 ? 0xffffu : (unsigned)l->due);
+    if (self->writes > 0) out[n++] = dlab_choice_at(DLAB_CHOICE_PERSISTED, i, 0);
+    const unsigned may =
+        (unsigned)self->enabled & ~c->think_timers & (h->timeouts > 0 ? 0xffffu : (unsigned)self->due);
     for (unsigned left = may; left != 0; left &= left - 1)
         out[n++] = dlab_choice_at(DLAB_CHOICE_TIMER, i, (unsigned)__builtin_ctz(left));
-    const alarm *alarms = (const alarm *)(const void *)(l + 1);
-    for (uint32_t k = 0; k < l->alarms && h->timeouts > 0; k++)
+    const alarm *alarms = (const alarm *)(const void *)(self + 1);
+    for (uint32_t k = 0; k < self->alarms && h->timeouts > 0; k++)
         out[n++] = dlab_choice_at(DLAB_CHOICE_TIMER, i, alarms[k].timer + ALARM * (k + 1));
     if (c->tick_ns > 0 && i < c->target->servers && may_tick(c, state, i))
         out[n++] = dlab_choice_at(DLAB_CHOICE_TICK, i, 0);
-    if (l->down != 0) out[n++] = dlab_choice_at(DLAB_CHOICE_RESTART, i, 0);
+    if (self->down != 0) out[n++] = dlab_choice_at(DLAB_CHOICE_RESTART, i, 0);
     return n;
 }
 
@@ -108,8 +88,8 @@ static uint32_t offer_requests(const dlab_cluster *c, const void *state, dlab_ch
     uint32_t n = 0;
     for (uint32_t k = 0; k < c->target->request_count; k++) {
         const uint32_t node = c->target->requests[k].node;
-        const incarnation *l = incarnation_at(c, nodes_of(c, state)[node]);
-        if (l->down == 0 && (node < c->target->servers || (l->armed & c->still) != 0))
+        const incarnation *self = incarnation_at(c, nodes_of(c, state)[node]);
+        if (self->down == 0 && (node < c->target->servers || (self->armed & c->think_timers) != 0))
             out[n++] = dlab_choice_at(DLAB_CHOICE_REQUEST, node, k);
     }
     return n;
@@ -120,10 +100,10 @@ static uint32_t offer_faults(const dlab_cluster *c, const void *state, dlab_choi
     const head *h = state;
     uint32_t n = 0;
     for (uint32_t i = 0; i < c->target->servers; i++) {
-        const incarnation *l = incarnation_at(c, nodes_of(c, state)[i]);
-        if (l->down == 0 && h->crashes > 0) {
+        const incarnation *self = incarnation_at(c, nodes_of(c, state)[i]);
+        if (self->down == 0 && h->crashes > 0) {
             out[n++] = dlab_choice_at(DLAB_CHOICE_CRASH, i, 0);
-            if (c->scope.torn_writes && l->writes > 0) out[n++] = dlab_choice_at(DLAB_CHOICE_CRASH, i, 1);
+            if (c->scope.torn_writes && self->writes > 0) out[n++] = dlab_choice_at(DLAB_CHOICE_CRASH, i, 1);
         }
         if (h->cut == 0 && h->partitions > 0) {
             out[n++] = dlab_choice_at(DLAB_CHOICE_FAULT, i, 0);
@@ -134,7 +114,7 @@ static uint32_t offer_faults(const dlab_cluster *c, const void *state, dlab_choi
     return n;
 }
 
-/* What is quiet comes first: messages, then nodes, requests, copies and faults. */
+/* The ordinary actions come first: messages, then the nodes' own actions, requests, duplicates and faults. */
 static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
 {
     const dlab_cluster *c = cluster_of(m);
@@ -158,9 +138,9 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
 
 /* --- Steps */
 
-/* The messages of a deed are on their way. Where there is no room for all, all are lost: to keep the first
- * ones would depend on which server is which. */
-static void launch(dlab_cluster *c, head *h, const deed *d)
+/* Put the messages of an effect in flight. If they do not all fit, all are lost, because keeping the first
+ * ones would break the symmetry of the servers. */
+static void send_messages(dlab_cluster *c, head *h, const effect *d)
 {
     uint64_t *messages = messages_of(c, h);
     const uint64_t *sent = (const uint64_t *)(const void *)(d + 1);
@@ -175,8 +155,8 @@ static void launch(dlab_cluster *c, head *h, const deed *d)
     }
 }
 
-/* The message of this name: taken from the network, unless a copy stays there. Its receiver. */
-static uint32_t land(const dlab_cluster *c, head *h, uint64_t name, bool copy)
+/* Remove the message of this name from the network, unless a `copy` stays there. Returns its receiver. */
+static uint32_t remove_message(const dlab_cluster *c, head *h, uint64_t name, bool copy)
 {
     uint64_t *messages = messages_of(c, h);
     uint32_t i = 0;
@@ -198,13 +178,13 @@ static void tick(const dlab_cluster *c, void *state, uint32_t node)
     for (uint32_t i = 0; i < servers; i++) ticks[i] = (uint8_t)(ticks[i] - slowest);
 }
 
-/* Everything that the verdict on a deed depends on. */
-static uint64_t case_of(const dlab_cluster *c, const head *h, uint32_t node, uint64_t deed_)
+/* The key of the memoized verdict after an effect. It covers the ghost, the effect and all nodes. */
+static uint64_t verdict_key_of(const dlab_cluster *c, const head *h, uint32_t node, uint64_t effect_number)
 {
     const uint32_t *numbers = nodes_of(c, h);
-    uint64_t key = question((uint64_t)h->ghost << 32 | deed_, node + 1);
+    uint64_t key = memo_key((uint64_t)h->ghost << 32 | effect_number, node + 1);
     for (uint32_t i = 0; i < c->nodes; i++) key = dlab_fingerprint_mix(key + numbers[i]);
-    return question(key, 1);
+    return memo_key(key, 1);
 }
 
 /* Does this message change nothing at its receiver? */
@@ -212,19 +192,19 @@ static bool is_stale(dlab_cluster *c, const head *h, uint64_t message)
 {
     const uint32_t node = receiver(message), before = nodes_of(c, h)[node];
     const dlab_choice action = dlab_choice_of(DLAB_CHOICE_DELIVER, message);
-    const uint64_t key = question(action, (uint64_t)(node + 1) << 32 | before);
+    const uint64_t key = memo_key(action, (uint64_t)(node + 1) << 32 | before);
     uint64_t done;
     if (incarnation_at(c, before)->down != 0) return false;
     if (!dlab_store_knows(&c->store, key, &done)) {
         bool asked = false;
-        bench *b = dlab_cluster_take_bench(c);
+        workspace *b = dlab_cluster_take_workspace(c);
         if (b == NULL) return false;
-        done = dlab_cluster_deed(c, b, node, before, action, NULL, &asked);
+        done = dlab_cluster_effect(c, b, node, before, action, NULL, &asked);
         atomic_flag_clear_explicit(&b->busy, memory_order_release);
         if (done == 0 || asked || dlab_store_answer(&c->store, key, done)) return false;
     }
-    const deed *d = dlab_store_at(&c->store, (uint32_t)done);
-    return d->after == before && d->sends == 0 && d->tells == 0;
+    const effect *d = dlab_store_at(&c->store, (uint32_t)done);
+    return d->after == before && d->sends == 0 && d->outputs == 0;
 }
 
 static void drop_stale(dlab_cluster *c, head *h)
@@ -236,35 +216,35 @@ static void drop_stale(dlab_cluster *c, head *h)
     h->messages = (uint8_t)kept;
 }
 
-/* A node gets its input: what it does is known, or carried out for the first time. */
+/* Give a node an input. The effect and the verdict are memoized, so the protocol runs only for a new case. */
 static int run(dlab_cluster *c, head *h, uint32_t node, dlab_choice action, dlab_chooser *chooser)
 {
     uint32_t *numbers = nodes_of(c, h);
     const uint32_t before = numbers[node];
-    const uint64_t key = question(action, (uint64_t)(node + 1) << 32 | before);
+    const uint64_t key = memo_key(action, (uint64_t)(node + 1) << 32 | before);
     uint64_t done, verdict;
-    bench *b = NULL;
+    workspace *b = NULL;
     int code = DLAB_OK;
     if (!dlab_store_knows(&c->store, key, &done)) {
         bool asked = false;
-        if ((b = dlab_cluster_take_bench(c)) == NULL) return DLAB_ELIMIT;
-        done = dlab_cluster_deed(c, b, node, before, action, chooser, &asked);
+        if ((b = dlab_cluster_take_workspace(c)) == NULL) return DLAB_ELIMIT;
+        done = dlab_cluster_effect(c, b, node, before, action, chooser, &asked);
         if (done == 0 || (!asked && dlab_store_answer(&c->store, key, done))) code = DLAB_ELIMIT;
     }
-    const deed *d = code == DLAB_OK ? dlab_store_at(&c->store, (uint32_t)done) : NULL;
+    const effect *d = code == DLAB_OK ? dlab_store_at(&c->store, (uint32_t)done) : NULL;
     if (d != NULL) numbers[node] = d->after;
-    if (d != NULL && (d->tells > 0 || d->after != before)) {
-        const uint64_t question_ = case_of(c, h, node, done);
-        if (dlab_store_knows(&c->store, question_, &verdict)) {
+    if (d != NULL && (d->outputs > 0 || d->after != before)) {
+        const uint64_t verdict_key = verdict_key_of(c, h, node, done);
+        if (dlab_store_knows(&c->store, verdict_key, &verdict)) {
             h->ghost = (uint32_t)verdict;
             h->broken = (uint8_t)(verdict >> 32);
-        } else if ((b == NULL && (b = dlab_cluster_take_bench(c)) == NULL) ||
+        } else if ((b == NULL && (b = dlab_cluster_take_workspace(c)) == NULL) ||
                    dlab_cluster_check(c, b, h, numbers, node, (uint32_t)done) ||
-                   dlab_store_answer(&c->store, question_, (uint64_t)h->broken << 32 | h->ghost)) {
+                   dlab_store_answer(&c->store, verdict_key, (uint64_t)h->broken << 32 | h->ghost)) {
             code = DLAB_ELIMIT;
         }
     }
-    if (d != NULL) launch(c, h, d);
+    if (d != NULL) send_messages(c, h, d);
     if (b != NULL) atomic_flag_clear_explicit(&b->busy, memory_order_release);
     if (c->target->stale_stays_stale && code == DLAB_OK) drop_stale(c, h);
     return code;
@@ -289,7 +269,7 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
     switch (kind) {
     case DLAB_CHOICE_DELIVER:
     case CHOICE_DELIVER_COPY:
-        node = land(c, h, what, kind == CHOICE_DELIVER_COPY);
+        node = remove_message(c, h, what, kind == CHOICE_DELIVER_COPY);
         action = dlab_choice_of(DLAB_CHOICE_DELIVER, what);
         break;
     case DLAB_CHOICE_TIMER: {
@@ -325,7 +305,7 @@ static bool nobody_waits(const dlab_machine *m, const void *state)
 {
     const dlab_cluster *c = cluster_of(m);
     for (uint32_t i = c->target->servers; i < c->nodes; i++)
-        if ((incarnation_at(c, nodes_of(c, state)[i])->armed & c->still) == 0) return false;
+        if ((incarnation_at(c, nodes_of(c, state)[i])->armed & c->think_timers) == 0) return false;
     return true;
 }
 
@@ -375,8 +355,8 @@ static void lay_out(dlab_cluster *c)
     c->ghost_bytes = words + (c->target->linearizable >= 0 ? sizeof(past) : 0);
     c->piece_max = dlab_packed_most(c->capacity > c->ghost_bytes ? c->capacity : c->ghost_bytes) +
                    sizeof(incarnation) + ALARMS_MAX * sizeof(alarm) + core->bytes_max +
-                   core->outputs_max * (sizeof(dlab_message) + sizeof(tell)) + 64;
-    if (c->target->clients != NULL) c->still = UINT32_C(1) << c->target->clients->timers;
+                   core->outputs_max * (sizeof(dlab_message) + sizeof(saved_output)) + 64;
+    if (c->target->clients != NULL) c->think_timers = UINT32_C(1) << c->target->clients->timers;
     for (uint32_t i = 0; i < c->nodes; i++) {
         c->now[i] = now_ns;
         c->roles[i] = (uint16_t)(core->role != NULL ? core->role(core, i) : 0);
@@ -409,7 +389,7 @@ static void lay_out(dlab_cluster *c)
                                  .memory = &c->store.memory };
 }
 
-/* Every node starts. */
+/* Build the initial state by starting every node. */
 static int begin(dlab_cluster *c, dlab_error *err)
 {
     const dlab_scope *s = &c->scope;
@@ -421,20 +401,20 @@ static int begin(dlab_cluster *c, dlab_error *err)
                  .crashes = (uint8_t)s->crashes,
                  .duplicates = (uint8_t)s->duplicates,
                  .partitions = (uint8_t)s->partitions };
-    bench *b = dlab_cluster_take_bench(c);
+    workspace *b = dlab_cluster_take_workspace(c);
     if (b == NULL) return dlab_fail(err, DLAB_ENOMEM, "%s: no memory for a cluster", c->core->name);
-    uint32_t deeds[DLAB_CLUSTER_NODES_MAX];
+    uint32_t effects[DLAB_CLUSTER_NODES_MAX];
     bool done = true, asked;
     for (uint32_t i = 0; i < c->nodes && done; i++) {
-        deeds[i] = dlab_cluster_deed(c, b, i, 0, 0, NULL, &asked);
-        done = deeds[i] != 0 &&
-               dlab_store_answer(&c->store, question(0, (uint64_t)(i + 1) << 32), deeds[i]) == DLAB_OK;
-        const deed *d = done ? dlab_store_at(&c->store, deeds[i]) : NULL;
-        if (done) launch(c, h, d);
+        effects[i] = dlab_cluster_effect(c, b, i, 0, 0, NULL, &asked);
+        done = effects[i] != 0 &&
+               dlab_store_answer(&c->store, memo_key(0, (uint64_t)(i + 1) << 32), effects[i]) == DLAB_OK;
+        const effect *d = done ? dlab_store_at(&c->store, effects[i]) : NULL;
+        if (done) send_messages(c, h, d);
         if (done) nodes_of(c, h)[i] = d->after;
     }
     for (uint32_t i = 0; i < c->nodes && done; i++)
-        done = dlab_cluster_check(c, b, h, nodes_of(c, h), i, deeds[i]) == DLAB_OK;
+        done = dlab_cluster_check(c, b, h, nodes_of(c, h), i, effects[i]) == DLAB_OK;
     atomic_flag_clear(&b->busy);
     return done ? DLAB_OK
                 : dlab_fail(err, DLAB_ELIMIT, "%s: its nodes do not start within the limits of a cluster",
@@ -466,7 +446,7 @@ int dlab_cluster_open(dlab_cluster **cluster, const dlab_subject *target, const 
     return code;
 }
 
-static void close_bench(dlab_cluster *c, bench *b)
+static void close_workspace(dlab_cluster *c, workspace *b)
 {
     const dlab_core *core = c->core;
     dlab_memory_free(&c->memory, b->bytes, c->capacity + 8);
@@ -481,7 +461,7 @@ static void close_bench(dlab_cluster *c, bench *b)
 void dlab_cluster_close(dlab_cluster *c)
 {
     if (c == NULL) return;
-    for (int i = 0; i < BENCHES_MAX && c->benches[i] != NULL; i++) close_bench(c, c->benches[i]);
+    for (int i = 0; i < WORKSPACES_MAX && c->workspaces[i] != NULL; i++) close_workspace(c, c->workspaces[i]);
     dlab_memory_free(&c->memory, c->first, c->machine.size);
     dlab_store_close(&c->store);
     dlab_memory memory = c->memory;

@@ -1,11 +1,11 @@
-/* See cluster.h. What was promised: the ghost of the core, and what its invariants say of the nodes. */
+/* See cluster.h. Updates the ghost state of the core and checks its invariants after a step. */
 #include <string.h>
 
 #include "engine/protocol/cluster/cluster_internal.h"
 #include "engine/explorer/level.h"
 
-/* The states of all nodes, where the invariants look for them; most lie there already. */
-static void load_states(const dlab_cluster *c, bench *b, const uint32_t *numbers)
+/* Unpack the states of all nodes for the invariants. Most are already there from the previous check. */
+static void load_states(const dlab_cluster *c, workspace *b, const uint32_t *numbers)
 {
     const size_t stride = c->core->state_bytes;
     for (uint32_t i = 0; i < c->nodes; i++) {
@@ -17,14 +17,14 @@ static void load_states(const dlab_cluster *c, bench *b, const uint32_t *numbers
     }
 }
 
-/* The core and the history hear what the node has told. */
-static int hear(dlab_cluster *c, bench *b, uint32_t actor, const deed *d)
+/* Pass the outputs of an effect to the core's `observe` and to the clients' history. */
+static int observe_outputs(dlab_cluster *c, workspace *b, uint32_t actor, const effect *d)
 {
     const dlab_client_rules *rules = c->target->clients;
     past *p = (past *)(void *)(b->ghost + c->ghost_bytes - sizeof *p);
     const unsigned char *at = (const unsigned char *)(d + 1) + d->sends * sizeof(uint64_t);
-    for (uint32_t i = 0; i < d->tells; i++) {
-        const tell *t = (const tell *)(const void *)at;
+    for (uint32_t i = 0; i < d->outputs; i++) {
+        const saved_output *t = (const saved_output *)(const void *)at;
         const dlab_output o = { .kind = (dlab_output_kind)t->output,
                                 .ticket = t->ticket,
                                 .message = { .from = (uint16_t)actor,
@@ -44,7 +44,7 @@ static int hear(dlab_cluster *c, bench *b, uint32_t actor, const deed *d)
     return DLAB_OK;
 }
 
-static int broken(const dlab_cluster *c, bench *b, uint32_t actor)
+static int broken(const dlab_cluster *c, workspace *b, uint32_t actor)
 {
     const dlab_view view = { .states = b->states,
                              .stride = c->core->state_bytes,
@@ -59,14 +59,15 @@ static int broken(const dlab_cluster *c, bench *b, uint32_t actor)
     return dlab_past_is_linearizable(p) ? -1 : c->target->linearizable;
 }
 
-int dlab_cluster_check(dlab_cluster *c, bench *b, head *h, const uint32_t *numbers, uint32_t actor,
+int dlab_cluster_check(dlab_cluster *c, workspace *b, head *h, const uint32_t *numbers, uint32_t actor,
                        uint32_t number)
 {
-    static const deed nothing = { .after = 0 };
+    static const effect nothing = { .after = 0 };
     load_states(c, b, numbers);
     if (h->ghost != 0) (void)dlab_unpack(dlab_store_at(&c->store, h->ghost), b->ghost);
     else memset(b->ghost, 0, c->ghost_bytes);
-    if (hear(c, b, actor, number != 0 ? dlab_store_at(&c->store, number) : &nothing)) return DLAB_ELIMIT;
+    if (observe_outputs(c, b, actor, number != 0 ? dlab_store_at(&c->store, number) : &nothing))
+        return DLAB_ELIMIT;
     h->broken = (uint8_t)(broken(c, b, actor) + 1);
     const size_t size = dlab_pack(b->ghost, c->ghost_bytes, b->packed);
     h->ghost = dlab_store_keep(&c->store, b->packed, size);

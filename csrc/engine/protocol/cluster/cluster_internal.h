@@ -8,34 +8,36 @@
 
 enum {
     ALARMS_MAX = 8,
-    BENCHES_MAX = 64,
+    WORKSPACES_MAX = 64,
     CLIENTS_MAX = 4, /* that a history can tell apart */
     EACH_MAX = 8     /* operations of one client */
 };
 
-/* Where clocks stand, ns: everything a node remembers is not long ago or 0. */
+/* The time on every clock, in ns. Clocks stand still, so every time that a node stores is recent or 0. */
 static const int64_t now_ns = INT64_C(1000000000000);
 
-/* Actions of its own. */
+/* The cluster's own kind of action. */
 enum { CHOICE_DELIVER_COPY = DLAB_CHOICE_PRIVATE };
 
-/* A state of the machine: this, the numbers of the nodes, their ticks if clocks tick, the messages on their
- * way. A message is its name with its receiver and its sender above it, 4 bits each; they are sorted. */
+/* The start of a state of the machine. It is followed by the store numbers of the nodes, their ticks if
+ * clocks tick, and the sorted messages in flight. A message is its name, with its receiver and sender in 4
+ * bits each above it. */
 typedef struct head {
-    uint8_t broken; /* promise + 1 */
+    uint8_t broken; /* the violated invariant + 1 */
     uint8_t messages;
     uint8_t timeouts, operations, crashes, duplicates, partitions; /* that may still happen */
-    uint8_t cut;                                                   /* node + 1; +DEAF: it only sends */
+    /* the isolated node + 1; plus DEAF if it can still send */
+    uint8_t cut;
     uint32_t ghost, unused;
 } head;
 enum { DEAF = 32 };
 
-/* A node as the store keeps it: this, its alarms, and packed its state, its disk and what is being
- * written. */
+/* A node as the store keeps it. It is followed by its alarms and, packed, its state, its disk and its pending
+ * writes. */
 typedef struct incarnation {
-    uint32_t size;          /* of these three */
-    uint16_t armed, due;    /* timers that run; those of them that fire at once and cost no timeout */
-    uint16_t ripe, overdue; /* that may fire now; without which the clock may not tick */
+    uint32_t size;             /* bytes of state, disk and pending writes */
+    uint16_t armed, due;       /* masks of timers: running; set to fire at once, which costs no timeout */
+    uint16_t enabled, overdue; /* masks of timers: may fire; must fire before the clock ticks */
     uint8_t down, writes, alarms, unused;
     uint8_t least[DLAB_TIMERS_MAX], most[DLAB_TIMERS_MAX]; /* ticks left */
     uint64_t outline;                                      /* see dlab_subject */
@@ -45,25 +47,27 @@ typedef struct alarm {
     uint32_t timer, unused;
 } alarm;
 
-/* An asynchronous write on its way; its bytes follow. */
-typedef struct writing {
+/* A pending asynchronous write. Its bytes follow. */
+typedef struct pending_write {
     uint64_t ticket;
     uint32_t offset, length;
-} writing;
+} pending_write;
 
-/* What an input makes a node do: this, the names of the messages it sends, then what it tells. */
-typedef struct deed {
-    uint32_t after; /* the node from then on */
-    uint16_t sends, tells;
-} deed;
-typedef struct tell {
+/* The effect of one input on a node. It is followed by the messages that the node sends, and then by its
+ * other outputs. */
+typedef struct effect {
+    uint32_t after; /* store number of the node after the step */
+    uint16_t sends, outputs;
+} effect;
+/* An output of the kind DLAB_APPLY, DLAB_REPLY or DLAB_NOTE. Its body follows. */
+typedef struct saved_output {
     uint64_t ticket, b;
-    uint32_t a, length; /* of the body behind it */
+    uint32_t a, length; /* length: bytes of the body */
     uint16_t output, kind;
     uint32_t unused;
-} tell;
+} saved_output;
 
-/* The operations that clients have asked so far, as far as linearizability needs them. */
+/* An operation of a client, with what the linearizability check needs. */
 typedef struct operation {
     uint8_t status, kind, failed, unused; /* status: ASKED_* */
     uint32_t key;
@@ -76,20 +80,20 @@ typedef struct past {
     operation operations[CLIENTS_MAX * EACH_MAX];
 } past;
 
-/* Room to carry out a step; one thread at a time uses it. */
-typedef struct bench {
+/* Scratch space for running a step. One thread at a time uses it. */
+typedef struct workspace {
     atomic_flag busy;
     incarnation incarnation;
     alarm alarms[ALARMS_MAX];
     unsigned char *bytes;  /* of one node: state, disk, writes */
-    unsigned char *packed; /* a piece for the store */
-    size_t piece;          /* its bytes so far */
+    unsigned char *packed; /* bytes that are being assembled for the store */
+    size_t piece;          /* their number so far */
     unsigned char *states; /* of all nodes, as invariants see them */
     unsigned char *ghost;
-    uint32_t loaded[DLAB_CLUSTER_NODES_MAX]; /* whose state lies there: the number of the node */
+    uint32_t loaded[DLAB_CLUSTER_NODES_MAX]; /* the store number of each node in `states` */
     bool running[DLAB_CLUSTER_NODES_MAX];
     dlab_outputs outputs;
-} bench;
+} workspace;
 
 struct dlab_cluster {
     dlab_machine machine;
@@ -98,22 +102,22 @@ struct dlab_cluster {
     dlab_scope scope;
     uint32_t nodes;
     size_t nodes_offset, ticks_offset, messages_offset;
-    size_t capacity, ghost_bytes, piece_max; /* room: bytes of a node on a bench */
+    size_t capacity, ghost_bytes, piece_max; /* capacity: the most bytes of a node in a workspace */
     int64_t tick_ns;
-    uint32_t still; /* timers of clients that never fire: operations are asked of them instead */
+    uint32_t think_timers; /* the clients' think timer, which never fires: requests start their operations */
     int64_t now[DLAB_CLUSTER_NODES_MAX];
     uint16_t roles[DLAB_CLUSTER_NODES_MAX];
-    dlab_memory memory; /* of this, and of the benches */
+    dlab_memory memory; /* for this struct and the workspaces */
     dlab_store store;
-    bench *benches[BENCHES_MAX];
+    workspace *workspaces[WORKSPACES_MAX];
     atomic_flag opening;
-    atomic_bool full;     /* messages were lost because in_flight others were on their way */
+    atomic_bool full;     /* messages were lost because in_flight others were in flight */
     unsigned char *first; /* the first state */
 };
 
 static inline dlab_cluster *cluster_of(const dlab_machine *m)
 {
-    return (dlab_cluster *)(uintptr_t)m->config; /* what it remembers is behind a lock */
+    return (dlab_cluster *)(uintptr_t)m->config; /* its mutable parts are behind a lock */
 }
 static inline uint32_t *nodes_of(const dlab_cluster *c, const void *state)
 {
@@ -130,8 +134,8 @@ static inline uint64_t *messages_of(const dlab_cluster *c, const void *state)
 static inline uint32_t receiver(uint64_t message) { return (uint32_t)(message >> 60); }
 static inline uint32_t sender(uint64_t message) { return (uint32_t)(message >> 56 & 15u); }
 
-/* The key of a question to the store. */
-static inline uint64_t question(uint64_t a, uint64_t b)
+/* The key under which the store memoizes a result for these two arguments. */
+static inline uint64_t memo_key(uint64_t a, uint64_t b)
 {
     const uint64_t hash =
         dlab_fingerprint_mix(a ^ UINT64_C(0x94d049bb133111eb)) + UINT64_C(0x632be59bd9b4e019);
@@ -144,35 +148,39 @@ static inline const incarnation *incarnation_at(const dlab_cluster *c, uint32_t 
     return dlab_store_at(&c->store, number);
 }
 
-/* cluster_rename.c: of all states that differ only in which server is which, one; for the machine. */
+/* The machine's `canonical`: one representative of all states that differ only in the names of servers. */
 size_t dlab_cluster_canonical(const dlab_machine *m, const void *state, void *out);
 
-/* cluster_words.c: for the machine. */
+/* The machine's `describe`, `actor` and `fault` (cluster_words.c). */
 void dlab_cluster_describe(const dlab_machine *m, dlab_choice action, char *text, size_t size);
 uint32_t dlab_cluster_actor(const dlab_machine *m, dlab_choice action);
 bool dlab_cluster_fault(const dlab_machine *m, dlab_choice action);
 
-/* cluster_node.c: a bench for this thread, NULL: no memory; one node on it, and back into the store; a
- * message into it (its name with both ends, 0: no memory); and the deed of a node that gets an input (0: a
- * limit is reached). *asked: coins were thrown, so the next time may be different. */
-bench *dlab_cluster_take_bench(dlab_cluster *c);
-void dlab_cluster_load(const dlab_cluster *c, bench *b, uint32_t number);
-uint32_t dlab_cluster_save(dlab_cluster *c, const bench *b, unsigned char *start);
-uint64_t dlab_cluster_keep_message(dlab_cluster *c, bench *b, const dlab_message *message);
-uint32_t dlab_cluster_deed(dlab_cluster *c, bench *b, uint32_t node, uint32_t before, dlab_choice action,
-                           dlab_chooser *chooser, bool *asked);
+/* Reserve a workspace for this thread, or return NULL if memory runs out. Clear `busy` to release it. */
+workspace *dlab_cluster_take_workspace(dlab_cluster *c);
+/* Unpack a node from the store into a workspace. */
+void dlab_cluster_load(const dlab_cluster *c, workspace *b, uint32_t number);
+/* Pack the node of a workspace at `start` and store it. Returns its number, or 0 if memory runs out. */
+uint32_t dlab_cluster_save(dlab_cluster *c, const workspace *b, unsigned char *start);
+/* Store a message. Returns its name with its receiver and sender, or 0 if memory runs out. */
+uint64_t dlab_cluster_keep_message(dlab_cluster *c, workspace *b, const dlab_message *message);
+/* Give an input to the node with store number `before`. Returns the store number of the effect, or 0 at a
+ * limit. Sets *asked if coins were tossed, so that the effect must not be memoized. */
+uint32_t dlab_cluster_effect(dlab_cluster *c, workspace *b, uint32_t node, uint32_t before,
+                             dlab_choice action, dlab_chooser *chooser, bool *asked);
 
-/* The message of a name; its body lies behind it. */
+/* The message of a name. Its body follows it in memory. */
 const dlab_message *dlab_cluster_message(const dlab_cluster *c, uint64_t name);
 
-/* cluster_check.c: after a deed of a node: the ghost brought up to date, and the promise that is broken
- * now. */
-int dlab_cluster_check(dlab_cluster *c, bench *b, head *h, const uint32_t *numbers, uint32_t actor,
-                       uint32_t deed);
+/* After an effect of node `actor`: update h->ghost, and set h->broken to the violated invariant
+ * (cluster_check.c). */
+int dlab_cluster_check(dlab_cluster *c, workspace *b, head *h, const uint32_t *numbers, uint32_t actor,
+                       uint32_t effect);
 
-/* cluster_past.c: a client has noted this; is what clients saw linearizable? */
+/* Add a client's note, of an invocation or a reply, to the operations (cluster_past.c). */
 int dlab_past_note(past *p, const dlab_client_rules *rules, uint32_t client, const dlab_client *state,
                    unsigned kind);
+/* Are the operations so far linearizable? */
 bool dlab_past_is_linearizable(const past *p);
 
 #endif

@@ -1,4 +1,5 @@
-/* See cluster.h. One node: unpacked, given an input, its outputs carried out, and packed again. */
+/* See cluster.h. Runs one step of one node: unpacks it, gives it an input, applies its outputs and packs it
+ * again. */
 #include <string.h>
 
 #include "engine/protocol/cluster/cluster_internal.h"
@@ -6,7 +7,7 @@
 
 enum { WRITES_MAX = 8 };
 
-/* --- Benches */
+/* --- Workspaces */
 
 static int open_outputs(dlab_cluster *c, dlab_outputs *out)
 {
@@ -18,9 +19,9 @@ static int open_outputs(dlab_cluster *c, dlab_outputs *out)
     return out->at == NULL || out->bytes == NULL ? DLAB_ENOMEM : DLAB_OK;
 }
 
-static bench *open_bench(dlab_cluster *c)
+static workspace *open_workspace(dlab_cluster *c)
 {
-    bench *b = dlab_memory_zeroed(&c->memory, sizeof *b, NULL);
+    workspace *b = dlab_memory_zeroed(&c->memory, sizeof *b, NULL);
     if (b == NULL) return NULL;
     b->bytes = dlab_memory_zeroed(&c->memory, c->capacity + 8, NULL);
     b->packed = dlab_memory_zeroed(&c->memory, c->piece_max, NULL);
@@ -30,17 +31,17 @@ static bench *open_bench(dlab_cluster *c)
     return open_outputs(c, &b->outputs) == DLAB_OK ? b : NULL;
 }
 
-bench *dlab_cluster_take_bench(dlab_cluster *c)
+workspace *dlab_cluster_take_workspace(dlab_cluster *c)
 {
-    bench *found = NULL;
+    workspace *found = NULL;
     bool memory = true;
     while (atomic_flag_test_and_set_explicit(&c->opening, memory_order_acquire)) continue;
-    /* A thread has one bench at a time, so one becomes free if all are taken. */
-    for (int i = 0; memory && found == NULL; i = (i + 1) % BENCHES_MAX) {
-        if (c->benches[i] == NULL) c->benches[i] = open_bench(c);
-        memory = c->benches[i] != NULL;
-        if (memory && !atomic_flag_test_and_set_explicit(&c->benches[i]->busy, memory_order_acquire))
-            found = c->benches[i];
+    /* A thread holds one workspace at a time, so one becomes free if all are taken. */
+    for (int i = 0; memory && found == NULL; i = (i + 1) % WORKSPACES_MAX) {
+        if (c->workspaces[i] == NULL) c->workspaces[i] = open_workspace(c);
+        memory = c->workspaces[i] != NULL;
+        if (memory && !atomic_flag_test_and_set_explicit(&c->workspaces[i]->busy, memory_order_acquire))
+            found = c->workspaces[i];
     }
     atomic_flag_clear_explicit(&c->opening, memory_order_release);
     return found;
@@ -48,17 +49,16 @@ bench *dlab_cluster_take_bench(dlab_cluster *c)
 
 /* --- From the store and back */
 
-void dlab_cluster_load(const dlab_cluster *c, bench *b, uint32_t number)
+void dlab_cluster_load(const dlab_cluster *c, workspace *b, uint32_t number)
 {
-    const incarnation *l = incarnation_at(c, number);
-    const alarm *alarms = (const alarm *)(const void *)(l + 1);
-    b->incarnation = *l;
-    memcpy(b->alarms, alarms, l->alarms * sizeof *alarms);
-    (void)dlab_unpack((const unsigned char *)(alarms + l->alarms), b->bytes);
+    const incarnation *self = incarnation_at(c, number);
+    const alarm *alarms = (const alarm *)(const void *)(self + 1);
+    b->incarnation = *self;
+    memcpy(b->alarms, alarms, self->alarms * sizeof *alarms);
+    (void)dlab_unpack((const unsigned char *)(alarms + self->alarms), b->bytes);
 }
 
-/* Pack the node at `start`, where there is room for it. */
-uint32_t dlab_cluster_save(dlab_cluster *c, const bench *b, unsigned char *start)
+uint32_t dlab_cluster_save(dlab_cluster *c, const workspace *b, unsigned char *start)
 {
     const size_t alarms = b->incarnation.alarms * sizeof(alarm);
     unsigned char *at = start;
@@ -69,8 +69,14 @@ uint32_t dlab_cluster_save(dlab_cluster *c, const bench *b, unsigned char *start
     return dlab_store_keep(&c->store, start, (size_t)(at - start));
 }
 
-static unsigned char *disk(const dlab_cluster *c, const bench *b) { return b->bytes + c->core->state_bytes; }
-static unsigned char *writes(const dlab_cluster *c, const bench *b) { return disk(c, b) + c->core->durable; }
+static unsigned char *disk(const dlab_cluster *c, const workspace *b)
+{
+    return b->bytes + c->core->state_bytes;
+}
+static unsigned char *writes(const dlab_cluster *c, const workspace *b)
+{
+    return disk(c, b) + c->core->durable;
+}
 
 /* --- Timers */
 
@@ -81,63 +87,64 @@ static uint8_t ticks(const dlab_cluster *c, int64_t ns)
     return (uint8_t)(n < UINT8_MAX ? n : UINT8_MAX);
 }
 
-/* Which timers may fire, and which must before more time passes. */
-static void look_at_timers(const dlab_cluster *c, incarnation *l)
+/* Compute which timers may fire, and which must fire before more time passes. */
+static void look_at_timers(const dlab_cluster *c, incarnation *self)
 {
-    l->ripe = l->overdue = 0;
+    self->enabled = self->overdue = 0;
     for (uint32_t t = 0; t < c->core->timers; t++) {
-        const unsigned bit = l->armed & 1u << t;
-        if (l->least[t] == 0) l->ripe = (uint16_t)(l->ripe | bit);
-        if (c->tick_ns > 0 && l->most[t] == 0) l->overdue = (uint16_t)(l->overdue | (bit & ~c->still));
+        const unsigned bit = self->armed & 1u << t;
+        if (self->least[t] == 0) self->enabled = (uint16_t)(self->enabled | bit);
+        if (c->tick_ns > 0 && self->most[t] == 0)
+            self->overdue = (uint16_t)(self->overdue | (bit & ~c->think_timers));
     }
 }
 
-static void disarm(incarnation *l, uint32_t timer)
+static void disarm(incarnation *self, uint32_t timer)
 {
     const uint16_t others = (uint16_t) ~(1u << timer);
-    l->armed &= others;
-    l->due &= others;
-    l->least[timer] = l->most[timer] = 0;
+    self->armed &= others;
+    self->due &= others;
+    self->least[timer] = self->most[timer] = 0;
 }
 
-static bool arm(const dlab_cluster *c, bench *b, const dlab_output *o)
+static bool arm(const dlab_cluster *c, workspace *b, const dlab_output *o)
 {
-    incarnation *l = &b->incarnation;
+    incarnation *self = &b->incarnation;
     if (o->ticket == 0) {
-        disarm(l, o->timer);
-        l->armed = (uint16_t)(l->armed | 1u << o->timer);
-        if (o->most == 0) l->due = (uint16_t)(l->due | 1u << o->timer);
-        l->least[o->timer] = ticks(c, o->least);
-        l->most[o->timer] = ticks(c, o->most);
+        disarm(self, o->timer);
+        self->armed = (uint16_t)(self->armed | 1u << o->timer);
+        if (o->most == 0) self->due = (uint16_t)(self->due | 1u << o->timer);
+        self->least[o->timer] = ticks(c, o->least);
+        self->most[o->timer] = ticks(c, o->most);
         return true;
     }
-    for (uint32_t i = 0; i < l->alarms; i++)
+    for (uint32_t i = 0; i < self->alarms; i++)
         if (b->alarms[i].ticket == o->ticket && b->alarms[i].timer == o->timer) return true;
-    if (l->alarms == ALARMS_MAX) return false;
-    b->alarms[l->alarms++] = (alarm){ .ticket = o->ticket, .timer = o->timer };
+    if (self->alarms == ALARMS_MAX) return false;
+    b->alarms[self->alarms++] = (alarm){ .ticket = o->ticket, .timer = o->timer };
     return true;
 }
 
-static void cancel(bench *b, uint32_t timer, uint64_t ticket)
+static void cancel(workspace *b, uint32_t timer, uint64_t ticket)
 {
-    incarnation *l = &b->incarnation;
+    incarnation *self = &b->incarnation;
     if (ticket == 0) {
-        disarm(l, timer);
+        disarm(self, timer);
         return;
     }
-    for (uint32_t i = 0; i < l->alarms; i++) {
+    for (uint32_t i = 0; i < self->alarms; i++) {
         if (b->alarms[i].ticket != ticket || b->alarms[i].timer != timer) continue;
-        memmove(&b->alarms[i], &b->alarms[i + 1], (l->alarms - i - 1u) * sizeof(alarm));
-        l->alarms--;
+        memmove(&b->alarms[i], &b->alarms[i + 1], (self->alarms - i - 1u) * sizeof(alarm));
+        self->alarms--;
         return;
     }
 }
 
 /* --- The disk */
 
-static bool write_later(const dlab_cluster *c, bench *b, const dlab_output *o)
+static bool write_later(const dlab_cluster *c, workspace *b, const dlab_output *o)
 {
-    const writing w = { o->ticket, o->offset, o->length };
+    const pending_write w = { o->ticket, o->offset, o->length };
     const size_t size = sizeof w + ((o->length + 7u) & ~7u);
     if (b->incarnation.writes == WRITES_MAX || b->incarnation.size + size > c->capacity) return false;
     unsigned char *at = b->bytes + b->incarnation.size;
@@ -149,7 +156,7 @@ static bool write_later(const dlab_cluster *c, bench *b, const dlab_output *o)
     return true;
 }
 
-static bool persist(const dlab_cluster *c, bench *b, const dlab_output *o)
+static bool persist(const dlab_cluster *c, workspace *b, const dlab_output *o)
 {
     if ((size_t)o->offset + o->length > c->core->durable) return false;
     if (o->async) return write_later(c, b, o);
@@ -157,10 +164,10 @@ static bool persist(const dlab_cluster *c, bench *b, const dlab_output *o)
     return true;
 }
 
-/* The first write ends: its ticket. */
-static uint64_t end_write(const dlab_cluster *c, bench *b)
+/* Complete the oldest pending write, and return its ticket. */
+static uint64_t end_write(const dlab_cluster *c, workspace *b)
 {
-    writing w;
+    pending_write w;
     unsigned char *at = writes(c, b);
     memcpy(&w, at, sizeof w);
     memcpy(disk(c, b) + w.offset, at + sizeof w, w.length);
@@ -171,11 +178,12 @@ static uint64_t end_write(const dlab_cluster *c, bench *b)
     return w.ticket;
 }
 
-/* Memory is gone, and what was being written; or the first half of the first write is on the disk. */
-static void crash(const dlab_cluster *c, bench *b, bool torn)
+/* A crash loses the node's memory and pending writes. If `torn`, the first half of the oldest write reaches
+ * the disk. */
+static void crash(const dlab_cluster *c, workspace *b, bool torn)
 {
     if (torn && b->incarnation.writes > 0) {
-        writing w;
+        pending_write w;
         memcpy(&w, writes(c, b), sizeof w);
         memcpy(disk(c, b) + w.offset, writes(c, b) + sizeof w, w.length / 2);
     }
@@ -185,22 +193,22 @@ static void crash(const dlab_cluster *c, bench *b, bool torn)
 
 /* --- Steps */
 
-/* Forwards coins to whoever throws them, and remembers that there were any. */
-typedef struct witness {
+/* A chooser that forwards coins to the real one, and records that there were any. */
+typedef struct coin_spy {
     dlab_chooser base;
     dlab_chooser *real;
     bool asked;
-} witness;
+} coin_spy;
 
 static int forward(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
 {
-    witness *w = (witness *)(void *)c;
+    coin_spy *w = (coin_spy *)(void *)c;
     w->asked = true;
     return w->real != NULL && w->real->pick != NULL ? w->real->pick(w->real, options, odds, n) : 0;
 }
 
-/* Add bytes to the piece that becomes the deed. */
-static void *add(bench *b, const void *bytes, size_t size)
+/* Append bytes, padded to a multiple of 8, to b->packed. */
+static void *add(workspace *b, const void *bytes, size_t size)
 {
     unsigned char *at = b->packed + b->piece;
     memset(at, 0, (size + 7) & ~(size_t)7);
@@ -209,11 +217,11 @@ static void *add(bench *b, const void *bytes, size_t size)
     return at;
 }
 
-uint64_t dlab_cluster_keep_message(dlab_cluster *c, bench *b, const dlab_message *message)
+uint64_t dlab_cluster_keep_message(dlab_cluster *c, workspace *b, const dlab_message *message)
 {
     const uint64_t name = dlab_message_name(message);
     uint64_t there;
-    if (!dlab_store_knows(&c->store, question(name, 0), &there)) {
+    if (!dlab_store_knows(&c->store, memo_key(name, 0), &there)) {
         const size_t start = b->piece;
         dlab_message *kept = add(b, message, sizeof *message);
         kept->id = 0;
@@ -221,7 +229,7 @@ uint64_t dlab_cluster_keep_message(dlab_cluster *c, bench *b, const dlab_message
         if (message->length > 0) (void)add(b, message->body, message->length);
         there = dlab_store_keep(&c->store, b->packed + start, b->piece - start);
         b->piece = start;
-        if (there == 0 || dlab_store_answer(&c->store, question(name, 0), there)) return 0;
+        if (there == 0 || dlab_store_answer(&c->store, memo_key(name, 0), there)) return 0;
     }
     return (uint64_t)message->to << 60 | (uint64_t)message->from << 56 | name;
 }
@@ -229,25 +237,25 @@ uint64_t dlab_cluster_keep_message(dlab_cluster *c, bench *b, const dlab_message
 const dlab_message *dlab_cluster_message(const dlab_cluster *c, uint64_t name)
 {
     uint64_t number;
-    return dlab_store_knows(&c->store, question(name, 0), &number)
+    return dlab_store_knows(&c->store, memo_key(name, 0), &number)
                ? dlab_store_at(&c->store, (uint32_t)number)
                : NULL;
 }
 
-static void add_tell(bench *b, const dlab_output *o)
+static void add_output(workspace *b, const dlab_output *o)
 {
-    const tell t = { .ticket = o->ticket,
-                     .b = o->message.b,
-                     .a = o->message.a,
-                     .length = o->message.length,
-                     .output = (uint16_t)o->kind,
-                     .kind = o->message.kind };
+    const saved_output t = { .ticket = o->ticket,
+                             .b = o->message.b,
+                             .a = o->message.a,
+                             .length = o->message.length,
+                             .output = (uint16_t)o->kind,
+                             .kind = o->message.kind };
     (void)add(b, &t, sizeof t);
     if (t.length > 0) (void)add(b, o->message.body, t.length);
 }
 
-/* What changes the node itself; false: a limit. */
-static bool carry(const dlab_cluster *c, bench *b, const dlab_output *o)
+/* Apply an output that changes the node itself. Returns false at a limit. */
+static bool apply_output(const dlab_cluster *c, workspace *b, const dlab_output *o)
 {
     switch (o->kind) {
     case DLAB_SET_TIMER: return arm(c, b, o);
@@ -258,8 +266,9 @@ static bool carry(const dlab_cluster *c, bench *b, const dlab_output *o)
     }
 }
 
-/* Sends and tells stand one behind the other in the deed, so the outputs are gone through twice. */
-static bool carry_all(dlab_cluster *c, bench *b, uint32_t node, deed *d)
+/* Apply the outputs up to the first crash. The effect lists all sends before the other outputs, so this takes
+ * several passes. */
+static bool apply_outputs(dlab_cluster *c, workspace *b, uint32_t node, effect *d)
 {
     const dlab_outputs *out = &b->outputs;
     uint32_t n = 0;
@@ -275,15 +284,15 @@ static bool carry_all(dlab_cluster *c, bench *b, uint32_t node, deed *d)
     for (uint32_t i = 0; i < n; i++) {
         const dlab_output *o = &out->at[i];
         if (o->kind != DLAB_APPLY && o->kind != DLAB_REPLY && o->kind != DLAB_NOTE) continue;
-        add_tell(b, o);
-        d->tells++;
+        add_output(b, o);
+        d->outputs++;
     }
     for (uint32_t i = 0; i < out->count && i <= n; i++)
-        if (!carry(c, b, &out->at[i])) return false;
+        if (!apply_output(c, b, &out->at[i])) return false;
     return true;
 }
 
-static bool feed(dlab_cluster *c, bench *b, uint32_t node, dlab_input in, witness *w, deed *d)
+static bool feed(dlab_cluster *c, workspace *b, uint32_t node, dlab_input in, coin_spy *w, effect *d)
 {
     dlab_rng rng;
     dlab_rng_open(&rng, 0, DLAB_PURPOSE_NODE, node);
@@ -293,19 +302,19 @@ static bool feed(dlab_cluster *c, bench *b, uint32_t node, dlab_input in, witnes
     in.rng = &rng;
     b->outputs.count = b->outputs.bytes_used = 0;
     c->core->step(c->core, node, b->bytes, &in, &b->outputs);
-    return !b->outputs.overflow && carry_all(c, b, node, d);
+    return !b->outputs.overflow && apply_outputs(c, b, node, d);
 }
 
-static bool feed_message(dlab_cluster *c, bench *b, uint32_t node, uint64_t name, witness *w, deed *d)
+static bool feed_message(dlab_cluster *c, workspace *b, uint32_t node, uint64_t name, coin_spy *w, effect *d)
 {
     dlab_message m = *dlab_cluster_message(c, name);
     m.body = dlab_cluster_message(c, name) + 1;
     return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_MESSAGE, .message = &m }, w, d);
 }
 
-/* Operation k of the subject. A client writes numbers that nobody else writes: 1, 2, ..., the next one
- * 101. */
-static bool feed_request(dlab_cluster *c, bench *b, uint32_t node, uint32_t k, witness *w, deed *d)
+/* Give the node request k of the search target. Each write gets a unique value: 1, 2, ... for the first
+ * client, 101, 102, ... for the second. */
+static bool feed_request(dlab_cluster *c, workspace *b, uint32_t node, uint32_t k, coin_spy *w, effect *d)
 {
     const dlab_request *r = &c->target->requests[k];
     const dlab_client_rules *rules = c->target->clients;
@@ -319,7 +328,7 @@ static bool feed_request(dlab_cluster *c, bench *b, uint32_t node, uint32_t k, w
     return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_REQUEST, .ticket = k + 1, .message = &m }, w, d);
 }
 
-static bool fire(dlab_cluster *c, bench *b, uint32_t node, uint32_t what, witness *w, deed *d)
+static bool fire(dlab_cluster *c, workspace *b, uint32_t node, uint32_t what, coin_spy *w, effect *d)
 {
     dlab_input in = { .kind = DLAB_ON_TIMER, .timer = what & 0xffu };
     const uint32_t k = what >> 8; /* alarm k - 1 */
@@ -328,25 +337,25 @@ static bool fire(dlab_cluster *c, bench *b, uint32_t node, uint32_t what, witnes
     return feed(c, b, node, in, w, d);
 }
 
-static bool tick(const dlab_cluster *c, bench *b, uint32_t node)
+static bool tick(const dlab_cluster *c, workspace *b, uint32_t node)
 {
-    incarnation *l = &b->incarnation;
-    if (l->down == 0) c->target->age(c->core, node, b->bytes, c->tick_ns);
+    incarnation *self = &b->incarnation;
+    if (self->down == 0) c->target->age(c->core, node, b->bytes, c->tick_ns);
     for (uint32_t t = 0; t < c->core->timers; t++) {
-        l->least[t] = (uint8_t)(l->least[t] - (l->least[t] > 0));
-        l->most[t] = (uint8_t)(l->most[t] - (l->most[t] > 0));
+        self->least[t] = (uint8_t)(self->least[t] - (self->least[t] > 0));
+        self->most[t] = (uint8_t)(self->most[t] - (self->most[t] > 0));
     }
     return true;
 }
 
-static bool restart(dlab_cluster *c, bench *b, uint32_t node, witness *w, deed *d)
+static bool restart(dlab_cluster *c, workspace *b, uint32_t node, coin_spy *w, effect *d)
 {
     b->incarnation.down = 0;
     memcpy(b->bytes, disk(c, b), c->core->durable);
     return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_START, .restarted = true }, w, d);
 }
 
-static bool act(dlab_cluster *c, bench *b, uint32_t node, dlab_choice action, witness *w, deed *d)
+static bool act(dlab_cluster *c, workspace *b, uint32_t node, dlab_choice action, coin_spy *w, effect *d)
 {
     const uint64_t what = dlab_choice_what(action);
     const uint32_t index = (uint32_t)(what >> 16);
@@ -365,12 +374,12 @@ static bool act(dlab_cluster *c, bench *b, uint32_t node, dlab_choice action, wi
     }
 }
 
-uint32_t dlab_cluster_deed(dlab_cluster *c, bench *b, uint32_t node, uint32_t before, dlab_choice action,
-                           dlab_chooser *chooser, bool *asked)
+uint32_t dlab_cluster_effect(dlab_cluster *c, workspace *b, uint32_t node, uint32_t before,
+                             dlab_choice action, dlab_chooser *chooser, bool *asked)
 {
-    witness w = { .base = { .pick = forward, .record = chooser != NULL ? chooser->record : NULL },
-                  .real = chooser };
-    deed d = { .after = 0 };
+    coin_spy w = { .base = { .pick = forward, .record = chooser != NULL ? chooser->record : NULL },
+                   .real = chooser };
+    effect d = { .after = 0 };
     if (before != 0) {
         dlab_cluster_load(c, b, before);
     } else {
@@ -385,7 +394,7 @@ uint32_t dlab_cluster_deed(dlab_cluster *c, bench *b, uint32_t node, uint32_t be
     b->incarnation.outline = b->incarnation.down == 0 && c->target->outline != NULL
                                  ? c->target->outline(c->core, node, b->bytes)
                                  : 0;
-    if (done) d.after = dlab_cluster_save(c, b, b->packed + b->piece); /* behind the deed */
+    if (done) d.after = dlab_cluster_save(c, b, b->packed + b->piece); /* packed after the effect */
     if (d.after == 0) return 0;
     memcpy(b->packed, &d, sizeof d);
     return dlab_store_keep(&c->store, b->packed, b->piece);

@@ -1,6 +1,6 @@
-/* See cluster.h. Linearizability inside a search: the operations that clients have asked so far, and of each
- * which others were answered before it began. That partial order is all that counts (Herlihy and Wing, 1990),
- * so schedules that differ only in what happened between them lead to one state. */
+/* See cluster.h. Checks linearizability inside a search. The state holds the clients' operations and, for
+ * each, the operations that had returned before it began. Only this partial order matters (Herlihy and Wing,
+ * 1990), so schedules that differ only in other events lead to the same state. */
 #include "engine/protocol/cluster/cluster_internal.h"
 
 enum { OPERATIONS = CLIENTS_MAX * EACH_MAX, KEYS_MAX = 4 };
@@ -26,7 +26,8 @@ int dlab_past_note(past *p, const dlab_client_rules *rules, uint32_t client, con
     return DLAB_OK;
 }
 
-/* Does the operation fit here? Then the register holds what it leaves. An open one may end in any way. */
+/* Apply an operation to a register. Returns false if its result contradicts the value. An open operation may
+ * have any result. */
 static bool execute(const operation *a, uint64_t *value)
 {
     const bool open = a->status == ASKED_OPEN;
@@ -41,8 +42,9 @@ static bool execute(const operation *a, uint64_t *value)
     return open || (a->failed != 0) != fits;
 }
 
-/* Is there an order of the rest? An operation may come next if all that ended before it began are done. */
-static bool can_go_on(const past *p, uint32_t answered, uint32_t done, const uint64_t *values)
+/* Can the operations outside `done` be linearized? One may come next if all that returned before it began are
+ * done. */
+static bool can_linearize(const past *p, uint32_t answered, uint32_t done, const uint64_t *values)
 {
     if ((answered & ~done) == 0) return true;
     for (uint32_t k = 0; k < OPERATIONS; k++) {
@@ -51,7 +53,7 @@ static bool can_go_on(const past *p, uint32_t answered, uint32_t done, const uin
         if (a->status == ASKED_NOTHING || (done & bit) != 0 || (a->after & ~done) != 0) continue;
         uint64_t next[KEYS_MAX];
         for (int i = 0; i < KEYS_MAX; i++) next[i] = values[i];
-        if (execute(a, &next[a->key]) && can_go_on(p, answered, done | bit, next)) return true;
+        if (execute(a, &next[a->key]) && can_linearize(p, answered, done | bit, next)) return true;
     }
     return false;
 }
@@ -62,5 +64,5 @@ bool dlab_past_is_linearizable(const past *p)
     uint32_t answered = 0;
     for (uint32_t k = 0; k < OPERATIONS; k++)
         if (p->operations[k].status == ASKED_ANSWERED) answered |= UINT32_C(1) << k;
-    return can_go_on(p, answered, 0, zero);
+    return can_linearize(p, answered, 0, zero);
 }

@@ -1,10 +1,9 @@
-/* See cluster.h. Symmetry: servers are interchangeable, so of all states that differ only in which server is
- * which one is enough.
+/* See cluster.h. Symmetry reduction: servers are interchangeable, so one representative suffices for all
+ * states that differ only in their names.
  *
- * Servers are put in order of a signature: the smallest fingerprint that the server's state has under any
- * renaming, which does not depend on what it is called. Only where signatures are equal several orders are
- * tried, and the smallest result counts. What renaming makes of a node, a message or a ghost is remembered
- * like a step. */
+ * Servers are sorted by a signature: the smallest fingerprint of the server's state under any renaming, which
+ * does not depend on its name. Several orders are tried only where signatures are equal, and the smallest
+ * result wins. The renaming of a node, a message or a ghost is memoized like a step. */
 #include <string.h>
 
 #include "engine/explorer/level.h"
@@ -30,7 +29,7 @@ static bool permute(uint16_t *to, uint32_t n)
     return true;
 }
 
-/* Servers in front of the interchangeable ones keep their names. */
+/* The next permutation of the interchangeable servers. Those before target->alike keep their names. */
 static bool permute_alike(const dlab_cluster *c, uint16_t *to)
 {
     return permute(to + c->target->alike, c->target->servers - c->target->alike);
@@ -48,13 +47,13 @@ static uint64_t word_of(const uint16_t *to, uint32_t n)
     return word;
 }
 
-/* Node i under its new name; 0: no memory. */
+/* The store number of a node after the renaming `to`, or 0 if memory runs out. */
 static uint32_t rename_node(dlab_cluster *c, uint32_t node, uint32_t number, const uint16_t *to)
 {
-    const uint64_t key = question(word_of(to, c->target->servers) << 8 | node, (uint64_t)NODE << 32 | number);
+    const uint64_t key = memo_key(word_of(to, c->target->servers) << 8 | node, (uint64_t)NODE << 32 | number);
     uint64_t known = 0;
     if (dlab_store_knows(&c->store, key, &known)) return (uint32_t)known;
-    bench *b = dlab_cluster_take_bench(c);
+    workspace *b = dlab_cluster_take_workspace(c);
     if (b == NULL) return 0;
     dlab_cluster_load(c, b, number);
     if (b->incarnation.down == 0) c->target->rename_node(c->core, node, b->bytes, to);
@@ -70,13 +69,13 @@ static uint32_t rename_node(dlab_cluster *c, uint32_t node, uint32_t number, con
 
 static uint64_t signature(dlab_cluster *c, uint32_t node, uint32_t number)
 {
-    const uint64_t key = question(node, (uint64_t)SIGNATURE << 32 | number);
+    const uint64_t key = memo_key(node, (uint64_t)SIGNATURE << 32 | number);
     uint64_t known = UINT64_MAX;
     uint16_t to[DLAB_CLUSTER_NODES_MAX];
     if (dlab_store_knows(&c->store, key, &known)) return known;
     identity(to, c->target->servers);
     do {
-        const uint64_t found = question(rename_node(c, node, number, to), to[node]);
+        const uint64_t found = memo_key(rename_node(c, node, number, to), to[node]);
         known = found < known ? found : known;
     } while (permute_alike(c, to));
     (void)dlab_store_answer(&c->store, key, known);
@@ -85,10 +84,10 @@ static uint64_t signature(dlab_cluster *c, uint32_t node, uint32_t number)
 
 static uint32_t rename_ghost(dlab_cluster *c, uint32_t number, const uint16_t *to)
 {
-    const uint64_t key = question(word_of(to, c->target->servers), (uint64_t)GHOST << 32 | number);
+    const uint64_t key = memo_key(word_of(to, c->target->servers), (uint64_t)GHOST << 32 | number);
     uint64_t known = 0;
     if (dlab_store_knows(&c->store, key, &known)) return (uint32_t)known;
-    bench *b = dlab_cluster_take_bench(c);
+    workspace *b = dlab_cluster_take_workspace(c);
     if (b == NULL) return 0;
     (void)dlab_unpack(dlab_store_at(&c->store, number), b->ghost);
     c->target->rename_ghost(c->core, b->ghost, to);
@@ -99,10 +98,10 @@ static uint32_t rename_ghost(dlab_cluster *c, uint32_t number, const uint16_t *t
 
 static uint64_t rename_message(dlab_cluster *c, uint64_t sent, const uint16_t *to)
 {
-    const uint64_t key = question(word_of(to, c->target->servers) << 4 | MESSAGE, sent);
+    const uint64_t key = memo_key(word_of(to, c->target->servers) << 4 | MESSAGE, sent);
     uint64_t known = 0;
     if (dlab_store_knows(&c->store, key, &known)) return known;
-    bench *b = dlab_cluster_take_bench(c);
+    workspace *b = dlab_cluster_take_workspace(c);
     if (b == NULL) return 0;
     dlab_message m = *dlab_cluster_message(c, sent & DLAB_CHOICE_WHAT_MASK);
     memcpy(b->outputs.bytes, dlab_cluster_message(c, sent & DLAB_CHOICE_WHAT_MASK) + 1, m.length);

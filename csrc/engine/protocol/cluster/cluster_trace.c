@@ -1,33 +1,34 @@
-/* See cluster.h. A schedule as the trace of a run: the same records that a simulation writes, so that text,
- * causal order and diagram are the same too. One step takes one millisecond. */
+/* See cluster.h. Turns a schedule into the trace records that a simulation writes, so that text, causal order
+ * and diagram work for both. Each step takes one millisecond. */
 #include <string.h>
 
 #include <distlab/disk.h>
 #include <distlab/faults.h>
 
+#include "engine/containers/rows.h"
 #include "engine/protocol/cluster/cluster_internal.h"
 
 enum { STEP_NS = 1000000 };
 
-/* A message on its way, under the number that pairs its sending with its arrival. */
-typedef struct travelling {
+/* A message in flight, with the id that pairs its send with its delivery. */
+typedef struct in_flight {
     uint64_t name;
     uint32_t id;
-} travelling;
+} in_flight;
 
-typedef struct teller {
+typedef struct tracer {
     dlab_cluster *c;
     dlab_buffer *rows;
     dlab_memory *memory;
     dlab_error *err;
     int64_t time;
-    dlab_buffer travelling;
+    DLAB_TYPED_ROWS(in_flight) in_flight;
     uint32_t last_id;
-    dlab_replay coins; /* of the step under way, not yet thrown */
+    dlab_replay coins; /* the coins of the current step, from the first */
     uint32_t lanes[DLAB_CLUSTER_NODES_MAX], lanes_a[DLAB_CLUSTER_NODES_MAX];
-} teller;
+} tracer;
 
-static int put(teller *t, dlab_record r)
+static int put(tracer *t, dlab_record r)
 {
     dlab_trace_row row;
     r.time = t->time;
@@ -35,7 +36,7 @@ static int put(teller *t, dlab_record r)
     return dlab_buffer_push(t->rows, t->memory, &row, 1, t->err);
 }
 
-static int tell_message(teller *t, unsigned type, uint64_t name, uint32_t id)
+static int trace_message(tracer *t, unsigned type, uint64_t name, uint32_t id)
 {
     const dlab_message *m = dlab_cluster_message(t->c, name & DLAB_CHOICE_WHAT_MASK);
     const bool at_receiver = type == DLAB_TRACE_DELIVER;
@@ -48,59 +49,59 @@ static int tell_message(teller *t, unsigned type, uint64_t name, uint32_t id)
                                  .b = m->b });
 }
 
-static int tell_sent(teller *t, const deed *d)
+static int trace_sends(tracer *t, const effect *d)
 {
     const uint64_t *names = (const uint64_t *)(const void *)(d + 1);
     for (uint32_t i = 0; i < d->sends; i++) {
-        const travelling sent = { names[i] & DLAB_CHOICE_WHAT_MASK, ++t->last_id };
-        if (dlab_buffer_push(&t->travelling, t->memory, &sent, 1, t->err) ||
-            tell_message(t, DLAB_TRACE_SEND, names[i], sent.id))
+        const in_flight sent = { names[i] & DLAB_CHOICE_WHAT_MASK, ++t->last_id };
+        if (dlab_rows_push(&t->in_flight, t->memory, t->err, sent) ||
+            trace_message(t, DLAB_TRACE_SEND, names[i], sent.id))
             return DLAB_ENOMEM;
     }
     return DLAB_OK;
 }
 
-/* The earliest sent of equal messages arrives. */
-static int tell_arrival(teller *t, uint64_t name, bool copy)
+/* Record a delivery. Among equal messages, the one that was sent first arrives. */
+static int trace_delivery(tracer *t, uint64_t name, bool copy)
 {
-    travelling *all = (travelling *)(void *)t->travelling.rows;
-    for (size_t i = 0; i < t->travelling.count; i++) {
+    in_flight *all = t->in_flight.rows;
+    for (size_t i = 0; i < t->in_flight.count; i++) {
         if (all[i].name != name) continue;
         const uint32_t id = all[i].id;
-        if (!copy) memmove(&all[i], &all[i + 1], (--t->travelling.count - i) * sizeof *all);
-        if (copy && tell_message(t, DLAB_TRACE_DUPLICATE, name, id)) return DLAB_ENOMEM;
-        return tell_message(t, DLAB_TRACE_DELIVER, name, id);
+        if (!copy) memmove(&all[i], &all[i + 1], (--t->in_flight.count - i) * sizeof *all);
+        if (copy && trace_message(t, DLAB_TRACE_DUPLICATE, name, id)) return DLAB_ENOMEM;
+        return trace_message(t, DLAB_TRACE_DELIVER, name, id);
     }
     return DLAB_OK;
 }
 
-static int tell_told(teller *t, uint32_t node, const deed *d)
+static int trace_outputs(tracer *t, uint32_t node, const effect *d)
 {
     const unsigned char *at = (const unsigned char *)(d + 1) + d->sends * sizeof(uint64_t);
-    for (uint32_t i = 0; i < d->tells; i++) {
-        const tell *said = (const tell *)(const void *)at;
-        const unsigned type = said->output == DLAB_APPLY   ? DLAB_TRACE_APPLY
-                              : said->output == DLAB_REPLY ? DLAB_TRACE_REPLY
-                                                           : DLAB_TRACE_NOTE;
-        at += sizeof *said + ((said->length + 7u) & ~7u);
+    for (uint32_t i = 0; i < d->outputs; i++) {
+        const saved_output *saved = (const saved_output *)(const void *)at;
+        const unsigned type = saved->output == DLAB_APPLY   ? DLAB_TRACE_APPLY
+                              : saved->output == DLAB_REPLY ? DLAB_TRACE_REPLY
+                                                            : DLAB_TRACE_NOTE;
+        at += sizeof *saved + ((saved->length + 7u) & ~7u);
         if (put(t, (dlab_record){ .type = (uint16_t)type,
-                                  .label = said->kind,
+                                  .label = saved->kind,
                                   .node = (uint16_t)node,
                                   .peer = DLAB_NO_NODE,
-                                  .id = type == DLAB_TRACE_REPLY ? (uint32_t)said->ticket : 0,
-                                  .a = said->a,
-                                  .b = said->b }))
+                                  .id = type == DLAB_TRACE_REPLY ? (uint32_t)saved->ticket : 0,
+                                  .a = saved->a,
+                                  .b = saved->b }))
             return DLAB_ENOMEM;
     }
     return DLAB_OK;
 }
 
-static int tell_lane(teller *t, uint32_t node, uint32_t number)
+static int trace_lane(tracer *t, uint32_t node, uint32_t number)
 {
     const dlab_core *core = t->c->core;
     dlab_record r = { .type = DLAB_TRACE_STATE, .node = (uint16_t)node, .peer = DLAB_NO_NODE };
     if (core->lane == NULL || incarnation_at(t->c, number)->down != 0) return DLAB_OK;
-    bench *b = dlab_cluster_take_bench(t->c);
+    workspace *b = dlab_cluster_take_workspace(t->c);
     if (b == NULL) return dlab_fail(t->err, DLAB_ENOMEM, "no memory for a trace");
     dlab_cluster_load(t->c, b, number);
     const uint32_t lane = core->lane(core, node, b->bytes, &r.a, &r.b);
@@ -112,24 +113,24 @@ static int tell_lane(teller *t, uint32_t node, uint32_t number)
     return put(t, r);
 }
 
-/* What a node did when it got this input. A step with coins is not remembered, so it is taken again. */
-static int tell_deed(teller *t, uint32_t node, uint32_t before, uint32_t after, dlab_choice input)
+/* Record what a node did with this input. A step with coins is not memoized, so it is run again. */
+static int trace_effect(tracer *t, uint32_t node, uint32_t before, uint32_t after, dlab_choice input)
 {
     uint64_t number;
-    if (!dlab_store_knows(&t->c->store, question(input, (uint64_t)(node + 1) << 32 | before), &number)) {
+    if (!dlab_store_knows(&t->c->store, memo_key(input, (uint64_t)(node + 1) << 32 | before), &number)) {
         bool asked;
-        bench *b = dlab_cluster_take_bench(t->c);
-        number = b != NULL ? dlab_cluster_deed(t->c, b, node, before, input, &t->coins.base, &asked) : 0;
+        workspace *b = dlab_cluster_take_workspace(t->c);
+        number = b != NULL ? dlab_cluster_effect(t->c, b, node, before, input, &t->coins.base, &asked) : 0;
         if (b != NULL) atomic_flag_clear(&b->busy);
         if (number == 0) return dlab_fail(t->err, DLAB_ENOMEM, "no memory for a trace");
     }
-    const deed *d = dlab_store_at(&t->c->store, (uint32_t)number);
-    if (tell_lane(t, node, after) || tell_sent(t, d)) return DLAB_ENOMEM;
-    return tell_told(t, node, d);
+    const effect *d = dlab_store_at(&t->c->store, (uint32_t)number);
+    if (trace_lane(t, node, after) || trace_sends(t, d)) return DLAB_ENOMEM;
+    return trace_outputs(t, node, d);
 }
 
-/* What happens to a node from outside. Of a timer with a ticket, a is that ticket. */
-static int tell_event(teller *t, uint32_t node, const uint32_t *before, dlab_choice action)
+/* Record an input other than a message. For a timer with a ticket, the record's `a` is that ticket. */
+static int trace_input(tracer *t, uint32_t node, const uint32_t *before, dlab_choice action)
 {
     const uint32_t index = (uint32_t)(dlab_choice_what(action) >> 16);
     const dlab_request *request = &t->c->target->requests[index & 0xffu];
@@ -139,10 +140,10 @@ static int tell_event(teller *t, uint32_t node, const uint32_t *before, dlab_cho
         r.type = DLAB_TRACE_FIRE;
         r.label = (uint16_t)(index & 0xffu);
         r.b = (uint64_t)t->time;
-        if (index >> 8 != 0)
-            r.a = (uint32_t)((const alarm *)(const void *)(incarnation_at(t->c, before[node]) +
-                                                           1))[(index >> 8) - 1]
-                      .ticket;
+        if (index >> 8 != 0) {
+            const alarm *alarms = (const alarm *)(const void *)(incarnation_at(t->c, before[node]) + 1);
+            r.a = (uint32_t)alarms[(index >> 8) - 1].ticket;
+        }
         break;
     case DLAB_CHOICE_PERSISTED: r.type = DLAB_TRACE_PERSISTED; break;
     case DLAB_CHOICE_CRASH:
@@ -170,7 +171,7 @@ static int tell_event(teller *t, uint32_t node, const uint32_t *before, dlab_cho
     return put(t, r);
 }
 
-static int tell_step(teller *t, const uint32_t *before, const void *state, dlab_choice action)
+static int trace_step(tracer *t, const uint32_t *before, const void *state, dlab_choice action)
 {
     const unsigned kind = dlab_choice_kind(action);
     const uint64_t what = dlab_choice_what(action);
@@ -178,14 +179,14 @@ static int tell_step(teller *t, const uint32_t *before, const void *state, dlab_
     const uint32_t node = arrives ? dlab_cluster_message(t->c, what)->to : (uint32_t)(what & 0xffffu);
     const dlab_choice input = arrives ? dlab_choice_of(DLAB_CHOICE_DELIVER, what) : action;
     t->time += STEP_NS;
-    if (kind == DLAB_CHOICE_TICK) return DLAB_OK; /* nobody notices */
-    if (arrives ? tell_arrival(t, what, kind == CHOICE_DELIVER_COPY) : tell_event(t, node, before, action))
+    if (kind == DLAB_CHOICE_TICK) return DLAB_OK; /* ticks have no record */
+    if (arrives ? trace_delivery(t, what, kind == CHOICE_DELIVER_COPY) : trace_input(t, node, before, action))
         return DLAB_ENOMEM;
     if (kind == DLAB_CHOICE_FAULT || kind == DLAB_CHOICE_HEAL || kind == DLAB_CHOICE_CRASH) return DLAB_OK;
-    return tell_deed(t, node, before[node], nodes_of(t->c, state)[node], input);
+    return trace_effect(t, node, before[node], nodes_of(t->c, state)[node], input);
 }
 
-static int tell_start(teller *t)
+static int trace_start(tracer *t)
 {
     const dlab_core *core = t->c->core;
     for (uint32_t i = 0; i < t->c->nodes; i++)
@@ -196,12 +197,12 @@ static int tell_start(teller *t)
                                   .a = DLAB_KEEP_SYNCED }))
             return DLAB_ENOMEM;
     for (uint32_t i = 0; i < t->c->nodes; i++)
-        if (tell_deed(t, i, 0, nodes_of(t->c, t->c->first)[i], 0)) return DLAB_ENOMEM;
+        if (trace_effect(t, i, 0, nodes_of(t->c, t->c->first)[i], 0)) return DLAB_ENOMEM;
     return DLAB_OK;
 }
 
-/* An action of the schedule, with the coins behind it. */
-static int tell_schedule(teller *t, unsigned char *state, const dlab_choice *schedule, size_t count)
+/* Replay and record the schedule. Each action is followed by its coins. */
+static int trace_schedule(tracer *t, unsigned char *state, const dlab_choice *schedule, size_t count)
 {
     const dlab_machine *m = &t->c->machine;
     uint32_t before[DLAB_CLUSTER_NODES_MAX];
@@ -212,7 +213,7 @@ static int tell_schedule(teller *t, unsigned char *state, const dlab_choice *sch
         t->coins = coins;
         memcpy(before, nodes_of(t->c, state), t->c->nodes * sizeof *before);
         if (m->step(m, state, schedule[k], &coins.base) != DLAB_OK) return DLAB_OK;
-        if (tell_step(t, before, state, schedule[k])) return DLAB_ENOMEM;
+        if (trace_step(t, before, state, schedule[k])) return DLAB_ENOMEM;
         const int broken = m->check(m, state);
         if (broken >= 0)
             return put(t, (dlab_record){ .type = DLAB_TRACE_BROKEN,
@@ -226,18 +227,16 @@ static int tell_schedule(teller *t, unsigned char *state, const dlab_choice *sch
 int dlab_cluster_trace(dlab_cluster *c, const dlab_choice *schedule, size_t count, dlab_buffer *rows,
                        dlab_memory *memory, dlab_error *err)
 {
-    teller t = {
-        .c = c, .rows = rows, .memory = memory, .err = err, .travelling = { .row_size = sizeof(travelling) }
-    };
+    tracer t = { .c = c, .rows = rows, .memory = memory, .err = err };
     rows->row_size = sizeof(dlab_trace_row);
     unsigned char *state = dlab_memory_zeroed(memory, c->machine.size, err);
     int code = state == NULL ? DLAB_ENOMEM : DLAB_OK;
     if (code == DLAB_OK) {
         c->machine.init(&c->machine, state);
-        code = tell_start(&t);
+        code = trace_start(&t);
     }
-    if (code == DLAB_OK) code = tell_schedule(&t, state, schedule, count);
-    dlab_buffer_free(&t.travelling, memory);
+    if (code == DLAB_OK) code = trace_schedule(&t, state, schedule, count);
+    dlab_rows_free(&t.in_flight, memory);
     dlab_memory_free(memory, state, c->machine.size);
     return code;
 }

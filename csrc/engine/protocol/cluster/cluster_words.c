@@ -1,13 +1,15 @@
-/* See cluster.h. Choices in words, who takes them, and what a schedule needs. */
+/* See cluster.h. Describes actions in words, names their actors, and finds the scope that a schedule
+ * needs. */
 #include <stdio.h>
 #include <string.h>
 
 #include <distlab/disk.h>
 #include <distlab/explorer.h>
 
+#include "engine/containers/text.h"
 #include "engine/protocol/cluster/cluster_internal.h"
 
-/* As the trace says it, without the time in front. */
+/* Format a record as in a trace, without the time. */
 static void describe_record(const dlab_cluster *c, const dlab_record *r, char *text, size_t size)
 {
     char line[200];
@@ -47,12 +49,11 @@ void dlab_cluster_describe(const dlab_machine *m, dlab_choice action, char *text
                            .a = message->a,
                            .b = message->b };
         describe_record(c, &r, text, size);
-        size_t used = strlen(text);
+        dlab_appender out = { text, size, strlen(text) };
         if (c->target->detail != NULL)
-            c->target->detail(c->core, message, message + 1, text + used, size - used);
-        used = strlen(text);
-        if (kind == CHOICE_DELIVER_COPY)
-            (void)snprintf(text + used, size - used, ", a copy stays on its way");
+            c->target->detail(c->core, message, message + 1, text + out.length, size - out.length);
+        out.length = strlen(text);
+        if (kind == CHOICE_DELIVER_COPY) dlab_append(&out, ", a copy stays on its way");
     } else if (kind == DLAB_CHOICE_FAULT) {
         (void)snprintf(text, size, "%s %u %s", role_of(c, r.node), r.node,
                        index != 0 ? "hears nobody" : "is cut off");
@@ -75,7 +76,7 @@ void dlab_cluster_describe(const dlab_machine *m, dlab_choice action, char *text
     }
 }
 
-/* Messages of one link are one process, as they follow from each other; so is what a node does by itself. */
+/* Each link is one actor, which delivers its messages, and so is each node for its own actions. */
 uint32_t dlab_cluster_actor(const dlab_machine *m, dlab_choice action)
 {
     const dlab_cluster *c = cluster_of(m);

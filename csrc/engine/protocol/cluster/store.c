@@ -81,7 +81,7 @@ int dlab_store_answer(dlab_store *s, uint64_t key, uint64_t value)
     return code;
 }
 
-/* Room for so many words: their number, 0: no memory. The first word of all is never used. */
+/* Allocate this many words and return their number, or 0 if memory runs out. Number 0 is never allocated. */
 static uint32_t place(dlab_store *s, uint32_t words)
 {
     if (s->segment_count == 0 || s->used + words > SEGMENT_WORDS) {
@@ -97,7 +97,7 @@ static uint32_t place(dlab_store *s, uint32_t words)
     return number;
 }
 
-/* Two different pieces with one fingerprint are told apart by their bytes: the second lies under the next. */
+/* Intern bytes under the lock. If other bytes have the same fingerprint, the next key is tried. */
 static uint32_t keep(dlab_store *s, const void *bytes, size_t size, uint64_t key)
 {
     const uint32_t words = (uint32_t)((size + 7) / 8);

@@ -1,8 +1,8 @@
-/* What a cluster remembers: pieces of bytes, each kept once under a number, and answers under keys. Many
- * threads read without waiting; one at a time writes.
+/* The memory of a search: interned byte strings, and memoized answers under keys. Many threads read without
+ * waiting, and one at a time writes.
  *
- * A number is a place: the segment in its upper bits, the offset in words of 8 bytes in the lower ones. A key
- * is a fingerprint of 64 bits of the question. */
+ * The number of a byte string is its address: the segment in the upper bits, and the offset in words of 8
+ * bytes in the lower ones. A key is a 64-bit fingerprint of the question. */
 #ifndef DISTLAB_PROTOCOL_CLUSTER_STORE_H
 #define DISTLAB_PROTOCOL_CLUSTER_STORE_H
 #include <stdatomic.h>
@@ -17,7 +17,7 @@ typedef struct dlab_answer {
 } dlab_answer;
 
 typedef struct dlab_answers {
-    struct dlab_answers *before; /* smaller ones, which somebody may still be reading */
+    struct dlab_answers *before; /* earlier, smaller tables, which a thread may still be reading */
     uint64_t capacity, count;    /* capacity: a power of two */
     dlab_answer cells[];
 } dlab_answers;
@@ -33,7 +33,7 @@ typedef struct dlab_store {
 int dlab_store_open(dlab_store *s, size_t memory_max, dlab_error *err);
 void dlab_store_close(dlab_store *s);
 
-/* The number of these bytes (at most 1 MiB), kept now or before; 0: no memory. */
+/* Intern these bytes (at most 1 MiB) and return their number, or 0 if memory runs out. */
 uint32_t dlab_store_keep(dlab_store *s, const void *bytes, size_t size);
 
 static inline const void *dlab_store_at(const dlab_store *s, uint32_t number)

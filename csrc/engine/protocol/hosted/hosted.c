@@ -22,13 +22,9 @@ static void forget(dlab_hosted *h)
     dlab_json_release(&h->results);
     dlab_pieces_clear(&h->pieces);
     dlab_buffer_free(&h->names, &h->memory);
-    dlab_buffer_free(&h->setup, &h->memory);
-    for (int k = 0; k < DLAB_PIECE_LISTS; k++) {
-        dlab_buffer_free(&h->lists[k], &h->memory);
-        h->lists[k] = (dlab_buffer){ .row_size = sizeof(dlab_label) };
-    }
+    dlab_rows_free(&h->setup, &h->memory);
+    for (int k = 0; k < DLAB_PIECE_LISTS; k++) dlab_rows_free(&h->lists[k], &h->memory);
     h->names = (dlab_buffer){ .row_size = DLAB_HOSTED_NAME_BYTES };
-    h->setup = (dlab_buffer){ .row_size = sizeof(hosted_request) };
     h->text = h->results = dlab_json_writer(&h->memory, &h->err);
     h->schema =
         (dlab_trace_schema){ .roles = h->model.trace->roles, .invariants = h->invariants, .coins = coins };
@@ -108,7 +104,7 @@ static int name_nodes(dlab_hosted *h)
     return DLAB_OK;
 }
 
-/* Label 0 of each list is what has no name of its own. */
+/* Give each list its label 0, for entries without a name of their own. */
 static int begin_lists(dlab_hosted *h)
 {
     static const char *const first[] = { "message", "a", "a remark", "running" };
@@ -127,7 +123,8 @@ int dlab_hosted_begin(dlab_hosted *h, const hosted_params *p, hosted_run *run)
         (h->workload != NULL && dlab_hosted_open_workload(h)))
         return h->err.code;
     h->core = dlab_hosted_core(h);
-    return h->host.begin != NULL ? dlab_hosted_heed(h, h->host.begin(h->host.arg, h, h->servers)) : DLAB_OK;
+    return h->host.begin != NULL ? dlab_hosted_propagate(h, h->host.begin(h->host.arg, h, h->servers))
+                                 : DLAB_OK;
 }
 
 /* --- Errors */
@@ -140,10 +137,10 @@ int dlab_hosted_fail(dlab_hosted *h, int code, const char *format, ...)
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
     (void)dlab_fail(&h->err, code != DLAB_OK ? code : DLAB_EINVAL, "%s", text);
-    return dlab_hosted_heed(h, DLAB_OK);
+    return dlab_hosted_propagate(h, DLAB_OK);
 }
 
-int dlab_hosted_heed(dlab_hosted *h, int code)
+int dlab_hosted_propagate(dlab_hosted *h, int code)
 {
     if (code != DLAB_OK)
         (void)dlab_fail(&h->err, code > 0 && code <= DLAB_EBROKEN ? code : DLAB_EINVAL,

@@ -31,15 +31,14 @@ enum {
 
 typedef struct dlab_hosted dlab_hosted;
 
-/* Bytes that belong to somebody else; at NULL: there are none. Those from a dlab_hosted have a zero behind
- * them. */
+/* Borrowed bytes; `at` is NULL if there are none. Those from a dlab_hosted are followed by a zero. */
 typedef struct dlab_bytes {
     const char *at;
     size_t length;
 } dlab_bytes;
 
 typedef enum dlab_hosted_event {
-    DLAB_HOSTED_START,   /* the first life begins */
+    DLAB_HOSTED_START,   /* the first start */
     DLAB_HOSTED_RESTART, /* data: what was last durable; none: the disk is empty, or damaged */
     DLAB_HOSTED_MESSAGE, /* data: the body; from */
     DLAB_HOSTED_TIMER    /* data: its name */
@@ -64,11 +63,12 @@ typedef struct dlab_hosted_view {
 typedef struct dlab_hosted_host {
     void *arg;
     int (*step)(void *arg, dlab_hosted *h, const dlab_hosted_input *in);
-    /* The rest may be NULL. A run begins, before any step. */
+    /* The other members may be NULL. `begin` is called at the start of a run, before any step. */
     int (*begin)(void *arg, dlab_hosted *h, uint32_t servers);
     /* A server has crashed. */
     int (*crash)(void *arg, dlab_hosted *h, uint32_t node);
-    /* After a server has taken a step or crashed: *broken, which comes as -1, is an index of `invariants`. */
+    /* Called after a server has taken a step or crashed. To report a violation, set *broken to an index of
+     * `invariants`. */
     int (*check)(void *arg, dlab_hosted *h, const dlab_hosted_view *view, int *broken);
     const char *const *invariants; /* ended by NULL; they live as long as the dlab_hosted */
     /* What clients ask: the name of a workload (workload.h) and its options, a JSON object or NULL. Without a
@@ -80,12 +80,12 @@ typedef struct dlab_hosted_host {
 dlab_hosted *dlab_hosted_open(const dlab_hosted_host *host, dlab_error *err);
 void dlab_hosted_close(dlab_hosted *h);
 
-/* Parameters, metrics and the tables "trace", "history", "series" and "results". The first only describes;
- * the second is a copy that runs with this host, on one thread. */
+/* The model's parameters, metrics and tables ("trace", "history", "series" and "results"). It cannot run. */
 const dlab_model *dlab_hosted_descriptor(void);
+/* A copy of the descriptor that runs with this host, on one thread. */
 const dlab_model *dlab_hosted_model(dlab_hosted *h);
 
-/* --- What a step may do, carried out in this order. Nonzero: the error is noted, and the step returns it. */
+/* --- What a step may do; it takes effect in the order of the calls. A step must return any nonzero code. */
 
 /* Send a JSON object in canonical form, which has a "type". */
 int dlab_hosted_send(dlab_hosted *h, uint32_t to, const char *body, size_t length);
@@ -99,23 +99,25 @@ int dlab_hosted_cancel_timer(dlab_hosted *h, const char *name, size_t length);
  * durable. A server whose write fails crashes. */
 int dlab_hosted_persist(dlab_hosted *h, const char *bytes, size_t length);
 
-/* A remark for the trace; the lane of the diagram from now on. Faults with the target `leader` strike a
- * server that shows "leader". */
+/* Add a note to the trace. */
 int dlab_hosted_note(dlab_hosted *h, const char *text, size_t length);
+/* Set the server's lane in the diagram. Faults with the target `leader` hit a server that shows "leader". */
 int dlab_hosted_show(dlab_hosted *h, const char *lane, size_t length);
 
 /* What this server has persisted last, durable yet or not: for a host that persists a part at a time. */
 dlab_bytes dlab_hosted_persisted(const dlab_hosted *h);
 
-/* Note an error, unless there is one: its code. And the first error since the run began. */
+/* Record an error, unless there is one already. Returns the code of the first error. */
 __attribute__((format(printf, 3, 4))) int dlab_hosted_fail(dlab_hosted *h, int code, const char *format, ...);
+/* The first error since the run began. */
 const dlab_error *dlab_hosted_error(const dlab_hosted *h);
 
 /* --- Names, from `begin` on */
 
-/* All nodes; the name of one; the node of a name, DLAB_NO_NODE: there is none. */
+/* The number of all nodes. */
 uint32_t dlab_hosted_nodes(const dlab_hosted *h);
 const char *dlab_hosted_name(const dlab_hosted *h, uint32_t node);
+/* The node of a name, or DLAB_NO_NODE. */
 uint32_t dlab_hosted_find(const dlab_hosted *h, const char *name, size_t length);
 
 /* --- Results, valid until the next run begins */
@@ -124,8 +126,8 @@ uint32_t dlab_hosted_find(const dlab_hosted *h, const char *name, size_t length)
  * those of the host, then those of the workload. */
 const dlab_trace_schema *dlab_hosted_schema(dlab_hosted *h);
 
-/* The bytes of a key. Keys stand in the trace (b of a send, deliver, drop, duplicate or note) and in the
- * table "history" (body). */
+/* The bytes of a key. Keys appear in the trace (b of a send, deliver, drop, duplicate or note) and in the
+ * column body of the table "history". */
 dlab_bytes dlab_hosted_bytes(const dlab_hosted *h, uint64_t key);
 
 typedef struct dlab_hosted_outcome {

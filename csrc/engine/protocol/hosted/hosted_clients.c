@@ -1,11 +1,11 @@
 /* See hosted.h. The clients of a simulation. Each thinks, asks its own server, and waits for the reply or
  * gives up; it never asks twice, so a request takes effect at most once unless the network copies it.
  *
- * In the first half of heal_time the servers settle: alone if the workload has final reads, else under
- * further requests, which show whether they make progress. Then come the final reads. */
+ * In the first half of heal_time the servers settle: without requests if the workload has final reads, and
+ * otherwise with further requests, which show whether they make progress. Then come the final reads. */
 #include "engine/protocol/hosted/hosted_internal.h"
 
-typedef struct turn {
+typedef struct client_step {
     dlab_hosted *h;
     hosted_node *self;
     hosted_client *client;
@@ -13,9 +13,9 @@ typedef struct turn {
     int64_t now;    /* true time */
     dlab_rng *rng;
     dlab_outputs *out;
-} turn;
+} client_step;
 
-static int tell(const turn *t, int32_t type, dlab_piece *body)
+static int emit_history(const client_step *t, int32_t type, dlab_piece *body)
 {
     dlab_ctx *ctx = t->h->run->ctx;
     if (!dlab_wants(ctx, TABLE_HISTORY)) return DLAB_OK;
@@ -27,19 +27,19 @@ static int tell(const turn *t, int32_t type, dlab_piece *body)
                               .final = t->client->final,
                               .body = body != NULL ? (int64_t)body->key : 0 };
     if (body != NULL) body->pinned = true;
-    return dlab_emit(ctx, TABLE_HISTORY, &row) ? dlab_hosted_of_context(t->h) : DLAB_OK;
+    return dlab_emit(ctx, TABLE_HISTORY, &row) ? dlab_hosted_take_error(t->h) : DLAB_OK;
 }
 
-static void think(const turn *t)
+static void think(const client_step *t)
 {
     const double mean = (double)t->h->clients / t->h->p.client_rate;
     dlab_set_timer(t->out, TIMER_THINK, 1, 1 + dlab_ns(2 * mean));
 }
 
-static int ask(const turn *t, int32_t phase, dlab_bytes body)
+static int ask(const client_step *t, int32_t phase, dlab_bytes body)
 {
     dlab_hosted *h = t->h;
-    dlab_piece *sent = dlab_hosted_number(h, body, ++t->self->turn);
+    dlab_piece *sent = dlab_hosted_with_msg_id(h, body, ++t->self->sequence);
     if (sent == NULL ||
         dlab_workload_run_invoke(&h->workload_run, phase, t->number, t->now, body.at, body.length))
         return h->err.code;
@@ -49,11 +49,11 @@ static int ask(const turn *t, int32_t phase, dlab_bytes body)
     const int64_t patience = dlab_ns(h->p.op_timeout);
     dlab_hosted_post(t->out, (uint32_t)t->number % h->servers, sent);
     dlab_set_timer(t->out, TIMER_WAIT, patience, patience);
-    return tell(t, DLAB_HISTORY_INVOKE, sent);
+    return emit_history(t, DLAB_HISTORY_INVOKE, sent);
 }
 
-/* A client that has nothing more to ask waits for the final reads. */
-static int go_on(const turn *t)
+/* Send the client's next request. If it has none, it waits for the final reads, or has finished. */
+static int go_on(const client_step *t)
 {
     dlab_hosted *h = t->h;
     const dlab_trial_params *p = &h->p.trial;
@@ -78,8 +78,9 @@ static void add(hosted_tally *tally, bool served, bool ok, int64_t latency)
     if (served) tally->latency += (double)latency * 1e-9;
 }
 
-/* Codes 20 to 22 are answers about the data: no such key, the key exists, the value is another. */
-static void count(const turn *t, int32_t outcome, const dlab_piece *reply)
+/* Add an ended request to the metrics. Errors 20 to 22 count as served, because they are answers about the
+ * data: no such key, the key exists, or the value differs. */
+static void count(const client_step *t, int32_t outcome, const dlab_piece *reply)
 {
     dlab_hosted *h = t->h;
     hosted_metrics *m = h->run->metrics;
@@ -102,14 +103,14 @@ static void count(const turn *t, int32_t outcome, const dlab_piece *reply)
     }
 }
 
-/* The open request ends, with this reply or none. */
-static int end(const turn *t, dlab_piece *reply)
+/* End the open request with this reply, or with a timeout if it is NULL. */
+static int end(const client_step *t, dlab_piece *reply)
 {
     dlab_hosted *h = t->h;
     const dlab_bytes body = bytes_of(reply);
     int32_t outcome;
     if (dlab_workload_run_reply(&h->workload_run, t->number, t->now, body.at, body.length, &outcome) ||
-        tell(t, outcome, reply))
+        emit_history(t, outcome, reply))
         return h->err.code;
     count(t, outcome, reply);
     t->self->state = 0;
@@ -120,12 +121,12 @@ static int end(const turn *t, dlab_piece *reply)
     return h->err.code;
 }
 
-static int wait_no_longer(const turn *t)
+static int time_out(const client_step *t)
 {
     static const char text[] = "it gives up";
     const dlab_piece *note = dlab_hosted_piece(t->h, 0, text, sizeof text - 1);
     if (note == NULL) return t->h->err.code;
-    dlab_remark(t->out, NOTE_TEXT, 0, note->key);
+    note_text(t->out, note);
     return end(t, NULL);
 }
 
@@ -133,21 +134,22 @@ int dlab_hosted_client_step(dlab_hosted *h, uint32_t node, hosted_node *self, co
                             dlab_outputs *out)
 {
     const uint32_t number = node - h->servers;
-    const turn t = { .h = h,
-                     .self = self,
-                     .client = &h->run->clients[number],
-                     .number = (int32_t)number,
-                     .now = dlab_world_now(&h->run->trial.world),
-                     .rng = in->rng,
-                     .out = out };
+    const client_step t = { .h = h,
+                            .self = self,
+                            .client = &h->run->clients[number],
+                            .number = (int32_t)number,
+                            .now = dlab_world_now(&h->run->trial.world),
+                            .rng = in->rng,
+                            .out = out };
     switch (in->kind) {
     case DLAB_ON_START:
         t.client->process = number;
         think(&t);
         return DLAB_OK;
-    case DLAB_ON_TIMER: return in->timer == TIMER_THINK ? go_on(&t) : wait_no_longer(&t);
+    case DLAB_ON_TIMER: return in->timer == TIMER_THINK ? go_on(&t) : time_out(&t);
     default:
-        if (self->state == 0 || !dlab_hosted_answers(h, in->message->b, self->turn)) return h->err.code;
-        return end(&t, dlab_pieces_find(&h->pieces, in->message->b));
+        if (self->state == 0 || !dlab_hosted_answers(h, payload_key(in->message), self->sequence))
+            return h->err.code;
+        return end(&t, dlab_pieces_find(&h->pieces, payload_key(in->message)));
     }
 }

@@ -1,12 +1,13 @@
 /* What the files of the hosted core share.
  *
- * Inside, every message has kind 0 and the key of its body as b, and every timer of a server has the key of
- * its name as its ticket. Labels, which depend on the order in which names were met, are given to the
+ * Internally, every message has kind 0 and carries the key of its body, and every timer of a server has the
+ * key of its name as its ticket. Labels depend on the order in which names are met, so they are added to the
  * finished trace. */
 #ifndef DISTLAB_PROTOCOL_HOSTED_HOSTED_INTERNAL_H
 #define DISTLAB_PROTOCOL_HOSTED_HOSTED_INTERNAL_H
 #include <distlab/trial.h>
 
+#include "engine/containers/rows.h"
 #include "engine/protocol/hosted/hosted.h"
 #include "engine/protocol/hosted/pieces.h"
 #include "engine/protocol/stores/stores.h"
@@ -15,10 +16,27 @@
 enum { TABLE_TRACE, TABLE_HISTORY, TABLE_SERIES, TABLE_RESULTS };
 enum { ROLE_SERVER, ROLE_CLIENT, ROLE_SERVICE };
 enum { TIMER_NAMED, TIMER_THINK, TIMER_WAIT, TIMER_COUNT };
-enum { NOTE_TEXT, NOTE_WRITE }; /* b: key of the text, or of what goes to disk next */
+enum { NOTE_TEXT, NOTE_WRITE };
 enum { LIST_MESSAGES, LIST_TIMERS, LIST_NOTES, LIST_LANES };
 enum { BROKEN_NONE, BROKEN_INVARIANT, BROKEN_WORKLOAD };
 enum { INVARIANTS_MAX = 250 }; /* of the host and the workload together */
+
+/* Payloads. A message carries the key of its body, and a NOTE_TEXT the key of its text. A NOTE_WRITE precedes
+ * each write, with the key and the length of the bytes that go to disk. */
+static inline uint64_t payload_key(const dlab_message *m) { return m->b; }
+static inline uint64_t record_key(const dlab_record *r) { return r->b; }
+static inline uint64_t row_key(const dlab_trace_row *row) { return (uint64_t)row->b; }
+static inline uint32_t write_length(const dlab_message *note) { return note->a; }
+
+static inline void note_text(dlab_outputs *out, const dlab_piece *text)
+{
+    dlab_remark(out, NOTE_TEXT, 0, text->key);
+}
+
+static inline void note_write(dlab_outputs *out, const dlab_piece *bytes)
+{
+    dlab_remark(out, NOTE_WRITE, bytes->length, bytes->key);
+}
 
 typedef struct hosted_params {
     int64_t nodes, clients;
@@ -68,12 +86,12 @@ typedef struct results_row {
 typedef struct hosted_node {
     uint64_t disk;      /* durable */
     uint64_t persisted; /* what was last handed to the disk */
-    uint64_t state;     /* of a service its number; of a client its open request */
+    uint64_t state;     /* a service: the number of its state; a client: its open request */
     uint32_t lane;
-    uint32_t turn; /* of a client: requests so far */
+    uint32_t sequence; /* of a client: requests so far */
 } hosted_node;
 
-/* A body for a server, from the client that stands beside it. */
+/* A setup request that a server gets from one of its clients after each start. */
 typedef struct hosted_request {
     uint32_t client;
     const dlab_piece *body;
@@ -95,11 +113,11 @@ typedef struct hosted_run {
     hosted_metrics *metrics;
     dlab_trial trial;
     hosted_client *clients;
-    bool *running;            /* at the last look */
-    bool stepped;             /* a server has taken a step since */
+    bool *running;            /* for each server, at the last check */
+    bool stepped;             /* a server has taken a step since then */
     uint32_t finished;        /* clients that will ask no more */
     int64_t instant, repeats; /* the time of the last step of a server; steps at that time */
-    size_t sweep_at;          /* bytes of the pieces */
+    size_t sweep_at;          /* size of the pieces at which the next sweep is due */
     hosted_tally healed;      /* requests that began after the faults had ended */
     hosted_tally window;      /* of the next row of the series */
     int64_t window_start;
@@ -112,7 +130,7 @@ typedef struct hosted_step {
     dlab_outputs *out; /* NULL: there is none */
     hosted_node *self;
     uint32_t node;
-    uint32_t unheard; /* the client that has set it up, and gets no reply */
+    uint32_t unheard; /* the client whose setup request is being handled; replies to it are dropped */
 } hosted_step;
 
 struct dlab_hosted {
@@ -132,11 +150,11 @@ struct dlab_hosted {
     hosted_step step;
     dlab_buffer names; /* rows of DLAB_HOSTED_NAME_BYTES */
     dlab_pieces pieces;
-    dlab_buffer lists[DLAB_PIECE_LISTS]; /* dlab_label, each ended by a NULL name */
+    DLAB_TYPED_ROWS(dlab_label) lists[DLAB_PIECE_LISTS]; /* each ended by a NULL name */
     dlab_trace_schema schema;
     dlab_stores stores;
     dlab_workload_run workload_run;
-    dlab_buffer setup; /* hosted_request */
+    DLAB_TYPED_ROWS(hosted_request) setup;
     dlab_reader reader;
     dlab_json_out text, results;
     dlab_workload_run_verdict verdict;
@@ -151,44 +169,49 @@ static inline dlab_bytes bytes_of(const dlab_piece *piece)
 {
     return piece != NULL ? (dlab_bytes){ piece->bytes, piece->length } : (dlab_bytes){ NULL, 0 };
 }
-static inline const hosted_request *requests_of(const dlab_buffer *list)
-{
-    return (const hosted_request *)(const void *)list->rows;
-}
 
 /* Functions that return a code have noted the error in h->err. */
 
-/* hosted.c: forget the last run and prepare the next; keep bytes, NULL: an error; take over the
- * code of a callback; how many clients there are; the core's idea of a message. */
+/* Discard the last run and prepare the next one. */
 int dlab_hosted_begin(dlab_hosted *h, const hosted_params *p, hosted_run *run);
+/* Intern bytes as a piece. Returns NULL after an error. */
 dlab_piece *dlab_hosted_piece(dlab_hosted *h, uint32_t owner, const void *bytes, size_t length);
-int dlab_hosted_heed(dlab_hosted *h, int code);
+/* Record the code that a callback returned, and copy any error to the run's context. Returns its code. */
+int dlab_hosted_propagate(dlab_hosted *h, int code);
+/* Send a message with this body. */
 void dlab_hosted_post(dlab_outputs *out, uint32_t to, const dlab_piece *body);
 
-/* hosted_step.c: the core without its check. */
+/* The core, without its `check` (hosted_step.c). */
 dlab_core dlab_hosted_core(dlab_hosted *h);
 
-/* hosted_workload.c: find the workload; open h->exam, and list what it sets up; a body with a msg_id; is this
- * the reply to request `turn`; judge h->exam into the outcome; the index of an invariant of the workload. */
+/* Find the host's workload by its name (hosted_workload.c). */
 int dlab_hosted_choose_workload(dlab_hosted *h, dlab_error *err);
+/* Open h->workload_run, and list its setup requests. */
 int dlab_hosted_open_workload(dlab_hosted *h);
-dlab_piece *dlab_hosted_number(dlab_hosted *h, dlab_bytes body, uint32_t turn);
-bool dlab_hosted_answers(dlab_hosted *h, uint64_t key, uint32_t turn);
+/* The body with this number as its msg_id, or NULL after an error. */
+dlab_piece *dlab_hosted_with_msg_id(dlab_hosted *h, dlab_bytes body, uint32_t sequence);
+/* Is the body of this key the reply to the request with this number? */
+bool dlab_hosted_answers(dlab_hosted *h, uint64_t key, uint32_t sequence);
+/* Fill in h->outcome. `broken` is the host's violated invariant or -1. The workload checks the history if
+ * `checks`. */
 int dlab_hosted_conclude(dlab_hosted *h, int broken, bool checks);
+/* The index of an invariant of the workload in h->invariants. */
 int dlab_hosted_invariant(const dlab_hosted *h, const char *name);
 
 /* hosted_clients.c: the step of a client. */
 int dlab_hosted_client_step(dlab_hosted *h, uint32_t node, hosted_node *self, const dlab_input *in,
                             dlab_outputs *out);
 
-/* hosted_run.c: for the descriptor; take over the error of the run's context; charge work, and write the rows
- * of the series that are due. */
+/* The model's `run` (hosted_run.c). */
 int dlab_hosted_run(const void *params, void *metrics, dlab_ctx *ctx);
-int dlab_hosted_of_context(dlab_hosted *h);
-int dlab_hosted_pass(dlab_hosted *h, uint64_t work);
+/* Copy the error of the run's context to h->err. */
+int dlab_hosted_take_error(dlab_hosted *h);
+/* Charge work, and write the rows of the series that are due. */
+int dlab_hosted_charge(dlab_hosted *h, uint64_t work);
 
-/* hosted_trace.c: the label of a name in a list, -1: an error; write the trace of a simulation. */
+/* The label of a name in a list, or -1 after an error (hosted_trace.c). */
 int dlab_hosted_label_of(dlab_hosted *h, int list, const char *name, size_t length);
+/* Write the trace of a simulation to its table. */
 int dlab_hosted_emit_trace(dlab_hosted *h);
 
 #endif

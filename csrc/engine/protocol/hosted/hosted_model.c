@@ -3,7 +3,8 @@
 
 enum { SERVERS_MAX = 250, HOSTED_CLIENTS_MAX = DLAB_NODES_MAX - SERVERS_MAX - 24 };
 
-/* Those of every trial, but nothing is left out as a warm-up: a list of requests is over in no time. */
+/* The fields of every trial, but without a warm-up by default, because a list of requests ends almost at
+ * once. */
 static const dlab_field trial_fields[] = {
     DLAB_GROUP(dlab_trial_params, network, dlab_network_fields, .group = "Network"),
     DLAB_GROUP(dlab_trial_params, clocks, dlab_clock_fields, .group = "Clocks"),
@@ -172,7 +173,8 @@ static double steps(const void *params, const dlab_pool *pool)
 
 static int refuse(const void *params, void *metrics, dlab_ctx *ctx)
 {
-    (void)params, (void)metrics;
+    (void)params;
+    (void)metrics;
     return dlab_fail(&ctx->err, DLAB_EINVAL,
                      "a cluster cannot run without the code of its nodes; use cluster.run(seed=...)");
 }

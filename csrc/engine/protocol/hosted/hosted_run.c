@@ -1,9 +1,10 @@
-/* See hosted.h. A simulation: the trial, the host's invariants, what is measured, and what is forgotten. */
+/* See hosted.h. Runs a simulation: the trial, the host's invariants, the metrics, and the garbage collection
+ * of pieces. */
 #include "engine/protocol/hosted/hosted_internal.h"
 
 enum { SWEEP_BYTES = 1 << 20 };
 
-int dlab_hosted_of_context(dlab_hosted *h)
+int dlab_hosted_take_error(dlab_hosted *h)
 {
     const dlab_error *err = &h->run->ctx->err;
     return dlab_fail(&h->err, err->code, "%s", err->text);
@@ -26,7 +27,7 @@ static int end_window(dlab_hosted *h, int64_t end)
     run->window = (hosted_tally){ .ended = 0 };
     run->window_start = end;
     run->window_sent = sent;
-    return dlab_step(run->ctx, 1) || dlab_emit(run->ctx, TABLE_SERIES, &row) ? dlab_hosted_of_context(h)
+    return dlab_step(run->ctx, 1) || dlab_emit(run->ctx, TABLE_SERIES, &row) ? dlab_hosted_take_error(h)
                                                                              : DLAB_OK;
 }
 
@@ -39,13 +40,13 @@ static int write_series(dlab_hosted *h, int64_t now)
     return DLAB_OK;
 }
 
-int dlab_hosted_pass(dlab_hosted *h, uint64_t work)
+int dlab_hosted_charge(dlab_hosted *h, uint64_t work)
 {
-    if (dlab_step(h->run->ctx, work)) return dlab_hosted_of_context(h);
+    if (dlab_step(h->run->ctx, work)) return dlab_hosted_take_error(h);
     return write_series(h, dlab_world_now(&h->run->trial.world));
 }
 
-/* --- Forgetting. A number that is no key marks nothing, so every number that may be one is tried. */
+/* --- Garbage collection. Marking a number that is not a key is harmless, so every possible key is marked. */
 
 static void mark(dlab_hosted *h, uint64_t key)
 {
@@ -73,7 +74,7 @@ static void mark_nodes(dlab_hosted *h, const dlab_world *w)
         mark(h, self->disk);
         mark_disk(h, &w->disks[i]);
         for (uint32_t k = node->held_next; node->waits_for_disk && k < node->held.count; k++) {
-            mark(h, node->held.at[k].message.b);
+            mark(h, payload_key(&node->held.at[k].message));
             mark(h, node->held.at[k].ticket);
         }
     }
@@ -92,17 +93,18 @@ static void mark_trace(dlab_hosted *h, const dlab_trace *trace)
             dlab_piece *timer = dlab_pieces_find_owned(&h->pieces, r->node + 1u, r->id);
             if (timer != NULL) timer->marked = true;
         } else if (r->type != DLAB_TRACE_NOTE || r->label != NOTE_WRITE) {
-            mark(h, r->b);
+            mark(h, record_key(r));
         }
     }
 }
 
-/* The next sweep comes when as much again has been kept, so sweeps take a constant share of the time. */
+/* Free the unreferenced pieces. The next sweep is due when their size has doubled, so sweeps take a constant
+ * share of the time. */
 static void sweep(dlab_hosted *h, const dlab_world *w)
 {
     for (uint32_t slot = 0; slot < w->flight_count; slot++) {
         const dlab_flight *f = (const dlab_flight *)(const void *)(w->flights + slot * w->flight_size);
-        if (f->used) mark(h, f->message.b);
+        if (f->used) mark(h, payload_key(&f->message));
     }
     mark_nodes(h, w);
     mark_trace(h, &w->trace);
@@ -117,33 +119,34 @@ static int check(const dlab_core *core, const dlab_view *view)
     dlab_hosted *h = hosted_of(core);
     const dlab_hosted_host *host = &h->host;
     hosted_run *run = h->run;
-    if (h->err.code != DLAB_OK || dlab_hosted_pass(h, h->servers / 64)) return -1;
+    if (h->err.code != DLAB_OK || dlab_hosted_charge(h, h->servers / 64)) return -1;
     for (uint32_t i = 0; i < h->servers; i++) {
         if (run->running[i] == view->running[i]) continue;
         run->running[i] = view->running[i];
         run->stepped = true;
-        if (!run->running[i] && host->crash != NULL && dlab_hosted_heed(h, host->crash(host->arg, h, i)))
+        if (!run->running[i] && host->crash != NULL && dlab_hosted_propagate(h, host->crash(host->arg, h, i)))
             return -1;
     }
     if (!run->stepped || host->check == NULL) return -1;
     const dlab_hosted_view servers = { .servers = h->servers, .running = view->running };
     int broken = -1;
     run->stepped = false;
-    if (dlab_hosted_heed(h, host->check(host->arg, h, &servers, &broken)) ||
+    if (dlab_hosted_propagate(h, host->check(host->arg, h, &servers, &broken)) ||
         DLAB_CHECK(&h->err, broken < h->host_invariants))
         return -1;
     return broken;
 }
 
-/* The turn of a write has come. The disk counts its true size against its capacity. */
-static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+/* A NOTE_WRITE means that its write is next: put its key where the disk copies it from, and count its true
+ * size against the disk's capacity. */
+static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     (void)arg;
     if (o->kind != DLAB_NOTE || o->message.kind != NOTE_WRITE) return DLAB_OK;
     hosted_node *self = dlab_world_state(w, node);
-    self->disk = o->message.b;
-    if (o->message.a > sizeof self->disk)
-        w->disks[node].written += (double)(o->message.a - sizeof self->disk);
+    const uint32_t length = write_length(&o->message);
+    self->disk = payload_key(&o->message);
+    if (length > sizeof self->disk) w->disks[node].written += (double)(length - sizeof self->disk);
     return DLAB_OK;
 }
 
@@ -154,13 +157,13 @@ static int begin(void *arg, dlab_world *w)
     dlab_world_view(w, &view);
     const int broken = check(&h->core, &view); /* there may never be an event */
     if (broken >= 0) dlab_world_break(w, (unsigned)broken);
-    return dlab_hosted_heed(h, DLAB_OK);
+    return dlab_hosted_propagate(h, DLAB_OK);
 }
 
 static bool after(void *arg, dlab_world *w)
 {
     dlab_hosted *h = arg;
-    if (dlab_hosted_heed(h, DLAB_OK)) return true;
+    if (dlab_hosted_propagate(h, DLAB_OK)) return true;
     if (h->pieces.bytes >= h->run->sweep_at) sweep(h, w);
     return h->clients > 0 && h->run->finished == h->clients;
 }
@@ -205,7 +208,7 @@ static void measure(dlab_hosted *h, const dlab_world *w)
     bool unanswered = run->healed.ended > 0;
     for (uint32_t i = 0; i < h->clients; i++) {
         const hosted_node *client = dlab_world_state(w, h->servers + i);
-        m->operations += client->turn;
+        m->operations += client->sequence;
         unanswered |= client->state != 0 && run->clients[i].final;
     }
     m->valid = h->outcome.valid;
@@ -233,7 +236,7 @@ static int emit_results(dlab_hosted *h)
     for (int32_t k = 0; k < h->verdict.count; k++) {
         results_row row = { .value = h->verdict.results[k].value };
         strncpy(row.name.text, h->verdict.results[k].name, sizeof row.name.text - 1);
-        if (dlab_emit(h->run->ctx, TABLE_RESULTS, &row)) return dlab_hosted_of_context(h);
+        if (dlab_emit(h->run->ctx, TABLE_RESULTS, &row)) return dlab_hosted_take_error(h);
     }
     return DLAB_OK;
 }
@@ -270,11 +273,11 @@ static int simulate(dlab_hosted *h, hosted_run *run)
                                .progress = -1,
                                .arg = h,
                                .begin = begin,
-                               .on_output = hear,
+                               .on_output = on_output,
                                .after = after,
                                .parks_timers = true };
     if (dlab_trial_run(&run->trial, ctx) == DLAB_OK) read_to_the_end(h, &run->trial.world);
-    if (ctx->err.code == DLAB_OK) (void)dlab_hosted_heed(h, finish(h, &run->trial.world));
+    if (ctx->err.code == DLAB_OK) (void)dlab_hosted_propagate(h, finish(h, &run->trial.world));
     return dlab_trial_close(&run->trial, ctx->err.code);
 }
 
@@ -284,8 +287,8 @@ int dlab_hosted_run(const void *params, void *metrics, dlab_ctx *ctx)
     hosted_run run = { .ctx = ctx, .metrics = metrics, .sweep_at = SWEEP_BYTES };
     if (h->run != NULL) return dlab_fail(&ctx->err, DLAB_EINVAL, "these nodes are running already");
     h->memory.budget = ctx->arena.memory->budget;
-    if (dlab_hosted_heed(h, dlab_hosted_begin(h, params, &run)) == DLAB_OK && simulate(h, &run))
-        (void)dlab_hosted_of_context(h);
+    if (dlab_hosted_propagate(h, dlab_hosted_begin(h, params, &run)) == DLAB_OK && simulate(h, &run))
+        (void)dlab_hosted_take_error(h);
     h->run = NULL;
     return ctx->err.code;
 }

@@ -8,7 +8,7 @@ enum { CALL_WORK = 4 }; /* what a call of the host is charged, about 1 us each *
 
 /* --- What a step may do */
 
-/* Is a step under way, with room for two more outputs and the core's own? */
+/* Returns an error unless a step is in progress and has space for two more outputs and the core's own. */
 static int may_act(dlab_hosted *h)
 {
     const dlab_outputs *out = h->step.out;
@@ -20,7 +20,7 @@ static int may_act(dlab_hosted *h)
                             dlab_hosted_name(h, h->step.node), out->count_max - 2);
 }
 
-/* The byte that stands for the body takes the damage of a corrupted message, so the key stays whole. */
+/* The message has a dummy body of one byte, so that corruption damages that byte and not the key. */
 void dlab_hosted_post(dlab_outputs *out, uint32_t to, const dlab_piece *body)
 {
     dlab_send(out, to, 0, 0, body->key, "", 1)->wire = body->length + 64;
@@ -39,7 +39,8 @@ int dlab_hosted_send(dlab_hosted *h, uint32_t to, const char *body, size_t lengt
     return DLAB_OK;
 }
 
-/* The name of a timer belongs to its server; its remark is the life in which it runs, 0: it does not. */
+/* The name of a timer is a piece that its server owns. Its `remark` is the incarnation in which the timer
+ * runs, or 0. */
 int dlab_hosted_set_timer(dlab_hosted *h, const char *name, size_t length, int64_t least, int64_t most)
 {
     if (may_act(h)) return h->err.code;
@@ -64,15 +65,15 @@ int dlab_hosted_cancel_timer(dlab_hosted *h, const char *name, size_t length)
     return DLAB_OK;
 }
 
-/* The disk holds a key. It goes into the state only when the write's turn has come (see the note), for a step
- * may write more than once. */
+/* The simulated disk holds only the key of the bytes. A step may write more than once, so the key enters the
+ * node's state only when the NOTE_WRITE before its write is processed. */
 int dlab_hosted_persist(dlab_hosted *h, const char *bytes, size_t length)
 {
     const dlab_piece *piece = may_act(h) ? NULL : dlab_hosted_piece(h, 0, bytes, length);
     if (piece == NULL) return h->err.code;
     hosted_step *s = &h->step;
     s->self->persisted = piece->key;
-    dlab_remark(s->out, NOTE_WRITE, piece->length, piece->key);
+    note_write(s->out, piece);
     dlab_persist(s->out, 0, sizeof s->self->disk, false, 0);
     return DLAB_OK;
 }
@@ -86,7 +87,7 @@ int dlab_hosted_note(dlab_hosted *h, const char *text, size_t length)
 {
     const dlab_piece *piece = may_act(h) ? NULL : dlab_hosted_piece(h, 0, text, length);
     if (piece == NULL) return h->err.code;
-    dlab_remark(h->step.out, NOTE_TEXT, 0, piece->key);
+    note_text(h->step.out, piece);
     return DLAB_OK;
 }
 
@@ -126,7 +127,7 @@ static int call(dlab_hosted *h, const dlab_input *in, dlab_hosted_event event, u
                                       .wall = in->wall,
                                       .rng = in->rng };
     if (count_call(h)) return h->err.code;
-    return dlab_hosted_heed(h, h->host.step(h->host.arg, h, &input));
+    return dlab_hosted_propagate(h, h->host.step(h->host.arg, h, &input));
 }
 
 static int start(dlab_hosted *h, hosted_node *self, const dlab_input *in)
@@ -139,7 +140,7 @@ static int start(dlab_hosted *h, hosted_node *self, const dlab_input *in)
     if (call(h, in, in->restarted ? DLAB_HOSTED_RESTART : DLAB_HOSTED_START, DLAB_NO_NODE, kept))
         return h->err.code;
     for (size_t k = 0; k < h->setup.count; k++) {
-        const hosted_request *r = &requests_of(&h->setup)[k];
+        const hosted_request *r = &h->setup.rows[k];
         if (r->client % h->servers != h->step.node) continue;
         h->step.unheard = h->servers + r->client;
         if (call(h, in, DLAB_HOSTED_MESSAGE, h->step.unheard, r->body)) return h->err.code;
@@ -147,7 +148,7 @@ static int start(dlab_hosted *h, hosted_node *self, const dlab_input *in)
     return DLAB_OK;
 }
 
-/* A server cannot know what a failed write has left, so it starts again from its disk. */
+/* A server cannot know what a failed write has left on its disk, so it crashes and restarts from the disk. */
 static int give_up(dlab_hosted *h)
 {
     static const char text[] = "its write has failed";
@@ -163,7 +164,7 @@ static int take(dlab_hosted *h, hosted_node *self, const dlab_input *in)
     if (in->kind == DLAB_ON_START) return start(h, self, in);
     if (in->kind == DLAB_ON_PERSISTED) return give_up(h);
     const bool fires = in->kind == DLAB_ON_TIMER;
-    dlab_piece *data = dlab_pieces_find(&h->pieces, fires ? in->ticket : in->message->b);
+    dlab_piece *data = dlab_pieces_find(&h->pieces, fires ? in->ticket : payload_key(in->message));
     if (DLAB_CHECK(&h->err, data != NULL)) return h->err.code;
     if (!fires) return call(h, in, DLAB_HOSTED_MESSAGE, in->message->from, data);
     data->remark = 0;
@@ -185,7 +186,7 @@ static int service_step(dlab_hosted *h, uint32_t node, hosted_node *self, const 
                         dlab_outputs *out)
 {
     if (in->kind != DLAB_ON_MESSAGE) return DLAB_OK;
-    const dlab_bytes body = dlab_hosted_bytes(h, in->message->b);
+    const dlab_bytes body = dlab_hosted_bytes(h, payload_key(in->message));
     const dlab_store_request request = { body.at, body.length, in->message->from, in->chooser, in->rng };
     uint32_t state = (uint32_t)self->state;
     if (DLAB_CHECK(&h->err, body.at != NULL) ||
@@ -208,7 +209,7 @@ static uint32_t role(const dlab_core *core, uint32_t node)
 
 static int dispatch(dlab_hosted *h, uint32_t node, hosted_node *self, const dlab_input *in, dlab_outputs *out)
 {
-    if (h->err.code != DLAB_OK || dlab_hosted_pass(h, CALL_WORK)) return h->err.code;
+    if (h->err.code != DLAB_OK || dlab_hosted_charge(h, CALL_WORK)) return h->err.code;
     switch (role(&h->core, node)) {
     case ROLE_SERVER: return server_step(h, node, self, in, out);
     case ROLE_SERVICE: return service_step(h, node, self, in, out);
@@ -216,16 +217,17 @@ static int dispatch(dlab_hosted *h, uint32_t node, hosted_node *self, const dlab
     }
 }
 
-/* A step has no result. After an error the world finds it in its context. */
+/* A step cannot return an error, so the world finds it in its context. */
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
     dlab_hosted *h = hosted_of(core);
-    if (dlab_hosted_heed(h, dispatch(h, node, state, in, out)) != DLAB_OK) out->count = 0;
+    if (dlab_hosted_propagate(h, dispatch(h, node, state, in, out)) != DLAB_OK) out->count = 0;
 }
 
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
 {
-    (void)core, (void)node;
+    (void)core;
+    (void)node;
     *a = 0;
     *b = 0;
     return ((const hosted_node *)state)->lane;

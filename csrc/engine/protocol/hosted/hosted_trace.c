@@ -1,4 +1,4 @@
-/* See hosted.h. Labels: the schema grows with the names that a trace shows. */
+/* See hosted.h. Labels the trace. The schema grows with the names that the trace shows. */
 #include "engine/protocol/hosted/hosted_internal.h"
 
 enum { LABELS_MAX = 4096 }; /* of one list; further names get label 0 */
@@ -7,13 +7,13 @@ int dlab_hosted_label_of(dlab_hosted *h, int list, const char *name, size_t leng
 {
     const dlab_label **const shown[] = { &h->schema.messages, &h->schema.timers, &h->schema.notes,
                                          &h->schema.states };
-    dlab_buffer *labels = &h->lists[list];
+    __typeof__(h->lists[0]) *labels = &h->lists[list];
     dlab_piece *piece = dlab_hosted_piece(h, 0, name, length);
     if (piece == NULL) return -1;
     if (piece->labels[list] != 0) return piece->labels[list] - 1;
     if (labels->count > LABELS_MAX) return 0;
-    if (dlab_buffer_push(labels, &h->memory, NULL, labels->count == 0 ? 2 : 1, &h->err)) return -1;
-    dlab_label *all = (dlab_label *)(void *)labels->rows;
+    if (dlab_rows_extend(labels, labels->count == 0 ? 2 : 1, &h->memory, &h->err)) return -1;
+    dlab_label *all = labels->rows;
     all[labels->count - 2].name = piece->bytes;
     *shown[list] = all;
     piece->pinned = true;
@@ -21,7 +21,7 @@ int dlab_hosted_label_of(dlab_hosted *h, int list, const char *name, size_t leng
     return piece->labels[list] - 1;
 }
 
-/* By its type; a body without one has label 0. */
+/* The label of a message is its type, or 0 if its body has none. */
 static int label_message(dlab_hosted *h, uint64_t key)
 {
     const dlab_bytes body = dlab_hosted_bytes(h, key);
@@ -47,7 +47,7 @@ static bool label_timer(dlab_hosted *h, dlab_trace_row *row)
     return true;
 }
 
-/* The note in front of a write knows its size, and takes its place. */
+/* Label a note. A NOTE_WRITE has the true size of its write, so it replaces that write's record. */
 static void label_note(dlab_hosted *h, dlab_trace_row *row)
 {
     if (row->label == NOTE_WRITE) {
@@ -55,11 +55,11 @@ static void label_note(dlab_hosted *h, dlab_trace_row *row)
         row->label = row->b = 0;
         return;
     }
-    const dlab_bytes text = dlab_hosted_bytes(h, (uint64_t)row->b);
+    const dlab_bytes text = dlab_hosted_bytes(h, row_key(row));
     row->label = dlab_hosted_label_of(h, LIST_NOTES, text.at, text.length);
 }
 
-/* Does the row stay? `used`: bit k says that service k has messages. */
+/* Label a row, and return whether it stays in the trace. Bit k of `used` says that service k has messages. */
 static bool label_row(dlab_hosted *h, dlab_trace_row *row, unsigned used)
 {
     const int64_t service = row->node - (h->servers + h->clients);
@@ -67,7 +67,7 @@ static bool label_row(dlab_hosted *h, dlab_trace_row *row, unsigned used)
     case DLAB_TRACE_SEND:
     case DLAB_TRACE_DELIVER:
     case DLAB_TRACE_DROP:
-    case DLAB_TRACE_DUPLICATE: row->label = label_message(h, (uint64_t)row->b); return true;
+    case DLAB_TRACE_DUPLICATE: row->label = label_message(h, row_key(row)); return true;
     case DLAB_TRACE_SET:
     case DLAB_TRACE_CANCEL:
     case DLAB_TRACE_FIRE: return label_timer(h, row);
@@ -91,10 +91,11 @@ static int label_rows(dlab_hosted *h, dlab_trace_row *rows, size_t *count)
     for (size_t k = 0; k < *count && h->err.code == DLAB_OK; k++)
         if (label_row(h, &rows[k], used)) rows[kept++] = rows[k];
     *count = kept;
-    return dlab_hosted_heed(h, DLAB_OK);
+    return dlab_hosted_propagate(h, DLAB_OK);
 }
 
-/* Where the ring has lost its beginning, starts still say who the nodes are. */
+/* If the ring has overwritten its first records, start records are added so that the roles of the nodes are
+ * known. */
 int dlab_hosted_emit_trace(dlab_hosted *h)
 {
     dlab_ctx *ctx = h->run->ctx;

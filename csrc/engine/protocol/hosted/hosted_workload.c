@@ -1,4 +1,4 @@
-/* See hosted.h. The workload, its setup, the numbers of messages, and the outcome. */
+/* See hosted.h. Connects the workload: its setup, the msg_id of requests, and the outcome. */
 #include <stdio.h>
 
 #include "engine/protocol/hosted/hosted_internal.h"
@@ -17,45 +17,47 @@ int dlab_hosted_choose_workload(dlab_hosted *h, dlab_error *err)
 
 /* --- Requests and replies. Request k of a client has msg_id k; those of the setup have 0. */
 
-dlab_piece *dlab_hosted_number(dlab_hosted *h, dlab_bytes body, uint32_t turn)
+dlab_piece *dlab_hosted_with_msg_id(dlab_hosted *h, dlab_bytes body, uint32_t sequence)
 {
     dlab_json object;
     dlab_json_clear(&h->text);
     if (dlab_json_parse(&h->reader, body.at, body.length, &h->memory, &object, &h->err) ||
-        dlab_json_copy_with(&h->text, object, "msg_id", turn))
+        dlab_json_copy_with(&h->text, object, "msg_id", sequence))
         return NULL;
     return dlab_hosted_piece(h, 0, h->text.text.rows, h->text.text.count);
 }
 
-bool dlab_hosted_answers(dlab_hosted *h, uint64_t key, uint32_t turn)
+bool dlab_hosted_answers(dlab_hosted *h, uint64_t key, uint32_t sequence)
 {
     const dlab_bytes body = dlab_hosted_bytes(h, key);
     dlab_json object;
     int64_t number;
     return DLAB_CHECK(&h->err, body.at != NULL) == DLAB_OK &&
            dlab_json_parse(&h->reader, body.at, body.length, &h->memory, &object, &h->err) == DLAB_OK &&
-           dlab_json_int(dlab_json_get(object, "in_reply_to"), &number) && number == turn;
+           dlab_json_int(dlab_json_get(object, "in_reply_to"), &number) && number == sequence;
 }
 
 static int charge(void *user, uint64_t work)
 {
     dlab_hosted *h = user;
-    return dlab_step(h->run->ctx, work) ? dlab_hosted_of_context(h) : DLAB_OK;
+    return dlab_step(h->run->ctx, work) ? dlab_hosted_take_error(h) : DLAB_OK;
 }
 
-/* Replies to the setup go nowhere, so a workload may ask again: that is its end, too. */
+/* List the setup requests of a client. They get no replies, so the list ends when the workload repeats
+ * one. */
 static int set_up(dlab_hosted *h, int32_t client)
 {
     dlab_workload_run *const run = &h->workload_run;
     hosted_request last = { .client = (uint32_t)client };
-    for (int64_t turn = 0; turn < SETUP_MAX; turn++) {
+    for (int64_t sequence = 0; sequence < SETUP_MAX; sequence++) {
         dlab_bytes body;
-        if (dlab_workload_run_example(run, DLAB_WORKLOAD_SETUP, client, turn, &body.at, &body.length)) break;
-        dlab_piece *piece = body.length > 0 ? dlab_hosted_number(h, body, 0) : NULL;
+        if (dlab_workload_run_example(run, DLAB_WORKLOAD_SETUP, client, sequence, &body.at, &body.length))
+            break;
+        dlab_piece *piece = body.length > 0 ? dlab_hosted_with_msg_id(h, body, 0) : NULL;
         if (piece == NULL || piece == last.body) return h->err.code;
         piece->pinned = true;
         last.body = piece;
-        if (dlab_buffer_push(&h->setup, &h->memory, &last, 1, &h->err) ||
+        if (dlab_rows_push(&h->setup, &h->memory, &h->err, last) ||
             dlab_workload_run_invoke(run, DLAB_WORKLOAD_SETUP, client, 0, body.at, body.length) ||
             dlab_workload_run_reply(run, client, 0, NULL, 0, NULL))
             break;
@@ -103,7 +105,8 @@ static int write_results(dlab_hosted *h)
     return DLAB_OK;
 }
 
-/* A final read that lacks something proves nothing if a timer, of gossip say, could not fire before it. */
+/* An incomplete final read proves nothing if a timer, for gossip say, was too long to fire before it. The
+ * verdict then becomes unknown. */
 static void allow_for_timers(const dlab_hosted *h, dlab_workload_run_verdict *v)
 {
     const double timer = dlab_seconds(h->run->longest_timer), settling = h->p.trial.heal_time / 2;

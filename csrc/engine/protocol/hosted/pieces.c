@@ -5,30 +5,30 @@
 
 #include <distlab/chooser.h>
 
+#include "engine/containers/index.h"
+
 #define KEY_MASK ((UINT64_C(1) << 52) - 1)
 
 static size_t size_of(size_t length) { return sizeof(dlab_piece) + length + 1; }
 
+#define KEY_OF(owner, slot) ((*(slot))->key)
+#define HAS_KEY(owner, slot, wanted) ((*(slot))->key == (wanted))
+DLAB_DEFINE_INDEX(piece_index, dlab_piece *, const void *, uint64_t, DLAB_NONZERO, HAS_KEY, KEY_OF);
+
 /* The slot of a key, or the free one where it belongs. */
 static dlab_piece **slot_of(const dlab_pieces *pieces, uint64_t key)
 {
-    const size_t mask = pieces->capacity - 1;
-    size_t k = (size_t)key & mask;
-    while (pieces->slots[k] != NULL && pieces->slots[k]->key != key) k = (k + 1) & mask;
-    return &pieces->slots[k];
+    return piece_index_find(NULL, pieces->slots, pieces->capacity, key, key);
 }
 
 static int grow(dlab_pieces *pieces, dlab_error *err)
 {
-    const dlab_pieces old = *pieces;
-    const size_t capacity = old.capacity == 0 ? 256 : 2 * old.capacity;
-    dlab_piece **slots = dlab_memory_zeroed(pieces->memory, capacity * sizeof *slots, err);
+    const size_t capacity = pieces->capacity == 0 ? 256 : 2 * pieces->capacity;
+    dlab_piece **slots =
+        piece_index_resize(NULL, pieces->slots, pieces->capacity, capacity, pieces->memory, err);
     if (slots == NULL) return err->code;
     pieces->slots = slots;
     pieces->capacity = capacity;
-    for (size_t k = 0; k < old.capacity; k++)
-        if (old.slots[k] != NULL) *slot_of(pieces, old.slots[k]->key) = old.slots[k];
-    if (old.slots != NULL) dlab_memory_free(pieces->memory, old.slots, old.capacity * sizeof *slots);
     return DLAB_OK;
 }
 
@@ -63,16 +63,22 @@ dlab_piece *dlab_pieces_find(const dlab_pieces *pieces, uint64_t key)
     return pieces->capacity != 0 && key != 0 ? *slot_of(pieces, key) : NULL;
 }
 
+typedef struct owned_key {
+    uint32_t owner, low;
+} owned_key;
+
+#define IS_OWNED(unused, slot, wanted) \
+    ((uint32_t)(*(slot))->key == (wanted).low && (*(slot))->owner == (wanted).owner)
+DLAB_DEFINE_INDEX(owned_index, dlab_piece *, const void *, owned_key, DLAB_NONZERO, IS_OWNED, KEY_OF);
+
 dlab_piece *dlab_pieces_find_owned(const dlab_pieces *pieces, uint32_t owner, uint32_t low)
 {
-    const size_t mask = pieces->capacity - 1;
-    for (size_t k = low & mask; pieces->capacity != 0 && pieces->slots[k] != NULL; k = (k + 1) & mask)
-        if ((uint32_t)pieces->slots[k]->key == low && pieces->slots[k]->owner == owner)
-            return pieces->slots[k];
-    return NULL;
+    if (pieces->capacity == 0) return NULL;
+    return *owned_index_find(NULL, pieces->slots, pieces->capacity, low, (owned_key){ owner, low });
 }
 
-/* The walk begins behind a free slot, so each piece that stays finds those in front of it in their places. */
+/* Surviving pieces are inserted again in place. The walk starts at a free slot, so the pieces before each one
+ * in its probe sequence are already final. */
 void dlab_pieces_sweep(dlab_pieces *pieces)
 {
     size_t start = 0;

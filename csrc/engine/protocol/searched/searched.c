@@ -1,4 +1,4 @@
-/* See searched.h. The machine: which choices there are, and what they do. */
+/* See searched.h. The machine: which actions are enabled, and what they do to a state. */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,7 +13,7 @@ static size_t length(const dlab_machine *m, const void *state)
     return sizeof(world) + 4 * (size_t)(searched_of(m)->messages_at + ((const world *)state)->messages);
 }
 
-/* The servers and what is rare, without the messages on their way. */
+/* The outline of a state: the servers, the services and the budgets of rare events, but no messages. */
 static uint64_t outline(const dlab_machine *m, const void *state)
 {
     const dlab_searched *s = searched_of(m);
@@ -37,8 +37,8 @@ static bool gives_up(dlab_choice action)
     return dlab_choice_kind(action) == CHOICE_GIVE_UP || dlab_choice_kind(action) == CHOICE_GIVE_UP_COPY;
 }
 
-/* The letter that an action is about; 0: it is about a server. */
-static uint32_t search_target_of(const dlab_searched *s, dlab_choice action)
+/* The number of the message or timer of an action, or 0 if it has none. */
+static uint32_t message_of_action(const dlab_searched *s, dlab_choice action)
 {
     const unsigned kind = dlab_choice_kind(action);
     if (kind == CHOICE_ASK) return 0;
@@ -47,10 +47,10 @@ static uint32_t search_target_of(const dlab_searched *s, dlab_choice action)
     return dlab_searched_named(s, dlab_choice_of(DLAB_CHOICE_DELIVER, action));
 }
 
-static bool is_cut(const world *w, const message *l)
+static bool is_cut(const world *w, const message *named)
 {
     const uint32_t node = (w->cut & (DEAF - 1u)) - 1;
-    return w->cut != 0 && (l->to == node || ((w->cut & DEAF) == 0 && l->from == node));
+    return w->cut != 0 && (named->to == node || ((w->cut & DEAF) == 0 && named->from == node));
 }
 
 static uint32_t offer_faults(const dlab_searched *s, const world *w, dlab_choice *out)
@@ -65,14 +65,15 @@ static uint32_t offer_faults(const dlab_searched *s, const world *w, dlab_choice
     return n;
 }
 
-/* A step that changes nothing and sends nothing only uses up a message or a timeout: whatever can follow it
- * can also happen without it. But it makes room, so it is taken where the network is filling up. */
+/* Can this step be pruned? A step that changes nothing and sends nothing only uses up a message or a timeout,
+ * so whatever can follow it can also happen without it. But it frees space in the network, so it is kept once
+ * the network is half full. */
 static bool is_idle(dlab_searched *s, const world *w, unsigned kind, uint32_t node, uint32_t number)
 {
     if (!s->prunes || node >= s->setup.servers || 2 * w->messages >= s->scope.in_flight) return false;
-    const deeds *all = dlab_searched_deeds(s, w, kind, node, number);
+    const effects *all = dlab_searched_effects(s, w, kind, node, number);
     if (all == NULL || all->count > 1) return false;
-    const deed *d = dlab_store_at(&s->store, all->at[0]);
+    const effect *d = dlab_store_at(&s->store, all->at[0]);
     return d->after == w->numbers[node] && d->count == 0 && d->raised == 0;
 }
 
@@ -84,7 +85,8 @@ static uint32_t offer_requests(dlab_searched *s, const world *w, dlab_choice *ou
     return 1;
 }
 
-/* What is quiet comes first: messages, then servers, requests, copies and faults. */
+/* The ordinary actions come first: messages, then the servers' own actions, requests, duplicates and
+ * faults. */
 static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
 {
     dlab_searched *s = searched_of(m);
@@ -97,10 +99,10 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
         return n;
     }
     for (uint32_t i = 0; i < w->messages; i++) {
-        const message *l = message_at(s, flight[i]);
-        if ((i == 0 || flight[i] != flight[i - 1]) && !is_down(s, w, l->to) && !is_cut(w, l) &&
-            !is_idle(s, w, DLAB_SEARCHED_MESSAGE, l->to, flight[i]))
-            out[n++] = l->choice;
+        const message *named = message_at(s, flight[i]);
+        if ((i == 0 || flight[i] != flight[i - 1]) && !is_down(s, w, named->to) && !is_cut(w, named) &&
+            !is_idle(s, w, DLAB_SEARCHED_MESSAGE, named->to, flight[i]))
+            out[n++] = named->choice;
     }
     const uint32_t deliveries = n;
     for (uint32_t i = 0; i < s->setup.servers; i++) {
@@ -120,11 +122,11 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
 
 static bool is_certain(dlab_searched *s, const world *w, unsigned kind, uint32_t node, uint32_t number)
 {
-    const deeds *all = w->raised == 0 ? dlab_searched_deeds(s, w, kind, node, number) : NULL;
+    const effects *all = w->raised == 0 ? dlab_searched_effects(s, w, kind, node, number) : NULL;
     return all != NULL && (w->crashes > 0 ? all->count : all->calm) == 1;
 }
 
-/* Servers start and clients set them up, as far as this leaves nothing to choose. */
+/* Start the servers and send their setup requests, as long as these steps have only one outcome. */
 static void begin(dlab_searched *s, world *w)
 {
     while (w->started < s->setup.servers) {
@@ -150,7 +152,7 @@ static void init(const dlab_machine *m, void *state)
     begin(s, w);
 }
 
-static void land(const dlab_searched *s, world *w, uint32_t number)
+static void remove_message(const dlab_searched *s, world *w, uint32_t number)
 {
     uint32_t *flight = flight_of(s, w), i = 0;
     while (flight[i] != number) i++;
@@ -165,8 +167,8 @@ static int request(dlab_searched *s, world *w, uint32_t number, bool copy, dlab_
     if (phase == DLAB_WORKLOAD_MAIN) w->operations--;
     if (is_waiting(w, client)) {
         w->timeouts--;
-        dlab_searched_say(s, DLAB_SEARCHED_GIVE_UP, s->setup.servers + client, 0, 0);
-        if (dlab_searched_hear(s, w, client, 0)) return s->err.code;
+        dlab_searched_record(s, DLAB_SEARCHED_GIVE_UP, s->setup.servers + client, 0, 0);
+        if (dlab_searched_receive(s, w, client, 0)) return s->err.code;
     }
     return dlab_searched_ask(s, w, client, phase, number, copy, chooser);
 }
@@ -175,19 +177,19 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
 {
     dlab_searched *s = searched_of(m);
     world *w = state;
-    const uint32_t number = search_target_of(s, action);
+    const uint32_t number = message_of_action(s, action);
     const uint32_t node = number != 0 ? message_at(s, number)->to : (uint32_t)(action & 0xffffu);
     const bool deaf = dlab_choice_what(action) >> 16 != 0;
-    dlab_searched_say(s, DLAB_SEARCHED_CHOICE, node, 0, 0);
+    dlab_searched_record(s, DLAB_SEARCHED_CHOICE, node, 0, 0);
     w->cut &= (uint8_t)~ASKING;
     switch (dlab_choice_kind(action)) {
     case CHOICE_ASK: w->cut |= ASKING; return DLAB_OK;
     case DLAB_CHOICE_DELIVER:
-        land(s, w, number);
+        remove_message(s, w, number);
         return dlab_searched_run(s, w, DLAB_SEARCHED_MESSAGE, node, number, chooser);
     case CHOICE_COPY:
         w->duplicates--;
-        dlab_searched_say(s, DLAB_SEARCHED_COPY, node, number, 0);
+        dlab_searched_record(s, DLAB_SEARCHED_COPY, node, number, 0);
         return dlab_searched_run(s, w, DLAB_SEARCHED_MESSAGE, node, number, chooser);
     case DLAB_CHOICE_TIMER:
         w->timeouts--;
@@ -201,11 +203,11 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
     case DLAB_CHOICE_FAULT:
         w->partitions--;
         w->cut = (uint8_t)((node + 1) | (deaf ? DEAF : 0u));
-        dlab_searched_say(s, deaf ? DLAB_SEARCHED_DEAF : DLAB_SEARCHED_CUT, node, 0, 0);
+        dlab_searched_record(s, deaf ? DLAB_SEARCHED_DEAF : DLAB_SEARCHED_CUT, node, 0, 0);
         return DLAB_OK;
     case DLAB_CHOICE_HEAL:
         w->cut = 0;
-        dlab_searched_say(s, DLAB_SEARCHED_HEAL, node, 0, 0);
+        dlab_searched_record(s, DLAB_SEARCHED_HEAL, node, 0, 0);
         return DLAB_OK;
     default:
         if (dlab_searched_run(s, w, DLAB_SEARCHED_START, w->started++, 0, chooser)) return s->err.code;
@@ -238,7 +240,7 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
                                          [DLAB_CHOICE_HEAL] = "is connected again" };
     const dlab_searched *s = searched_of(m);
     const unsigned kind = dlab_choice_kind(action);
-    const uint32_t number = search_target_of(s, action);
+    const uint32_t number = message_of_action(s, action);
     char to[NAME_BYTES], from[NAME_BYTES];
     if (kind == CHOICE_ASK) {
         (void)snprintf(text, size, "a client is about to send a request");
@@ -250,26 +252,28 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
                        deaf ? "hears nobody" : verbs[kind]);
         return;
     }
-    const message *l = message_at(s, number);
+    const message *named = message_at(s, number);
     char before[2 * NAME_BYTES] = "";
-    if (gives_up(action)) (void)snprintf(before, sizeof before, "%s gives up; ", name_of(s, l->from, from));
+    if (gives_up(action))
+        (void)snprintf(before, sizeof before, "%s gives up; ", name_of(s, named->from, from));
     if (kind == DLAB_CHOICE_TIMER)
-        (void)snprintf(text, size, "the timer %.*s of %s fires", (int)l->length, l->text,
-                       name_of(s, l->to, to));
+        (void)snprintf(text, size, "the timer %.*s of %s fires", (int)named->length, named->text,
+                       name_of(s, named->to, to));
     else
-        (void)snprintf(text, size, "%s%s gets %sfrom %s: %.*s", before, name_of(s, l->to, to),
-                       copies(action) ? "a copy " : "", name_of(s, l->from, from), (int)l->length, l->text);
+        (void)snprintf(text, size, "%s%s gets %sfrom %s: %.*s", before, name_of(s, named->to, to),
+                       copies(action) ? "a copy " : "", name_of(s, named->from, from), (int)named->length,
+                       named->text);
 }
 
-/* Messages of one link are one process; so is what a server does by itself. */
+/* Each link is one actor, which delivers its messages, and so is each server for its own actions. */
 static uint32_t actor(const dlab_machine *m, dlab_choice action)
 {
     const dlab_searched *s = searched_of(m);
-    const uint32_t number = search_target_of(s, action);
+    const uint32_t number = message_of_action(s, action);
     if (dlab_choice_kind(action) == CHOICE_ASK) return s->setup.servers * s->nodes; /* as the first client */
     if (number == 0) return s->nodes * s->nodes + (uint32_t)(action & 0xffffu);
-    const message *l = message_at(s, number);
-    return (dlab_choice_kind(action) == DLAB_CHOICE_TIMER ? s->nodes : l->from) * s->nodes + l->to;
+    const message *named = message_at(s, number);
+    return (dlab_choice_kind(action) == DLAB_CHOICE_TIMER ? s->nodes : named->from) * s->nodes + named->to;
 }
 
 static bool fault(const dlab_machine *m, dlab_choice action)
@@ -328,7 +332,6 @@ static void lay_out(dlab_searched *s)
     s->nodes = s->services + DLAB_STORE_COUNT;
     s->messages_at = servers + (s->setup.clients + 3) / 4;
     s->piece.row_size = 1;
-    s->sends.row_size = s->timers.row_size = s->queue.row_size = sizeof(uint32_t);
     s->out = dlab_json_writer(&s->store.memory, &s->err);
     s->model = (dlab_model){ .abi = DLAB_ABI, .name = "cluster", .target = target_of };
     s->machine =
@@ -390,9 +393,11 @@ void dlab_searched_close(dlab_searched *s)
 {
     dlab_memory memory = { .used = sizeof *s };
     if (s == NULL) return;
-    dlab_buffer *const buffers[] = { &s->piece, &s->sends, &s->timers, &s->queue, &s->times };
-    for (size_t k = 0; k < sizeof buffers / sizeof buffers[0]; k++)
-        dlab_buffer_free(buffers[k], &s->store.memory);
+    dlab_buffer_free(&s->piece, &s->store.memory);
+    dlab_rows_free(&s->sends, &s->store.memory);
+    dlab_rows_free(&s->timers, &s->store.memory);
+    dlab_rows_free(&s->queue, &s->store.memory);
+    dlab_rows_free(&s->times, &s->store.memory);
     if (s->reader.memory != NULL) dlab_reader_close(&s->reader);
     dlab_json_release(&s->out);
     dlab_stores_close(&s->stores);
@@ -418,10 +423,10 @@ void dlab_searched_prepare(dlab_searched *s, dlab_schedule_search *search)
     search->threads = 1;
 }
 
-/* From here on a request is one step, so that a schedule is the same whichever strategy has found it. */
+/* Make each request one step again, so that a schedule does not depend on the strategy that found it. */
 static void join_halves(dlab_searched *s, dlab_buffer *schedule)
 {
-    dlab_choice *list = (dlab_choice *)(void *)schedule->rows;
+    dlab_choice *list = DLAB_ROWS_OF(dlab_choice, *schedule);
     size_t kept = 0;
     for (size_t k = 0; k < schedule->count; k++)
         if (dlab_choice_kind(list[k]) != CHOICE_ASK) list[kept++] = list[k];
@@ -429,7 +434,7 @@ static void join_halves(dlab_searched *s, dlab_buffer *schedule)
     s->halves = s->prunes = false;
 }
 
-/* The explorer takes a failed step for a limit, and a failed check for a promise that holds. */
+/* The explorer treats a failed step as a limit and a failed check as passed, so errors are reported here. */
 int dlab_searched_conclude(dlab_searched *s, dlab_schedule_search *search, dlab_error *err)
 {
     dlab_exploration *x = &search->found;
@@ -442,7 +447,7 @@ int dlab_searched_conclude(dlab_searched *s, dlab_schedule_search *search, dlab_
     return DLAB_OK;
 }
 
-/* Every step of a schedule that was found is known, so it can be told even after the search has failed. */
+/* Every step of a schedule that was found is memoized, so this works even after the search has failed. */
 int dlab_searched_tell(dlab_searched *s, const dlab_choice *schedule, size_t count, dlab_buffer *events,
                        dlab_memory *memory, dlab_error *err)
 {
@@ -451,7 +456,6 @@ int dlab_searched_tell(dlab_searched *s, const dlab_choice *schedule, size_t cou
     s->err = (dlab_error){ .code = DLAB_OK };
     s->store.memory.budget = SIZE_MAX;
     s->why[0] = '\0';
-    s->times.row_size = sizeof(int64_t);
     s->times.count = 0;
     s->now = 0;
     s->told = events;

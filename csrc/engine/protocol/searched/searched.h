@@ -1,16 +1,17 @@
 /* Hosted nodes as a machine for the explorer. The scope means what it means in cluster.h: any message may
  * arrive next, late or never, any timer may fire, and faults have budgets.
  *
- * The host knows a server by a number, its life, which stands for memory, disk and timers. It is asked
- * once for each different life and input, and answers with every outcome that the step can have; coins
- * choose among them. Choices are named by content, so a schedule means the same in every search.
+ * The host identifies a server's state by a number, its incarnation, which stands for memory, disk and
+ * timers. The host is asked once for each different incarnation and input, and answers with every outcome
+ * that the step can have; coins choose among them. Choices are named by content, so a schedule means the same
+ * in every search.
  *
- * Any client may send any request of the workload's alphabet to its node. One that still waits for a reply
- * may give up and send the next, which takes one of the scope's timeouts. A workload without an alphabet has
- * a script for each client. Requests and replies take no time: a history that is acceptable so is also
- * acceptable with longer operations. Every history is judged. If the workload has final reads, every state is
- * also judged by what they return after the cluster has settled: messages on their way are lost, faults end,
- * and all timers fire some times while every new message arrives.
+ * Any client may send any request of the workload's alphabet to its node. A client that still waits for a
+ * reply may give up and send the next request, which uses one of the scope's timeouts. A workload without an
+ * alphabet has a script for each client. Requests and replies take no time: a history that is acceptable that
+ * way is also acceptable with longer operations. Every history is checked. If the workload has final reads,
+ * every state is also checked by what they return after the cluster has settled: messages in flight are lost,
+ * faults end, and all timers fire a few times while every new message arrives.
  *
  * Nodes are numbered as in hosted.h: servers, clients, services. One thread at a time uses a
  * dlab_searched. */
@@ -28,7 +29,7 @@ enum {
     DLAB_SEARCHED_INVARIANTS_MAX = 200 /* of the host */
 };
 
-/* What happens. The first five are the inputs of a server. */
+/* The kinds of events. The first five are the inputs of a server. */
 #define DLAB_SEARCHED_EVENTS(X) \
     X(START, "start")           \
     X(RESTART, "restart")       \
@@ -55,17 +56,19 @@ typedef struct dlab_searched dlab_searched;
 typedef struct dlab_searched_event {
     uint32_t kind;
     uint32_t from, to; /* both the node itself, unless it is about a message */
-    uint32_t number;   /* for the host's step: the life, 0 at the start. Told: the outcome's tag, or 0 */
-    const char *text;  /* the body, or the name of the timer; valid until the close */
+    /* In the host's step: the incarnation, or 0 at the start. From dlab_searched_tell: the outcome's tag, or
+     * 0. */
+    uint32_t number;
+    const char *text; /* the body, or the name of the timer; valid until the close */
     size_t length;
-    int64_t time; /* ns, when told: a step takes a millisecond */
+    int64_t time; /* ns, set by dlab_searched_tell; a step takes a millisecond */
 } dlab_searched_event;
 
 typedef struct dlab_searched_outcome {
-    uint32_t incarnation, view; /* the server from now on; the part of it that invariants see */
-    uint32_t tag;               /* comes back when a schedule is told */
-    bool down;                  /* unless the input was a crash, this takes one; such outcomes come last */
-    bool raised;                /* the handler has failed, which breaks the promise "no_exception" */
+    uint32_t incarnation, view; /* the server after the step; the part of it that invariants see */
+    uint32_t tag;               /* returned in the events of dlab_searched_tell */
+    bool down;                  /* the server is down, which uses up a crash; such outcomes come last */
+    bool raised;                /* the handler has failed, which violates the invariant "no_exception" */
     size_t bytes;               /* of the host's memory, for the budget */
 } dlab_searched_outcome;
 
@@ -85,7 +88,7 @@ typedef struct dlab_searched_setup {
     uint32_t servers, clients;
     const char *workload, *options; /* NULL: none */
     uint32_t settle;                /* times that all timers fire before final reads; 0: no final reads */
-    /* Final reads need so many operations, all of them answered; -1: one, whatever became of it. */
+    /* Final reads follow exactly this many operations, all answered. With -1 they follow any operation. */
     int32_t needed;
 } dlab_searched_setup;
 
@@ -94,23 +97,26 @@ int dlab_searched_open(dlab_searched **s, const dlab_searched_setup *setup,
                        const dlab_schedule_search *search, dlab_error *err);
 void dlab_searched_close(dlab_searched *s);
 
-/* Before and after dlab_search_schedules. If the host has ended the search, `found` holds what is known. */
+/* Call this before dlab_search_schedules. */
 void dlab_searched_prepare(dlab_searched *s, dlab_schedule_search *search);
+/* Call this after dlab_search_schedules. If the host has ended the search, `found` holds what is known. */
 int dlab_searched_conclude(dlab_searched *s, dlab_schedule_search *search, dlab_error *err);
 
 /* What a coin of a service has decided; NULL for any other choice. */
 const char *dlab_searched_coin(dlab_choice choice);
 
-/* For the host's step: a message in canonical form; a timer that runs afterwards; the end of one outcome. */
+/* For the host's step: the server sends a message, in canonical form. */
 int dlab_searched_send(dlab_searched *s, uint32_t to, const char *body, size_t length);
+/* For the host's step: this timer runs after the step. */
 int dlab_searched_timer(dlab_searched *s, const char *name, size_t length);
+/* For the host's step: end one outcome. */
 int dlab_searched_end(dlab_searched *s, const dlab_searched_outcome *outcome);
 
-/* Append all that happens in a schedule, as rows of dlab_searched_event. CHOICE stands before each action. */
+/* Append all events of a schedule, as rows of dlab_searched_event. A CHOICE event precedes each action. */
 int dlab_searched_tell(dlab_searched *s, const dlab_choice *schedule, size_t count, dlab_buffer *events,
                        dlab_memory *memory, dlab_error *err);
 
-/* Bit i: in some schedule such a request was sent to server i; it succeeded there. */
+/* For one type of request. Bit i is set if in some schedule it was sent to server i, or succeeded there. */
 typedef struct dlab_searched_reach {
     uint32_t sent, succeeded;
 } dlab_searched_reach;
@@ -119,7 +125,7 @@ typedef struct dlab_searched_reach {
 typedef struct dlab_searched_requests {
     const char *words;          /* that end the sentence "A request is ..."; NULL: clients follow scripts */
     const char *const *types;   /* ends with NULL; or NULL */
-    const char *const *options; /* of the workload, those that the search follows; ends with NULL; or NULL */
+    const char *const *options; /* the workload's options that the search respects; ends with NULL; or NULL */
     uint32_t keys_max;          /* of any search */
     uint32_t most, answered;    /* requests in one schedule; replies to them */
     dlab_searched_reach by_type[DLAB_SEARCHED_TYPES_MAX];
@@ -129,8 +135,8 @@ typedef struct dlab_searched_requests {
 typedef struct dlab_searched_report {
     uint64_t steps;  /* of servers */
     bool crowded;    /* messages were lost because in_flight others were on their way */
-    bool settles;    /* final reads are judged */
-    const char *why; /* what the workload says of the schedule that was told last, or "" */
+    bool settles;    /* final reads are checked */
+    const char *why; /* the workload's sentence on the schedule of the last dlab_searched_tell, or "" */
     dlab_searched_requests requests;
 } dlab_searched_report;
 dlab_searched_report dlab_searched_report_of(const dlab_searched *s);

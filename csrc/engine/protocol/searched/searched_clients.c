@@ -1,5 +1,6 @@
-/* See searched.h. What clients ask and hear, and the verdict on a state: the host's invariants, the
- * workload's judge on the history so far, and its judge after the cluster has settled. Each is remembered. */
+/* See searched.h. The clients' requests and replies, and the verdict on a state. The verdict combines the
+ * host's invariants, the workload's check of the history so far, and its check after the cluster has settled.
+ * Each result is memoized. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,10 +8,10 @@
 
 enum {
     FINALS_MAX = 64,      /* requests of one client after settling */
-    DELIVERIES_MAX = 1000 /* after one round of timers: nodes may talk for ever */
+    DELIVERIES_MAX = 1000 /* after one round of timers: nodes may talk forever */
 };
 
-int dlab_searched_sit(dlab_searched *s, sitting *t)
+int dlab_searched_open_run(dlab_searched *s, replayed_run *t)
 {
     const dlab_workload_run_setup setup = { .nodes = (int32_t)s->setup.servers,
                                             .clients = (int32_t)s->setup.clients,
@@ -20,8 +21,9 @@ int dlab_searched_sit(dlab_searched *s, sitting *t)
     return dlab_workload_run_open(&t->workload_run, s->workload, &setup, &s->store.memory, &s->err);
 }
 
-/* A checker asks only which calls ended before which began. So calls that follow each other are kept in the
- * order of their clients, and so are ends: histories that differ in nothing else are one state. */
+/* Add an event to the history. A checker only asks which calls ended before which began. So consecutive calls
+ * are sorted by client, and so are consecutive replies, and histories that differ in nothing else become one
+ * state. */
 static uint32_t keep_sorted(dlab_searched *s, past event)
 {
     const past *last = event.before != 0 ? dlab_store_at(&s->store, event.before) : NULL;
@@ -37,8 +39,7 @@ static int note(dlab_searched *s, world *w, uint32_t client, int32_t phase, uint
 {
     const past event = { w->past, number, client, (uint32_t)phase };
     w->waiting ^= UINT32_C(1) << client;
-    if (s->told != NULL && dlab_buffer_push(&s->times, &s->store.memory, &s->now, 1, &s->err))
-        return s->err.code;
+    if (s->told != NULL && dlab_rows_push(&s->times, &s->store.memory, &s->err, s->now)) return s->err.code;
     const bool sorts = s->alphabet != NULL && s->told == NULL && !s->settling;
     w->past = sorts ? keep_sorted(s, event) : dlab_searched_keep(s, &event, sizeof event);
     return w->past == 0 ? s->err.code : DLAB_OK;
@@ -47,12 +48,12 @@ static int note(dlab_searched *s, world *w, uint32_t client, int32_t phase, uint
 int dlab_searched_ask(dlab_searched *s, world *w, uint32_t client, int32_t phase, uint32_t number, bool copy,
                       dlab_chooser *chooser)
 {
-    turns_of(s, w)[client]++;
-    dlab_searched_say(s, DLAB_SEARCHED_SEND, 0, number, 0);
+    requests_made(s, w)[client]++;
+    dlab_searched_record(s, DLAB_SEARCHED_SEND, 0, number, 0);
     if (copy) {
         w->duplicates--;
-        dlab_searched_fly(s, w, number);
-        dlab_searched_say(s, DLAB_SEARCHED_COPY, 0, number, 0);
+        dlab_searched_put_in_flight(s, w, number);
+        dlab_searched_record(s, DLAB_SEARCHED_COPY, 0, number, 0);
     }
     if (note(s, w, client, phase, number)) return s->err.code;
     return dlab_searched_run(s, w, DLAB_SEARCHED_MESSAGE, client % s->setup.servers, number, chooser);
@@ -64,43 +65,44 @@ int dlab_searched_restart(dlab_searched *s, world *w, uint32_t node, dlab_choose
     int code = dlab_searched_run(s, w, DLAB_SEARCHED_RESTART, node, 0, chooser);
     for (uint32_t k = 0; k < s->setups[node] && code == DLAB_OK; k++) {
         if (w->raised != 0 || server_of(s, w, node)->down != 0) break;
-        dlab_searched_say(s, DLAB_SEARCHED_SEND, 0, s->scripts[node][k], 0);
+        dlab_searched_record(s, DLAB_SEARCHED_SEND, 0, s->scripts[node][k], 0);
         code = dlab_searched_run(s, w, DLAB_SEARCHED_MESSAGE, node, s->scripts[node][k], NULL);
     }
     return code;
 }
 
-int dlab_searched_hear(dlab_searched *s, world *w, uint32_t client, uint32_t number)
+int dlab_searched_receive(dlab_searched *s, world *w, uint32_t client, uint32_t number)
 {
-    if (number != 0) dlab_searched_say(s, DLAB_SEARCHED_MESSAGE, 0, number, 0);
+    if (number != 0) dlab_searched_record(s, DLAB_SEARCHED_MESSAGE, 0, number, 0);
     if (!is_waiting(w, client)) return DLAB_OK;
-    if (number != 0 && message_at(s, number)->in_reply_to != turns_of(s, w)[client]) return DLAB_OK;
+    if (number != 0 && message_at(s, number)->in_reply_to != requests_made(s, w)[client]) return DLAB_OK;
     return note(s, w, client, 0, number);
 }
 
-/* --- The workload's judge */
+/* --- The workload's check */
 
-/* Only the order of events counts, but a sentence on them should have the times of the diagram. */
-int dlab_searched_catch_up(dlab_searched *s, sitting *t, uint32_t number)
+/* Only the order of events matters, but a sentence about them should use the times of the diagram. */
+int dlab_searched_catch_up(dlab_searched *s, replayed_run *t, uint32_t number)
 {
     if (number == t->past) return DLAB_OK;
     const past *p = dlab_store_at(&s->store, number);
     const int code = dlab_searched_catch_up(s, t, p->before);
     if (code != DLAB_OK) return code;
     t->past = number;
-    const int64_t *told = (const int64_t *)(const void *)s->times.rows;
+    const int64_t *told = s->times.rows;
     const int64_t now = s->told != NULL ? told[t->count] : STEP_NS * (int64_t)t->count;
     t->count++;
     if (p->message == 0)
         return dlab_workload_run_reply(&t->workload_run, (int32_t)p->client, now, NULL, 0, NULL);
-    const message *l = message_at(s, p->message);
+    const message *named = message_at(s, p->message);
     if (is_call(s, p))
-        return dlab_workload_run_invoke(&t->workload_run, (int32_t)p->phase, (int32_t)p->client, now, l->text,
-                                        l->length);
-    return dlab_workload_run_reply(&t->workload_run, (int32_t)p->client, now, l->text, l->length, NULL);
+        return dlab_workload_run_invoke(&t->workload_run, (int32_t)p->phase, (int32_t)p->client, now,
+                                        named->text, named->length);
+    return dlab_workload_run_reply(&t->workload_run, (int32_t)p->client, now, named->text, named->length,
+                                   NULL);
 }
 
-static int verdict_on(dlab_searched *s, sitting *t, uint32_t number)
+static int verdict_on(dlab_searched *s, replayed_run *t, uint32_t number)
 {
     dlab_workload_run_verdict verdict;
     if (dlab_searched_catch_up(s, t, number) || dlab_workload_run_check(&t->workload_run, &verdict))
@@ -116,8 +118,8 @@ static int verdict_on(dlab_searched *s, sitting *t, uint32_t number)
 
 static int check_past(dlab_searched *s, const world *w)
 {
-    sitting t;
-    const int broken = dlab_searched_sit(s, &t) == DLAB_OK ? verdict_on(s, &t, w->past) : -1;
+    replayed_run t;
+    const int broken = dlab_searched_open_run(s, &t) == DLAB_OK ? verdict_on(s, &t, w->past) : -1;
     dlab_workload_run_close(&t.workload_run);
     return broken;
 }
@@ -132,7 +134,7 @@ static bool goes_on(const dlab_searched *s, const world *w)
 static void drain(dlab_searched *s, world *w)
 {
     for (size_t i = 0; i < s->queue.count && i < DELIVERIES_MAX && goes_on(s, w); i++) {
-        const uint32_t number = ((const uint32_t *)(const void *)s->queue.rows)[i];
+        const uint32_t number = s->queue.rows[i];
         (void)dlab_searched_run(s, w, DLAB_SEARCHED_MESSAGE, message_at(s, number)->to, number, NULL);
     }
     s->queue.count = 0;
@@ -145,7 +147,8 @@ static bool is_running(const server *now, uint32_t timer)
     return false;
 }
 
-/* Every timer fires once, unless a step before has cancelled it. False: another round would do the same. */
+/* Fire every timer once, unless an earlier step cancels it. Returns false if another round would do the
+ * same. */
 static bool fire_all(dlab_searched *s, world *w)
 {
     const size_t size = sizeof *w + 4 * s->messages_at;
@@ -163,26 +166,27 @@ static bool fire_all(dlab_searched *s, world *w)
     return goes_on(s, w) && (s->varied || dlab_fingerprint64(w, size) != before);
 }
 
-static void read_finally(dlab_searched *s, world *w, sitting *t, uint32_t client)
+static void read_finally(dlab_searched *s, world *w, replayed_run *t, uint32_t client)
 {
-    (void)dlab_searched_hear(s, w, client, 0);
-    for (int turn = 0; turn < FINALS_MAX && goes_on(s, w) && dlab_searched_catch_up(s, t, w->past) == DLAB_OK;
-         turn++) {
+    (void)dlab_searched_receive(s, w, client, 0);
+    for (int sequence = 0;
+         sequence < FINALS_MAX && goes_on(s, w) && dlab_searched_catch_up(s, t, w->past) == DLAB_OK;
+         sequence++) {
         const char *body;
         size_t length;
-        if (dlab_workload_run_example(&t->workload_run, DLAB_WORKLOAD_FINAL, (int32_t)client, turn, &body,
+        if (dlab_workload_run_example(&t->workload_run, DLAB_WORKLOAD_FINAL, (int32_t)client, sequence, &body,
                                       &length) ||
             length == 0)
             return;
-        const uint32_t number = dlab_searched_request(s, client, turns_of(s, w)[client], body, length);
+        const uint32_t number = dlab_searched_request(s, client, requests_made(s, w)[client], body, length);
         if (number == 0 || dlab_searched_ask(s, w, client, DLAB_WORKLOAD_FINAL, number, false, NULL)) return;
         drain(s, w);
         for (uint32_t k = 0; k < s->setup.settle && is_waiting(w, client) && fire_all(s, w);) k++;
-        (void)dlab_searched_hear(s, w, client, 0);
+        (void)dlab_searched_receive(s, w, client, 0);
     }
 }
 
-static void settle(dlab_searched *s, world *w, sitting *t)
+static void settle(dlab_searched *s, world *w, replayed_run *t)
 {
     for (uint32_t i = 0; i < s->setup.servers && goes_on(s, w); i++)
         if (server_of(s, w, i)->down != 0) (void)dlab_searched_restart(s, w, i, NULL);
@@ -194,16 +198,16 @@ static void settle(dlab_searched *s, world *w, sitting *t)
 static int check_settled(dlab_searched *s, const world *from)
 {
     world *w = dlab_memory_zeroed(&s->store.memory, s->machine.size, &s->err);
-    sitting t;
+    replayed_run t;
     if (w == NULL) return -1;
     memcpy(w, from, sizeof *w + 4 * s->messages_at);
     w->messages = w->crashes = 0;
-    dlab_searched_say(s, DLAB_SEARCHED_SETTLE, 0, 0, 0);
+    dlab_searched_record(s, DLAB_SEARCHED_SETTLE, 0, 0, 0);
     for (uint32_t i = 0; i < from->messages; i++)
-        dlab_searched_say(s, DLAB_SEARCHED_LOST, 0, flight_of(s, from)[i], 0);
-    if (w->cut != 0) dlab_searched_say(s, DLAB_SEARCHED_HEAL, (w->cut & (DEAF - 1u)) - 1, 0, 0);
+        dlab_searched_record(s, DLAB_SEARCHED_LOST, 0, flight_of(s, from)[i], 0);
+    if (w->cut != 0) dlab_searched_record(s, DLAB_SEARCHED_HEAL, (w->cut & (DEAF - 1u)) - 1, 0, 0);
     s->settling = true;
-    if (dlab_searched_sit(s, &t) == DLAB_OK) settle(s, w, &t);
+    if (dlab_searched_open_run(s, &t) == DLAB_OK) settle(s, w, &t);
     s->settling = false;
     s->round = 0;
     const int broken = w->raised != 0 ? s->invariants : goes_on(s, w) ? verdict_on(s, &t, w->past) : -1;
@@ -232,7 +236,8 @@ static int check_views(dlab_searched *s, const world *w)
     return DLAB_CHECK(&s->err, broken >= -1 && broken < s->invariants) ? -1 : broken;
 }
 
-/* What has failed is judged again for a listener, who wants to know how. */
+/* The memoized result of a check. During dlab_searched_tell, a failed check runs again to record its
+ * events. */
 static int remembered(dlab_searched *s, const world *w, uint64_t key,
                       int (*check)(dlab_searched *, const world *))
 {

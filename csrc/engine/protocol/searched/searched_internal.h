@@ -1,7 +1,8 @@
-/* What the files of the machine for hosted nodes share. All that varies in size lies in the store, and is
- * known by its number there. */
+/* What the files of the machine for hosted nodes share. Everything of variable size is in the store, and is
+ * referred to by its number there. */
 #ifndef DISTLAB_PROTOCOL_SEARCHED_SEARCHED_INTERNAL_H
 #define DISTLAB_PROTOCOL_SEARCHED_SEARCHED_INTERNAL_H
+#include "engine/containers/rows.h"
 #include "engine/explorer/visited.h"
 #include "engine/protocol/cluster/store.h"
 #include "engine/protocol/searched/searched.h"
@@ -20,8 +21,8 @@ enum {
     ASKING = 64 /* added to `cut` between the halves of a request */
 };
 
-/* Besides DLAB_CHOICE_REQUEST, a request can be one that arrives twice, one for which its client gives up
- * waiting for the last, or both. CHOICE_ASK is the first half of a request, see `halves`. */
+/* Besides DLAB_CHOICE_REQUEST, a request may arrive twice (COPY), follow a timeout of the previous one
+ * (GIVE_UP), or both. CHOICE_ASK is the first half of a request; see `halves`. */
 enum {
     CHOICE_COPY = DLAB_CHOICE_PRIVATE,
     CHOICE_REQUEST_COPY,
@@ -45,36 +46,38 @@ typedef struct server {
     uint32_t timers[];
 } server;
 
-/* One outcome of a step; and all of them, those that take no crash first. */
-typedef struct deed {
+/* The effect of one outcome of a step. */
+typedef struct effect {
     uint32_t after, tag, raised, count;
     uint32_t sends[];
-} deed;
-typedef struct deeds {
+} effect;
+/* All outcomes of a step. The first `calm` of them need no crash. */
+typedef struct effects {
     uint32_t count, calm;
     uint32_t at[DLAB_SEARCHED_OUTCOMES_MAX];
-} deeds;
+} effects;
 
-/* What clients have seen: the last event, and all before it. */
+/* The clients' history, as a list linked from the last event. */
 typedef struct past {
-    uint32_t before, message; /* letter 0: the client gave up */
+    uint32_t before, message; /* the previous event; the message, or 0 if the client gave up */
     uint32_t client, phase;
 } past;
 
-/* An exam, and the past that it has been told. */
-typedef struct sitting {
+/* A run of the workload, with the history that has been replayed into it. */
+typedef struct replayed_run {
     dlab_workload_run workload_run;
     uint32_t past;
     size_t count; /* of its events */
-} sitting;
+} replayed_run;
 
-/* A state. Only the servers that exist and the messages on their way belong to it; these are sorted by
+/* A state. Its length covers only the existing servers and the messages in flight, which are sorted by
  * name. */
 typedef struct world {
     uint8_t timeouts, operations, crashes, duplicates, partitions; /* that may still happen */
-    uint8_t cut;                                                   /* server + 1; +DEAF: it only sends */
+    /* the isolated server + 1; plus DEAF if it can still send */
+    uint8_t cut;
     uint8_t started, messages;
-    /* From here to the messages: all that settling depends on. */
+    /* Settling depends only on the members from here up to the messages. */
     uint32_t raised, past;
     uint32_t services[DLAB_STORE_COUNT];
     uint32_t waiting;   /* bit c: client c has an open call */
@@ -91,8 +94,8 @@ struct dlab_searched {
     const dlab_choice *replay;                  /* the schedule that was given; NULL: none */
     size_t replay_count;
     bool prunes; /* steps without effect are not offered */
-    /* A request takes two steps: that there is one, and which. Otherwise a strategy that draws one of all
-     * possible actions would spend its operations on the first steps. */
+    /* A request takes two steps: the decision to send one, and the choice which. Otherwise a strategy that
+     * draws from all enabled actions would spend its operations on the first steps. */
     bool halves;
     const char *invariant_names[INVARIANTS_MAX + 1]; /* the host's, no_exception, the workload's */
     int invariants;                                  /* of the host */
@@ -101,22 +104,23 @@ struct dlab_searched {
     uint32_t scripts[DLAB_SEARCHED_CLIENTS_MAX][SCRIPT_MAX + 1], setups[DLAB_SEARCHED_CLIENTS_MAX];
     dlab_store store;
     dlab_stores stores;
-    dlab_error err; /* the first; nothing new is carried out after it */
+    dlab_error err; /* the first error; no new step is run after it */
     bool host_failed;
     dlab_host monitor; /* stops the explorer at an error, or when the caller does */
     const dlab_host *caller;
     dlab_reader reader;
     dlab_json_out out;
-    dlab_buffer piece, sends, timers; /* of the outcome that the host is giving */
-    deeds given;
+    dlab_buffer piece;                       /* bytes that are being assembled for the store */
+    DLAB_TYPED_ROWS(uint32_t) sends, timers; /* of the outcome that the host is giving */
+    effects given;
     uint32_t acting;
     bool settling, varied; /* messages go to the queue; a step had several outcomes */
     uint32_t round;
-    dlab_buffer queue;
-    dlab_buffer *told; /* NULL: nobody listens */
+    DLAB_TYPED_ROWS(uint32_t) queue;
+    dlab_buffer *told; /* receives the events during dlab_searched_tell; otherwise NULL */
     dlab_memory *told_memory;
-    int64_t now;       /* of what is told */
-    dlab_buffer times; /* int64_t: when each event of the past was told */
+    int64_t now;                    /* the time of the next event in `told` */
+    DLAB_TYPED_ROWS(int64_t) times; /* the time in `told` of each event of the clients' history */
     dlab_searched_report report;
     char why[DLAB_WORKLOAD_WHY], words[DLAB_WORKLOAD_WHY];
 };
@@ -133,7 +137,7 @@ static inline const server *server_of(const dlab_searched *s, const world *w, ui
 {
     return dlab_store_at(&s->store, w->numbers[node]);
 }
-static inline uint8_t *turns_of(const dlab_searched *s, const world *w)
+static inline uint8_t *requests_made(const dlab_searched *s, const world *w)
 {
     return (uint8_t *)(uintptr_t)(w->numbers + s->setup.servers);
 }
@@ -153,50 +157,63 @@ static inline bool is_call(const dlab_searched *s, const past *p)
 static inline bool is_waiting(const world *w, uint32_t client) { return (w->waiting >> client & 1) != 0; }
 static inline bool sets_up(const dlab_searched *s, const world *w, uint32_t client)
 {
-    return turns_of(s, w)[client] < s->setups[client];
+    return requests_made(s, w)[client] < s->setups[client];
 }
 
-/* The key of a question to the store. */
-enum { ASK_MESSAGE = 1, ASK_DEEDS, ASK_INVARIANTS, ASK_PAST, ASK_SETTLED, ASK_OFFERS, ASK_SEQUENTIAL };
+/* The kinds of results that the store memoizes; key_of makes their keys. */
+enum { ASK_MESSAGE = 1, ASK_EFFECTS, ASK_INVARIANTS, ASK_PAST, ASK_SETTLED, ASK_OFFERS, ASK_SEQUENTIAL };
 static inline uint64_t key_of(unsigned question, uint64_t a, uint64_t b)
 {
     const uint64_t words[] = { question, a, b };
     return dlab_fingerprint64(words, sizeof words);
 }
 
-/* searched_steps.c. Whatever fails notes it in s->err, and returns 0, NULL or the code. */
+/* After an error, the functions below set s->err and return 0, NULL or the code.
+ *
+ * Intern bytes in the store (searched_steps.c). */
 uint32_t dlab_searched_keep(dlab_searched *s, const void *bytes, size_t size);
+/* Memoize a value under a key. */
 int dlab_searched_remember(dlab_searched *s, uint64_t key, uint64_t value);
+/* Intern a message or the name of a timer, and return its number. */
 uint32_t dlab_searched_message(dlab_searched *s, unsigned kind, uint32_t from, uint32_t to, const char *text,
                                size_t length);
-uint32_t dlab_searched_named(const dlab_searched *s, dlab_choice choice);  /* its letter; 0: none */
-void dlab_searched_fly(const dlab_searched *s, world *w, uint32_t number); /* there must be room */
-void dlab_searched_say(dlab_searched *s, unsigned kind, uint32_t node, uint32_t number, uint32_t tag);
-const deeds *dlab_searched_deeds(dlab_searched *s, const world *w, unsigned kind, uint32_t node,
-                                 uint32_t number);
-/* A node gets an input: `number` is its letter, or 0. Without a chooser nothing is left to chance. */
+/* the number of its message; 0: none */
+uint32_t dlab_searched_named(const dlab_searched *s, dlab_choice choice);
+void dlab_searched_put_in_flight(const dlab_searched *s, world *w,
+                                 uint32_t number); /* put in flight; it must fit */
+/* Append an event to s->told, if that is set. */
+void dlab_searched_record(dlab_searched *s, unsigned kind, uint32_t node, uint32_t number, uint32_t tag);
+/* All outcomes of an input to a server. The host is asked unless they are memoized. */
+const effects *dlab_searched_effects(dlab_searched *s, const world *w, unsigned kind, uint32_t node,
+                                     uint32_t number);
+/* Give a node an input; `number` is its message, or 0. Without a chooser, no coin is tossed. */
 int dlab_searched_run(dlab_searched *s, world *w, unsigned kind, uint32_t node, uint32_t number,
                       dlab_chooser *chooser);
 
-/* searched_requests.c: the scripts; a body as the letter of a client's request number `turn`; the next letter
- * of the script of a client that is free to ask, 0: none; append the requests that are possible, and return
- * their number; add the calls of an exam to the report. */
+/* Fill in the clients' scripts (searched_requests.c). */
 int dlab_searched_write_scripts(dlab_searched *s);
-uint32_t dlab_searched_request(dlab_searched *s, uint32_t client, uint32_t turn, const char *text,
+/* Intern a body as the message of a client's request number `sequence`. */
+uint32_t dlab_searched_request(dlab_searched *s, uint32_t client, uint32_t sequence, const char *text,
                                size_t length);
+/* The next message of a client's script, or 0 if it has none or cannot send. */
 uint32_t dlab_searched_scripted(const dlab_searched *s, const world *w, uint32_t client);
+/* Write the enabled requests to `out`, and return their number. */
 uint32_t dlab_searched_offer(dlab_searched *s, const world *w, dlab_choice *out);
+/* Add the calls of a run to the report. */
 void dlab_searched_tally(dlab_searched *s, const dlab_workload_run *run);
 
-/* searched_clients.c: open an exam, which must be closed in any case; tell it a past; a client sends a
- * request; a server restarts; a client gets a letter (0: it gives up); the promise that is broken in a state,
- * -1: none. */
-int dlab_searched_sit(dlab_searched *s, sitting *t);
-int dlab_searched_catch_up(dlab_searched *s, sitting *t, uint32_t number);
+/* Open a run of the workload with an empty history. Close it even after an error (searched_clients.c). */
+int dlab_searched_open_run(dlab_searched *s, replayed_run *t);
+/* Replay the clients' history into the run, up to the event with this number. */
+int dlab_searched_catch_up(dlab_searched *s, replayed_run *t, uint32_t number);
+/* A client sends the request with this message number. */
 int dlab_searched_ask(dlab_searched *s, world *w, uint32_t client, int32_t phase, uint32_t number, bool copy,
                       dlab_chooser *chooser);
+/* Restart a server and repeat its setup. */
 int dlab_searched_restart(dlab_searched *s, world *w, uint32_t node, dlab_chooser *chooser);
-int dlab_searched_hear(dlab_searched *s, world *w, uint32_t client, uint32_t number);
+/* A client gets a message, or gives up if `number` is 0. */
+int dlab_searched_receive(dlab_searched *s, world *w, uint32_t client, uint32_t number);
+/* The invariant that a state violates, or -1. */
 int dlab_searched_check(dlab_searched *s, const world *w);
 
 #endif

@@ -4,33 +4,32 @@
 
 #include "engine/protocol/searched/searched_internal.h"
 
-/* The letters among which a client chooses. */
+/* The messages among which a client chooses. */
 typedef struct offers {
     uint32_t count;
     uint32_t at[OFFERS_MAX];
 } offers;
 
-/* A body as the letter of a client's request number `turn`. */
-uint32_t dlab_searched_request(dlab_searched *s, uint32_t client, uint32_t turn, const char *text,
+uint32_t dlab_searched_request(dlab_searched *s, uint32_t client, uint32_t sequence, const char *text,
                                size_t length)
 {
     dlab_json body;
     dlab_json_clear(&s->out);
     if (dlab_json_parse(&s->reader, text, length, &s->store.memory, &body, &s->err) ||
-        dlab_json_copy_with(&s->out, body, "msg_id", turn + 1))
+        dlab_json_copy_with(&s->out, body, "msg_id", sequence + 1))
         return 0;
     return dlab_searched_message(s, DLAB_CHOICE_DELIVER, s->setup.servers + client, client % s->setup.servers,
                                  (const char *)s->out.text.rows, s->out.text.count);
 }
 
-/* Append a phase to the script of a client, which has `count` requests: the new count. */
-static uint32_t write_phase(dlab_searched *s, sitting *t, uint32_t client, int32_t phase, uint32_t count)
+/* Append the requests of a phase to a client's script, which has `count` so far. Returns the new count. */
+static uint32_t write_phase(dlab_searched *s, replayed_run *t, uint32_t client, int32_t phase, uint32_t count)
 {
     const int64_t most = phase == DLAB_WORKLOAD_SETUP ? SETUPS_MAX : s->scope.operations;
-    for (int64_t turn = 0; turn < most && s->err.code == DLAB_OK; turn++, count++) {
+    for (int64_t sequence = 0; sequence < most && s->err.code == DLAB_OK; sequence++, count++) {
         const char *body;
         size_t length;
-        if (dlab_workload_run_example(&t->workload_run, phase, (int32_t)client, turn, &body, &length) ||
+        if (dlab_workload_run_example(&t->workload_run, phase, (int32_t)client, sequence, &body, &length) ||
             length == 0)
             break;
         s->scripts[client][count] = dlab_searched_request(s, client, count, body, length);
@@ -38,7 +37,7 @@ static uint32_t write_phase(dlab_searched *s, sitting *t, uint32_t client, int32
     return count;
 }
 
-static void describe(dlab_searched *s, sitting *t)
+static void describe(dlab_searched *s, replayed_run *t)
 {
     const char *words;
     size_t length;
@@ -53,8 +52,8 @@ static void describe(dlab_searched *s, sitting *t)
 int dlab_searched_write_scripts(dlab_searched *s)
 {
     if (s->workload == NULL) return DLAB_OK;
-    sitting t;
-    (void)dlab_searched_sit(s, &t);
+    replayed_run t;
+    (void)dlab_searched_open_run(s, &t);
     for (uint32_t c = 0; c < s->setup.clients && s->err.code == DLAB_OK; c++) {
         s->setups[c] = write_phase(s, &t, c, DLAB_WORKLOAD_SETUP, 0);
         (void)write_phase(s, &t, c, DLAB_WORKLOAD_MAIN, s->setups[c]);
@@ -67,7 +66,7 @@ int dlab_searched_write_scripts(dlab_searched *s)
 uint32_t dlab_searched_scripted(const dlab_searched *s, const world *w, uint32_t client)
 {
     const bool free = !is_waiting(w, client) && !is_down(s, w, client % s->setup.servers);
-    return free ? s->scripts[client][turns_of(s, w)[client]] : 0;
+    return free ? s->scripts[client][requests_made(s, w)[client]] : 0;
 }
 
 /* --- The alphabet */
@@ -86,7 +85,7 @@ static bool is_given(const dlab_searched *s, uint32_t number)
     return false;
 }
 
-/* What the next request has to fit in with. */
+/* What the history so far allows for the next request. */
 typedef struct pace {
     bool concurrent; /* requests have overlapped, or the next one will */
     bool sequential; /* a request was sent that must not be in such a schedule */
@@ -107,7 +106,7 @@ static pace pace_of(const dlab_searched *s, const world *w)
     return found;
 }
 
-static void list_offers(dlab_searched *s, sitting *t, pace so_far, uint32_t client, uint32_t turn,
+static void list_offers(dlab_searched *s, replayed_run *t, pace so_far, uint32_t client, uint32_t sequence,
                         offers *all)
 {
     static const char ends[] = { DLAB_WORKLOAD_END_OVERLAPS, DLAB_WORKLOAD_END_SEQUENTIAL, 0 };
@@ -115,30 +114,31 @@ static void list_offers(dlab_searched *s, sitting *t, pace so_far, uint32_t clie
     size_t length;
     if (dlab_workload_run_offer(&t->workload_run, (int32_t)client, &bodies, &length)) return;
     for (const char *end; (end = strpbrk(bodies, ends)) != NULL; bodies = end + 1) {
-        const uint32_t number = dlab_searched_request(s, client, turn, bodies, (size_t)(end - bodies));
+        const uint32_t number = dlab_searched_request(s, client, sequence, bodies, (size_t)(end - bodies));
         const bool sequential = *end == DLAB_WORKLOAD_END_SEQUENTIAL;
         if (number == 0 || (sequential && dlab_searched_remember(s, key_of(ASK_SEQUENTIAL, number, 0), 1)))
             return;
         if (!so_far.concurrent || !(sequential || so_far.sequential) || is_given(s, number))
             add(s, all, number);
     }
-    const uint32_t scripted = s->scripts[client][turn];
+    const uint32_t scripted = s->scripts[client][sequence];
     if (scripted != 0 && is_given(s, scripted)) add(s, all, scripted);
 }
 
-/* They depend on the past alone, so those of all clients are remembered with it. NULL: an error. */
+/* The requests that a client may send, or NULL after an error. They depend only on the history, so those of
+ * all clients are memoized under it. */
 static const offers *offers_of(dlab_searched *s, const world *w, uint32_t client)
 {
     uint64_t known;
     if (!dlab_store_knows(&s->store, key_of(ASK_OFFERS, w->past, 0), &known)) {
         uint32_t kept[DLAB_SEARCHED_CLIENTS_MAX];
         const pace so_far = pace_of(s, w);
-        sitting t;
+        replayed_run t;
         if (s->err.code != DLAB_OK) return NULL;
-        if (dlab_searched_sit(s, &t) == DLAB_OK) (void)dlab_searched_catch_up(s, &t, w->past);
+        if (dlab_searched_open_run(s, &t) == DLAB_OK) (void)dlab_searched_catch_up(s, &t, w->past);
         for (uint32_t c = 0; c < s->setup.clients && s->err.code == DLAB_OK; c++) {
             offers all = { .count = 0 };
-            list_offers(s, &t, so_far, c, turns_of(s, w)[c], &all);
+            list_offers(s, &t, so_far, c, requests_made(s, w)[c], &all);
             kept[c] = dlab_searched_keep(s, &all, offsetof(offers, at) + 4 * all.count);
         }
         dlab_workload_run_close(&t.workload_run);
@@ -148,14 +148,14 @@ static const offers *offers_of(dlab_searched *s, const world *w, uint32_t client
     return dlab_store_at(&s->store, ((const uint32_t *)dlab_store_at(&s->store, (uint32_t)known))[client]);
 }
 
-/* Clients of one node differ only in their names, so they begin in the order of their numbers. A schedule
- * that was given need not keep to that. */
+/* Clients of one node differ only in their names, so they start in the order of their numbers. This does not
+ * apply to a replayed schedule. */
 static bool may_choose(const dlab_searched *s, const world *w, uint32_t client)
 {
     const uint32_t servers = s->setup.servers;
     if (is_down(s, w, client % servers) || (is_waiting(w, client) && w->timeouts == 0)) return false;
     return client < servers || s->replay != NULL ||
-           turns_of(s, w)[client - servers] > s->setups[client - servers];
+           requests_made(s, w)[client - servers] > s->setups[client - servers];
 }
 
 static uint32_t offer_to(dlab_searched *s, const world *w, uint32_t client, bool copy, dlab_choice *out)
@@ -170,13 +170,13 @@ static uint32_t offer_to(dlab_searched *s, const world *w, uint32_t client, bool
     if (all == NULL) return 0;
     if (is_waiting(w, client)) kind = copy ? CHOICE_GIVE_UP_COPY : CHOICE_GIVE_UP;
     /* A strategy that prefers the first action should not send the same request all the time. */
-    const uint32_t first = s->halves ? turns_of(s, w)[client] - s->setups[client] : 0;
+    const uint32_t first = s->halves ? requests_made(s, w)[client] - s->setups[client] : 0;
     for (uint32_t k = 0; k < all->count; k++)
         out[k] = dlab_choice_of(kind, message_at(s, all->at[(first + k) % all->count])->choice);
     return all->count;
 }
 
-/* Operations wait until every client has made its first requests, which are not counted or copied. */
+/* Operations wait until every client has sent its setup requests, which are not counted or duplicated. */
 uint32_t dlab_searched_offer(dlab_searched *s, const world *w, dlab_choice *out)
 {
     uint32_t n = 0;
@@ -191,7 +191,8 @@ uint32_t dlab_searched_offer(dlab_searched *s, const world *w, dlab_choice *out)
 
 /* --- The report */
 
-/* Where the report counts a call; NULL: nowhere. A request of an alphabet has only one field "type". */
+/* The entry of the report that counts this call, or NULL. A request of an alphabet has only one field
+ * "type". */
 static dlab_searched_reach *reach_of(dlab_searched *s, const dlab_workload_run *run,
                                      const dlab_workload_run_call *call)
 {

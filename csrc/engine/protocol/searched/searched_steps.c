@@ -1,5 +1,5 @@
-/* See searched.h. One node gets one input: the host is asked unless the answer is known, and what the node
- * sends is put on its way. */
+/* See searched.h. Runs one step of one node. The host is asked unless the answer is memoized, and the
+ * messages that the node sends are put in flight. */
 #include <string.h>
 
 #include "engine/protocol/searched/searched_internal.h"
@@ -23,7 +23,7 @@ int dlab_searched_remember(dlab_searched *s, uint64_t key, uint64_t value)
     return dlab_store_answer(&s->store, key, value) != DLAB_OK ? full(s) : DLAB_OK;
 }
 
-/* A head and what follows it, as one piece. */
+/* Intern a header and the bytes that follow it as one piece. */
 static uint32_t keep_both(dlab_searched *s, const void *head, size_t size, const void *rest, size_t rest_size)
 {
     s->piece.count = 0;
@@ -42,11 +42,12 @@ uint32_t dlab_searched_named(const dlab_searched *s, dlab_choice choice)
 uint32_t dlab_searched_message(dlab_searched *s, unsigned kind, uint32_t from, uint32_t to, const char *text,
                                size_t length)
 {
-    message l = { .choice = dlab_choice_of(kind, dlab_fingerprint56((uint64_t)from << 16 | to, text, length)),
-                  .from = (uint16_t)from,
-                  .to = (uint16_t)to,
-                  .length = (uint32_t)length };
-    uint32_t number = dlab_searched_named(s, l.choice);
+    message named = { .choice =
+                          dlab_choice_of(kind, dlab_fingerprint56((uint64_t)from << 16 | to, text, length)),
+                      .from = (uint16_t)from,
+                      .to = (uint16_t)to,
+                      .length = (uint32_t)length };
+    uint32_t number = dlab_searched_named(s, named.choice);
     if (number != 0) return number;
     if (length > DLAB_SEARCHED_BODY_MAX) {
         (void)dlab_fail(&s->err, DLAB_ERANGE, "a message has %zu bytes; a search takes at most %d", length,
@@ -56,23 +57,24 @@ uint32_t dlab_searched_message(dlab_searched *s, unsigned kind, uint32_t from, u
     if (is_client(s, to)) {
         dlab_json body;
         if (dlab_json_parse(&s->reader, text, length, &s->store.memory, &body, &s->err)) return 0;
-        if (!dlab_json_int(dlab_json_get(body, "in_reply_to"), &l.in_reply_to)) l.in_reply_to = 0;
+        if (!dlab_json_int(dlab_json_get(body, "in_reply_to"), &named.in_reply_to)) named.in_reply_to = 0;
     }
-    number = keep_both(s, &l, sizeof l, text, length);
-    return number == 0 || dlab_searched_remember(s, key_of(ASK_MESSAGE, l.choice, 0), number) ? 0 : number;
+    number = keep_both(s, &named, sizeof named, text, length);
+    return number == 0 || dlab_searched_remember(s, key_of(ASK_MESSAGE, named.choice, 0), number) ? 0
+                                                                                                  : number;
 }
 
 static dlab_searched_event event_of(const dlab_searched *s, unsigned kind, uint32_t node, uint32_t number)
 {
     if (number == 0) return (dlab_searched_event){ .kind = kind, .from = node, .to = node, .text = "" };
-    const message *l = message_at(s, number);
+    const message *named = message_at(s, number);
     return (dlab_searched_event){
-        .kind = kind, .from = l->from, .to = l->to, .text = l->text, .length = l->length
+        .kind = kind, .from = named->from, .to = named->to, .text = named->text, .length = named->length
     };
 }
 
-/* A message that takes no step of its own takes a quarter of one. */
-void dlab_searched_say(dlab_searched *s, unsigned kind, uint32_t node, uint32_t number, uint32_t tag)
+/* A delivery that is not a step of its own advances the time by a quarter of a step. */
+void dlab_searched_record(dlab_searched *s, unsigned kind, uint32_t node, uint32_t number, uint32_t tag)
 {
     if (s->told == NULL) return;
     dlab_searched_event event = event_of(s, kind, node, number);
@@ -91,7 +93,7 @@ int dlab_searched_send(dlab_searched *s, uint32_t to, const char *body, size_t l
 {
     if (DLAB_CHECK(&s->err, to < s->nodes)) return s->err.code;
     const uint32_t number = dlab_searched_message(s, DLAB_CHOICE_DELIVER, s->acting, to, body, length);
-    return number == 0 ? s->err.code : dlab_buffer_push(&s->sends, &s->store.memory, &number, 1, &s->err);
+    return number == 0 ? s->err.code : dlab_rows_push(&s->sends, &s->store.memory, &s->err, number);
 }
 
 int dlab_searched_timer(dlab_searched *s, const char *name, size_t length)
@@ -100,7 +102,7 @@ int dlab_searched_timer(dlab_searched *s, const char *name, size_t length)
         return dlab_fail(&s->err, DLAB_ERANGE, "n%u has more than %d timers running, too many for a search",
                          s->acting, DLAB_SEARCHED_TIMERS_MAX);
     const uint32_t number = dlab_searched_message(s, DLAB_CHOICE_TIMER, s->acting, s->acting, name, length);
-    return number == 0 ? s->err.code : dlab_buffer_push(&s->timers, &s->store.memory, &number, 1, &s->err);
+    return number == 0 ? s->err.code : dlab_rows_push(&s->timers, &s->store.memory, &s->err, number);
 }
 
 int dlab_searched_end(dlab_searched *s, const dlab_searched_outcome *o)
@@ -110,18 +112,18 @@ int dlab_searched_end(dlab_searched *s, const dlab_searched_outcome *o)
     if (o->bytes > memory->budget - memory->used) return full(s);
     memory->used += o->bytes;
     const server after = { o->incarnation, o->view, o->down, (uint32_t)s->timers.count };
-    const deed d = { keep_both(s, &after, sizeof after, s->timers.rows, 4 * s->timers.count), o->tag,
-                     o->raised, (uint32_t)s->sends.count };
+    const effect d = { keep_both(s, &after, sizeof after, s->timers.rows, 4 * s->timers.count), o->tag,
+                       o->raised, (uint32_t)s->sends.count };
     s->given.at[s->given.count++] = keep_both(s, &d, sizeof d, s->sends.rows, 4 * s->sends.count);
     if (!o->down || s->given.count == 1) s->given.calm = s->given.count;
     s->sends.count = s->timers.count = 0;
     return s->err.code;
 }
 
-const deeds *dlab_searched_deeds(dlab_searched *s, const world *w, unsigned kind, uint32_t node,
-                                 uint32_t number)
+const effects *dlab_searched_effects(dlab_searched *s, const world *w, unsigned kind, uint32_t node,
+                                     uint32_t number)
 {
-    const uint64_t key = key_of(ASK_DEEDS, (uint64_t)w->numbers[node] << 32 | number, kind << 16 | node);
+    const uint64_t key = key_of(ASK_EFFECTS, (uint64_t)w->numbers[node] << 32 | number, kind << 16 | node);
     uint64_t known;
     if (dlab_store_knows(&s->store, key, &known)) return dlab_store_at(&s->store, (uint32_t)known);
     if (s->err.code != DLAB_OK) return NULL;
@@ -134,13 +136,13 @@ const deeds *dlab_searched_deeds(dlab_searched *s, const world *w, unsigned kind
         (void)dlab_fail(&s->err, DLAB_ESTOP, "stopped by the host");
     }
     if (s->err.code != DLAB_OK || DLAB_CHECK(&s->err, s->given.count > 0)) return NULL;
-    const uint32_t kept = dlab_searched_keep(s, &s->given, offsetof(deeds, at) + 4 * s->given.count);
+    const uint32_t kept = dlab_searched_keep(s, &s->given, offsetof(effects, at) + 4 * s->given.count);
     return kept == 0 || dlab_searched_remember(s, key, kept) ? NULL : dlab_store_at(&s->store, kept);
 }
 
 /* --- Steps */
 
-void dlab_searched_fly(const dlab_searched *s, world *w, uint32_t number)
+void dlab_searched_put_in_flight(const dlab_searched *s, world *w, uint32_t number)
 {
     uint32_t *flight = flight_of(s, w), i = w->messages++;
     for (; i > 0 && message_at(s, flight[i - 1])->choice > message_at(s, number)->choice; i--)
@@ -148,23 +150,24 @@ void dlab_searched_fly(const dlab_searched *s, world *w, uint32_t number)
     flight[i] = number;
 }
 
-/* Where there is no room for all, all are lost, as in cluster.c. */
-static int launch(dlab_searched *s, world *w, const uint32_t *sends, uint32_t count)
+/* Send messages. Clients get theirs at once. If the others do not all fit in flight, all are lost, as in
+ * cluster.c. */
+static int send_messages(dlab_searched *s, world *w, const uint32_t *sends, uint32_t count)
 {
     int64_t needed = w->messages;
     int code = DLAB_OK;
     for (uint32_t k = 0; k < count; k++) needed += !is_client(s, message_at(s, sends[k])->to);
     for (uint32_t k = 0; k < count && code == DLAB_OK; k++) {
-        dlab_searched_say(s, DLAB_SEARCHED_SEND, 0, sends[k], 0);
+        dlab_searched_record(s, DLAB_SEARCHED_SEND, 0, sends[k], 0);
         if (is_client(s, message_at(s, sends[k])->to)) {
-            code = dlab_searched_hear(s, w, message_at(s, sends[k])->to - s->setup.servers, sends[k]);
+            code = dlab_searched_receive(s, w, message_at(s, sends[k])->to - s->setup.servers, sends[k]);
         } else if (s->settling) {
-            code = dlab_buffer_push(&s->queue, &s->store.memory, &sends[k], 1, &s->err);
+            code = dlab_rows_push(&s->queue, &s->store.memory, &s->err, sends[k]);
         } else if (needed <= s->scope.in_flight) {
-            dlab_searched_fly(s, w, sends[k]);
+            dlab_searched_put_in_flight(s, w, sends[k]);
         } else {
             s->report.crowded = true;
-            dlab_searched_say(s, DLAB_SEARCHED_LOST, 0, sends[k], 0);
+            dlab_searched_record(s, DLAB_SEARCHED_LOST, 0, sends[k], 0);
         }
     }
     return code;
@@ -181,24 +184,25 @@ const char *dlab_searched_coin(dlab_choice choice)
 
 static int serve(dlab_searched *s, world *w, uint32_t number, dlab_chooser *chooser)
 {
-    const message *l = message_at(s, number);
-    const uint32_t store = l->to - s->services;
+    const message *named = message_at(s, number);
+    const uint32_t store = named->to - s->services;
     dlab_replay quiet;
     dlab_rng rng;
     dlab_replay_open(&quiet, NULL, 0);
     dlab_rng_seed(&rng, 0, 0, 0);
-    const dlab_store_request request = { l->text, l->length, l->from, chooser != NULL ? chooser : &quiet.base,
-                                         &rng };
-    dlab_searched_say(s, DLAB_SEARCHED_MESSAGE, 0, number, 0);
+    const dlab_store_request request = { named->text, named->length, named->from,
+                                         chooser != NULL ? chooser : &quiet.base, &rng };
+    dlab_searched_record(s, DLAB_SEARCHED_MESSAGE, 0, number, 0);
     if (dlab_store_serve(&s->stores, (int)store, &w->services[store], &request, &s->err)) return s->err.code;
-    const uint32_t reply = dlab_searched_message(s, DLAB_CHOICE_DELIVER, l->to, l->from,
+    const uint32_t reply = dlab_searched_message(s, DLAB_CHOICE_DELIVER, named->to, named->from,
                                                  (const char *)s->stores.reply.rows, s->stores.reply.count);
-    return reply == 0 ? s->err.code : launch(s, w, &reply, 1);
+    return reply == 0 ? s->err.code : send_messages(s, w, &reply, 1);
 }
 
-/* Each outcome but the first has a coin, whose odds make them equally likely. While the cluster settles they
- * take turns, so that a node which draws its partner gets to each. */
-static uint32_t draw(dlab_searched *s, const world *w, const deeds *all, uint32_t node, dlab_chooser *chooser)
+/* Choose an outcome. Each but the first has a coin, with odds that make all equally likely. While the cluster
+ * settles they take turns, so that a node that picks a random partner reaches each one. */
+static uint32_t draw(dlab_searched *s, const world *w, const effects *all, uint32_t node,
+                     dlab_chooser *chooser)
 {
     const uint32_t count = w->crashes > 0 ? all->count : all->calm;
     s->varied |= all->calm > 1;
@@ -213,16 +217,16 @@ int dlab_searched_run(dlab_searched *s, world *w, unsigned kind, uint32_t node, 
                       dlab_chooser *chooser)
 {
     if (node >= s->services) return serve(s, w, number, chooser);
-    const deeds *all = dlab_searched_deeds(s, w, kind, node, number);
+    const effects *all = dlab_searched_effects(s, w, kind, node, number);
     if (all == NULL) return s->err.code;
-    const deed *d = dlab_store_at(&s->store, all->at[draw(s, w, all, node, chooser)]);
+    const effect *d = dlab_store_at(&s->store, all->at[draw(s, w, all, node, chooser)]);
     s->report.steps++;
     w->numbers[node] = d->after;
     w->raised |= d->raised;
-    dlab_searched_say(s, kind, node, number, d->tag);
-    const int code = launch(s, w, d->sends, d->count);
+    dlab_searched_record(s, kind, node, number, d->tag);
+    const int code = send_messages(s, w, d->sends, d->count);
     if (server_of(s, w, node)->down == 0) return code;
     w->crashes--;
-    if (kind != DLAB_SEARCHED_CRASH) dlab_searched_say(s, DLAB_SEARCHED_CRASH, node, 0, 0);
+    if (kind != DLAB_SEARCHED_CRASH) dlab_searched_record(s, DLAB_SEARCHED_CRASH, node, 0, 0);
     return code;
 }

@@ -1,10 +1,10 @@
-/* All three stores do the same to a map; they differ in which map a request meets.
+/* The three stores apply a request to a map in the same way, and differ in which map they use.
  *
- * lin-kv has one. seq-kv keeps its last versions and remembers which one each sender saw last. A request
- * meets any version from that one on; if it would change an old version, it meets the newest instead. So the
- * versions are one order of all requests that keeps the order of each sender (Lamport, IEEE Trans. Comp.
- * 28(9), 1979). lww-kv has replicas with a logical clock each. A request meets any of them, which may first
- * merge another into itself; of two writes that did not see each other, one is lost. */
+ * lin-kv has one map. seq-kv keeps its latest versions and remembers which one each sender saw last. A
+ * request may use any version from that one on; if it would change an old version, it uses the newest
+ * instead. So the versions form one order of all requests that respects the order of each sender (Lamport,
+ * IEEE Trans. Comp. 28(9), 1979). lww-kv has replicas, each with a logical clock. A request uses any replica,
+ * which may first merge another into itself. Of two concurrent writes, one is lost. */
 #include "engine/protocol/stores/stores.h"
 
 #include <inttypes.h>
@@ -17,7 +17,7 @@ enum { NOT_SUPPORTED = 10, MALFORMED = 12, NO_KEY = 20, MISMATCH = 22 };
 enum { READ, WRITE, CAS, TIMESTAMP };
 
 /* One request. Keys and values are the numbers of their canonical texts. */
-typedef struct visit {
+typedef struct serving {
     dlab_stores *stores;
     const dlab_store_request *request;
     dlab_versions versions;
@@ -27,7 +27,7 @@ typedef struct visit {
     int error;        /* of the reply; 0: none */
     const char *text; /* of the error */
     uint32_t found;   /* the value read, or the timestamp */
-} visit;
+} serving;
 
 static const char *const names[] = {
 #define X(code, name) name,
@@ -46,11 +46,9 @@ int dlab_store_find(const char *name, size_t length)
 
 void dlab_stores_open(dlab_stores *stores, dlab_memory *memory)
 {
-    *stores = (dlab_stores){ .memory = memory,
-                             .first_coin = DLAB_COIN_OWN,
-                             .text = { .row_size = 1 },
-                             .packed = { .row_size = sizeof(uint32_t) },
-                             .reply = { .row_size = 1 } };
+    *stores = (dlab_stores){
+        .memory = memory, .first_coin = DLAB_COIN_OWN, .text = { .row_size = 1 }, .reply = { .row_size = 1 }
+    };
     dlab_words_open(&stores->words, memory);
 }
 
@@ -59,18 +57,18 @@ void dlab_stores_close(dlab_stores *stores)
     dlab_words_close(&stores->words);
     dlab_reader_close(&stores->reader);
     dlab_buffer_free(&stores->text, stores->memory);
-    dlab_buffer_free(&stores->packed, stores->memory);
+    dlab_rows_free(&stores->packed, stores->memory);
     dlab_buffer_free(&stores->reply, stores->memory);
 }
 
-static void refuse(visit *v, int error, const char *text)
+static void refuse(serving *v, int error, const char *text)
 {
     v->error = error;
     v->text = text;
 }
 
-/* The number of a value: its canonical text, with one to four zero bytes behind it. */
-static uint32_t number_of(visit *v, dlab_json value)
+/* Intern a value as its canonical text, padded with one to four zero bytes. */
+static uint32_t number_of(serving *v, dlab_json value)
 {
     dlab_stores *s = v->stores;
     if (v->versions.code != DLAB_OK) return 0;
@@ -80,14 +78,13 @@ static uint32_t number_of(visit *v, dlab_json value)
     s->text = out.text;
     s->packed.count = 0;
     if (code == DLAB_OK)
-        code = dlab_buffer_push(&s->packed, s->memory, NULL, s->text.count / sizeof(uint32_t) + 1, out.err);
+        code = dlab_rows_extend(&s->packed, s->text.count / sizeof(uint32_t) + 1, s->memory, out.err);
     if ((v->versions.code = code) != DLAB_OK) return 0;
     memcpy(s->packed.rows, s->text.rows, s->text.count);
-    return dlab_versions_keep(&v->versions, (const uint32_t *)(const void *)s->packed.rows,
-                              (uint32_t)s->packed.count);
+    return dlab_versions_keep(&v->versions, s->packed.rows, (uint32_t)s->packed.count);
 }
 
-static uint32_t field(visit *v, dlab_json body, const char *name, const char *complaint)
+static uint32_t field(serving *v, dlab_json body, const char *name, const char *complaint)
 {
     const dlab_json value = dlab_json_get(body, name);
     if (value.node != NULL) return number_of(v, value);
@@ -95,7 +92,7 @@ static uint32_t field(visit *v, dlab_json body, const char *name, const char *co
     return 0;
 }
 
-static void understand(visit *v, int store, dlab_json body)
+static void parse_request(serving *v, int store, dlab_json body)
 {
     const dlab_json type = dlab_json_get(body, "type");
     if (store == DLAB_STORE_LIN_TSO) {
@@ -117,8 +114,8 @@ static void understand(visit *v, int store, dlab_json body)
     v->create = dlab_json_is(create, DLAB_NODE_BOOL) && create.node->number != 0;
 }
 
-/* The request meets a map: the map afterwards. */
-static uint32_t apply(visit *v, uint32_t map, uint32_t stamp)
+/* Apply the request to a map, and return the resulting map. */
+static uint32_t apply(serving *v, uint32_t map, uint32_t stamp)
 {
     v->error = 0;
     v->found = dlab_versions_get(&v->versions, map, v->key).value;
@@ -129,8 +126,8 @@ static uint32_t apply(visit *v, uint32_t map, uint32_t stamp)
     return dlab_versions_put(&v->versions, map, (dlab_version_entry){ v->key, v->to, stamp });
 }
 
-/* One of 0 .. count - 1, all equally likely, made of coins; 0 if they fall quietly. */
-static uint32_t choose(const visit *v, unsigned coin, uint32_t count)
+/* Choose one of 0 .. count - 1 uniformly, with coins. It is 0 if every coin gives its first outcome. */
+static uint32_t choose(const serving *v, unsigned coin, uint32_t count)
 {
     uint32_t k = 0;
     while (dlab_coin(v->request->chooser, v->request->rng, dlab_coin_name(v->stores->first_coin + coin, k),
@@ -139,7 +136,7 @@ static uint32_t choose(const visit *v, unsigned coin, uint32_t count)
     return k;
 }
 
-static uint32_t serve_sequential(visit *v, uint32_t state)
+static uint32_t serve_sequential(serving *v, uint32_t state)
 {
     enum { NEWEST, PAST, SEEN, PARTS }; /* index of a version; the maps, newest first; sender -> index + 1 */
     uint32_t part[PARTS] = { 0 }, past[DLAB_STORE_PAST + 1] = { 0 };
@@ -166,7 +163,7 @@ static uint32_t serve_sequential(visit *v, uint32_t state)
     return dlab_versions_keep(versions, part, PARTS);
 }
 
-static uint32_t serve_last_write_wins(visit *v, uint32_t state)
+static uint32_t serve_last_write_wins(serving *v, uint32_t state)
 {
     uint32_t part[2 * DLAB_STORE_REPLICAS] = { 0 };
     uint32_t *const map = part, *const clock = part + DLAB_STORE_REPLICAS;
@@ -177,14 +174,14 @@ static uint32_t serve_last_write_wins(visit *v, uint32_t state)
     map[here] = dlab_versions_merge(&v->versions, map[here], map[other]);
     if (clock[other] > clock[here]) clock[here] = clock[other];
 
-    /* The replica breaks ties, so no two writes have the same stamp. */
+    /* The replica's number breaks ties, so no two writes have the same stamp. */
     const uint32_t after = apply(v, map[here], clock[here] * DLAB_STORE_REPLICAS + here);
     clock[here] += after != map[here];
     map[here] = after;
     return dlab_versions_keep(&v->versions, part, 2 * DLAB_STORE_REPLICAS);
 }
 
-static uint32_t serve(visit *v, int store, uint32_t state)
+static uint32_t serve(serving *v, int store, uint32_t state)
 {
     if (store == DLAB_STORE_LIN_KV) return apply(v, state, 0);
     if (store == DLAB_STORE_SEQ_KV) return serve_sequential(v, state);
@@ -196,7 +193,7 @@ static uint32_t serve(visit *v, int store, uint32_t state)
     return state + 1;
 }
 
-static int answer(const visit *v, dlab_json id)
+static int answer(const serving *v, dlab_json id)
 {
     dlab_stores *s = v->stores;
     dlab_json_out out = { .text = s->reply, .memory = s->memory, .err = v->versions.err };
@@ -228,11 +225,11 @@ static int answer(const visit *v, dlab_json id)
 int dlab_store_serve(dlab_stores *stores, int store, uint32_t *state, const dlab_store_request *request,
                      dlab_error *err)
 {
-    visit v = { .stores = stores, .request = request, .versions = { .words = &stores->words, .err = err } };
+    serving v = { .stores = stores, .request = request, .versions = { .words = &stores->words, .err = err } };
     dlab_json body;
     int code = dlab_json_parse(&stores->reader, request->body, request->length, stores->memory, &body, err);
     if (code != DLAB_OK) return code;
-    understand(&v, store, body);
+    parse_request(&v, store, body);
     const uint32_t after = v.error == 0 && v.versions.code == DLAB_OK ? serve(&v, store, *state) : *state;
     code = v.versions.code != DLAB_OK ? v.versions.code : answer(&v, dlab_json_get(body, "msg_id"));
     if (code == DLAB_OK) *state = after;

@@ -3,21 +3,22 @@
  * are any JSON. The oracle knows ts. Errors: 10 unknown type, 12 missing field, 20 no such key, 22 the value
  * is not `from`.
  *
- * A service knows nothing of the world: a state and a request in, a state and a reply out. A state is one
- * number, 0 at first. Equal states have equal numbers and every number stays valid until the close, so a
- * driver may copy, compare and go back to states as four plain bytes. A request takes time and memory in the
- * logarithm of the number of keys. All weakness comes from coins: when none falls loudly, every store is
- * linearizable. */
+ * A service knows nothing of the world: it takes a state and a request, and gives a state and a reply. A
+ * state is one number, 0 at first. Equal states have equal numbers and every number stays valid until the
+ * close, so a driver may copy, compare and restore states as four plain bytes. A request takes time and
+ * memory logarithmic in the number of keys. All anomalies come from coins: if every coin gives its first
+ * outcome, every store is linearizable. */
 #ifndef DISTLAB_PROTOCOL_STORES_STORES_H
 #define DISTLAB_PROTOCOL_STORES_STORES_H
 #include <distlab/chooser.h>
 
 #include "engine/base/words.h"
+#include "engine/containers/rows.h"
 #include "engine/history/notation.h"
 
 #define DLAB_STORES(X)                                                                         \
     X(LIN_KV, "lin-kv")   /* linearizable */                                                   \
-    X(SEQ_KV, "seq-kv")   /* sequentially consistent: what changes nothing may see the past */ \
+    X(SEQ_KV, "seq-kv")   /* sequentially consistent: a request without effect may be stale */ \
     X(LWW_KV, "lww-kv")   /* replicas that gossip; the write with the highest stamp wins */    \
     X(LIN_TSO, "lin-tso") /* 0, 1, 2, ... */
 
@@ -43,14 +44,15 @@ enum {
 
 enum { DLAB_STORE_PAST = 32, DLAB_STORE_REPLICAS = 5 }; /* states that seq-kv keeps; replicas of lww-kv */
 
-/* What the numbers of states stand for. One serves all services of a run or a search. */
+/* The data behind the state numbers. One instance serves all services of a run or a search. */
 typedef struct dlab_stores {
     dlab_memory *memory;
     unsigned first_coin; /* DLAB_COIN_OWN after the open; a driver with coins of its own may raise it */
     dlab_words words;    /* texts, branches of maps, and states */
     dlab_reader reader;
-    dlab_buffer text, packed; /* a value on its way into `words` */
-    dlab_buffer reply;        /* char: the body of the last reply */
+    dlab_buffer text;                 /* the canonical text of a value */
+    DLAB_TYPED_ROWS(uint32_t) packed; /* the same, padded for `words` */
+    dlab_buffer reply;                /* char: the body of the last reply */
 } dlab_stores;
 
 typedef struct dlab_store_request {

@@ -36,7 +36,7 @@ dlab_version_entry dlab_versions_get(const dlab_versions *versions, uint32_t map
     return (dlab_version_entry){ key, node[1], node[2] };
 }
 
-/* A lone entry seen as a branch that holds it. */
+/* Turn the entry in `node` into a branch that holds only that entry. */
 static void spread(uint32_t number, uint32_t *node, unsigned shift)
 {
     const uint32_t place = digit(node[0], shift);

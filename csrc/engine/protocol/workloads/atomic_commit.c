@@ -23,20 +23,20 @@ typedef struct transaction {
     bool requested;
     int32_t against;             /* a node that cannot commit it */
     int32_t reported_by[STATES]; /* the first node; for PREPARED and UNKNOWN only final reads count */
-    uint32_t listed;             /* place + 1 of the last final read that has it */
+    uint32_t listed;             /* the call place + 1 of the last final read that listed it */
 } transaction;
 
 typedef struct state {
     int64_t refusal_percent;
-    dlab_buffer transactions; /* transaction, by its number */
-    bool *has_read;           /* of each node: a final read succeeded */
-    uint32_t ids[STATES];     /* of state_names in the history */
+    DLAB_TYPED_ROWS(transaction) transactions; /* by number */
+    bool *has_read;                            /* for each node: a final read succeeded */
+    uint32_t ids[STATES];                      /* of state_names in the history */
 } state;
 
 static int open_workload_run(dlab_workload_run *run)
 {
     state *const s = run->state;
-    *s = (state){ .refusal_percent = 20, .transactions = { .row_size = sizeof(transaction) } };
+    *s = (state){ .refusal_percent = 20 };
     int code = dlab_workload_run_option_int(run, "refusal_percent", 0, 100, &s->refusal_percent);
     for (int k = 0; k < STATES && code == DLAB_OK; k++)
         code =
@@ -49,7 +49,7 @@ static int open_workload_run(dlab_workload_run *run)
 static void close_workload_run(dlab_workload_run *run)
 {
     state *const s = run->state;
-    dlab_buffer_free(&s->transactions, run->memory);
+    dlab_rows_free(&s->transactions, run->memory);
     if (s->has_read != NULL)
         dlab_memory_free(run->memory, s->has_read, (size_t)run->setup.nodes * sizeof(bool));
 }
@@ -78,13 +78,13 @@ static int status(int64_t txn, dlab_json_out *out)
     return dlab_json_printf(out, "{\"txn\":%" PRId64 ",\"type\":\"status\"}", txn);
 }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
     const state *const s = run->state;
     const int32_t nodes = run->setup.nodes;
     const size_t count = s->transactions.count;
-    if (phase == DLAB_WORKLOAD_FINAL && client < nodes && !s->has_read[client] && turn < FINAL_ATTEMPTS)
+    if (phase == DLAB_WORKLOAD_FINAL && client < nodes && !s->has_read[client] && sequence < FINAL_ATTEMPTS)
         return dlab_json_printf(out, "{\"type\":\"read\"}");
     if (phase != DLAB_WORKLOAD_MAIN) return DLAB_OK;
     if (count > 0 && dlab_rng_unit(rng) < 0.4)
@@ -94,20 +94,21 @@ static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_
 }
 
 /* Client 0 asks for a transaction that can commit and one that cannot. Client 1 asks about the first. */
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
-    if (client == 0 && turn < 2) return commit(run, turn, turn == 0 ? NOBODY : run->setup.nodes - 1, out);
-    return client == 1 && turn == 0 ? status(0, out) : DLAB_OK;
+    if (client == 0 && sequence < 2)
+        return commit(run, sequence, sequence == 0 ? NOBODY : run->setup.nodes - 1, out);
+    return client == 1 && sequence == 0 ? status(0, out) : DLAB_OK;
 }
 
 static transaction *transaction_of(const state *s, int64_t txn)
 {
     if (txn < 0 || (uint64_t)txn >= s->transactions.count) return NULL;
-    return (transaction *)(void *)s->transactions.rows + txn;
+    return s->transactions.rows + txn;
 }
 
-/* The states of transactions multiply, which a search of two nodes can afford. A larger one combines them
- * freely only if it is given additional clients. */
+/* May a search combine transactions freely? Their states multiply, which is affordable with two nodes. With
+ * more, the user has to ask for it by adding clients. */
 static bool combines_freely(const dlab_workload_run *run)
 {
     return run->setup.nodes <= 2 || run->setup.clients > run->setup.nodes;
@@ -161,7 +162,7 @@ static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_jso
     call->key = dlab_int(txn);
     const transaction fresh = { .against = NOBODY, .reported_by = { NOBODY, NOBODY, NOBODY, NOBODY } };
     while (transaction_of(s, txn) == NULL) {
-        const int code = dlab_buffer_push(&s->transactions, run->memory, &fresh, 1, run->err);
+        const int code = dlab_rows_push(&s->transactions, run->memory, run->err, fresh);
         if (code != DLAB_OK) return code;
     }
     if (!dlab_json_says(dlab_json_get(body, "type"), "commit")) return DLAB_OK;
@@ -261,7 +262,7 @@ static void check_safety(const transaction *t, int64_t txn, dlab_workload_run_ve
                                     by[UNKNOWN]);
 }
 
-/* The final reads alone can satisfy the invariants, so commit and status must be seen to work too. */
+/* The final reads alone can satisfy the invariants, so also require that commit and status succeeded. */
 static void need_answers(const dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     const state *const s = run->state;

@@ -1,5 +1,5 @@
-/* Bodies of messages are JSON objects. Here they are read (a view of the tree of engine/history/notation.h,
- * in which a missing value is a value too, so that lookups can be chained) and written. */
+/* Reads and writes the bodies of messages, which are JSON objects. Reading uses a view of the tree of
+ * engine/history/notation.h. A missing value is a value too, so lookups can be chained. */
 #ifndef DISTLAB_PROTOCOL_WORKLOADS_BODY_H
 #define DISTLAB_PROTOCOL_WORKLOADS_BODY_H
 #include "engine/history/notation.h"
@@ -8,7 +8,7 @@
 typedef struct dlab_json {
     const dlab_reader *reader;
     const dlab_form *node; /* NULL: missing */
-    uint32_t end;          /* the node behind the list or object that contains it */
+    uint32_t end;          /* the first node after the list or object that contains it */
 } dlab_json;
 
 /* Parse one JSON object; anything else is DLAB_EINVAL. The reader is zeroed or was used here before (its
@@ -26,17 +26,19 @@ static inline bool dlab_json_is(dlab_json value, uint32_t kind)
 dlab_json dlab_json_get(dlab_json object, const char *name);
 dlab_json dlab_json_at(dlab_json list, size_t index);
 
-/* for (dlab_json e = dlab_json_first(list); e.node != NULL; e = dlab_json_next(e)). An object gives name,
- * value, name, value. The count is that of elements or members. */
+/* Iterate with: for (dlab_json e = dlab_json_first(list); e.node != NULL; e = dlab_json_next(e)). An object
+ * gives name, value, name, value. */
 dlab_json dlab_json_first(dlab_json container);
 dlab_json dlab_json_next(dlab_json element);
+/* The number of elements of a list, or of members of an object. */
 size_t dlab_json_count(dlab_json container);
 
-/* The value as an integer; false if it is none. */
+/* Store an integer value in *number. Returns false for any other value. */
 bool dlab_json_int(dlab_json value, int64_t *number);
 
-/* The bytes of a string, without a zero behind them (NULL if it is none); and whether it is this string. */
+/* The bytes of a string, without a terminating zero. NULL for any other value. */
 const char *dlab_json_text(dlab_json value, size_t *length);
+/* Is the value this string? */
 bool dlab_json_says(dlab_json value, const char *text);
 
 /* Text being written. The first error stays in `code` and later writes do nothing: check once at the end. */

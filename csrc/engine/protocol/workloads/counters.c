@@ -30,28 +30,29 @@ static int ask_add(int64_t delta, dlab_json_out *out)
 
 static int ask_read(dlab_json_out *out) { return dlab_json_printf(out, "{\"type\":\"read\"}"); }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
     const int64_t least = ((const counter *)run->state)->least_delta;
     if (phase != DLAB_WORKLOAD_MAIN)
-        return phase == DLAB_WORKLOAD_FINAL && dlab_workload_run_until_ok(run, phase, client, turn)
+        return phase == DLAB_WORKLOAD_FINAL && dlab_workload_run_until_ok(run, phase, client, sequence)
                    ? ask_read(out)
                    : DLAB_OK;
     if (dlab_rng_below(rng, 2) == 0) return ask_read(out);
     return ask_add(least + (int64_t)dlab_rng_below(rng, (uint64_t)(DELTA_MAX - least)), out);
 }
 
-/* The first client adds 1 (and then -4, if it may); the second adds 2 and reads. Each subset has its own
- * sum. */
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+/* The first client adds 1, and then -4 if deltas may be negative. The second adds 2 and reads. Every subset
+ * of these deltas has a different sum. */
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
-    if (client < 2 && turn == 0) return ask_add(client + 1, out);
-    if (client == 0 && turn == 1 && ((const counter *)run->state)->least_delta < 0) return ask_add(-4, out);
-    return client == (run->setup.clients > 1) && turn == 1 ? ask_read(out) : DLAB_OK;
+    if (client < 2 && sequence == 0) return ask_add(client + 1, out);
+    if (client == 0 && sequence == 1 && ((const counter *)run->state)->least_delta < 0)
+        return ask_add(-4, out);
+    return client == (run->setup.clients > 1) && sequence == 1 ? ask_read(out) : DLAB_OK;
 }
 
-/* Neighboring requests have different deltas, so that one which is lost does not hide one counted twice. */
+/* Consecutive requests have different deltas, so that a lost add cannot hide a doubled one. */
 static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
     (void)client;
@@ -107,8 +108,8 @@ static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json
     return DLAB_OK;
 }
 
-/* The acceptable values are least + k wherever left[k] >= 0. Leaving out a negative delta is like adding its
- * size to a sum that contains it, so only sizes matter. */
+/* The acceptable final values are least + k wherever left[k] >= 0. Leaving out a negative delta equals adding
+ * its absolute value to a sum that contains it, so only absolute values (sizes) matter. */
 typedef struct sums {
     int64_t least, most, acknowledged, unknown;
     int64_t sizes[DELTA_MAX + 1]; /* how many adds of unknown outcome have this size */
@@ -157,7 +158,7 @@ static void report(const sums *s, const dlab_workload_run_call *read, dlab_workl
                                 read->node, read->result.number, s->acknowledged, rest);
 }
 
-/* A counter that stays at 0, or moves in one direction only, has an easier task. */
+/* Require successful adds in each direction: a counter that stays at 0 or only grows passes too easily. */
 static void need_adds(const dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     size_t tried[2] = { 0 }, succeeded[2] = { 0 };

@@ -3,22 +3,24 @@
 
 #include "engine/protocol/workloads/workload.h"
 
-static int ask(int32_t client, int64_t turn, dlab_json_out *out)
+static int ask(int32_t client, int64_t sequence, dlab_json_out *out)
 {
-    return dlab_json_printf(out, "{\"echo\":\"hello %" PRId64 " from c%d\",\"type\":\"echo\"}", turn, client);
+    return dlab_json_printf(out, "{\"echo\":\"hello %" PRId64 " from c%d\",\"type\":\"echo\"}", sequence,
+                            client);
 }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    (void)run, (void)rng;
-    return phase == DLAB_WORKLOAD_MAIN ? ask(client, turn, out) : DLAB_OK;
+    (void)run;
+    (void)rng;
+    return phase == DLAB_WORKLOAD_MAIN ? ask(client, sequence, out) : DLAB_OK;
 }
 
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
     (void)run;
-    return turn < 2 ? ask(client, turn, out) : DLAB_OK;
+    return sequence < 2 ? ask(client, sequence, out) : DLAB_OK;
 }
 
 static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)

@@ -24,6 +24,7 @@ typedef struct position {
 
 typedef struct consumer {
     position at[ASSIGNED_MAX]; /* in the order of their names */
+    /* polls in a row without a new message; requests in a row that failed */
     int count, fruitless, failed;
     bool rewound;     /* the final polls have begun */
     int64_t next_key; /* of the final polls */
@@ -31,35 +32,34 @@ typedef struct consumer {
 
 typedef struct state {
     dlab_key_pool keys;
-    dlab_buffer consumers, ends; /* int64_t by key: the highest acknowledged offset + 1 */
+    DLAB_TYPED_ROWS(consumer) consumers;
+    DLAB_TYPED_ROWS(int64_t) ends; /* by key: the highest acknowledged offset + 1 */
     uint32_t f[DLAB_LOG_REQUESTS];
-    bool drawn; /* `request` has made a send; a search makes its own */
+    bool drawn; /* `request` has drawn a send, so this is a simulation and not a search */
 } state;
 
 static consumer *consumer_of(const dlab_workload_run *run, int32_t client)
 {
-    return (consumer *)(void *)((state *)run->state)->consumers.rows + client;
+    return ((state *)run->state)->consumers.rows + client;
 }
 
-static int64_t *ends_of(const state *s) { return (int64_t *)(void *)s->ends.rows; }
+static int64_t *ends_of(const state *s) { return s->ends.rows; }
 
 static int open_logs(dlab_workload_run *run)
 {
     state *const s = run->state;
-    s->consumers.row_size = sizeof(consumer);
-    s->ends.row_size = sizeof(int64_t);
     int code = dlab_key_pool_open(&s->keys, run, KEY_COUNT, "max_writes_per_key", WRITES_PER_KEY);
     for (int k = 0; k < DLAB_LOG_REQUESTS && code == DLAB_OK; k++)
         code = dlab_history_intern(&run->history, types[k], strlen(types[k]), &s->f[k], run->err);
     if (code != DLAB_OK) return code;
-    return dlab_buffer_push(&s->consumers, run->memory, NULL, (size_t)run->setup.clients, run->err);
+    return dlab_rows_extend(&s->consumers, (size_t)run->setup.clients, run->memory, run->err);
 }
 
 static void close_logs(dlab_workload_run *run)
 {
     state *const s = run->state;
-    dlab_buffer_free(&s->consumers, run->memory);
-    dlab_buffer_free(&s->ends, run->memory);
+    dlab_rows_free(&s->consumers, run->memory);
+    dlab_rows_free(&s->ends, run->memory);
 }
 
 static void assign(consumer *c, int64_t key)
@@ -123,24 +123,26 @@ static int ask_logs(dlab_json_out *out, int type, int64_t first, int64_t last, i
     return dlab_json_printf(out, "},\"type\":\"%s\"}", types[type]);
 }
 
-/* The final polls of a search begin at each of the first offsets. Longer logs are then read to their end. */
-static int ask_searched(const state *s, consumer *c, int64_t turn, dlab_json_out *out)
+/* The final polls of a search: one from each of the first TRIES offsets, and then to the end of any longer
+ * log. */
+static int ask_searched(const state *s, consumer *c, int64_t sequence, dlab_json_out *out)
 {
     const int64_t keys = (int64_t)s->ends.count;
-    if (turn < TRIES) return ask_logs(out, DLAB_LOG_POLL, 0, keys > 0 ? keys - 1 : 0, turn);
+    if (sequence < TRIES) return ask_logs(out, DLAB_LOG_POLL, 0, keys > 0 ? keys - 1 : 0, sequence);
     for (int64_t key = 0; key < keys; key++)
         if (ends_of(s)[key] > TRIES) return ask_final(s, c, out);
     return DLAB_OK;
 }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
     state *const s = run->state;
     consumer *const c = consumer_of(run, client);
     if (phase == DLAB_WORKLOAD_SETUP || (phase == DLAB_WORKLOAD_FINAL && client >= run->setup.nodes))
         return DLAB_OK;
-    if (phase == DLAB_WORKLOAD_FINAL) return s->drawn ? ask_final(s, c, out) : ask_searched(s, c, turn, out);
+    if (phase == DLAB_WORKLOAD_FINAL)
+        return s->drawn ? ask_final(s, c, out) : ask_searched(s, c, sequence, out);
 
     for (int k = 0; k < c->count; k++)
         if (c->at[k].uncommitted) return ask_offsets(c, true, out);
@@ -151,16 +153,16 @@ static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_
     const dlab_key_slot slot = dlab_key_pool_draw(&s->keys, rng, true);
     s->drawn = true;
     const size_t missing = (size_t)s->keys.next - s->ends.count;
-    const int code = missing > 0 ? dlab_buffer_push(&s->ends, run->memory, NULL, missing, run->err) : DLAB_OK;
+    const int code = missing > 0 ? dlab_rows_extend(&s->ends, missing, run->memory, run->err) : DLAB_OK;
     return code != DLAB_OK ? code : ask_send(out, slot.key, slot.uses);
 }
 
-/* Everybody sends to one log, and the first client looks at it. */
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+/* Every client sends to log 0, and the first client polls it. */
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
     (void)run;
-    if (turn == 0) return ask_send(out, 0, client + 1);
-    return turn == 1 && client == 0 ? ask_logs(out, DLAB_LOG_POLL, 0, 0, 0) : DLAB_OK;
+    if (sequence == 0) return ask_send(out, 0, client + 1);
+    return sequence == 1 && client == 0 ? ask_logs(out, DLAB_LOG_POLL, 0, 0, 0) : DLAB_OK;
 }
 
 /* The number of a key that is a text in the history. */
@@ -169,8 +171,8 @@ static uint64_t key_number(const dlab_workload_run *run, dlab_value key)
     return strtoull(dlab_history_text(&run->history, (uint32_t)key.number, &(size_t){ 0 }), NULL, 10);
 }
 
-/* Any client may go on where a poll has ended, and its own client may commit what it has brought. A poll that
- * began further on would look to the checker as if messages were lost. */
+/* Offer the requests that follow a poll: any client may poll from where it ended, and the same client may
+ * commit what it returned. A poll from a later offset would look like lost messages to the checker. */
 static void offer_after(const dlab_workload_run *run, const dlab_workload_run_call *poll, int32_t client,
                         dlab_json_out *out)
 {
@@ -248,28 +250,26 @@ static bool is_object_of(dlab_json object, bool (*fits)(dlab_json))
 
 static int pairs_of(dlab_workload_run *run, dlab_json object, dlab_value *list)
 {
-    dlab_buffer pairs = { .row_size = sizeof(dlab_value) };
+    DLAB_TYPED_ROWS(dlab_value) pairs = { 0 };
     int code = DLAB_OK;
     for (dlab_json e = dlab_json_first(object); e.node != NULL && code == DLAB_OK;) {
         dlab_value both[2], pair;
         for (int k = 0; k < 2 && code == DLAB_OK; k++, e = dlab_json_next(e))
             code = dlab_workload_run_value(run, e, &both[k]);
         if (code == DLAB_OK) code = dlab_history_list(&run->history, both, 2, &pair, run->err);
-        if (code == DLAB_OK) code = dlab_buffer_push(&pairs, run->memory, &pair, 1, run->err);
+        if (code == DLAB_OK) code = dlab_rows_push(&pairs, run->memory, run->err, pair);
     }
-    if (code == DLAB_OK)
-        code = dlab_history_list(&run->history, (const dlab_value *)(void *)pairs.rows, pairs.count, list,
-                                 run->err);
-    dlab_buffer_free(&pairs, run->memory);
+    if (code == DLAB_OK) code = dlab_history_list(&run->history, pairs.rows, pairs.count, list, run->err);
+    dlab_rows_free(&pairs, run->memory);
     return code;
 }
 
-/* The final polls of a search cover the logs up to the highest that it has sent to. */
+/* Note that a search has sent to this log, so that its final polls cover it. */
 static int note_log(dlab_workload_run *run, uint64_t key)
 {
     state *const s = run->state;
     if (key >= DLAB_WORKLOAD_KEYS_MAX || key < s->ends.count) return DLAB_OK;
-    return dlab_buffer_push(&s->ends, run->memory, NULL, (size_t)key + 1 - s->ends.count, run->err);
+    return dlab_rows_extend(&s->ends, (size_t)key + 1 - s->ends.count, run->memory, run->err);
 }
 
 static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)

@@ -1,4 +1,4 @@
-/* What the clients of the workload kafka (kafka.c) leave for its checker (kafka_check.c). In the history an
+/* The history that the workload kafka (kafka.c) records for its checker (kafka_check.c). In it, a JSON
  * object is the list of its pairs [name value]:
  *
  *     send                     key, argument: the message, result: the offset
@@ -9,8 +9,8 @@
 #define DISTLAB_PROTOCOL_WORKLOADS_KAFKA_H
 #include "engine/protocol/workloads/workload.h"
 
-/* The names are Jepsen's, but for two that it has no check for: unsent_message and committed_ahead. Causes
- * stand before their effects, since a verdict names the first anomaly that has a case. */
+/* The names are Jepsen's, except for unsent_message and committed_ahead, which it does not check. Causes are
+ * listed before their effects, because a verdict names the first anomaly that occurred. */
 #define DLAB_LOG_ANOMALIES(X)                                                                            \
     X(INCONSISTENT_OFFSETS, "inconsistent_offsets")   /* two messages at one offset */                   \
     X(DUPLICATE, "duplicate")                         /* one message at two offsets */                   \

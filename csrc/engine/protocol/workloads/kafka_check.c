@@ -1,13 +1,14 @@
-/* Are these the replies of append-only logs? Every acknowledged send and every polled message is a sighting
- * of a message at an offset. Sorted by offset, the sightings are what is known of each log; sorted by
- * message, they are the fate of each send. Offsets may have gaps, so a poll skips only what was sighted
- * somewhere. A poll may also be short or stale, so a message is unseen only if a final poll that should have
- * had it was empty. */
+/* Checks that the replies are those of append-only logs. Every acknowledged send and every polled message is
+ * an observation of a message at an offset. Sorted by offset, the observations give what is known of each
+ * log; sorted by message, they show what became of each send. Offsets may have gaps, so a poll skips only
+ * what was observed somewhere. A poll may also be short or stale, so a message is unseen only if a final poll
+ * that should have returned it was empty. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "engine/containers/bisect.h"
 #include "engine/protocol/workloads/kafka.h"
 
 enum {
@@ -24,31 +25,34 @@ const char *const dlab_log_anomalies[] = {
         NULL
 };
 
-enum { STALE_LISTS = 10 }; /* a list may be stale, but not so often without one that is not */
+/* This many omitted commits make the verdict unknown if no offset was ever listed. */
+enum { STALE_LISTS = 10 };
 
 /* What a row records; equal messages are sorted in this order. */
 enum { SENT, ACKNOWLEDGED, POLLED, FINAL_POLL, COMMITTED, LISTED, UNLISTED };
 
 typedef struct row {
-    int64_t key, offset; /* key: id of its text; offset: -1 of SENT, and what FINAL_POLL asked for */
+    int64_t key, offset; /* key: id of its text; offset: -1 for SENT, the requested one for FINAL_POLL */
     dlab_value message;
     const dlab_workload_run_call *call;
     int kind;
 } row;
 
-typedef struct audit {
+typedef DLAB_TYPED_ROWS(row) row_table;
+
+typedef struct checker {
     dlab_workload_run *workload_run;
     const uint32_t *f;
-    dlab_buffer log;     /* ACKNOWLEDGED and POLLED, by key and offset */
-    dlab_buffer fates;   /* these and SENT, by key and message */
-    dlab_buffer sends;   /* ACKNOWLEDGED, by key, client and time */
-    dlab_buffer commits; /* COMMITTED, LISTED and UNLISTED, by key and time */
-    dlab_buffer finals;  /* FINAL_POLL that returned nothing of its key, by key and offset */
+    row_table log;             /* ACKNOWLEDGED and POLLED, by key and offset */
+    row_table by_sent_message; /* these and SENT, by key and message */
+    row_table sends;           /* ACKNOWLEDGED, by key, client and time */
+    row_table commits;         /* COMMITTED, LISTED and UNLISTED, by key and time */
+    row_table finals;          /* FINAL_POLL that returned nothing of its key, by key and offset */
     int code;
-    int64_t cases[ANOMALIES], unasked; /* unasked: unseen, but no final poll came back without them */
+    int64_t cases[ANOMALIES], unasked; /* unasked: never polled, but no final poll showed them missing */
     int64_t listed, forgotten;         /* keys in lists; keys left out after a commit was acknowledged */
     char why[ANOMALIES][320];
-} audit;
+} checker;
 
 static int compare(int64_t a, int64_t b) { return (a > b) - (a < b); }
 
@@ -92,34 +96,29 @@ static int by_client(const void *x, const void *y)
     return order != 0 ? order : by_time(a, b);
 }
 
-static const row *rows_of(const dlab_buffer *table) { return (const row *)(const void *)table->rows; }
+static const row *rows_of(const row_table *table) { return table->rows; }
 
-static void add(audit *a, dlab_buffer *table, row r)
+static void add(checker *a, row_table *table, row r)
 {
-    if (a->code == DLAB_OK)
-        a->code = dlab_buffer_push(table, a->workload_run->memory, &r, 1, a->workload_run->err);
+    if (a->code == DLAB_OK) a->code = dlab_rows_push(table, a->workload_run->memory, a->workload_run->err, r);
 }
 
 /* The first row of a key at this offset or a higher one; NULL if there is none. */
-static const row *first_from(const dlab_buffer *table, int64_t key, int64_t offset)
+static const row *first_from(const row_table *table, int64_t key, int64_t offset)
 {
-    size_t low = 0, high = table->count;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        const row *const r = &rows_of(table)[middle];
-        if (r->key < key || (r->key == key && r->offset < offset)) low = middle + 1;
-        else high = middle;
-    }
+    const row *const r = table->rows;
+    const size_t low = DLAB_FIRST_WHERE(size_t, k, 0, table->count,
+                                        r[k].key > key || (r[k].key == key && r[k].offset >= offset));
     return low < table->count && rows_of(table)[low].key == key ? &rows_of(table)[low] : NULL;
 }
 
-static dlab_value element(const audit *a, dlab_value list, uint32_t k)
+static dlab_value element(const checker *a, dlab_value list, uint32_t k)
 {
     return dlab_history_elements(&a->workload_run->history, list)[k];
 }
 
 /* The value of a key in a list of pairs; nil if there is none. */
-static dlab_value member(const audit *a, dlab_value pairs, int64_t key)
+static dlab_value member(const checker *a, dlab_value pairs, int64_t key)
 {
     for (uint32_t k = 0; k < pairs.count; k++)
         if (element(a, element(a, pairs, k), 0).number == key) return element(a, element(a, pairs, k), 1);
@@ -130,15 +129,15 @@ typedef struct words {
     char text[40];
 } words;
 
-static words show(const audit *a, dlab_value value)
+static words show(const checker *a, dlab_value value)
 {
     words w;
     (void)dlab_value_format(&a->workload_run->history, value, w.text, sizeof w.text);
     return w;
 }
 
-/* One more case, which the reply of `r` shows. */
-__attribute__((format(printf, 4, 5))) static void report(audit *a, int anomaly, const row *r,
+/* Count a case of an anomaly that the reply of `r` shows. The first case gets a sentence. */
+__attribute__((format(printf, 4, 5))) static void report(checker *a, int anomaly, const row *r,
                                                          const char *format, ...)
 {
     if (a->cases[anomaly]++ > 0) return;
@@ -152,13 +151,17 @@ __attribute__((format(printf, 4, 5))) static void report(audit *a, int anomaly, 
                    (double)r->call->ret * 1e-9);
 }
 
-static void collect(audit *a, const dlab_workload_run_call *call)
+static void collect(checker *a, const dlab_workload_run_call *call)
 {
     const bool ok = call->outcome == DLAB_HISTORY_OK;
     if (call->f == a->f[DLAB_LOG_SEND]) {
-        add(a, &a->fates, (row){ call->key.number, -1, call->argument, call, SENT });
+        add(a, &a->by_sent_message, (row){ call->key.number, -1, call->argument, call, SENT });
         const row r = { call->key.number, call->result.number, call->argument, call, ACKNOWLEDGED };
-        if (ok) add(a, &a->fates, r), add(a, &a->log, r), add(a, &a->sends, r);
+        if (ok) {
+            add(a, &a->by_sent_message, r);
+            add(a, &a->log, r);
+            add(a, &a->sends, r);
+        }
         return;
     }
     const bool commit = call->f == a->f[DLAB_LOG_COMMIT], poll = call->f == a->f[DLAB_LOG_POLL];
@@ -182,12 +185,13 @@ static void collect(audit *a, const dlab_workload_run_call *call)
         for (uint32_t m = 0; m < got.count; m++) {
             const dlab_value pair = element(a, got, m);
             const row r = { key, element(a, pair, 0).number, element(a, pair, 1), call, POLLED };
-            add(a, &a->fates, r), add(a, &a->log, r);
+            add(a, &a->by_sent_message, r);
+            add(a, &a->log, r);
         }
     }
 }
 
-static void check_offsets(audit *a)
+static void check_offsets(checker *a)
 {
     const row *const r = rows_of(&a->log), *counted = NULL;
     for (size_t k = 1; k < a->log.count; k++) {
@@ -199,8 +203,8 @@ static void check_offsets(audit *a)
     }
 }
 
-/* The rows of one message; `front` is the highest offset of its log that was polled. */
-static void check_fate(audit *a, const row *r, size_t count, int64_t front)
+/* Check the rows of one message. `front` is the highest offset of its log that was polled. */
+static void check_message(checker *a, const row *r, size_t count, int64_t front)
 {
     const row *acknowledged = NULL, *polled = NULL, *placed = NULL;
     size_t sends = 0, refused = 0, places = 0;
@@ -234,22 +238,22 @@ static void check_fate(audit *a, const row *r, size_t count, int64_t front)
     else a->unasked++;
 }
 
-static void check_fates(audit *a)
+static void check_messages(checker *a)
 {
-    const row *const r = rows_of(&a->fates);
-    for (size_t first = 0, end = 0; first < a->fates.count;) {
+    const row *const r = rows_of(&a->by_sent_message);
+    for (size_t first = 0, end = 0; first < a->by_sent_message.count;) {
         int64_t front = -1;
-        for (; end < a->fates.count && r[end].key == r[first].key; end++)
+        for (; end < a->by_sent_message.count && r[end].key == r[first].key; end++)
             if (r[end].kind == POLLED && r[end].offset > front) front = r[end].offset;
         for (size_t next = first; first < end; first = next) {
             while (next < end && compare_messages(&r[first], &r[next]) == 0) next++;
-            check_fate(a, r + first, next - first, front);
+            check_message(a, r + first, next - first, front);
         }
     }
 }
 
-/* What one poll returned of one log. Nothing is known of where it should begin if it did not ask for it. */
-static void check_poll(audit *a, const dlab_workload_run_call *call, int64_t key, dlab_value got)
+/* Check what one poll returned from one log. If it did not ask for that log, it may begin anywhere. */
+static void check_poll(checker *a, const dlab_workload_run_call *call, int64_t key, dlab_value got)
 {
     const row here = { .key = key, .call = call };
     const dlab_value asked = member(a, call->argument, key);
@@ -273,7 +277,7 @@ static void check_poll(audit *a, const dlab_workload_run_call *call, int64_t key
     }
 }
 
-static void check_sends(audit *a)
+static void check_sends(checker *a)
 {
     const row *const r = rows_of(&a->sends);
     for (size_t k = 1; k < a->sends.count; k++)
@@ -283,7 +287,7 @@ static void check_sends(audit *a)
                    r[k].call->client, r[k].offset, r[k - 1].offset);
 }
 
-static void check_commits(audit *a)
+static void check_commits(checker *a)
 {
     const row *const r = rows_of(&a->commits);
     int64_t highest = -1;
@@ -307,10 +311,10 @@ static void check_commits(audit *a)
     }
 }
 
-static void check(audit *a)
+static void check_all(checker *a)
 {
     check_offsets(a);
-    check_fates(a);
+    check_messages(a);
     check_sends(a);
     check_commits(a);
     for (size_t k = 0; k < a->workload_run->calls.count; k++) {
@@ -327,18 +331,17 @@ int dlab_log_check_delivery(dlab_workload_run *run, const uint32_t f[DLAB_LOG_RE
                             dlab_workload_run_verdict *verdict)
 {
     enum { TABLES = 5 };
-    audit a = { .workload_run = run, .f = f };
-    dlab_buffer *const tables[TABLES] = { &a.log, &a.fates, &a.sends, &a.commits, &a.finals };
+    checker a = { .workload_run = run, .f = f };
+    row_table *const tables[TABLES] = { &a.log, &a.by_sent_message, &a.sends, &a.commits, &a.finals };
     int (*const orders[TABLES])(const void *, const void *) = { by_offset, by_message, by_client, by_time,
                                                                 by_offset };
-    for (int k = 0; k < TABLES; k++) tables[k]->row_size = sizeof(row);
     for (size_t k = 0; k < run->calls.count; k++) collect(&a, &dlab_workload_run_calls(run)[k]);
     for (int k = 0; k < TABLES && a.code == DLAB_OK; k++) {
         if (tables[k]->count > 0) qsort(tables[k]->rows, tables[k]->count, sizeof(row), orders[k]);
         a.code = dlab_workload_run_step(run, tables[k]->count);
     }
-    if (a.code == DLAB_OK) check(&a);
-    for (int k = 0; k < TABLES; k++) dlab_buffer_free(tables[k], run->memory);
+    if (a.code == DLAB_OK) check_all(&a);
+    for (int k = 0; k < TABLES; k++) dlab_rows_free(tables[k], run->memory);
 
     for (int k = 0; k < ANOMALIES; k++) {
         dlab_workload_run_result(verdict, dlab_log_anomalies[k], (double)a.cases[k]);

@@ -1,5 +1,5 @@
-/* A few keys are in use at a time. One that has had its share of requests retires and the next number takes
- * its place, so that clients collide often while no value and no search grows with the length of the run. */
+/* A pool of keys of which a few are in use at a time. After a fixed number of uses a key is replaced by a new
+ * one. So clients collide often, and no value or search grows with the length of the run. */
 #ifndef DISTLAB_PROTOCOL_WORKLOADS_KEY_POOL_H
 #define DISTLAB_PROTOCOL_WORKLOADS_KEY_POOL_H
 #include "engine/protocol/workloads/workload.h"
@@ -16,7 +16,8 @@ typedef struct dlab_key_pool {
     dlab_key_slot slots[DLAB_KEY_POOL_MAX];
 } dlab_key_pool;
 
-/* The options key_count and `share_name` replace the given defaults. */
+/* Start a pool of `count` keys with `share` uses each, unless the options key_count and `share_name` override
+ * them. */
 static inline int dlab_key_pool_open(dlab_key_pool *pool, dlab_workload_run *run, int64_t count,
                                      const char *share_name, int64_t share)
 {
@@ -29,7 +30,7 @@ static inline int dlab_key_pool_open(dlab_key_pool *pool, dlab_workload_run *run
     return DLAB_OK;
 }
 
-/* One of the keys in use. If the use counts, `uses` says which one it is, from 1. */
+/* Draw one of the keys in use. If `counts`, this is a use of the key, and `uses` is its number, from 1. */
 static inline dlab_key_slot dlab_key_pool_draw(dlab_key_pool *pool, dlab_rng *rng, bool counts)
 {
     dlab_key_slot *const slot = &pool->slots[dlab_rng_below(rng, (uint64_t)pool->count)];

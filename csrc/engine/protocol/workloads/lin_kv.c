@@ -8,10 +8,11 @@
 
 #include <distlab/check.h>
 
+#include "engine/containers/text.h"
 #include "engine/protocol/workloads/key_pool.h"
 
 enum { VALUES = 5, NO_KEY = 20, KEY_COUNT = 3, OPS_PER_KEY = 60, STATES_MAX = 2000000, SHOWN_MAX = 5 };
-enum { CAS_TRIES = 60 }; /* most of them rightly find another value */
+enum { CAS_TRIES = 60 }; /* a higher bar, because most fail legitimately */
 
 static int open_keys(dlab_workload_run *run)
 {
@@ -27,11 +28,12 @@ static int ask(dlab_json_out *out, uint32_t f, int64_t key, int from, int to)
                             to);
 }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
     static const uint32_t mix[] = { DLAB_F_READ, DLAB_F_READ, DLAB_F_WRITE, DLAB_F_CAS, DLAB_F_CAS };
-    (void)client, (void)turn;
+    (void)client;
+    (void)sequence;
     if (phase != DLAB_WORKLOAD_MAIN) return DLAB_OK;
     const int64_t key = dlab_key_pool_draw(run->state, rng, true).key;
     const uint32_t f = mix[dlab_rng_below(rng, sizeof mix / sizeof *mix)];
@@ -39,12 +41,12 @@ static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_
     return ask(out, f, key, from, (int)dlab_rng_below(rng, VALUES));
 }
 
-/* The first client writes and reads; the others race to replace its value. */
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+/* The first client writes and reads; the others race to replace its value with a cas. */
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
     (void)run;
-    if (turn == 0) return ask(out, client == 0 ? DLAB_F_WRITE : DLAB_F_CAS, 0, 1, client + 1);
-    return turn == 1 && client == 0 ? ask(out, DLAB_F_READ, 0, 0, 0) : DLAB_OK;
+    if (sequence == 0) return ask(out, client == 0 ? DLAB_F_WRITE : DLAB_F_CAS, 0, 1, client + 1);
+    return sequence == 1 && client == 0 ? ask(out, DLAB_F_READ, 0, 0, 0) : DLAB_OK;
 }
 
 /* The value that a call tries to store under this key; -1: none. */
@@ -69,7 +71,7 @@ static void offer_one(const dlab_workload_run *run, dlab_json_out *out, uint32_t
     dlab_workload_run_end(out, dlab_workload_run_key_overlaps(run, "key_count", key));
 }
 
-/* One value that nobody has sent stands for all of them. */
+/* A cas may expect any value that was sent, or one other value, which represents all that were not. */
 static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
     (void)client;
@@ -144,8 +146,9 @@ static int by_key_and_call(const void *x, const void *y)
     return order != 0 ? order : (a->called > b->called) - (a->called < b->called);
 }
 
-/* One operation in words. Its process is the index of its call. */
-static void tell(const dlab_workload_run *run, const dlab_operation *op, char *text, size_t size)
+/* Describe one operation. Its `process` is the index of its call. */
+static void describe_operation(const dlab_workload_run *run, const dlab_operation *op, char *text,
+                               size_t size)
 {
     const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[op->process];
     char value[40];
@@ -160,23 +163,23 @@ static void tell(const dlab_workload_run *run, const dlab_operation *op, char *t
                        (double)call->call * 1e-9);
 }
 
-static void accuse(const dlab_workload_run *run, const dlab_history *part, const dlab_check_result *found,
-                   dlab_workload_run_verdict *verdict)
+static void report_violation(const dlab_workload_run *run, const dlab_history *part,
+                             const dlab_check_result *found, dlab_workload_run_verdict *verdict)
 {
-    char key[40], stuck[100], others[SHOWN_MAX * 80] = "";
+    char key[40], stuck[100], others[SHOWN_MAX * 80];
     (void)dlab_value_format(part, dlab_history_at(part, found->stuck)->key, key, sizeof key);
-    tell(run, dlab_history_at(part, found->stuck), stuck, sizeof stuck);
+    describe_operation(run, dlab_history_at(part, found->stuck), stuck, sizeof stuck);
     const size_t first = found->shrunk_count > SHOWN_MAX ? found->shrunk_count - SHOWN_MAX : 0;
-    size_t used = 0;
-    for (size_t k = first; k < found->shrunk_count && used < sizeof others; k++) {
+    dlab_appender list = dlab_appender_of(others, sizeof others);
+    for (size_t k = first; k < found->shrunk_count; k++) {
         char one[100];
         if (found->shrunk[k] == found->stuck) continue;
-        tell(run, dlab_history_at(part, found->shrunk[k]), one, sizeof one);
-        used += (size_t)snprintf(others + used, sizeof others - used, "%s%s", used > 0 ? ", " : "", one);
+        describe_operation(run, dlab_history_at(part, found->shrunk[k]), one, sizeof one);
+        dlab_append(&list, "%s%s", list.length > 0 ? ", " : "", one);
     }
     dlab_workload_run_violation(verdict, "linearizable", "Key %s is not linearizable: %s %s%s%s.", key, stuck,
-                                used > 0 ? "fits into no order with "
-                                         : "found a value that nobody had written",
+                                list.length > 0 ? "fits into no order with "
+                                                : "found a value that nobody had written",
                                 first > 0 ? "earlier requests and " : "", others);
 }
 
@@ -191,7 +194,7 @@ static bool poll(void *arg, uint64_t states)
     return (c->code = dlab_workload_run_step(c->workload_run, states)) != DLAB_OK;
 }
 
-/* The operations of one key as a history that borrows the texts and lists of the whole. */
+/* Check the operations of one key, as a history that borrows the texts and lists of the whole. */
 static int check_key(dlab_workload_run *run, dlab_operation *ops, size_t count,
                      dlab_workload_run_verdict *verdict)
 {
@@ -212,15 +215,16 @@ static int check_key(dlab_workload_run *run, dlab_operation *ops, size_t count,
     if (found.verdict == DLAB_VERDICT_UNKNOWN)
         dlab_workload_run_unknown(verdict, "The search for an order of one key's requests was too large; "
                                            "lower ops_per_key or the number of clients.");
-    else if (found.verdict == DLAB_VERDICT_NO && verdict->valid) accuse(run, &part, &found, verdict);
+    else if (found.verdict == DLAB_VERDICT_NO && verdict->valid)
+        report_violation(run, &part, &found, verdict);
     else if (found.verdict == DLAB_VERDICT_NO) verdict->violations++;
     dlab_check_result_free(&found);
     return charged.code;
 }
 
-static int evaluate(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    dlab_buffer rows = { .row_size = sizeof(dlab_operation) };
+    DLAB_TYPED_ROWS(dlab_operation) rows = { 0 };
     int code = DLAB_OK;
     for (size_t k = 0; k < run->calls.count && code == DLAB_OK; k++) {
         const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
@@ -234,9 +238,9 @@ static int evaluate(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
                                     .f = call->f,
                                     .outcome = call->outcome,
                                     .called = call->called };
-        if (!call->hidden) code = dlab_buffer_push(&rows, run->memory, &op, 1, run->err);
+        if (!call->hidden) code = dlab_rows_push(&rows, run->memory, run->err, op);
     }
-    dlab_operation *const ops = (dlab_operation *)(void *)rows.rows;
+    dlab_operation *const ops = rows.rows;
     if (rows.count > 0) qsort(ops, rows.count, sizeof *ops, by_key_and_call);
     const int64_t before = verdict->violations;
     double keys = 0;
@@ -244,7 +248,7 @@ static int evaluate(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
         while (end < rows.count && by_key(&ops[first], &ops[end]) == 0) end++;
         code = check_key(run, ops + first, end - first, verdict);
     }
-    dlab_buffer_free(&rows, run->memory);
+    dlab_rows_free(&rows, run->memory);
     dlab_workload_run_need_success(run, DLAB_F_WRITE, DLAB_WORKLOAD_FEW, verdict);
     dlab_workload_run_need_success(run, DLAB_F_READ, DLAB_WORKLOAD_FEW, verdict);
     dlab_workload_run_need_success(run, DLAB_F_CAS, CAS_TRIES, verdict);
@@ -266,5 +270,5 @@ const dlab_node_workload dlab_lin_kv_workload = {
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .check = evaluate,
+    .check = check,
 };

@@ -12,6 +12,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "engine/containers/bisect.h"
 #include "engine/protocol/workloads/workload.h"
 
 enum { KEYS_MAX = 1000, FINAL_ATTEMPTS = 10 };
@@ -40,15 +41,18 @@ typedef struct grant {
     int64_t highest;     /* index of the highest token of this key up to here, in the order of replies */
 } grant;
 
+typedef DLAB_TYPED_ROWS(grant) grant_list;
+
 typedef struct state {
     int64_t keys, lease_ms;
     client_claims *clients;
     bool leased;                 /* an acquire with a lease was sent */
     int64_t final_key, attempts; /* FINAL: client 0 tries one key after another */
-    int64_t releases;            /* times that it may still send the release of a failed attempt */
-    bool first_refused;          /* then it was not one of its own attempts that blocked the key */
-    int64_t stuck, stuck_key,
-        undetermined; /* keys that were refused and never granted; that gave no clear answer */
+    int64_t releases;            /* attempts left to release a failed final acquire */
+    /* the first attempt was refused, so no earlier attempt of its own blocks the key */
+    bool first_refused;
+    int64_t stuck, stuck_key; /* keys that were refused and never granted; the first of them */
+    int64_t undetermined;     /* keys that gave no clear answer */
 } state;
 
 static int open_workload_run(dlab_workload_run *run)
@@ -87,10 +91,10 @@ static int release(claim c, dlab_json_out *out)
                             c.owner);
 }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    (void)turn;
+    (void)sequence;
     const state *const s = run->state;
     const client_claims *const c = &s->clients[client];
     const int64_t owner = (int64_t)run->calls.count * run->setup.clients + client;
@@ -104,11 +108,11 @@ static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_
 }
 
 /* Client 0 takes the lock and keeps it. The others take it, give it back and take it again. */
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
-    if (turn > (client == 0 ? 0 : 2)) return DLAB_OK;
-    if (turn == 1) return release((claim){ .owner = client }, out);
-    return acquire(0, turn * run->setup.clients + client, 0, out);
+    if (sequence > (client == 0 ? 0 : 2)) return DLAB_OK;
+    if (sequence == 1) return release((claim){ .owner = client }, out);
+    return acquire(0, sequence * run->setup.clients + client, 0, out);
 }
 
 static bool was_released(const dlab_workload_run *run, int64_t owner)
@@ -224,7 +228,7 @@ static int by_token(const void *a, const void *b)
 }
 
 /* All acquires that succeeded, each with the time for which its owner held the lock. */
-static int collect(dlab_workload_run *run, dlab_buffer *found)
+static int collect(dlab_workload_run *run, grant_list *found)
 {
     const state *const s = run->state;
     const dlab_workload_run_call *const calls = dlab_workload_run_calls(run);
@@ -239,7 +243,7 @@ static int collect(dlab_workload_run *run, dlab_buffer *found)
                           .called = call->called,
                           .from = { call->ret, call->returned },
                           .until = { s->leased ? call->call + s->lease_ms * 1000000 : DLAB_NEVER, 0 } };
-        code = dlab_buffer_push(found, run->memory, &g, 1, run->err);
+        code = dlab_rows_push(found, run->memory, run->err, g);
     }
     if (code != DLAB_OK || found->count == 0) return code;
     qsort(found->rows, found->count, sizeof(grant), by_owner);
@@ -256,16 +260,11 @@ static int collect(dlab_workload_run *run, dlab_buffer *found)
 /* The grant with the highest token among those whose reply came before the call of grants[k]; or NULL. */
 static const grant *highest_before_call(const grant *grants, size_t k)
 {
-    size_t low = 0, high = k;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (grants[middle].from.place < grants[k].called) low = middle + 1;
-        else high = middle;
-    }
+    const size_t low = DLAB_FIRST_WHERE(size_t, i, 0, k, grants[i].from.place >= grants[k].called);
     return low > 0 ? &grants[grants[low - 1].highest] : NULL;
 }
 
-/* The grants of one key, in the order of their replies. */
+/* Check mutual exclusion and fencing for the grants of one key, which are in reply order. */
 static void check_key(grant *grants, size_t count, dlab_workload_run_verdict *verdict, double *overlaps,
                       double *inversions)
 {
@@ -322,7 +321,8 @@ static void check_grants(grant *grants, size_t count, dlab_workload_run_verdict 
     dlab_workload_run_result(verdict, "duplicated_count", duplicates);
 }
 
-/* A server that restarts as the faults end may wait for a whole lease again, so two must have passed. */
+/* A lock counts as stuck only after two leases, because a server that restarts as the faults end may wait for
+ * a whole lease again. */
 static void check_availability(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     const state *const s = run->state;
@@ -392,13 +392,13 @@ static int need_releases(dlab_workload_run *run, dlab_workload_run_verdict *verd
 
 static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    dlab_buffer grants = { .row_size = sizeof(grant) };
+    grant_list grants = { 0 };
     const int code = collect(run, &grants);
     if (code == DLAB_OK) {
-        check_grants((grant *)(void *)grants.rows, grants.count, verdict);
+        check_grants(grants.rows, grants.count, verdict);
         check_availability(run, verdict);
     }
-    dlab_buffer_free(&grants, run->memory);
+    dlab_rows_free(&grants, run->memory);
     return code == DLAB_OK ? need_releases(run, verdict) : code;
 }
 

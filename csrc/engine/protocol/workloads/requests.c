@@ -15,49 +15,51 @@
 
 typedef struct entry {
     dlab_json body, expect;
-    size_t next; /* the next entry of its client and phase + 1; 0: none */
-    size_t line; /* 2 * client, + 1 if it is final */
+    size_t next;   /* the next entry of its client and phase, plus one; 0: none */
+    size_t cursor; /* 2 * client, + 1 if it is final */
     bool answered;
 } entry;
 
-/* Where a client is in its entries of one phase. */
-typedef struct line {
-    size_t first, at; /* entries + 1; `at` is that of `turn` */
-    int64_t turn, ended;
-} line;
+/* The position of a client in its entries of one phase. */
+typedef struct cursor {
+    size_t first, at; /* entries + 1; `at` is that of `sequence` */
+    int64_t sequence, ended;
+} cursor;
 
 typedef struct script {
-    dlab_buffer entries, lines;
+    DLAB_TYPED_ROWS(entry) entries;
+    DLAB_TYPED_ROWS(cursor) cursors;
     dlab_json_out wanted, got;
     int64_t wrong;
     char why[DLAB_WORKLOAD_WHY];
 } script;
 
-static entry *entries(const script *s) { return (entry *)(void *)s->entries.rows; }
+static entry *entries(const script *s) { return s->entries.rows; }
 
-static line *line_of(const script *s, int32_t phase, int32_t client)
+static cursor *cursor_of(const script *s, int32_t phase, int32_t client)
 {
-    return (line *)(void *)s->lines.rows + 2 * client + (phase == DLAB_WORKLOAD_FINAL);
+    return s->cursors.rows + 2 * client + (phase == DLAB_WORKLOAD_FINAL);
 }
 
-/* Turns mostly come in order, so the walk goes on where it stopped. */
-static entry *entry_of(const script *s, int32_t phase, int32_t client, int64_t turn)
+/* Entry number `sequence` of a client in a phase, or NULL. They are mostly asked for in order, so the walk
+ * resumes where it stopped. */
+static entry *entry_of(const script *s, int32_t phase, int32_t client, int64_t sequence)
 {
-    line *const l = line_of(s, phase, client);
-    if (turn < l->turn || l->turn == 0) {
+    cursor *const l = cursor_of(s, phase, client);
+    if (sequence < l->sequence || l->sequence == 0) {
         l->at = l->first;
-        l->turn = 0;
+        l->sequence = 0;
     }
-    for (; l->turn < turn && l->at != 0; l->turn++) l->at = entries(s)[l->at - 1].next;
+    for (; l->sequence < sequence && l->at != 0; l->sequence++) l->at = entries(s)[l->at - 1].next;
     return l->at != 0 ? &entries(s)[l->at - 1] : NULL;
 }
 
 /* The number in an id such as "n2", if it is below count; else -1. */
-static int32_t number_of(dlab_json id, char message, int32_t count)
+static int32_t number_of(dlab_json id, char prefix, int32_t count)
 {
     for (int32_t k = 0; k < count; k++) {
         char name[16];
-        snprintf(name, sizeof name, "%c%d", message, k);
+        snprintf(name, sizeof name, "%c%d", prefix, k);
         if (dlab_json_says(id, name)) return k;
     }
     return -1;
@@ -101,25 +103,23 @@ static int add_entry(dlab_workload_run *run, dlab_json given)
                          "must come from a client that exists, such as \"c0\"; `clients` sets their number");
     if (dest.node != NULL && client % run->setup.nodes != node)
         return bad_entry(run, "has a src that does not talk to its dest: client k talks to node k % nodes");
-    e.line = 2 * (size_t)client + (final.node != NULL && final.node->number != 0);
-    return dlab_buffer_push(&((script *)run->state)->entries, run->memory, &e, 1, run->err);
+    e.cursor = 2 * (size_t)client + (final.node != NULL && final.node->number != 0);
+    return dlab_rows_push(&((script *)run->state)->entries, run->memory, run->err, e);
 }
 
 static int open_script(dlab_workload_run *run)
 {
     script *const s = run->state;
-    s->entries.row_size = sizeof(entry);
-    s->lines.row_size = sizeof(line);
     s->wanted = s->got = dlab_json_writer(run->memory, run->err);
     const dlab_json list = dlab_json_get(run->options, "requests");
     if (!dlab_json_is(list, DLAB_NODE_LIST))
         return dlab_fail(run->err, DLAB_EINVAL,
                          "expected a list of requests, such as [{\"type\": \"read\"}]");
-    int code = dlab_buffer_push(&s->lines, run->memory, NULL, 2 * (size_t)run->setup.clients, run->err);
+    int code = dlab_rows_extend(&s->cursors, 2 * (size_t)run->setup.clients, run->memory, run->err);
     for (dlab_json e = dlab_json_first(list); e.node != NULL && code == DLAB_OK; e = dlab_json_next(e))
         code = add_entry(run, e);
     for (size_t k = s->entries.count; k > 0 && code == DLAB_OK; k--) {
-        line *const l = (line *)(void *)s->lines.rows + entries(s)[k - 1].line;
+        cursor *const l = s->cursors.rows + entries(s)[k - 1].cursor;
         entries(s)[k - 1].next = l->first;
         l->first = k;
     }
@@ -129,23 +129,24 @@ static int open_script(dlab_workload_run *run)
 static void close_script(dlab_workload_run *run)
 {
     script *const s = run->state;
-    dlab_buffer_free(&s->entries, run->memory);
-    dlab_buffer_free(&s->lines, run->memory);
+    dlab_rows_free(&s->entries, run->memory);
+    dlab_rows_free(&s->cursors, run->memory);
     dlab_json_release(&s->wanted);
     dlab_json_release(&s->got);
 }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
     (void)rng;
-    const entry *const e = phase != DLAB_WORKLOAD_SETUP ? entry_of(run->state, phase, client, turn) : NULL;
+    const entry *const e =
+        phase != DLAB_WORKLOAD_SETUP ? entry_of(run->state, phase, client, sequence) : NULL;
     return e != NULL ? dlab_json_copy(out, e->body) : DLAB_OK;
 }
 
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
-    return request(run, DLAB_WORKLOAD_MAIN, client, turn, NULL, out);
+    return request(run, DLAB_WORKLOAD_MAIN, client, sequence, NULL, out);
 }
 
 static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
@@ -182,7 +183,7 @@ static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json
 {
     (void)asked;
     script *const s = run->state;
-    entry *const e = entry_of(s, call->phase, call->client, line_of(s, call->phase, call->client)->ended++);
+    entry *const e = entry_of(s, call->phase, call->client, cursor_of(s, call->phase, call->client)->ended++);
     if (body.node == NULL || e == NULL) return DLAB_OK;
     e->answered = true;
     const int code = compare(s, call, e, body);

@@ -33,7 +33,7 @@ typedef struct element {
     int64_t value;
     const dlab_workload_run_call *add, *known; /* known: the call whose return first proved that it exists */
     const dlab_workload_run_call *present, *absent; /* the reads that began last, with and without it */
-    const dlab_workload_run_call *seen;             /* the read that is being looked at, if it contains it */
+    const dlab_workload_run_call *seen;             /* the current read, if it contains the element */
     bool duplicated;
 } element;
 
@@ -45,7 +45,8 @@ typedef struct check {
     element **waiting; /* those without an absent read so far */
     double *latencies; /* of stable elements from the front, of lost ones from the back */
     size_t count, waiting_count;
-    double unexpected, duplicated;                                   /* times read; elements */
+    /* how often unexpected values were read; how many elements were duplicated */
+    double unexpected, duplicated;
     const dlab_workload_run_call *unexpected_read, *duplicated_read; /* the earliest */
     dlab_value unexpected_value, duplicated_value;
 } check;
@@ -71,8 +72,8 @@ static element *find(const check *c, dlab_value value)
     return bsearch(&wanted, c->elements, c->count, sizeof(element), by_value);
 }
 
-/* Reads come here from the last to the first. An element stays in `waiting` only while the reads contain it
- * or ended before its add began, so a read costs about as much as it is long. */
+/* Process one read; they come from the last to the first. An element stays in `waiting` only while the reads
+ * contain it or ended before its add began, so the work is about the length of the read. */
 static void take_read(check *c, const dlab_workload_run_call *read)
 {
     const dlab_value *const values = dlab_history_elements(&c->workload_run->history, read->result);
@@ -103,7 +104,7 @@ static void take_read(check *c, const dlab_workload_run_call *read)
     c->waiting_count = kept;
 }
 
-/* Seconds from being known until just after this read began. */
+/* Seconds from when the element became known until just after this read began, or 0. */
 static double latency(const element *e, const dlab_workload_run_call *read)
 {
     const bool after = read != NULL && read->called > e->known->returned;

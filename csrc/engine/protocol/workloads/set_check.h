@@ -5,8 +5,8 @@
 
 extern const char *const dlab_set_invariants[], *const dlab_set_results[];
 
-/* Every call that is not hidden is a read (DLAB_F_READ) whose result is a list, or adds its argument, an
- * integer that no other call adds. `noun` is what sentences call an element. */
+/* Check the history of a set. Every call that is not hidden must be a read (DLAB_F_READ) that returns a list,
+ * or an add of an integer that no other call adds. `noun` is the word for an element in messages. */
 int dlab_set_check(dlab_workload_run *run, const char *noun, dlab_workload_run_verdict *verdict);
 
 #endif

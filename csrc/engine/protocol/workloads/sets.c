@@ -1,6 +1,6 @@
-/* The workloads g-set and broadcast. Half of the requests add a new integer, the others read the whole set;
- * at the end every client reads once more. The two differ in their words, and in the topology that broadcast
- * suggests to the nodes before it begins. */
+/* The workloads g-set and broadcast. Half of the requests add a new integer, and the others read the whole
+ * set; at the end every client reads once more. The two differ in the names of their messages, and in the
+ * topology that broadcast suggests to the nodes at the start. */
 #include <inttypes.h>
 
 #include "engine/protocol/workloads/set_check.h"
@@ -68,23 +68,23 @@ static int ask_add(const sets *s, int64_t value, dlab_json_out *out)
 
 static int ask_read(dlab_json_out *out) { return dlab_json_printf(out, "{\"type\":\"read\"}"); }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
     sets *const s = run->state;
     if (phase == DLAB_WORKLOAD_MAIN)
         return dlab_rng_below(rng, 2) == 0 ? ask_add(s, s->next++, out) : ask_read(out);
-    if (!dlab_workload_run_until_ok(run, phase, client, turn)) return DLAB_OK;
+    if (!dlab_workload_run_until_ok(run, phase, client, sequence)) return DLAB_OK;
     if (phase == DLAB_WORKLOAD_FINAL) return ask_read(out);
     return client < run->setup.nodes ? dlab_json_raw(out, s->topology.text.rows, s->topology.text.count)
                                      : DLAB_OK;
 }
 
 /* The first two clients add one element each; the second then reads. */
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
-    if (client < 2 && turn == 0) return ask_add(run->state, client, out);
-    return client == (run->setup.clients > 1) && turn == 1 ? ask_read(out) : DLAB_OK;
+    if (client < 2 && sequence == 0) return ask_add(run->state, client, out);
+    return client == (run->setup.clients > 1) && sequence == 1 ? ask_read(out) : DLAB_OK;
 }
 
 static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)

@@ -86,11 +86,12 @@ static void put_write(const state *s, dlab_json_out *out, int64_t key, int64_t v
     (void)dlab_json_printf(out, "[\"%s\",%" PRId64 ",%" PRId64 "]", s->lists ? "append" : "w", key, value);
 }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
     state *const s = run->state;
-    (void)client, (void)turn;
+    (void)client;
+    (void)sequence;
     if (phase != DLAB_WORKLOAD_MAIN) return DLAB_OK;
     (void)dlab_json_printf(out, "{\"txn\":[");
     for (uint64_t left = 1 + dlab_rng_below(rng, (uint64_t)s->length); left > 0; left--) {
@@ -103,19 +104,20 @@ static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_
     return dlab_json_printf(out, "],\"type\":\"txn\"}");
 }
 
-/* Everybody reads two keys and writes one, which invites write skew and lost updates; one looks again. */
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+/* Every client reads two keys and writes one, which invites write skew and lost updates. The first reads
+ * again. */
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
-    if (turn > (client == 0 ? 1 : 0)) return DLAB_OK;
-    (void)dlab_json_printf(out, "{\"txn\":[[\"r\",0,null],[\"r\",1,null]%s", turn == 0 ? "," : "");
-    if (turn == 0) put_write(run->state, out, client % 2, client + 1);
+    if (sequence > (client == 0 ? 1 : 0)) return DLAB_OK;
+    (void)dlab_json_printf(out, "{\"txn\":[[\"r\",0,null],[\"r\",1,null]%s", sequence == 0 ? "," : "");
+    if (sequence == 0) put_write(run->state, out, client % 2, client + 1);
     return dlab_json_printf(out, "],\"type\":\"txn\"}");
 }
 
-/* The transactions of a search. Small letters read and write a key, capitals a higher one. Between them they
- * show each anomaly of two transactions: "rRw" with "rRW" write skew, with itself a lost update, "wW" with
- * "rR" a fractured read, "wrw" an intermediate or a wrong internal read. Where those of three steps do not
- * fit, their parts take their place. */
+/* The transactions of a search. r and w read and write a key, and R and W a higher key. Together they can
+ * show each anomaly of two transactions: "rRw" with "rRW" shows write skew, and with itself a lost update;
+ * "wW" with "rR" shows a fractured read; "wrw" shows an intermediate or a wrong internal read. If
+ * max_txn_length is below 3, parts of the longer ones are used instead. */
 static const char *const *shapes_of(const dlab_workload_run *run)
 {
     static const char *const one_step[] = { "w", "r", NULL };
@@ -241,8 +243,8 @@ static bool poll(void *arg, uint64_t steps)
     return (((state *)run->state)->stopped = dlab_workload_run_step(run, steps)) != DLAB_OK;
 }
 
-static void accuse(const dlab_workload_run *run, int level, const dlab_isolation_witness *witness,
-                   dlab_workload_run_verdict *verdict)
+static void report_violation(const dlab_workload_run *run, int level, const dlab_isolation_witness *witness,
+                             dlab_workload_run_verdict *verdict)
 {
     char story[DLAB_WORKLOAD_WHY - 160];
     if (dlab_isolation_explain(&run->history, witness, story, sizeof story) >= (int)sizeof story)
@@ -288,7 +290,7 @@ static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
     for (int level = 0; level < DLAB_ISOLATION_COUNT; level++) {
         if ((s->levels >> level & 1) == 0) continue;
         if (found.level[level].verdict == DLAB_VERDICT_NO)
-            accuse(run, level, &found.level[level].witness, verdict);
+            report_violation(run, level, &found.level[level].witness, verdict);
         if (found.level[level].verdict == DLAB_VERDICT_UNKNOWN)
             dlab_workload_run_unknown(
                 verdict, "The search for an order that keeps %s was too large; use a shorter run.",

@@ -3,34 +3,31 @@
 
 #include "engine/protocol/workloads/workload.h"
 
-typedef struct ids {
-    dlab_buffer owners; /* owner, by the id of the canonical text in the history */
-    double duplicated;
-    size_t first, second; /* the first two calls that got the same id */
-} ids;
-
 typedef struct owner {
     size_t call, count;
 } owner;
 
-static int open_ids(dlab_workload_run *run)
-{
-    ((ids *)run->state)->owners.row_size = sizeof(owner);
-    return DLAB_OK;
-}
+typedef struct ids {
+    DLAB_TYPED_ROWS(owner) owners; /* by the id of the canonical text in the history */
+    double duplicated;
+    size_t first, second; /* the first two calls that got the same id */
+} ids;
 
-static void close_ids(dlab_workload_run *run) { dlab_buffer_free(&((ids *)run->state)->owners, run->memory); }
+static void close_ids(dlab_workload_run *run) { dlab_rows_free(&((ids *)run->state)->owners, run->memory); }
 
-static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    (void)run, (void)client, (void)turn, (void)rng;
+    (void)run;
+    (void)client;
+    (void)sequence;
+    (void)rng;
     return phase == DLAB_WORKLOAD_MAIN ? dlab_json_printf(out, "{\"type\":\"generate\"}") : DLAB_OK;
 }
 
-static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out)
 {
-    return turn < 2 ? request(run, DLAB_WORKLOAD_MAIN, client, turn, NULL, out) : DLAB_OK;
+    return sequence < 2 ? request(run, DLAB_WORKLOAD_MAIN, client, sequence, NULL, out) : DLAB_OK;
 }
 
 static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
@@ -62,9 +59,9 @@ static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json
         code = dlab_history_intern(&run->history, text.text.rows, text.text.count, &key, run->err);
     dlab_json_release(&text);
     if (code == DLAB_OK && key >= s->owners.count)
-        code = dlab_buffer_push(&s->owners, run->memory, NULL, key + 1 - s->owners.count, run->err);
+        code = dlab_rows_extend(&s->owners, key + 1 - s->owners.count, run->memory, run->err);
     if (code != DLAB_OK) return code;
-    owner *const o = (owner *)(void *)s->owners.rows + key;
+    owner *const o = s->owners.rows + key;
     const size_t index = (size_t)(call - dlab_workload_run_calls(run));
     if (o->count++ == 0) o->call = index;
     if (o->count == 2 && s->duplicated++ == 0) {
@@ -111,7 +108,6 @@ const dlab_node_workload dlab_unique_ids_workload = {
     .results = (const char *const[]){ "attempted_count", "acknowledged_count", "duplicated_count",
                                       "range_min", "range_max", NULL },
     .state_size = sizeof(ids),
-    .open = open_ids,
     .close = close_ids,
     .request = request,
     .alphabet = &alphabet,

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define X(name) extern const dlab_node_workload dlab_##name##_workload;
+#include "engine/containers/text.h"
 #include "engine/protocol/workloads/list.h"
 #undef X
 
@@ -25,16 +26,17 @@ const char *const dlab_workload_run_results[] = {
 enum { QUOTED_MAX = 160 }; /* bytes of a body in a sentence */
 
 struct dlab_workload_run_client {
-    int64_t process, turns[DLAB_WORKLOAD_FINAL + 1];
+    int64_t process, calls_made[DLAB_WORKLOAD_FINAL + 1];
     size_t open; /* index of its open call + 1; 0: none */
     size_t last; /* the same for its last call that has ended */
 };
 
 static void join(const char *const *names, char *text, size_t size)
 {
-    size_t used = (size_t)snprintf(text, size, "%s", names == NULL || names[0] == NULL ? "none" : names[0]);
-    for (int k = 1; names != NULL && names[0] != NULL && names[k] != NULL && used < size; k++)
-        used += (size_t)snprintf(text + used, size - used, ", %s", names[k]);
+    dlab_appender out = dlab_appender_of(text, size);
+    for (int k = 0; names != NULL && names[k] != NULL; k++)
+        dlab_append(&out, "%s%s", k > 0 ? ", " : "", names[k]);
+    if (out.length == 0) dlab_append(&out, "none");
 }
 
 const dlab_node_workload *dlab_node_workload_find(const char *name, dlab_error *err)
@@ -74,7 +76,6 @@ int dlab_workload_run_open(dlab_workload_run *run, const dlab_node_workload *wor
                                 .setup = *setup,
                                 .memory = memory,
                                 .err = err,
-                                .calls = { .row_size = sizeof(dlab_workload_run_call) },
                                 .out = dlab_json_writer(memory, err),
                                 .scratch = dlab_json_writer(memory, err) };
     if (setup->nodes < 1 || setup->clients < 1)
@@ -107,7 +108,7 @@ void dlab_workload_run_close(dlab_workload_run *run)
         if (readers[k]->memory != NULL) dlab_reader_close(readers[k]);
     dlab_json_release(&run->out);
     dlab_json_release(&run->scratch);
-    dlab_buffer_free(&run->calls, run->memory);
+    dlab_rows_free(&run->calls, run->memory);
     if (run->history.memory != NULL) dlab_history_close(&run->history);
     *run = (dlab_workload_run){ 0 };
 }
@@ -123,26 +124,26 @@ int dlab_workload_run_request(dlab_workload_run *run, int32_t phase, int32_t cli
                               const char **body, size_t *length)
 {
     dlab_json_clear(&run->out);
-    const int64_t turn = run->clients[client].turns[phase];
-    return written(run, run->workload->request(run, phase, client, turn, rng, &run->out), body, length);
+    const int64_t sequence = run->clients[client].calls_made[phase];
+    return written(run, run->workload->request(run, phase, client, sequence, rng, &run->out), body, length);
 }
 
-int dlab_workload_run_example(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn,
+int dlab_workload_run_example(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence,
                               const char **body, size_t *length)
 {
     const dlab_node_workload *const workload = run->workload;
     dlab_rng rng;
-    dlab_rng_seed(&rng, (uint64_t)phase, (uint64_t)client, (uint64_t)turn);
+    dlab_rng_seed(&rng, (uint64_t)phase, (uint64_t)client, (uint64_t)sequence);
     dlab_json_clear(&run->out);
     int code = DLAB_OK;
-    if (phase != DLAB_WORKLOAD_MAIN) code = workload->request(run, phase, client, turn, &rng, &run->out);
-    else if (workload->example != NULL) code = workload->example(run, client, turn, &run->out);
+    if (phase != DLAB_WORKLOAD_MAIN) code = workload->request(run, phase, client, sequence, &rng, &run->out);
+    else if (workload->example != NULL) code = workload->example(run, client, sequence, &run->out);
     return written(run, code, body, length);
 }
 
 int dlab_workload_run_offer(dlab_workload_run *run, int32_t client, const char **bodies, size_t *length)
 {
-    const int64_t fresh = run->clients[client].turns[DLAB_WORKLOAD_MAIN] * run->setup.clients + client;
+    const int64_t fresh = run->clients[client].calls_made[DLAB_WORKLOAD_MAIN] * run->setup.clients + client;
     dlab_json_clear(&run->out);
     run->workload->alphabet->offer(run, client, fresh, &run->out);
     return written(run, DLAB_OK, bodies, length);
@@ -194,10 +195,10 @@ int dlab_workload_run_invoke(dlab_workload_run *run, int32_t phase, int32_t clie
     code = dlab_history_intern(&run->history, body, length, &call.request, run->err);
     if (code == DLAB_OK) code = dlab_history_intern(&run->history, type, type_length, &call.f, run->err);
     if (code == DLAB_OK && run->workload->invoke != NULL) code = run->workload->invoke(run, &call, request);
-    if (code == DLAB_OK) code = dlab_buffer_push(&run->calls, run->memory, &call, 1, run->err);
+    if (code == DLAB_OK) code = dlab_rows_push(&run->calls, run->memory, run->err, call);
     if (code != DLAB_OK) return code;
     run->clients[client].open = run->calls.count;
-    run->clients[client].turns[phase]++;
+    run->clients[client].calls_made[phase]++;
     return record(run, &call, now);
 }
 
@@ -209,10 +210,11 @@ static const dlab_workload_run_call *last_call(const dlab_workload_run *run, int
                : NULL;
 }
 
-bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn)
+bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence)
 {
     const dlab_workload_run_call *const last = last_call(run, phase, client);
-    return turn == 0 || (turn < DLAB_WORKLOAD_TRIES && last != NULL && last->outcome != DLAB_HISTORY_OK);
+    return sequence == 0 ||
+           (sequence < DLAB_WORKLOAD_TRIES && last != NULL && last->outcome != DLAB_HISTORY_OK);
 }
 
 void dlab_workload_run_need_final_reads(const dlab_workload_run *run, dlab_workload_run_verdict *verdict)
@@ -258,7 +260,7 @@ bool dlab_error_is_definite(int64_t code)
     return code == 1 || (code >= 10 && code <= 12) || code == 14 || (code >= 20 && code <= 22) || code == 30;
 }
 
-/* A text for a sentence: cut between characters if it is long. */
+/* Copy a text for quoting in a sentence. A long one is cut at a character boundary. */
 static void quote(char quoted[QUOTED_MAX + 4], const char *text, size_t length)
 {
     size_t shown = length < QUOTED_MAX ? length : QUOTED_MAX;
@@ -347,20 +349,19 @@ int dlab_workload_run_value(dlab_workload_run *run, dlab_json json, dlab_value *
     }
     int code = DLAB_OK;
     if (json.node->kind == DLAB_NODE_LIST) {
-        dlab_buffer values = { .row_size = sizeof(dlab_value) };
+        DLAB_TYPED_ROWS(dlab_value) values = { 0 };
         for (dlab_json e = dlab_json_first(json); e.node != NULL && code == DLAB_OK; e = dlab_json_next(e)) {
             dlab_value element;
             code = dlab_workload_run_value(run, e, &element);
-            if (code == DLAB_OK) code = dlab_buffer_push(&values, run->memory, &element, 1, run->err);
+            if (code == DLAB_OK) code = dlab_rows_push(&values, run->memory, run->err, element);
         }
         if (code == DLAB_OK)
-            code = dlab_history_list(&run->history, (const dlab_value *)(void *)values.rows, values.count,
-                                     value, run->err);
-        dlab_buffer_free(&values, run->memory);
+            code = dlab_history_list(&run->history, values.rows, values.count, value, run->err);
+        dlab_rows_free(&values, run->memory);
         return code;
     }
-    /* A string that looks like an object, a number or a quoted string keeps its quotes: they stay
-     * distinct. */
+    /* A string that looks like the text of an object, a number or a quoted string keeps its quotes, so that
+     * it differs from those. */
     size_t length;
     const char *text = dlab_json_text(json, &length);
     if (text == NULL || (length > 0 && memchr("{\"#", text[0], 3) != NULL)) {

@@ -1,20 +1,21 @@
 /* Workloads for nodes that users write: what clients ask, and whether the replies are acceptable. Formats,
  * checks and result keys are those of Maelstrom (doc/workloads.md, doc/protocol.md).
  *
- * A workload knows nothing of networks and clocks. An exam is one use of it. Its driver does this:
+ * A workload knows nothing of networks and clocks. A dlab_workload_run is one use of it, by a driver:
  *
- *     open; for each phase, for each client: request, invoke, (send the body, wait), reply, and again; judge
+ *     open; for each phase, for each client: request, invoke, (send the body, wait), reply, and again; check
  *
- * SETUP and FINAL: each client asks until `request` has nothing more for it. MAIN: for as long as the driver
- * likes. FINAL comes after the faults have ended and the nodes had time to settle. There are at least as many
- * clients as nodes, and client c talks to node c % nodes. Bodies have no msg_id: the driver adds it and
- * matches in_reply_to. Making a request is separate from invoking it, so that the explorer can replay a path
- * into a fresh exam, with the requests of its `alphabet`. */
+ * In SETUP and FINAL, each client sends requests until `request` has no more for it. MAIN lasts as long as
+ * the driver likes. FINAL comes after the faults have ended and the nodes have had time to settle. There are
+ * at least as many clients as nodes, and client c talks to node c % nodes. Bodies have no msg_id: the driver
+ * adds it and matches in_reply_to. Making a request is separate from invoking it, so that the explorer can
+ * replay a path into a fresh run, with the requests of the workload's `alphabet`. */
 #ifndef DISTLAB_PROTOCOL_WORKLOADS_WORKLOAD_H
 #define DISTLAB_PROTOCOL_WORKLOADS_WORKLOAD_H
 #include <distlab/history.h>
 #include <distlab/random.h>
 
+#include "engine/containers/rows.h"
 #include "engine/protocol/workloads/body.h"
 
 enum { DLAB_WORKLOAD_SETUP, DLAB_WORKLOAD_MAIN, DLAB_WORKLOAD_FINAL };
@@ -29,7 +30,7 @@ typedef struct dlab_workload_run_call {
     int64_t call, ret;         /* ns; ret is DLAB_NEVER while it is open */
     uint32_t called, returned; /* places in the order of all calls and returns; DLAB_NO_EVENT while open */
     int64_t error;             /* code of an error reply; -1: none */
-    uint32_t request;          /* id of the body's text in the exam's history */
+    uint32_t request;          /* id of the body's text in the run's history */
     uint32_t f;                /* in the history: by default the request's type */
     dlab_value key, argument, result;
     bool hidden; /* not in the history and not counted; by default so in SETUP */
@@ -48,45 +49,46 @@ typedef struct dlab_workload_run_verdict {
     } results[DLAB_WORKLOAD_RESULTS];
 } dlab_workload_run_verdict;
 
-/* The requests among which the clients of a search choose in MAIN. Requests that overlap in time multiply the
- * states, so an alphabet may keep some to the schedules in which each request waits for the one before. */
+/* The requests among which the clients of a search choose in MAIN. Concurrent requests multiply the states,
+ * so an alphabet may restrict some requests to schedules in which each request waits for the previous one. */
 typedef struct dlab_workload_run_alphabet {
     const char *const *types;   /* of these requests; ends with NULL */
-    const char *const *options; /* those that a search follows; ends with NULL; or NULL */
-    /* Write every body that the client may send next, each followed by dlab_exam_end. `fresh` is a number,
-     * from 0, that no other request of the schedule gets. The set of bodies may depend on the calls so far,
-     * but not on their order. */
+    const char *const *options; /* the options that a search respects; ends with NULL; or NULL */
+    /* Write every body that the client may send next, each followed by dlab_workload_run_end. `fresh` is a
+     * number, from 0, that no other request of the schedule gets. The set of bodies may depend on the calls
+     * so far, but not on their order. */
     void (*offer)(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out);
-    /* The same in words, which end the sentence "A request is ...". */
+    /* Describe the alphabet by completing the sentence "A request is ...". */
     void (*describe)(const dlab_workload_run *run, dlab_json_out *out);
 } dlab_workload_run_alphabet;
 
-/* Functions return a code, with the text in exam->err. Only `request` and `judge` are required. */
+/* A workload. Its functions return a code, with the text in run->err. Only `request` and `check` are
+ * required. */
 typedef struct dlab_node_workload {
     const char *name, *doc;
-    const char *const *options;    /* names that it reads from exam->options; ends with NULL; or NULL */
-    const char *const *invariants; /* names that `judge` can give; ends with NULL */
-    const char *const *results;    /* names of the results that `judge` adds; ends with NULL; or NULL */
-    size_t state_size;             /* exam->state: so many bytes, zeroed */
+    const char *const *options;    /* names that it reads from run->options; ends with NULL; or NULL */
+    const char *const *invariants; /* names that `check` can give; ends with NULL */
+    const char *const *results;    /* names of the results that `check` adds; ends with NULL; or NULL */
+    size_t state_size;             /* size of run->state, which starts zeroed */
     bool final_reads;              /* it has requests in FINAL */
     int (*open)(dlab_workload_run *run);
     void (*close)(dlab_workload_run *run); /* also after a failed open */
     /* Write the client's next body in canonical form; write nothing if it has none in this phase.
-     * `turn` counts the calls that this client has invoked in this phase. */
-    int (*request)(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+     * `sequence` counts the calls that this client has invoked in this phase. */
+    int (*request)(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence, dlab_rng *rng,
                    dlab_json_out *out);
     const dlab_workload_run_alphabet *alphabet;
     /* A fixed script for each client in MAIN, a function of its arguments and the options alone; writes
      * nothing at its end. A search follows it if there is no alphabet. Otherwise only a replay accepts these
      * requests, which the schedules of version 0.1 consist of. */
-    int (*example)(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out);
+    int (*example)(dlab_workload_run *run, int32_t client, int64_t sequence, dlab_json_out *out);
     /* Set f, key and argument of the call for the history. */
     int (*invoke)(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json request);
     /* Called for every end of a call. outcome is set: OK for the type <request>_ok, FAIL for a definite
      * error, INFO for another error or a time-out (reply is missing). Set result (by default the argument);
      * change outcome if needed; call dlab_workload_run_malformed if a field is wrong. */
     int (*reply)(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json request, dlab_json reply);
-    /* The history is complete, the verdict valid so far. Must accept a run that ends at any point. */
+    /* Check the complete history and add to the verdict. It must accept a run that ends at any point. */
     int (*check)(dlab_workload_run *run, dlab_workload_run_verdict *verdict);
     bool any_reply; /* a reply may have any type */
 } dlab_node_workload;
@@ -94,7 +96,7 @@ typedef struct dlab_node_workload {
 typedef struct dlab_workload_run_setup {
     int32_t nodes, clients;
     const char *options; /* a JSON object such as {"topology":"line"}, or NULL */
-    /* Asked now and then during long checks; a nonzero code ends them. May be NULL. */
+    /* Called periodically during long checks; a nonzero code ends them. May be NULL. */
     int (*step)(void *user, uint64_t work);
     void *user;
 } dlab_workload_run_setup;
@@ -107,8 +109,8 @@ struct dlab_workload_run {
     dlab_memory *memory;
     dlab_error *err;
     dlab_history history; /* a client gets a new process (its old one + clients) after an unknown outcome */
-    dlab_buffer calls;    /* dlab_workload_run_call, in the order of their calls */
-    int64_t server_messages, client_messages; /* sent; the driver sets them before it judges */
+    DLAB_TYPED_ROWS(dlab_workload_run_call) calls; /* in call order */
+    int64_t server_messages, client_messages;      /* messages sent; the driver sets them before the check */
     /* Private. */
     struct dlab_workload_run_client *clients;
     dlab_reader option_reader, request_reader, reply_reader;
@@ -120,26 +122,29 @@ struct dlab_workload_run {
     char malformed_why[DLAB_WORKLOAD_WHY];
 };
 
-/* All workloads (list.h), ending with NULL; and the one of a name, or NULL and DLAB_ENAME. */
+/* All workloads (list.h), ending with NULL. */
 extern const dlab_node_workload *const dlab_node_workloads[];
+/* The workload of this name, or NULL with DLAB_ENAME. */
 const dlab_node_workload *dlab_node_workload_find(const char *name, dlab_error *err);
 
-/* For drivers. An open exam must not be moved; memory and err outlive it. Close it even if open failed. */
+/* For drivers. An open run must not be moved, and memory and err must outlive it. Close it even if open
+ * failed. */
 int dlab_workload_run_open(dlab_workload_run *run, const dlab_node_workload *workload,
                            const dlab_workload_run_setup *setup, dlab_memory *memory, dlab_error *err);
 void dlab_workload_run_close(dlab_workload_run *run);
 
-/* The next body of a client, valid until the next of these two calls; *length is 0 if there is none. */
+/* The next body of a client; *length is 0 if there is none. It is valid until the next body is requested. */
 int dlab_workload_run_request(dlab_workload_run *run, int32_t phase, int32_t client, dlab_rng *rng,
                               const char **body, size_t *length);
 
-/* The same for the explorer: request number `turn` of a client in a phase, whatever has been invoked. */
-int dlab_workload_run_example(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn,
+/* The same for the explorer: request number `sequence` of a client in a phase, whatever has been invoked. */
+int dlab_workload_run_example(dlab_workload_run *run, int32_t phase, int32_t client, int64_t sequence,
                               const char **body, size_t *length);
 
-/* The bodies of the alphabet that a client may send next, each with its end; the alphabet in words.
- * Both are valid as long as the body of dlab_exam_request. */
+/* The bodies of the alphabet that a client may send next, each followed by its DLAB_WORKLOAD_END_* character.
+ * They are valid as long as a body from dlab_workload_run_request. */
 int dlab_workload_run_offer(dlab_workload_run *run, int32_t client, const char **bodies, size_t *length);
+/* The alphabet in words, valid for the same time. */
 int dlab_workload_run_describe(dlab_workload_run *run, const char **words, size_t *length);
 
 /* The client, which has no open call, sends this body now (ns, never decreasing). */
@@ -151,36 +156,37 @@ int dlab_workload_run_invoke(dlab_workload_run *run, int32_t phase, int32_t clie
 int dlab_workload_run_reply(dlab_workload_run *run, int32_t client, int64_t now, const char *body,
                             size_t length, int32_t *outcome);
 
-/* Once, at the end; open calls get an unknown outcome. The results are first those of
- * dlab_workload_run_results (ends with NULL), then the workload's, always all of them; NaN where there is no
- * value. */
+/* Check the run, once, at its end. Open calls get an unknown outcome. The verdict always has all results:
+ * first those of dlab_workload_run_results, then the workload's, with NaN where there is no value. */
 int dlab_workload_run_check(dlab_workload_run *run, dlab_workload_run_verdict *verdict);
 extern const char *const dlab_workload_run_results[];
 
 /* For workloads. */
 static inline dlab_workload_run_call *dlab_workload_run_calls(const dlab_workload_run *run)
 {
-    return (dlab_workload_run_call *)(void *)run->calls.rows;
+    return run->calls.rows;
 }
 
 /* For alphabets: end a body, and say whether it may be in a schedule in which requests overlap. */
 enum { DLAB_WORKLOAD_END_OVERLAPS = '\n', DLAB_WORKLOAD_END_SEQUENTIAL = '\t' };
 void dlab_workload_run_end(dlab_json_out *out, bool overlaps);
 
-/* The number of keys in a search: the value of this option, at most DLAB_EXAM_KEYS_MAX. If it is not given,
- * there are DLAB_WORKLOAD_KEYS, and only requests for key 0 overlap. */
+/* The number of keys in a search: the value of this option, at most DLAB_WORKLOAD_KEYS_MAX. If it is not
+ * given, there are DLAB_WORKLOAD_KEYS, and only requests for key 0 overlap. */
 enum { DLAB_WORKLOAD_KEYS = 2, DLAB_WORKLOAD_KEYS_MAX = 5 };
 int64_t dlab_workload_run_keys(const dlab_workload_run *run, const char *option);
 bool dlab_workload_run_key_overlaps(const dlab_workload_run *run, const char *option, int64_t key);
 
-/* The keys in words, such as "0 or 1"; append a sentence on those that do not overlap, if there are any. */
+/* The keys in words, such as "0 or 1". */
 const char *dlab_workload_run_key_words(int64_t keys);
+/* Append a sentence about the keys whose requests do not overlap, if there are any. */
 void dlab_workload_run_describe_keys(const dlab_workload_run *run, const char *option, dlab_json_out *out);
 
-/* For a single request in SETUP or FINAL: should the client send it in this turn? Yes at first, and again,
- * DLAB_WORKLOAD_TRIES times in all, while its last attempt has not succeeded. */
+/* For a single request in SETUP or FINAL: should the client send it? Yes the first time, and again after each
+ * failure, up to DLAB_WORKLOAD_TRIES times in all. */
 enum { DLAB_WORKLOAD_TRIES = 32 };
-bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn);
+bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int32_t client,
+                                int64_t sequence);
 
 /* Call dlab_workload_run_unknown if some node has no successful call in FINAL. */
 void dlab_workload_run_need_final_reads(const dlab_workload_run *run, dlab_workload_run_verdict *verdict);
@@ -194,7 +200,7 @@ void dlab_workload_run_need_success(const dlab_workload_run *run, uint32_t f, si
 void dlab_workload_run_need_some(const char *what, size_t tried, size_t succeeded,
                                  dlab_workload_run_verdict *verdict);
 
-/* Does this code of an error reply promise that the request had no effect? */
+/* Does this code of an error reply guarantee that the request had no effect? */
 bool dlab_error_is_definite(int64_t code);
 
 /* Note that the reply being read is wrong, and make the outcome unknown; returns DLAB_OK. The text ends the
@@ -218,12 +224,13 @@ static inline int dlab_workload_run_step(dlab_workload_run *run, uint64_t work)
     return run->setup.step != NULL ? run->setup.step(run->setup.user, work) : DLAB_OK;
 }
 
-/* Set a result; count one violation (the first gives invariant and sentence); say that evidence is
- * lacking. */
+/* Set a result. */
 void dlab_workload_run_result(dlab_workload_run_verdict *verdict, const char *name, double value);
+/* Count one violation. The first one gives the verdict its invariant and its sentence. */
 __attribute__((format(printf, 3, 4))) void dlab_workload_run_violation(dlab_workload_run_verdict *verdict,
                                                                        const char *invariant,
                                                                        const char *format, ...);
+/* Record that the evidence does not suffice, unless the verdict already has a sentence. */
 __attribute__((format(printf, 2, 3))) void dlab_workload_run_unknown(dlab_workload_run_verdict *verdict,
                                                                      const char *format, ...);
 

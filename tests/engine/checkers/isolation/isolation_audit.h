@@ -1,4 +1,4 @@
-/* A history from a script, its verdict, and what must hold of every verdict. */
+/* Builds a history from a script, checks it, and asserts what must hold for every verdict. */
 #ifndef ISOLATION_AUDIT_H
 #define ISOLATION_AUDIT_H
 #include <setjmp.h>

@@ -131,7 +131,7 @@ static void each_store_keeps_its_level_and_not_much_more(void **state)
     }
 }
 
-/* One transaction of a read of one key and a write to another; -1: none. */
+/* Add a transaction that reads one key and writes another. A key of -1 leaves that step out. */
 static void add(trial *t, int64_t process, int64_t from, dlab_value got, int64_t to, int64_t value)
 {
     dlab_value steps[2], list;

@@ -8,26 +8,26 @@
 
 enum { TXNS = 7, STEPS = 28, KEYS = 4, PREDICATE = 3 };
 
-typedef struct deed {
+typedef struct step {
     int txn, key, value; /* value 0: a read */
     char got[STEPS + 1];
-} deed;
+} step;
 
-typedef struct tale {
-    deed deeds[STEPS];
+typedef struct sample {
+    step steps[STEPS];
     int count, txns, written[KEYS];
     char fate[TXNS], ending[TXNS];
     bool lists;
-} tale;
+} sample;
 
 static int effort = 1;
 static uint64_t compared, exactly[DLAB_ISOLATION_COUNT];
 
-static void write_down(const tale *t, char *text)
+static void write_down(const sample *t, char *text)
 {
-    for (const deed *d = t->deeds; d < t->deeds + t->count; d++) {
-        const bool first = d == t->deeds || d[-1].txn != d->txn;
-        const bool last = d + 1 == t->deeds + t->count || d[1].txn != d->txn;
+    for (const step *d = t->steps; d < t->steps + t->count; d++) {
+        const bool first = d == t->steps || d[-1].txn != d->txn;
+        const bool last = d + 1 == t->steps + t->count || d[1].txn != d->txn;
         if (first && t->fate[d->txn]) *text++ = t->fate[d->txn];
         *text++ = (d->key == PREDICATE ? "SI" : "RW")[d->value > 0];
         *text++ = "xyzp"[d->key];
@@ -39,8 +39,8 @@ static void write_down(const tale *t, char *text)
     *text = '\0';
 }
 
-/* Returns the anomalies found. */
-static uint32_t agree(const tale *t)
+/* Assert that the checker agrees with the oracle. Returns the anomalies found. */
+static uint32_t agree(const sample *t)
 {
     char text[600];
     trial x;
@@ -65,18 +65,18 @@ static uint32_t agree(const tale *t)
     return found;
 }
 
-/* Every result of the reads from deed k on: any of the key's values, for lists in any order. */
-static void answer(tale *t, int k)
+/* Every result of the reads from step k on: any of the key's values, for lists in any order. */
+static void answer(sample *t, int k)
 {
-    while (k < t->count && t->deeds[k].value > 0) k++;
+    while (k < t->count && t->steps[k].value > 0) k++;
     if (k == t->count) {
         (void)agree(t);
         return;
     }
-    char *got = t->deeds[k].got;
+    char *got = t->steps[k].got;
     const size_t length = strlen(got);
     answer(t, k + 1);
-    for (int v = 1; v <= t->written[t->deeds[k].key] && (t->lists || length == 0); v++) {
+    for (int v = 1; v <= t->written[t->steps[k].key] && (t->lists || length == 0); v++) {
         if (strchr(got, '0' + v) != NULL) continue;
         got[length] = (char)('0' + v);
         got[length + 1] = '\0';
@@ -85,18 +85,18 @@ static void answer(tale *t, int k)
     }
 }
 
-/* Every way to go on: a read or write of one of two keys, in the same transaction, in a concurrent one, or in
- * the next of the session. */
-static void grow(tale *t, int steps)
+/* Try every continuation: a read or write of one of two keys, in the same transaction, in a concurrent one,
+ * or in the next one of the session. */
+static void grow(sample *t, int steps)
 {
     if (t->count > 0) answer(t, 0);
     if (t->count == steps) return;
-    const int txn = t->count > 0 ? t->deeds[t->count - 1].txn : 0;
+    const int txn = t->count > 0 ? t->steps[t->count - 1].txn : 0;
     for (int way = 0; way < (t->count > 0 ? 12 : 2); way++) {
         const int writes = way & 1, key = way >> 1 & 1, next = way >> 2;
         t->ending[txn] = next == 2 ? '.' : '\0';
         t->written[key] += writes;
-        t->deeds[t->count++] = (deed){ txn + (next > 0), key, writes ? t->written[key] : 0, "" };
+        t->steps[t->count++] = (step){ txn + (next > 0), key, writes ? t->written[key] : 0, "" };
         grow(t, steps);
         t->count--;
         t->written[key] -= writes;
@@ -107,7 +107,7 @@ static void grow(tale *t, int steps)
 static void every_small_history_is_checked_by_the_definitions(void **state)
 {
     (void)state;
-    for (int lists = 0; lists < 2; lists++) grow(&(tale){ .lists = lists }, effort >= 100 ? 5 : 3 + lists);
+    for (int lists = 0; lists < 2; lists++) grow(&(sample){ .lists = lists }, effort >= 100 ? 5 : 3 + lists);
     print_message("%llu histories\n", (unsigned long long)compared);
     assert_true(compared > 5000);
 }
@@ -115,12 +115,12 @@ static void every_small_history_is_checked_by_the_definitions(void **state)
 static int below(dlab_rng *rng, int n) { return (int)dlab_rng_below(rng, (uint64_t)n); }
 
 /* A read shows the transactions in `sees`, in the order of `rank`, and its own writes. */
-static void show(tale *t, int k, uint32_t sees, const int *rank)
+static void show(sample *t, int k, uint32_t sees, const int *rank)
 {
-    const deed *read = &t->deeds[k];
-    char *got = t->deeds[k].got;
+    const step *read = &t->steps[k];
+    char *got = t->steps[k].got;
     for (int place = 0; place <= t->txns; place++)
-        for (const deed *d = t->deeds; d < t->deeds + t->count; d++)
+        for (const step *d = t->steps; d < t->steps + t->count; d++)
             if (d->value > 0 && d->key == read->key &&
                 (d->txn == read->txn ? place == t->txns && d < read
                                      : rank[d->txn] == place && sees >> d->txn & 1))
@@ -128,8 +128,9 @@ static void show(tale *t, int k, uint32_t sees, const int *rank)
     *got = '\0';
 }
 
-/* Mostly right, so that the strong levels are put to the test: each transaction sees some earlier ones. */
-static void make_up(tale *t, dlab_rng *rng)
+/* Generate a mostly correct history, so that the strong levels are tested: each transaction sees some earlier
+ * ones. */
+static void generate(sample *t, dlab_rng *rng)
 {
     int rank[TXNS];
     const int keys = 1 + below(rng, 3), noise = below(rng, 4);
@@ -144,12 +145,12 @@ static void make_up(tale *t, dlab_rng *rng)
         for (int n = 1 + below(rng, 3); n > 0; n--) {
             const int key = noise == 1 && below(rng, 3) == 0 ? PREDICATE : below(rng, keys);
             const bool writes = below(rng, 2) && t->written[key] < 9;
-            t->deeds[t->count++] = (deed){ u, key, writes ? ++t->written[key] : 0, "" };
+            t->steps[t->count++] = (step){ u, key, writes ? ++t->written[key] : 0, "" };
         }
     }
     uint32_t sees = 0;
     for (int k = 0; k < t->count; k++) {
-        deed *d = &t->deeds[k];
+        step *d = &t->steps[k];
         if (k == 0 || d[-1].txn != d->txn || (noise < 2 && below(rng, 3) == 0)) {
             const int upto = below(rng, 2) ? rank[d->txn] : below(rng, rank[d->txn] + 1),
                       skipped = below(rng, 9);
@@ -170,8 +171,8 @@ static void random_histories_are_checked_by_the_definitions(void **state)
     dlab_rng rng;
     dlab_rng_seed(&rng, 28, 1, 2);
     for (int n = 0; n < 4000 * effort; n++) {
-        tale t = { .lists = n % 3 == 0 };
-        make_up(&t, &rng);
+        sample t = { .lists = n % 3 == 0 };
+        generate(&t, &rng);
         (void)agree(&t);
     }
     /* Each level was the first to fail in some history; for a few that takes many histories. */
@@ -207,9 +208,9 @@ static uint32_t shapes(int edge[TXNS][TXNS], int *path, int length, uint32_t use
     return found;
 }
 
-static void add_step(char *text, char letter, int key, const char *digits)
+static void add_step(char *text, char kind, int key, const char *digits)
 {
-    (void)sprintf(text + strlen(text), "%s%c%c%s", text[0] ? "," : "", letter, 'a' + key, digits);
+    (void)sprintf(text + strlen(text), "%s%c%c%s", text[0] ? "," : "", kind, 'a' + key, digits);
 }
 
 /* Any graph can be a history: each edge gets a key of its own. */

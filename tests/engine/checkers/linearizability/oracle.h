@@ -1,6 +1,5 @@
-/* The second witness of the linearizability checker: objects written down naively, histories of a few
- * operations drawn at random, and every order of them tried. Nothing is shared with the checker but the
- * history itself. */
+/* An oracle for the linearizability checker: naive objects, random histories of a few operations, and a
+ * search that tries every order. It shares nothing with the checker but the history. */
 #ifndef DISTLAB_TEST_ORACLE_H
 #define DISTLAB_TEST_ORACLE_H
 #include <stdio.h>
@@ -14,7 +13,7 @@
 enum { SMALL_OPS = 7, SMALL_KEYS = 2, LARGE_OPS = 64 };
 #define ABSENT (-1) /* nil */
 
-/* Every object there is, for every key. */
+/* The state of every kind of object, for every key. */
 typedef struct world {
     int64_t value[SMALL_KEYS];
     int64_t items[SMALL_KEYS][ITEMS_MAX];
@@ -106,7 +105,7 @@ static inline bool swap_if(int64_t *value, int64_t old, int64_t new, int known)
     return true;
 }
 
-/* The operation takes effect; false where the specification does not allow what it answered. */
+/* Apply an operation. Returns false if the specification does not allow its result. */
 static inline bool apply(const dlab_history *h, int32_t specification, world *w, const dlab_operation *op,
                          int known)
 {
@@ -171,7 +170,7 @@ static inline int known_now(const permuter *p, const dlab_operation *op)
     return known != NOTHING && op->returned > p->until ? OPEN : known;
 }
 
-/* An operation that must be in the order, and what comes before it. */
+/* Must the unplaced operation `by` come before this one? */
 static inline bool blocked(const permuter *p, size_t by, const dlab_operation *op)
 {
     const dlab_operation *other = dlab_history_at(p->h, by);
@@ -213,8 +212,8 @@ static inline bool oracle(const dlab_history *h, const dlab_check_options *o, ui
     return any_order(&p, &w);
 }
 
-/* A random operation with small arguments; serial: what it writes is written once (0: drawn from two
- * values). */
+/* A random operation with small arguments. With `serial`, each value is written once; otherwise it is one of
+ * two. */
 static inline void draw_operation(dlab_history *h, dlab_rng *rng, int32_t s, int64_t serial,
                                   dlab_history_event *e)
 {
@@ -264,7 +263,7 @@ static inline void draw_operation(dlab_history *h, dlab_rng *rng, int32_t s, int
     }
 }
 
-/* What the operation answers in this world; a wrong answer now and then. */
+/* Draw the operation's result from this state, and make it wrong now and then. */
 static inline void draw_answer(dlab_history *h, dlab_rng *rng, int32_t s, world *w, dlab_history_event *e)
 {
     const int key = (int)e->key.number;
@@ -315,8 +314,8 @@ static inline void draw_answer(dlab_history *h, dlab_rng *rng, int32_t s, world 
     }
 }
 
-/* A history of up to n operations by up to four processes; answers come from one world, each at its call
- * or at its answer, so that about half of the histories are fine. */
+/* A history of up to n operations by up to four processes. Each operation takes effect at its call or at its
+ * response, and about half of the histories are linearizable. */
 static inline void draw_history(dlab_history *h, dlab_rng *rng, int32_t s, size_t n)
 {
     dlab_history_event open[4];

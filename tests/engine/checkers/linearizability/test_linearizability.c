@@ -46,7 +46,7 @@ static bool order_is_right(const dlab_history *h, const dlab_check_options *o, c
         for (size_t other = 0; other < p.n; other++)
             if (other != i && blocked(&p, other, op)) {
                 const int says = known_now(&p, dlab_history_at(h, other));
-                /* what failed without saying why it failed may be left out */
+                /* An operation that failed without a reason may be left out. */
                 if (says == ANSWERED || says == REFUSED) return false;
             }
         if (p.placed[i] || !apply(h, o->specification, &w, op, known_now(&p, op))) return false;
@@ -59,7 +59,8 @@ static bool order_is_right(const dlab_history *h, const dlab_check_options *o, c
     return true;
 }
 
-/* The window ends at the first answer after which no order is left; what was shrunk still has none. */
+/* The window must end at the first response after which no legal order exists, and the shrunk part must have
+ * none either. */
 static bool explanation_is_right(const dlab_history *h, const dlab_check_options *o,
                                  const dlab_check_result *r)
 {
@@ -173,13 +174,13 @@ static void mutants_are_caught(void **state)
                 (void)compare(&rng, s, NULL, bug, &differs);
                 caught += differs;
             }
-        print_message("%s: %zu of %zu histories judged wrongly\n", bugs[bug], caught, all);
+        print_message("%s: %zu of %zu histories got the wrong verdict\n", bugs[bug], caught, all);
         assert_true(caught > 0);
     }
 }
 
-/* Long writes of few values to one register; what reads see follows from an instant drawn for each
- * operation, so every history is fine. Many a write that changes nothing now is needed later. */
+/* Long writes of few values to one register. Each operation takes effect at a random instant, so every
+ * history is linearizable. Many writes change nothing when they are called, but are needed later. */
 static void draw_writes(dlab_history *h, dlab_rng *rng)
 {
     dlab_operation ops[OPS_OF_WRITES];
@@ -209,8 +210,8 @@ static void draw_writes(dlab_history *h, dlab_rng *rng)
     assert_int_equal(dlab_history_complete(h, NULL), DLAB_OK);
 }
 
-/* A write placed like a read: where such writes abound it is noticed again and again; the checker as it
- * should be refuses none. */
+/* The planted bug that places a write like a read often rejects such histories, and the correct checker never
+ * does. */
 static void writes_are_not_reads(void **state)
 {
     size_t refused[2] = { 0 };

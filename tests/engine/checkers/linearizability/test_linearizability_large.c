@@ -1,7 +1,7 @@
-/* The checker on histories too large for trying every order: each way to search less switched off alone
- * gives the same verdict, good histories pass, orders found are legal, failing windows are shortest,
- * budgets give `unknown`, more than 64 clients and more than 64 crashed operations work, and known
- * histories are judged as published. */
+/* The checker on histories that are too large for trying every order. Switching off any one pruning gives the
+ * same verdict, correct histories pass, orders found are legal, failing windows are shortest, budgets give
+ * `unknown`, more than 64 clients and more than 64 crashed operations work, and known histories get their
+ * published verdicts. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,25 +25,25 @@ static const int32_t specification_of[] = {
 };
 enum { GENERATORS = sizeof names / sizeof names[0], BUDGET = 300000 };
 
-typedef struct bench {
+typedef struct fixture {
     dlab_memory memory;
     dlab_history h;
     dlab_check_result r;
     uint64_t planted;
-} bench;
+} fixture;
 
-static void make(bench *b, const dlab_generator *g, uint64_t seed)
+static void make(fixture *b, const dlab_generator *g, uint64_t seed)
 {
     dlab_rng rng;
     dlab_error err = { 0 };
-    *b = (bench){ 0 };
+    *b = (fixture){ 0 };
     dlab_rng_open(&rng, seed, DLAB_PURPOSE_SAMPLE, (uint64_t)g->kind);
     if (dlab_history_open(&b->h, &b->memory, &err) ||
         dlab_generate_history(g, &rng, &b->h, &b->planted, &err))
         fail_msg("%s", err.text);
 }
 
-static int32_t check(bench *b, const dlab_check_options *o)
+static int32_t check(fixture *b, const dlab_check_options *o)
 {
     dlab_error err = { 0 };
     dlab_check_result_free(&b->r);
@@ -51,7 +51,7 @@ static int32_t check(bench *b, const dlab_check_options *o)
     return b->r.verdict;
 }
 
-static void drop(bench *b)
+static void drop(fixture *b)
 {
     dlab_check_result_free(&b->r);
     dlab_history_close(&b->h);
@@ -59,12 +59,12 @@ static void drop(bench *b)
 }
 
 /* A legal order of a good history, replayed on the naive objects. */
-static void check_order(const bench *b, const dlab_check_options *o)
+static void check_order(const fixture *b, const dlab_check_options *o)
 {
     static world w;
     const size_t n = dlab_history_count(&b->h);
     bool *placed = calloc(n, sizeof *placed);
-    uint32_t latest = 0; /* the latest call so far: nobody may come later who was answered before it */
+    uint32_t latest = 0; /* the latest call so far; no later operation may have returned before it */
     w = world_new(o->specification);
     for (size_t k = 0; k < b->r.order_count; k++) {
         const dlab_operation *op = dlab_history_at(&b->h, b->r.order[k]);
@@ -105,7 +105,7 @@ static void prunings_change_the_work_only(void **state)
                                      .fail_semantics = DLAB_FAIL_MISMATCH,
                                      .order = true,
                                      .states_max = BUDGET };
-            bench b;
+            fixture b;
             make(&b, &g, seed);
             const int32_t expected = check(&b, &o);
             with += b.r.states;
@@ -135,7 +135,7 @@ static void prunings_change_the_work_only(void **state)
     }
 }
 
-/* The shortest failing beginning: it fails, and without its last answer it does not. */
+/* The window is the shortest failing prefix: it fails, and without its last response it does not. */
 static void windows_are_shortest(void **state)
 {
     (void)state;
@@ -156,7 +156,7 @@ static void windows_are_shortest(void **state)
                                            .states_max = BUDGET };
             const dlab_check_options plain = { .specification = o.specification,
                                                .fail_semantics = o.fail_semantics };
-            bench b;
+            fixture b;
             make(&b, &g, 100 + seed);
             if (check(&b, &o) != DLAB_VERDICT_NO) {
                 drop(&b);
@@ -166,7 +166,7 @@ static void windows_are_shortest(void **state)
             assert_true(b.r.window_count > 0 && b.r.shrunk_count > 0 && b.r.shrunk_count <= b.r.window_count);
             assert_true(b.r.pending_count > 0);
             for (int cut = 0; cut < 3; cut++) { /* the beginning, one answer less, the shrunk part */
-                bench part = { 0 };
+                fixture part = { 0 };
                 bool *keep = calloc(dlab_history_count(&b.h), sizeof *keep);
                 for (size_t k = 0; k < b.r.shrunk_count; k++) keep[b.r.shrunk[k]] = true;
                 part.h = b.h;
@@ -213,7 +213,7 @@ static void wide_windows_work(void **state)
                                  .order = true,
                                  .switched_off = seed < 4 ? 0 : DLAB_PRUNE_OUTLOOK,
                                  .states_max = 10 * BUDGET };
-        bench b;
+        fixture b;
         make(&b, &g, seed);
         const int32_t verdict = check(&b, &o);
         if (seed < 4) assert_int_equal(verdict, DLAB_VERDICT_YES);
@@ -237,7 +237,7 @@ static void budgets_give_unknown(void **state)
     };
     uint64_t told = 0;
     (void)state;
-    bench b;
+    fixture b;
     make(&b, &g, 1);
     dlab_check_options o = { .specification = DLAB_SPECIFICATION_QUEUE,
                              .switched_off = DLAB_PRUNE_LINES,
@@ -268,7 +268,7 @@ static void each_allocation_fails_once(void **state)
             .kind = kind, .ops = 30, .clients = 3, .keys = 2, .read_fraction = 0.5, .bug_rate = 0.2
         };
         bool passed = false;
-        bench b;
+        fixture b;
         make(&b, &g, 5);
         const size_t used = b.memory.used;
         for (uint64_t at = 1; !passed; at++) {
@@ -290,11 +290,11 @@ static void each_allocation_fails_once(void **state)
     }
 }
 
-/* What a specification does not know, or cannot be, is a user's mistake with a text. */
+/* An operation that a specification does not know, or an invalid option, is an error with a message. */
 static void mistakes_are_named(void **state)
 {
     (void)state;
-    bench b = { 0 };
+    fixture b = { 0 };
     dlab_error err = { 0 };
     const dlab_check_options o = { .specification = DLAB_SPECIFICATION_REGISTER };
     const dlab_operation push = {
@@ -334,7 +334,7 @@ typedef struct line {
 
 static int32_t check_lines(int32_t specification, int32_t criterion, const line *lines, size_t n)
 {
-    bench b = { 0 };
+    fixture b = { 0 };
     const dlab_check_options o = { .specification = specification, .criterion = criterion };
     assert_int_equal(dlab_history_open(&b.h, &b.memory, NULL), DLAB_OK);
     for (size_t k = 0; k < n; k++) {

@@ -4,11 +4,11 @@
 #include "session_oracle.h"
 
 typedef struct causes {
-    bool before[DEEDS][DEEDS]; /* causality */
-    bool there[DEEDS];         /* what is known to have happened */
+    bool before[ACCESSES][ACCESSES]; /* causality */
+    bool there[ACCESSES];            /* what is known to have happened */
 } causes;
 
-static inline causes causes_of(const tale *t)
+static inline causes causes_of(const sample *t)
 {
     causes c = { 0 };
     for (int i = 0; i < t->count; i++) c.there[i] = !t->at[i].open;
@@ -25,14 +25,14 @@ static inline causes causes_of(const tale *t)
     return c;
 }
 
-/* An order of the operations in `all` that keeps `first[a][b]`, in which the reads in `heard` return the
- * last write. Reads that are not heard may return anything. */
-static inline bool serial(const tale *t, const bool *all, const bool *heard, bool first[DEEDS][DEEDS],
+/* Is there an order of the operations in `all` that respects `first[a][b]`, in which the reads in `heard`
+ * return the last write? Other reads may return anything. */
+static inline bool serial(const sample *t, const bool *all, const bool *heard, bool first[ACCESSES][ACCESSES],
                           bool *placed, const int *last)
 {
     bool done = true;
     for (int i = 0; i < t->count; i++) {
-        const deed *d = &t->at[i];
+        const sample_access *d = &t->at[i];
         if (!all[i] || placed[i]) continue;
         done = false;
         bool next = d->writes || !heard[i] || last[d->key] == d->from;
@@ -48,14 +48,16 @@ static inline bool serial(const tale *t, const bool *all, const bool *heard, boo
     return done;
 }
 
-static inline bool try_serial(const tale *t, const bool *all, const bool *heard, bool first[DEEDS][DEEDS])
+static inline bool try_serial(const sample *t, const bool *all, const bool *heard,
+                              bool first[ACCESSES][ACCESSES])
 {
-    bool placed[DEEDS] = { false };
+    bool placed[ACCESSES] = { false };
     return serial(t, all, heard, first, placed, (const int[]){ INITIAL, INITIAL });
 }
 
-/* One order of the writes; each read returns the last write of its past. */
-static inline bool agreed(const tale *t, const causes *c, bool first[DEEDS][DEEDS], int *place, int next)
+/* Is there one order of the writes in which each read returns the last write of its causal past? */
+static inline bool agreed(const sample *t, const causes *c, bool first[ACCESSES][ACCESSES], int *place,
+                          int next)
 {
     bool done = true;
     for (int w = 0; w < t->count; w++) {
@@ -83,12 +85,12 @@ static inline bool agreed(const tale *t, const causes *c, bool first[DEEDS][DEED
 }
 
 /* Which levels hold, as bits; `kept` says which of the session guarantees do. */
-static inline uint32_t levels(const tale *t, uint32_t kept)
+static inline uint32_t levels(const sample *t, uint32_t kept)
 {
     enum { PRAM = 1 << DLAB_GUARANTEE_PRAM, CC = 1 << DLAB_GUARANTEE_CAUSAL, THREE = 7 };
     enum { CCV = 1 << DLAB_GUARANTEE_CAUSAL_CONVERGENCE, CM = 1 << DLAB_GUARANTEE_CAUSAL_MEMORY };
     const causes c = causes_of(t);
-    bool order[DEEDS][DEEDS], sessions[DEEDS][DEEDS], causality[DEEDS][DEEDS];
+    bool order[ACCESSES][ACCESSES], sessions[ACCESSES][ACCESSES], causality[ACCESSES][ACCESSES];
     uint32_t holds = PRAM | CC | CCV | CM;
     for (int a = 0; a < t->count; a++) {
         if (c.before[a][a]) return 0;
@@ -99,8 +101,8 @@ static inline uint32_t levels(const tale *t, uint32_t kept)
             causality[a][b] = c.before[a][b];
         }
     }
-    for (int who = 0; who < PEOPLE; who++) {
-        bool all[DEEDS] = { false }, heard[DEEDS] = { false };
+    for (int who = 0; who < CLIENTS; who++) {
+        bool all[ACCESSES] = { false }, heard[ACCESSES] = { false };
         for (int i = 0; i < t->count; i++) {
             heard[i] = !t->at[i].writes && t->at[i].who == who;
             all[i] = c.there[i] && (t->at[i].writes || heard[i]);
@@ -109,16 +111,16 @@ static inline uint32_t levels(const tale *t, uint32_t kept)
         if (!try_serial(t, all, heard, causality)) holds &= ~(uint32_t)CM;
     }
     for (int r = 0; r < t->count; r++) {
-        bool all[DEEDS] = { false }, heard[DEEDS] = { false };
+        bool all[ACCESSES] = { false }, heard[ACCESSES] = { false };
         if (t->at[r].writes) continue;
         for (int i = 0; i < t->count; i++) all[i] = i == r || c.before[i][r];
         heard[r] = true;
         if (!try_serial(t, all, heard, order)) holds &= ~(uint32_t)CC;
     }
-    int place[DEEDS] = { 0 };
+    int place[ACCESSES] = { 0 };
     if (!agreed(t, &c, order, place, 1)) holds &= ~(uint32_t)CCV;
     if (t->version_order == DLAB_VERSION_ORDER_SESSIONS) return holds;
-    /* where more is known of versions, a level also has to keep the guarantees that it contains */
+    /* If more is known about versions, a level must also satisfy the guarantees that it implies. */
     if ((kept & THREE) != THREE) holds &= ~(uint32_t)PRAM;
     if ((kept & DLAB_SESSION_GUARANTEES) != DLAB_SESSION_GUARANTEES || (holds & CC) == 0)
         holds &= ~(uint32_t)CM;

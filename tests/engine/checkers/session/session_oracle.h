@@ -11,29 +11,29 @@
 
 #include <distlab/session.h>
 
-enum { DEEDS = 9, PEOPLE = 4, INITIAL = -1 };
+enum { ACCESSES = 9, CLIENTS = 4, INITIAL = -1 };
 
 /* One read or write, in the order of calls. */
-typedef struct deed {
+typedef struct sample_access {
     int who, key;
-    int from; /* read: the deed whose value it returns, or INITIAL; write: itself */
+    int from; /* read: the access whose value it returns, or INITIAL; write: itself */
     bool writes, open;
     uint32_t called, returned;
-} deed;
+} sample_access;
 
-typedef struct tale {
-    deed at[DEEDS];
+typedef struct sample {
+    sample_access at[ACCESSES];
     int count;
     int32_t version_order;
-} tale;
+} sample;
 
-/* Deed b is behind a in a's session. What is open has nothing behind it. */
-static inline bool so(const tale *t, int a, int b)
+/* Session order: does access b follow a in a's session? Nothing follows an open operation. */
+static inline bool so(const sample *t, int a, int b)
 {
     return t->at[a].who == t->at[b].who && a < b && !t->at[a].open;
 }
 
-static inline uint32_t effect(const tale *t, int w)
+static inline uint32_t effect(const sample *t, int w)
 {
     uint32_t end = t->at[w].open ? UINT32_MAX : t->at[w].returned;
     for (int i = 0; i < t->count; i++)
@@ -42,7 +42,7 @@ static inline uint32_t effect(const tale *t, int w)
 }
 
 /* Write a is known to be older than b. */
-static inline bool older(const tale *t, int a, int b)
+static inline bool older(const sample *t, int a, int b)
 {
     if (t->at[a].key != t->at[b].key) return false;
     if (t->version_order == DLAB_VERSION_ORDER_REAL_TIME) return effect(t, a) < t->at[b].called;
@@ -50,12 +50,12 @@ static inline bool older(const tale *t, int a, int b)
 }
 
 /* What must hold in an order of the writes to a key: place[w] is that of write w, 0 for the initial value. */
-typedef bool rule(const tale *t, int who, const int *place, const bool *dropped);
+typedef bool rule(const sample *t, int who, const int *place, const bool *dropped);
 
 static inline int place_of(const int *place, int write) { return write == INITIAL ? 0 : place[write]; }
 
 /* Is there an order of the writes to this key that keeps what is known and obeys the rule? */
-static inline bool orders(const tale *t, int key, int who, const bool *dropped, rule *obeys, int *place,
+static inline bool orders(const sample *t, int key, int who, const bool *dropped, rule *obeys, int *place,
                           int next)
 {
     bool all = true;
@@ -74,20 +74,20 @@ static inline bool orders(const tale *t, int key, int who, const bool *dropped, 
     return all && obeys(t, who, place, dropped);
 }
 
-static inline bool possible(const tale *t, int key, int who, const bool *dropped, rule *obeys)
+static inline bool possible(const sample *t, int key, int who, const bool *dropped, rule *obeys)
 {
-    int place[DEEDS] = { 0 };
+    int place[ACCESSES] = { 0 };
     return orders(t, key, who, dropped, obeys, place, 1);
 }
 
 /* "Read Your Writes: if R follows W in a session, then W is included in what R sees": and nothing that the
  * session had read before it wrote is newer than its write. */
-static inline bool obeys_own(const tale *t, int who, const int *place, const bool *dropped)
+static inline bool obeys_own(const sample *t, int who, const int *place, const bool *dropped)
 {
     (void)dropped;
     for (int a = 0; a < t->count; a++)
         for (int b = a + 1; b < t->count; b++) {
-            const deed *x = &t->at[a], *y = &t->at[b];
+            const sample_access *x = &t->at[a], *y = &t->at[b];
             if (x->who != who || y->who != who || x->key != y->key || x->open || y->open) continue;
             if (place[x->writes ? a : 0] == 0 && x->writes) continue; /* another key */
             if (x->writes && !y->writes && place_of(place, y->from) < place[a]) return false;
@@ -97,11 +97,11 @@ static inline bool obeys_own(const tale *t, int who, const int *place, const boo
 }
 
 /* "Monotonic Reads: what R1 saw is included in what R2 sees." */
-static inline bool obeys_reads(const tale *t, int who, const int *place, const bool *dropped)
+static inline bool obeys_reads(const sample *t, int who, const int *place, const bool *dropped)
 {
     int last[2] = { 0, 0 };
     for (int i = 0; i < t->count; i++) {
-        const deed *r = &t->at[i];
+        const sample_access *r = &t->at[i];
         if (r->writes || r->who != who || dropped[i]) continue;
         if (r->from != INITIAL && place[r->from] == 0) continue; /* another key */
         if (place_of(place, r->from) < last[r->key]) return false;
@@ -110,21 +110,21 @@ static inline bool obeys_reads(const tale *t, int who, const int *place, const b
     return true;
 }
 
-/* The second half of the definitions of Monotonic Writes (w1 written by w2's session) and of Writes Follow
- * Reads (w1 read by it before w2), for who has read w2. */
-static inline bool comes_with(const tale *t, int w1, int w2, bool causes)
+/* Must a session that has read w2 also see w1? For Monotonic Writes, w2's session wrote w1 before; for Writes
+ * Follow Reads (`causes`), it read w1 before. */
+static inline bool comes_with(const sample *t, int w1, int w2, bool causes)
 {
     for (int i = 0; i < t->count; i++)
         if (so(t, i, w2) && (causes ? !t->at[i].writes && t->at[i].from == w1 : i == w1)) return true;
     return false;
 }
 
-/* Does read r, in a session that had read w2, miss a write that comes with w2? */
-static inline bool misses(const tale *t, int r, bool causes, bool goes_back)
+/* Does read r, in a session that has read w2, miss a write that it must then see? */
+static inline bool misses(const sample *t, int r, bool causes, bool goes_back)
 {
-    const deed *x = &t->at[r];
+    const sample_access *x = &t->at[r];
     for (int before = 0; before < r; before++) {
-        const deed *y = &t->at[before];
+        const sample_access *y = &t->at[before];
         if (y->who != x->who || y->writes || y->from == INITIAL) continue;
         const int w2 = y->from;
         if (t->at[w2].who == x->who) continue;
@@ -140,11 +140,11 @@ static inline bool misses(const tale *t, int r, bool causes, bool goes_back)
 }
 
 /* Which of the four guarantees hold, as bits. */
-static inline uint32_t guarantees(const tale *t)
+static inline uint32_t guarantees(const sample *t)
 {
     uint32_t kept = DLAB_SESSION_GUARANTEES;
-    bool dropped[DEEDS] = { false }, none[DEEDS] = { false };
-    for (int who = 0; who < PEOPLE; who++)
+    bool dropped[ACCESSES] = { false }, none[ACCESSES] = { false };
+    for (int who = 0; who < CLIENTS; who++)
         for (int key = 0; key < 2; key++)
             if (!possible(t, key, who, none, obeys_own)) kept &= ~(1u << DLAB_GUARANTEE_READ_YOUR_WRITES);
     for (int r = t->count; r-- > 0;) dropped[r] = true;
@@ -160,14 +160,14 @@ static inline uint32_t guarantees(const tale *t)
     return kept;
 }
 
-/* The tale as a history; each write has a value of its own. Calls and answers are at places called,
+/* The sample as a history; each write has a value of its own. Calls and answers are at places called,
  * returned. */
-static inline void write_down(const tale *t, dlab_history *h, dlab_memory *memory)
+static inline void write_down(const sample *t, dlab_history *h, dlab_memory *memory)
 {
     assert_int_equal(dlab_history_open(h, memory, NULL), DLAB_OK);
-    for (uint32_t place = 0; place < 2 * DEEDS + 2; place++)
+    for (uint32_t place = 0; place < 2 * ACCESSES + 2; place++)
         for (int i = 0; i < t->count; i++) {
-            const deed *d = &t->at[i];
+            const sample_access *d = &t->at[i];
             const bool calls = d->called == place;
             if (!calls && d->returned != place) continue;
             dlab_history_event e = { .time = place,
@@ -184,10 +184,10 @@ static inline void write_down(const tale *t, dlab_history *h, dlab_memory *memor
     assert_int_equal(dlab_history_complete(h, NULL), DLAB_OK);
 }
 
-static inline void show(const tale *t)
+static inline void show(const sample *t)
 {
     for (int i = 0; i < t->count; i++) {
-        const deed *d = &t->at[i];
+        const sample_access *d = &t->at[i];
         print_message("  %d: process %d %s key %d = %d  [%u, %u]%s\n", i + 1, d->who,
                       d->writes ? "writes" : "reads", d->key, d->from + 1, d->called, d->returned,
                       d->open ? " unknown" : "");

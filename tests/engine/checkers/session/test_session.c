@@ -8,12 +8,12 @@
 
 enum { RANDOM = 60000 };
 
-enum { JUDGED = DLAB_GUARANTEE_CAUSAL_MEMORY + 1, LEVELS = (1 << JUDGED) - 1 };
+enum { CHECKED = DLAB_GUARANTEE_CAUSAL_MEMORY + 1, LEVELS = (1 << CHECKED) - 1 };
 
-static uint64_t compared, broken[JUDGED];
+static uint64_t compared, broken[CHECKED];
 
-/* Judge and compare; returns the guarantees that hold. */
-static uint32_t compare(const tale *t, int32_t bug)
+/* Check and compare; returns the guarantees that hold. */
+static uint32_t compare(const sample *t, int32_t bug)
 {
     dlab_memory memory = { 0 };
     dlab_history h;
@@ -26,7 +26,7 @@ static uint32_t compare(const tale *t, int32_t bug)
         fail_msg("%s", err.text);
     }
     uint32_t kept = 0;
-    for (int g = 0; g < JUDGED; g++) {
+    for (int g = 0; g < CHECKED; g++) {
         char text[400];
         const dlab_guarantee_result *one = &r.of[g];
         if (one->verdict != DLAB_VERDICT_NO) kept |= 1u << g;
@@ -41,22 +41,22 @@ static uint32_t compare(const tale *t, int32_t bug)
     return kept;
 }
 
-static void agree(const tale *t)
+static void agree(const sample *t)
 {
     const uint32_t kept = compare(t, DLAB_SESSION_BUG_NONE), sessions = guarantees(t);
     const uint32_t wanted = sessions | levels(t, sessions);
     check_implications(kept);
     compared++;
-    for (int g = 0; g < JUDGED; g++) broken[g] += (wanted >> g & 1) == 0;
+    for (int g = 0; g < CHECKED; g++) broken[g] += (wanted >> g & 1) == 0;
     if (kept == wanted) return;
     show(t);
     fail_msg("guarantees kept: %x, by definition %x, version order %d", kept, wanted, t->version_order);
 }
 
-/* Could the sessions have happened? Nobody reads what is written because of this read. */
-static bool causal(const tale *t)
+/* Is the causal order acyclic, so that no read returns a write that depends on it? */
+static bool causal(const sample *t)
 {
-    bool done[DEEDS] = { false };
+    bool done[ACCESSES] = { false };
     for (int round = 0; round < t->count; round++)
         for (int i = 0; i < t->count; i++) {
             bool ready = t->at[i].writes || t->at[i].from == INITIAL || done[t->at[i].from];
@@ -68,13 +68,13 @@ static bool causal(const tale *t)
     return true;
 }
 
-/* All ways to fill the deeds from i on: sessions stand one after another. */
-static void fill(tale *t, int i, int count)
+/* All ways to fill the accesses from i on: sessions stand one after another. */
+static void fill(sample *t, int i, int count)
 {
     if (i == count) {
         t->count = count;
         for (int r = 0; r < count; r++) {
-            const deed *d = &t->at[r];
+            const sample_access *d = &t->at[r];
             if (d->writes || d->from == INITIAL) continue;
             if (!t->at[d->from].writes || t->at[d->from].key != d->key) return;
         }
@@ -88,33 +88,33 @@ static void fill(tale *t, int i, int count)
             for (int from = INITIAL; from <= count; from++) {
                 const bool writes = from == count;
                 if (from == i) continue;
-                t->at[i] = (deed){ .who = who,
-                                   .key = key,
-                                   .from = writes ? i : from,
-                                   .writes = writes,
-                                   .called = 2 * (uint32_t)i,
-                                   .returned = 2 * (uint32_t)i + 1 };
+                t->at[i] = (sample_access){ .who = who,
+                                            .key = key,
+                                            .from = writes ? i : from,
+                                            .writes = writes,
+                                            .called = 2 * (uint32_t)i,
+                                            .returned = 2 * (uint32_t)i + 1 };
                 fill(t, i + 1, count);
             }
 }
 
 static void all_small_histories_are_checked_by_the_definitions(void **state)
 {
-    tale t = { .version_order = DLAB_VERSION_ORDER_SESSIONS };
+    sample t = { .version_order = DLAB_VERSION_ORDER_SESSIONS };
     (void)state;
     for (int n = 1; n <= 5; n++) fill(&t, 0, n);
     print_message("%llu histories; these break the guarantees:", (unsigned long long)compared);
-    for (int g = 0; g < JUDGED; g++) print_message(" %llu", (unsigned long long)broken[g]);
+    for (int g = 0; g < CHECKED; g++) print_message(" %llu", (unsigned long long)broken[g]);
     print_message("\n");
-    for (int g = 0; g < JUDGED; g++) assert_true(broken[g] > 0);
+    for (int g = 0; g < CHECKED; g++) assert_true(broken[g] > 0);
 }
 
 /* Sessions that overlap; reads return anything that was called before they end. */
-static void draw(tale *t, dlab_rng *rng)
+static void draw(sample *t, dlab_rng *rng)
 {
-    int open[PEOPLE];
-    const int people = 2 + (int)dlab_rng_below(rng, PEOPLE - 1),
-              wanted = 4 + (int)dlab_rng_below(rng, DEEDS - 3);
+    int open[CLIENTS];
+    const int people = 2 + (int)dlab_rng_below(rng, CLIENTS - 1),
+              wanted = 4 + (int)dlab_rng_below(rng, ACCESSES - 3);
     uint32_t place = 0;
     t->count = 0;
     for (int who = 0; who < people; who++) open[who] = -1;
@@ -126,15 +126,15 @@ static void draw(tale *t, dlab_rng *rng)
                 continue;
             }
             open[who] = t->count;
-            t->at[t->count] = (deed){ .who = who,
-                                      .key = (int)dlab_rng_below(rng, 2),
-                                      .from = t->count,
-                                      .writes = dlab_rng_below(rng, 5) < 2,
-                                      .called = place++ };
+            t->at[t->count] = (sample_access){ .who = who,
+                                               .key = (int)dlab_rng_below(rng, 2),
+                                               .from = t->count,
+                                               .writes = dlab_rng_below(rng, 5) < 2,
+                                               .called = place++ };
             t->count++;
             continue;
         }
-        deed *d = &t->at[open[who]];
+        sample_access *d = &t->at[open[who]];
         d->returned = place++;
         if (d->writes) d->open = dlab_rng_below(rng, 6) == 0;
         else {
@@ -153,7 +153,8 @@ static void random_histories_are_checked_by_the_definitions(void **state)
     (void)state;
     dlab_rng_seed(&rng, 7, 7, 7);
     for (int k = 0; k < RANDOM; k++) {
-        tale t = { .version_order = k % 2 == 0 ? DLAB_VERSION_ORDER_REAL_TIME : DLAB_VERSION_ORDER_SESSIONS };
+        sample t = { .version_order =
+                         k % 2 == 0 ? DLAB_VERSION_ORDER_REAL_TIME : DLAB_VERSION_ORDER_SESSIONS };
         draw(&t, &rng);
         agree(&t);
         caught += compare(&t, DLAB_SESSION_BUG_ORDER_WITHIN_KEY_ONLY) != compare(&t, DLAB_SESSION_BUG_NONE);
@@ -161,10 +162,11 @@ static void random_histories_are_checked_by_the_definitions(void **state)
     assert_true(caught > 0);
 }
 
-/* How many newer values had certainly been written when a read was called, and since when. */
-static int64_t missed_by(const tale *t, int r, int64_t *age)
+/* The number of newer values that had certainly been written when a read was called. *age is the time since
+ * the first. */
+static int64_t missed_by(const sample *t, int r, int64_t *age)
 {
-    const deed *d = &t->at[r];
+    const sample_access *d = &t->at[r];
     int64_t count = 0;
     uint32_t since = d->called;
     for (int w = 0; w < t->count; w++) {
@@ -178,11 +180,11 @@ static int64_t missed_by(const tale *t, int r, int64_t *age)
 }
 
 /* Do reads of a key that come `after` its last write return what the last of them does? */
-static bool diverges(const tale *t, int64_t after)
+static bool diverges(const sample *t, int64_t after)
 {
     for (int a = 0; a < t->count; a++)
         for (int b = 0; b < t->count; b++) {
-            const deed *x = &t->at[a], *y = &t->at[b];
+            const sample_access *x = &t->at[a], *y = &t->at[b];
             bool late = !x->writes && !y->writes && x->key == y->key && x->from != y->from, written = false;
             for (int w = 0; w < t->count; w++) {
                 if (!t->at[w].writes || t->at[w].key != x->key || effect(t, w) == UINT32_MAX) continue;
@@ -201,7 +203,7 @@ static void staleness_and_convergence_are_what_they_say(void **state)
     (void)state;
     dlab_rng_seed(&rng, 8, 8, 8);
     for (int k = 0; k < RANDOM / 2; k++) {
-        tale t = { .version_order = DLAB_VERSION_ORDER_REAL_TIME };
+        sample t = { .version_order = DLAB_VERSION_ORDER_REAL_TIME };
         dlab_memory memory = { 0 };
         dlab_history h;
         dlab_session_result r;
@@ -379,11 +381,11 @@ static void what_cannot_be_checked_is_refused(void **state)
         assert_int_not_equal(check_lines(cases[k].lines, &cases[k].options, &r, NULL, 0, 0, &err), DLAB_OK);
         if (strstr(err.text, cases[k].text) == NULL) fail_msg("%s", err.text);
     }
-    /* written twice, but nobody read it: nothing is unclear */
+    /* A value that is written twice but never read is not ambiguous. */
     dlab_session_result r;
     const char *const unread[] = { "0 w 7 1", "1 w 7 1", "1 w 7 2", "1 r 7 2", NULL };
     assert_int_equal(check_lines(unread, &(dlab_session_options){ 0 }, &r, NULL, 0, 0, NULL), DLAB_OK);
-    /* or the reads in question are left out */
+    /* With skip_ambiguous, ambiguous reads are left out. */
     const dlab_session_options rest = { .skip_ambiguous = true };
     assert_int_equal(check_lines(cases[0].lines, &rest, &r, NULL, 0, 0, NULL), DLAB_OK);
     assert_int_equal(r.ambiguous, 1);
@@ -396,8 +398,7 @@ static bool count_work(void *sum, uint64_t operations)
     return false;
 }
 
-/* All guarantees of a made-up history with operations of unknown outcome and stale reads; the work it
- * took. */
+/* The work of checking all guarantees on a generated history with stale reads and unknown outcomes. */
 static uint64_t work_for(int64_t ops)
 {
     const dlab_generator g = {

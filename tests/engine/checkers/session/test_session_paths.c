@@ -1,4 +1,4 @@
-/* The short cuts of the session checker against the long way, on made-up histories with stale reads and
+/* The shortcuts of the session checker against the direct method, on generated histories with stale reads and
  * operations of unknown outcome. */
 #include "session_oracle.h"
 
@@ -84,7 +84,7 @@ static void floors_by_key_are_those_by_session(void **state)
                     by_key.result.of[DLAB_GUARANTEE_MONOTONIC_WRITES].witness != DLAB_WITNESS_NONE;
         close_index(&x);
     }
-    print_message("%d histories with violations were judged in both ways\n", differed);
+    print_message("%d histories with violations were checked in both ways\n", differed);
     assert_true(differed > HISTORIES / 10);
 }
 

@@ -1,4 +1,4 @@
-"""check.session: closed forms, what each way of copying promises, recorded histories, the planted bug."""
+"""check.session: closed forms, the guarantees of each delivery, recorded histories, the planted bug."""
 
 import numpy as np
 import pytest

@@ -1,6 +1,6 @@
-/* Queues and stacks decided without search. Three witnesses: every order of histories of up to seven
- * operations tried; the search itself on larger ones; and, on histories of thousands of operations, the
- * published bad patterns of queues looked for pair by pair. */
+/* Queues and stacks that are decided without a search, compared with three oracles: every order of histories
+ * of up to seven operations, the search itself on larger ones, and the published bad patterns of queues on
+ * histories of thousands of operations. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,14 +10,15 @@
 #include <stdlib.h>
 
 #define ITEMS_MAX 4096
+#include "engine/containers/rows.h"
 #include "oracle.h"
 
 enum { SMALL_HISTORIES = 20000, LARGE = 2000 };
 static const int32_t lines[] = { DLAB_SPECIFICATION_QUEUE, DLAB_SPECIFICATION_STACK };
 static const char *const names[] = { "queue", "stack" };
 
-/* Intervals and answers at random, whatever may become of them: up to seven operations, each value put in
- * once, answers drawn from values put in, nothing, or unknown. */
+/* A history of up to seven operations with random intervals and results. Each value is put once, and a take
+ * returns one of the values, nothing, or has an unknown outcome. */
 static void draw_any(dlab_history *h, dlab_rng *rng, bool queue)
 {
     dlab_operation ops[SMALL_OPS];
@@ -146,7 +147,7 @@ static void make(made *m, int line, int64_t ops, int64_t clients, double crash, 
         fail_msg("%s", err.text);
 }
 
-/* What was shrunk from a failing history, as the history stood at the end of its window: by the search. */
+/* Check the shrunk part of a failing history with the search, as it was known at the end of its window. */
 static int32_t check_shrunk(const made *m, const dlab_check_options *o, const dlab_check_result *r)
 {
     const uint32_t end = dlab_history_at(&m->h, r->stuck)->returned;
@@ -177,8 +178,8 @@ static int32_t check_shrunk(const made *m, const dlab_check_options *o, const dl
     return verdict;
 }
 
-/* Some dozens of operations: with and without search the same; thousands: a yes comes with an order that
- * is replayed, a no with a small part that the search refuses as well. */
+/* With dozens of operations, the verdict is the same with and without the search. With thousands, a yes has
+ * an order that is replayed, and a no has a small part that the search rejects too. */
 static void larger_ones_have_proofs(void **state)
 {
     static const struct {
@@ -267,11 +268,11 @@ static void queues_agree_with_the_patterns(void **state)
         dlab_check_result r;
         made m;
         make(&m, 0, LARGE, 8, 0, seed % 3 ? 0.0005 : 0, 2 + 4 * seed); /* half of them dequeues */
-        dlab_operation *ops = (dlab_operation *)(void *)m.h.operations.rows;
+        dlab_operation *ops = DLAB_ROWS_OF(dlab_operation, m.h.operations);
         size_t kept = 0;
         for (size_t i = 0; i < m.h.operations.count; i++)
             if (ops[i].f == DLAB_F_ENQUEUE || ops[i].result.kind != DLAB_VALUE_NIL) ops[kept++] = ops[i];
-        m.h.operations.count = kept; /* who found nothing is left out */
+        m.h.operations.count = kept; /* takes that found nothing are left out */
         const int32_t verdict = check(&m.memory, &m.h, &o, &r);
         assert_int_equal(verdict, has_bad_pattern(&m.h) ? DLAB_VERDICT_NO : DLAB_VERDICT_YES);
         assert_int_equal(r.states, 0);
