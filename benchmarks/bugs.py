@@ -2,9 +2,9 @@
 
 For each bug: the strategy, the scope, how many schedules and seconds it takes until the first one fails
 (medians over the seeds), the length of the schedule that is left after shrinking, and that of the one a
-person wrote (tests/components/raft/scripts/bugs). `--strategy` tries another strategy in the same scopes. Two bugs break
-`progress`, which a search of schedules cannot see: a simulation with faults finds them, and its number of
-runs stands there.
+person wrote (tests/components/raft/scripts/bugs). `--strategy` tries another strategy in the same
+scopes. Two bugs break `progress`, which a search of schedules cannot see: a simulation with faults finds
+them, and its number of runs stands there.
 """
 
 import argparse

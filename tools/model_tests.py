@@ -17,11 +17,20 @@ def models() -> list[str]:
     return sorted(".".join(path.parts[-3:-1]) for path in CSRC.glob("models/*/*/model.c"))
 
 
+def public_headers(text: str) -> set[str]:
+    """The public headers that a text includes, also through others; not the header of everything."""
+    found: set[str] = set()
+    while new := set(re.findall(r"#include <distlab/(\w+)\.h>", text)) - found - {"distlab"}:
+        found |= new
+        text = "".join((CSRC / f"include/distlab/{name}.h").read_text(encoding="utf-8") for name in new)
+    return found
+
+
 def included(folder: Path) -> set[str]:
     """The components whose headers the files of a folder include."""
     text = "".join(path.read_text(encoding="utf-8") for path in folder.rglob("*.[ch]"))
-    public = re.findall(r"#include <distlab/(\w+)\.h>", text)
-    found = {path.parent.name for name in set(public) for path in CSRC.glob(f"components/*/{name}.c")}
+    public = public_headers(text) - {path.stem for path in CSRC.glob("engine/**/*.c")}
+    found = {path.parent.name for name in public for path in CSRC.glob(f"components/*/{name}.c")}
     return found | set(re.findall(r'#include "components/(\w+)/', text))
 
 

@@ -23,5 +23,6 @@ def of_extra(extra: str) -> list[str]:
 
 
 if __name__ == "__main__":
-    lines = [*PROJECT["build-system"]["requires"], *PROJECT["project"]["dependencies"], *of_extra(sys.argv[1])]
+    lines = [*PROJECT["build-system"]["requires"], *PROJECT["project"]["dependencies"]]
+    lines += of_extra(sys.argv[1])
     print("\n".join(dict.fromkeys(lines)))

@@ -44,6 +44,7 @@ def test_one_model_gets_its_own_tests_and_those_of_its_components() -> None:
     assert ["test_raft_scripts"] in raft and ["test_paxos"] not in raft
     assert ["test_paxos"] in planned("MODEL=consensus.paxos")
     assert ["test_retry_and_breaker"] in planned("MODEL=services.graph"), "through components/call_graph"
+    assert ["test_balancer"] in planned("MODEL=services.load_balancer"), "through public headers"
 
 
 @pytest.mark.parametrize(

@@ -35,8 +35,8 @@ def native_fingerprints(jobs: int) -> str:
     program = NATIVE.folder / "fingerprints"
     NATIVE.folder.mkdir(parents=True, exist_ok=True)
     subprocess.run(["make", "-s", f"-j{jobs}", "lib"], check=True)
-    words = ["tests/models/fingerprints.c", "-Icsrc/include", "build/c/release/libdistlab.a", "-lm", "-pthread"]
-    subprocess.run(["cc", *words, "-o", program], check=True)
+    words = ["tests/models/fingerprints.c", "-Icsrc/include", "build/c/release/libdistlab.a"]
+    subprocess.run(["cc", *words, "-lm", "-pthread", "-o", program], check=True)
     output = subprocess.check_output([program], encoding="utf-8", errors="replace")
     program.with_suffix(".txt").write_text(output, encoding="utf-8")
     return output

@@ -164,7 +164,8 @@ def test_a_failing_row_names_its_line(inside):
     with pytest.raises(ValueError, match="row 3[0-9] .point 1, rep") as error:
         dl.sweep(MESSAGES, **{**given, "loss": [0.0, 0.6]})
     text, _, line = str(error.value).partition("; repeat it with: ")
-    assert line.startswith("distlab replay lab.messages messages=4 attempts=1 loss=0.6 insist=true seed=4 rep=")
+    settings = "messages=4 attempts=1 loss=0.6 insist=true seed=4"
+    assert line.startswith(f"distlab replay lab.messages {settings} rep=")
     with pytest.raises(ValueError) as again:
         run_recipe(line)
     assert text.endswith(str(again.value))

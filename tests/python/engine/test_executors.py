@@ -50,8 +50,8 @@ def threads():
 
 def environment():
     """The environment of a child that finds the package and these tests."""
-    folders = [str(Path(dl.__file__).parents[1]), str(Path(__file__).parent), str(Path(probe.__file__).parent)]
-    return {**os.environ, "PYTHONPATH": os.pathsep.join(folders)}
+    folders = [Path(dl.__file__).parents[1], Path(__file__).parent, Path(probe.__file__).parent]
+    return {**os.environ, "PYTHONPATH": os.pathsep.join(map(str, folders))}
 
 
 def spawn(*words):

@@ -1,4 +1,7 @@
-"""A model that has grown opens what it stored before, and says what is new. See tests/support/probe_growing.c."""
+"""A model that has grown opens what it stored before, and says what is new.
+
+See tests/support/probe_growing.c.
+"""
 
 from __future__ import annotations
 

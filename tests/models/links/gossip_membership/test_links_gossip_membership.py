@@ -195,7 +195,7 @@ def test_the_search_finds_nothing_without_a_bug():
     ids=str,
 )  # fmt: skip
 def test_the_search_runs_the_protocol_that_was_set_up(setting):
-    """tests/models/links/gossip_membership/test_swim_search.c holds each step of the search against the simulation."""
+    """test_swim_search.c holds each step of the search against the simulation."""
     small = {"operations": 3, "timeouts": 2, "in_flight": 1, "steps_max": 6}
     usual, found = dl.search_schedules(MODEL, **small), dl.search_schedules(MODEL, **small | setting)
     assert found.broken is None and found.ignored == {}
