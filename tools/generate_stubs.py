@@ -40,13 +40,13 @@ from typing import Any, Literal, Protocol
 from distlab import Axis, Choices, Model, Run, Sweep, Table, Token
 from numpy.typing import NDArray
 
-from . import _Bool, _Budget, _Int, _Keep, _Law, _Precision, _Progress, _Real, _Values
+from . import _Bool, _Budget, _Int, _Keep, _DistributionLike, _Precision, _Progress, _Real, _Values
 '''
 ALIASES = """\
 _Real = float | str
 _Int = int | str
 _Bool = bool | str
-_Law = Distribution | float | str
+_DistributionLike = Distribution | float | str
 _Values = Sequence[Any] | NDArray[Any] | Mapping[str, Any] | Axis
 _Keep = bool | str | Sequence[str] | Mapping[str, Any] | None
 _Budget = Mapping[str, int | str] | int | None
@@ -109,7 +109,7 @@ ARGUMENTS = {
     "delimiter": "str | None",
     "where": "Mapping[str, Any] | None",
     "decimal": "str | None",
-    "parts": "tuple[float, _Law]",
+    "parts": "tuple[float, _DistributionLike]",
     "path": "str | PathLike[str]",
     "sweep": "Sweep",
     "shift": "_Real",
@@ -136,7 +136,7 @@ ARGUMENTS = {
     "at": "_Real",
     "every": "_Real",
     "rate": "_Real",
-    "lasts": "_Law",
+    "lasts": "_DistributionLike",
     "peer": "int",
     "members": "Iterable[int]",
     "amount": "float",
@@ -329,7 +329,7 @@ def _function(name: str, value: Any) -> str:
 
 
 def _callable(name: str, value: Any) -> str:
-    """A law with readers as methods: every public method returns a Distribution."""
+    """A distribution with readers as methods: every public method returns a Distribution."""
     public = [n for n, m in inspect.getmembers(type(value), inspect.isfunction) if n[0] != "_"]
     rows = [
         _def(n, ["self", *_arguments(inspect.signature(getattr(value, n)), n)], "Distribution", "    ")
@@ -355,7 +355,7 @@ def _type(field: Field) -> str:
         "double": "_Real",
         "int": "_Int",
         "bool": "_Bool",
-        "distribution": "_Law",
+        "distribution": "_DistributionLike",
         "table": "Table | str | None",
         "phrase": "Table | str | None",
         "model": "Model | str",

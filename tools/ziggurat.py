@@ -73,29 +73,29 @@ class Normal:
         return (pi() / 2).sqrt() - total
 
 
-def layers(law, r):
+def layers(distribution, r):
     """The edges x_0 .. x_256, or None where r is too small: the layers rise above f(0)."""
-    v = r * law.density(r) + law.tail(r)
-    edges = [v / law.density(r), r]
+    v = r * distribution.density(r) + distribution.tail(r)
+    edges = [v / distribution.density(r), r]
     while len(edges) < LAYERS:
-        y = law.density(edges[-1]) + v / edges[-1]
+        y = distribution.density(edges[-1]) + v / edges[-1]
         if y >= 1:
             return None
-        edges.append(law.inverse(y))
-    if law.density(edges[-1]) + v / edges[-1] > 1:
+        edges.append(distribution.inverse(y))
+    if distribution.density(edges[-1]) + v / edges[-1] > 1:
         return None
     return edges + [Decimal(0)]
 
 
-def solve(law):
-    low, high = law.bracket
+def solve(distribution):
+    low, high = distribution.bracket
     for _ in range(STEPS):
         middle = (low + high) / 2
-        if layers(law, middle) is None:
+        if layers(distribution, middle) is None:
             low = middle
         else:
             high = middle
-    return layers(law, high)
+    return layers(distribution, high)
 
 
 def array(name: str, texts: list[str], kind: str = "double") -> str:
@@ -130,14 +130,14 @@ def main():
         '#include "engine/base/ziggurat.h"\n\n'
         "/* clang-format off */"
     )
-    for law in (Exponential, Normal):
-        edges = solve(law)
-        heights = [Decimal(0)] + [law.density(x) for x in edges[1:]]
-        print(f"\n/* {law.about} */")
-        print(doubles(f"dlab_zig_{law.name}_x", edges))
+    for distribution in (Exponential, Normal):
+        edges = solve(distribution)
+        heights = [Decimal(0)] + [distribution.density(x) for x in edges[1:]]
+        print(f"\n/* {distribution.about} */")
+        print(doubles(f"dlab_zig_{distribution.name}_x", edges))
         print()
-        print(doubles(f"dlab_zig_{law.name}_y", heights))
-        if law is Exponential:
+        print(doubles(f"dlab_zig_{distribution.name}_y", heights))
+        if distribution is Exponential:
             print_block_tables(edges)
 
 

@@ -7,9 +7,14 @@ beside what they name and find their own places.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from distlab._base.aliases import Axes
 from distlab._plots import compared, over_time
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
+
 
 __all__ = [
     "bars", "change", "distribution", "heat", "history", "lines", "periods", "ring", "runs", "spans",
@@ -17,7 +22,7 @@ __all__ = [
 ]  # fmt: skip
 
 
-def lines(data: Any, ax: Any = None, **look: Any) -> Any:
+def lines(data: Any, ax: Axes | None = None, **look: Any) -> Any:
     """Lines with intervals, and closed forms where the models know them.
 
     `data` maps names to a sweep, (sweep, column), (sweep, column, function of the column), or (x, y[, half
@@ -27,17 +32,17 @@ def lines(data: Any, ax: Any = None, **look: Any) -> Any:
     return compared.pictured(compared.lines, data, ax=ax, **look)
 
 
-def bars(data: Any, ax: Any = None, **look: Any) -> Any:
+def bars(data: Any, ax: Axes | None = None, **look: Any) -> Any:
     """One bar for each name or category, with its interval; `data` is as for `lines`."""
     return compared.pictured(compared.bars, data, ax=ax, **look)
 
 
-def runs(data: Any, ax: Any = None, **look: Any) -> Any:
+def runs(data: Any, ax: Axes | None = None, **look: Any) -> Any:
     """Every repetition of a sweep as a dot; `relative=True` shows them in per cent of the closed form."""
     return compared.pictured(compared.runs, data, ax=ax, **look)
 
 
-def heat(result: Any, column: str | None = None, ax: Any = None, **look: Any) -> Any:
+def heat(result: Any, column: str | None = None, ax: Axes | None = None, **look: Any) -> Any:
     """One column of a sweep over two parameters, as colours with numbers.
 
     Of a run that kept a series with a key (each stage, each service): the column over time, a row for each
@@ -47,7 +52,7 @@ def heat(result: Any, column: str | None = None, ax: Any = None, **look: Any) ->
     return compared.pictured(paint, result, column, ax=ax, **look)
 
 
-def distribution(data: Any, ax: Any = None, **look: Any) -> Any:
+def distribution(data: Any, ax: Axes | None = None, **look: Any) -> Any:
     """The share of values at most each value; with `tail=True` the share above it, on a logarithmic axis.
 
     `data` maps names to runs, sweeps or (result, histogram metric).
@@ -55,12 +60,12 @@ def distribution(data: Any, ax: Any = None, **look: Any) -> Any:
     return compared.pictured(compared.distribution, data, ax=ax, **look)
 
 
-def change(before: Mapping[str, Any], after: Mapping[str, Any], ax: Any = None, **look: Any) -> Any:
+def change(before: Mapping[str, Any], after: Mapping[str, Any], ax: Axes | None = None, **look: Any) -> Any:
     """Before and after for each name: two dots with intervals, joined by an arrow."""
     return compared.pictured(compared.change, before, after, ax=ax, **look)
 
 
-def periods(run: Any, ax: Any = None, **look: Any) -> Any:
+def periods(run: RunLike, ax: Axes | None = None, **look: Any) -> Any:
     """What lasts for a while, such as faults and suspicions: a row for each, a bar for each period.
 
     The run keeps output tables with the columns `start` and `end`. `names` renames the rows.
@@ -70,14 +75,14 @@ def periods(run: Any, ax: Any = None, **look: Any) -> Any:
     return compared.pictured(_periods.paint, run, ax=ax, size=(9.0, 3.0), **look)
 
 
-def ring(run: Any, ax: Any = None, **look: Any) -> Any:
+def ring(run: RunLike, ax: Axes | None = None, **look: Any) -> Any:
     """The hash ring of a run made with `keep=["points", "nodes"]`: who owns which arcs, and which move."""
     from distlab._plots import ring as _ring
 
     return compared.pictured(_ring.paint, run, ax=ax, size=(5.0, 5.4), **look)
 
 
-def spans(run: Any, ax: Any = None, **look: Any) -> Any:
+def spans(run: RunLike, ax: Axes | None = None, **look: Any) -> Any:
     """The parallel calls of one request, in a run made with `keep="calls"`: a bar for each.
 
     They stand in the order of their replies. `request` chooses one of several requests; grey is waiting.
@@ -87,7 +92,7 @@ def spans(run: Any, ax: Any = None, **look: Any) -> Any:
     return compared.pictured(_spans.paint, run, ax=ax, size=(9.0, 3.8), **look)
 
 
-def waterfall(run: Any, ax: Any = None, request: int | str = "first", **look: Any) -> Any:
+def waterfall(run: RunLike, ax: Axes | None = None, request: int | str = "first", **look: Any) -> Any:
     """One request through a graph of services, in a run made with `keep="spans"`: a row for each attempt.
 
     `request` is the number of a traced request, or "first", "slowest", "largest" (most spans), "failed" or
@@ -99,14 +104,14 @@ def waterfall(run: Any, ax: Any = None, request: int | str = "first", **look: An
     return compared.pictured(_waterfall.paint, run, ax=ax, size=size, request=request, **look)
 
 
-def timeline(run: Any, ax: Any = None, **look: Any) -> Any:
+def timeline(run: Any, ax: Axes | None = None, **look: Any) -> Any:
     """Who leads when, in a run made with `trace=True`; `state` shows another state of its nodes."""
     from distlab._traces import reigns
 
     return compared.pictured(reigns.paint, run.trace, ax=ax, size=(9.0, 2.6), **look)
 
 
-def history(source: Any, ax: Any = None, **look: Any) -> Any:
+def history(source: object, ax: Axes | None = None, **look: Any) -> Any:
     """What clients asked and when they got a reply: a row for each client, a bar for each request.
 
     `source` is a History, or a run made with `keep="history"`. Operations that prove the history wrong are

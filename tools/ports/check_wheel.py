@@ -87,22 +87,22 @@ def test_a_killed_sweep_continues_from_its_checkpoint(folder: Path) -> None:
     path.unlink()  # Windows refuses if the file is still open
 
 
-WATCH = """
+STOP_MONITOR = """
 import sys
-from distlab._engine.stop import Watch
-print(*(Watch(sys.argv[1], row)._told() for row in (4, 5)))
+from distlab._engine.stop import StopMonitor
+print(*(StopMonitor(sys.argv[1], row)._told() for row in (4, 5)))
 """
 
 
 def test_a_worker_sees_what_the_driver_says_and_that_it_died() -> None:
     with Stop() as stop:
-        assert python("-c", WATCH, stop.name).stdout.split() == [b"False", b"False"]
+        assert python("-c", STOP_MONITOR, stop.name).stdout.split() == [b"False", b"False"]
         stop.tell(5)
-        assert python("-c", WATCH, stop.name).stdout.split() == [b"False", b"True"]
+        assert python("-c", STOP_MONITOR, stop.name).stdout.split() == [b"False", b"True"]
     assert not os.path.exists(stop.name)
     dies = "import os; from distlab._engine.stop import Stop; print(Stop().__enter__().name); os._exit(9)"
     left = python("-X", "utf8", "-u", "-c", dies).stdout.decode().strip()
-    assert python("-c", WATCH, left).stdout.split()[0] == b"True"
+    assert python("-c", STOP_MONITOR, left).stdout.split()[0] == b"True"
     assert not os.path.exists(left)
 
 
@@ -159,8 +159,8 @@ def test_a_file_that_is_open_elsewhere_stays_whole(folder: Path) -> None:
 
 def test_the_command_line_takes_a_full_path_with_a_column(folder: Path) -> None:
     (folder / "log.csv").write_bytes("elapsed\r\n5\r\n5\r\n".encode("utf-16"))  # as PowerShell writes it
-    law = f"service=@{folder / 'log.csv'}:elapsed:ms"
-    assert distlab("run", MODEL, "jobs=500", law, "--format", "json") != distlab(
+    service = f"service=@{folder / 'log.csv'}:elapsed:ms"
+    assert distlab("run", MODEL, "jobs=500", service, "--format", "json") != distlab(
         "run", MODEL, "jobs=500", "--format", "json"
     )
 

@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab._base import units
 
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
+
+    from distlab._base.protocols import SweepLike
+
+
 MANY_POINTS = 100  # of a sweep for each that is shown: then the others are not merged
 
 
-def choice_text(codes: Any, names: list[str]) -> str:
+def choice_text(codes: ArrayLike, names: Sequence[str]) -> str:
     """The name behind the number of a choice; of several runs with different ones, how many had which."""
     every = np.asarray(codes, float).reshape(-1)
     found, counts = np.unique(every[~np.isnan(every)], return_counts=True)
@@ -22,7 +28,7 @@ def choice_text(codes: Any, names: list[str]) -> str:
     return ", ".join(f"{count} {name}" for name, count in zip(said, counts, strict=True))
 
 
-def named(sweep: Any, name: str, points: Iterable[int]) -> list[str] | None:
+def named(sweep: SweepLike, name: str, points: Iterable[int]) -> list[str] | None:
     """The names of a column with choices at some points, or None for a column of numbers."""
     column = sweep.column(name)
     if not column.choices:
@@ -31,7 +37,7 @@ def named(sweep: Any, name: str, points: Iterable[int]) -> list[str] | None:
     return [choice_text(codes[p], column.choices) for p in points]
 
 
-def texts(sweep: Any, name: str, points: Iterable[int], *, unit: bool = False) -> list[str]:
+def texts(sweep: SweepLike, name: str, points: Iterable[int], *, unit: bool = False) -> list[str]:
     """The combined value of a column at some points: "12.3 ± 0.4", "yes", or "∞ (sample mean 12.3)".
 
     With unit, both numbers have their units.

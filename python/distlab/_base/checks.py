@@ -11,6 +11,7 @@ import os
 import sys
 import warnings
 from collections.abc import Collection, Iterable
+from types import ModuleType
 from typing import Any, Literal, Self
 
 import numpy as np
@@ -43,7 +44,7 @@ def warn(text: str) -> None:
     warnings.warn(text, DistlabWarning, stacklevel=depth)
 
 
-def short(value: Any, width: int = 60) -> str:
+def short(value: object, width: int = 60) -> str:
     """repr() of any value, shortened to one line."""
     try:
         text = repr(value)
@@ -53,7 +54,7 @@ def short(value: Any, width: int = 60) -> str:
     return text if len(text) <= width else text[: width - 3] + "..."
 
 
-def nearest(name: Any, known: Iterable[str]) -> str | None:
+def nearest(name: object, known: Iterable[str]) -> str | None:
     """The known name nearest to name, or None; name may be any object."""
     if not isinstance(name, str) or len(name) > 200:
         return None
@@ -63,7 +64,7 @@ def nearest(name: Any, known: Iterable[str]) -> str | None:
         return None
 
 
-def unknown(what: str, name: Any, known: Iterable[str]) -> UnknownNameError:
+def unknown(what: str, name: object, known: Iterable[str]) -> UnknownNameError:
     """An UnknownNameError that suggests the nearest known name, and lists all names if there are few."""
     known = list(known)
     near = nearest(name, known)
@@ -105,7 +106,7 @@ class naming:
         raise kind(f"{self.name}: {text}") from None
 
 
-def one_of(name: str, value: Any, known: Collection[str]) -> str:
+def one_of(name: str, value: object, known: Collection[str]) -> str:
     """Check that the value is one of the known words."""
     if not isinstance(value, str):
         raise TypeError(f"{name} must be one of {', '.join(known)}, not {short(value)}")
@@ -116,7 +117,7 @@ def one_of(name: str, value: Any, known: Collection[str]) -> str:
     return value
 
 
-def integer(name: str, value: Any, low: int, high: int) -> int:
+def integer(name: str, value: object, low: int, high: int) -> int:
     """Check that the value is an integer from low to high; bool and float are rejected."""
     if isinstance(value, (bool, np.bool_)) or not isinstance(value, (int, np.integer)):
         raise TypeError(f"{name} must be an integer from {low} to {high}, not {short(value)}")
@@ -126,14 +127,14 @@ def integer(name: str, value: Any, low: int, high: int) -> int:
     return value
 
 
-def boolean(name: str, value: Any) -> bool:
+def boolean(name: str, value: object) -> bool:
     """Check that the value is True or False."""
     if not isinstance(value, (bool, np.bool_)):
         raise TypeError(f"{name} must be True or False, not {short(value)}")
     return bool(value)
 
 
-def real(name: str, value: Any, low: float, high: float, closed: bool = True) -> float:
+def real(name: str, value: object, low: float, high: float, closed: bool = True) -> float:
     """Check that the value is a finite number from low to high; closed=False excludes both ends."""
     if isinstance(value, (bool, np.bool_)) or not isinstance(value, (int, float, np.integer, np.floating)):
         raise TypeError(f"{name} must be a number from {low:g} to {high:g}, not {short(value)}")
@@ -148,7 +149,7 @@ def real(name: str, value: Any, low: float, high: float, closed: bool = True) ->
     return number
 
 
-def size(name: str, value: Any, high: int = 2**50) -> int:
+def size(name: str, value: object, high: int = 2**50) -> int:
     """Check a number of bytes, given as a number or as text such as "2GiB"."""
     if isinstance(value, str):
         with naming(name):
@@ -167,14 +168,14 @@ def pieces(text: str, separator: str) -> list[str]:
     return [*parts, text[start:].strip()]
 
 
-def check_seed(seed: Any) -> int:
+def check_seed(seed: object) -> int:
     """Check the root seed. None takes a random seed from the operating system; the result records it."""
     if seed is None:
         return int.from_bytes(os.urandom(6), "little")
     return integer("seed", seed, 0, SEED_MAX)
 
 
-def check_budget(budget: Any) -> dict[str, int]:
+def check_budget(budget: object) -> dict[str, int]:
     """The budget as a dict: steps of one run, memory of one run (bytes), total memory of the call (bytes).
 
     A number instead of a dict limits the steps.
@@ -193,7 +194,7 @@ def check_budget(budget: Any) -> dict[str, int]:
     return out
 
 
-def need(module: str, extra: str) -> Any:
+def need(module: str, extra: str) -> ModuleType:
     """Import an optional library. If it is missing, the error names the extra that installs it."""
     try:
         return importlib.import_module(module)
@@ -204,7 +205,7 @@ def need(module: str, extra: str) -> Any:
         raise ImportError(text, name=module) from None
 
 
-def is_nan(value: Any) -> bool:
+def is_nan(value: object) -> bool:
     """Whether the value is the number NaN."""
     return isinstance(value, (float, np.floating)) and bool(np.isnan(value))
 

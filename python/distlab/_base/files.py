@@ -51,7 +51,7 @@ def _legacy(error: UnicodeError) -> tuple[str, int]:
 codecs.register_error(LEGACY, _legacy)
 
 
-def is_text(source: Any) -> bool:
+def is_text(source: object) -> bool:
     """Whether a source is the text itself: a line break, a blank, or a start that files do not have."""
     if not isinstance(source, str):
         return False
@@ -112,7 +112,7 @@ def _decoded(binary: Any, where: str, errors: str) -> TextIO:
     return io.TextIOWrapper(stream, encoding, errors)
 
 
-def text_of(source: Any, *, errors: str = "strict", most: int = CHARACTERS_MAX) -> tuple[str, str]:
+def text_of(source: object, *, errors: str = "strict", most: int = CHARACTERS_MAX) -> tuple[str, str]:
     """Read the text of a path, text, bytes or open file: (text with \\n as line ends, name or "").
 
     Gzip, byte order marks and UTF-16 are recognised, and colours of a terminal are removed. A text with bytes

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import functools
-from typing import Any
 
+from distlab._base.aliases import Figure
 from distlab._base.checks import warn
 
 PLAIN = 0x250  # Latin letters, which every font has
@@ -37,7 +37,7 @@ def _stand_ins(letters: frozenset[int]) -> tuple[tuple[str, ...], str]:
     return tuple(families), "".join(map(chr, sorted(left)))
 
 
-def cover(figure: Any) -> None:
+def cover(figure: Figure) -> None:
     """Add fonts to the texts of a figure whose own font lacks some of their letters."""
     from matplotlib import font_manager
     from matplotlib.text import Text

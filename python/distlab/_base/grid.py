@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 import numpy as np
 
 from distlab._base.checks import is_nan, naming, short, unknown
 
 
-def find_point(dims: Sequence[str], coords: dict[str, np.ndarray], shape: tuple[int, ...], point: Any) -> int:
+def find_point(
+    dims: Sequence[str], coords: dict[str, np.ndarray], shape: tuple[int, ...], point: object
+) -> int:
     """The flat index of a point given as an index, a tuple of indices, or {dim: coordinate}."""
     total = int(np.prod(shape))
     if isinstance(point, dict):
@@ -31,7 +32,7 @@ def find_point(dims: Sequence[str], coords: dict[str, np.ndarray], shape: tuple[
     return index("point", point, total)
 
 
-def index(name: str, value: Any, count: int) -> int:
+def index(name: str, value: object, count: int) -> int:
     """Check an index from 0 to count - 1; a negative one counts from the end."""
     if isinstance(value, (bool, np.bool_)) or not isinstance(value, (int, np.integer)):
         raise TypeError(f"{name} must be an index from 0 to {count - 1}, not {short(value)}")
@@ -40,7 +41,7 @@ def index(name: str, value: Any, count: int) -> int:
     return int(value) % count
 
 
-def locate(name: str, values: np.ndarray, wanted: Any) -> int:
+def locate(name: str, values: np.ndarray, wanted: object) -> int:
     """The index of a coordinate; numbers match if they agree to 9 digits, and None matches NaN."""
     if isinstance(wanted, np.ndarray) and wanted.ndim:
         raise ValueError(f"{name}: a coordinate is a single value, not {short(wanted)}")

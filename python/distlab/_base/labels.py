@@ -8,10 +8,19 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Iterable
-from typing import Any, NamedTuple
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
+
+from distlab._base.aliases import Axes, Figure
+
+if TYPE_CHECKING:
+    from matplotlib.artist import Artist
+    from matplotlib.backend_bases import RendererBase
+    from matplotlib.typing import ColorType
+    from numpy.typing import ArrayLike
+
 
 INK = "#1a1a1a"
 DPI = 100  # pixels an inch that all sizes here are meant for
@@ -43,7 +52,7 @@ class Box(NamedTuple):
         return int(inside.sum())
 
 
-def _box(artist: Any, renderer: Any) -> Box:
+def _box(artist: Artist, renderer: RendererBase) -> Box:
     found = artist.get_window_extent(renderer)
     return Box(found.x0, found.y0, found.x1, found.y1)
 
@@ -51,7 +60,7 @@ def _box(artist: Any, renderer: Any) -> Box:
 # Names at the ends of lines
 
 
-def end(ax: Any, y: float, text: str, colour: Any) -> None:
+def end(ax: Any, y: float, text: str, colour: ColorType) -> None:
     """Name the line that ends at height `y` on the right of the axes; `settle` moves names apart."""
     made = ax.text(
         MARGIN, y, text, transform=ax.get_yaxis_transform(), color=colour, fontsize=10, weight="bold",
@@ -90,7 +99,7 @@ def _spread(wanted: list[float], heights: list[float], low: float, high: float) 
     return places
 
 
-def _settle_ends(ax: Any, renderer: Any) -> None:
+def _settle_ends(ax: Any, renderer: RendererBase) -> None:
     names = [text for text in ax.texts if text.get_gid() == "end" and text.get_visible()]
     if not names:
         return
@@ -98,9 +107,9 @@ def _settle_ends(ax: Any, renderer: Any) -> None:
     heights = [GAP * _box(text, renderer).high - GAP * _box(text, renderer).low for text in names]
     wanted = [float(ax.transData.transform((ax.get_xlim()[1], text._distlab_at))[1]) for text in names]
     wanted = [min(max(y, frame.low), frame.high) for y in wanted]
-    room = max(frame.high, frame.low + sum(heights))
+    top = max(frame.high, frame.low + sum(heights))
     for text, y, was, height in zip(
-        names, _spread(wanted, heights, frame.low, room), wanted, heights, strict=True
+        names, _spread(wanted, heights, frame.low, top), wanted, heights, strict=True
     ):
         text.set_y(ax.transData.inverted().transform((frame.left, y))[1])
         if abs(y - was) > 0.75 * height:  # tie a name to its line where it had to move
@@ -116,7 +125,7 @@ def _settle_ends(ax: Any, renderer: Any) -> None:
 # Notes inside of the axes
 
 
-def note(ax: Any, x: float, y: float, text: str, colour: Any = INK, **look: Any) -> None:
+def note(ax: Axes, x: float, y: float, text: str, colour: ColorType = INK, **look: Any) -> None:
     """Name the thing at (x, y) as near to it as there is room."""
     made = ax.annotate(
         text, (x, y), (x, y), color=colour, fontsize=10, va="center", ha="center", zorder=9,
@@ -155,7 +164,7 @@ def drawn_points(ax: Any) -> np.ndarray:
     return points[np.isfinite(points).all(axis=1)]
 
 
-def _dense(path: Any) -> np.ndarray:
+def _dense(path: ArrayLike | Sequence[ArrayLike]) -> np.ndarray:
     """The points of one or more polylines, with more between those that lie far apart."""
     if isinstance(path, list):
         return np.concatenate([_dense(part) for part in path]) if path else np.empty((0, 2))
@@ -171,7 +180,7 @@ def _dense(path: Any) -> np.ndarray:
     return np.concatenate(parts)
 
 
-def _settle_notes(ax: Any, renderer: Any) -> None:
+def _settle_notes(ax: Any, renderer: RendererBase) -> None:
     notes = [text for text in ax.texts if text.get_gid() == "note" and text.get_visible()]
     if not notes:
         return
@@ -237,7 +246,7 @@ def settle(figure: Any) -> None:
         _settle_notes(ax, renderer)
 
 
-def _texts(figure: Any, renderer: Any) -> list[tuple[str, Box]]:
+def _texts(figure: Figure, renderer: RendererBase) -> list[tuple[str, Box]]:
     """Every text that can be seen, once."""
     from matplotlib.text import Text
 

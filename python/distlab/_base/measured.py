@@ -9,11 +9,17 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+from distlab._base.aliases import Figure
+
+if TYPE_CHECKING:
+    from matplotlib.artist import Artist
+    from matplotlib.axis import Axis
 
 
 @contextlib.contextmanager
-def once(figure: Any) -> Iterator[None]:
+def once(figure: Figure) -> Iterator[None]:
     """Within this block, the axes and texts of this figure repeat their last answer to the same question."""
     from matplotlib.axis import XAxis, YAxis
     from matplotlib.text import Annotation, Text
@@ -33,7 +39,9 @@ def once(figure: Any) -> Iterator[None]:
         yield
 
 
-def _remembering(artist: Any, method: Any, question: Any, figure: Any) -> Callable[..., Any]:
+def _remembering(
+    artist: Artist, method: Callable[..., object], question: Callable[..., object], figure: Figure
+) -> Callable[..., Any]:
     last: list[Any] = [None, None]
 
     def answer(*args: Any, **options: Any) -> Any:
@@ -45,8 +53,8 @@ def _remembering(artist: Any, method: Any, question: Any, figure: Any) -> Callab
     return answer
 
 
-def _of_axis(axis: Any) -> Any:
-    """Ticks depend on limits and room; where axes share them, on the room of the one that has the locator."""
+def _of_axis(axis: Axis) -> Any:
+    """Ticks depend on the limits and length of the axis; shared ticks, on the axis that owns the locator."""
     owner = getattr(getattr(axis.get_major_locator(), "axis", None), "axes", axis.axes)
     return [*axis.get_view_interval(), *axis.axes.bbox.get_points().flat, *owner.bbox.get_points().flat]
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from distlab._base.files import LEGACY, text_of
 
@@ -29,7 +29,7 @@ class Property(NamedTuple):
     separator: str
 
 
-def read_properties(source: Any) -> tuple[list[Property], str]:
+def read_properties(source: object) -> tuple[list[Property], str]:
     """(entries in their order, name of the file or ""). Of repeated keys, Java uses the last."""
     text, name = text_of(source, errors=LEGACY, most=CHARACTERS_MAX)
     entries = []

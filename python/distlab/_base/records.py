@@ -12,7 +12,6 @@ import os
 import re
 import unicodedata
 from itertools import chain, islice
-from typing import Any
 
 from distlab._base.checks import short
 from distlab._base.decimals import Numbers
@@ -21,7 +20,7 @@ from distlab._base.header import LINES, Row, filled, find_all, trimmed_width
 from distlab._base.tables import TOTAL
 
 
-def records(source: Any, most: int) -> list[dict[str, str]]:
+def records(source: object, most: int) -> list[dict[str, str]]:
     """The rows of a table with a header, as texts; the names of the columns in lower case."""
     with open_text(source, LEGACY) as (stream, path):
         name = os.path.basename(path) or "table"

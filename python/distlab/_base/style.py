@@ -11,6 +11,7 @@ import contextlib
 import io
 import math
 import threading
+from collections.abc import Collection
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -19,6 +20,7 @@ from distlab._base.files import check_folder
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+    from matplotlib.axis import Axis
     from matplotlib.figure import Figure
 
 INK = "#1a1a1a"  # closed forms, text
@@ -244,7 +246,7 @@ def minus(text: str) -> str:
     return text.replace("-", "\u2212")
 
 
-def plain_log(axis: Any, values: Any) -> None:
+def plain_log(axis: Axis, values: Collection[float]) -> None:
     """Label a logarithmic axis with plain numbers: 0.1, 1, 10, and 2 and 5 in between if it is short."""
     from matplotlib.ticker import FixedLocator, FuncFormatter, LogLocator, NullFormatter
 
@@ -264,7 +266,7 @@ def plain_log(axis: Any, values: Any) -> None:
     axis.set_minor_formatter(NullFormatter())
 
 
-def plain_ticks(axis: Any) -> None:
+def plain_ticks(axis: Axis) -> None:
     """Label a linear axis without a separate offset or factor."""
     from matplotlib.ticker import FuncFormatter
 

@@ -29,7 +29,7 @@ TOTAL = re.compile(r"\b(totaa?l[es]?|sum(me|m?a)?|somme|gesamt\w*|ergebnis|ит�
 
 
 def numbers(
-    source: Any,
+    source: object,
     column: str | int,
     *,
     where: Mapping[str, Any] | None = None,
@@ -157,7 +157,7 @@ def _kept(lines: Iterable[str], row: list[str]) -> Iterator[str]:
         yield line
 
 
-def _texts(value: Any) -> set[str]:
+def _texts(value: object) -> set[str]:
     """The texts that a value of `where` stands for."""
     several = value if isinstance(value, (list, tuple, set, frozenset)) else [value]
     return {

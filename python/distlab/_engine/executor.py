@@ -21,7 +21,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import nearest, short
 from distlab._engine.estimate import row_steps
-from distlab._engine.stop import Stop, Stopped, Watch
+from distlab._engine.stop import Stop, StopMonitor, Stopped
 from distlab._inputs.model import find
 from distlab._outputs import block as _block
 from distlab._outputs.job import Job, named
@@ -56,10 +56,10 @@ def run_task(task):
     model, (p0, p1, r0, r1) = find(task["model"]), task["where"]
     job = Job(model, task["rows"], task["pool"], task["keys"], task["keep"], task["budget"],
               threads=1, keep_max=task["keep_max"], mask=task["mask"])  # fmt: skip
-    watch = Watch(task["stop"], task["first"])
+    monitor = StopMonitor(task["stop"], task["first"])
     try:
-        watch.look()
-        block = _block.run_block(job, (0, p1 - p0, 0, r1 - r0), watch.look)
+        monitor.look()
+        block = _block.run_block(job, (0, p1 - p0, 0, r1 - r0), monitor.look)
     except Stopped:
         return {"stopped": True}
     except WRONG as error:

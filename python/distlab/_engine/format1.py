@@ -8,11 +8,13 @@ that made the file, and this module contains the layouts of version 0.1.0.
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Sequence
 from typing import Any
 
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
 from distlab._inputs import provenance
 from distlab._inputs.model import Model
@@ -25,13 +27,13 @@ HISTOGRAM = np.dtype(
     [("count", "<i8"), ("min", "<i8"), ("max", "<i8"), ("sum", "<u8", (2,)), ("squares", "<u8", (3,)),
      ("first", "<u4"), ("used", "<u4"), ("at", "<u8")], align=True
 )  # fmt: skip
-LAW = np.dtype(
+DISTRIBUTION = np.dtype(
     [("kind", "<i4"), ("table", "<u4"), ("first", "<u4"), ("count", "<u4"), ("p", "<f8", (4,)),
      ("shift", "<f8")], align=True,
 )  # fmt: skip
 ESTIMATE = np.dtype([("mean", "<f8"), ("se", "<f8"), ("n", "<i8")], align=True)
 RATIO = np.dtype([("num", "<f8"), ("den", "<f8")], align=True)
-TYPES = {"histogram": HISTOGRAM, "law": LAW, "estimate": ESTIMATE, "ratio": RATIO}
+TYPES = {"histogram": HISTOGRAM, "dist": DISTRIBUTION, "estimate": ESTIMATE, "ratio": RATIO}
 TRACE = "time:f8 type:i4 label:i8 node:i8 peer:i8 id:i8 a:i8 b:i8"
 
 # For each model, the hash of its layout as written in files, and the struct members in the order in memory.
@@ -44,7 +46,7 @@ check.linearizability 707b3ba05c53a9b6
 consensus.leader_election a219a02ad8aec8b1
   metrics messages:i8 election_messages:i8 announcements:i8 unavailability:f8 overlap:f8
     downtime:histogram churn:i8 agreed:ratio violations:i8
-  input faults time:f8 rate:f8 kind:i4 target:i4 node:i8 peer:i8 members:i8 duration:law amount:f8
+  input faults time:f8 rate:f8 kind:i4 target:i4 node:i8 peer:i8 members:i8 duration:dist amount:f8
     message:i8 disk:i4
 consensus.raft 534960eac703204c
   metrics throughput:f8 latency:histogram read_latency:histogram commit_latency:histogram
@@ -54,9 +56,9 @@ consensus.raft 534960eac703204c
   output history time:f8 process:i8 type:i4 f:i4 key:i8 value:i8 expected:i8
   output cluster time:f8 term:i8 leader:i8 commit:i8 lag:i8 running:i8
   output servers time:f8 server:i8 term:i8 role:i4 commit:i8 applied:i8 last:i8 match:i8 next:i8
-  input links from:i8 to:i8 delay:law loss:f8 duplicate:f8 reorder:f8 corrupt:f8 bandwidth:f8
+  input links from:i8 to:i8 delay:dist loss:f8 duplicate:f8 reorder:f8 corrupt:f8 bandwidth:f8
     link_queue:f8 ordering:i4
-  input faults time:f8 rate:f8 kind:i4 target:i4 node:i8 peer:i8 members:i8 duration:law amount:f8
+  input faults time:f8 rate:f8 kind:i4 target:i4 node:i8 peer:i8 members:i8 duration:dist amount:f8
     message:i8 disk:i4
   input changes time:f8 ask:i4 node:i8 voters:i8
 links.failure_detector 5361c884bedf28c4
@@ -76,7 +78,7 @@ links.rpc_ambiguity 855efa7ce26375fd
     duplicated:ratio success_ratio:ratio error_ratio:ratio timeout_ratio:ratio attempts:histogram
     latency:histogram messages:i8 set_aside:i8 violations:i8
   output calls id:i8 start:f8 end:f8 outcome:i4 attempts:i8 executions:i8
-  input faults time:f8 rate:f8 kind:i4 target:i4 node:i8 peer:i8 members:i8 duration:law amount:f8
+  input faults time:f8 rate:f8 kind:i4 target:i4 node:i8 peer:i8 members:i8 duration:dist amount:f8
     message:i8 disk:i4
 queueing.analytic 4837ab3d52bb250e
   metrics latency_mean:f8 latency_p50:f8 latency_p90:f8 latency_p95:f8 latency_p99:f8 latency_p999:f8
@@ -94,7 +96,7 @@ queueing.station ed76e1e490c540e9
     queue_length_mean:ratio in_system_mean:ratio
   output jobs job:i8 priority:i8 arrival:f8 start:f8 departure:f8 outcome:i4
   output queue_length time:f8 queue_length:i8 in_system:i8
-  input classes share:f8 service:law
+  input classes share:f8 service:dist
 """
 
 
@@ -164,7 +166,7 @@ def identity(plan: Any, call: dict[str, Any], there: dict[str, str]) -> dict[str
     return out
 
 
-def _text(model: Model, field: Field, rows: np.ndarray, pool: Any, inputs: dict[str, Any]) -> str:
+def _text(model: Model, field: Field, rows: np.ndarray, pool: Sequence[Array], inputs: dict[str, Any]) -> str:
     """One parameter at all points as version 0.1.0 wrote it; tables have the columns of that version."""
     if field.type != "table" or field.name not in inputs:
         return provenance.field_text(model, field, rows, pool)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -16,6 +17,9 @@ from distlab._outputs.job import Job, check_token
 from distlab._outputs.join import join
 from distlab._outputs.results import Sweep
 
+if TYPE_CHECKING:
+    from distlab._core import Token
+
 
 def grow(
     saved: Sweep,
@@ -23,9 +27,9 @@ def grow(
     *,
     threads: int | None = None,
     progress: Any = None,
-    token: Any = None,
+    token: Token | None = None,
     executor: Any = None,
-    budget: Any = None,
+    budget: Mapping[str, object] | None = None,
     **axes: Any,
 ) -> Sweep:
     """Run a sweep at further values of its axes, and join the new points with the old ones.

@@ -12,7 +12,11 @@ import os
 import sys
 from collections.abc import Iterator
 from multiprocessing.context import SpawnContext, SpawnProcess
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from multiprocessing.process import BaseProcess
+
 
 HASH_SEED = "PYTHONHASHSEED"
 WINDOWS_WORKERS_MAX = 61  # the limit of ProcessPoolExecutor there
@@ -36,7 +40,7 @@ class Worker(SpawnProcess):
     """A process that does not import the running program."""
 
     @staticmethod
-    def _Popen(process_obj: Any) -> Any:  # called by Process.start
+    def _Popen(process_obj: BaseProcess) -> Any:  # called by Process.start
         with _program_left_out():
             return SpawnProcess._Popen(process_obj)  # type: ignore[attr-defined]
 
@@ -51,7 +55,7 @@ class SameHashes(Worker):
     """A worker in which texts have the same hashes, and so sets the same order, as in any other."""
 
     @staticmethod
-    def _Popen(process_obj: Any) -> Any:
+    def _Popen(process_obj: BaseProcess) -> Any:
         before, os.environ[HASH_SEED] = os.environ.get(HASH_SEED), "0"
         try:
             return Worker._Popen(process_obj)

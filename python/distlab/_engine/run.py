@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
@@ -14,6 +14,9 @@ from distlab._inputs.model import find
 from distlab._inputs.recipe import WORDS, value_of, words_of
 from distlab._inputs.setup import read as read_setup
 from distlab._outputs.run import run_row
+
+if TYPE_CHECKING:
+    from distlab._core import Token
 
 
 def run(model, /, *, seed=1, keep=None, trace=False, budget=None, token=None, record=False, choices=None,
@@ -151,7 +154,14 @@ def run_recipe(recipe: str | Iterable[str], *, read: Any = None, **more: Any) ->
 
 
 def run_setup(
-    setup: str, key: Any, /, *, keep: Any = None, trace: bool = False, budget: Any = None, token: Any = None
+    setup: str,
+    key: Any,
+    /,
+    *,
+    keep: Any = None,
+    trace: bool = False,
+    budget: Mapping[str, object] | None = None,
+    token: Token | None = None,
 ) -> Any:
     """Repeat one run of an experiment by itself, for example with its trace.
 

@@ -63,7 +63,7 @@ class Stop:
         os.write(self._file, b"%020d\n" % row)
 
 
-class Watch:
+class StopMonitor:
     """The worker's side: ``look`` raises Stopped if the task that starts at this row must stop."""
 
     def __init__(self, name, row):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from distlab import _core
+from distlab._base.aliases import Axes
 from distlab._histories.history import History
 from distlab._histories.isolation_names import name_of, renamed
 from distlab._histories.operation import Operation, value_text
@@ -88,7 +89,7 @@ class Anomaly:
 
         return anomaly_html(self)
 
-    def plot(self, ax: Any = None) -> Any:
+    def plot(self, ax: Axes | None = None) -> Any:
         """Plot the transactions and the dependencies between them (needs the notebooks extra)."""
         from distlab._histories.cycle import plot_cycle
 

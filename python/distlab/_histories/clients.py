@@ -7,13 +7,19 @@ correct one: read in that order, every reply is right.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import labels, style
+from distlab._base.aliases import Axes, Duration
 from distlab._histories.history import _nanoseconds as nanoseconds
 from distlab._histories.operation import value_text
+
+if TYPE_CHECKING:
+    from distlab._histories.history import History
+    from distlab._histories.operation import Operation
+
 
 PLAIN, UNKNOWN, WRONG = "#BFD9EC", "#F3DDB0", "#D55E00"
 HALF = 0.22  # of the height of a bar, in rows
@@ -31,7 +37,7 @@ class Shown(NamedTuple):
     end: float
 
 
-def history_of(source: Any) -> Any:
+def history_of(source: object) -> Any:
     """The History itself, or that of a run."""
     return source.history if hasattr(source, "history") else source
 
@@ -50,7 +56,7 @@ def rows_of(source: Any) -> tuple[list[str], dict[int, int]]:
     return list(names), {p: p % count for p in processes}
 
 
-def shown_of(history: Any, rows: Mapping[int, int], low: float, high: float) -> list[Shown]:
+def shown_of(history: History, rows: Mapping[int, int], low: float, high: float) -> list[Shown]:
     """The requests in a span of time. One without a reply ends where its client gives up."""
     out: list[Shown] = []
     follows = dict.fromkeys(rows.values(), high)  # the next call of each client
@@ -79,7 +85,7 @@ def instants(order: Sequence[Any]) -> dict[int, float]:
     return out
 
 
-def numbered(history: Any) -> dict[Any, int]:
+def numbered(history: History) -> dict[Any, int]:
     """Short names for values that are long numbers: their places in the order in which they were written."""
     written = [op.argument for op in history if isinstance(op.argument, int)]
     if max(written, default=0) <= LONG:
@@ -87,7 +93,7 @@ def numbered(history: Any) -> dict[Any, int]:
     return {value: k for k, value in enumerate(dict.fromkeys(written), 1)}
 
 
-def words(op: Any, names: Mapping[Any, Any]) -> str:
+def words(op: Operation, names: Mapping[Any, Any]) -> str:
     """What was asked, and what came back."""
     value = op.argument if op.argument is not None else op.result
     if value is None:
@@ -97,7 +103,12 @@ def words(op: Any, names: Mapping[Any, Any]) -> str:
 
 
 def paint(
-    ax: Any, source: Any, title: str = "", start: Any = None, stop: Any = None, points: bool = False
+    ax: Axes,
+    source: object,
+    title: str = "",
+    start: Duration | None = None,
+    stop: Duration | None = None,
+    points: bool = False,
 ) -> None:
     """Draw a History, or that of a run kept with `keep="history"`, from `start` to `stop`."""
     from distlab._histories.verdict import check_linearizable
@@ -128,9 +139,9 @@ def paint(
 
 
 def _bars(
-    ax: Any, shown: Iterable[Shown], wrong: set[int], names: Mapping[Any, Any], scale: float, span: float
+    ax: Axes, shown: Iterable[Shown], wrong: set[int], names: Mapping[Any, Any], scale: float, span: float
 ) -> None:
-    """The bars, with what was asked above them; where words do not fit there, they find room beside."""
+    """The bars, with what was asked above them; a label that does not fit there goes beside its bar."""
     taken: dict[int, float] = {}  # where the last words of a row end
     for op, row, start, end in shown:
         bad = op.index in wrong

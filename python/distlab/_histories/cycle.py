@@ -5,12 +5,17 @@ The last arrow leads back to the top. The same rows are drawn as SVG and with ma
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import style
+from distlab._base.aliases import Axes
 from distlab._histories.isolation_names import name_of, steps_text
 from distlab._histories.page import COLOURS, RED
 from distlab._pages.markup import escape
+
+if TYPE_CHECKING:
+    from distlab._histories.protocols import AnomalyLike
+
 
 ROWS = 12  # transactions in a picture
 LETTERS = 72  # of one of them
@@ -32,7 +37,7 @@ class Row(NamedTuple):
     missed: bool  # the arrow is an rw edge
 
 
-def rows_of(anomaly: Any) -> list[Row]:
+def rows_of(anomaly: AnomalyLike) -> list[Row]:
     """What to draw. The middle of a long cycle is left out."""
     history, rows = anomaly.history, []
     count = len(anomaly.transactions)
@@ -51,7 +56,7 @@ def rows_of(anomaly: Any) -> list[Row]:
     return rows
 
 
-def cycle_svg(anomaly: Any) -> str:
+def cycle_svg(anomaly: AnomalyLike) -> str:
     """The picture as SVG, without scripts and references."""
     rows = rows_of(anomaly)
     step = ROW if anomaly.cycle else BOX + 8
@@ -81,15 +86,15 @@ def cycle_svg(anomaly: Any) -> str:
     return "".join(parts) + "</svg>"
 
 
-def height(anomaly: Any) -> float:
+def height(anomaly: AnomalyLike) -> float:
     """Of the picture, in inches."""
     return 0.6 + (0.75 if anomaly.cycle else 0.45) * min(len(anomaly.transactions), ROWS)
 
 
-def paint(ax: Any, anomaly: Any, title: str) -> None:
+def paint(ax: Axes, anomaly: AnomalyLike, title: str) -> None:
     """The picture on axes of matplotlib."""
     rows = rows_of(anomaly)
-    plain = {"family": "monospace", "fontsize": 10, "va": "center", "parse_math": False}
+    plain: dict[str, Any] = {"family": "monospace", "fontsize": 10, "va": "center", "parse_math": False}
     for k, row in enumerate(rows):
         box = {"boxstyle": "round,pad=0.4", "facecolor": row.colour, "alpha": 0.55, "linewidth": 0}
         ax.text(0.07, k, row.text, bbox=box, color=style.INK, **plain)
@@ -109,7 +114,7 @@ def paint(ax: Any, anomaly: Any, title: str) -> None:
     ax.set_title(title, loc="left", fontsize=11, weight="bold", parse_math=False)
 
 
-def plot_cycle(anomaly: Any, ax: Any = None) -> Any:
+def plot_cycle(anomaly: AnomalyLike, ax: Axes | None = None) -> Any:
     """The picture on its own, or on the caller's axes."""
     figure, ax = style.canvas(ax, (7.4, height(anomaly) + 0.3))
     paint(ax, anomaly, anomaly.title)

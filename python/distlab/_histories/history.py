@@ -17,6 +17,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import late
+from distlab._base.aliases import Json
 from distlab._base.checks import boolean, integer, nearest, one_of, real, short, unknown, warn
 from distlab._histories.operation import BOOL, INT, LIST, NEVER, OUTCOMES, TEXT, Operation, plain
 from distlab._histories.paired import FUNCTIONS, of_table
@@ -160,8 +161,8 @@ class History:
     def select(
         self,
         *,
-        process: Any = None,
-        key: Any = None,
+        process: object = None,
+        key: object = None,
         f: Any = None,
         outcome: Any = None,
         between: Any = None,
@@ -214,11 +215,11 @@ class History:
 
     _table_columns = step_columns  # for dl.table(history)
 
-    def check_linearizable(self, spec: Any = "register", **options: Any) -> Any:
+    def check_linearizable(self, spec: object = "register", **options: Any) -> Any:
         """Check this history with `dl.check_linearizable`; returns a Verdict."""
         return late.public("check_linearizable")(self, spec, **options)
 
-    def check_sequential(self, spec: Any = "register", **options: Any) -> Any:
+    def check_sequential(self, spec: object = "register", **options: Any) -> Any:
         """Check this history with `dl.check_sequential`; returns a Verdict."""
         return late.public("check_sequential")(self, spec, **options)
 
@@ -233,7 +234,7 @@ class History:
     # Reading and writing text
 
     @classmethod
-    def from_edn(cls, source: Any, *, independent: bool | None = None, order: str = "auto") -> History:
+    def from_edn(cls, source: object, *, independent: bool | None = None, order: str = "auto") -> History:
         """Read EDN as written by Jepsen and Knossos: one map on each line, or a vector of maps.
 
         Parameters
@@ -251,7 +252,7 @@ class History:
         return cls(*core_of(source, "edn", independent, order), _tied=order == "times")
 
     @classmethod
-    def from_jsonl(cls, source: Any, *, independent: bool | None = None, order: str = "auto") -> History:
+    def from_jsonl(cls, source: object, *, independent: bool | None = None, order: str = "auto") -> History:
         """Read JSON: one event on each line, or an array of events. The arguments are those of `from_edn`.
 
         An event looks like {"process": 0, "type": "invoke", "f": "write", "key": 1, "value": 3, "time":
@@ -427,7 +428,7 @@ def read_history(
     return history
 
 
-def _several(value: Any) -> list[Any]:
+def _several(value: object) -> list[Any]:
     return list(value) if isinstance(value, (list, tuple, set, range, np.ndarray)) else [value]
 
 
@@ -439,7 +440,7 @@ def _firsts(cells: np.ndarray) -> list[int]:
     return [int(k) for k in np.unique(cells, return_index=True)[1]]
 
 
-def _nanoseconds(name: str, time: Any) -> int:
+def _nanoseconds(name: str, time: object) -> int:
     if isinstance(time, str):
         time = _core.quantity(time, "s")
     return round(real(name, time, -9e9, 9e9) * 1e9)
@@ -450,7 +451,7 @@ def _dtype() -> np.dtype:
     return _core.history_parts(empty)["operations"].dtype
 
 
-def _json(value: Any) -> Any:
+def _json(value: object) -> Json:
     """Convert values that the module json does not support."""
     if isinstance(value, (np.generic, np.ndarray)):
         return value.tolist()
@@ -477,6 +478,6 @@ def _event_line(k: int, event: dict[str, Any]) -> str:
         raise type(error)(f"event {k}: {error}") from None
 
 
-def is_iterable(value: Any) -> bool:
+def is_iterable(value: object) -> bool:
     """Whether a value can contain events."""
     return isinstance(value, Iterable) and not isinstance(value, (str, bytes, dict))

@@ -11,6 +11,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Axes
 from distlab._base.checks import boolean, integer, one_of, real, size
 from distlab._core import Token
 from distlab._histories.anomalies import Anomaly
@@ -25,7 +26,7 @@ def check_isolation(
     history: Any,
     level: str = "serializable",
     *,
-    initial: Any = None,
+    initial: object = None,
     fail: str = "never",
     exhaustive: bool = False,
     max_cycle: int = 8,
@@ -214,7 +215,7 @@ class IsolationVerdict:
 
         return isolation_html(self)
 
-    def plot(self, name: str | None = None, ax: Any = None) -> Any:
+    def plot(self, name: str | None = None, ax: Axes | None = None) -> Any:
         """Plot a case of an anomaly, by default the one that breaks the level (needs the notebooks extra)."""
         shown = self[name] if name is not None else self.witness or next(iter(self.anomalies.values()), None)
         if shown is None:

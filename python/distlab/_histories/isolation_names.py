@@ -8,8 +8,8 @@ from typing import Any, NamedTuple
 
 from distlab import _core
 from distlab._base.checks import short, unknown
-from distlab._histories.history import History
 from distlab._histories.operation import Operation, value_text
+from distlab._histories.protocols import HistoryLike
 
 OTHER_NAMES = {
     "si": "snapshot_isolation", "snapshot": "snapshot_isolation",
@@ -34,7 +34,7 @@ def levels() -> dict[str, Level]:
     return {row[0]: Level(k, *row[1:]) for k, row in enumerate(_core.isolation_levels())}
 
 
-def level_name(level: Any) -> str:
+def level_name(level: object) -> str:
     """The name of a level, which may be spelled as in SQL or in Jepsen."""
     if not isinstance(level, str):
         raise TypeError(f'level must be a name such as "serializable", not {short(level)}')
@@ -45,7 +45,7 @@ def level_name(level: Any) -> str:
     return name
 
 
-def anomaly_number(name: Any) -> int:
+def anomaly_number(name: object) -> int:
     """The place of an anomaly in the list of the core: "G2-item" or "g2_item"."""
     known = _core.anomalies()
     for k, (field, _, _) in enumerate(known):
@@ -54,12 +54,12 @@ def anomaly_number(name: Any) -> int:
     raise unknown("anomaly", name, [label for _, label, _ in known])
 
 
-def name_of(history: History, index: int) -> str:
+def name_of(history: HistoryLike, index: int) -> str:
     """What a transaction is called: T and its place in the history, or its number in a schedule."""
     return f"T{history[index].process if history.numbered else index}"
 
 
-def renamed(history: History, text: str) -> str:
+def renamed(history: HistoryLike, text: str) -> str:
     """A text of the core with the names of `name_of`."""
     if not history.numbered:
         return text

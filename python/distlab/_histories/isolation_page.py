@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab._histories.cycle import ENDS, cycle_svg
 from distlab._histories.isolation_names import anomaly_number, levels, name_of, steps_text
 from distlab._histories.operation import NEVER
 from distlab._histories.page import PAGE_CSS
 from distlab._pages.markup import block, document, escape, fit, page_table, quiet
+
+if TYPE_CHECKING:
+    from distlab._histories.protocols import AnomalyLike, HistoryLike, IsolationLike
+
 
 SHOWN = 30  # transactions of a case
 ANSWERS = {True: "kept", False: "broken", None: "unknown"}
@@ -18,7 +22,7 @@ def _count(number: int, word: str) -> str:
     return f"{number} {word}{'s' if number != 1 else ''}"
 
 
-def _head(verdict: Any) -> str:
+def _head(verdict: IsolationLike) -> str:
     found = verdict.details
     text = f"{verdict.words}: {_count(len(verdict.history), 'transaction')}"
     if "reason" not in found:
@@ -28,7 +32,7 @@ def _head(verdict: Any) -> str:
     return f"{text} ({'every order tried, ' if verdict.exhaustive else ''}{verdict.seconds:.3g} s)."
 
 
-def _sentences(anomaly: Any) -> list[str]:
+def _sentences(anomaly: AnomalyLike) -> list[str]:
     """What is wrong, without the list of the transactions."""
     if not anomaly.cycle:
         return [anomaly.text]
@@ -43,7 +47,7 @@ def _sentences(anomaly: Any) -> list[str]:
     return lines
 
 
-def case_lines(anomaly: Any) -> list[str]:
+def case_lines(anomaly: AnomalyLike) -> list[str]:
     """One case of an anomaly, line by line."""
     lines = [f"{anomaly.title}: {anomaly.meaning}."]
     for op in anomaly.transactions[:SHOWN]:
@@ -54,19 +58,19 @@ def case_lines(anomaly: Any) -> list[str]:
     return lines + [f"  {line}" for line in _sentences(anomaly)]
 
 
-def _forbids(verdict: Any, anomaly: Any) -> bool:
+def _forbids(verdict: IsolationLike, anomaly: AnomalyLike) -> bool:
     always = levels()[verdict.level].forbidden >> anomaly_number(anomaly.name) & 1
     return bool(always) or (verdict.witness is not None and verdict.witness.name == anomaly.name)
 
 
-def _untold(history: Any) -> int:
+def _untold(history: HistoryLike) -> int:
     """How many transactions a recorder began and could not end."""
     rows = history.array
     rows = rows[(rows["ret"] == NEVER) & (rows["argument"]["count"] == 0)]
     return int((rows["f"] == history.texts.index("txn")).sum())
 
 
-def _summary(verdict: Any) -> list[str]:
+def _summary(verdict: IsolationLike) -> list[str]:
     """The anomalies, the strongest levels, and what else one should know before believing the verdict."""
     lines = []
     if verdict.reason:
@@ -101,23 +105,23 @@ def _summary(verdict: Any) -> list[str]:
     return lines
 
 
-def told(verdict: Any) -> list[str]:
+def told(verdict: IsolationLike) -> list[str]:
     """The verdict, line by line."""
     return [_head(verdict), *(case_lines(verdict.witness) if verdict.witness else []), *_summary(verdict)]
 
 
-def _case_html(anomaly: Any, detail: int = 2) -> str:
+def _case_html(anomaly: AnomalyLike, detail: int = 2) -> str:
     picture = f'<div style="overflow-x:auto">{cycle_svg(anomaly)}</div>' if detail else ""
     words = "<br>".join(map(escape, _sentences(anomaly))) if detail > 1 else ""
     return f"<p><b>{escape(anomaly.title)}</b>: {escape(anomaly.meaning)}</p>{picture}<p>{words}</p>"
 
 
-def anomaly_html(anomaly: Any) -> str:
+def anomaly_html(anomaly: AnomalyLike) -> str:
     """An anomaly in a notebook."""
     return fit(lambda detail: block(_case_html(anomaly, detail)), [2, 1, 0])
 
 
-def isolation_html(verdict: Any) -> str:
+def isolation_html(verdict: IsolationLike) -> str:
     """A verdict in a notebook: the case that breaks the level, and the summary."""
     summary = "<br>".join(map(escape, _summary(verdict)))
 
@@ -132,7 +136,7 @@ def isolation_html(verdict: Any) -> str:
     return fit(build, [2, 1, 0])
 
 
-def isolation_page(verdict: Any) -> str:
+def isolation_page(verdict: IsolationLike) -> str:
     """A verdict as a self-contained HTML page, with a case of every anomaly."""
     red = " class=red" if verdict.valid is False else ""
     parts = [f"<h1{red}>{escape(verdict.words)}</h1><p>{escape(_head(verdict))}</p>"]

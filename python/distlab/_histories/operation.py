@@ -58,7 +58,7 @@ def describe(op: Operation) -> str:
     return f"{words}: {'no answer' if op.outcome == 'info' else op.outcome}"
 
 
-def value_text(value: Any, width: int = 40) -> str:
+def value_text(value: object, width: int = 40) -> str:
     """A value as text: nil, 3, true, "x", [1 2]."""
     if value is None:
         text = "nil"

@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import os
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._histories.operation import describe, value_text
 from distlab._histories.timeline import bars, label, title
 from distlab._histories.why import remarks, when
 from distlab._pages.markup import block, code, document, escape, fit, page_table, quiet, table
+
+if TYPE_CHECKING:
+    from distlab._histories.protocols import HistoryLike, VerdictLike
+    from distlab._histories.timeline import Bar
+
 
 LANE, BAR, STEP, WIDE, LEFT = 26, 18, 34, 90, 86
 WIDTH_MAX = 6000
@@ -35,7 +40,7 @@ def given_or_written(page: str, path: str | os.PathLike[str] | None) -> str | No
     return None
 
 
-def history_html(history: Any) -> str:
+def history_html(history: HistoryLike) -> str:
     """A history: the number of operations of each kind, and the first operations."""
     transactions = "txn" in history.functions
     check = "check_isolation(history, level)" if transactions else "check_linearizable(history, spec)"
@@ -63,7 +68,7 @@ def history_html(history: Any) -> str:
     return fit(build, [SHOWN, 4, 0])
 
 
-def _cell(value: Any) -> str:
+def _cell(value: object) -> str:
     return "" if value is None else escape(value_text(value, 30))
 
 
@@ -88,7 +93,7 @@ def timeline_svg(verdict: Any, limit: int, stretch: float = 0) -> str:
     return "".join(parts)
 
 
-def _bar(bar: Any, step: int) -> str:
+def _bar(bar: Bar, step: int) -> str:
     x, w = LEFT + step * bar.start, max(step * (bar.end - bar.start), 2)
     y = LANE * bar.lane + 4
     red = bar.role in ("stuck", "witness")
@@ -108,7 +113,7 @@ def _bar(bar: Any, step: int) -> str:
     )
 
 
-def verdict_html(verdict: Any) -> str:
+def verdict_html(verdict: VerdictLike) -> str:
     """A verdict: the result, the explanation and a small plot."""
     lines = remarks(verdict.explain())
 
@@ -121,7 +126,7 @@ def verdict_html(verdict: Any) -> str:
     return fit(build, [INLINE_BARS, 8, 4, 0])
 
 
-def verdict_page(verdict: Any) -> str:
+def verdict_page(verdict: VerdictLike) -> str:
     """A verdict as a self-contained HTML page."""
     lines = remarks(verdict.explain())
     red = " class=red" if verdict.valid is False else ""

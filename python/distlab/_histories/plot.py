@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base import style
+from distlab._base.aliases import Axes
 from distlab._histories.timeline import bars, label
+
+if TYPE_CHECKING:
+    from distlab._histories.timeline import Bar
+
 
 OUTCOME_COLOURS = {"ok": "#56B4E9", "info": "#E69F00", "fail": "#BBBBBB"}
 RED = "#C62828"
@@ -15,7 +20,7 @@ HEIGHT = 0.62  # of a bar, in lanes
 LETTERS = 80  # of a name, along the whole axis
 
 
-def plot_verdict(verdict: Any, ax: Any = None, limit: int = 200, by: str = "time") -> Any:
+def plot_verdict(verdict: Any, ax: Axes | None = None, limit: int = 200, by: str = "time") -> Any:
     """Plot the operations over time or by the order of events; the witness has a red outline."""
     style.require()
     drawn, lanes, _ = bars(verdict, limit, by=by)
@@ -40,7 +45,7 @@ def plot_verdict(verdict: Any, ax: Any = None, limit: int = 200, by: str = "time
     return style.finish(figure, ax, note, f"{verdict.title}: operations of each process over time")
 
 
-def _bar(ax: Any, bar: Any, scale: float, said: set[Any], meaning: str) -> None:
+def _bar(ax: Axes, bar: Bar, scale: float, said: set[Any], meaning: str) -> None:
     colour, role = OUTCOME_COLOURS[bar.op.outcome], bar.role
     red = role in ("stuck", "witness")
     width = max(bar.end - bar.start, 0.0) / scale
@@ -67,14 +72,14 @@ def _bar(ax: Any, bar: Any, scale: float, said: set[Any], meaning: str) -> None:
         said.add("point")
 
 
-def _names(ax: Any, drawn: list[Any], scale: float, span: float) -> None:
+def _names(ax: Axes, drawn: list[Any], scale: float, span: float) -> None:
     """Write the operations into their bars; those of the witness can also be written above."""
     for bar in drawn:
         text, red = label(bar.op), bar.role in ("stuck", "witness")
-        room = int((bar.end - bar.start) / scale / span * LETTERS) if span > 0 else 0
-        inside = len(text) <= room
+        columns = int((bar.end - bar.start) / scale / span * LETTERS) if span > 0 else 0
+        inside = len(text) <= columns
         if not inside and not red:
-            text = text[: room - 1] + "…" if room > 4 else ""
+            text = text[: columns - 1] + "…" if columns > 4 else ""
         if text:
             above = red and not inside
             ax.annotate(

@@ -22,7 +22,7 @@ SQLITE = b"SQLite format 3\0"
 
 
 def core_of(
-    source: Any, form: str | None, independent: bool | None, order: str, name: str = ""
+    source: object, form: str | None, independent: bool | None, order: str, name: str = ""
 ) -> tuple[Any, str]:
     """The history of a path, text, bytes or open file as the core has it, and the name of the file."""
     pairs = 2 if independent is None else int(boolean("independent", independent))

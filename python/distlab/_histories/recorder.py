@@ -54,7 +54,7 @@ class Recorder:
         self,
         path: str | os.PathLike[str] | IO[str],
         *,
-        failed: Any = (),
+        failed: object = (),
         overwrite: bool = False,
         sync: bool = False,
     ) -> None:
@@ -97,7 +97,9 @@ class Recorder:
             return self._next - 1
 
     @contextlib.contextmanager
-    def operation(self, process: Any, f: str, *, key: Any = None, value: Any = None) -> Iterator[Pending]:
+    def operation(
+        self, process: object, f: str, *, key: object = None, value: object = None
+    ) -> Iterator[Pending]:
         """Record the operation in a `with` block: its call at the start, and its outcome at the end."""
         op = self.invoke(process, f, key=key, value=value)
         try:
@@ -114,7 +116,7 @@ class Recorder:
         op.ok(value)
 
     @contextlib.contextmanager
-    def transaction(self, process: Any) -> Iterator[Transaction]:
+    def transaction(self, process: object) -> Iterator[Transaction]:
         """Record a transaction for `dl.check_isolation`. The block must include its begin and its commit.
 
         >>> with recorder.transaction(0) as txn, connection:
@@ -137,7 +139,7 @@ class Recorder:
         if not txn.op.done:
             txn.op.ok(txn.steps)
 
-    def record(self, f: str, *, process: Any = None) -> Any:
+    def record(self, f: str, *, process: object = None) -> Any:
         """A decorator that records the calls of a client's method ``method(self, key, value)``.
 
         The return value of the method is the result. Each thread is a separate process unless ``process`` is
@@ -148,7 +150,7 @@ class Recorder:
             import functools
 
             @functools.wraps(call)
-            def recorded(self_: Any, key: Any = None, value: Any = None) -> Any:
+            def recorded(self_: object, key: object = None, value: object = None) -> Any:
                 number = self._thread() if process is None else process
                 with self.operation(number, f, key=key, value=value) as op:
                     result = call(self_, *[a for a in (key, value) if a is not None])
@@ -165,7 +167,7 @@ class Recorder:
             local.process = self.process()
         return local.process
 
-    def invoke(self, process: Any, f: str, *, key: Any = None, value: Any = None) -> Pending:
+    def invoke(self, process: object, f: str, *, key: object = None, value: object = None) -> Pending:
         """Record only the call, if a `with` block is not possible.
 
         Record the outcome with the method ok, fail or info of the returned object.
@@ -185,7 +187,7 @@ class Recorder:
             self._next = max(self._next, process + 1)
         return op
 
-    def _answer(self, op: Pending, kind: str, value: Any, error: str | None) -> None:
+    def _answer(self, op: Pending, kind: str, value: object, error: str | None) -> None:
         with self._lock:
             if op.done:
                 raise ValueError(f"this {op.f} of process {op.process} already has an answer")
@@ -193,7 +195,9 @@ class Recorder:
             op.done = True
             self._open.pop(op.process, None)
 
-    def _write(self, process: Any, kind: str, f: str, key: Any, value: Any, error: str | None = None) -> None:
+    def _write(
+        self, process: object, kind: str, f: str, key: object, value: object, error: str | None = None
+    ) -> None:
         if self._file is None:
             raise ValueError("this recorder is closed")
         event = {"process": process, "type": kind, "f": f, "key": key, "value": value}
@@ -217,19 +221,19 @@ class Recorder:
 class Pending:
     """An operation that has been called and has no answer yet."""
 
-    def __init__(self, recorder: Recorder, process: Any, f: str, key: Any, value: Any) -> None:
+    def __init__(self, recorder: Recorder, process: object, f: str, key: object, value: object) -> None:
         self._recorder, self.process, self.f, self.key, self.value = recorder, process, f, key, value
         self.done = False
 
-    def ok(self, value: Any = None) -> None:
+    def ok(self, value: object = None) -> None:
         """Record that the operation happened, with its result."""
         self._recorder._answer(self, OUTCOMES[1], value, None)
 
-    def fail(self, value: Any = None) -> None:
+    def fail(self, value: object = None) -> None:
         """Record that the operation certainly did not happen."""
         self._recorder._answer(self, OUTCOMES[2], self.value if value is None else value, None)
 
-    def info(self, value: Any = None, *, error: str | None = None) -> None:
+    def info(self, value: object = None, *, error: str | None = None) -> None:
         """Record that it is unknown whether the operation happened."""
         self._recorder._answer(self, OUTCOMES[3], self.value if value is None else value, error)
 
@@ -241,16 +245,16 @@ class Transaction:
         self.op = op
         self.steps: list[list[Any]] = []
 
-    def read(self, key: Any, value: Any) -> Any:
+    def read(self, key: object, value: object) -> Any:
         """Note that a read returned this value or list (None: there was none), and return it."""
         self._note("r", key, value)
         return value
 
-    def write(self, key: Any, value: Any) -> None:
+    def write(self, key: object, value: object) -> None:
         """Note a write to a register. Write each value to a key only once."""
         self._note("w", key, value)
 
-    def append(self, key: Any, value: Any) -> None:
+    def append(self, key: object, value: object) -> None:
         """Note an append to a list. Append each value to a key only once."""
         self._note("append", key, value)
 
@@ -258,7 +262,7 @@ class Transaction:
         """Record that the transaction was certainly rolled back."""
         self.op.fail(self.steps)
 
-    def _note(self, f: str, key: Any, value: Any) -> None:
+    def _note(self, f: str, key: object, value: object) -> None:
         if self.op.done:
             raise ValueError(f"this transaction of process {self.op.process} has already ended")
         self.steps.append(json.loads(json.dumps([f, key, value], default=_json)))  # lists may change later

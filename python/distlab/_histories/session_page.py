@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -12,11 +12,15 @@ from distlab._histories.page import PAGE_CSS, timeline_svg
 from distlab._histories.why import time_text, when
 from distlab._pages.markup import block, code, document, escape, fit, page_table, quiet, table
 
+if TYPE_CHECKING:
+    from distlab._histories.protocols import SessionLike
+
+
 CONTEXT = 40  # operations in a picture
 WIDTH = 740  # of a picture, in pixels
 
 
-def told(verdict: Any) -> list[str]:
+def told(verdict: SessionLike) -> list[str]:
     """The verdict on each guarantee, line by line."""
     history, found = verdict.history, verdict.details
     parts = ((len(history), "operation"), (found["sessions"], "session"), (found["keys"], "key"))
@@ -34,14 +38,14 @@ def _count(number: int, word: str) -> str:
     return f"{number} {word}{'s' if number != 1 else ''}"
 
 
-def _head(verdict: Any) -> str:
+def _head(verdict: SessionLike) -> str:
     if verdict.valid is None or not verdict.strongest:
         return verdict.words
     levels = verdict.strongest
     return f"{verdict.words}; strongest level{'s' if len(levels) > 1 else ''} kept: {', '.join(levels)}"
 
 
-def _texts(verdict: Any) -> list[tuple[Any, str]]:
+def _texts(verdict: SessionLike) -> list[tuple[Any, str]]:
     """Each guarantee with its earliest violation, which is told once."""
     first: dict[str, str] = {}
     texts = []
@@ -60,7 +64,7 @@ def _answer(one: Any) -> str:
     return f"BROKEN by {one.violations} of {one.judged} operations concerned"
 
 
-def _remarks(verdict: Any) -> list[str]:
+def _remarks(verdict: SessionLike) -> list[str]:
     """What else one should know before believing it."""
     lines = []
     history, options = verdict.history, verdict.options
@@ -89,7 +93,8 @@ def _remarks(verdict: Any) -> list[str]:
         lines.append("The history has no times, which bounded_staleness and convergence need.")
     broken = [name for name in verdict.broken if name not in ("bounded_staleness", "convergence")]
     if broken and options["version_order"] == "real_time":
-        again = _core.history_sessions(verdict.core, **options | {"version_order": "sessions"})["guarantees"]
+        by_sessions: dict[str, Any] = options | {"version_order": "sessions"}
+        again = _core.history_sessions(verdict.core, **by_sessions)["guarantees"]
         saved = [name for name in broken if again[name]["valid"] is not False]
         if saved:
             lines.append(
@@ -105,7 +110,7 @@ def _remarks(verdict: Any) -> list[str]:
     return lines
 
 
-def session_html(verdict: Any) -> str:
+def session_html(verdict: SessionLike) -> str:
     """A verdict in a notebook: a table of the guarantees, and the first violation."""
 
     def build(count: int) -> str:
@@ -129,7 +134,7 @@ def session_html(verdict: Any) -> str:
     return fit(build, [14, 8, 4, 0])
 
 
-def session_page(verdict: Any) -> str:
+def session_page(verdict: SessionLike) -> str:
     """A verdict as a self-contained HTML page."""
     lines = told(verdict)
     red = " class=red" if verdict.valid is False else ""

@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Axes, Duration
 from distlab._base.checks import boolean, integer, one_of, short, unknown
 from distlab._core import Token
 from distlab._histories.history import History, _nanoseconds
@@ -39,7 +40,7 @@ def check_session(
     version_order: str = "real_time",
     staleness_bound: float | str = 0.5,
     versions_bound: int | None = None,
-    initial: Any = None,
+    initial: object = None,
     fail: str = "never",
     skip_ambiguous: bool = False,
     clients: int | None = None,
@@ -99,10 +100,10 @@ def check_session(
         "clients": 0 if clients is None else integer("clients", clients, 1, 2**31), "token": token,
         "skip_ambiguous": boolean("skip_ambiguous", skip_ambiguous),
     }  # fmt: skip
-    return _judged(history, core, options)
+    return _verdict_of(history, core, options)
 
 
-def _judged(history: History, core: Any, options: dict[str, Any]) -> SessionVerdict:
+def _verdict_of(history: History, core: Any, options: dict[str, Any]) -> SessionVerdict:
     timed = history.parts["timed"]
     if not timed:  # places of events are no times
         options["staleness_bound"] = NEVER
@@ -114,7 +115,7 @@ def _judged(history: History, core: Any, options: dict[str, Any]) -> SessionVerd
     return SessionVerdict(history, found, core, options, time.perf_counter() - began)
 
 
-def _names(guarantees: Any, known: list[str]) -> list[str]:
+def _names(guarantees: str | Iterable[str] | None, known: list[str]) -> list[str]:
     if guarantees is None:
         return known
     names = [guarantees] if isinstance(guarantees, str) else guarantees
@@ -129,7 +130,7 @@ def _names(guarantees: Any, known: list[str]) -> list[str]:
     return [name for name in known if name in names]
 
 
-def _bound(value: Any) -> int:
+def _bound(value: Duration | None) -> int:
     bound = _nanoseconds("staleness_bound", value)
     if bound < 0:
         raise ValueError(f"staleness_bound = {short(value)} is negative")
@@ -186,7 +187,7 @@ class Guarantee:
     def __repr__(self) -> str:
         return f"<distlab guarantee: {self.title}; {self.violations} of {self.judged} operations break it>"
 
-    def plot(self, ax: Any = None, *, limit: int = 40) -> Any:
+    def plot(self, ax: Axes | None = None, *, limit: int = 40) -> Any:
         """Plot the earliest violation with what happened around it (needs the notebooks extra)."""
         from distlab._histories.plot import plot_verdict
 
@@ -302,7 +303,7 @@ class SessionVerdict:
 
         return session_html(self)
 
-    def plot(self, name: str | None = None, ax: Any = None, *, limit: int = 40) -> Any:
+    def plot(self, name: str | None = None, ax: Axes | None = None, *, limit: int = 40) -> Any:
         """Plot the earliest violation of a guarantee, by default of the first one that is broken."""
         if name is None:
             name = next(iter([*self.broken, *self.guarantees]))

@@ -3,16 +3,22 @@
 from __future__ import annotations
 
 import math
-from typing import Any
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
 
+from distlab._base.aliases import Array
 from distlab._histories.history import History, _dtype
 from distlab._histories.operation import OUTCOMES
 from distlab._histories.paired import paired
 
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
+
+
 TABLE = "history"
 
 
-def _transactions(rows: Any, functions: list[str]) -> list[dict[str, Any]]:
+def _transactions(rows: Array, functions: Sequence[str]) -> list[dict[str, Any]]:
     """The events of a table that has a row for each version that a step of a transaction wrote or saw."""
     events: list[dict[str, Any]] = []
     running: dict[int, dict[str, Any]] = {}
@@ -40,7 +46,7 @@ def _transactions(rows: Any, functions: list[str]) -> list[dict[str, Any]]:
     return events
 
 
-def _register_transactions(run: Any, functions: Any) -> History:
+def _register_transactions(run: RunLike, functions: Sequence[str]) -> History:
     """The History of a table with a row for each read or write of a register, one process a transaction."""
     outcomes = next(c.choices for c in run.model.outputs[TABLE].columns if c.name == "outcome")
     columns = ("transaction", "outcome", "call", "ret", "f", "key", "value")
@@ -58,7 +64,7 @@ def _register_transactions(run: Any, functions: Any) -> History:
     return History.from_operations(found.values())
 
 
-def of_run(run: Any) -> History:
+def of_run(run: RunLike) -> History:
     """The History of a Run that kept the output table "history".
 
     Registers begin at 0 in a simulation and are never written 0 again, so None stands for it here: this is
@@ -71,11 +77,11 @@ def of_run(run: Any) -> History:
             'this run kept no history: run it with keep="history", or take run.replay(keep="history").history'
         )
     functions = next((c.choices for c in run.model.outputs[TABLE].columns if c.name == "f"), None)
-    if functions is not None and "step" in run.tables[TABLE].dtype.names:
+    if functions is not None and "step" in (run.tables[TABLE].dtype.names or ()):
         return History.from_events(_transactions(run.tables[TABLE], functions))
     if functions is None:
         raise ValueError(f"the history of {run.model.name} is a table of judged operations: see run.tables")
-    if "transaction" in run.tables[TABLE].dtype.names:
+    if "transaction" in (run.tables[TABLE].dtype.names or ()):
         return _register_transactions(run, functions)
     operations, elements = paired(run.tables[TABLE], functions.index("cas"), _dtype())
     return History.from_array(operations, texts=functions, elements=elements)

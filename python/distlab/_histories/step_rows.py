@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import json
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import short
+
+if TYPE_CHECKING:
+    from distlab._histories.protocols import HistoryLike
+
 
 STEPS = {"r": "r", "read": "r", "get": "r", "w": "w", "write": "w", "put": "w"}
 STEPS |= {"append": "append", "insert": "insert", "select": "select"}
@@ -20,7 +24,7 @@ def _numbered(cells: list[Any], least: int) -> list[int]:
     return [numbers.setdefault(repr(cell), len(numbers)) for cell in cells]
 
 
-def step_columns(history: Any) -> dict[str, list[Any]]:
+def step_columns(history: HistoryLike) -> dict[str, list[Any]]:
     """The columns of the table. Times count from the first event."""
     if set(history.functions) != {"txn"}:
         got = short(list(history.functions))

@@ -58,7 +58,7 @@ def _json_or_text(cell: str | None) -> Any:
         return cell
 
 
-def item(cell: Any) -> Any:
+def item(cell: object) -> Any:
     """A cell of a table as a Python value; missing values become None."""
     if isinstance(cell, np.generic):
         cell = cell.item()

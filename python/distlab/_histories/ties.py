@@ -7,7 +7,7 @@ processes equal timestamps give no order, so their operations count as concurren
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -16,6 +16,10 @@ from distlab import _core
 from distlab._base.checks import integer, nearest, one_of, short
 from distlab._histories.operation import NEVER, OUTCOMES
 from distlab._histories.tables import COLUMNS
+
+if TYPE_CHECKING:
+    from distlab._histories.protocols import HistoryLike
+
 
 FIRST, BETWEEN, LAST = range(3)  # at one time: calls; a reply and the next call of one process; replies
 NO_EVENT = 2**32 - 1
@@ -51,7 +55,7 @@ def with_places(rows: np.ndarray) -> tuple[np.ndarray, int]:
     return placed, most
 
 
-def core_to_check(history: Any, texts: Sequence[str] = ()) -> Any:
+def core_to_check(history: HistoryLike, texts: Sequence[str] = ()) -> Any:
     """The history as checkers get it, with these further texts. Where the order of its events says too much,
     operations that touch are concurrent, and the checkers keep the order of each process."""
     tied = history._tied and history.parts["timed"]

@@ -5,11 +5,12 @@ Each process has a lane, and further lanes if operations without an answer overl
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any, NamedTuple
 
 import numpy as np
 
-from distlab._histories.operation import describe, value_text
+from distlab._histories.operation import Operation, describe, value_text
 
 CONTEXT = 200
 
@@ -17,7 +18,7 @@ CONTEXT = 200
 class Bar(NamedTuple):
     """One operation in the plot."""
 
-    op: object
+    op: Operation
     lane: int
     start: float
     end: float
@@ -34,8 +35,8 @@ def chosen(verdict: Any, limit: int) -> list[int]:
     rows = verdict.history.array
     first = min((int(rows[k]["called"]) for k in witness), default=0)
     near = [op.index for op in verdict.window if rows[op.index]["returned"] >= first]
-    room = max(limit - len(witness), 0)
-    others = [k for k in sorted(near, reverse=True) if k not in witness][:room]
+    spare = max(limit - len(witness), 0)
+    others = [k for k in sorted(near, reverse=True) if k not in witness][:spare]
     return sorted([*sorted(witness)[:limit], *others])
 
 
@@ -92,7 +93,7 @@ def bars(verdict: Any, limit: int = CONTEXT, by: str = "order") -> tuple[Any, ..
     return [Bar(op, place[lane], s, e, u, r, p) for lane, op, s, e, u, r, p in drawn], labels, top
 
 
-def _compact(rows: np.ndarray, places: list[int]) -> Any:
+def _compact(rows: np.ndarray, places: list[int]) -> Callable[[float], float]:
     """The places of the events that are shown, without gaps."""
     seen = sorted({int(rows[k][n]) for k in places for n in ("called", "returned")} - {2**32 - 1})
     return lambda place: float(np.searchsorted(seen, place))
@@ -105,7 +106,7 @@ def _last_time(rows: np.ndarray, places: list[int]) -> int:
     return last + max(1, (last - first) // 20)
 
 
-def _at(place: float, rows: np.ndarray, by: str, compact: Any) -> float:
+def _at(place: float, rows: np.ndarray, by: str, compact: Callable[[float], float]) -> float:
     """The position on the axis of a place between events."""
     if by != "time":
         return compact(int(place)) + place - int(place)
@@ -113,7 +114,7 @@ def _at(place: float, rows: np.ndarray, by: str, compact: Any) -> float:
     return float(times[min(int(place), len(times) - 1)])
 
 
-def label(op: Any) -> str:
+def label(op: Operation) -> str:
     """The text in a bar: the function and its value."""
     value = op.argument
     if op.outcome == "ok" and op.result is not None and op.result != op.argument:
@@ -124,6 +125,6 @@ def label(op: Any) -> str:
     return text if op.key is None else f"{text} @{value_text(op.key, 10)}"
 
 
-def title(op: Any) -> str:
+def title(op: Operation) -> str:
     """The tooltip of a bar."""
     return describe(op)

@@ -44,7 +44,7 @@ def _asked(steps: list[list[Any]]) -> list[list[Any]]:
     return [[f, key, None if f in ("r", "select") else value] for f, key, value in steps]
 
 
-def _steps(k: int, steps: Any) -> list[list[Any]]:
+def _steps(k: int, steps: object) -> list[list[Any]]:
     if not isinstance(steps, (list, tuple)):
         raise TypeError(f'transaction {k} must be a list of steps such as ("r", "x", 1), not {short(steps)}')
     for step in steps:

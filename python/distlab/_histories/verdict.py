@@ -7,6 +7,7 @@ import time
 from typing import Any, NamedTuple
 
 from distlab import _core
+from distlab._base.aliases import Axes
 from distlab._base.checks import boolean, integer, one_of, real, short, size, unknown
 from distlab._core import Token
 from distlab._histories.history import History, is_iterable, read_history
@@ -29,10 +30,10 @@ def specifications() -> dict[str, str]:
 
 def check_linearizable(
     history: Any,
-    spec: Any = "register",
+    spec: object = "register",
     *,
     fail: str = "never",
-    initial: Any = None,
+    initial: object = None,
     any_initial: bool = False,
     nil_unknown: bool = False,
     seconds: float | None = None,
@@ -101,10 +102,10 @@ def check_linearizable(
 
 def check_sequential(
     history: Any,
-    spec: Any = "register",
+    spec: object = "register",
     *,
     fail: str = "never",
-    initial: Any = None,
+    initial: object = None,
     any_initial: bool = False,
     nil_unknown: bool = False,
     seconds: float | None = None,
@@ -138,7 +139,7 @@ def check_sequential(
 
 
 def _check(
-    history: Any, spec: Any, criterion: str, *, fail: str = "never", initial: Any = None,
+    history: Any, spec: object, criterion: str, *, fail: str = "never", initial: object = None,
     any_initial: bool = False, nil_unknown: bool = False, seconds: float | None = None,
     states: int | None = None, memory: int | str = MEMORY, explain: bool = True, shrink: bool = True,
     token: Token | None = None,
@@ -187,7 +188,7 @@ def as_history(history: Any) -> History:
     raise TypeError(f"history must be a History, a path or events, not {short(history)}")
 
 
-def spec_name(spec: Any) -> tuple[Any, ...]:
+def spec_name(spec: object) -> tuple[Any, ...]:
     """The name of the specification in the core, and the user's own specification or None."""
     if isinstance(spec, str):
         name = spec.replace("-", "_")
@@ -213,7 +214,7 @@ def initial_cell(history: History, initial: Any) -> tuple[Any, tuple[int, int, i
     return core, (_core.history_parts(core)["texts"].index(initial), 0, TEXT)
 
 
-def _cell(history: History, value: Any) -> tuple[int, int, int] | None:
+def _cell(history: History, value: object) -> tuple[int, int, int] | None:
     """A value as (number, count, kind), or None for a text that is not in the history."""
     if value is None:
         return (0, 0, NIL)
@@ -244,7 +245,7 @@ class User:
         self.ids: dict[Any, int] = {}
         self.number(spec.init(), "init()")
 
-    def number(self, state: Any, what: str) -> int:
+    def number(self, state: object, what: str) -> int:
         if state is None:
             raise TypeError(
                 f"{self.name}.{what} returned None, which means 'impossible'; use another value, such as ()"
@@ -328,7 +329,7 @@ class Verdict:
 
     def __init__(
         self,
-        history: Any,
+        history: History,
         spec: Any,
         criterion: str,
         fail: str,
@@ -418,7 +419,7 @@ class Verdict:
 
         return verdict_html(self)
 
-    def plot(self, ax: Any = None, *, limit: int = 200) -> Any:
+    def plot(self, ax: Axes | None = None, *, limit: int = 200) -> Any:
         """Plot the operations as bars, with a line for each process (needs the notebooks extra).
 
         The witness is red. If the history is linearizable, marks show when each operation can take effect. At

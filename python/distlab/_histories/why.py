@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._histories.operation import NIL, OUTCOMES, Operation, describe, value_text
+from distlab._histories.protocols import SessionLike, VerdictLike
+
+if TYPE_CHECKING:
+    from distlab._histories.protocols import HistoryLike
+
 
 STATES_SHOWN, OPERATIONS_SHOWN, READS_SHOWN, ELEMENTS_SHOWN = 8, 40, 3, 6
 LOCK_STATES = {"true": "locked", "false": "free"}
@@ -24,7 +29,7 @@ OPTIONS = {
 }
 
 
-def why(verdict: Any) -> list[str]:
+def why(verdict: VerdictLike) -> list[str]:
     """Why a history is not consistent, line by line."""
     op: Any = verdict.stuck
     lines = [f"{describe(op)} fits into no valid order: {when(verdict, op)}."]
@@ -57,7 +62,7 @@ def remarks(explanation: str) -> list[str]:
     return [line.removesuffix(":") + "." if line.endswith(":") else line for line in lines]
 
 
-def limit(verdict: Any, cost: str) -> str:
+def limit(verdict: VerdictLike, cost: str) -> str:
     """Which limit was reached, and what to do."""
     name = LIMITS.get(verdict.reason)
     more = f"Increase {name}=" if name else "Increase it"
@@ -67,7 +72,7 @@ def limit(verdict: Any, cost: str) -> str:
     )
 
 
-def assumed(verdict: Any) -> str:
+def assumed(verdict: VerdictLike) -> str:
     """The options that a verdict depends on."""
     history, told = verdict.history, []
     if history.parts["independent"]:
@@ -97,7 +102,7 @@ def _looks(value: object) -> str:
     return text.removesuffix(".0")
 
 
-def _missed(verdict: Any) -> list[str]:
+def _missed(verdict: VerdictLike) -> list[str]:
     """A value that was read and never written, and a write that looks like it."""
     op = verdict.stuck
     many = verdict.spec in COLLECTIONS
@@ -124,11 +129,13 @@ def _missed(verdict: Any) -> list[str]:
     return [f"{line}."]
 
 
-def _long_reads(verdict: Any) -> list[str]:
+def _long_reads(verdict: VerdictLike) -> list[str]:
     """What matters in the reads of a set or list that are too long to be shown whole."""
     if verdict.spec not in ("set", "list_append"):
         return []
-    reads = [o for o in verdict.witness if isinstance(o.result, list) and value_text(o.result)[-1] == "…"]
+    reads: list[Any] = [
+        o for o in verdict.witness if isinstance(o.result, list) and value_text(o.result)[-1] == "…"
+    ]
     lines = []
     for op in reads[-READS_SHOWN:]:
         facts = [f"has {len(op.result)} elements"]
@@ -143,7 +150,7 @@ def _long_reads(verdict: Any) -> list[str]:
     return lines
 
 
-def _ties(verdict: Any) -> list[str]:
+def _ties(verdict: VerdictLike) -> list[str]:
     """A hint if the violation only follows from the order of events that have the same time."""
     history = verdict.history
     calls = {op.call for op in verdict.witness}
@@ -151,7 +158,7 @@ def _ties(verdict: Any) -> list[str]:
         return []
     if "step" in verdict.options or verdict.core is not history._core:  # the user's code; one more text
         return []
-    options = verdict.options | {"explain": False, "shrink": False, "seconds": SECONDS}
+    options: dict[str, Any] = verdict.options | {"explain": False, "shrink": False, "seconds": SECONDS}
     try:
         core = _core.history_open(history.array, history.elements, history.texts, False, True)
         valid = _core.history_check(core, verdict.spec, **options)["valid"]
@@ -164,7 +171,7 @@ def _ties(verdict: Any) -> list[str]:
     return [text] if valid and verdict.criterion == "linearizable" else []
 
 
-def _options(verdict: Any) -> list[str]:
+def _options(verdict: VerdictLike) -> list[str]:
     """Options with which the history would be consistent."""
     lines = []
     op = verdict.stuck
@@ -176,7 +183,12 @@ def _options(verdict: Any) -> list[str]:
     for name, text in OPTIONS.items():
         if verdict.options[name] or (name == "nil_unknown" and not _reads_nil(verdict.history)):
             continue
-        options = verdict.options | {name: True, "explain": False, "shrink": False, "seconds": SECONDS}
+        options: dict[str, Any] = verdict.options | {
+            name: True,
+            "explain": False,
+            "shrink": False,
+            "seconds": SECONDS,
+        }
         try:
             if _witness_fails(verdict, options):
                 continue
@@ -188,14 +200,14 @@ def _options(verdict: Any) -> list[str]:
     return lines
 
 
-def _reads_nil(history: Any) -> bool:
+def _reads_nil(history: HistoryLike) -> bool:
     """Whether an operation that may be a read found nil."""
     rows = history.array
     found = rows["f"][(rows["outcome"] == OUTCOMES.index("ok")) & (rows["result"]["kind"] == NIL)]
     return not {history.texts[f] for f in set(found.tolist())} <= {*WRITES, "cas"}
 
 
-def _witness_fails(verdict: Any, options: dict[str, Any]) -> bool:
+def _witness_fails(verdict: VerdictLike, options: dict[str, Any]) -> bool:
     """Whether the witness alone has no valid order with these options: then the whole history has none.
 
     The witness ends with the reply to the operation that does not fit; what was answered later is unknown.
@@ -214,7 +226,7 @@ def _witness_fails(verdict: Any, options: dict[str, Any]) -> bool:
     return _core.history_check(core, verdict.spec, **options)["valid"] is False
 
 
-def when(verdict: Any, op: Any) -> str:
+def when(verdict: VerdictLike | SessionLike, op: Operation) -> str:
     """When an operation was called and answered."""
     if not verdict.history.parts["timed"]:
         ret = f"answered by event {op.ret + 1}" if op.ret is not None else "no answer"

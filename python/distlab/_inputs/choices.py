@@ -79,7 +79,7 @@ class Choices:
 
     __slots__ = ("array", "incomplete")
 
-    def __init__(self, choices: Any = (), *, incomplete: bool = False) -> None:
+    def __init__(self, choices: object = (), *, incomplete: bool = False) -> None:
         self.array = _array(choices)
         self.array.setflags(write=False)
         self.incomplete = bool(incomplete or getattr(choices, "incomplete", False))
@@ -102,7 +102,7 @@ class Choices:
             index = [integer("index", k, -len(self), len(self) - 1) for k in several]
         return Choices(np.delete(self.array, index))
 
-    def __add__(self, other: Any) -> Choices:
+    def __add__(self, other: object) -> Choices:
         return Choices(np.concatenate([self.array, Choices(other).array]))
 
     def __eq__(self, other: object) -> bool:

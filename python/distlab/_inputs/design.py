@@ -46,7 +46,7 @@ class Axis:
 
 def axis(
     name: str,
-    values: Any,
+    values: object,
     fn: Callable[[Any], Any] | None = None,
     *,
     unit: str | None = None,
@@ -170,7 +170,7 @@ def _distinct(name: str, coords: np.ndarray, cells: Any = ()) -> np.ndarray:
     return coords
 
 
-def _identity(cell: Any) -> Any:
+def _identity(cell: object) -> Any:
     """What tells different values apart: the stored bytes, or the value itself."""
     return cell.tobytes() if isinstance(cell, (np.ndarray, np.generic)) else repr(cell)
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Array, Axes, Duration
 from distlab._base.checks import check_seed, integer, naming, short
 
 if TYPE_CHECKING:
@@ -71,7 +72,7 @@ class Distribution:
             text = self._describe()
         object.__setattr__(self, "text", text)
 
-    def __setattr__(self, name: str, value: Any) -> None:
+    def __setattr__(self, name: str, value: object) -> None:
         raise AttributeError(f"a Distribution is immutable: cannot set {name!r}")
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -133,7 +134,7 @@ class Distribution:
             raise ValueError(f"p = {short(p)} is outside 0 to 1")
         return self._map(_core.distribution_quantile, "p", p)
 
-    def _map(self, function: Any, name: str, value: Any) -> Any:
+    def _map(self, function: Any, name: str, value: object) -> Any:
         array = _numbers(name, value)
         out = np.asarray(function(self.record, np.ascontiguousarray(array.ravel()), self._pool))
         return out.reshape(array.shape) if array.ndim else float(out.reshape(-1)[0])
@@ -153,7 +154,7 @@ class Distribution:
         shown = (f"{name} {pretty(self.quantile(q), self.unit)}" for q, name in SHOWN)
         return f"{self.text}: mean {pretty(self.mean, self.unit)}, {', '.join(shown)}"
 
-    def plot(self, ax: Any = None, **style: Any) -> Any:
+    def plot(self, ax: Axes | None = None, **style: Any) -> Any:
         """Plot the cumulative distribution function, or with tail=True the tail above it.
 
         Returns a Picture, or the axes if ``ax`` is given. Needs the notebooks extra.
@@ -215,14 +216,14 @@ class Distribution:
         return distribution_html(self)
 
 
-def own(record: Any) -> np.ndarray:
+def own(record: Array | np.void) -> np.ndarray:
     """A copy of a record. (np.array of an element of a structured array would share its memory.)"""
     out = np.zeros((), _core.DISTRIBUTION_DTYPE)
     out[...] = record
     return out
 
 
-def from_row(record: Any, pool: Sequence[np.ndarray]) -> Any:
+def from_row(record: Array | np.void, pool: Sequence[np.ndarray]) -> Any:
     """The Distribution of a record in a row of parameters, or None (off); pool: the call's tables."""
     if record["kind"] < 0:
         return None
@@ -245,7 +246,7 @@ def from_row(record: Any, pool: Sequence[np.ndarray]) -> Any:
     return Distribution(record, (rows, *tables))
 
 
-def _numbers(name: str, value: Any) -> np.ndarray:
+def _numbers(name: str, value: object) -> np.ndarray:
     try:
         array = np.asarray(value)
         if array.dtype.kind not in "fiu":
@@ -258,7 +259,7 @@ def _numbers(name: str, value: Any) -> np.ndarray:
     return array
 
 
-def _check_unit(unit: Any) -> str | None:
+def _check_unit(unit: object) -> str | None:
     if unit is not None and (not isinstance(unit, str) or unit not in _UNITS):
         raise ValueError(f"unit must be None or one of {', '.join(_UNITS)}, not {short(unit)}")
     return unit
@@ -337,7 +338,7 @@ def _text(name: str, key: str, value: Any) -> str:
     return repr(int(value)) if isinstance(value, (int, np.integer)) and abs(number) < 2**53 else repr(number)
 
 
-def _shifted(made: Distribution, shift: Any) -> Distribution:
+def _shifted(made: Distribution, shift: Duration) -> Distribution:
     out = made.__add__(shift)
     if out is NotImplemented:
         raise TypeError(f"shift must be a number or text such as '1ms', not {short(shift)}")

@@ -28,25 +28,25 @@ def literal(value: Any, name: str = "") -> str:
         return json.dumps(value, ensure_ascii=False)
     if isinstance(value, (frozenset, set)):
         return "{" + ", ".join(literal(v) for v in sorted(value)) + "}" if value else "set()"
-    make = _law if isinstance(value, Distribution) else _rows if isinstance(value, Table) else None
+    make = _distribution if isinstance(value, Distribution) else _rows if isinstance(value, Table) else None
     made = make(value) if make is not None else None
     return name if made is None else made
 
 
-def _law(law: Distribution) -> str | None:
+def _distribution(value: Distribution) -> str | None:
     """The code for a distribution: its text if that is exact, or its samples if there are few."""
-    if law.samples is None:
+    if value.samples is None:
         try:
-            same = distribution.distribution(law.text, law.unit) == law
+            same = distribution.distribution(value.text, value.unit) == value
         except (TypeError, ValueError, KeyError):  # the text of a mixture of samples is for people
             same = False
-        return literal(law.text) if same and len(law.text) <= LENGTH_MAX else None
-    if law.samples.size > LENGTH_MAX // 2:
+        return literal(value.text) if same and len(value.text) <= LENGTH_MAX else None
+    if value.samples.size > LENGTH_MAX // 2:
         return None
-    given = [f"[{', '.join(map(literal, law.samples.tolist()))}]"]
-    shift = float(law.record["shift"])
+    given = [f"[{', '.join(map(literal, value.samples.tolist()))}]"]
+    shift = float(value.record["shift"])
     given += [f"shift={literal(shift)}"] if shift else []
-    given += [f"unit={literal(law.unit)}"] if law.unit is not None else []
+    given += [f"unit={literal(value.unit)}"] if value.unit is not None else []
     text = f"dl.empirical({', '.join(given)})"
     return text if len(text) <= LENGTH_MAX else None
 

@@ -15,6 +15,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import codes, intervals, units
+from distlab._base.aliases import Records
 from distlab._base.checks import RESERVED, integer, short, text_table, unknown, warn
 from distlab._base.descriptors import Column, Field, Fields, describe
 from distlab._base.late import public
@@ -39,7 +40,7 @@ _KINDS = {"double": "float", "table": "dl.table(...)", "flags": "set of names", 
 class _Doc:
     """A docstring that is built when it is read; the class has its own."""
 
-    def __get__(self, instance: Model | None, owner: Any) -> str:
+    def __get__(self, instance: Model | None, owner: object) -> str:
         return _CLASS_DOC if instance is None else instance.docstring()
 
 
@@ -112,7 +113,7 @@ class Model:
         """Digests of the user's code that the model runs, by name."""
         return {}
 
-    def for_rows(self, rows: Any) -> Model:
+    def for_rows(self, rows: Records) -> Model:
         """The model as a call with these parameters sees it: exact if all rows say ``method=exact``."""
         field = self._by_name.get("method")
         if self.exact or field is None or "exact" not in field.choices:

@@ -15,6 +15,7 @@ from typing import Any, NoReturn
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Duration, Quantity
 from distlab._base.checks import integer, naming, one_of, real, short
 from distlab._base.descriptors import Field, schema_of
 from distlab._inputs import params
@@ -39,12 +40,12 @@ def topology(
     measure: str = "rtt",
     nodes: Any = None,
     scv: float = 0,
-    loss: Any = None,
-    duplicate: Any = None,
-    reorder: Any = None,
-    corrupt: Any = None,
-    bandwidth: Any = None,
-    link_queue: Any = None,
+    loss: object = None,
+    duplicate: object = None,
+    reorder: object = None,
+    corrupt: object = None,
+    bandwidth: object = None,
+    link_queue: object = None,
     ordering: str | None = None,
     label: str | None = None,
 ) -> Table:
@@ -138,7 +139,7 @@ def _square(name: str, matrix: Any) -> tuple[Any, ...]:
     return entries, names
 
 
-def _places(nodes: Any, names: list[str] | None, count: int) -> list[int]:
+def _places(nodes: object, names: list[str] | None, count: int) -> list[int]:
     """The site of each node, as an index."""
     if nodes is None:
         return list(range(_at_most_nodes(count)))
@@ -163,7 +164,7 @@ def _at_most_nodes(count: int) -> int:
     return count
 
 
-def _by_place(name: str, value: Any, names: list[str] | None, count: int) -> np.ndarray:
+def _by_place(name: str, value: object, names: list[str] | None, count: int) -> np.ndarray:
     """The values of one column for each pair of sites, from a number, text with a unit, or a matrix."""
     unit = _EXTRAS[name]
     if isinstance(value, str):
@@ -193,7 +194,7 @@ def fault(
     rate: float | str | None = None,
     lasts: Any = None,
     peer: int | str | None = None,
-    members: Any = None,
+    members: object = None,
     amount: float | str | None = None,
     message: int | str | None = None,
     disk: str | None = None,
@@ -255,12 +256,12 @@ def fault(
     return row
 
 
-def _by_id(node: Any) -> Any:
+def _by_id(node: object) -> Any:
     """The number of a node of a Cluster for its id, such as "n0"; anything else as it is."""
     return int(node[1:]) if isinstance(node, str) and re.fullmatch(r"n[0-9]{1,4}", node) else node
 
 
-def _when(kind: str, at: Any, every: Any, rate: Any) -> dict[str, float]:
+def _when(kind: str, at: Duration | None, every: Duration | None, rate: Quantity | None) -> dict[str, float]:
     """The columns time and rate."""
     row = {}
     if at is None and every is None and rate is None:
@@ -277,7 +278,7 @@ def _when(kind: str, at: Any, every: Any, rate: Any) -> dict[str, float]:
     return row
 
 
-def _number(name: str, column: str, value: Any) -> float:
+def _number(name: str, column: str, value: object) -> float:
     """Check a cell of a fault against the range of its column; name is that of the argument."""
     about = COLUMNS[column]
     if about.type == "int":
@@ -285,7 +286,7 @@ def _number(name: str, column: str, value: Any) -> float:
     return _quantity(name, value, about.unit, about.min, about.max)
 
 
-def _quantity(name: str, value: Any, unit: str | None, low: float, high: float) -> float:
+def _quantity(name: str, value: object, unit: str | None, low: float, high: float) -> float:
     if isinstance(value, str) and unit is not None:
         with naming(name):
             value = _core.quantity(value, unit)
@@ -299,7 +300,7 @@ def _check(row: dict[str, Any]) -> None:
     _core.fault_check(cells, {"duration": "lasts"}, pool.arrays)
 
 
-def _side(members: Any) -> int:
+def _side(members: object) -> int:
     """The nodes of a group as the bits of a number."""
     if isinstance(members, (str, bytes)) or not hasattr(members, "__iter__"):
         raise TypeError(f"members must be a list of nodes, not {short(members)}")

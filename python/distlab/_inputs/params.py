@@ -18,6 +18,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import units
+from distlab._base.aliases import Array
 from distlab._base.checks import is_nan, naming, short, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._inputs import distribution, phrase
@@ -85,7 +86,7 @@ class Pool:
         return (self._seen[key][0], 0, len(value))
 
 
-def is_axis(value: Any) -> bool:
+def is_axis(value: object) -> bool:
     """Whether a value is an axis: a list, tuple, range, array, Series or dict of label and value."""
     if isinstance(value, (list, tuple, range, dict)):
         return True
@@ -94,20 +95,20 @@ def is_axis(value: Any) -> bool:
     return getattr(value, "ndim", 0) > 0
 
 
-def _wrong(field: Field, value: Any, hint: str = "") -> TypeError:
+def _wrong(field: Field, value: object, hint: str = "") -> TypeError:
     if not hint and is_axis(value):
         hint = "; use dl.sweep for several values, dl.empirical for samples and dl.table for a table"
     return TypeError(f"{field.name} must be {accepted(field)}, not {short(value)}{hint}")
 
 
-def convert(model: Model, field: Field, value: Any) -> Any:
+def convert(model: Model, field: Field, value: object) -> Any:
     """One value as it is stored: a number, the index of a choice, a flags word, a Distribution, a Table or
     None."""
     with naming(field.name):
         return _convert(model, field, value)
 
 
-def _convert(model: Model, field: Field, value: Any) -> Any:
+def _convert(model: Model, field: Field, value: object) -> Any:
     if getattr(value, "ndim", None) == 0 and not isinstance(value, Distribution):
         value = value.item() if hasattr(value, "item") else value
     kind = field.type
@@ -144,7 +145,7 @@ def _stored_off(field: Field) -> float:
     return int(field.off) if field.type != "double" else float(field.off)
 
 
-def _number(field: Field, value: Any) -> float:
+def _number(field: Field, value: object) -> float:
     if isinstance(value, (bool, np.bool_)) or not isinstance(value, _NUMBERS):
         raise _wrong(field, value)
     if field.type == "int":
@@ -173,7 +174,7 @@ def _flags(field: Field, names: Iterable[str]) -> int:
     return word
 
 
-def _as_distribution(field: Field, value: Any) -> Distribution:
+def _as_distribution(field: Field, value: object) -> Distribution:
     if isinstance(value, _NUMBERS) and not isinstance(value, (bool, np.bool_)):
         return constant(
             float(value) if isinstance(value, np.generic) else value,
@@ -276,7 +277,7 @@ def _labels(field: Field, values: Any, stored: list[Any]) -> np.ndarray:
     return np.array([label(field, v, s, k) for k, (v, s) in enumerate(zip(values, stored, strict=True))], str)
 
 
-def label(field: Field, value: Any, stored: Any, position: int) -> str:
+def label(field: Field, value: object, stored: Any, position: int) -> str:
     """Text for one value on an axis."""
     if isinstance(stored, Table):
         return stored.label or f"table {position}"
@@ -296,7 +297,7 @@ def flag_names(field: Field, word: Any) -> list[str]:
     return [name for bit, name in enumerate(field.choices) if int(word) >> bit & 1]
 
 
-def put(model: Model, rows: np.ndarray, field: Field, value: Any, pool: Pool) -> None:
+def put(model: Model, rows: np.ndarray, field: Field, value: object, pool: Pool) -> None:
     """Store one converted value into a field of all rows."""
     rows[field.name] = _cell(model, field, value, pool)
 
@@ -310,7 +311,7 @@ def base_row(model: Model, pool: Pool) -> np.ndarray:
     return row
 
 
-def decode(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> Any:
+def decode(model: Model, field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -> Any:
     """One field of one row as a Python value: number, bool, name, frozenset, Distribution, rows or None."""
     value, kind = row[field.name], field.type
     if kind == "distribution":
@@ -330,7 +331,7 @@ def decode(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> 
     return value.item()
 
 
-def written(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> str:
+def written(model: Model, field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -> str:
     """One field of one row as canonical text; equal distributions and tables have equal texts."""
     value = decode(model, field, row, pool)
     if isinstance(value, np.ndarray):
@@ -394,7 +395,7 @@ def _name(spec: Field, text: str) -> bytes:
     return name
 
 
-def list_text(place: Any, pool: Sequence[np.ndarray]) -> str:
+def list_text(place: Array | np.void, pool: Sequence[np.ndarray]) -> str:
     """A cell stored by `_lists` as text: "cart|db"."""
     first, count = int(place["first"]), int(place["count"])
     return b"|".join(pool[int(place["table"])][first : first + count].tolist()).decode() if count else ""
@@ -428,7 +429,7 @@ def _readable(columns: Iterable[Field], rows: np.ndarray, pool: Sequence[np.ndar
     return out
 
 
-def read_cell(model: Model, spec: Field, cell: Any) -> Any:
+def read_cell(model: Model, spec: Field, cell: object) -> Any:
     """One cell as it is stored. Text is read here because the core parses only parameters."""
     kind = spec.type
     if kind == "choice" and type(cell) is int and 0 <= cell < len(spec.choices):

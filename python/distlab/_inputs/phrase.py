@@ -12,6 +12,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Array
 from distlab._base.checks import is_nan, pieces, short
 from distlab._base.descriptors import Field
 from distlab._inputs.distribution import Distribution
@@ -23,7 +24,7 @@ BYTES_MAX = 8 << 20  # DLAB_PHRASE_BYTES
 _EMPIRICAL = re.compile(r"empirical\(table=(\d+), first=(\d+), count=(\d+)\)")
 
 
-def convert(field: Field, value: Any) -> str | None:
+def convert(field: Field, value: object) -> str | None:
     """The text of a parameter or cell; None: off, or the default model."""
     if field.type == "model" and isinstance(value, Model):
         value = value.name
@@ -57,13 +58,13 @@ def rows(text: str) -> np.ndarray:
     return np.frombuffer(text.encode() + b"\0", "S1")
 
 
-def read(place: Any, pool: Sequence[np.ndarray]) -> str | None:
+def read(place: Array | np.void, pool: Sequence[np.ndarray]) -> str | None:
     """The text that a stored value refers to, or None."""
     first, count = int(place["first"]), int(place["count"])
     return pool[int(place["table"])][first : first + count - 1].tobytes().decode() if count else None
 
 
-def law(value: Distribution) -> str:
+def distribution_text(value: Distribution) -> str:
     """A distribution with its samples written out."""
 
     def samples(found: re.Match[str]) -> str:
@@ -73,7 +74,7 @@ def law(value: Distribution) -> str:
     return _EMPIRICAL.sub(samples, _core.format_distribution(value.record, value._pool))
 
 
-def written(value: Any) -> str:
+def written(value: object) -> str:
     """A value as it stands behind "name=" in a list."""
     value = value.item() if isinstance(value, np.generic) else value
     if value is None or isinstance(value, bool):
@@ -83,7 +84,7 @@ def written(value: Any) -> str:
     if isinstance(value, str):
         return f"({value})" if len(pieces(value.replace(";", ","), ",")) > 1 else value
     if isinstance(value, Distribution):
-        return law(value)
+        return distribution_text(value)
     if isinstance(value, Table):
         return "(" + "; ".join(_row(value, k) for k in range(len(value))) + ")"
     if isinstance(value, (set, frozenset, list, tuple)):

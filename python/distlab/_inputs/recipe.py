@@ -16,6 +16,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Field, TableSchema
 from distlab._inputs import distribution, params, phrase
@@ -31,7 +32,7 @@ WORDS = ("seed", "rep", "point", "crn", "key", "choices", "budget")
 
 def recipe(
     model: Model,
-    row: Any,
+    row: Array,
     pool: Sequence[np.ndarray],
     key: int,
     seed: int,
@@ -84,7 +85,7 @@ def _place(seed: int, at: tuple[int, int], key: int) -> list[str]:
 # Values as text
 
 
-def _value_text(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> str:
+def _value_text(model: Model, field: Field, row: Array, pool: Sequence[np.ndarray]) -> str:
     kind = field.type
     if kind in phrase.TYPES:
         return params.decode(model, field, row, pool) or "none"
@@ -112,14 +113,14 @@ def _read_back(model: Model, field: Field, text: str) -> tuple[np.ndarray, list[
     return row, pool.arrays
 
 
-def _compact(value: Any) -> str:
+def _compact(value: object) -> str:
     return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 
 
-def _exact(field: Field, row: Any, pool: Sequence[np.ndarray]) -> Any:
+def _exact(field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -> Any:
     """The exact value of one field as plain Python values, to compare two runs."""
     if field.type == "distribution":
-        return _law(row[field.name], pool)
+        return _distribution_entry(row[field.name], pool)
     if field.type != "table":
         value = row[field.name].item()
         return repr(value) if isinstance(value, float) else value
@@ -129,7 +130,7 @@ def _exact(field: Field, row: Any, pool: Sequence[np.ndarray]) -> Any:
     return [_cells(field.table, line, pool) for line in rows]
 
 
-def table_text(field: Field, row: Any, pool: Sequence[np.ndarray]) -> str:
+def table_text(field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -> str:
     """A table as the core reads it: "time=1, node=0; time=2, node=1"."""
     ref, empty, lines = row[field.name], field.table.empty, []
     first, count = int(ref["first"]), int(ref["count"])
@@ -154,7 +155,7 @@ def _cells(table: TableSchema, line: Any, pool: Sequence[np.ndarray]) -> dict[st
         if params.is_blank(spec, value) or (kind == "distribution" and value == table.empty[name]):
             continue
         if kind == "distribution":
-            out[name] = _law(value, pool)
+            out[name] = _distribution_entry(value, pool)
         elif kind == "choice":
             out[name] = spec.choices[int(value)]
         elif kind == "flags":
@@ -172,12 +173,13 @@ def _cells(table: TableSchema, line: Any, pool: Sequence[np.ndarray]) -> dict[st
     return out
 
 
-def _law(record: Any, pool: Sequence[np.ndarray]) -> Any:
+def _distribution_entry(record: Any, pool: Sequence[np.ndarray]) -> Any:
     """A distribution as a dict of plain values; None: off or blank."""
     if record["kind"] < 0:
         return None
     made = distribution.from_row(record, pool)
-    out, p = {"kind": made.kind}, np.trim_zeros(made.record["p"], "b").tolist()
+    out: dict[str, object] = {"kind": made.kind}
+    p = np.trim_zeros(made.record["p"], "b").tolist()
     if p:
         out["p"] = p
     if made.record["shift"]:
@@ -186,7 +188,8 @@ def _law(record: Any, pool: Sequence[np.ndarray]) -> Any:
         out["samples"] = made.samples.tolist()
     elif made.parts is not None:
         out["parts"] = [
-            {"weight": float(part["weight"]), **_law(part["distribution"], made._pool)} for part in made.parts
+            {"weight": float(part["weight"]), **_distribution_entry(part["distribution"], made._pool)}
+            for part in made.parts
         ]
     return out
 
@@ -194,8 +197,8 @@ def _law(record: Any, pool: Sequence[np.ndarray]) -> Any:
 # Texts as values
 
 
-def _law_from(name: str, value: Any, unit: str | None) -> Distribution:
-    """The Distribution that `_law` wrote."""
+def _distribution_from(name: str, value: object, unit: str | None) -> Distribution:
+    """The Distribution that `_distribution_entry` wrote."""
     known = _core.DISTRIBUTION_NAMES
     if not isinstance(value, dict) or value.get("kind") not in known:
         raise ValueError(f"{name}: expected a distribution ({', '.join(known)}), got {short(value)}")
@@ -211,7 +214,7 @@ def _law_from(name: str, value: Any, unit: str | None) -> Distribution:
         if "parts" in value:
             rows, tables = np.zeros(len(value["parts"]), _core.PART_DTYPE), []
             for line, part in zip(rows, value["parts"], strict=True):
-                inner = _law_from(name, part, unit)
+                inner = _distribution_from(name, part, unit)
                 line["weight"], line["distribution"] = float(part["weight"]), inner.record
                 if inner.samples is not None:
                     tables.append(inner.samples)
@@ -233,12 +236,15 @@ def value_of(model: Model, name: str, text: str) -> Any:
     except ValueError as error:
         raise ValueError(f"{name}={short(text)} is not valid JSON: {error}") from None
     if field.type == "distribution":
-        return _law_from(name, value, field.unit)
+        return _distribution_from(name, value, field.unit)
     if not isinstance(value, list) or not all(isinstance(line, dict) for line in value):
         raise ValueError(f'{name}={short(text)} must be a list of rows such as [{{"column":1}}]')
     units = {c.name: c.unit for c in field.table.columns}
     rows = [
-        {k: _law_from(f"{name}: {k}", v, units.get(k)) if isinstance(v, dict) else v for k, v in line.items()}
+        {
+            k: _distribution_from(f"{name}: {k}", v, units.get(k)) if isinstance(v, dict) else v
+            for k, v in line.items()
+        }
         for line in value
     ]
     return table(rows) if rows else None

@@ -12,13 +12,14 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
 from distlab._inputs import design, params, phrase, recipe
 from distlab._inputs.model import Model, find
 from distlab._inputs.table import Table
 
-_SUBJECT = Field(name="model", type="model", optional=False)
+_MODEL_FIELD = Field(name="model", type="model", optional=False)
 _CHANGE = Field(name="a change", type="phrase", optional=True)
 
 
@@ -60,7 +61,7 @@ def setup(model: Model | str, /, *texts: str | Table | None, **values: Any) -> s
         The checked setup, such as "queueing.station(arrival_rate=90, servers=2)", without the parameters that
         have their default values.
     """
-    name, bracket, rest = (phrase.convert(_SUBJECT, model) or "").partition("(")
+    name, bracket, rest = (phrase.convert(_MODEL_FIELD, model) or "").partition("(")
     found = find(name.strip())
     pool = params.Pool()
     row = params.base_row(found, pool)
@@ -73,7 +74,7 @@ def setup(model: Model | str, /, *texts: str | Table | None, **values: Any) -> s
     return f"{found.name}({_listed(found, row, arrays, list(params.changed(found, row, arrays)))})"
 
 
-def _listed(model: Model, row: Any, pool: Sequence[np.ndarray], names: Sequence[str]) -> str:
+def _listed(model: Model, row: Array | np.void, pool: Sequence[np.ndarray], names: Sequence[str]) -> str:
     texts = []
     for field in map(model.field, names):
         if field.type == "table":

@@ -123,11 +123,11 @@ def pretty(value: float, unit: str | None) -> str:
     return units.quantity(value, unit)
 
 
-def line(law: Any) -> str:
+def line(distribution: Any) -> str:
     """One line with the number of values, the mean and quantiles."""
-    s = law.source
-    parts = [f"mean {pretty(law.mean, s.unit)}"]
-    parts += [f"{name} {pretty(law.quantile(q), s.unit)}{mark(s, q)}" for q, name in SHOWN]
+    s = distribution.source
+    parts = [f"mean {pretty(distribution.mean, s.unit)}"]
+    parts += [f"{name} {pretty(distribution.quantile(q), s.unit)}{mark(s, q)}" for q, name in SHOWN]
     return f"{s.origin}: {s.values}, {', '.join(parts)}"
 
 
@@ -136,10 +136,15 @@ def mark(source: Source, q: float) -> str:
     return "?" if q > source.measured_to else ""
 
 
-def summary(law: Any) -> str:
+def summary(distribution: Any) -> str:
     """The source, the mean and quantiles, and the assumption about the tail as text."""
-    s = law.source
-    rest = [f"{s.reader}: {line(law)}", f"tail: {s.sentence}", f"within buckets: {s.within}", *s.notes]
+    s = distribution.source
+    rest = [
+        f"{s.reader}: {line(distribution)}",
+        f"tail: {s.sentence}",
+        f"within buckets: {s.within}",
+        *s.notes,
+    ]
     if any(mark(s, q) for q, _ in SHOWN):
         rest.append("?: not measured")
     return "\n".join(rest)

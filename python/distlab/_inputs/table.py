@@ -70,7 +70,7 @@ class FileTable(Table):
     __slots__ = ()
 
 
-def _is_csv(rows: Any) -> bool:
+def _is_csv(rows: object) -> bool:
     """A path or the lines of a file. Other text is a mistake of type, not a missing file."""
     if isinstance(rows, str):
         return "\n" in rows or rows.lower().endswith((".csv", ".tsv", ".txt", ".gz")) or os.path.isfile(rows)
@@ -170,11 +170,11 @@ def _cells(name: str, cells: Any) -> list[Any]:
     return [_plain(c) for c in cells]
 
 
-def _plain(cell: Any) -> Any:
+def _plain(cell: object) -> Any:
     return cell.item() if isinstance(cell, np.generic) and not cell.dtype.names else cell
 
 
-def _blank(cell: Any) -> Any:
+def _blank(cell: object) -> Any:
     return BLANK if isinstance(cell, str) and not cell.strip() else cell
 
 

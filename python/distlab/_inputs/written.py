@@ -7,13 +7,17 @@ labels, the values that are plain data, and digests of the code, but never the c
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base.descriptors import Field, Fields
 from distlab._inputs.model import Model
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import SweepLike
+
 
 DTYPES = {"int": np.dtype("i8"), "double": np.dtype("f8"), "bool": np.dtype("?"), "phrase": _core.REF_DTYPE}
 UNSET = {"int": -(2**63) + 1, "double": np.nan}  # so that every value differs from the default
@@ -67,7 +71,7 @@ class WrittenModel(Model):
         }
         return {f"the digest of {name}": digest for name, digest in self.written["code"].items()} | values
 
-    def replay(self, sweep: Any, point: int, rep: int, **options: Any) -> Any:
+    def replay(self, sweep: SweepLike, point: int, rep: int, **options: Any) -> Any:
         """Repeat one row of a sweep of this model."""
         if self.runner is None:
             raise ValueError(NO_CODE)

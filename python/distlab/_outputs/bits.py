@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Collection
 
 import numpy as np
 
@@ -13,7 +13,11 @@ MARK = "fingerprint"
 
 
 def row_bits(
-    model: Model, metrics: np.ndarray, buckets: np.ndarray, fingerprint: int = 0, without: Any = ()
+    model: Model,
+    metrics: np.ndarray,
+    buckets: np.ndarray,
+    fingerprint: int = 0,
+    without: Collection[str] = (),
 ) -> dict[str, bytes]:
     """All values of one row of metrics as {name: bytes}: columns, buckets of histograms and the fingerprint
     (0: none). without: metrics to leave out because they were not recorded."""

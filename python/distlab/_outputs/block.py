@@ -105,7 +105,7 @@ def join(model, blocks, points, reps, spend=False):
     for block, here in zip(blocks, places, strict=True):
         for k, name in enumerate(histograms):
             used[here][..., k] = block.metrics[name]["used"]
-    start, cells = _room(used)
+    start, cells = _allocate_cells(used)
     metrics, fingerprints = np.zeros((points, reps), model.metrics_dtype), np.zeros((points, reps), np.uint64)
     for block, here in zip(blocks, places, strict=True):
         metrics[here], fingerprints[here] = block.metrics, block.fingerprints
@@ -121,7 +121,7 @@ def ordered(model, metrics, buckets):
     if not histograms:
         return metrics, buckets
     metrics = metrics.copy()
-    start, cells = _room(_parts(histograms, metrics, "used"))
+    start, cells = _allocate_cells(_parts(histograms, metrics, "used"))
     _move_cells(histograms, metrics, buckets, start, cells)
     return metrics, cells
 
@@ -131,8 +131,8 @@ def _parts(histograms: list[str], metrics: np.ndarray, part: str) -> np.ndarray:
     return np.stack([metrics[name][part].astype(np.int64) for name in histograms], axis=-1)
 
 
-def _room(used: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-    """Where histograms with so many cells begin if they lie one after the other, and room for their cells."""
+def _allocate_cells(used: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """The offset of each histogram if their cells are stored in sequence, and an array for all cells."""
     start = np.cumsum(used, dtype=np.int64).reshape(used.shape)
     start -= used
     return start, np.empty(int(used.sum(dtype=np.int64)), np.uint64)

@@ -46,7 +46,7 @@ def packed(array: np.ndarray, without: Iterable[str] = ()) -> np.ndarray:
     return out
 
 
-def _packed_dtype(dtype: np.dtype) -> Any:
+def _packed_dtype(dtype: np.dtype) -> np.dtype[Any]:
     if dtype.subdtype is not None:
         return np.dtype((_packed_dtype(dtype.subdtype[0]), dtype.shape))
     if dtype.names is None:

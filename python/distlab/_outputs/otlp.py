@@ -13,12 +13,17 @@ import os
 import time
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
 from distlab._base.checks import need, one_of, short
 from distlab._base.files import check_folder, check_path, write_bytes, write_text
 from distlab._outputs import otlp_signals as signals
+
+if TYPE_CHECKING:
+    from distlab._base.descriptors import DescribedModel
+    from distlab._base.protocols import RunLike
+
 
 START = "2026-01-01T00:00:00Z"  # fixed, so that equal runs give equal files
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -48,7 +53,7 @@ SIGNALS = {
 }
 
 
-def tables_of(model: Any, signal: str) -> list[str]:
+def tables_of(model: DescribedModel, signal: str) -> list[str]:
     """The output tables that a run has to keep for a signal."""
     if "spans" in model.outputs and any(column.name == "side" for column in model.outputs["spans"].columns):
         one_of("signal", signal, ["traces"])  # a tracing pipeline stores nothing else
@@ -67,7 +72,7 @@ def check(ending: str, start: str | datetime | None) -> None:
     _zero(start, 0.0)
 
 
-def to_otlp(run: Any, path: str | os.PathLike[str], signal: str, start: str | datetime | None) -> str:
+def to_otlp(run: RunLike, path: str | os.PathLike[str], signal: str, start: str | datetime | None) -> str:
     """Write one file and return its path. See Run.to_otlp."""
     path = check_path(path)
     ending = os.path.splitext(path)[1].lower()
@@ -123,7 +128,7 @@ def _joined(metrics: Iterable[Message]) -> list[Message]:
     return list(found.values())
 
 
-def _json(value: Any) -> str:
+def _json(value: object) -> str:
     return json.dumps(value, separators=(",", ":"), allow_nan=False)
 
 

@@ -10,7 +10,7 @@ import hashlib
 import math
 from collections import Counter
 from collections.abc import Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -18,6 +18,10 @@ from distlab import _core
 from distlab._base import names
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
+
 
 Place = tuple[int, int]  # service (-1: the clients) and replica (-1: the service as a whole)
 Item = tuple[Place, dict[str, Any]]
@@ -33,7 +37,7 @@ NO_ERRORS = ("ok", "cancelled", "unfinished")
 WARNINGS = ("fault_begins", "breaker_opens", "ejected")
 
 
-def length(run: Any) -> float:
+def length(run: RunLike) -> float:
     """The length of the run in s, rounded up to whole intervals. The series lack the last, incomplete one."""
     if names.is_stored(run):
         return float(run.tables["spans"]["end"].max(initial=0))
@@ -53,7 +57,7 @@ def attributes(values: dict[str, Any]) -> list[dict[str, Any]]:
 class Source:
     """A run with a date: its times, ids and resources."""
 
-    def __init__(self, run: Any, zero: int) -> None:
+    def __init__(self, run: RunLike, zero: int) -> None:
         self.run, self.zero, self.end = run, zero, length(run)
         self.names = [*names.service_names(run), names.CLIENT]
         about = run.provenance
@@ -180,7 +184,7 @@ def metrics(source: Source) -> Iterator[Item]:
         warn("the run is shorter than one interval, so the file has no metrics: decrease interval")
     for table, prefix in SERIES.items():
         rows, output = run.tables[table], run.model.outputs[table]
-        keys = [rows[c].tolist() if c in rows.dtype.names else [-1] * len(rows) for c in PLACE]
+        keys = [rows[c].tolist() if c in (rows.dtype.names or ()) else [-1] * len(rows) for c in PLACE]
         places: dict[Place, list[int]] = {}
         for k, (service, replica) in enumerate(zip(*keys, strict=True)):
             places.setdefault((service, replica), []).append(k)
@@ -198,7 +202,7 @@ def metrics(source: Source) -> Iterator[Item]:
                         yield place, head | {kind: data}
 
 
-def _metric(run: Any, table: str, column: Field, rows: np.ndarray) -> tuple[Any, str, Any, Any]:
+def _metric(run: RunLike, table: str, column: Field, rows: np.ndarray) -> tuple[Any, str, Any, Any]:
     """Unit and description of a column, its kind of metric, the members of that kind, and its values."""
     values, cumulative = rows[column.name], {"aggregationTemporality": CUMULATIVE}
     unit = column.unit or ("1" if column.type == "ratio" else "")
@@ -215,7 +219,7 @@ def _metric(run: Any, table: str, column: Field, rows: np.ndarray) -> tuple[Any,
     return head, "gauge", {}, ({"asDouble": float(v)} if math.isfinite(v) else None for v in values.tolist())
 
 
-def _histograms(run: Any, table: str, column: str, rows: np.ndarray) -> Iterator[dict[str, Any]]:
+def _histograms(run: RunLike, table: str, column: str, rows: np.ndarray) -> Iterator[dict[str, Any]]:
     """All values up to each row. Bucket i holds those above 2^(i / 2^SCALE) s, up to the next limit.
 
     Each bucket of the simulation is counted at its middle, which is within 0.4 % of its values.

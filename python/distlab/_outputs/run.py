@@ -1,11 +1,15 @@
 """One run of a model and its result."""
 
-from typing import Any, TypeVar
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import codes, units
+from distlab._base.aliases import Array
 from distlab._base.checks import (
     Named,
     boolean,
@@ -23,6 +27,10 @@ from distlab._outputs import block as _block
 from distlab._outputs import theory as _theory
 from distlab._outputs.job import Job, check_token
 from distlab._outputs.layout import Stored
+
+if TYPE_CHECKING:
+    from distlab._core import Token
+    from distlab._inputs.model import Model
 
 
 class Metrics(dict):
@@ -423,7 +431,7 @@ def run_row(model, row, pool, key, seed, *, keep, trace, budget, token, mutant, 
 
 
 def job_of_row(
-    model: Any, row: np.ndarray, pool: Any, key: int, keep: Any, trace: bool, budget: Any, token: Any,
+    model: Model, row: np.ndarray, pool: Sequence[Array], key: int, keep: Any, trace: bool, budget: Mapping[str, object] | None, token: Token | None,
     decide: dict[str, Any] | None, kept: tuple[str, ...],
 ) -> Job:  # fmt: skip
     """The job of one run, from the arguments of `run_row`."""
@@ -440,7 +448,7 @@ def job_of_row(
 
 
 def run_of_block(
-    kind: type[AnyRun], job: Job, block: _block.Block, row: np.ndarray, seed: Any, mutant: str | None,
+    kind: type[AnyRun], job: Job, block: _block.Block, row: np.ndarray, seed: int, mutant: str | None,
     at: tuple[int, int], decide: dict[str, Any] | None,
 ) -> AnyRun:  # fmt: skip
     """The result of such a job, as a Run or one of its subclasses."""

@@ -97,7 +97,7 @@ def model_html(model: DescribedModel) -> str:
     return fit(build, range(7))
 
 
-def _metrics(model: Any, docs: int) -> str:
+def _metrics(model: DescribedModel, docs: int) -> str:
     if not docs:
         names = ", ".join(code(m.name) for m in list(model.metrics)[:40])
         return f"<p>metrics: {names}</p>"
@@ -119,7 +119,7 @@ def _known(metric: str, closed: set[str]) -> bool:
     return any(c == metric or c.startswith(metric + "_") for c in closed)
 
 
-def _extras(model: Any, docs: int) -> str:
+def _extras(model: DescribedModel, docs: int) -> str:
     """Output tables and planted bugs, one line each."""
     text = ""
     for word, rows in (("keep", model.outputs), ("bug", model.bugs)):

@@ -6,7 +6,8 @@ If a table is too long, the last rows are left out and the text below says how t
 from __future__ import annotations
 
 import math
-from typing import Any
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -16,6 +17,11 @@ from distlab._pages import markup
 from distlab._pages.markup import escape
 from distlab._pages.spark import curve, lines
 
+if TYPE_CHECKING:
+    from distlab._base.descriptors import DescribedModel
+    from distlab._base.protocols import ComparisonLike, RunLike, SweepLike
+
+
 ROWS_SHOWN = 8
 COLUMNS_SHOWN = 4
 SPARK_LINES = 6
@@ -23,7 +29,7 @@ REASONS_SHOWN = 2
 PARTS = ("mean", "p50", "p90", "p95", "p99", "p999", "max")
 
 
-def _changed(result: Any) -> str:
+def _changed(result: RunLike | SweepLike) -> str:
     """The parameters that differ from their defaults, and the remarks about a result of another version."""
     given = result.changed
     parts = [
@@ -37,7 +43,7 @@ def _changed(result: Any) -> str:
     return "<br>".join([text, *map(escape, getattr(result, "remarks", ()))])
 
 
-def _histograms(model: Any, values: Any, theory: Any) -> str:
+def _histograms(model: DescribedModel, values: Mapping[str, Any], theory: Mapping[str, float]) -> str:
     """One row for each histogram: its mean, quantiles and maximum; closed forms below."""
     rows = []
     for metric in model.metrics:
@@ -66,7 +72,7 @@ def _optional(value: float) -> str:
     return "" if math.isnan(value) else units.number(value)
 
 
-def run_html(run: Any) -> str:
+def run_html(run: RunLike) -> str:
     """A run: its parameters, its metrics with units, and closed forms."""
     model, values, theory = run.model, dict(run.metrics), dict(run.theory or {})
     closed = any(math.isfinite(v) for v in theory.values())
@@ -115,7 +121,7 @@ def run_html(run: Any) -> str:
     return markup.fit(build, [200, 80, 40, 0, -1])
 
 
-def _dim_line(sweep: Any, dim: str) -> str:
+def _dim_line(sweep: SweepLike, dim: str) -> str:
     values = list(sweep.coords[dim])
     field = _field(sweep, dim)
     shown = values if len(values) <= 6 else [*values[:3], "…", *values[-2:]]
@@ -126,14 +132,14 @@ def _dim_line(sweep: Any, dim: str) -> str:
     return f"{markup.code(dim)}{markup.unit_note(field)}: {len(values)} value{'s' if len(values) != 1 else ''}, {text}"
 
 
-def _field(sweep: Any, dim: str) -> Field:
+def _field(sweep: SweepLike, dim: str) -> Field:
     try:
         return sweep.field(dim)
     except (KeyError, ValueError):
         return Field(name=dim)
 
 
-def main_columns(model: Any, limit: int | None = COLUMNS_SHOWN) -> list[str]:
+def main_columns(model: DescribedModel, limit: int | None = COLUMNS_SHOWN) -> list[str]:
     """The column of the model's example, then its metrics in order; of histograms only the first one, and of
     a verdict only its code."""
     names, histograms = [model.headline[1]], 0
@@ -146,10 +152,10 @@ def main_columns(model: Any, limit: int | None = COLUMNS_SHOWN) -> list[str]:
     return list(dict.fromkeys(names))[:limit]
 
 
-def shown_columns(sweep: Any, limit: int = COLUMNS_SHOWN) -> list[str]:
+def shown_columns(sweep: SweepLike, limit: int = COLUMNS_SHOWN) -> list[str]:
     """The main columns that have a value at some point; a verdict as the column that is 1 for yes."""
     columns, found = map(sweep.column, main_columns(sweep.model, None)), []
-    every = list(dict.fromkeys(c.instead if codes.is_repeated(c) else c.name for c in columns))
+    every = list(dict.fromkeys((codes.is_repeated(c) and c.instead) or c.name for c in columns))
     first = sweep._at([0]) if sweep.points > cells.MANY_POINTS else sweep  # which mostly tells
     for name in every:
         recorded = sweep.column(name).name not in sweep.unrecorded
@@ -161,7 +167,7 @@ def shown_columns(sweep: Any, limit: int = COLUMNS_SHOWN) -> list[str]:
     return found or every[:limit]
 
 
-def sweep_html(sweep: Any) -> str:
+def sweep_html(sweep: SweepLike) -> str:
     """A sweep: its dimensions, a small plot of the main column, and the main columns at the first points."""
     model, names = sweep.model, shown_columns(sweep)
     columns = [sweep.column(n) for n in names]
@@ -208,7 +214,7 @@ def sweep_html(sweep: Any) -> str:
     return markup.fit(build, [ROWS_SHOWN, 5, 3, 1, 0])
 
 
-def _spark(sweep: Any, name: str) -> str:
+def _spark(sweep: SweepLike, name: str) -> str:
     """The first column along the longest dimension, with at most six lines for the other dimensions."""
     if not sweep.dims or max(sweep.shape) < 3 or sweep.column(name).choices:
         return ""
@@ -261,7 +267,7 @@ def _display(unit: str | None, size: float) -> str | None:
     return "s" if size >= 1 else "ms" if size >= 1e-3 else "us"
 
 
-def compare_html(comparison: Any) -> str:
+def compare_html(comparison: ComparisonLike) -> str:
     """A comparison: each difference with its interval and ratio, and whether the interval excludes 0."""
     about = comparison.column(comparison.main_column)
     every = comparison.table(about.name)

@@ -9,13 +9,20 @@ units that the axes name; where an interval is not symmetric, `half_width` has t
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import labels, style, units
+from distlab._base.aliases import Axes
 from distlab._base.descriptors import Column, Field
 from distlab._plots.plan import Plan, make_lines, make_plan
+
+if TYPE_CHECKING:
+    from matplotlib.typing import ColorType
+
+    from distlab._base.protocols import SweepLike
+
 
 LOG_SPREAD = 100.0  # largest over smallest value that asks for a logarithmic axis
 FEW_POINTS = 12  # up to here intervals are bars, above a band
@@ -47,7 +54,7 @@ def _own(name: str, parts: Any) -> Series:
     return Series(name, x, y, y - below, y + above, None, plan)
 
 
-def _split(value: Any) -> tuple[Any, str | None, Callable[[Any], Any] | None]:
+def _split(value: object) -> tuple[Any, str | None, Callable[[Any], Any] | None]:
     parts = tuple(value) if isinstance(value, (tuple, list)) else (value,)
     if not 1 <= len(parts) <= 3 or not hasattr(parts[0], "stats"):
         raise TypeError(f"expected a sweep, (sweep, column) or (sweep, column, function), got {value!r:.60}")
@@ -55,7 +62,7 @@ def _split(value: Any) -> tuple[Any, str | None, Callable[[Any], Any] | None]:
     return sweep, column, change
 
 
-def _point(name: str, sweep: Any, column: str | None, change: Callable[[Any], Any] | None) -> Series:
+def _point(name: str, sweep: SweepLike, column: str | None, change: Callable[[Any], Any] | None) -> Series:
     """A sweep of a single point."""
     field = sweep.column(column or sweep.model.main_column)
     stats, scale = sweep.stats(field.name), units.field_factor(field)
@@ -96,13 +103,13 @@ def series_of(data: Any, x: str | None = None) -> list[Series]:
     return out
 
 
-def _axis_names(ax: Any, found: list[Series], x: str | None, y: str | None) -> None:
+def _axis_names(ax: Axes, found: list[Series], x: str | None, y: str | None) -> None:
     plan = found[0].plan
     ax.set_xlabel(x or units.axis_label(plan.field))
     ax.set_ylabel(y or units.column_label(plan.columns[0]))
 
 
-def _scale_y(ax: Any, found: list[Series], logy: bool | None) -> None:
+def _scale_y(ax: Axes, found: list[Series], logy: bool | None) -> None:
     values = np.concatenate(
         [np.ravel([s.mean, s.high, s.mean if s.theory is None else s.theory]) for s in found]
     )
@@ -119,7 +126,7 @@ def _scale_y(ax: Any, found: list[Series], logy: bool | None) -> None:
         ax.set_ylim(-0.02 * top, 1.08 * top)
 
 
-def _scale_x(ax: Any, plan: Plan) -> None:
+def _scale_x(ax: Axes, plan: Plan) -> None:
     if plan.logx:
         ax.set_xscale("log")
         style.plain_log(ax.xaxis, plan.at)
@@ -143,7 +150,7 @@ def _shared_x(found: list[Series]) -> Plan:
 
 
 def lines(
-    ax: Any,
+    ax: Axes,
     data: Any,
     x: str | None = None,
     y: str | None = None,
@@ -183,7 +190,7 @@ def lines(
         guess.bar_at(ax, found[0].at[-1] if at is None else at)
 
 
-def _interval(ax: Any, one: Series, colour: Any) -> None:
+def _interval(ax: Axes, one: Series, colour: ColorType) -> None:
     known = np.isfinite(one.mean) & np.isfinite(one.low) & np.isfinite(one.high)
     if not np.any(one.high[known] > one.low[known]):
         return
@@ -200,7 +207,7 @@ def _interval(ax: Any, one: Series, colour: Any) -> None:
 
 
 def runs(
-    ax: Any,
+    ax: Axes,
     data: Any,
     x: str | None = None,
     y: str | None = None,
@@ -253,7 +260,12 @@ def runs(
 
 
 def bars(
-    ax: Any, data: Any, x: str | None = None, y: str | None = None, guess: Any = None, at: float | None = None
+    ax: Axes,
+    data: Any,
+    x: str | None = None,
+    y: str | None = None,
+    guess: Any = None,
+    at: float | None = None,
 ) -> None:
     """One bar for each name, or for each value of a sweep's dim, with its interval."""
     found = series_of(data)
@@ -290,8 +302,8 @@ def _folded(text: str, count: int) -> str:
 
 
 def heat(
-    ax: Any,
-    sweep: Any,
+    ax: Axes,
+    sweep: SweepLike,
     column: str | None = None,
     x: str | None = None,
     note: str | None = None,
@@ -322,7 +334,7 @@ def heat(
 
 
 def distribution(
-    ax: Any, data: Any, x: str | None = None, tail: bool = False, guess: Any = None, at: float | None = None
+    ax: Axes, data: Any, x: str | None = None, tail: bool = False, guess: Any = None, at: float | None = None
 ) -> None:
     """Shares of all values at most (or, with `tail`, above) each value: one line for each result.
 
@@ -364,7 +376,7 @@ def _middle(x: np.ndarray, y: np.ndarray) -> tuple[float, float]:
     return float(x[k]), float(y[k])
 
 
-def change(ax: Any, before: Mapping[str, Any], after: Mapping[str, Any], y: str | None = None) -> None:
+def change(ax: Axes, before: Mapping[str, Any], after: Mapping[str, Any], y: str | None = None) -> None:
     """Before and after for each name: two dots with intervals, joined by an arrow."""
     first, second = series_of(before), series_of(after)
     if [s.name for s in first] != [s.name for s in second]:
@@ -399,7 +411,7 @@ def change(ax: Any, before: Mapping[str, Any], after: Mapping[str, Any], y: str 
 def pictured(
     paint: Callable[..., None],
     *data: Any,
-    ax: Any = None,
+    ax: Axes | None = None,
     size: tuple[float, float] | None = None,
     **how: Any,
 ) -> Any:

@@ -3,18 +3,25 @@
 from __future__ import annotations
 
 import math
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import codes, style, units
+from distlab._base.aliases import Axes
 from distlab._base.grid import find_point
 from distlab._plots.plan import dim_field
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import SweepLike
+
 
 CONVERGENCE_POINTS = 120
 
 
-def plot_convergence(sweep: Any, column: str | None = None, point: Any = None, ax: Any = None) -> Any:
+def plot_convergence(
+    sweep: SweepLike, column: str | None = None, point: object = None, ax: Axes | None = None
+) -> Any:
     """Plot the estimate of a column and its interval against the number of repetitions.
 
     `point` is an index, a tuple of indices or a dict of coordinates, by default the point with the widest
@@ -64,7 +71,7 @@ def plot_convergence(sweep: Any, column: str | None = None, point: Any = None, a
     )
 
 
-def _point(sweep: Any, name: str, point: Any) -> int:
+def _point(sweep: SweepLike, name: str, point: object) -> int:
     """The flat index of the wanted point, or of the one with the widest relative interval."""
     if point is not None:
         return find_point(sweep.dims, sweep.coords, sweep.shape, point)
@@ -77,7 +84,7 @@ def _point(sweep: Any, name: str, point: Any) -> int:
     return int(np.argmax(np.where(finite, width, -np.inf)))
 
 
-def _growing(sweep: Any, name: str, place: int, counts: np.ndarray) -> np.ndarray:
+def _growing(sweep: SweepLike, name: str, place: int, counts: np.ndarray) -> np.ndarray:
     """Mean, low and high over the first n repetitions, for each n in counts: shape (len(counts), 3)."""
     from distlab import _core
 
@@ -91,7 +98,7 @@ def _growing(sweep: Any, name: str, place: int, counts: np.ndarray) -> np.ndarra
     return np.asarray(merged)[:, rows, :3]
 
 
-def _clip_first(ax: Any, low: np.ndarray, high: np.ndarray, expected: float) -> None:
+def _clip_first(ax: Axes, low: np.ndarray, high: np.ndarray, expected: float) -> None:
     """Fit the axis to the later intervals, because that of two repetitions is often very wide."""
     later = slice(min(2, len(low) - 1), None)
     ends = [float(np.nanmin(low[later])), float(np.nanmax(high[later]))]

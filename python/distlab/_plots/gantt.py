@@ -5,25 +5,30 @@ It draws the output table `gantt` of a run that was made with `keep="gantt"`.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import style, units
+from distlab._base.aliases import Axes
 from distlab._base.names import choices
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
+
 
 WASTED, SLOW_HOST = "#B0B0B0", "#F6E3E0"
 OUTLINED_MAX = 600  # with more bars than this, their outlines would hide them
 
 
-def rows_of(run: Any) -> np.ndarray:
+def rows_of(run: RunLike) -> np.ndarray:
     """The attempts of a run."""
     if "gantt" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep="gantt"')
     return np.asarray(run.tables["gantt"])
 
 
-def kinds_of(run: Any, stages: list[str] | None) -> dict[str, tuple[np.ndarray, str]]:
+def kinds_of(run: RunLike, stages: list[str] | None) -> dict[str, tuple[np.ndarray, str]]:
     """For each entry of the legend: which attempts it stands for, and their colour."""
     rows = rows_of(run)
     done = rows["outcome"] == choices(run, "gantt", "outcome").index("committed")
@@ -44,7 +49,7 @@ def kinds_of(run: Any, stages: list[str] | None) -> dict[str, tuple[np.ndarray, 
 
 
 def paint(
-    ax: Any, run: Any, title: str = "", stop: float | None = None, stages: list[str] | None = None
+    ax: Axes, run: RunLike, title: str = "", stop: float | None = None, stages: list[str] | None = None
 ) -> None:
     """Draw the attempts up to the time `stop`; `stages` names the stages in the legend."""
     from matplotlib.collections import PolyCollection
@@ -61,7 +66,7 @@ def paint(
         look: dict[str, Any] = {"facecolors": colour, "edgecolors": "white", "linewidths": outline}
         ax.add_collection(PolyCollection(list(np.stack([x, y], 2)), label=name, zorder=3, **look))
     if len(kinds) > 1:
-        place = {"loc": "lower right", "bbox_to_anchor": (1, 1), "borderaxespad": 0.1}
+        place: dict[str, Any] = {"loc": "lower right", "bbox_to_anchor": (1, 1), "borderaxespad": 0.1}
         ax.legend(ncols=min(len(kinds), 4), frameon=False, fontsize=9, handlelength=1, **place)
     ax.axvline(end, color="black", linewidth=1, linestyle=":", zorder=4)
     ax.set_xlim(0, 1.02 * (stop or end) or 1)

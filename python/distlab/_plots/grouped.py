@@ -8,11 +8,12 @@ from typing import Any
 import numpy as np
 
 from distlab._base import style, units
+from distlab._base.aliases import Axes
 from distlab._plots import compared
 
 
 def paint(
-    ax: Any,
+    ax: Axes,
     data: Any,
     names: Sequence[str] | None = None,
     x: str = "",

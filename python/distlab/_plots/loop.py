@@ -6,17 +6,22 @@ between the first two lines, where the result depends on the past, is shaded.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import labels, style
+from distlab._base.aliases import Axes
 from distlab._plots import compared
+
+if TYPE_CHECKING:
+    from matplotlib.typing import ColorType
+
 
 ARROWS = (0.3, 0.7)  # places along a line, as shares of the range of x
 
 
-def _arrows(ax: Any, one: compared.Series, colour: Any, shift: float) -> None:
+def _arrows(ax: Axes, one: compared.Series, colour: ColorType, shift: float) -> None:
     order = np.argsort(one.at)
     at, mean = one.at[order], one.mean[order]
     step = 0.01 * (one.at[-1] - one.at[0])
@@ -28,7 +33,7 @@ def _arrows(ax: Any, one: compared.Series, colour: Any, shift: float) -> None:
 
 
 def paint(
-    ax: Any,
+    ax: Axes,
     data: Any,
     x: str | None = None,
     y: str | None = None,

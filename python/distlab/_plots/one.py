@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import math
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import style, units
+from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
 from distlab._plots import over_time
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import ComparisonLike, RunLike
+
 
 MARKED = ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"))
 TAIL_MARKED = ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (0.999, "p99.9"))
@@ -18,7 +23,7 @@ LOG_SPREAD = 30.0
 FOREST_MAX = 60  # rows of a forest plot
 
 
-def plot_run(run: Any, what: str | None = None, ax: Any = None, tail: bool = False) -> Any:
+def plot_run(run: RunLike, what: str | None = None, ax: Axes | None = None, tail: bool = False) -> Any:
     """Plot a run: the distribution of a histogram metric, or a kept series over time.
 
     `what` is the name of a histogram metric or a series; a series with a key (each stage, each service) is a
@@ -35,7 +40,7 @@ def plot_run(run: Any, what: str | None = None, ax: Any = None, tail: bool = Fal
         what = next(iter([*filled, *histograms, *series]), None)
     if what in histograms:
         return _run_histogram(run, str(what), ax, tail)
-    if what in series and run.model.outputs[what].key_columns:
+    if what in series and run.model.outputs[str(what)].key_columns:
         return over_time.plot(run, str(what), ax, _run_note(run))
     if what in series:
         return _run_series(run, str(what), ax)
@@ -51,17 +56,17 @@ def plot_run(run: Any, what: str | None = None, ax: Any = None, tail: bool = Fal
     )
 
 
-def _metric(run: Any, name: str) -> Field:
+def _metric(run: RunLike, name: str) -> Field:
     return next(m for m in run.model.metrics if m.name == name)
 
 
-def _run_note(run: Any) -> str:
+def _run_note(run: RunLike) -> str:
     given = list(run.changed.items())
     parts = [f"{units.words(k)} {units.value_text(v, run.field(k))}" for k, v in given[:5]]
     return " · ".join([run.model.name, *parts, "exact" if run.model.exact else f"one run, seed {run.seed}"])
 
 
-def _run_histogram(run: Any, name: str, ax: Any, tail: bool) -> Any:
+def _run_histogram(run: RunLike, name: str, ax: Axes | None, tail: bool) -> Any:
     edges, counts = run.histogram(name)
     field = _metric(run, name)
     total = float(np.sum(counts))
@@ -82,7 +87,7 @@ def _run_histogram(run: Any, name: str, ax: Any, tail: bool) -> Any:
     return style.finish(figure, ax, note, f"{run.model.name}: distribution of {word} in one run")
 
 
-def _run_series(run: Any, name: str, ax: Any) -> Any:
+def _run_series(run: RunLike, name: str, ax: Axes | None) -> Any:
     """Plot a kept series; each value holds until the next one."""
     times, values, field = run.series_data(name)
     figure, ax = style.canvas(ax)
@@ -97,7 +102,7 @@ def _run_series(run: Any, name: str, ax: Any) -> Any:
     return style.finish(figure, ax, _run_note(run), f"{run.model.name}: {units.words(name)} over time")
 
 
-def _run_bars(run: Any, ax: Any) -> Any:
+def _run_bars(run: RunLike, ax: Axes | None) -> Any:
     """Bars for all columns with the unit of the main column."""
     main = run.model.column(run.main_column)
     unit, theory = (main.unit, main.display), dict(run.theory or {})
@@ -126,7 +131,7 @@ def _run_bars(run: Any, ax: Any) -> Any:
     return style.finish(figure, ax, _run_note(run), f"{run.model.name}: metrics of one run")
 
 
-def plot_distribution(distribution: Any, ax: Any = None, tail: bool = False) -> Any:
+def plot_distribution(distribution: Any, ax: Axes | None = None, tail: bool = False) -> Any:
     """Plot the cumulative distribution function, with the median, p90, p99 and mean marked.
 
     A density would need a choice of bins or bandwidth, and does not exist for single values with a
@@ -178,7 +183,7 @@ def _best_unit(unit: str | None, size: float) -> str | None:
 
 
 def _draw_cumulative(
-    ax: Any, x: np.ndarray, below: np.ndarray, marks: list[tuple[float, str, float]], tail: bool, unit: str
+    ax: Axes, x: np.ndarray, below: np.ndarray, marks: list[tuple[float, str, float]], tail: bool, unit: str
 ) -> None:
     """The cumulative distribution function, or the tail above it, with marked quantiles."""
     y = 1.0 - below if tail else below
@@ -212,15 +217,15 @@ def _draw_cumulative(
     _mark_quantiles(ax, marks, tail, unit)
 
 
-def _mark_quantiles(ax: Any, marks: list[tuple[float, str, float]], tail: bool, unit: str) -> None:
+def _mark_quantiles(ax: Axes, marks: list[tuple[float, str, float]], tail: bool, unit: str) -> None:
     """Mark quantiles with a dot on the curve, a dotted line down to the axis, and the value."""
     for q, label, value in marks:
         height = 1.0 - q if tail else q
         ax.plot([value, value], [ax.get_ylim()[0], height], color=style.QUIET, linestyle=":", linewidth=1.1)
         ax.plot([value], [height], color=style.INK, marker="o", markersize=5, linestyle="none", zorder=5)
         text = f"{label} = {units.joined(units.number(value, 3), unit)}"
-        room = ax.transAxes.inverted().transform(ax.transData.transform((value, height)))[0] > 0.25
-        left = room and not tail
+        fits_left = ax.transAxes.inverted().transform(ax.transData.transform((value, height)))[0] > 0.25
+        left = fits_left and not tail
         ax.annotate(
             text,
             (value, height),
@@ -235,7 +240,7 @@ def _mark_quantiles(ax: Any, marks: list[tuple[float, str, float]], tail: bool, 
         )
 
 
-def plot_compare(comparison: Any, column: str | None = None, ax: Any = None) -> Any:
+def plot_compare(comparison: ComparisonLike, column: str | None = None, ax: Axes | None = None) -> Any:
     """A forest plot: each difference with its interval, and a line at 0."""
     style.require()
     about = comparison.column(column or comparison.main_column)
@@ -283,11 +288,11 @@ def plot_compare(comparison: Any, column: str | None = None, ax: Any = None) -> 
     return style.finish(figure, ax, note, f"{comparison.model.name}: differences over {comparison.over}")
 
 
-def _over(comparison: Any, base: str) -> str:
+def _over(comparison: ComparisonLike, base: str) -> str:
     return base if comparison.over == "sweep" else f"{units.words(comparison.over)} {base}"
 
 
-def _row_name(comparison: Any, row: dict[str, Any]) -> str:
+def _row_name(comparison: ComparisonLike, row: dict[str, Any]) -> str:
     """The variant and the other coordinates of a difference."""
     parts = []
     for dim in comparison.dims:
@@ -298,7 +303,7 @@ def _row_name(comparison: Any, row: dict[str, Any]) -> str:
     return name if len(name) <= 44 else name[:43] + "…"
 
 
-def _forest(ax: Any, chosen: list[tuple[int, dict[str, Any]]], scale: float, told: bool) -> None:
+def _forest(ax: Axes, chosen: list[tuple[int, dict[str, Any]]], scale: float, told: bool) -> None:
     """Markers are filled if the interval excludes 0, otherwise hollow and grey."""
     colour = style.COLOURS[0] if told else style.QUIET
     at = [r["difference"] * scale for _, r in chosen]

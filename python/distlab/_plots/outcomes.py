@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
 
 from distlab._base import style
+from distlab._base.aliases import Axes
 
 BLUE, RED, GREEN, PURPLE, ORANGE, SKY, GREY = style.COLOURS
 HARM = (RED, BLUE, PURPLE, ORANGE, GREY, SKY)
@@ -23,7 +23,7 @@ def colours_of(names: Iterable[str], good: Iterable[str], bad: Iterable[str]) ->
 
 
 def paint(
-    ax: Any,
+    ax: Axes,
     data: Mapping[str, Mapping[str, Sequence[str]]],
     good: Iterable[str] = GOOD,
     bad: Iterable[str] = (),

@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import style, units
+from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
+
 
 SHOWN = ("double", "int", "bool", "ratio")  # types of columns that are one number in each row
 
@@ -23,7 +28,7 @@ class Grid(NamedTuple):
     values: np.ndarray  # display units
 
 
-def grid_of(run: Any, column: str | None = None) -> Grid:
+def grid_of(run: RunLike, column: str | None = None) -> Grid:
     """A column of a kept series, named by itself, by its output, or as OUTPUT_COLUMN; None: the first one."""
     known = []
     for name, rows in (run.series or {}).items():
@@ -55,8 +60,8 @@ def _grid(rows: np.ndarray, field: Field, key: Field) -> Grid:
 
 
 def paint(
-    ax: Any,
-    run: Any,
+    ax: Axes,
+    run: RunLike,
     column: str | None = None,
     title: str = "",
     names: Sequence[str] | None = None,
@@ -81,7 +86,7 @@ def paint(
     ax.figure.colorbar(image, ax=ax, label=note or units.axis_label(grid.field), pad=0.02)
 
 
-def plot(run: Any, column: str | None, ax: Any, note: str) -> Any:
+def plot(run: RunLike, column: str | None, ax: Axes | None, note: str) -> Any:
     """The same as a picture of a run."""
     figure, ax = style.canvas(ax)
     paint(ax, run, column)

@@ -7,13 +7,17 @@ picture is one combination of their whole numbers and choices.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import style, units
+from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
 
 
 class Row(NamedTuple):
@@ -25,7 +29,7 @@ class Row(NamedTuple):
     end: np.ndarray  # NaN: it lasts
 
 
-def rows_of(run: Any) -> list[Row]:
+def rows_of(run: RunLike) -> list[Row]:
     """The rows of all kept tables of periods, in the order of the model's outputs."""
     out: list[Row] = []
     kept = [output.name for output in run.model.outputs if output.name in run.tables]
@@ -52,7 +56,12 @@ def _word(key: Field, value: int) -> str:
 
 
 def paint(
-    ax: Any, run: Any, title: str = "", names: Sequence[str] | None = None, start: float = 0, unit: str = "s"
+    ax: Axes,
+    run: RunLike,
+    title: str = "",
+    names: Sequence[str] | None = None,
+    start: float = 0,
+    unit: str = "s",
 ) -> None:
     """Draw them from `start` seconds on; `names` renames the rows, and `unit` is that of the time axis."""
     seconds = _core.quantity(f"1{unit}", "s")

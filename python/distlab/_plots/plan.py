@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import units as _units
 from distlab._base.descriptors import Column, Field
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import SweepLike
+
 
 LINES_MAX = 40
 
@@ -60,7 +64,7 @@ def _names(items: Any) -> str:
     return ", ".join(map(str, items))
 
 
-def dim_field(sweep: Any, dim: str) -> Field:
+def dim_field(sweep: SweepLike, dim: str) -> Field:
     """The description of a dimension; only its name if it is not a parameter."""
     try:
         return sweep.field(dim)
@@ -68,7 +72,7 @@ def dim_field(sweep: Any, dim: str) -> Field:
         return Field(name=dim)
 
 
-def _is_number(value: Any) -> bool:
+def _is_number(value: object) -> bool:
     return (
         isinstance(value, (int, float, np.integer, np.floating))
         and not isinstance(value, bool)
@@ -76,11 +80,11 @@ def _is_number(value: Any) -> bool:
     )
 
 
-def _numeric(values: Sequence[Any]) -> bool:
+def _numeric(values: Sequence[object] | np.ndarray) -> bool:
     return all(_is_number(v) for v in values)
 
 
-def _choose(wanted: str | None, among: Sequence[str], what: str, sweep: Any) -> str | None:
+def _choose(wanted: str | None, among: Sequence[str], what: str, sweep: SweepLike) -> str | None:
     """Check that a dimension exists."""
     if wanted is not None and wanted not in among:
         from distlab import _core
@@ -93,7 +97,7 @@ def _choose(wanted: str | None, among: Sequence[str], what: str, sweep: Any) -> 
     return wanted
 
 
-def make_plan(sweep: Any, x: str | None, y: Any, hue: str | None, logx: bool | None) -> Plan:
+def make_plan(sweep: SweepLike, x: str | None, y: Any, hue: str | None, logx: bool | None) -> Plan:
     dims = list(sweep.dims)
     size = {d: len(sweep.coords[d]) for d in dims}
     x, hue = _choose(x, dims, "x", sweep), _choose(hue, dims, "hue", sweep)
@@ -145,11 +149,11 @@ def make_plan(sweep: Any, x: str | None, y: Any, hue: str | None, logx: bool | N
     )
 
 
-def _literal(value: Any) -> str:
+def _literal(value: object) -> str:
     return repr(value.item() if isinstance(value, np.generic) else value)
 
 
-def _columns(sweep: Any, y: Any) -> list[Column]:
+def _columns(sweep: SweepLike, y: Any) -> list[Column]:
     if y is not None and not isinstance(y, (str, list, tuple)):
         raise TypeError(f"y must be the name of a column or a list of names, not {y!r:.60}")
     names = [y] if isinstance(y, str) else list(y) if y is not None else [sweep.main_column]
@@ -178,7 +182,7 @@ def _log_x(field: Field, at: np.ndarray, wanted: bool | None) -> bool:
     return field.log_scale or bool(np.allclose(ratios, ratios[0], rtol=0.35))
 
 
-def make_lines(sweep: Any, plan: Plan, theory: bool) -> list[Line]:
+def make_lines(sweep: SweepLike, plan: Plan, theory: bool) -> list[Line]:
     """All lines of the plot, in display units."""
     if max(len(plan.hues), 1) * len(plan.columns) > LINES_MAX:
         raise ValueError(
@@ -190,7 +194,7 @@ def make_lines(sweep: Any, plan: Plan, theory: bool) -> list[Line]:
     for k, column in enumerate(plan.columns):
         scale = _units.field_factor(column)
 
-        def grid(values: Any, scale: float = scale) -> np.ndarray:
+        def grid(values: object, scale: float = scale) -> np.ndarray:
             a = np.asarray(values, float).reshape([len(sweep.coords[d]) for d in dims]) * scale
             keep = [d for d in dims if d in (plan.hue, plan.x)]
             a = a[tuple(slice(None) if d in keep else 0 for d in dims)]

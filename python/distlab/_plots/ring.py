@@ -5,11 +5,16 @@ Any run draws like this that keeps the output tables `points` and `nodes` of `sh
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab._base import style
+from distlab._base.aliases import Axes
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
+
 
 RINGS = ("ring", "bounded", "chosen", "slots")
 NAMED_MAX = 8  # nodes with a colour of their own; of more, only the busiest and the new ones stand out
@@ -19,7 +24,7 @@ GREYS = ("#C8C8C8", "#E2E2E2")
 BEFORE, AFTER, MOVED = (0.62, 0.8), (0.84, 1.02), (1.06, 1.11)  # inner and outer radius
 
 
-def arcs_of(run: Any, after: bool) -> tuple[np.ndarray, np.ndarray]:
+def arcs_of(run: RunLike, after: bool) -> tuple[np.ndarray, np.ndarray]:
     """(where each arc ends, its node), in the order of the ring."""
     if "points" not in run.tables or "nodes" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep=["points", "nodes"]')
@@ -32,7 +37,7 @@ def arcs_of(run: Any, after: bool) -> tuple[np.ndarray, np.ndarray]:
     return points["position"], points["node"]
 
 
-def moved_of(run: Any) -> tuple[np.ndarray, np.ndarray]:
+def moved_of(run: RunLike) -> tuple[np.ndarray, np.ndarray]:
     """(where each piece of the ring ends, whether it changes its node)."""
     rings = [arcs_of(run, after) for after in (False, True)]
     ends = np.union1d(rings[0][0], rings[1][0])
@@ -40,7 +45,7 @@ def moved_of(run: Any) -> tuple[np.ndarray, np.ndarray]:
     return ends, old != new
 
 
-def paint(ax: Any, run: Any, title: str = "") -> None:
+def paint(ax: Axes, run: RunLike, title: str = "") -> None:
     """Draw the ring of a run made with `keep=["points", "nodes"]`."""
     from matplotlib.patches import Patch
 
@@ -79,14 +84,14 @@ def _colours(rows: np.ndarray) -> tuple[list[str], list[int]]:
     return colours, named
 
 
-def _label(row: Any, changes: bool) -> str:
+def _label(row: np.void, changes: bool) -> str:
     name = row["name"].decode() if isinstance(row["name"], bytes) else str(row["name"])
     loads = [f"{row[column]:.2f}" if row[column] else "–" for column in ("load", "load_after")]
     return f"{name or 'node ' + str(row['node'])}: {' → '.join(loads) if changes else loads[0]}"
 
 
 def _band(
-    ax: Any, ends: np.ndarray, nodes: np.ndarray, colours: list[str], radii: tuple[float, float]
+    ax: Axes, ends: np.ndarray, nodes: np.ndarray, colours: list[str], radii: tuple[float, float]
 ) -> None:
     """One circle of arcs, clockwise from the top; neighbours of the same node are one arc."""
     from matplotlib.collections import PolyCollection

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
 from distlab._base import style
+from distlab._base.aliases import Axes
 
 
-def paint(ax: Any, events: Mapping[str, float], title: str, span: tuple[float, float]) -> None:
+def paint(ax: Axes, events: Mapping[str, float], title: str, span: tuple[float, float]) -> None:
     """A row for each event, the earliest on top. Names that agree up to a colon share a colour."""
     sources = sorted({name.partition(":")[0] for name in events})
     names = sorted(events, key=events.__getitem__)

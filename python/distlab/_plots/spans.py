@@ -6,17 +6,22 @@ Any run draws like this that keeps an output table `calls` with the columns `req
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import labels, style, units
+from distlab._base.aliases import Axes
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
+
 
 WAITING = "#D0D0D0"
 UNITS = (("s", 1.0), ("ms", 1e-3), ("µs", 1e-6))
 
 
-def paint(ax: Any, run: Any, title: str = "", request: int = 0) -> None:
+def paint(ax: Axes, run: RunLike, title: str = "", request: int = 0) -> None:
     """Draw one request of a run made with `keep="calls"`."""
     if "calls" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep="calls"')
@@ -29,7 +34,7 @@ def paint(ax: Any, run: Any, title: str = "", request: int = 0) -> None:
     sent, end = rows["sent"] / scale, rows["end"] / scale
     start = np.where(np.isnan(rows["start"]), end, rows["start"] / scale)  # cancelled before it began
     places = np.arange(1, len(rows) + 1)
-    look = {"height": 0.8 if len(rows) <= 40 else 1.0, "linewidth": 0, "zorder": 3}
+    look: dict[str, Any] = {"height": 0.8 if len(rows) <= 40 else 1.0, "linewidth": 0, "zorder": 3}
     waited = start > sent
     if waited.any():
         ax.barh(places[waited], (start - sent)[waited], left=sent[waited], color=WAITING, **look)

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from distlab._base import style
+from distlab._base.aliases import Axes
 
 WORDS_MAX = 34
 LABELS_MAX = 16
@@ -31,7 +32,7 @@ def places(near: Near) -> dict[int, tuple[float, float]]:
     return at
 
 
-def draw(near: Near, schedule: Sequence[str], ax: Any = None, note: str = "") -> Any:
+def draw(near: Near, schedule: Sequence[str], ax: Axes | None = None, note: str = "") -> Any:
     """Draw the schedule (its steps in words) with the steps that were possible beside it."""
     states, edges = near
     at = places(near)

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import style as _style
 from distlab._base import units
+from distlab._base.aliases import Axes
 from distlab._plots.plan import Line, Plan, make_lines, make_plan
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import SweepLike
+
 
 FEW_POINTS = 5  # up to this number of points, intervals are bars, otherwise a band
 MANY_POINTS = 40  # above this number of points, they have no marker
@@ -17,7 +22,7 @@ LOG_SPREAD = 100.0  # above this ratio of largest to smallest value, the y axis 
 
 
 def plot_sweep(
-    sweep: Any,
+    sweep: SweepLike,
     x: str | None = None,
     y: str | Sequence[str] | None = None,
     hue: str | None = None,
@@ -75,7 +80,7 @@ def _look(plan: Plan, hue: int, column: int) -> _style.Look:
     return look._replace(line=style if joined else "none", marker="" if many else look.marker)
 
 
-def _draw_line(ax: Any, plan: Plan, line: Line, count: int, band: bool) -> bool:
+def _draw_line(ax: Axes, plan: Plan, line: Line, count: int, band: bool) -> bool:
     """Draw one line with its intervals and return whether there were any."""
     look = _look(plan, line.hue, line.column)
     at = _shift(plan, line, count)
@@ -108,7 +113,7 @@ def _draw_line(ax: Any, plan: Plan, line: Line, count: int, band: bool) -> bool:
     return True
 
 
-def _mark_infinite(ax: Any, plan: Plan, lines: list[Line], count: int) -> int:
+def _mark_infinite(ax: Axes, plan: Plan, lines: list[Line], count: int) -> int:
     """Mark infinite values with triangles at the upper edge and return their number."""
     found = 0
     for line in lines:
@@ -130,7 +135,7 @@ def _mark_infinite(ax: Any, plan: Plan, lines: list[Line], count: int) -> int:
     return found
 
 
-def _draw_theory(ax: Any, plan: Plan, lines: list[Line]) -> bool:
+def _draw_theory(ax: Axes, plan: Plan, lines: list[Line]) -> bool:
     """Draw closed forms as dark dashed lines on top, or as single dashes for categories."""
     drawn = False
     count = max(len(plan.hues), 1)
@@ -160,7 +165,7 @@ def _draw_theory(ax: Any, plan: Plan, lines: list[Line]) -> bool:
     return drawn
 
 
-def _scale(ax: Any, plan: Plan, lines: list[Line], logy: bool | None) -> None:
+def _scale(ax: Axes, plan: Plan, lines: list[Line], logy: bool | None) -> None:
     """Set the scale and ticks of both axes."""
     values = np.concatenate(
         [np.ravel([line.mean, *([line.theory] if line.theory is not None else [])]) for line in lines]
@@ -201,7 +206,7 @@ def _scale(ax: Any, plan: Plan, lines: list[Line], logy: bool | None) -> None:
         ax.grid(False, axis="x")
 
 
-def _name_categories(ax: Any, plan: Plan) -> None:
+def _name_categories(ax: Axes, plan: Plan) -> None:
     """Label the categories, on several lines if necessary, or slanted if that is not enough."""
     import textwrap
 
@@ -215,7 +220,7 @@ def _name_categories(ax: Any, plan: Plan) -> None:
         ax.set_xticks(plan.at, plan.ticks, rotation=25, ha="right")
 
 
-def _label(ax: Any, plan: Plan, with_theory: bool, exact: bool) -> None:
+def _label(ax: Axes, plan: Plan, with_theory: bool, exact: bool) -> None:
     """Label the axes with units, and make a legend for the hues and columns."""
     columns, first = plan.columns, plan.columns[0]
     bases = [units.base_and_part(c)[0] for c in columns]
@@ -244,13 +249,13 @@ def _label(ax: Any, plan: Plan, with_theory: bool, exact: bool) -> None:
         _style.legend(ax, units.axis_label(plan.hue_field) if plan.hues else None)
 
 
-def _entry(ax: Any, look: _style.Look, text: str, width: float = 1.7, size: float = 5.2) -> None:
+def _entry(ax: Axes, look: _style.Look, text: str, width: float = 1.7, size: float = 5.2) -> None:
     """Add an entry to the legend."""
     style = {"color": look.colour, "linestyle": look.line, "linewidth": width}
     ax.plot([], [], **style, marker=look.marker, markersize=size, label=text)
 
 
-def _note(sweep: Any, plan: Plan, lines: list[Line], drawn: bool, infinite: int) -> str:
+def _note(sweep: SweepLike, plan: Plan, lines: list[Line], drawn: bool, infinite: int) -> str:
     """The footnote: model, repetitions, meaning of the intervals, and missing points."""
     parts = [sweep.model.name, *plan.fixed]
     level = units.number(100 * float(sweep.confidence), 4)
@@ -282,7 +287,7 @@ def _note(sweep: Any, plan: Plan, lines: list[Line], drawn: bool, infinite: int)
     return " · ".join(parts)
 
 
-def _gaps_in_theory(sweep: Any, plan: Plan, lines: list[Line]) -> list[str]:
+def _gaps_in_theory(sweep: SweepLike, plan: Plan, lines: list[Line]) -> list[str]:
     """Why the dashed lines have gaps: the reason at the first point without a closed form."""
     gaps = [(line.column, np.isnan(line.theory)) for line in lines if line.theory is not None]
     names = [plan.columns[k].name for k, gap in gaps if gap.any()]
@@ -293,7 +298,7 @@ def _gaps_in_theory(sweep: Any, plan: Plan, lines: list[Line]) -> list[str]:
     return [sentence[0].lower() + sentence[1:-1]]
 
 
-def _caption(sweep: Any, plan: Plan) -> str:
+def _caption(sweep: SweepLike, plan: Plan) -> str:
     """A description of the plot, for its repr and for screen readers."""
     what = ", ".join(units.column_title(c) for c in plan.columns)
     each = f", one line for each value of {units.words(plan.hue)}" if plan.hue else ""

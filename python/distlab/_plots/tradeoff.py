@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 import numpy as np
 
 from distlab._base import labels, style
+from distlab._base.aliases import Axes
 
 
-def front(points: Any) -> np.ndarray:
+def front(points: Iterable[Any]) -> np.ndarray:
     """The rows (x, y) that no other row beats, from left to right. Less is better in both."""
     rows = np.unique(np.asarray(points, dtype=float).reshape(-1, 2), axis=0)
     rows = rows[np.isfinite(rows).all(axis=1)]
@@ -19,7 +20,7 @@ def front(points: Any) -> np.ndarray:
 
 
 def paint(
-    ax: Any,
+    ax: Axes,
     data: Mapping[str, Sequence[Sequence[float]]],
     x: str,
     y: str,

@@ -6,19 +6,24 @@ caller's wait as a line and the server's queue and work as bars. Work beyond the
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import names, style
+from distlab._base.aliases import Axes
 from distlab._base.checks import integer, one_of
 from distlab._plots.spans import UNITS, WAITING
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import RunLike
+
 
 ROWS_MAX = 40
 PICKS = ("first", "slowest", "largest", "failed", "hedged")
 
 
-def rows_of(run: Any, request: int | str = "first") -> list[tuple[int, Any]]:
+def rows_of(run: RunLike, request: int | str = "first") -> list[tuple[int, Any]]:
     """(depth, span) of one request, each span followed by those that it caused."""
     if "spans" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep="spans"')
@@ -40,7 +45,7 @@ def rows_of(run: Any, request: int | str = "first") -> list[tuple[int, Any]]:
     return rows
 
 
-def _trace(run: Any, spans: np.ndarray, request: int | str) -> int:
+def _trace(run: RunLike, spans: np.ndarray, request: int | str) -> int:
     """The number of the request that is asked for."""
     found = roots = spans[spans["parent"] == 0]
     if not isinstance(request, str):
@@ -64,13 +69,13 @@ def _trace(run: Any, spans: np.ndarray, request: int | str) -> int:
     return int(found["trace"][0])
 
 
-def height(run: Any, request: int | str = "first") -> float:
+def height(run: RunLike, request: int | str = "first") -> float:
     """The height of the picture in inches."""
     return 1.3 + 0.27 * min(len(rows_of(run, request)), ROWS_MAX)
 
 
 def paint(
-    ax: Any, run: Any, title: str = "", request: int | str = "first", stop: float | None = None
+    ax: Axes, run: RunLike, title: str = "", request: int | str = "first", stop: float | None = None
 ) -> None:
     """Draw one request of a run made with `keep="spans"`; the time axis reaches at least `stop` seconds."""
     rows = rows_of(run, request)
@@ -97,7 +102,7 @@ def paint(
         status, outcome = statuses[span["status"]], statuses[span["outcome"]]
         if status != "ok":
             text = "abandoned" if status == "cancelled" != outcome else status  # the server went on
-            ax.text(right + 0.012 * last, place, text, va="center", fontsize=9, color=style.INK)
+            ax.text(right + 0.012 * last, float(place), text, va="center", fontsize=9, color=style.INK)
     services = names.service_names(run)
     texts = ["  " * depth + _label(span, services, depth) for depth, span in shown]
     width = max(map(len, texts))
@@ -111,7 +116,7 @@ def paint(
     ax.set_title(title, loc="left", fontsize=11, weight="bold", pad=20)
 
 
-def _label(span: Any, services: list[str], depth: int) -> str:
+def _label(span: np.void, services: list[str], depth: int) -> str:
     if span["attempt"] == 0:
         return names.CLIENT
     if depth == 0:

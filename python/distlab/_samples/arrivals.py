@@ -60,7 +60,7 @@ FORMS = (
 
 
 def arrivals(
-    source: Any,
+    source: object,
     column: str | int | None = None,
     *,
     unit: str | None = None,
@@ -119,7 +119,7 @@ def _column(
     return tables.TableReader(stream, name, column, None).cells(where)
 
 
-def _of_array(source: Any, unit: str | None) -> np.ndarray:
+def _of_array(source: object, unit: str | None) -> np.ndarray:
     """Times of an array in ns."""
     array = np.asarray(source.to_numpy() if hasattr(source, "to_numpy") else source)
     if array.dtype.kind == "O":

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 import os
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -25,6 +25,10 @@ from distlab._inputs.distribution import (
     _shifted,
 )
 from distlab._samples import measured
+
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
+
 
 ROWS_MAX = 10_000_000
 BUCKETS_MAX = 1_000_000
@@ -152,8 +156,8 @@ class Empirical:
 
     def from_buckets(
         self,
-        edges: Any,
-        counts: Any,
+        edges: ArrayLike,
+        counts: ArrayLike,
         *,
         unit: str | None = None,
         tail: str = "last",
@@ -205,7 +209,7 @@ class Empirical:
 
     def from_prometheus(
         self,
-        source: Any,
+        source: object,
         metric: str,
         labels: Mapping[str, str] | None = None,
         *,

@@ -15,7 +15,7 @@ import json
 import os
 import re
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from distlab._base.checks import short
 from distlab._base.files import LEGACY, is_text, text_of
@@ -45,7 +45,7 @@ class Sample(NamedTuple):
 class Exposition:
     """The text of a source: the samples of one metric, and the names of all histograms in it."""
 
-    def __init__(self, source: Any, what: str) -> None:
+    def __init__(self, source: object, what: str) -> None:
         if isinstance(source, str) and "{" in source and not is_text(source) and not os.path.exists(source):
             source += "\n"  # a single line of a scrape
         try:

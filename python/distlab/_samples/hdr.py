@@ -43,7 +43,7 @@ CELLS_MAX = 8_000_000
 PERCENTILE_HEAD = re.compile(r'"?\s*Value(?:\((\w+)\))?"?[\s,]+"?Percentile"?[\s,]+"?TotalCount"?')
 
 
-def bins(source: Any, unit: str | None, tag: str | None) -> tuple[Bins, dict[str, Any]]:
+def bins(source: object, unit: str | None, tag: str | None) -> tuple[Bins, dict[str, Any]]:
     """(Bins, about) of a log, a percentile table or a report; the format is recognised from the lines."""
     name, lines = _lines(source)
     head = next((found for _, line in lines if (found := PERCENTILE_HEAD.match(line))), None)
@@ -54,7 +54,7 @@ def bins(source: Any, unit: str | None, tag: str | None) -> tuple[Bins, dict[str
     return percentiles.report(name, lines) or _log(name, lines, unit, tag)
 
 
-def _lines(source: Any) -> tuple[str, list[tuple[int, str]]]:
+def _lines(source: object) -> tuple[str, list[tuple[int, str]]]:
     out = []
     with open_text(source, LEGACY) as (stream, path):
         name = os.path.basename(path) or "text"

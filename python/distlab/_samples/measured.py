@@ -46,7 +46,7 @@ def unit_of(name: str | None) -> tuple[str | None, float]:
     raise ValueError(f"unit must be None or one of {', '.join(known)}, not {short(name)}{hint}")
 
 
-def check_tail(tail: Any) -> tuple[str, float | None]:
+def check_tail(tail: object) -> tuple[str, float | None]:
     """("last" | "refuse" | "pareto", alpha or None)."""
     if tail in ("last", "refuse"):
         return tail, None
@@ -100,24 +100,26 @@ def from_bins(bins: Bins, about: dict[str, Any], tail: str, points: int) -> Dist
         count=count, beyond=bins.edge, share=share, open=is_open, tail=_tail_text(kind, alpha),
         within="uniform inside each bucket", **about,
     )  # fmt: skip
-    _judge(source, kind)
+    _check_source(source, kind)
     body = Bins(bins.low, bins.high, bins.count)
     if kind == "last" and is_open:
         low, high = np.append(bins.low, bins.edge), np.append(bins.high, bins.edge)
         body = Bins(low, high, np.append(bins.count, bins.open))
-    law = _filled(body.values(points), source, alpha)
-    return law if math.isnan(told) else _weighed(law, source, told)
+    dist = _filled(body.values(points), source, alpha)
+    return dist if math.isnan(told) else _weighed(dist, source, told)
 
 
-def _weighed(law: Distribution, s: Source, told: float) -> Distribution:
+def _weighed(dist: Distribution, s: Source, told: float) -> Distribution:
     """Compare the mean of the distribution with the recorded one, which does not depend on the buckets."""
-    off = law.mean / told - 1 if told else 0.0
+    off = dist.mean / told - 1 if told else 0.0
     text = f"the recorded mean is {pretty(told, s.unit)}"
     if abs(off) > OFF_MUCH:
-        text += f", but that of the distribution is {pretty(law.mean, s.unit)} ({100 * off:+.2g} %), because "
+        text += (
+            f", but that of the distribution is {pretty(dist.mean, s.unit)} ({100 * off:+.2g} %), because "
+        )
         text += "the buckets are too coarse or the tail does not fit"
         warn(f"{s.reader}: {s.origin}: {text}")
-    return named(law, replace(s, notes=(*s.notes, text), mean_off=off))
+    return named(dist, replace(s, notes=(*s.notes, text), mean_off=off))
 
 
 def from_values(values: np.ndarray, about: dict[str, Any], tail: str) -> Distribution:
@@ -128,7 +130,7 @@ def from_values(values: np.ndarray, about: dict[str, Any], tail: str) -> Distrib
         count=values.size, beyond=float(values[-1]), share=1 / (values.size + 1), open=False,
         tail=_tail_text(kind, alpha), within="single values, no buckets", **about,
     )  # fmt: skip
-    _judge(source, kind)
+    _check_source(source, kind)
     return _filled(values, source, alpha)
 
 
@@ -136,7 +138,7 @@ def _tail_text(kind: str, alpha: float | None) -> str:
     return f"pareto({alpha:g})" if kind == "pareto" else "last"
 
 
-def _judge(source: Source, kind: str) -> None:
+def _check_source(source: Source, kind: str) -> None:
     if kind == "refuse" and source.serious:
         few = "" if source.open else f", and p99.9 needs at least {ENOUGH}"
         text = source.sentence.partition(";")[0]
@@ -161,21 +163,21 @@ def _filled(values: np.ndarray, source: Source, alpha: float | None) -> Distribu
     return named(mixture((1 - source.share, body), (source.share, tail)), source)
 
 
-def named(law: Distribution, source: Source) -> Distribution:
+def named(dist: Distribution, source: Source) -> Distribution:
     """The distribution with its source, and a text that names it."""
-    mean = pretty(law.mean, source.unit)
+    mean = pretty(dist.mean, source.unit)
     text = f"empirical({source.origin}: {source.values}, mean {mean})"
-    return Distribution(law.record, law._pool, text, source.unit, source)
+    return Distribution(dist.record, dist._pool, text, source.unit, source)
 
 
-def scaled(law: Distribution, factor: float) -> Distribution:
+def scaled(dist: Distribution, factor: float) -> Distribution:
     """The measured distribution with every draw multiplied by a positive factor."""
-    if law.source is None:
-        raise ValueError(f"only a distribution from measured data can be multiplied, not {short(law)}")
-    pool = [rows.copy() for rows in law._pool]
-    record = own(law.record)
+    if dist.source is None:
+        raise ValueError(f"only a distribution from measured data can be multiplied, not {short(dist)}")
+    pool = [rows.copy() for rows in dist._pool]
+    record = own(dist.record)
     record["shift"] *= factor
-    if law.samples is not None:
+    if dist.samples is not None:
         pool[int(record["table"])] *= factor
     else:
         for row in pool[0]:
@@ -187,5 +189,5 @@ def scaled(law: Distribution, factor: float) -> Distribution:
             part["shift"] *= factor
     for rows in pool:
         rows.setflags(write=False)
-    source = law.source.moved(factor, 0.0)
-    return named(Distribution(record, pool, "", law.unit), source)
+    source = dist.source.moved(factor, 0.0)
+    return named(Distribution(record, pool, "", dist.unit), source)

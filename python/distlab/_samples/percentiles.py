@@ -66,7 +66,7 @@ def bins(
     return made, {**about, "unit": si, "notes": notes, "told": mean * factor, "count": many}
 
 
-def given(percentiles: Any, unit: str | None) -> tuple[dict[float, float], str | None]:
+def given(percentiles: object, unit: str | None) -> tuple[dict[float, float], str | None]:
     """({percentile: value}, unit) of what a person wrote, such as {50: "12ms", "p99": "80ms"}."""
     if not isinstance(percentiles, Mapping) or not percentiles:
         raise TypeError(

@@ -47,7 +47,7 @@ def _number(text: str, where: str) -> float:
 
 
 def read(
-    source: Any, metric: str, labels: dict[str, Any], what: str
+    source: object, metric: str, labels: dict[str, Any], what: str
 ) -> tuple[dict[frozenset[Any], Series], Exposition]:
     """The matching series as a dict {labels without le: Series}, and the source."""
     text = Exposition(source, what)
@@ -129,7 +129,7 @@ def _checked(series: Series, metric: str) -> tuple[np.ndarray, np.ndarray]:
 
 
 def bins(
-    source: Any, metric: str, labels: dict[str, Any], since: Any, unit: str | None
+    source: object, metric: str, labels: dict[str, Any], since: Any, unit: str | None
 ) -> tuple[Bins, dict[str, Any]]:
     """(Bins, about) of the histogram, summed over the matching series, minus the counts of `since`."""
     metric = metric.removesuffix("_bucket")

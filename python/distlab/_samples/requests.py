@@ -38,7 +38,7 @@ Row = tuple[int, str, str | None, str | None]  # line, key, time, size
 
 
 def read_requests(
-    source: Any,
+    source: object,
     *,
     key: Column = None,
     time: Column = None,
@@ -200,7 +200,7 @@ def _of_memory(source: Any, columns: dict[str, Column]) -> Iterator[Row]:
     return zip(count(1), texts[0], texts[1], texts[2], strict=False)
 
 
-def _text(cell: Any) -> str:
+def _text(cell: object) -> str:
     text = str(cell)
     return "" if text in MISSING and not isinstance(cell, str) else text
 

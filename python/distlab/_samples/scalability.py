@@ -11,6 +11,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import style, tables, units
+from distlab._base.aliases import Axes
 from distlab._base.checks import one_of, real, short, text_table, warn
 from distlab._pages.markup import escape
 
@@ -132,7 +133,7 @@ class ScalabilityFit:
         table = text_table(rows, ["", "estimate", f"{level} % interval"])
         return "\n\n".join([head, table, *self.notes])
 
-    def plot(self, ax: Any = None) -> Any:
+    def plot(self, ax: Axes | None = None) -> Any:
         """Draw the measurements, the fitted curve with its interval, and the peak.
 
         Parameters

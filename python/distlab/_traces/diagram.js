@@ -167,7 +167,7 @@ function distlabStretches(d, r) {
   return out;
 }
 
-/* What is done to a node or its messages is no event of its life. */
+/* A fault that is injected into a node or its messages is not one of its own events. */
 const DISTLAB_DONE_TO = new Set(["drop", "duplicate", "fault", "heal", "broken"]);
 
 /* What may have caused event `root` (1), what it may have caused (2), itself (3), the rest (0). */

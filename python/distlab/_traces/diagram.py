@@ -13,7 +13,7 @@ import math
 import os
 import re
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -22,6 +22,10 @@ from distlab._base.files import check_ending, write_text
 from distlab._base.style import COLOURS
 from distlab._pages.markup import document, escape, single_quoted
 from distlab._traces.data import INSTANT, NS, Flights, Names, faults, stretches
+
+if TYPE_CHECKING:
+    from distlab._traces.protocols import TraceLike
+
 
 DARK = ("#56A8E8", "#F08A4B", "#2FC79A", "#E29CC6", "#F0BE4D", "#8FD0F5", "#B5B5B5")
 SCRIPTS = ("diagram", "diagram_parts", "diagram_paint", "diagram_marks", "diagram_view")
@@ -36,7 +40,7 @@ class Diagram:
 
     def __init__(
         self,
-        trace: Any,
+        trace: TraceLike,
         start: float | str | None = None,
         stop: float | str | None = None,
         *,
@@ -168,7 +172,7 @@ def frame(data: str, title: str = "Space-time diagram") -> str:
     return document(title, style, body)
 
 
-def _height(trace: Any) -> int:
+def _height(trace: TraceLike) -> int:
     """The default height in pixels, which depends on the number of lanes."""
     lanes = len(trace.nodes)
     return round(

@@ -1,4 +1,4 @@
-/* What stands on the ground: names, marks, labels, the cone of an event, broken promises. */
+/* What stands on the ground: names, marks, labels, the cone of an event, violated invariants. */
 "use strict";
 
 const DISTLAB_LABELS = 70,

@@ -5,20 +5,27 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from distlab._base.aliases import Array
 from distlab._base.checks import need
 from distlab._base.files import write_text
 from distlab._traces import data
+
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
+
+    from distlab._traces.protocols import TraceLike
+
 
 SHIVIZ = r"(?<timestamp>\d+) (?<host>\S*) (?<clock>{.*})\n(?<event>.*)"  # TSViz needs the timestamp
 EVENTS, STATES, DOWN, PAUSED = 1, 2, 3, 4  # threads of a node in Perfetto
 THREADS = {EVENTS: "events", STATES: "state", DOWN: "down", PAUSED: "paused"}
 
 
-def frame(trace: Any) -> Any:
+def frame(trace: TraceLike) -> Any:
     """The DataFrame of a trace; see Trace.frame."""
     pandas = need("pandas", "sweep")
     names, rows = trace.names, trace._plain(slice(None))
@@ -43,7 +50,7 @@ def frame(trace: Any) -> Any:
     return result
 
 
-def to_jsonl(trace: Any, path: str | os.PathLike[str]) -> str:
+def to_jsonl(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     """See Trace.to_jsonl."""
     names = trace.names
     rows = (data.decoded(names, row) for row in trace._plain(slice(None)))
@@ -57,7 +64,7 @@ def _title(names: data.Names, row: tuple[Any, ...]) -> str:
     return f"{kind} {label}" if label else kind
 
 
-def to_shiviz(trace: Any, path: str | os.PathLike[str]) -> str:
+def to_shiviz(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     """See Trace.to_shiviz. The file starts with the parser's expression and an empty delimiter."""
     hosts = [name.replace(" ", "-") for name in trace.nodes]
     clocks, rows, names = trace.clocks(), trace._plain(slice(None)), trace.names
@@ -82,7 +89,7 @@ def to_shiviz(trace: Any, path: str | os.PathLike[str]) -> str:
     return write_text(path, events())
 
 
-def to_perfetto(trace: Any, path: str | os.PathLike[str]) -> str:
+def to_perfetto(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     """See Trace.to_perfetto."""
     events = [*_threads(trace), *_slices(trace), *_stretches(trace)]
     other = {"model": trace.model} | {k: trace.about.get(k) for k in ("parameters", "seed", "recipe")}
@@ -92,7 +99,7 @@ def to_perfetto(trace: Any, path: str | os.PathLike[str]) -> str:
     return write_text(path, [text])
 
 
-def _threads(trace: Any) -> Iterator[Any]:
+def _threads(trace: TraceLike) -> Iterator[Any]:
     for node, name in enumerate(trace.nodes):
         yield {"ph": "M", "name": "process_name", "pid": node + 1, "args": {"name": name}}
         yield {"ph": "M", "name": "process_sort_index", "pid": node + 1, "args": {"sort_index": node}}
@@ -100,7 +107,7 @@ def _threads(trace: Any) -> Iterator[Any]:
             yield {"ph": "M", "name": "thread_name", "pid": node + 1, "tid": thread, "args": {"name": title}}
 
 
-def _ns(times: Any) -> Any:
+def _ns(times: ArrayLike) -> Array:
     return np.rint(np.asarray(times) / data.NS).astype(np.int64)
 
 
@@ -109,7 +116,7 @@ def _micro(time: float) -> float:
     return round(time / data.NS) / 1000
 
 
-def _lengths(trace: Any) -> np.ndarray:
+def _lengths(trace: TraceLike) -> np.ndarray:
     """The duration (ns) with which each event is drawn, so that it ends before the next event of its node."""
     times, nodes = _ns(trace.array["time"]), trace.array["node"]
     longest = max(int(_ns(trace.span[1] - trace.span[0])) // 2000, 1)
@@ -122,7 +129,7 @@ def _lengths(trace: Any) -> np.ndarray:
     return out
 
 
-def _slices(trace: Any) -> Iterator[Any]:
+def _slices(trace: TraceLike) -> Iterator[Any]:
     """A slice for each event of a node, and a mark across all nodes for faults and violated invariants.
 
     An arrow belongs to the last slice before it that has the same time, so its ends follow their slices.
@@ -149,7 +156,7 @@ def _slices(trace: Any) -> Iterator[Any]:
             yield from ends.get(k, ())
 
 
-def _arrows(trace: Any) -> dict[int, list[Any]]:
+def _arrows(trace: TraceLike) -> dict[int, list[Any]]:
     """The ends of arrows at each event: an arrow for each received message that was sent in the trace."""
     flights, names = data.Flights(trace.array, trace.names), trace.names
     whole = (flights.sent >= 0) & (flights.arrived >= 0) & ~flights.dropped
@@ -165,7 +172,7 @@ def _arrows(trace: Any) -> dict[int, list[Any]]:
     return out
 
 
-def _stretches(trace: Any) -> Iterator[Any]:
+def _stretches(trace: TraceLike) -> Iterator[Any]:
     names, rows, (_, end) = trace.names, trace.array, trace.span
     lanes = (
         (STATES, ("state",), ("crash",), None),
@@ -184,7 +191,7 @@ def _stretches(trace: Any) -> Iterator[Any]:
             }  # fmt: skip
 
 
-def _picture(trace: Any, path: str | os.PathLike[str]) -> str:
+def _picture(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     return trace.plot().save(path)
 
 

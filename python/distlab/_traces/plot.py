@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from distlab._base.aliases import Axes, Duration
 from distlab._base.checks import unknown
 from distlab._base.style import COLOURS, INK, QUIET, canvas, finish
 from distlab._traces import data
+
+if TYPE_CHECKING:
+    from distlab._traces.data import Flights
+    from distlab._traces.protocols import TraceLike
+
 
 BAD = "#C1121F"
 BAND = (0.07, 0.15)  # distance from its lane and height, in lanes
@@ -24,7 +30,13 @@ def unit_of(span: float) -> tuple[str, float]:
     return next((u for u in UNITS if span >= 5 * u[1]), UNITS[-1])
 
 
-def plot_trace(trace: Any, ax: Any, start: Any, stop: Any, numbers: str | None = None) -> Any:
+def plot_trace(
+    trace: TraceLike,
+    ax: Axes | None,
+    start: Duration | None,
+    stop: Duration | None,
+    numbers: str | None = None,
+) -> Any:
     """See Trace.plot."""
     low, high = trace.window(start, stop)
     lanes = len(trace.nodes)
@@ -52,7 +64,7 @@ def plot_trace(trace: Any, ax: Any, start: Any, stop: Any, numbers: str | None =
     return finish(figure, ax, "", f"space-time diagram of {trace.model}: {lanes} nodes, {count} messages")
 
 
-def _lanes(ax: Any, trace: Any, one: float, further: float) -> None:
+def _lanes(ax: Axes, trace: TraceLike, one: float, further: float) -> None:
     """Draw a line for each node until after the trace, with gaps while it is down and hatching while it is
     paused."""
     rows, names, (first, end) = trace.array, trace.names, trace.span
@@ -78,7 +90,7 @@ def _lanes(ax: Any, trace: Any, one: float, further: float) -> None:
         )  # fmt: skip
 
 
-def _faults(ax: Any, trace: Any, start: float, stop: float, one: float) -> None:
+def _faults(ax: Axes, trace: TraceLike, start: float, stop: float, one: float) -> None:
     """Shade the faults of the plan and mark violated invariants within the time span."""
     rows, names, end = trace.array, trace.names, trace.span[1]
     for label, node, _, begin, until in data.faults(rows, names, end):
@@ -102,7 +114,7 @@ def _faults(ax: Any, trace: Any, start: float, stop: float, one: float) -> None:
         )  # fmt: skip
 
 
-def _states(ax: Any, trace: Any, one: float, dense: bool) -> None:
+def _states(ax: Axes, trace: TraceLike, one: float, dense: bool) -> None:
     """Draw the states as bands below the lanes, above the messages if there are many."""
     stretches = data.stretches(trace.array, trace.names, ("state",), ("crash",), trace.span[1])
     for label in sorted({s[3] for s in stretches}):
@@ -115,7 +127,7 @@ def _states(ax: Any, trace: Any, one: float, dense: bool) -> None:
         )  # fmt: skip
 
 
-def _messages(ax: Any, trace: Any, flights: Any, low: float, high: float, one: float) -> int:
+def _messages(ax: Axes, trace: TraceLike, flights: Flights, low: float, high: float, one: float) -> int:
     """Draw the messages, lost ones dashed with a cross, and return their number."""
     from matplotlib.collections import LineCollection
 
@@ -144,7 +156,7 @@ def _messages(ax: Any, trace: Any, flights: Any, low: float, high: float, one: f
     return int(np.unique(flights.sent[shown & (flights.sent >= 0)]).size)
 
 
-def _marks(ax: Any, trace: Any, low: float, high: float, one: float, size: float) -> None:
+def _marks(ax: Axes, trace: TraceLike, low: float, high: float, one: float, size: float) -> None:
     """Mark requests, replies, decisions and notes just above their lanes."""
     rows, code = trace.array, trace.names.code
     inside = (rows["time"] >= low) & (rows["time"] <= high) & (rows["node"] >= 0)
@@ -159,7 +171,7 @@ def _marks(ax: Any, trace: Any, low: float, high: float, one: float, size: float
             )  # fmt: skip
 
 
-def _numbers(ax: Any, trace: Any, low: float, high: float, one: float, name: str) -> None:
+def _numbers(ax: Axes, trace: TraceLike, low: float, high: float, one: float, name: str) -> None:
     """Write the value with this name on each event that has it; equal ones in one place are written once."""
     known: set[str] = set()
     written: set[tuple[float, int, str]] = set()
@@ -180,7 +192,7 @@ def _numbers(ax: Any, trace: Any, low: float, high: float, one: float, name: str
         raise unknown("numbers: value", name, sorted(known))
 
 
-def _legend(ax: Any) -> None:
+def _legend(ax: Axes) -> None:
     handles, labels = ax.get_legend_handles_labels()
     if handles:
         ax.legend(

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab._base import style
+from distlab._base.aliases import Axes
 from distlab._traces import data
+
+if TYPE_CHECKING:
+    from distlab._traces.protocols import TraceLike
+
 
 FAULT, SHORTEST = "#D55E00", 0.03  # colour of faults; the least share of the time whose band is written on
 
 
-def leading(trace: Any, state: str | None) -> int:
+def leading(trace: TraceLike, state: str | None) -> int:
     """The number of the state that is shown: the one asked for, else the one called leader, else the last."""
     names = [row[0] for row in trace.names.lists["states"]]
     if not names:
@@ -24,8 +29,8 @@ def leading(trace: Any, state: str | None) -> int:
 
 
 def paint(
-    ax: Any,
-    trace: Any,
+    ax: Axes,
+    trace: TraceLike,
     title: str = "",
     state: str | None = None,
     names: Sequence[str] | None = None,

@@ -15,7 +15,7 @@ STEP = 1e-3  # s
 
 
 class StepTrace(Trace):
-    """A trace made of (process, words) for each step, and of the promise that the last one breaks."""
+    """A trace made of (process, words) for each step, and of the invariant that the last violates."""
 
     def __init__(self, steps: Sequence[tuple[int, str]], broken: str | None, *, model: str) -> None:
         schema = dict(_core.trace_schema("consensus.raft") or {})  # the names that all traces share

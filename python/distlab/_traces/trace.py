@@ -13,6 +13,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from distlab import _core
+from distlab._base.aliases import Axes, Duration
 from distlab._base.checks import integer, naming, nearest, real, short, unknown
 from distlab._traces import data
 from distlab._traces.diagram import Diagram
@@ -102,7 +103,7 @@ class Trace:
         columns = (self.array[name][part].tolist() for name in data.COLUMNS)
         return list(zip(*columns, strict=True))
 
-    def _event(self, name: str, index: Any) -> int:
+    def _event(self, name: str, index: int) -> int:
         return integer(name, index, 0, len(self) - 1) if len(self) else _empty(name)
 
     @property
@@ -222,7 +223,7 @@ class Trace:
             self._clocks.setflags(write=False)
         return self._clocks
 
-    def _at_node(self, name: str, event: Any) -> tuple[int, int]:
+    def _at_node(self, name: str, event: int) -> tuple[int, int]:
         k = self._event(name, event)
         node, kind = int(self.array["node"][k]), self.names.types[self.array["type"][k]]
         if node < 0 or kind in data.DONE_TO:
@@ -282,7 +283,7 @@ class Trace:
 
     def plot(
         self,
-        ax: Any = None,
+        ax: Axes | None = None,
         *,
         start: float | str | None = None,
         stop: float | str | None = None,
@@ -334,7 +335,7 @@ def _empty(name: str) -> NoReturn:
     raise ValueError(f"{name}: the trace is empty")
 
 
-def _time(name: str, value: Any) -> float:
+def _time(name: str, value: Duration) -> float:
     if isinstance(value, str):
         with naming(name):
             value = _core.quantity(value, "s")
