@@ -121,10 +121,15 @@ RENAMED = {
     "_checkpoint._short": "_engine.format1.short",
     "_checkpoint._sum": "_engine.checkpoint_file.sum_of",
     "_design._index": "_base.grid.index",
+    "_literal._law": "_inputs.literal._distribution",
+    "_measured._judge": "_samples.measured._check_source",
     "_measured.html": "_pages.results.source_html",
+    "_recipe._law": "_inputs.recipe._distribution_entry",
+    "_recipe._law_from": "_inputs.recipe._distribution_from",
     "_results._summary": "_outputs.summary.summary",
     "_save._packed": "_outputs.layout.packed",
     "_save._path": "_base.files.check_path",
+    "_stop.Watch": "_engine.stop.StopMonitor",
     "_trace_export._write": "_base.files.write_text",
 }
 

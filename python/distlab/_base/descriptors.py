@@ -9,15 +9,12 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping, Sequence
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, Generic, Protocol, Self, SupportsIndex, TypeVar, overload
+from typing import Any, Generic, Protocol, Self, SupportsIndex, TypeVar, overload
 
 import numpy as np
 
 from distlab import _core
 from distlab._base.checks import unknown
-
-if TYPE_CHECKING:
-    from distlab._base.intervals import Range
 
 
 def _reader(key: str, default: object) -> Callable[[Mapping[str, object]], object]:
@@ -239,4 +236,4 @@ class DescribedModel(Protocol):
     def main_column(self) -> str: ...
     def field(self, name: str) -> Field: ...
     def column(self, name: str) -> Column: ...
-    def _range(self, name: str) -> Range: ...
+    def _range(self, name: str) -> Sequence[object]: ...

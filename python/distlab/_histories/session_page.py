@@ -25,7 +25,7 @@ def told(verdict: SessionLike) -> list[str]:
     history, found = verdict.history, verdict.details
     parts = ((len(history), "operation"), (found["sessions"], "session"), (found["keys"], "key"))
     size = "{} of {} on {}".format(*(_count(n, word) for n, word in parts))
-    lines = [f"{_head(verdict)}.", f"Judged: {size} ({verdict.seconds:.3g} s)."]
+    lines = [f"{_head(verdict)}.", f"Checked: {size} ({verdict.seconds:.3g} s)."]
     width = max(len(one.name) for one in verdict)
     for one, text in _texts(verdict):
         lines.append(f"{one.name:<{width}}  {_answer(one)}")
@@ -58,7 +58,7 @@ def _texts(verdict: SessionLike) -> list[tuple[Any, str]]:
 
 def _answer(one: Any) -> str:
     if one.valid is None:
-        return "not judged (no operation concerned)"
+        return "not checked (no operation concerned)"
     if one.valid:
         return f"kept ({_count(one.judged, 'operation')} concerned)"
     return f"BROKEN by {one.violations} of {one.judged} operations concerned"
@@ -86,7 +86,7 @@ def _remarks(verdict: SessionLike) -> list[str]:
         )
     if len(history) and len(history.processes) == len(history):
         lines.append(
-            "Every operation has a process of its own, so there are no sessions to judge: record the same "
+            "Every operation has a process of its own, so there are no sessions to check: record the same "
             "process for all operations of a client."
         )
     if not history.parts["timed"] and {"bounded_staleness", "convergence"} & set(verdict.guarantees):

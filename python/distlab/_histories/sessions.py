@@ -176,7 +176,7 @@ class Guarantee:
     @property
     def title(self) -> str:
         """The verdict in a few words."""
-        words = "not judged" if self.valid is None else "kept" if self.valid else "broken"
+        words = "not checked" if self.valid is None else "kept" if self.valid else "broken"
         return f"{self.name} {words}"
 
     def __bool__(self) -> bool:
@@ -208,7 +208,7 @@ class SessionVerdict:
     Attributes
     ----------
     valid : bool or None
-        Whether all guarantees are kept. None: there was nothing to judge.
+        Whether all guarantees are kept. None: there was nothing to check.
     strongest : list of str
         The kept levels that no other kept level contains, for example ["causal_convergence", "pram"].
     staleness : array of float
@@ -245,7 +245,7 @@ class SessionVerdict:
 
     def __bool__(self) -> bool:
         if self.valid is None:
-            raise ValueError("there was nothing to judge in this history; use .valid instead")
+            raise ValueError("there was nothing to check in this history; use .valid instead")
         return self.valid
 
     @property
@@ -280,7 +280,7 @@ class SessionVerdict:
     def words(self) -> str:
         """The verdict in a few words."""
         if self.valid is None:
-            return "nothing to judge"
+            return "nothing to check"
         if self.valid:
             return "all guarantees are kept"
         broken = self.broken

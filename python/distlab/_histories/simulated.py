@@ -80,7 +80,7 @@ def of_run(run: RunLike) -> History:
     if functions is not None and "step" in (run.tables[TABLE].dtype.names or ()):
         return History.from_events(_transactions(run.tables[TABLE], functions))
     if functions is None:
-        raise ValueError(f"the history of {run.model.name} is a table of judged operations: see run.tables")
+        raise ValueError(f"the history of {run.model.name} is a table of checked operations: see run.tables")
     if "transaction" in (run.tables[TABLE].dtype.names or ()):
         return _register_transactions(run, functions)
     operations, elements = paired(run.tables[TABLE], functions.index("cas"), _dtype())

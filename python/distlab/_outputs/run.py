@@ -431,8 +431,9 @@ def run_row(model, row, pool, key, seed, *, keep, trace, budget, token, mutant, 
 
 
 def job_of_row(
-    model: Model, row: np.ndarray, pool: Sequence[Array], key: int, keep: Any, trace: bool, budget: Mapping[str, object] | None, token: Token | None,
-    decide: dict[str, Any] | None, kept: tuple[str, ...],
+    model: Model, row: np.ndarray, pool: Sequence[Array], key: int, keep: Any, trace: bool,
+    budget: Mapping[str, object] | None, token: Token | None, decide: dict[str, Any] | None,
+    kept: tuple[str, ...],
 ) -> Job:  # fmt: skip
     """The job of one run, from the arguments of `run_row`."""
     asked = _block.parse_keep(model, keep, boolean("trace", trace))

@@ -129,7 +129,8 @@ def _dim_line(sweep: SweepLike, dim: str) -> str:
         "…" if v == "…" and isinstance(v, str) else escape(units.value_text(v, field, unit=False), 50)
         for v in shown
     )
-    return f"{markup.code(dim)}{markup.unit_note(field)}: {len(values)} value{'s' if len(values) != 1 else ''}, {text}"
+    count = f"{len(values)} value{'s' if len(values) != 1 else ''}"
+    return f"{markup.code(dim)}{markup.unit_note(field)}: {count}, {text}"
 
 
 def _field(sweep: SweepLike, dim: str) -> Field:

@@ -110,12 +110,12 @@ def test_rows_are_chosen_by_other_columns() -> None:
 
 
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # so few samples
-def test_a_law_from_a_spreadsheet(tmp_path: Path) -> None:
+def test_a_distribution_from_a_spreadsheet(tmp_path: Path) -> None:
     path = tmp_path / "a.csv"
     path.write_bytes(gzip.compress("Größe;Dienst_ms\r\n1;5,25\r\n2;\r\n3;7,5\r\n".encode("cp1252")))
-    law = dl.empirical.from_csv(path, "Dienst_ms", unit="ms", where={"Größe": [1, 2, 3]})
-    assert law.mean == pytest.approx(0.006375) and law.source is not None
-    assert "1 blank cell skipped" in law.source.notes
+    dist = dl.empirical.from_csv(path, "Dienst_ms", unit="ms", where={"Größe": [1, 2, 3]})
+    assert dist.mean == pytest.approx(0.006375) and dist.source is not None
+    assert "1 blank cell skipped" in dist.source.notes
 
 
 def test_long_cells_and_long_files_take_little_memory() -> None:

@@ -80,7 +80,7 @@ def inner_of(name, workers):
             yield pool
 
 
-def drive(given):
+def run_driver(given):
     name, workers, log = given.pop("executor"), given.pop("workers", 2), given.pop("log")
     _executor.TASK_SECONDS = given.pop("task", _executor.TASK_SECONDS)
     _executor.LEAST_SECONDS = min(_executor.TASK_SECONDS, _executor.LEAST_SECONDS)
@@ -108,13 +108,13 @@ def main():
     with tempfile.TemporaryDirectory() as folder:  # whatever is imported then is imported now
         dl.load(dl.sweep(STATION, reps=1, jobs=10, threads=1).save(f"{folder}/warm.npz"))
     if len(sys.argv) > 1:
-        drive(json.loads(sys.argv[1]))
+        run_driver(json.loads(sys.argv[1]))
         return
     for line in sys.stdin:
         pid = os.fork()
         if pid == 0:
             print(os.getpid(), flush=True)
-            drive(json.loads(line))
+            run_driver(json.loads(line))
             os._exit(0)
         os.waitpid(pid, 0)
         print("ended", flush=True)

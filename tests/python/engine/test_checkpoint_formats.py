@@ -230,9 +230,9 @@ def test_a_checkpoint_opens_without_its_call(tmp_path: Path, capsys: pytest.Capt
     path = tmp_path / "sweep.sqlite"
     whole = cases.sweep_station
     load = dl.axis("load_factor", [0.4, 0.8], lambda x: {"arrival_rate": 100 * x}, doc="Offered load.")
-    laws = {"short": "5ms", "measured": cases.samples()}
+    dists = {"short": "5ms", "measured": cases.samples()}
     how = {"jobs": 12, "reps": 2, "seed": 3, "method": "events", "keep": {"queue_length": 4, "jobs": None}}
-    made = dl.sweep(cases.STATION, load, service=laws, checkpoint=path, **how)
+    made = dl.sweep(cases.STATION, load, service=dists, checkpoint=path, **how)
     assert whole().dims == made.dims
     loaded = dl.load(path)
     assert make.told(loaded) == make.told(made) and loaded.remarks == []

@@ -134,8 +134,8 @@ def test_only_pickled_plain_data_crosses(expected):
     assert digest(sweep(executor=pool)) == expected and len(pool.sizes) >= 2
     service = dl.empirical(np.linspace(0.001, 0.02, 500))
     mixture = dl.mixture((0.5, "exponential(5ms)"), (0.5, "10ms"))
-    for law in (service, mixture):
-        pair = [digest(sweep(service=law, executor=e)) for e in (None, pool)]
+    for dist in (service, mixture):
+        pair = [digest(sweep(service=dist, executor=e)) for e in (None, pool)]
         assert pair[0] == pair[1]
 
 

@@ -182,7 +182,7 @@ def numbered(old: list[str], new: list[str]) -> None:
     assert new[: len(old)] == old
 
 
-def test_choices_and_laws_keep_their_numbers() -> None:
+def test_choices_and_distributions_keep_their_numbers() -> None:
     today = again(make.layouts())
     numbered(LAYOUTS["distributions"], today["distributions"])
     numbered(LAYOUTS["choices"], today["choices"])

@@ -126,7 +126,7 @@ def test_histories_without_sessions_say_so():
         history("0 write x 1", "1 read x 1", "2 read x 1"), list(dl.check_session([]).guarantees)[:4]
     )
     assert seen.valid is None and "Every operation has a process of its own" in seen.explain()
-    with pytest.raises(ValueError, match="nothing to judge"):
+    with pytest.raises(ValueError, match="nothing to check"):
         bool(seen)
 
 
@@ -135,7 +135,7 @@ def test_runs_are_histories():
     assert dl.check_session(run).broken == run.history.check_session().broken
 
 
-def test_the_books_of_a_store_agree():
+def test_the_accounts_of_a_store_agree():
     """The store knows what each server had applied; the check has only what the sessions saw."""
     options = {"apply_time": "exponential(1.6ms)", "think_time": "exponential(20ms)", "duration": 5}
     options |= {"read_routing": "any", "write_rate": 500, "warmup": 0, "keep": "history", "seed": 1}

@@ -51,7 +51,7 @@ def test_text_and_copies_are_the_same_value(d):
     assert dl.distribution(canonical, d.unit) == d
 
 
-def test_equal_laws_are_equal_however_written():
+def test_equal_distributions_are_equal_however_written():
     assert dl.exponential("10ms") == dl.exponential(0.01) == dl.distribution("exponential(0.01)")
     assert dl.exponential("10ms") != dl.exponential("11ms") and dl.exponential(1) != dl.constant(1)
     assert dl.exponential(1) != "exponential(1)"

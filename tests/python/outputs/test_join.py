@@ -10,7 +10,7 @@ import pytest
 
 import distlab as dl
 
-LAWS = {
+DISTRIBUTIONS = {
     "plain": "5ms",
     "measured": dl.empirical(np.tile([0.001, 0.002, 0.009], 400)),
     "long": "lognormal(5ms, 1)",
@@ -19,7 +19,7 @@ RATES, KEEP = [50, 60, 70, 80], {"queue_length": np.linspace(0, 5, 7), "jobs": N
 
 
 def part(rates: Any = RATES, servers: Any = (1, 2), **more: Any) -> dl.Sweep:
-    call = {"jobs": 200, "reps": 3, "seed": 5, "service": LAWS, "keep": KEEP} | more
+    call = {"jobs": 200, "reps": 3, "seed": 5, "service": DISTRIBUTIONS, "keep": KEEP} | more
     return dl.sweep("queueing.station", arrival_rate=rates, servers=list(servers), **call)
 
 

@@ -60,12 +60,12 @@ def test_none_on_an_axis_of_numbers(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_different_values_may_look_alike() -> None:
-    laws = [dl.empirical(np.tile(pair, 500)) for pair in ([4e-3, 6e-3], [1e-3, 9e-3])]
-    sweep = dl.sweep(STATION, service=laws, jobs=100, reps=2)
+    dists = [dl.empirical(np.tile(pair, 500)) for pair in ([4e-3, 6e-3], [1e-3, 9e-3])]
+    sweep = dl.sweep(STATION, service=dists, jobs=100, reps=2)
     first, second = sweep.coords["service"]
     assert second == f"{first} #2" and sweep["wait"].shape == (2,)
     with pytest.raises(ValueError, match="twice"):
-        dl.sweep(STATION, service=[laws[0], laws[0]], jobs=100, reps=2)
+        dl.sweep(STATION, service=[dists[0], dists[0]], jobs=100, reps=2)
 
 
 def test_an_infinite_mean_has_no_interval() -> None:

@@ -210,7 +210,7 @@ def test_saving_a_run(tmp_path):
         ("x.png", "plot().save(path)"),
     ],
 )
-def test_a_name_that_promises_another_format_is_refused(sweep, tmp_path, name, method):
+def test_a_name_that_suggests_another_format_is_refused(sweep, tmp_path, name, method):
     run = dl.run(STATION, jobs=100)
     for result in (sweep, run):
         with pytest.raises(ValueError, match=re.escape(name)) as refused:

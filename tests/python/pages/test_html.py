@@ -117,8 +117,8 @@ def test_distribution(text):
 
 
 def test_text_of_the_user_is_escaped():
-    laws = {ODD: "exponential(5ms)", "plain": "constant(5ms)"}
-    s = dl.sweep("queueing.station", service=laws, jobs=100, reps=2)
+    dists = {ODD: "exponential(5ms)", "plain": "constant(5ms)"}
+    s = dl.sweep("queueing.station", service=dists, jobs=100, reps=2)
     page = s._repr_html_()
     assert "<b>&" not in page and "&lt;b&gt;&amp;" in page
     words(page)

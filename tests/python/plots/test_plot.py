@@ -291,9 +291,9 @@ def test_exact_run_shows_bars():
     ],
 )
 def test_distribution_marks_its_quantiles(text):
-    law = dl.distribution(text, unit="s")
+    dist = dl.distribution(text, unit="s")
     for tail in (False, True):
-        ax = law.plot(tail=tail).axes
+        ax = dist.plot(tail=tail).axes
         assert ax.get_xlabel().startswith("Time (") and len(ax.texts) >= 3
         curve = ax.lines[0]
         assert np.isfinite(curve.get_ydata()).all() and np.all(np.diff(curve.get_xdata()) > 0)

@@ -383,7 +383,7 @@ def test_buckets_that_are_none(edges, counts, message):
 
 
 @quiet
-def test_what_a_measured_law_says_of_itself():
+def test_what_a_measured_distribution_says_of_itself():
     d = dl.empirical.from_buckets([0, 1, 5, np.inf], [4000, 5800, 200], unit="ms", tail="pareto(2)")
     assert "p99 7.07" in repr(d) and "?" in repr(d) and "mean 2.14 ms" in repr(d)
     page = d._repr_html_()
@@ -404,7 +404,7 @@ def test_what_a_measured_law_says_of_itself():
 
 
 @quiet
-def test_a_measured_law_drives_a_model():
+def test_a_measured_distribution_feeds_a_model():
     d = dl.empirical.from_buckets([0, 5, 10, np.inf], [4000, 5800, 200], unit="ms", tail="pareto(2.5)")
     run = dl.run("queueing.station", service=d, arrival_rate=10, jobs=20_000, servers=100)
     assert run.latency_mean == pytest.approx(d.mean, rel=0.05)

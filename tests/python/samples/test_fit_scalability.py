@@ -16,7 +16,7 @@ USERS = [1, 18, 36, 72, 108, 144, 216]
 SCRIPTS = [64.9, 995.9, 1652.4, 1853.2, 1828.9, 1775.0, 1702.2]
 
 
-def law(n, contention, coherency, rate):
+def curve(n, contention, coherency, rate):
     return rate * n / (1 + contention * (n - 1) + coherency * n * (n - 1))
 
 
@@ -35,9 +35,9 @@ def test_scipy_finds_the_same():
     rng = np.random.default_rng(5)
     for contention, coherency in ((0.02, 1e-4), (0.1, 0.003), (0.3, 0.01)):
         at = np.repeat([1, 2, 4, 8, 16, 32, 64], 3)
-        measured = law(at, contention, coherency, 500) + rng.normal(0, 5, at.size)
+        measured = curve(at, contention, coherency, 500) + rng.normal(0, 5, at.size)
         start = (contention, coherency, 500)
-        want, _ = optimize.curve_fit(law, at, measured, p0=start, xtol=1e-12, ftol=1e-14)
+        want, _ = optimize.curve_fit(curve, at, measured, p0=start, xtol=1e-12, ftol=1e-14)
         fit = dl.fit_scalability(at, measured)
         assert list(fit.params.values()) == pytest.approx(want, rel=1e-5)
 
@@ -47,14 +47,14 @@ def test_scipy_finds_the_same():
 def test_intervals_contain_planted_values_as_often_as_they_say(scatter, contention, coherency):
     """90 % intervals over 500 load tests: 4 standard errors are 5.4 %. At a bound they may cover more."""
     at, rng, inside = np.arange(1, 25, 3.0), np.random.default_rng(1), []
-    exact = law(at, contention, coherency, 1000)
+    exact = curve(at, contention, coherency, 1000)
     peak = np.sqrt((1 - contention) / coherency) if coherency else np.inf
     for _ in range(500):
         noise = rng.normal(0, 1, at.size)
         measured = exact * np.exp(0.03 * noise) if scatter == "proportional" else exact + 60 * noise
         fit = dl.fit_scalability(at, measured, scatter=scatter, confidence=0.9)
         answers = (fit.contention, contention), (fit.coherency, coherency), (fit.node_throughput, 1000)
-        answers += (fit.peak, peak), (fit.forecast(40), law(40, contention, coherency, 1000))
+        answers += (fit.peak, peak), (fit.forecast(40), curve(40, contention, coherency, 1000))
         inside.append([found.low <= true <= found.high for found, true in answers])
     covered = np.mean(inside, axis=0)
     assert (covered > 0.846).all(), covered
@@ -64,7 +64,7 @@ def test_intervals_contain_planted_values_as_often_as_they_say(scatter, contenti
 
 def test_exact_measurements_give_the_parameters_back():
     at = np.array([1, 3, 10, 40, 100.0])
-    fit = dl.fit_scalability(at, law(at, 0.05, 0.001, 700))
+    fit = dl.fit_scalability(at, curve(at, 0.05, 0.001, 700))
     assert list(fit.params.values()) == pytest.approx([0.05, 0.001, 700], rel=1e-9)
     assert fit.peak.low == pytest.approx(fit.peak.high, rel=1e-6) == pytest.approx(30.82, abs=0.01)
     assert dl.run("queueing.scalability_law", **fit.params).metrics["peak_nodes"] == 31
@@ -73,7 +73,7 @@ def test_exact_measurements_give_the_parameters_back():
 def test_repeated_measurements_count_each():
     rng = np.random.default_rng(2)
     at = np.tile([1.0, 4, 16, 64], 5)
-    measured = law(at, 0.1, 0.001, 10) * (1 + 0.05 * rng.standard_normal(at.size))
+    measured = curve(at, 0.1, 0.001, 10) * (1 + 0.05 * rng.standard_normal(at.size))
     together, apart = (dl.fit_scalability(a, measured) for a in (at, at + 1e-9 * np.arange(at.size)))
     assert together.contention == pytest.approx(apart.contention, rel=1e-5)
 

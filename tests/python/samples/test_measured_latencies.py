@@ -36,16 +36,16 @@ CLASSIC = 'x_seconds_bucket{le="0.1"} 5\nx_seconds_bucket{le="1"} 9\nx_seconds_b
     ],
 )
 def test_the_grammar_of_scrapes(text: str) -> None:
-    law = dl.empirical.from_prometheus(text, "x_seconds")
-    assert law.source is not None and law.source.count == 10 and law.unit == "s"
-    assert law.quantile(0.5) == pytest.approx(0.1, rel=1e-3)
+    dist = dl.empirical.from_prometheus(text, "x_seconds")
+    assert dist.source is not None and dist.source.count == 10 and dist.unit == "s"
+    assert dist.quantile(0.5) == pytest.approx(0.1, rel=1e-3)
 
 
 @quiet
 def test_names_that_need_quotes() -> None:
     text = '{"http.duration_bucket",le="1"} 9\n{"http.duration_bucket",le="+Inf"} 9\n'
-    law = dl.empirical.from_prometheus(text, "http.duration", unit="ms")
-    assert law.source is not None and law.source.count == 9
+    dist = dl.empirical.from_prometheus(text, "http.duration", unit="ms")
+    assert dist.source is not None and dist.source.count == 9
     with pytest.raises(
         ValueError, match="no histogram http; did you mean 'http.duration'|histograms: http.duration"
     ):
@@ -63,11 +63,11 @@ def test_an_answer_of_the_query_api() -> None:
     edges = (("0.1", "5"), ("1", "9"), ("+Inf", "10"))
     result = [{"metric": {"__name__": "x_seconds_bucket", "le": le}, "value": [1.5, n]} for le, n in edges]
     answer = {"status": "success", "data": {"resultType": "vector", "result": result}}
-    law = dl.empirical.from_prometheus(CLASSIC, "x_seconds")
+    dist = dl.empirical.from_prometheus(CLASSIC, "x_seconds")
     for indent in (None, 2):
-        assert dl.empirical.from_prometheus(json.dumps(answer, indent=indent), "x_seconds") == law
+        assert dl.empirical.from_prometheus(json.dumps(answer, indent=indent), "x_seconds") == dist
     rates = [{"metric": {"le": le}, "values": [[1.0, "0"], [2.0, n]]} for le, n in edges]
-    assert dl.empirical.from_prometheus(json.dumps({"data": {"result": rates}}), "x_seconds") == law
+    assert dl.empirical.from_prometheus(json.dumps({"data": {"result": rates}}), "x_seconds") == dist
     with pytest.raises(ValueError, match="the query failed: too long"):
         dl.empirical.from_prometheus('{"status": "error", "error": "too long"}', "x_seconds")
 
@@ -86,8 +86,8 @@ def test_the_name_tells_the_unit(name: str, unit: str | None, factor: float) -> 
     text = f'{{"{name}_bucket",le="2"}} 2000\n{{"{name}_bucket",le="+Inf"}} 2000\n'
     with warnings.catch_warnings():
         warnings.simplefilter("error")
-        law = dl.empirical.from_prometheus(text, name, unit=unit)
-    assert law.unit == "s" and law.mean == pytest.approx(factor)
+        dist = dl.empirical.from_prometheus(text, name, unit=unit)
+    assert dist.unit == "s" and dist.mean == pytest.approx(factor)
 
 
 def test_a_unit_that_nothing_tells_is_a_warning() -> None:
@@ -105,9 +105,9 @@ def test_a_unit_that_nothing_tells_is_a_warning() -> None:
 def test_quantiles_of_a_summary() -> None:
     text = 'x_seconds{quantile="0.5"} 0.1\nx_seconds{quantile="0.99"} 0.4\n'
     text += "x_seconds_sum 130\nx_seconds_count 1000\n"
-    law = dl.empirical.from_prometheus(text, "x_seconds")
-    assert law.quantile([0.5, 0.99]) == pytest.approx([0.1, 0.4], rel=1e-3)
-    assert law.source is not None and law.source.count == 1000
+    dist = dl.empirical.from_prometheus(text, "x_seconds")
+    assert dist.quantile([0.5, 0.99]) == pytest.approx([0.1, 0.4], rel=1e-3)
+    assert dist.source is not None and dist.source.count == 1000
     with pytest.raises(ValueError, match="x_seconds is a summary, and its quantiles cannot be subtracted"):
         dl.empirical.from_prometheus(text, "x_seconds", since=text)
 
@@ -135,9 +135,10 @@ def old_word(
 def test_logs_of_earlier_versions(tmp_path: Path, version: int, size: int) -> None:
     values = np.random.default_rng(1).integers(1, 900_000, 3000)
     log = hdr_log(tmp_path / "a.hlog", *(old_word(part, version, size) for part in np.split(values, 3)))
-    law = dl.empirical.from_hdr(log, unit="us")
-    assert law.source is not None and law.source.count == 3000
-    assert law.quantile([0.1, 0.5, 0.99]) == pytest.approx(exactly(values, [0.1, 0.5, 0.99]) * 1e-6, rel=2e-3)
+    dist = dl.empirical.from_hdr(log, unit="us")
+    assert dist.source is not None and dist.source.count == 3000
+    levels = [0.1, 0.5, 0.99]
+    assert dist.quantile(levels) == pytest.approx(exactly(values, levels) * 1e-6, rel=2e-3)
 
 
 def test_histograms_of_doubles(tmp_path: Path) -> None:
@@ -145,8 +146,8 @@ def test_histograms_of_doubles(tmp_path: Path) -> None:
     one, two = np.full(1000, 1000), np.full(3000, 1000)
     words = old_word(one, 1, ratio=0.001, double=True), old_word(two, 1, ratio=0.002, double=True)
     log = hdr_log(tmp_path / "a.hlog", *words)
-    law = dl.empirical.from_hdr(log, unit="ms")
-    assert law.quantile([0.2, 0.3, 1]) == pytest.approx([1e-3, 2e-3, 2e-3], rel=2e-3)
+    dist = dl.empirical.from_hdr(log, unit="ms")
+    assert dist.quantile([0.2, 0.3, 1]) == pytest.approx([1e-3, 2e-3, 2e-3], rel=2e-3)
     with pytest.warns(dl.DistlabWarning, match="nothing tells the unit of this histogram of doubles"):
         dl.empirical.from_hdr(log)
 
@@ -202,9 +203,9 @@ TOLD = {"total": 12e9, "mean": 6.1e6, "50th": 6e6, "90th": 9e6, "max": 12.5e6, "
 def test_reports_of_load_generators(tmp_path: Path, text: str) -> None:
     path = tmp_path / "report.txt"
     path.write_text(text, newline="")
-    law = dl.empirical.from_hdr(path)
-    assert law.source is not None and law.source.count == 2000 and law.unit == "s"
-    assert law.quantile([0.5, 0.9]) == pytest.approx([6e-3, 9e-3], rel=1e-3)
+    dist = dl.empirical.from_hdr(path)
+    assert dist.source is not None and dist.source.count == 2000 and dist.unit == "s"
+    assert dist.quantile([0.5, 0.9]) == pytest.approx([6e-3, 9e-3], rel=1e-3)
 
 
 def test_two_reports_are_not_one(tmp_path: Path) -> None:
@@ -219,13 +220,13 @@ def test_two_reports_are_not_one(tmp_path: Path) -> None:
 # Published percentiles
 
 
-def test_a_law_from_published_percentiles() -> None:
+def test_a_distribution_from_published_percentiles() -> None:
     with pytest.warns(dl.DistlabWarning, match="1 % of all values are in the open bucket above 80 ms"):
-        law = dl.empirical.from_percentiles({50: "12ms", "p90": "30ms", 99: "80ms"})
-    assert law.quantile([0.25, 0.5, 0.9, 0.98]) == pytest.approx(
+        dist = dl.empirical.from_percentiles({50: "12ms", "p90": "30ms", 99: "80ms"})
+    assert dist.quantile([0.25, 0.5, 0.9, 0.98]) == pytest.approx(
         [6e-3, 12e-3, 30e-3, 0.08 - 0.05 / 9], rel=1e-3
     )
-    assert "an unknown number of values" in law.summary() and "unknown" in law._repr_html_()
+    assert "an unknown number of values" in dist.summary() and "unknown" in dist._repr_html_()
     with pytest.warns(dl.DistlabWarning, match="the recorded mean is 20 ms, but"):
         dl.empirical.from_percentiles({"min": 1, 50: 12, "max": 80}, unit="ms", mean=20, count=5000)
 
