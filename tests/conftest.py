@@ -26,6 +26,10 @@ LONG = (
     "test_one_line", "test_stubs", "test_page_core", "test_diagram_browser", "test_docs", "test_fuzz_history",
 )  # fmt: skip
 
+# What `make test` has set for itself is not for the makes and pytests that tests start.
+TIMES = os.environ.pop("DISTLAB_TIMES", None)
+for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL"):
+    os.environ.pop(name, None)
 # No test gains by threads for linear algebra, which spin in every process that imports NumPy.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 # jsonschema, which nbformat imports, would spend two seconds on grammars for a format that notebooks lack.
@@ -85,7 +89,7 @@ def noted_times() -> tuple[list[tuple[str, float]], Counter]:
     """Seconds of stages and of C tests, from the lines "SECONDS KIND: LABEL" that tools/timed.sh wrote."""
     stages: list[tuple[str, float]] = []
     tests: Counter = Counter()
-    for line in Path(os.environ["DISTLAB_TIMES"]).read_text().splitlines():
+    for line in Path(TIMES).read_text().splitlines():
         seconds, kind, label = line.split(maxsplit=2)
         if kind == "stage:":
             stages.append((label, float(seconds)))
@@ -97,7 +101,7 @@ def noted_times() -> tuple[list[tuple[str, float]], Counter]:
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_terminal_summary(terminalreporter, config):
     yield
-    if not os.environ.get("DISTLAB_TIMES"):
+    if not TIMES:
         return
     stages, tests = noted_times()
     for reports in terminalreporter.stats.values():
