@@ -35,7 +35,7 @@ def downtimes(least, spread, reps=1000, seed=1, **more):
     } | more  # fmt: skip
     runs = dl.sweep("consensus.raft", design=[setting], reps=reps, seed=seed, progress=False)
     if runs.array["violations"].any():
-        raise AssertionError("a promise was broken")
+        raise AssertionError("an invariant was violated")
     return np.nan_to_num(runs.array["downtime_max"].ravel(), nan=np.inf)
 
 

@@ -102,9 +102,9 @@ def _features(draw, point):
         point.update(clock_spread=pick(("worst", "random")), check_quorum=True, retry_timeout=0.02)
 
 
-def _mean(law):
+def _mean(distribution):
     """The mean of one of the laws of schedule(), in seconds."""
-    number, unit = re.search(r"([\d.]+)(us|ms)?", law).groups()
+    number, unit = re.search(r"([\d.]+)(us|ms)?", distribution).groups()
     return float(number) * {"us": 1e-6, "ms": 1e-3, None: 0}[unit]
 
 

@@ -1,6 +1,6 @@
 """Raft under random schedules: `python benchmarks/soak.py --runs 1000000` (or `make soak`).
 
-Every run is a schedule of raft_schedules.py. Without a bug no promise may break: the count stands beside the
+Every run is a schedule of raft_schedules.py. Without a bug no invariant may fail: the count stands beside the
 upper bound that a simulated zero allows (the rule of three). Then each planted bug is looked for by the very
 same schedules: its rate per schedule. With --state FILE what is done is kept; a second call goes on from it.
 """
@@ -28,7 +28,7 @@ def field(name, table="params"):
 
 
 def batch(bug, seed, number):
-    """Counts of the broken promises in batch `number` of a seed, by name."""
+    """Counts of the violated invariants in batch `number` of a seed, by name."""
     design = raft_schedules.schedules(seed, number * POINTS, POINTS)
     runs = dl.sweep(MODEL, bug=bug, design=design, reps=REPS, seed=1 + number, progress=False, keep=None)
     names = field("broken", "metrics")["choices"]

@@ -79,7 +79,7 @@ static int check_invariants(void *arg, const uint32_t *views, uint32_t servers, 
         if (number == NULL) Py_CLEAR(numbers);
         else PyList_SET_ITEM(numbers, i, number);
     }
-    PyObject *index = numbers != NULL ? PyObject_CallMethod(n->stage, "judge", "N", numbers) : NULL;
+    PyObject *index = numbers != NULL ? PyObject_CallMethod(n->stage, "first_violated", "N", numbers) : NULL;
     if (index != NULL) (void)PyArg_Parse(index, "i", broken);
     Py_XDECREF(index);
     return drop_gil(n, DLAB_OK);

@@ -33,8 +33,13 @@ TERMS = re.compile(r"dead_letter|is_letter|half_life|scalability_law|control_law
 # Where a word has its usual meaning: the beginnings of paths.
 PROPER = {
     "book": ("tools/book/", "tests/docs/test_book.py"),
+    "drive": ("python/distlab/cli/from_file.py",),  # of a Windows path
+    "exam": ("python/distlab/_nodes/cluster.py",),  # a method of a public class
     "knot": ("csrc/engine/sim/",),  # of a piecewise linear curve
-    "law": ("csrc/models/queueing/scalability_law/",),  # Amdahl's and Gunther's
+    "law": (
+        "csrc/models/queueing/scalability_law/",  # Amdahl's and Gunther's
+        "python/distlab/_studies/whatif/base_file.py",  # pickles hold the attribute `laws`
+    ),
     "ledger": (  # names of a table and a metric
         "csrc/models/messaging/idempotent_consumer/",
         "csrc/models/sharding/partitioned_store/",
@@ -49,11 +54,13 @@ PROPER = {
         "python/",
         "tools/book/",
     ),
+    "life": ("python/distlab/exercises/",),  # node state that results and checkpoints hold
     "promise": (  # the reply in phase 1 of Paxos
         "csrc/models/consensus/paxos/",
         "csrc/models/lab/schedule_explorer/",
         "csrc/models/transactions/atomic_commit/",
     ),
+    "subject": ("python/distlab/_gate/gate.py",),  # a parameter of lab.fault_campaign
     "watch": ("csrc/models/consensus/coordination_service/",),  # as in ZooKeeper
 }
 

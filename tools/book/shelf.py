@@ -126,7 +126,7 @@ def finish(folder: Path) -> None:
     """Close what stands below a guess, bring live figures to life, and add the playground."""
     import distlab
     from distlab._live import parts, playground
-    from distlab.lesson._offline import bring_to_life, close_below
+    from distlab.lesson._offline import close_below, make_interactive
 
     live = parts.available()
     if live:
@@ -135,7 +135,7 @@ def finish(folder: Path) -> None:
     for page in [folder / "index.html", *(folder / "lessons").rglob("*.html")]:
         up = "../" * (len(page.relative_to(folder).parts) - 1)
         text = close_below(page.read_text(encoding="utf-8"))
-        page.write_text(bring_to_life(text, up + CORE), encoding="utf-8")
+        page.write_text(make_interactive(text, up + CORE), encoding="utf-8")
 
 
 def gather(

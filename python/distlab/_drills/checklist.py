@@ -143,7 +143,7 @@ class DrillChecklist:
     def __init__(self, first: Incident, items: list[Item], drills: int, runs: int, confidence: float) -> None:
         self.playbook, self.drills, self.runs, self.confidence = first.playbook, drills, runs, confidence
         self.items = {item.cause: item for item in items}
-        self._first, self._book = first, playbooks()[first.playbook]
+        self._first, self._entry = first, playbooks()[first.playbook]
 
     def _about(self) -> str:
         return (
@@ -162,13 +162,13 @@ class DrillChecklist:
             )
 
         rows = [[cell(_look(i)), f"<p><b>{code(i.cause)}</b></p>", cell(_do(i))] for i in self.items.values()]
-        head = f"<b>Checklist: {prose(self._book['title'])}.</b> The alert: {prose(self._book['page'])}."
+        head = f"<b>Checklist: {prose(self._entry['title'])}.</b> The alert: {prose(self._entry['page'])}."
         return page.block(
             page.note(head, "plain"), table(["☐ if", "suspect", "and"], rows), quiet(self._about())
         )
 
     def __repr__(self) -> str:
-        lines = [f"# Checklist: {self._book['title']}", "", f"The alert: {self._book['page']}"]
+        lines = [f"# Checklist: {self._entry['title']}", "", f"The alert: {self._entry['page']}"]
         for item in self.items.values():
             lines += ["", f"## {item.cause}", ""]
             for said, evidence in (*_look(item), *_do(item)):
@@ -195,7 +195,7 @@ class DrillChecklist:
     def save(self, path: Any) -> str:
         """Write the page: HTML if the name ends in .html, otherwise Markdown. Returns the name."""
         if files.check_path(path).lower().endswith((".html", ".htm")):
-            return page.save(path, f"Checklist: {self._book['title']}", self._repr_html_())
+            return page.save(path, f"Checklist: {self._entry['title']}", self._repr_html_())
         return files.write_text(path, [repr(self), "\n"])
 
 

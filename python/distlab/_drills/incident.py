@@ -31,7 +31,7 @@ COLUMNS = (  # of the model, in the order of Grades
 @cache
 def playbooks() -> dict[str, dict[str, Any]]:
     """The descriptions of the playbooks by name."""
-    return {book["name"]: book for book in _core.playbooks()}
+    return {entry["name"]: entry for entry in _core.playbooks()}
 
 
 def _listed(what: str, rows: Sequence[Any]) -> Any:
@@ -41,16 +41,16 @@ def _listed(what: str, rows: Sequence[Any]) -> Any:
 @cache
 def briefing(asked: str, drawn: str, present: tuple[str, ...]) -> Briefing:
     """What the player is told. With `unknown`, the causes are those of all playbooks, sorted by name."""
-    book = playbooks()[drawn]
+    entry = playbooks()[drawn]
 
     def here(places: Sequence[str]) -> tuple[str, ...]:
         return tuple(place for place in places if place in present)
 
     causes = {c["name"]: c for other in playbooks().values() for c in other["causes"] if asked == UNKNOWN}
-    causes = dict(sorted(causes.items())) | {c["name"]: c for c in book["causes"]}
+    causes = dict(sorted(causes.items())) | {c["name"]: c for c in entry["causes"]}
     actions = [
         Action(a["name"], a["doc"] or "", here(a["targets"]), a["takes"], a["probe"], a["unsafe"])
-        for a in book["actions"]
+        for a in entry["actions"]
         if not a["targets"] or here(a["targets"])
     ]
     offered = [
@@ -58,11 +58,11 @@ def briefing(asked: str, drawn: str, present: tuple[str, ...]) -> Briefing:
         for c in causes.values()
     ]
     return Briefing(
-        "An unknown incident" if asked == UNKNOWN else book["title"], book["page"], book["doc"],
-        book["users"], book["paged"], book["duration"], book["interval"],
-        MappingProxyType({p["name"]: p["doc"] or "" for p in book["places"] if p["name"] in present}),
+        "An unknown incident" if asked == UNKNOWN else entry["title"], entry["page"], entry["doc"],
+        entry["users"], entry["paged"], entry["duration"], entry["interval"],
+        MappingProxyType({p["name"]: p["doc"] or "" for p in entry["places"] if p["name"] in present}),
         _listed("cause", offered), _listed("action", actions),
-        _listed("signal", [Signal(s["name"], s["doc"] or "", s["unit"] or "") for s in book["signals"]]),
+        _listed("signal", [Signal(s["name"], s["doc"] or "", s["unit"] or "") for s in entry["signals"]]),
     )  # fmt: skip
 
 

@@ -107,11 +107,11 @@ def readiness_gate(
     _check_idle(planned, parts, listed, bounds, only)
     experiments = list(dict.fromkeys(case.experiment for *_, cases in planned for case in cases))
     found = _run(experiments, runs=reps, seed=root, threads=threads, progress=progress)
-    judge = cache(lambda case: _judge(case, *found[case.experiment], level))
+    evidence_of = cache(lambda case: _evidence(case, *found[case.experiment], level))
     results = [
         GateResult(
             label, part, line.name, line.severity, line.claim, line.injection, line.settings,
-            tuple(map(judge, cases)),
+            tuple(map(evidence_of, cases)),
         )
         for label, part, line, cases in planned
     ]  # fmt: skip
@@ -227,12 +227,12 @@ def _interval(case: Case, twins: np.ndarray, values: np.ndarray, level: float) -
     return float(mean), float(low), float(high)
 
 
-def _judge(case: Case, finding: Any, runs: np.ndarray, level: float) -> Evidence:
+def _evidence(case: Case, finding: Any, runs: np.ndarray, level: float) -> Evidence:
     """The interval decides, unless a single run refutes the bound or the runs prove nothing."""
     asked, treated = case.asked, runs[runs["treated"]]
     values, twins = treated["value"].astype(float), runs[~runs["treated"]]["value"].astype(float)
     interval = _interval(case, twins, values, level)
-    verdict, reason = VERDICTS[assertion.judge(asked, interval, np.array_equal(values, twins))], ""
+    verdict, reason = VERDICTS[assertion.evaluate(asked, interval, np.array_equal(values, twins))], ""
     sign = 1 if asked.sign in ("<", "<=") else -1
     with np.errstate(divide="ignore", invalid="ignore"):
         compared = {"value": values, "difference": values - twins, "ratio": values / twins}[asked.what]

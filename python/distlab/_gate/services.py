@@ -43,7 +43,7 @@ class Graph(NamedTuple):
         jobs, unmeasured = math.ceil(max(self.rate, RATE_MIN) * seconds), START / 2 / seconds
         return ", ".join([f"faults=none, crowd=0, jobs={jobs}, warmup_fraction={unmeasured:.4g}", *scopes])
 
-    def strike(self, kind: str, row: int, seconds: float | None = None) -> str:
+    def inject(self, kind: str, row: int, seconds: float | None = None) -> str:
         """A fault of a node that begins after the warm-up; by default it outlasts the requests."""
         stretch = max(RATE_MIN / self.rate, 1)
         lasts = seconds or LASTING * stretch
@@ -86,7 +86,7 @@ def each_replica(kind: str) -> Callable[[str], Found]:
 
     def injections(text: str) -> Found:
         graph = graph_of(text)
-        return [(graph.names[k], graph.setting(replicas_of=k), graph.strike(kind, k)) for k in graph.required]
+        return [(graph.names[k], graph.setting(replicas_of=k), graph.inject(kind, k)) for k in graph.required]
 
     return injections
 
@@ -103,7 +103,7 @@ def transient_errors(text: str) -> Found:
 def optional_hang(text: str) -> Found:
     """Each optional service stops replying."""
     graph = graph_of(text)
-    return [(graph.names[k], graph.setting(), graph.strike("pause", k)) for k in graph.optional]
+    return [(graph.names[k], graph.setting(), graph.inject("pause", k)) for k in graph.optional]
 
 
 def outage(text: str) -> Found:
@@ -124,5 +124,5 @@ def recovery(text: str) -> Found:
     """Each dependency is down for a while, and the run goes on for twice the standard bound."""
     graph = graph_of(text)
     return [
-        (graph.names[k], graph.setting(), graph.strike("crash", k, 4)) for k in _dependencies(graph)
+        (graph.names[k], graph.setting(), graph.inject("crash", k, 4)) for k in _dependencies(graph)
     ]

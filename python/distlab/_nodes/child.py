@@ -1,4 +1,4 @@
-"""The process of a `Program`: lines in, lines out, whether it is idle, and its certain end.
+"""The process of a `Program`: lines in, lines out, whether it is idle, and how it is killed.
 
 A Maelstrom program never says that it has finished with a message. On Linux the kernel can tell: the program
 is idle if all its threads, and those of its child processes, sleep after its input was written. Elsewhere a

@@ -48,7 +48,7 @@ class VersionedDisk(Disk):
         self.latest: dict[str, Any] = {}
         self.logs: dict[str, tuple[Any, list[Any]]] = {}  # of each list: its tracker and its latest copy
         self.count = 0
-        self.step: int | None = None  # of the latest write in this life of the node
+        self.step: int | None = None  # of the latest write in this incarnation of the node
 
     def write(self, state: dict[str, Any], names: Iterable[str], whole: bool, step: int) -> None:
         before = self.latest

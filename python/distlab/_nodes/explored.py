@@ -1,7 +1,7 @@
 """The stage of a search: it carries out one step from any state, in every way that its random draws allow.
 
 The core asks once for each different node, state and input, and remembers the answer. A node is known
-there by the number of its Life.
+there by the number of its NodeState.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ class ClockNeeded(Exception):
     """A node has read its clock, so the search must begin again with clocks as part of the state."""
 
 
-class Life(NamedTuple):
+class NodeState(NamedTuple):
     """All that the future of a node depends on. Times are in ns, and 0 unless the search has clocks."""
 
     state: bytes = _core.plain_encode({})
@@ -51,7 +51,7 @@ class Life(NamedTuple):
 class Outcome(NamedTuple):
     """One way in which a step can end."""
 
-    life: Life
+    local: NodeState
     sends: tuple[tuple[int, str], ...] = ()
     marks: tuple[tuple[str, str], ...] = ()  # for the trace: ("note", text), ("state", lane), ("persist", "")
     draws: tuple[str, ...] = ()
@@ -63,11 +63,11 @@ class Recorder:
 
     def __init__(self, timed: bool) -> None:
         self.timed = timed
-        self.open(Life(), ())
+        self.open(NodeState(), ())
 
-    def open(self, life: Life, picks: Sequence[int]) -> None:
+    def open(self, local: NodeState, picks: Sequence[int]) -> None:
         """A step begins. picks: which option each of its first draws takes."""
-        self.disk, self.timers, self.clock, self.picks = life.disk, dict(life.timers), life.clock, picks
+        self.disk, self.timers, self.clock, self.picks = local.disk, dict(local.timers), local.clock, picks
         self.sends: list[tuple[int, str]] = []
         self.marks: list[tuple[str, str]] = []
         self.writes: list[tuple[bytes | None, int, int]] = []  # disk, sends and marks before each
@@ -136,7 +136,7 @@ class SortedDisk(Disk):
         return {name: decoded(value) for name, value in (_core.plain_decode(data) if data else {}).items()}
 
 
-class WatchedParams(Params):
+class RecordingParams(Params):
     """Notes the names that nodes read: a setting of the simulation has that much effect on a search."""
 
     def __init__(self, params: Params, read: set[str]) -> None:
@@ -153,7 +153,7 @@ class WatchedParams(Params):
 
 
 class ExploredStage(Stage):
-    """The nodes of a cluster in a search. The core calls ``outcomes`` and ``judge``."""
+    """The nodes of a cluster in a search. The core calls ``outcomes`` and ``first_violated``."""
 
     host: Recorder
 
@@ -161,35 +161,35 @@ class ExploredStage(Stage):
         super().__init__(cluster, disk=SortedDisk, host=Recorder(timed))
         self.begin(names, len(cluster.nodes))
         self.params_read: set[str] = set()
-        self.params = WatchedParams(self.params, self.params_read)
+        self.params = RecordingParams(self.params, self.params_read)
         self.crashes, self.order = crashes, Order()
-        self.lives = [Life()]
-        self.life_numbers: dict[Life, int] = {}
+        self.node_states = [NodeState()]
+        self.state_numbers: dict[NodeState, int] = {}
         self.views: list[Any] = []  # (node, state, down) until an invariant needs the View
         self.view_numbers: dict[tuple[int, bytes, bool], int] = {}
-        self.told = [Outcome(Life())]  # by tag
+        self.tagged = [Outcome(NodeState())]  # by tag
         self.checks, self.shares = 0, False
         self.caveats = dict.fromkeys([CLOCK] if timed else [])
 
     def outcomes(self, event: int, k: int, number: int, src: int, text: str) -> list[tuple[Any, ...]]:
         """All that node k can do with an input, as the core takes it."""
-        life = self.lives[number]
+        local = self.node_states[number]
         if event == CRASH:
-            return [self._numbered(k, Outcome(self._crashed(life)))]
+            return [self._numbered(k, Outcome(self._crashed(local)))]
         if event == TIMER:
-            timers = dict(life.timers)
+            timers = dict(local.timers)
             due = timers.pop(text)
-            life = life._replace(timers=tuple(timers.items()), clock=max(life.clock, due))
+            local = local._replace(timers=tuple(timers.items()), clock=max(local.clock, due))
         found: dict[Any, Outcome] = {}
         thinned, token = False, ORDER.set(self.order)
         try:
-            for outcome in self._every_way(event, k, life, src, text):
+            for outcome in self._every_way(event, k, local, src, text):
                 found.setdefault(_effect(outcome), outcome)
                 thinned |= self.host.thinned
         finally:
             ORDER.reset(token)
-        ways = sorted(found.values(), key=lambda outcome: outcome.life.down)
-        if len(ways) == 1 or ways[1].life.down:
+        ways = sorted(found.values(), key=lambda outcome: outcome.local.down)
+        if len(ways) == 1 or ways[1].local.down:
             ways = [way._replace(draws=()) if way.draws else way for way in ways]
         elif thinned:
             self.caveats[SOME_VALUES] = None
@@ -197,26 +197,26 @@ class ExploredStage(Stage):
             self.caveats[SOME_DRAWS] = None
         return [self._numbered(k, way) for way in ways[:OUTCOMES_MAX]]
 
-    def _crashed(self, life: Life) -> Life:
+    def _crashed(self, local: NodeState) -> NodeState:
         """Only invariants look at the last state; its names explain a missing attribute."""
         state = (
-            life.state if self.cluster.invariants else _core.plain_encode(dict.fromkeys(decoded(life.state)))
+            local.state if self.cluster.invariants else _core.plain_encode(dict.fromkeys(decoded(local.state)))
         )
-        return life._replace(state=state, timers=(), down=True)
+        return local._replace(state=state, timers=(), down=True)
 
-    def _every_way(self, event: int, k: int, life: Life, src: int, text: str) -> Iterator[Outcome]:
-        """Counts through the draws like an odometer. A node may also crash while it waits for a write."""
+    def _every_way(self, event: int, k: int, local: NodeState, src: int, text: str) -> Iterator[Outcome]:
+        """Try every combination of draws. A node may also crash while it waits for a write."""
         picks: list[int] = []
         for _ in range(TRIES_MAX):
             self.order.used = False
-            outcome = self._once(event, k, life, src, text, picks)
+            outcome = self._once(event, k, local, src, text, picks)
             options, writes = self.host.options, self.host.writes
             yield outcome
             for disk, sends, marks in writes if self.crashes and outcome.error is None else ():
-                dead = self._crashed(outcome.life._replace(disk=disk))
+                dead = self._crashed(outcome.local._replace(disk=disk))
                 yield Outcome(dead, outcome.sends[:sends], outcome.marks[:marks], outcome.draws)
             if self.order.used:
-                self._try_backwards(outcome, event, k, life, src, text, picks)
+                self._try_backwards(outcome, event, k, local, src, text, picks)
             picks = picks + [0] * (len(options) - len(picks))
             while picks and picks[-1] + 1 >= options[len(picks) - 1]:
                 picks.pop()
@@ -234,14 +234,14 @@ class ExploredStage(Stage):
                 self.caveats[caveat] = None
             self.order.backwards = False
 
-    def _once(self, event: int, k: int, life: Life, src: int, text: str, picks: Sequence[int]) -> Outcome:
-        host, error, state = self.host, None, life.state
-        host.open(life, picks)
+    def _once(self, event: int, k: int, local: NodeState, src: int, text: str, picks: Sequence[int]) -> Outcome:
+        host, error, state = self.host, None, local.state
+        host.open(local, picks)
         if event != START:
             self.load(k, state)
         self.lost.clear()
         try:
-            self.step(event, k, life.disk if event == RESTART else text, src)
+            self.step(event, k, local.disk if event == RESTART else text, src)
         except errors.NodeError as raised:
             error = raised
             host.reads -= 1  # for its text
@@ -251,11 +251,11 @@ class ExploredStage(Stage):
             state = _core.plain_encode(dict(sorted(vars(self.nodes[k]).items())), pack, True)
         except (TypeError, ValueError) as raised:
             what = self._event(event, text, src)
-            error = error or errors.failure(raised, self.nodes[k], what, life.clock / 1e9)
-        if state != life.state and not self.shares and (twice := _shared(vars(self.nodes[k]))):
+            error = error or errors.failure(raised, self.nodes[k], what, local.clock / 1e9)
+        if state != local.state and not self.shares and (twice := _shared(vars(self.nodes[k]))):
             self.shares, self.caveats[SHARED.format(self.classes[k].__name__, *twice)] = True, None
-        after = Life(
-            state, host.disk if self.crashes else None, tuple(sorted(host.timers.items())), life.clock
+        after = NodeState(
+            state, host.disk if self.crashes else None, tuple(sorted(host.timers.items())), local.clock
         )
         return Outcome(after, tuple(host.sends), tuple(host.marks), tuple(host.draws), error)
 
@@ -266,23 +266,23 @@ class ExploredStage(Stage):
         return node
 
     def _numbered(self, k: int, outcome: Outcome) -> tuple[Any, ...]:
-        life = outcome.life
-        number = self.life_numbers.setdefault(life, len(self.lives))
+        local = outcome.local
+        number = self.state_numbers.setdefault(local, len(self.node_states))
         size = OVERHEAD + sum(len(body) + 120 for _, body in outcome.sends)
-        if number == len(self.lives):
-            self.lives.append(life)
-            size += len(life.state) * (20 if self.cluster.invariants else 1) + len(life.disk or b"")
-        life = self.lives[number]
-        seen = (k, life.state, life.down)
+        if number == len(self.node_states):
+            self.node_states.append(local)
+            size += len(local.state) * (20 if self.cluster.invariants else 1) + len(local.disk or b"")
+        local = self.node_states[number]
+        seen = (k, local.state, local.down)
         view = self.view_numbers.setdefault(seen, len(self.views))
         if view == len(self.views):
             self.views.append(seen)
         sends = tuple(sorted(outcome.sends))  # the network keeps no order
-        self.told.append(Outcome(life, (), *outcome[2:]))
-        timers = tuple(name for name, _ in life.timers)
-        return number, view, len(self.told) - 1, life.down, outcome.error is not None, size, timers, sends
+        self.tagged.append(Outcome(local, (), *outcome[2:]))
+        timers = tuple(name for name, _ in local.timers)
+        return number, view, len(self.tagged) - 1, local.down, outcome.error is not None, size, timers, sends
 
-    def judge(self, views: Sequence[int]) -> int:
+    def first_violated(self, views: Sequence[int]) -> int:
         """The index of the first invariant that these views violate, or -1."""
         for number in views:
             if type(self.views[number]) is tuple:
@@ -315,4 +315,4 @@ def _shared(state: dict[str, Any]) -> tuple[str, str] | None:
 
 
 def _effect(outcome: Outcome) -> tuple[Any, ...]:
-    return outcome.life, tuple(sorted(outcome.sends)), outcome.error is not None
+    return outcome.local, tuple(sorted(outcome.sends)), outcome.error is not None

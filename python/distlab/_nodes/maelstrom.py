@@ -1,4 +1,4 @@
-"""One life of a `Program`: Maelstrom's protocol (its doc/protocol.md) over the pipes of a process.
+"""One incarnation of a `Program`: Maelstrom's protocol (its doc/protocol.md) over the pipes of a process.
 
 The process has timers of its own, which run in real time. So simulated time is held back in two ways: it
 never runs faster than real time, and it stands still while the process computes. On a busy machine the
@@ -68,7 +68,7 @@ def read_line(line: bytes, me: str) -> tuple[str, dict[str, Any]]:
     return message["dest"], message["body"]
 
 
-class Life:
+class Incarnation:
     """A process of a program as the node `me`, from its start until `end`."""
 
     def __init__(self, program: Any, me: str, log: deque[str], look: Callable[[], None]) -> None:

@@ -81,7 +81,7 @@ def _check_method(kind: type, name: str, method: FunctionType) -> None:
 
 
 def _alike(name: str, known: Iterable[str], ratio: float = ALIKE) -> str | None:
-    """The known name that differs from this one by no more than a slip of the hand."""
+    """The known name that differs from this one by no more than a typo."""
     bare = {other.replace("_", ""): other for other in known}
     word = name.lower().replace("_", "")
     swapped = [word[:k] + word[k + 1] + word[k] + word[k + 2 :] for k in range(len(word) - 1)]

@@ -243,7 +243,7 @@ class Node:
     def show(self, state: str) -> None:
         """Show the node in this state in the diagram from now on.
 
-        Faults with the target "leader" strike a node that shows "leader".
+        Faults with the target "leader" hit a node that shows "leader".
         """
         self._dl_stage.host.show(str(state))
 

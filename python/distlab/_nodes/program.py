@@ -22,7 +22,7 @@ from distlab import _core
 from distlab._base.checks import boolean, real, short
 from distlab._nodes.child import CAN_SEE_THREADS
 from distlab._nodes.digest import short_hash
-from distlab._nodes.maelstrom import LOG_LINES, Life, Sent
+from distlab._nodes.maelstrom import LOG_LINES, Incarnation, Sent
 from distlab._nodes.node import Node
 
 Word = str | os.PathLike[str]
@@ -145,19 +145,19 @@ class Session:
 
     def __init__(self, folder: str, look: Callable[[], None], played: Recording | None) -> None:
         self.folder, self.look, self.played = folder, look, played
-        self.lives: dict[str, Life] = {}
+        self.incarnations: dict[str, Incarnation] = {}
         self._logs: dict[str, deque[str]] = {}
         self._steps: dict[str, int] = {}
         self._sent: dict[str, dict[int, Sent]] = {}
 
     def start(self, node: _StandIn) -> Sent:
-        """Begin a life of a node."""
+        """Begin an incarnation of a node."""
         self.crash(node.id)
         folder = os.path.join(self.folder, node.id)
         os.makedirs(folder, exist_ok=True)
         log = self._logs.setdefault(node.id, deque(maxlen=LOG_LINES))
-        life = self.lives[node.id] = Life(node.program, node.id, log, self.look)
-        return life.start(node.now, list(node.node_ids), folder)
+        incarnation = self.incarnations[node.id] = Incarnation(node.program, node.id, log, self.look)
+        return incarnation.start(node.now, list(node.node_ids), folder)
 
     def step(self, me: str, live: Callable[[], Sent]) -> Sent:
         """The messages of a node's next step: from the recording, or else from `live`."""
@@ -171,14 +171,14 @@ class Session:
 
     def crash(self, me: str) -> None:
         """Kill the process of a node."""
-        if me in self.lives:
-            self.lives[me].end()
+        if me in self.incarnations:
+            self.incarnations[me].end()
 
     def finish(self) -> Recording:
         """Kill all processes, even if Ctrl-C interrupts this."""
         with contextlib.ExitStack() as stack:
-            for life in self.lives.values():
-                stack.callback(life.end)
+            for incarnation in self.incarnations.values():
+                stack.callback(incarnation.end)
         logs = {me: "\n".join(lines) for me, lines in self._logs.items()}
         return self.played or Recording(self._sent, logs)
 
@@ -237,10 +237,10 @@ class _StandIn(Node):
         self.on_start()
 
     def on_message(self, message: Any) -> None:
-        self._pass(lambda programs: programs.lives[self.id].step(self.now, message.src, message.body))
+        self._pass(lambda programs: programs.incarnations[self.id].step(self.now, message.src, message.body))
 
     def on_timer(self, name: str) -> None:
-        self._pass(lambda programs: programs.lives[self.id].step(self.now))
+        self._pass(lambda programs: programs.incarnations[self.id].step(self.now))
         self._poll_later()
 
     def _on_crash(self) -> None:
@@ -262,4 +262,4 @@ class _StandIn(Node):
                 self.send_body(dest, body)
             except (KeyError, ValueError, TypeError, OverflowError) as error:
                 what = f"sent {short(body['type'])}, but {error}"
-                raise _Through(programs.lives[self.id].error(what)) from None
+                raise _Through(programs.incarnations[self.id].error(what)) from None

@@ -175,7 +175,7 @@ def run_key(
     model, row, pool = cluster.plan()
     job = job_of_row(model, row, pool, key, keep, trace, budget, token, decide, kept)
     job.keep = dict.fromkeys(job.keep)  # whole, never on a grid
-    dice = random.getstate()
+    random_state = random.getstate()
     stage = Stage(cluster, disk=_disk_for(cluster, bool(job.decide)))
     try:
         job.decide["host"] = stage.host
@@ -192,7 +192,7 @@ def run_key(
         _conclude(run, stage)
     finally:
         stage.close()
-    if random.getstate() != dice and threading.current_thread() is threading.main_thread():
+    if random.getstate() != random_state and threading.current_thread() is threading.main_thread():
         warn("the module random was used during the run, so the seed does not repeat it; use self.random")
     return run
 

@@ -29,7 +29,7 @@ class Stage:
         self.nodes: list[Any] = []  # None: down
         self.lost: dict[int, set[str]] = {}  # attributes that a node had when it crashed
         self.sheltered: dict[str, Any] = {}  # from the disk, while on_start runs again
-        self.watched: dict[str, Any] = {}  # what invariants see
+        self.visible: dict[str, Any] = {}  # what invariants see
         self.calls = self.checks = 0
         self.why = ""  # of the first invariant that is violated
         names = [invariants.name_of(one) for one in cluster.invariants]
@@ -86,16 +86,16 @@ class Stage:
     def check(self, running: Sequence[bool]) -> int:
         """The index of the first invariant that is violated, or -1."""
         for name, node, up in zip(self.servers, self.nodes, running, strict=True):
-            view: Any = self.watched.get(name)
+            view: Any = self.visible.get(name)
             if node is None and view is None:
                 continue
             up = up and node is not None
             if view is None or view.running != up or (node is not None and view._node is not node):
-                self.watched[name] = invariants.View(self.watched[name]._node if node is None else node, up)
-        if len(self.watched) < len(self.servers):
+                self.visible[name] = invariants.View(self.visible[name]._node if node is None else node, up)
+        if len(self.visible) < len(self.servers):
             return -1  # not all have started
         self.checks += 1
-        index, why = invariants.violated(self.cluster.invariants, MappingProxyType(self.watched), self.checks)
+        index, why = invariants.violated(self.cluster.invariants, MappingProxyType(self.visible), self.checks)
         self.why = self.why or why
         return index
 

@@ -55,7 +55,7 @@ class Story:
     # Words
 
     def _say(self, kind: str, src: int, node: int, tag: int, text: str) -> None:
-        outcome = self.stage.told[tag] if tag else None
+        outcome = self.stage.tagged[tag] if tag else None
         words = self._words(kind, src, node, text)
         if outcome is not None:
             words += self._effects(node, outcome) if kind in INPUTS else ""
@@ -97,9 +97,9 @@ class Story:
 
     def _effects(self, node: int, outcome: Outcome) -> str:
         """What the node has drawn, and the attributes that have changed."""
-        if outcome.life.down:
+        if outcome.local.down:
             return ""
-        before, self._states[node] = self._states.get(node, {}), decoded(outcome.life.state)
+        before, self._states[node] = self._states.get(node, {}), decoded(outcome.local.state)
         changes = [
             f"{name} = {short(value, 50)}"
             for name, value in self._states[node].items()
@@ -132,7 +132,7 @@ class Story:
                 self._lanes.pop(node, None)
         elif kind == "give_up":
             self._put("note", node, "it gives up", -1, 0, 0, self._body("it gives up"))
-        for mark, words in self.stage.told[tag].marks:
+        for mark, words in self.stage.tagged[tag].marks:
             if mark != "state" or self._lanes.get(node) != words:
                 self._put(mark, node, words, -1, 0, 0, self._body(words) if mark == "note" else 0)
             if mark == "state":
@@ -155,7 +155,7 @@ class Story:
         self._put(kind, src, label, to, number, reason, self._body(text))
 
     def table(self, broken: str | None) -> tuple[np.ndarray, dict[str, Any]]:
-        """The rows and the schema of the trace, which ends with the promise that is broken."""
+        """The rows and the schema of the trace, which ends with the invariant that is violated."""
         if broken is not None:
             self._put("broken", -1, broken)
         lists = {
@@ -167,8 +167,8 @@ class Story:
 
     def nodes(self) -> dict[str, dict[str, Any] | None]:
         """The attributes of each node at the end; None for one that is down."""
-        lives = {self.names[k]: outcome.life for k, outcome in sorted(self.last.items())}
+        node_states = {self.names[k]: outcome.local for k, outcome in sorted(self.last.items())}
         return {
-            name: None if life.down else _core.plain_decode(life.state, unpack)
-            for name, life in lives.items()
+            name: None if local.down else _core.plain_decode(local.state, unpack)
+            for name, local in node_states.items()
         }

@@ -74,7 +74,7 @@ COMMANDS = {
     "replay": "a row of a saved sweep, or the line printed with a result, once more",
     "check": "is a recorded history linearizable, or serializable?",
     "check-schemas": "which registry modes accept your Avro schemas, and who upgrades first",
-    "search-schedules": "does a protocol keep its promises in every schedule?",
+    "search-schedules": "does a protocol keep its invariants in every schedule?",
     "maelstrom": "test a program that speaks Maelstrom's protocol on the simulated network",
     "drill": "play a blind incident, score a policy, or compute a playbook's checklist",
     "export": "a saved result as CSV, JSON, netCDF and others; the trace of a row as text, page, picture",

@@ -146,7 +146,7 @@ def as_flags(text: str) -> str:
 
 def _parser() -> Parser:
     specs = "\n".join(f"  {name:<15} {text}" for name, text in _verdict.specifications().items())
-    promises = "\n".join(f"  {name:<20} {text}" for name, text in _core.guarantees().items())
+    guarantees = "\n".join(f"  {name:<20} {text}" for name, text in _core.guarantees().items())
     parser = Parser(
         prog=f"{PROG} check",
         description="Is a recorded history linearizable? Or, with --session: what did its users see? "
@@ -154,7 +154,7 @@ def _parser() -> Parser:
         "EDN and logs of Jepsen, Maelstrom and Knossos, JSON with one event a line, folders of stored tests, "
         "and saved runs with their history.",
         epilog=f"specifications and the operations they know:\n{specs}\n\n"
-        f"guarantees of --session:\n{promises}\n\n"
+        f"guarantees of --session:\n{guarantees}\n\n"
         f"levels of --isolation:\n{textwrap.indent(textwrap.fill(', '.join(levels()), 76), '  ')}\n\n"
         "exit codes: 0 yes, 1 no, 3 unknown (a budget ran out), 2 a mistake in the call or the file",
     )

@@ -62,7 +62,7 @@ def command(argv: list[str]) -> int:
     if args.playbook is None:
         if how or args.script or args.policy or args.checklist or args.html:
             raise Mistake(f"drill needs a playbook: {', '.join([*playbooks(), UNKNOWN])}")
-        rows = [[name, book["page"]] for name, book in playbooks().items()] + [[UNKNOWN, "Any of these."]]
+        rows = [[name, entry["page"]] for name, entry in playbooks().items()] + [[UNKNOWN, "Any of these."]]
         write_rows("json" if args.format == "json" else "table", ["playbook", "alert"], rows)
         return EXIT_DONE
     if "drills" in how and not (args.policy or args.checklist):

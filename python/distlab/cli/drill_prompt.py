@@ -124,9 +124,9 @@ def _reply(drill: Drill, words: list[str], before: float) -> str:
     if words[0] == "diagnose":
         return "Noted. End the drill with: finish"
     probed = words[0] == "act" and drill.actions[words[1]].probe
-    news = _log(drill.log[drill.log["time"] > before + 1e-9], page.LINES_IN_TEXT)
+    log = _log(drill.log[drill.log["time"] > before + 1e-9], page.LINES_IN_TEXT)
     graphs = "" if probed else _metrics(drill, "" if words[0] == "wait" else next(iter(drill.signals)))
-    return "\n".join(part for part in (graphs, news, f"{page.status(drill)}.") if part)
+    return "\n".join(part for part in (graphs, log, f"{page.status(drill)}.") if part)
 
 
 def say(value: dict[str, Any]) -> None:
@@ -145,7 +145,7 @@ def _rows(rows: np.ndarray, after: float) -> list[dict[str, Any]]:
     ]
 
 
-def _news(drill: Drill, after: float) -> dict[str, Any]:
+def _update(drill: Drill, after: float) -> dict[str, Any]:
     """What a program is told: the state, and the telemetry that is new."""
     state = {"time": drill.time, "moves_left": drill.moves_left, "over": drill.over}
     return state | {name: _rows(getattr(drill, name), after) for name in ("metrics", "log", "spans")}
@@ -171,7 +171,7 @@ def converse(drill: Drill, as_json: bool) -> DrillReport | None:
     if person:
         _remember_lines()
     if as_json:
-        say({"briefing": _briefing(drill)} | _news(drill, -1))
+        say({"briefing": _briefing(drill)} | _update(drill, -1))
     else:
         print(_opening(drill), flush=True)
     while True:
@@ -188,7 +188,7 @@ def converse(drill: Drill, as_json: bool) -> DrillReport | None:
         except (ValueError, TypeError, KeyError) as error:
             say({"error": str(error)}) if as_json else print(error, flush=True)
         else:
-            say(_news(drill, before)) if as_json else print(_reply(drill, words, before), flush=True)
+            say(_update(drill, before)) if as_json else print(_reply(drill, words, before), flush=True)
 
 
 def follow(drill: Drill, script: str, name: str, quiet: bool) -> DrillReport | None:

@@ -1,4 +1,4 @@
-"""Parameters whose values stand in files: `service=@law.csv:elapsed:ms`, `arrival_times=@access.log`, and
+"""Parameters whose values stand in files: `service=@latency.csv:elapsed:ms`, `arrival_times=@access.log`, and
 whole tables: `cluster=@nodes.csv`.
 """
 
@@ -27,7 +27,7 @@ def taken(model: Any, given: dict[str, str]) -> tuple[dict[str, str], dict[str, 
             path, column, unit = _parts(name, text)
             values = arrivals(path, column, unit=unit) | values
         elif kind == "distribution":
-            values[name] = _law(name, *_parts(name, text))
+            values[name] = _distribution(name, *_parts(name, text))
         elif kind == "table":
             from distlab._inputs.table import table
 
@@ -52,7 +52,7 @@ def _parts(name: str, text: str) -> tuple[str, str | int | None, str | None]:
     return path, int(column) if column and column.isdigit() else column, unit
 
 
-def _law(name: str, path: str, column: str | int | None, unit: str | None) -> Any:
+def _distribution(name: str, path: str, column: str | int | None, unit: str | None) -> Any:
     from distlab._samples.empirical import empirical
 
     if column is None:

@@ -1,4 +1,4 @@
-"""`distlab search-schedules`: is there a schedule in which a protocol breaks what it promises?"""
+"""`distlab search-schedules`: is there a schedule in which a protocol violates an invariant?"""
 
 from __future__ import annotations
 
@@ -75,9 +75,9 @@ def _parser() -> Parser:
     parser = Parser(
         prog=f"{PROG} search-schedules",
         usage="%(prog)s TARGET [name=value ...]",
-        description="Search the schedules of a system for one that breaks a promise.",
+        description="Search the schedules of a system for one that violates an invariant.",
         epilog=f"targets: {', '.join(targets())}\nscope and search: {', '.join(settings_of_a_search())}\n"
-        f"example:\n  {EXAMPLE}\nexit codes: 0 every promise holds, 1 broken, 3 unknown",
+        f"example:\n  {EXAMPLE}\nexit codes: 0 no invariant is violated, 1 broken, 3 unknown",
     )
     parser.add_argument("target", nargs="?", help="a model that runs a protocol, or a small system")
     parser.add_argument("pairs", nargs="*", metavar="name=value", help="scope, search and parameters")

@@ -221,7 +221,7 @@ class Drawings:
         self.gated(lambda: f"<ol>{steps}</ol>{_verdict(search)}")
 
     def verdicts(self, searches: Mapping[str, Mapping[str, Any]]) -> None:
-        """A table of `{row: {column: search}}`: the broken promise, or the number of states checked."""
+        """A table of `{row: {column: search}}`: the violated invariant, or the number of states checked."""
         columns = list(dict.fromkeys(name for row in searches.values() for name in row))
         rows = [
             [_page.inline(name), *(_verdict(row[column]) if column in row else "" for column in columns)]

@@ -21,7 +21,7 @@ def page(notebook: Any, theme: str = "light") -> str:
     config.HTMLExporter.preprocessors = ["nbconvert.preprocessors.TagRemovePreprocessor"]
     exporter = HTMLExporter(config=config, theme=theme, exclude_input_prompt=True, exclude_output_prompt=True)
     html, _ = exporter.from_notebook_node(notebook)
-    return _offline.bring_to_life(_offline.close_below(without_network(html)))
+    return _offline.make_interactive(_offline.close_below(without_network(html)))
 
 
 def without_network(html: str) -> str:

@@ -242,13 +242,13 @@ class Exercise:
             what = "answer" if self._read else f"number{self._unit()}"
             self.verdict = Verdict(None, note=f"Not answered yet: put your {what} in place of `None`.")
         else:
-            self.verdict = self._judge(value)
+            self.verdict = self._grade(value)
         return self.verdict
 
     def _unit(self) -> str:
         return f" ({self.unit})" if self.unit else ""
 
-    def _judge(self, value: Any) -> Verdict:
+    def _grade(self, value: Any) -> Verdict:
         if self._read is not None:
             try:
                 answer = self._read(value)

@@ -59,7 +59,7 @@ def shot(picture: Any, png: bytes, x: float, truth: float, unit: str, width: flo
     return f'<div class="dl-shot" style="max-width:{width:.0f}px" data-facts="{data}">{image}</div>'
 
 
-def bring_to_life(page: str, core: str | None = None) -> str:
+def make_interactive(page: str, core: str | None = None) -> str:
     """A finished page whose live figures simulate; `core`: the address of a core that pages share."""
     if 'class="dl-live"' not in page:
         return page

@@ -46,12 +46,12 @@ def grader(
         value = int(answer) if whole else answer
         with warnings.catch_warnings():  # a warning would say how far off the answer is
             warnings.simplefilter("ignore", DistlabWarning)
-            return [_judge(goal, value, seed, task, model, reps) for goal in goals]
+            return [_check_goal(goal, value, seed, task, model, reps) for goal in goals]
 
     return grade
 
 
-def _judge(
+def _check_goal(
     goal: Goal, answer: float, seed: int, task: dict[str, Any], model: str | None, reps: int
 ) -> tuple[bool, str]:
     from distlab._engine.sweep import sweep

@@ -242,7 +242,7 @@ def test_a_broken_history_names_its_line(page):
 
 
 def page_of(figure):
-    return _offline.bring_to_life(f"<!doctype html><meta charset=utf-8><body>{figure.page()}</body>")
+    return _offline.make_interactive(f"<!doctype html><meta charset=utf-8><body>{figure.page()}</body>")
 
 
 def test_an_exported_lesson_stays_below_a_megabyte_with_any_model(pages):

@@ -35,7 +35,7 @@ def test_a_schedule_runs_again_from_one_line(two_leaders):
     right = dl.search_schedules("consensus.raft", scope=CRASH, schedule=line)
     assert right.holds is None
     assert right.broken is None
-    assert right.verdict == "This schedule breaks no promise."
+    assert right.verdict == "This schedule violates no invariant."
     assert "7 of 8" in right.summary()  # without the bug there is no second vote
 
 
@@ -52,11 +52,11 @@ def test_published_numbers_of_states():
     found = dl.search_schedules("two_phase_commit", processes=7)
     assert (found.holds, found.states, found.generated, found.longest) == (True, 296_448, 2_744_706, 23)
     assert found.collision < 1e-8
-    assert "Every promise holds" in found.summary()
+    assert "No invariant is violated" in found.summary()
     assert dl.search_schedules("two_phase_commit", processes=7, symmetry=True).states == 920
 
 
-def test_raft_keeps_its_promises_in_every_schedule_of_a_small_scope():
+def test_raft_keeps_its_invariants_in_every_schedule_of_a_small_scope():
     found = dl.search_schedules("consensus.raft", scope={"timeouts": 2}, symmetry=True)
     assert found.holds
     assert found.states > 200_000
@@ -146,7 +146,7 @@ def test_the_command(capsys):
     words = ["search-schedules", "consensus.raft", "--bug", "vote_not_persisted", "crashes=1"]
     assert main(words) == 1
     said = capsys.readouterr().out
-    assert "breaks a promise: election safety" in said
+    assert "violates an invariant: election safety" in said
     line = said.strip().splitlines()[-1].split("--schedule ")[1]
     assert main([*words, "--schedule", line, "--format", "json"]) == 1
     assert json.loads(capsys.readouterr().out)["broken"] == "election safety"

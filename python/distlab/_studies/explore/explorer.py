@@ -143,7 +143,7 @@ class Explorer:
             if made is not None:
                 self.controls[field.name] = made
                 groups.setdefault(field.group or "Parameters", []).append(made.widget)
-                made.watch(self._changed)
+                made.observe(self._changed)
         panes = [tools.VBox(widgets) for widgets in groups.values()]
         left = tools.Accordion(panes, selected_index=0 if panes else None)
         left.layout = {

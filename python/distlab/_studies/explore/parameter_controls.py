@@ -122,7 +122,7 @@ def nice_step(low: float, high: float, value: float, whole: bool) -> float:
 
 
 class Control:
-    """One parameter and its widgets: `value` as dl.run takes it, `widget` to show, `watch` to be told."""
+    """One parameter and its widgets: `value` as dl.run takes it, `widget` to show, `observe` for changes."""
 
     def __init__(
         self, field: Field, widget: Any, parts: Iterable[Any], read: Any, write: Any, switch: Any
@@ -146,7 +146,7 @@ class Control:
         if self.switch is not None:
             self.switch.value = True
 
-    def watch(self, changed: Callable[[Any], None]) -> None:
+    def observe(self, changed: Callable[[Any], None]) -> None:
         """Call this at every change."""
         for part in (*self.parts, *([self.switch] if self.switch is not None else [])):
             part.observe(changed, names="value")
@@ -312,10 +312,10 @@ def _boxes(tools: Any, field: Field, start: Any, tip: str) -> Any:
 
 def _text(tools: Any, field: Field, start: Any, about: dict[str, Any]) -> Any:
     """A field for text: distributions, and numbers without a typical range."""
-    law = field.type == "distribution"
-    example = units.value_text(start, field) if start is not None else _example(field) if law else ""
+    is_dist = field.type == "distribution"
+    example = units.value_text(start, field) if start is not None else _example(field) if is_dist else ""
     example = start if isinstance(start, str) else example
-    hint = "such as lognormal(median=5ms, p99=80ms)" if law else ""
+    hint = "such as lognormal(median=5ms, p99=80ms)" if is_dist else ""
     widget = tools.Text(value=example, placeholder=hint, **about)
     widget.continuous_update = False
     held = {example: start} if start is not None else {}

@@ -130,8 +130,8 @@ class ClusterSearch(ScheduleSearch):
         answer, caveats = self._answer(), self.caveats
         if self.holds is False:
             count = f"{len(self._words)} step{'' if len(self._words) == 1 else 's'}"
-            answer = f"A schedule of {count} breaks a promise: {self.broken}."
-            # These two can make a schedule break a promise that no run would break.
+            answer = f"A schedule of {count} violates an invariant: {self.broken}."
+            # These two can make a schedule violate an invariant that no run would violate.
             caveats = [caveat for caveat in caveats if caveat == CLOCK or caveat.endswith(SHARED[-30:])]
         claims = self.holds is not False and self.strategy != REPLAY
         return " ".join([answer, *replace(self._coverage, caveats=caveats).sentences(with_scope=claims)])
@@ -147,7 +147,7 @@ def _readable(words: str) -> str:
         return words
 
 
-def _sorted_out(cluster: Any, given: dict[str, Any]) -> tuple[Any, dict[str, str]]:
+def _split_settings(cluster: Any, given: dict[str, Any]) -> tuple[Any, dict[str, str]]:
     """The cluster with the keywords that are its own, and the settings of the search as text."""
     known = settings_of_a_search()
     own = [*cluster.params, *cluster.options, "nodes", "clients", "workload", "invariants"]
@@ -183,7 +183,8 @@ def _names(cluster: Any) -> list[str]:
 def _add_caveats(stage: ExploredStage) -> None:
     cluster = stage.cluster
     if cluster.workload is None and not cluster.invariants:
-        stage.caveats["Without invariants or a workload, the only promise is that no handler raises."] = None
+        caveat = "Without invariants or a workload, the only invariant is that no handler raises."
+        stage.caveats[caveat] = None
     for kind in dict.fromkeys(stage.classes):
         if SET_ORDER.format(kind.__name__) in stage.caveats:
             warn(SET_ORDER.format(kind.__name__))
@@ -229,14 +230,14 @@ def search(
     seed: int = 1,
 ) -> ClusterSearch:
     """Search a cluster with the settings that were given; more: the keywords of the core's search."""
-    cluster, texts = _sorted_out(cluster, given)
+    cluster, texts = _split_settings(cluster, given)
     choices = settings_of_a_search()["strategy"].choices
     strategy = one_of("strategy", strategy or texts.pop("strategy", choices[0]), choices)
     names, nodes = _names(cluster), len(cluster.nodes)
     settle = integer("settle", given.get("settle", SETTLE), 0, 100)
-    promises = tuple(map(name_of, cluster.invariants))
+    invariants = tuple(map(name_of, cluster.invariants))
     needed, _ = node_coverage.own_requests(cluster)
-    setup = (nodes, len(names) - nodes - len(SERVICES), promises, *cluster.exam(), settle, needed)
+    setup = (nodes, len(names) - nodes - len(SERVICES), invariants, *cluster.exam(), settle, needed)
     started = time.perf_counter()
     for timed in (clocks, True):
         stage = ExploredStage(cluster, names, crashes=texts.get("crashes", "0") != "0", timed=timed)

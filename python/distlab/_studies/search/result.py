@@ -29,13 +29,13 @@ REPLAY = "replay"  # the strategy of a schedule that was given
 
 
 class ScheduleSearch:
-    """The result of a search for a schedule that breaks a promise.
+    """The result of a search for a schedule that violates an invariant.
 
     Attributes
     ----------
     holds : bool or None
-        True: every promise holds in every schedule of the scope. False: ``schedule`` breaks ``broken``. None:
-        a limit was reached first, and ``limit`` says which.
+        True: no invariant is violated in any schedule of the scope. False: ``schedule`` violates
+        ``broken``. None: a limit was reached first, and ``limit`` says which.
     broken, limit : str or None
     target, strategy : str
     scope : dict
@@ -49,9 +49,9 @@ class ScheduleSearch:
     caveats : list of str
         What else the search has left out, in sentences.
     states, generated, longest : int
-        Different states; states reached, repetitions included; states on the longest of the shortest ways.
+        Different states; states reached, repetitions included; states on the longest shortest path.
     runs, failures, first_failure : int
-        Schedules that were run one by one, how many broke a promise, and the first that did (from 1).
+        Schedules that were run one by one, how many violated an invariant, and the first that did (from 1).
     crowded : bool
         Were messages lost because ``in_flight`` others were on their way? Then ``holds`` says nothing of what
         they could have done.
@@ -198,17 +198,17 @@ class ScheduleSearch:
     @property
     def verdict(self) -> str:
         """The answer in its first sentence; then what was tried, left out and ignored."""
-        claims = self.holds is not False and self.strategy != REPLAY  # a failure speaks for itself
+        claims = self.holds is not False and self.strategy != REPLAY  # a violation needs no scope
         return " ".join([self._answer(), *self._coverage.sentences(with_scope=claims)])
 
     def _answer(self) -> str:
         if self.holds:
             lost = " Messages beyond in_flight were lost: a larger one may show more." if self.crowded else ""
-            return f"Every promise holds in every schedule of this scope.{lost}"
+            return f"No invariant is violated in any schedule of this scope.{lost}"
         if self.holds is False:
-            return f"A schedule of {len(self.schedule)} steps breaks a promise: {self.broken}."
+            return f"A schedule of {len(self.schedule)} steps violates an invariant: {self.broken}."
         if self.strategy == REPLAY:
-            return "This schedule breaks no promise."
+            return "This schedule violates no invariant."
         return " ".join([f"Unknown: {self.limit}.", *self._out_of_reach()])
 
     def _out_of_reach(self) -> list[str]:

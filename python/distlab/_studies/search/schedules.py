@@ -1,4 +1,4 @@
-"""`dl.search_schedules`: is there a schedule in which a protocol breaks what it promises?"""
+"""`dl.search_schedules`: is there a schedule in which a protocol violates an invariant?"""
 
 from __future__ import annotations
 
@@ -77,8 +77,8 @@ def _pairs(text: str) -> dict[str, str]:
 
 
 def _wider(recipes: dict[str, str], params: dict[str, Any]) -> dict[str, str]:
-    """What a search needs that has these parameters: a recipe can stand for some of them, "fencing=resource",
-    instead of a bug."""
+    """The settings of every recipe that matches these parameters. A recipe is named after a bug or, as here,
+    after parameter values such as "fencing=resource"."""
     given = {key: setting_text(value) for key, value in params.items()}.items()
     fitting = [text for case, text in recipes.items() if "=" in case and _pairs(case).items() <= given]
     return {key: value for text in fitting for key, value in _pairs(text).items()}
@@ -107,8 +107,8 @@ def _given(scope: Any, settings: dict[str, Any]) -> dict[str, Any]:
 
 
 def _wanted(target: Any, bug: str | None, strategy: str | None, given: dict[str, Any]) -> Wanted:
-    """Sort what was given. Behind it stands what makes the target small and, without a strategy or a scope of
-    the caller's own, what finds the bug."""
+    """Split the keywords into parameters and search settings. Defaults make the target small; if the caller
+    gives neither strategy nor scope, they also include the settings that find the bug."""
     known = settings_of_a_search()
     model, name = model_of(target), getattr(target, "name", target)
     _check_names(name, model, given, known)
@@ -266,7 +266,7 @@ def search_schedules(
     token: Any = None,
     **settings: Any,
 ) -> ScheduleSearch:
-    """Search the schedules of a system for one that breaks a promise.
+    """Search the schedules of a system for one that violates an invariant.
 
     Any message may arrive next, late or never, and any timer may fire; ``scope`` says what else may happen,
     and how often. The verdict says what was tried, and where the searched code is not that of the simulation.
@@ -277,7 +277,7 @@ def search_schedules(
     target : str, Model or Cluster
         A model that runs a protocol, such as "consensus.raft", or a small system: "two_phase_commit",
         "paxos", "philosophers", "token_ring", "bounded_buffer", "threads". Or a Cluster of your own nodes:
-        its invariants and the checks of its workload are the promises, and so is that no handler raises.
+        its invariants and the checks of its workload are checked, and that no handler raises.
     bug : str, optional
         A planted mistake of the target. With a bug alone, the search uses settings that are known to find it.
     strategy : str, optional

@@ -77,7 +77,7 @@ def _against(model, text, column, found):
     return "ratio", float(factor)
 
 
-def judge(asked, interval, tied=False):
+def evaluate(asked, interval, tied=False):
     """A verdict from (value, low, high). tied: every run has the same value as its twin in the base."""
     value, low, high = interval
     at_the_end = value == asked.limit == {"<=": low, ">": low, ">=": high, "<": high}[asked.sign]

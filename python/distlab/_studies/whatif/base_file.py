@@ -5,7 +5,7 @@ Every mistake is one error that names the file, the line where it can be found, 
     model = "queueing.station"      # seed, reps, confidence, title, note, metrics, asserts: optional
     [parameters]
     arrival_rate = "80/s"
-    service = "data.measured * 0.8"  # a measured law, faster; "data.measured + 1ms" shifts it
+    service = "data.measured * 0.8"  # a measured distribution, faster; "data.measured + 1ms" shifts it
     [data.measured]
     kind = "csv"                     # or prometheus, hdr, buckets, percentiles: see dl.empirical.from_...
     path = "latency.csv"             # relative to this file
@@ -269,7 +269,7 @@ class Base:
         """One value: data by its name, rows as a table, names as a set; text and numbers as they are."""
         field = self.field(name)
         if isinstance(value, str) and field.type == "distribution" and value.strip().startswith("data."):
-            value = self.law(value.strip())
+            value = self.distribution(value.strip())
         elif isinstance(value, list) and field.type == "table":
             value = table(value)
         elif isinstance(value, list) and field.type == "flags":
@@ -291,7 +291,7 @@ class Base:
         return self.log[3] * float(found[1] or 1)
 
     def shown(self, name, value):
-        """A value as people read it: a law by the words that named it."""
+        """A value as people read it: a distribution by the words that named it."""
         if id(value) in self._spelled:
             return self._spelled[id(value)][1]
         if self.graph and isinstance(value, Table) and len(value) <= ROWS_SHOWN:
@@ -299,8 +299,8 @@ class Base:
             return "; ".join(f"({', '.join(f'{k}={v}' for k, v in row.items())})" for row in rows)
         return units.value_text(value, self.field(name))
 
-    def law(self, text):
-        """A measured law, multiplied and shifted as the text says."""
+    def distribution(self, text):
+        """A measured distribution, multiplied and shifted as the text says."""
         found = DATA.fullmatch(text)
         if not found:
             raise ValueError(
@@ -311,13 +311,13 @@ class Base:
             raise unknown("data", name, self._data)
         if name not in self.laws:
             self.laws[name] = self._read(name, f"data.{name}")
-        law = self.laws[name][0]
+        distribution = self.laws[name][0]
         if times is not None:
             factor = float(times)
             if not 0 < factor < 1e9:
                 raise ValueError(f"{short(text)}: the factor must be positive, not {factor:g}")
-            law = measured.scaled(law, factor)
-        return law if plus is None else law + plus
+            distribution = measured.scaled(distribution, factor)
+        return distribution if plus is None else distribution + plus
 
     def _read(self, name, section):
         if not isinstance(self._data[name], dict):

@@ -170,13 +170,13 @@ def _picture(picture: Any) -> str:
 
 
 def _data(result: Any) -> str:
-    """Every measured law: how much, where from, and what stands for its tail."""
+    """Every measured distribution: how much, where from, and what stands for its tail."""
     parts = []
-    for name, (law, kind, files) in result.base.laws.items():
-        s = law.source
-        cells = [markup.Number(escape(source.pretty(law.mean, s.unit)))]
+    for name, (distribution, kind, files) in result.base.laws.items():
+        s = distribution.source
+        cells = [markup.Number(escape(source.pretty(distribution.mean, s.unit)))]
         cells += [
-            markup.Number(escape(source.pretty(law.quantile(q), s.unit) + source.mark(s, q)))
+            markup.Number(escape(source.pretty(distribution.quantile(q), s.unit) + source.mark(s, q)))
             for q, _ in source.SHOWN
         ]
         head = [markup.Number(h) for h in ("values", "mean", *(n for _, n in source.SHOWN))]

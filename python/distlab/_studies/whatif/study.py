@@ -48,7 +48,7 @@ class Judged:
                 )
             read = {"value": self.value, "difference": self.difference, "ratio": self.ratio}[asked.what]
             interval = read(asked.column, label)
-            verdict = assertion.judge(asked, interval, self._tied(asked, label))
+            verdict = assertion.evaluate(asked, interval, self._tied(asked, label))
             yield assertion.Answer(
                 asked.text, label, asked.column, asked.what, *interval, asked.limit, verdict
             )
@@ -321,7 +321,7 @@ def whatif(base, variants=None, *, asserts=(), reps=None, seed=None, confidence=
     call = {"seed": settings.get("seed", 1) if seed is None else seed}
     given = {"reps": reps, "confidence": confidence}
     call |= {k: settings.get(k) if v is None else v for k, v in given.items()}
-    told = [f"{name}: {text}" for name, (law, _, _) in base.laws.items() for text in law.source.remarks]
+    told = [f"{name}: {text}" for name, (data, _, _) in base.laws.items() for text in data.source.remarks]
     call |= {"threads": threads, "progress": progress, "keep": service_results.TABLE if services else None}
     swept, more = _run(base, changes, points, call)
     if services:

@@ -70,7 +70,7 @@ def test_copies_and_retries_keep_the_result_unless_both_commit():
     assert wrong.wrong_keys > 100 and wrong.violations > 0
 
 
-def test_a_failed_job_has_wrong_results_but_breaks_no_promise():
+def test_a_failed_job_has_wrong_results_but_violates_no_invariant():
     run = dl.run(MODEL, **JOB, error_probability=0.3, max_attempts=1)
     assert run.failed_jobs == 1 and run.wrong_keys > 0 and run.violations == 0
 

@@ -43,8 +43,8 @@ def test_min_is_the_best_of_all_choices_and_bounds_every_policy():
     def fewest(rest, held):
         if not rest or rest[0] in held:
             return fewest(rest[1:], held) if rest else 0
-        rooms = [held] if len(held) < 3 else [held - {key} for key in held]
-        return 1 + min(fewest(rest[1:], room | {rest[0]}) for room in rooms)
+        capacities = [held] if len(held) < 3 else [held - {key} for key in held]
+        return 1 + min(fewest(rest[1:], room | {rest[0]}) for room in capacities)
 
     for keys in np.random.default_rng(1).integers(0, 6, (10, 30)).tolist():
         policies = ["min", *PEERS, "random", "sampled_lru"]

@@ -30,10 +30,10 @@ def run(seed=1, **params):
 
 def near(column, expected=None, reps=12, **params):
     """The mean is within four standard errors of `expected`, by default of the model's closed form."""
-    law = run(**params).theory[column] if expected is None else expected
+    theory = run(**params).theory[column] if expected is None else expected
     found = dl.sweep(MODEL, reps=reps, seed=2, **params).stats(column)
-    assert abs(found["mean"] - law) <= 4 * found["se"], (found, law)
-    return law
+    assert abs(found["mean"] - theory) <= 4 * found["se"], (found, theory)
+    return theory
 
 
 def broken(**settings):
@@ -249,7 +249,7 @@ def test_what_else_the_search_finds():
     assert broken(pattern="write_through", crashes=1) is None
 
 
-def test_random_designs_keep_their_promises():
+def test_random_designs_keep_their_invariants():
     plans = [f"kind={kind}, target=random, rate=5, duration=0.1s" for kind in ("pause", "isolate", "crash")]
     choices = {
         "pattern": PATTERNS, "invalidate": ["delete", "update", "none"], "invalidate_loss": [0, 0, 0.2],

@@ -196,7 +196,7 @@ def test_timeouts_end_it_once_the_network_is_stable():
     assert run(0.01, gst=None)["decided"] == 0
 
 
-def test_crashes_up_to_the_promise():
+def test_crashes_up_to_the_tolerated_number():
     runs = dl.sweep(MODEL, processes=5, crashes_tolerated=2, crashed=[0, 2, 3], reps=50, progress=False)
     assert runs.mean("decided").tolist() == [1, 1, 0]
     assert dl.run(MODEL, protocol="leader", crashed=1)["decided"] == 0
@@ -204,7 +204,7 @@ def test_crashes_up_to_the_promise():
 
 # Ben-Or with three processes, every combination of inputs; majority_of_heard needs four.
 @pytest.mark.parametrize(
-    ("bug", "processes", "promise"),
+    ("bug", "processes", "invariant"),
     [
         ("decides_on_minority", 3, "agreement"),
         ("majority_of_heard", 4, "agreement"),
@@ -212,17 +212,17 @@ def test_crashes_up_to_the_promise():
         ("stops_at_once", 3, "no deadlock"),
     ],
 )
-def test_breadth_first_search_finds_the_planted_bugs(bug, processes, promise):
+def test_breadth_first_search_finds_the_planted_bugs(bug, processes, invariant):
     scope = {"protocol": "ben_or", "processes": processes, "strategy": "breadth_first"}
     found = dl.search_schedules(MODEL, bug=bug, **scope)
-    assert f"BROKEN: {promise}" in found.script
+    assert f"BROKEN: {invariant}" in found.script
 
 
 @pytest.mark.parametrize("protocol", ["voting", "ben_or", "common_coin", "leader"])
 @pytest.mark.parametrize("timeout", [None, 0.1])
 def test_nothing_is_found_without_a_bug(protocol, timeout):
     found = dl.search_schedules(MODEL, protocol=protocol, timeout=timeout, strategy="breadth_first")
-    assert "Every promise holds" in str(found.verdict)
+    assert "No invariant is violated" in str(found.verdict)
 
 
 def test_impossible_input_is_refused():

@@ -1,5 +1,5 @@
 """consensus.coordination_service: wake-ups and attempts against their closed forms, what the documentation of
-ZooKeeper and etcd says about sessions, compaction, quotas and slow disks, and the promises under faults."""
+ZooKeeper and etcd says about sessions, compaction, quotas and slow disks, and the invariants under faults."""
 
 from __future__ import annotations
 
@@ -117,7 +117,7 @@ def test_compare_and_set_in_lockstep_takes_n_squared_attempts(n: int) -> None:
 @pytest.mark.parametrize(
     ("system", "read"), [("zookeeper", "sync"), ("zookeeper", "serializable"), ("etcd", "linearizable")]
 )
-def test_promises_hold_while_servers_and_clients_fail(recipe: str, system: str, read: str) -> None:
+def test_invariants_hold_while_servers_and_clients_fail(recipe: str, system: str, read: str) -> None:
     runs = dl.sweep(
         MODEL, recipe=recipe, system=system, read=read, clients=8, rounds=None, hold=0.2, duration=60,
         crash_rate=0.1, partition_rate=0.1, pause_rate=0.1, client_pause="exponential(5s)",
@@ -352,7 +352,7 @@ def test_breadth_first_search_finds_each_bug_and_nothing_without_it(bug: str) ->
     assert "BROKEN" in dl.search_schedules(MODEL, bug=bug, **search).script
     clean = dl.search_schedules(MODEL, **search)
     assert clean.script == ""
-    assert clean.verdict.startswith("Every promise holds")
+    assert clean.verdict.startswith("No invariant is violated")
 
 
 @pytest.mark.parametrize("notify_time", [0, 0.001])

@@ -120,7 +120,7 @@ def test_a_person_may_crash_servers_only():
 @pytest.mark.parametrize("nodes", [1, 2, 3, 16])
 @pytest.mark.parametrize("when", [2, 9.99, 12])
 def test_a_leader_that_crashed_is_back_when_faults_end(nodes, when):
-    """Else one, two or three servers could not go on, which breaks no promise; 12 s is after the end."""
+    """Else one, two or three servers could not go on, which violates no invariant; 12 s is after the end."""
     run = dl.run(
         "consensus.raft", nodes=nodes, leader_crash=when, stale_followers=min(nodes, 15), duration=10,
         keep="cluster",

@@ -15,7 +15,7 @@ def sweep(**params: Any) -> Any:
     return dl.sweep(RAFT, **{"check_history": False, "threads": 1, "progress": False} | params)
 
 
-def strike(kind: str, **more: Any) -> Any:
+def inject(kind: str, **more: Any) -> Any:
     return dl.faults(dl.fault(kind, node="leader", **{"at": 2} | more))
 
 
@@ -37,7 +37,7 @@ def test_an_outage_is_the_gap_that_busy_writers_see(kind: str, more: dict[str, A
     for seed in range(3):
         run = dl.run(
             RAFT, nodes=3, clients=5, client_rate=1000, read_fraction=0, retry_timeout=0.005, fsync="1ms",
-            faults=strike(kind, **more), duration=3.5, heal_time=0, check_history=False, keep="history",
+            faults=inject(kind, **more), duration=3.5, heal_time=0, check_history=False, keep="history",
             seed=seed,
         )  # fmt: skip
         history = run.tables["history"]
@@ -53,8 +53,8 @@ def test_a_failover_takes_as_long_as_in_etcd() -> None:
     """etcd 3.4.16 with three members, 30 trials each: 1.33 +- 0.09 s after a kill, and with timeouts of half
     the length 0.69 +- 0.06 s after SIGSTOP."""
     world = {"nodes": 3, "clients": 1, "client_rate": 1, "warmup": 5, "heal_time": 0, "reps": 200}
-    killed = sweep(**ETCD, **world, faults=strike("crash", at=6))
-    stopped = sweep(**{k: v / 2 for k, v in ETCD.items()}, **world, faults=strike("pause", at=6))
+    killed = sweep(**ETCD, **world, faults=inject("crash", at=6))
+    stopped = sweep(**{k: v / 2 for k, v in ETCD.items()}, **world, faults=inject("pause", at=6))
     assert killed.mean("unavailability") == pytest.approx(1.33, abs=0.09)
     assert stopped.mean("downtime_mean") == pytest.approx(0.69, abs=0.06)
 
@@ -85,7 +85,7 @@ def test_local_reads_need_no_leader() -> None:
 
 
 def test_a_failover_at_the_end_is_followed_to_its_end() -> None:
-    run = dl.run(RAFT, faults=strike("crash", at=9.99))
+    run = dl.run(RAFT, faults=inject("crash", at=9.99))
     assert run.unavailability == pytest.approx(0.01, abs=0.003) and run.downtime_max > 0.1
 
 

@@ -139,7 +139,7 @@ def test_logs_are_equal_afterwards():
     assert made.terms == 2 * 5 + 2
 
 
-def test_no_promise_breaks_when_faults_strike_as_well():
+def test_no_invariant_is_violated_with_faults_as_well():
     storm = dict.fromkeys(("crash_rate", "partition_rate", "pause_rate"), 0.5)
     runs = dl.sweep(
         "consensus.raft", divergence=[6, 60], divergent_terms=[1, 6], loss=0.05,

@@ -1,4 +1,4 @@
-"""Raft under random schedules: no promise breaks, and the very same schedules show planted bugs."""
+"""Raft under random schedules: no invariant is violated, and the very same schedules show planted bugs."""
 
 import sys
 from pathlib import Path
@@ -12,7 +12,7 @@ soak = pytest.importorskip("soak", reason="optional: benchmarks are not here")
 
 
 def broken(bug, batches):
-    """Broken promises over so many batches of 1000 schedules each."""
+    """Violated invariants over this many batches of 1000 schedules each."""
     found = {}
     for number in range(batches):
         for name, n in soak.batch(bug, 11, number).items():
@@ -25,7 +25,7 @@ def test_nothing_breaks_over_random_schedules():
 
 
 @pytest.mark.parametrize(
-    ("bug", "promise"),
+    ("bug", "invariant"),
     [
         ("vote_not_persisted", "election safety"),
         ("skip_log_up_to_date_check", "leader completeness"),
@@ -33,8 +33,8 @@ def test_nothing_breaks_over_random_schedules():
         ("read_index_before_first_commit", "linearizable"),
     ],
 )
-def test_the_same_schedules_show_bugs(bug, promise):
-    assert broken(bug, 1).get(promise, 0) > 0
+def test_the_same_schedules_show_bugs(bug, invariant):
+    assert broken(bug, 1).get(invariant, 0) > 0
 
 
 # Settings under which this model once said too much, or stopped, without any bug.

@@ -16,7 +16,7 @@ def test_threads_have_the_states_that_the_formula_says():
 
 
 @pytest.mark.parametrize("constraints", [1, 2, 3])
-def test_pct_keeps_its_promise(constraints):
+def test_pct_keeps_its_bound(constraints):
     """1 / (n k^(d-1)) for n threads that take k steps together; six standard errors of 20 000 schedules."""
     runs, steps = 20_000, 4
     found = dl.run(

@@ -22,7 +22,7 @@ def near(column: str, expected: float, reps: int = 20, **params: Any) -> None:
     assert error < 0.03 * expected
 
 
-def law(column: str, **params: Any) -> float:
+def theory(column: str, **params: Any) -> float:
     return float(dl.run(MODEL, **params, seed=1).theory[column])
 
 
@@ -73,7 +73,7 @@ def test_a_repeated_append_conflicts_with_itself_unless_its_id_is_known() -> Non
 def test_a_load_replays_half_of_the_snapshot_interval(k: int) -> None:
     setting = {"snapshot_every": k, "commands": 1000, "zipf": 0}
     near("replayed_mean", (k - 1) / 2, **setting)
-    assert law("replayed_mean", **setting) == (k - 1) / 2
+    assert theory("replayed_mean", **setting) == (k - 1) / 2
 
 
 @pytest.mark.parametrize(
@@ -111,7 +111,7 @@ def test_conflict_rate_is_exact_and_below_the_birthday_bound(aggregates: int, zi
     rivals = 500 * 0.003 * shares  # commands for the same aggregate between load and append
     exact = shares @ (rivals / (1 + rivals))
     near("conflict_fraction", exact, **setting)
-    assert law("conflict_fraction", **setting) == pytest.approx(exact)
+    assert theory("conflict_fraction", **setting) == pytest.approx(exact)
     assert dl.sweep(MODEL, **setting, reps=3).mean("conflict_fraction") < 1.1 * shares @ -np.expm1(-rivals)
 
 
@@ -127,7 +127,7 @@ def test_missed_writes_follow_the_lag_and_the_order(order: str, rate: float) -> 
     late = math.exp(-0.2 / 0.1)
     exact = 1 - (1 - late) * math.exp(-rate * 0.1 * late)
     near("read_your_writes", exact, **setting)
-    assert law("read_your_writes", **setting) == pytest.approx(exact, rel=1e-6)
+    assert theory("read_your_writes", **setting) == pytest.approx(exact, rel=1e-6)
 
 
 @pytest.mark.parametrize("source", ["projection", "wait_for_version", "stream"])
@@ -196,8 +196,8 @@ def test_waste_follows_the_exact_restart_law(interval: int, cost: int, mttf: int
     }
     exact = 1 - interval / (mttf * math.exp(restart / mttf) * math.expm1((interval + cost) / mttf))
     near("wasted_fraction", exact, **setting)
-    assert law("wasted_fraction", **setting) == pytest.approx(exact)
-    near("lost_work_mean", law("lost_work_mean", **setting), **setting)
+    assert theory("wasted_fraction", **setting) == pytest.approx(exact)
+    near("lost_work_mean", theory("lost_work_mean", **setting), **setting)
 
 
 def test_recovery_begins_again_when_it_crashes() -> None:

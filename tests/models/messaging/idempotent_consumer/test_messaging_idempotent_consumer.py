@@ -20,11 +20,11 @@ def run(**params):
 
 def agrees(column, expected=None, **params):
     """The closed form is as expected, and within four standard errors of the simulation."""
-    law = run(**params).theory[column]
+    theory = run(**params).theory[column]
     values = dl.sweep(MODEL, reps=20, seed=2, **params).array[column]
     if expected is not None:
-        assert law == pytest.approx(expected, rel=0.01)
-    assert abs(values.mean() - law) <= 4 * values.std(ddof=1) / math.sqrt(values.size)
+        assert theory == pytest.approx(expected, rel=0.01)
+    assert abs(values.mean() - theory) <= 4 * values.std(ddof=1) / math.sqrt(values.size)
 
 
 def broken(**settings):
@@ -47,8 +47,8 @@ def test_a_window_misses_the_tail_of_the_delays(window):
 
 
 def test_a_day_misses_34_in_a_million():
-    law = run(store="window", concurrent_share=0).theory
-    assert law["missed_duplicates"] == pytest.approx(3.4e-5, rel=0.01)
+    theory = run(store="window", concurrent_share=0).theory
+    assert theory["missed_duplicates"] == pytest.approx(3.4e-5, rel=0.01)
 
 
 def test_a_lookup_misses_what_arrives_during_the_work():
@@ -132,7 +132,7 @@ def test_a_crash_before_each_step(design, balances):
 
 
 @pytest.mark.parametrize(
-    "design, promise",
+    "design, invariant",
     [
         ({"guard": "check_then_act"}, TWICE),
         ({"guard": "record_first"}, None),
@@ -146,8 +146,8 @@ def test_a_crash_before_each_step(design, balances):
         ({"commands": 3, "duplicates": 2, "crashes": 2, "timeouts": 2, "reorder": 1}, None),
     ],
 )
-def test_every_interleaving(design, promise):
-    assert broken(**{"duplicates": 1} | design) == promise
+def test_every_interleaving(design, invariant):
+    assert broken(**{"duplicates": 1} | design) == invariant
 
 
 OPERATIONS = {
@@ -182,7 +182,7 @@ def test_the_inbox_is_exact_when_everything_goes_wrong():
 
 
 @pytest.mark.parametrize("bug", ["none", "check_then_act", "record_before_effect", "window_too_short"])
-def test_only_planted_bugs_break_a_promise(bug):
+def test_only_planted_bugs_violate_an_invariant(bug):
     made = run(bug=bug, store="window", dedup_window=300, duplicate=0.2, crash_probability=0.05)
     assert (made["violations"] > 0) == (bug != "none")
     assert made["balance"] == 10_000 + made["double_effects"] - made["lost"]

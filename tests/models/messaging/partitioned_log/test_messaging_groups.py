@@ -108,7 +108,7 @@ def test_static_members_keep_their_partitions_only_within_the_session(how):
 
 
 @pytest.mark.parametrize("how", HANDOVERS)
-def test_every_record_has_one_fate_and_each_commit_mode_keeps_its_promise(how):
+def test_every_record_has_one_fate_and_each_commit_mode_keeps_its_invariant(how):
     busy = {
         "arrival_rate": 20,
         "service": "exponential(0.1)",
@@ -252,13 +252,13 @@ def test_seven_doubling_attempts_outlast_a_minute_and_a_redrive_recovers_the_res
 
 
 @pytest.mark.parametrize(
-    ("bug", "promise"),
+    ("bug", "invariant"),
     [("commit_before_process", "nothing_skipped"), ("no_revoke_before_assign", "one_owner")],
 )
-def test_the_explorer_finds_the_bugs(bug, promise):
+def test_the_explorer_finds_the_bugs(bug, invariant):
     group = {"explored": "group", "consumers": 2, "scope": {"crashes": 1, "timeouts": 0}}
-    assert "Every promise holds" in dl.search_schedules(LOG, **group).verdict
-    assert f"BROKEN: {promise}" in dl.search_schedules(LOG, **group, bug=bug).script
+    assert "No invariant is violated" in dl.search_schedules(LOG, **group).verdict
+    assert f"BROKEN: {invariant}" in dl.search_schedules(LOG, **group, bug=bug).script
 
 
 @pytest.mark.parametrize(

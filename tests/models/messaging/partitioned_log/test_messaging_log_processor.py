@@ -88,7 +88,7 @@ def test_the_rate_follows_from_the_round_trips(commit, trips):
     assert r["effect_rate"] == pytest.approx(100 / (100 * 0.005 + (10 * trips + 2) * 0.002))
 
 
-def test_random_crashes_keep_each_promise():
+def test_random_crashes_keep_each_invariant():
     crashes = {
         "input_records": 300,
         "poll_records": 7,

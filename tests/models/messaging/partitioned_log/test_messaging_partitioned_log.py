@@ -205,7 +205,7 @@ STORM = {
 }
 
 
-def test_no_storm_breaks_a_promise_or_leaves_a_record_waiting():
+def test_no_storm_violates_an_invariant_or_leaves_a_record_waiting():
     both = [False, True]
     axes = {"acks": ["none", "leader", "all"], "min_insync": [1, 2], "unclean": both, "elr": both}
     rows = dl.sweep(MODEL, **STORM, **axes, crash_kind=["power", "process", "shutdown"], reps=8, seed=1).array

@@ -27,9 +27,9 @@ def test_with_a_crew_for_each_unit_the_states_are_binomial(units, required):
 def test_a_mirror_lives_as_long_as_gibson_says():
     """(3 lambda + mu) / (2 lambda^2), about mu / (2 lambda^2)."""
     mttf, mttr = 1e5 * HOUR, 10 * HOUR
-    life = metrics(units=2, required=1, mttf=mttf, mttr=mttr)["mttdl"]
-    assert life == pytest.approx((3 / mttf + 1 / mttr) * mttf**2 / 2, rel=1e-12)
-    assert life == pytest.approx(mttf**2 / (2 * mttr), rel=1e-3)
+    lifetime = metrics(units=2, required=1, mttf=mttf, mttr=mttr)["mttdl"]
+    assert lifetime == pytest.approx((3 / mttf + 1 / mttr) * mttf**2 / 2, rel=1e-12)
+    assert lifetime == pytest.approx(mttf**2 / (2 * mttr), rel=1e-3)
 
 
 def chain(units, required, mttf, mttr, crews, common):

@@ -136,7 +136,7 @@ def test_the_tables_say_how_it_grew_and_what_is_left() -> None:
 
 @pytest.mark.parametrize("propagation", WAYS)
 @pytest.mark.parametrize("kind", TYPES)
-def test_no_schedule_of_two_operations_breaks_a_promise(kind: str, propagation: str) -> None:
+def test_no_schedule_of_two_operations_violates_an_invariant(kind: str, propagation: str) -> None:
     found = dl.search_schedules(
         MODEL, type=kind, propagation=propagation, gc=kind in ("or_set", "rga"), strategy="breadth_first",
         operations=2, duplicates=1,

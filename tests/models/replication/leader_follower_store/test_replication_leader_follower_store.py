@@ -130,7 +130,7 @@ def test_a_chain_closes_behind_a_server_that_is_gone(node: int) -> None:
 
 
 @pytest.mark.parametrize(
-    "promise",
+    "guarantee",
     [
         {"ack": "majority", "loss": 0.02},
         {"ack": "majority", "fsync": "exponential(3ms)", "read_routing": "leader", "check_history": True},
@@ -139,11 +139,11 @@ def test_a_chain_closes_behind_a_server_that_is_gone(node: int) -> None:
         {"ack": "any", "followers": 4, "ack_count": 2},
     ],
 )
-def test_what_is_promised_holds_in_a_storm(promise: dict[str, Any]) -> None:
-    runs = dl.sweep(MODEL, **STORM | promise).array
+def test_what_is_promised_holds_in_a_storm(guarantee: dict[str, Any]) -> None:
+    runs = dl.sweep(MODEL, **STORM | guarantee).array
     assert not runs["violations"].any() and not runs["lost"].any()
     assert runs["failovers"].mean() > 1
-    if promise.get("check_history"):
+    if guarantee.get("check_history"):
         assert (runs["linearizable"] == YES).all()
 
 
@@ -199,7 +199,7 @@ def test_confirmed_is_not_visible() -> None:
 # --- Reads
 
 
-def test_each_routing_keeps_its_promise() -> None:
+def test_each_routing_keeps_its_invariant() -> None:
     early = {"think_time": "5ms", "read_gap": "5ms", "reads": 3, "keys": 10}
     found = {
         how: run(**early, read_routing=how)
@@ -251,9 +251,9 @@ def test_a_search_finds_each_bug(bug: str, broken: str) -> None:
         {},
     ],
 )
-def test_no_schedule_breaks_a_promise_without_a_bug(store: dict[str, Any]) -> None:
+def test_no_schedule_violates_an_invariant_without_a_bug(store: dict[str, Any]) -> None:
     found = dl.search_schedules(MODEL, strategy="breadth_first", **store)
-    assert str(found.verdict).startswith("Every promise holds")
+    assert str(found.verdict).startswith("No invariant is violated")
 
 
 @pytest.mark.parametrize(

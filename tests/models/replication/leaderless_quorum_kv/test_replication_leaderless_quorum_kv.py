@@ -22,7 +22,7 @@ BUSY: dict[str, Any] = {
 
 
 def refused(**params: Any) -> tuple[int, int]:
-    """Runs whose history is not linearizable, and runs that break a promise by it."""
+    """Runs whose history is not linearizable, and runs that violate an invariant by it."""
     runs = dl.sweep(MODEL, **BUSY, **params).array
     return int(np.sum(runs["linearizable"] == NO)), int(runs["violations"].sum())
 

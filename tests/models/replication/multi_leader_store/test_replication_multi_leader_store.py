@@ -209,7 +209,7 @@ def test_homes_are_linearizable_whatever_fails() -> None:
         {"operations": 2, "resolution": "merge", "duplicates": 1},
     ],
 )
-def test_promises_hold_in_every_schedule(scope: dict[str, Any]) -> None:
+def test_invariants_hold_in_every_schedule(scope: dict[str, Any]) -> None:
     assert dl.search_schedules(MODEL, strategy="breadth_first", **scope).holds
 
 

@@ -163,7 +163,7 @@ def test_a_quorum_stays_linearizable_and_local_reads_do_not() -> None:
     assert not runs.array["violations"].any()
 
 
-def test_regions_that_crash_and_lossy_links_break_no_promise() -> None:
+def test_regions_that_crash_and_lossy_links_violate_no_invariant() -> None:
     faults = dl.table([{"rate": 0.02, "kind": "crash", "target": "each", "duration": "exponential(10s)"}])
     patterns = ["single_home", "read_local", "home_per_key", "active_active", "quorum"]
     runs = dl.sweep(

@@ -169,14 +169,14 @@ def test_a_leak_in_the_proxy_kills_the_application_under_a_pod_limit() -> None:
 @pytest.mark.parametrize("mttf", [400, 20000])
 def test_availability_is_a_product(scope: str, mttf: float) -> None:
     how = {"restart_scope": scope, "container_mttf": mttf, "hops": 3, "jobs": 1}
-    law, sweep = dl.run(MODEL, lifetime=1, **how).theory, many(**how)
-    near(sweep, "availability", law["availability"])
-    near(sweep, "pod_availability", law["pod_availability"])
+    theory, sweep = dl.run(MODEL, lifetime=1, **how).theory, many(**how)
+    near(sweep, "availability", theory["availability"])
+    near(sweep, "pod_availability", theory["pod_availability"])
 
 
 def test_availability_by_hand() -> None:
-    law = dl.run(MODEL, container_mttf=985, restart_backoff_max=10, hops=5, jobs=1).theory
-    assert law["availability"] == pytest.approx(0.985**10)
+    theory = dl.run(MODEL, container_mttf=985, restart_backoff_max=10, hops=5, jobs=1).theory
+    assert theory["availability"] == pytest.approx(0.985**10)
 
 
 @pytest.mark.parametrize(("split", "seconds"), [(0.1, 401), (0.5, 155)])

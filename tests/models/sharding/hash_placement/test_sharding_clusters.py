@@ -77,17 +77,17 @@ def place(run: Any, hosts: Hosts, after: bool, zone_aware: bool) -> list[list[st
     owners, hashes = [names[k] for k in points["node"]], [int(h or b"0", 16) for h in points["hash"]]
     keys = [int(text, 16) for text in run.tables["lookups"]["hash"][::3]]
     total, found = sum(weight for weight, _ in hosts.values()), []
-    room = {name: math.ceil(1.25 * len(keys) * weight / total) for name, (weight, _) in hosts.items()}
+    capacity = {name: math.ceil(1.25 * len(keys) * weight / total) for name, (weight, _) in hosts.items()}
     for key in keys:
         asked = candidates(algorithm, key, hosts, owners, hashes)
         if algorithm == "bounded":
-            asked = itertools.dropwhile(lambda name: room[name] == 0, itertools.cycle(asked))
+            asked = itertools.dropwhile(lambda name: capacity[name] == 0, itertools.cycle(asked))
         homes: dict[str, str] = {}
         while len(homes) < 3:
             name = next(asked)
             homes.setdefault(hosts[name][1] if zone_aware else name, name)
         found.append(list(homes.values()))
-        room[found[-1][0]] -= 1
+        capacity[found[-1][0]] -= 1
     return found
 
 

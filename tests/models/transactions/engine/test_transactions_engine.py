@@ -105,7 +105,7 @@ def test_without_control_the_checker_agrees_with_the_conflict_graph() -> None:
 
 
 @pytest.mark.parametrize("isolation", LEVELS[1:])
-def test_a_level_keeps_its_promise_in_every_interleaving(isolation: str) -> None:
+def test_a_level_keeps_its_invariant_in_every_interleaving(isolation: str) -> None:
     rng = random.Random(2)
     for _ in range(10):
         script = random_script(rng, ranges=True) + rng.choice(["", " c1", " a1"])
@@ -162,7 +162,7 @@ def test_the_verdict_is_that_of_a_search_for_a_serial_order(isolation: str) -> N
     ],
     ids=lambda settings: "-".join(map(str, settings.values())),
 )
-def test_a_level_keeps_its_promise_under_load(settings: dict[str, Any]) -> None:
+def test_a_level_keeps_its_invariant_under_load(settings: dict[str, Any]) -> None:
     mixed = {"scan_fraction": 0.3, "long_fraction": 0.03, "long_ops": 20, "hot_fraction": 0.1}
     made = dl.sweep(MODEL, **BUSY, **mixed, **settings, reps=2, seed=1)
     assert made.mean("violations") == 0

@@ -29,10 +29,10 @@ def near(sweep, column, expected):
 
 
 def test_the_numbers_of_the_defaults():
-    law = run(sagas=1).theory
-    assert law["success_ratio"] == pytest.approx(0.98**5)
+    theory = run(sagas=1).theory
+    assert theory["success_ratio"] == pytest.approx(0.98**5)
     stuck = sum(0.98**k * 0.02 * (1 - (1 - 0.05**4) ** k) for k in range(5))
-    assert law["stuck_fraction"] == pytest.approx(stuck, rel=1e-9)
+    assert theory["stuck_fraction"] == pytest.approx(stuck, rel=1e-9)
     calm = run(step_failure=0, step_time="200ms", delay=0, fsync=0)
     assert (calm["exposure_mean"], calm["completion_time_mean"]) == pytest.approx((0.8, 1))
 
@@ -49,10 +49,10 @@ def test_the_numbers_of_the_defaults():
 )
 def test_all_coins_add_up_to_the_closed_form(design):
     params = EXACT | {"steps": 4} | design
-    every, law = dl.enumerate(MODEL, **params), run(**params).theory
+    every, theory = dl.enumerate(MODEL, **params), run(**params).theory
     for column in ("success_ratio", "compensated_fraction", "stuck_fraction", "messages_per_saga"):
-        assert every.expect(column) == pytest.approx(law[column], rel=1e-10)
-    assert np.nanmax(every.metrics["completion_time_mean"]) == pytest.approx(law["completion_time_mean"])
+        assert every.expect(column) == pytest.approx(theory[column], rel=1e-10)
+    assert np.nanmax(every.metrics["completion_time_mean"]) == pytest.approx(theory["completion_time_mean"])
 
 
 def test_steps_after_the_pivot_are_repeated_and_never_compensated():
