@@ -34,7 +34,7 @@ TERMS = re.compile(r"dead_letter|is_letter|half_life|scalability_law|control_law
 PROPER = {
     "book": ("tools/book/", "tests/docs/test_book.py"),
     "drive": ("python/distlab/cli/from_file.py",),  # of a Windows path
-    "exam": ("python/distlab/_nodes/cluster.py",),  # a method of a public class
+    "exam": ("python/distlab/_nodes/",),  # a method of a public class
     "knot": ("csrc/engine/sim/",),  # of a piecewise linear curve
     "law": (
         "csrc/models/queueing/scalability_law/",  # Amdahl's and Gunther's

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from distlab import _core
 from distlab._base import files, units
+from distlab._base.aliases import FilePath
 from distlab._base.checks import check_seed, integer, real
 from distlab._drills import page, remedies, signs
 from distlab._drills.incident import UNKNOWN, Incident, checked, playbooks
@@ -179,7 +180,7 @@ class DrillChecklist:
     def to_dict(self) -> dict[str, Any]:
         """Everything as plain values, for JSON."""
 
-        def plain(value: Any) -> Any:
+        def plain(value: object) -> object:
             if hasattr(value, "_asdict"):
                 return {name: plain(part) for name, part in value._asdict().items()}
             return [plain(part) for part in value] if isinstance(value, (list, tuple)) else value
@@ -192,7 +193,7 @@ class DrillChecklist:
         }
         return self._first.params | about | {"items": plain(list(self.items.values()))}
 
-    def save(self, path: Any) -> str:
+    def save(self, path: FilePath) -> str:
         """Write the page: HTML if the name ends in .html, otherwise Markdown. Returns the name."""
         if files.check_path(path).lower().endswith((".html", ".htm")):
             return page.save(path, f"Checklist: {self._entry['title']}", self._repr_html_())

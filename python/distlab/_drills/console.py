@@ -4,13 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base import units
 from distlab._base.checks import need
 from distlab._drills import page
 from distlab._drills.terms import span
 from distlab._pages.markup import escape, prose
+
+if TYPE_CHECKING:
+    from ipywidgets import Button, Widget
+
+    from distlab._drills.terms import Action
 
 WAITS = (1, 3, 6)  # intervals
 
@@ -40,8 +45,8 @@ class Console:
         drill._watchers.append(self.show)
         self.show()
 
-    def _button(self, name: str, label: str, press: Callable[[], Any], width: str, **look: Any) -> Any:
-        def pressed(_button: Any) -> None:
+    def _button(self, name: str, label: str, press: Callable[[], Any], width: str, **look: Any) -> Button:
+        def pressed(_button: object) -> None:
             try:
                 press()
             except ValueError as error:  # such as a second click that arrives after the last move
@@ -52,7 +57,7 @@ class Console:
         self.buttons[name].on_click(pressed)
         return self.buttons[name]
 
-    def _waits(self) -> Any:
+    def _waits(self) -> Widget:
         lengths = [count * self.drill.briefing.interval for count in WAITS]
         return self.tools.HBox(
             [
@@ -61,7 +66,7 @@ class Console:
             ]
         )
 
-    def _action(self, action: Any) -> Any:
+    def _action(self, action: Action) -> Widget:
         layout = {
             "width": "120px",
             "flex": "0 0 auto",
@@ -75,7 +80,7 @@ class Console:
         )  # fmt: skip
         return self.tools.HBox([button, target, self._small(f"{prose(action.doc)} ({page.cost(action)})")])
 
-    def _small(self, markup: str) -> Any:
+    def _small(self, markup: str) -> Widget:
         return self.tools.HTML(f'<div style="line-height:1.25;font-size:.92em;padding:.4em">{markup}</div>')
 
     def _diagnosis(self) -> list[Any]:

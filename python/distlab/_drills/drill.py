@@ -7,7 +7,7 @@ incident and its future are variables of a closure, so that a policy does not co
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn
 
 import numpy as np
 
@@ -18,6 +18,9 @@ from distlab._drills.incident import SEEN, Incident, checked
 from distlab._drills.report import DrillReport
 from distlab._drills.terms import Action, Briefing, Cause, Move, Signal, Telemetry, clock
 
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+
 Moves = tuple[Move, ...]
 
 
@@ -25,7 +28,7 @@ class Exhausted(ValueError):
     """The time or the moves of a drill are used up."""
 
 
-def seconds(name: str, value: Any) -> float:
+def seconds(name: str, value: object) -> float:
     """Check a duration, given in seconds or as text such as "30s"."""
     if isinstance(value, str):
         with naming(name):
@@ -261,7 +264,7 @@ class Drill:
 
     # how it shows
 
-    def console(self) -> Any:
+    def console(self) -> Widget:
         """The console as a widget (needs ipywidgets). It also follows the moves that code makes."""
         return console.Console(self).box
 

@@ -108,7 +108,7 @@ class Incident(NamedTuple):
         return self.play("given", keep, **{name: value for name, value in given.items() if value})
 
 
-def checked(playbook: Any, seed: int, rep: int, **given: Any) -> Incident:
+def checked(playbook: object, seed: int, rep: int, **given: Any) -> Incident:
     """The incident of a user's arguments, which the model checks and converts."""
     model = find(MODEL)
     if not isinstance(playbook, str) or playbook not in (*playbooks(), UNKNOWN):

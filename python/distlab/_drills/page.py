@@ -4,16 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import files
+from distlab._base.aliases import FilePath
 from distlab._base.checks import text_table
 from distlab._drills import graphs
 from distlab._drills.terms import Action, Move, amount, clock, span
 from distlab._pages import markup
 from distlab._pages.markup import escape
+
+if TYPE_CHECKING:
+    from distlab._drills.protocols import DrillLike
 
 LINES_MAX, LINES_IN_TEXT, TRACES = 200, 12, 3
 FACTS_OPEN = 4  # more are folded
@@ -43,7 +47,7 @@ def block(*parts: str) -> str:
     return markup.block(STYLE, '<div class="drill">', *parts, "</div>")
 
 
-def save(path: Any, title: str, body: str) -> str:
+def save(path: FilePath, title: str, body: str) -> str:
     """Write a block as a page of its own; returns the name of the file."""
     page = markup.document(title, "body{font:14px system-ui,sans-serif}", body, responsive=True)
     return files.write_text(path, [page, "\n"])
@@ -59,7 +63,7 @@ def note(body: str, kind: str = "") -> str:
     return f'<div class="note {kind}">{body}</div>'
 
 
-def status(drill: Any) -> str:
+def status(drill: DrillLike) -> str:
     """The time and what is left."""
     left = drill.moves_left
     return f"Time {clock(drill.time)} of {clock(drill.duration)}, {left} move{'s' * (left != 1)} left"
@@ -73,7 +77,7 @@ def facts(log: np.ndarray) -> list[str]:
     ]
 
 
-def alert(drill: Any) -> str:
+def alert(drill: DrillLike) -> str:
     """The page that woke the player, and the system."""
     briefing = drill.briefing
     told = [markup.prose(fact) for fact in facts(drill.log)]
@@ -147,7 +151,7 @@ def moves_text(moves: Iterable[Move]) -> str:
     return "; ".join(f"({k}) {move} at {clock(move.time)}" for k, move in enumerate(moves, 1))
 
 
-def telemetry(drill: Any) -> str:
+def telemetry(drill: DrillLike) -> str:
     """Graphs, log and traces as they are now."""
     traces = "".join(f"<p>{escape(line)}</p>" for line in trace_lines(drill.spans))
     return (
@@ -169,7 +173,7 @@ def some(names: Sequence[str], most: int = 8) -> str:
     return ", ".join(names if len(names) <= most else [*names[: most - 2], "...", names[-1]])
 
 
-def actions_table(drill: Any) -> str:
+def actions_table(drill: DrillLike) -> str:
     """What can be done."""
     rows = [
         [markup.code(a.name), markup.prose(a.doc), escape(some(a.targets)), cost(a)]
@@ -178,13 +182,13 @@ def actions_table(drill: Any) -> str:
     return markup.table(["action", "", "targets", "takes"], rows)
 
 
-def causes_table(drill: Any) -> str:
+def causes_table(drill: DrillLike) -> str:
     """What it can be."""
     rows = [[markup.code(c.name), markup.prose(c.doc), escape(some(c.places))] for c in drill.causes.values()]
     return markup.table(["cause", "", "places"], rows)
 
 
-def still(drill: Any) -> str:
+def still(drill: DrillLike) -> str:
     """The console without buttons."""
     return block(
         alert(drill),
@@ -198,7 +202,7 @@ def still(drill: Any) -> str:
     )
 
 
-def signals_text(drill: Any, only: str = "", bars: str = BARS) -> str:
+def signals_text(drill: DrillLike, only: str = "", bars: str = BARS) -> str:
     """A line for each signal and place: its course from time 0, on one scale for each signal."""
     rows = []
     for name, signal in drill.signals.items():

@@ -211,7 +211,7 @@ def _run(experiments: list[Experiment], **call: Any) -> dict[Experiment, tuple[A
     }
 
 
-def _text(cell: Any) -> str:
+def _text(cell: object) -> str:
     return cell.decode() if isinstance(cell, bytes) else str(cell)
 
 

@@ -6,7 +6,7 @@ import json
 import math
 import os
 from collections.abc import Iterable, Mapping
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
 from distlab._base import units
@@ -17,6 +17,11 @@ from distlab._gate.lines import WEIGHTS
 from distlab._inputs.model import find
 from distlab._inputs.setup import setup
 from distlab._studies.whatif.assertion import interval_text
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._outputs.run import Run
 
 FORMAT = "distlab readiness gate 1"
 ORDER = ("fail", "undecided", "pass")
@@ -175,7 +180,7 @@ class ReadinessGate:
         """0 for pass, 1 for fail, 3 for undecided."""
         return EXIT_CODES[self.verdict]
 
-    def replay(self, line: str, design: str | None = None, **how: Any) -> Any:
+    def replay(self, line: str, design: str | None = None, **how: Any) -> Run:
         """Repeat the worst run of a line and return the Run; `how` is keep or trace, as for ``dl.run``."""
         worst = self.result(line, design).worst
         return run_setup(worst.setup, worst.key, **how)
@@ -196,7 +201,7 @@ class ReadinessGate:
             for one in self.results
         ]
 
-    def frame(self) -> Any:
+    def frame(self) -> DataFrame:
         """``table`` as a pandas DataFrame (needs the sweep extra)."""
         return need("pandas", "sweep").DataFrame(self.table())
 
@@ -277,7 +282,7 @@ class ReadinessGate:
         return fragment(self)
 
 
-def _plain(value: Any) -> Any:
+def _plain(value: object) -> object:
     """JSON has no NaN or infinity: they are written as text."""
     if isinstance(value, Mapping):
         return {key: _plain(one) for key, one in value.items()}
@@ -286,7 +291,7 @@ def _plain(value: Any) -> Any:
     return str(value) if isinstance(value, float) and not math.isfinite(value) else value
 
 
-def _stored(evidence: Evidence) -> Any:
+def _stored(evidence: Evidence) -> object:
     """The setup of a part can hold a whole log, so only the designs store it."""
     return _plain({key: value for key, value in evidence._asdict().items() if key != "system"})
 

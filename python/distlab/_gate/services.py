@@ -123,6 +123,4 @@ def overload(text: str) -> Found:
 def recovery(text: str) -> Found:
     """Each dependency is down for a while, and the run goes on for twice the standard bound."""
     graph = graph_of(text)
-    return [
-        (graph.names[k], graph.setting(), graph.inject("crash", k, 4)) for k in _dependencies(graph)
-    ]
+    return [(graph.names[k], graph.setting(), graph.inject("crash", k, 4)) for k in _dependencies(graph)]

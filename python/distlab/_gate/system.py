@@ -29,7 +29,7 @@ def model_of(text: str) -> str:
     return text.partition("(")[0]
 
 
-def _is_setup(given: Any) -> bool:
+def _is_setup(given: object) -> bool:
     return isinstance(given, str) and bool(SETUP.fullmatch(given)) and not given.endswith(".toml")
 
 
@@ -77,7 +77,7 @@ class Part:
             raise self.base.mistake(error, section) from None
 
 
-def parts_of(system: Any) -> tuple[dict[str, Part], bool]:
+def parts_of(system: object) -> tuple[dict[str, Part], bool]:
     """The parts by name, and whether the system was given as several."""
     if isinstance(system, Mapping) and not _is_base(system):
         named = [(str(name), Part(given)) for name, given in system.items()]
@@ -124,19 +124,19 @@ def designs_of(parts: dict[str, Part], several: bool, variants: Any) -> dict[str
     return designs | {label: designs[BASE] | one for label, one in changed.items()}
 
 
-def _is_change(given: Any) -> bool:
+def _is_change(given: object) -> bool:
     """Whether this is the text of a whole variant, and not the value of one parameter."""
     return isinstance(given, str) and bool(re.match(r"\s*[\w.-]+\s*[*+]?=", given))
 
 
-def _bounds(given: Any) -> tuple[str, ...]:
+def _bounds(given: object) -> tuple[str, ...]:
     texts = [given] if isinstance(given, str) else given
     if not isinstance(texts, (list, tuple)) or not texts or not all(isinstance(t, str) for t in texts):
         raise TypeError(f'expected a bound such as "lost <= 0" or a list of them, got {short(given)}')
     return tuple(texts)
 
 
-def own_line(name: str, given: Any, parts: Iterable[str], part: str | None = None) -> Line:
+def own_line(name: str, given: object, parts: Iterable[str], part: str | None = None) -> Line:
     """A line from its keys."""
     names = list(parts)
     with naming(f"line {name}"):
@@ -161,13 +161,13 @@ def _changes(given: Any) -> str:
     return changes(**given) if isinstance(given, dict) else changes(given)
 
 
-def _table(name: str, given: Any) -> Mapping[str, Any]:
+def _table(name: str, given: object) -> Mapping[str, Any]:
     if not isinstance(given, Mapping):
         raise TypeError(f"{name} must be a table with an entry for each line, not {short(given)}")
     return given
 
 
-def _names(name: str, given: Any, known: Mapping[str, Any]) -> list[str]:
+def _names(name: str, given: object, known: Mapping[str, Any]) -> list[str]:
     names = [given] if isinstance(given, str) else given
     if not isinstance(names, (list, tuple, set)):
         raise TypeError(f"{name} must be a list of names of lines, not {short(given)}")
@@ -178,7 +178,7 @@ def _names(name: str, given: Any, known: Mapping[str, Any]) -> list[str]:
 
 
 def lines_of(
-    parts: dict[str, Part], standard: bool, lines: Any, bounds: Any, skip: Any, only: Any
+    parts: dict[str, Part], standard: bool, lines: object, bounds: object, skip: object, only: object
 ) -> list[tuple[str, Line]]:
     """(part, line) in the order of the list; what the call says comes after what the files say."""
     found: dict[str, dict[str, Line]] = {}

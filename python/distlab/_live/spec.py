@@ -12,6 +12,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import codes, units
+from distlab._base.aliases import Array
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Field
 from distlab._inputs import design, params, recipe
@@ -20,7 +21,7 @@ from distlab._inputs.model import Model
 POSITIONS_MAX = 400
 
 
-def text_of(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> str:
+def text_of(model: Model, field: Field, row: Array, pool: Sequence[np.ndarray]) -> str:
     """One parameter of a row as the core reads it back, numbers with all their digits."""
     if field.type in ("double", "int") and params.decode(model, field, row, pool) is not None:
         return repr(row[field.name].item()).removesuffix(".0")
@@ -70,7 +71,7 @@ class Figure:
             if size > POSITIONS_MAX:
                 raise ValueError(f"{name} has {size} values; a page takes at most {POSITIONS_MAX}")
 
-    def _place(self, name: str, value: Any) -> int:
+    def _place(self, name: str, value: object) -> int:
         """The position of a slider where it begins: a value given, or the first."""
         coords = self.plan.coords[name].tolist()
         if value is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.checks import check_seed, one_of, short, unknown
@@ -20,6 +20,9 @@ from distlab._nodes.message import check_body
 from distlab._nodes.run import ClusterRun, run_key
 from distlab._nodes.sweep import counted_names, replay_saved, swept
 from distlab._outputs.results import Sweep
+
+if TYPE_CHECKING:
+    from distlab._core import Token
 
 ARGUMENTS = ("nodes", "network", "workload", "invariants")
 OWN_REQUESTS = "requests"  # the workload behind a list
@@ -148,7 +151,7 @@ class Cluster:
         keep: Any = None,
         trace: bool = False,
         budget: Any = None,
-        token: Any = None,
+        token: Token | None = None,
         record: bool = False,
         choices: Any = None,
         ask: Any = None,
@@ -201,7 +204,7 @@ class Cluster:
         return f"<distlab cluster of {self.title}{workload}{given}"[:99] + ">"
 
 
-def _nodes(nodes: Any) -> tuple[Any, ...]:
+def _nodes(nodes: object) -> tuple[Any, ...]:
     if not isinstance(nodes, (list, tuple)) or not nodes:
         name = nodes.__name__ if isinstance(nodes, type) else "MyNode"
         raise TypeError(f"nodes must be a list such as [{name}] * 3, not {short(nodes)}")
@@ -210,7 +213,7 @@ def _nodes(nodes: Any) -> tuple[Any, ...]:
     return tuple(nodes)
 
 
-def _workload(workload: Any) -> Any:
+def _workload(workload: object) -> Any:
     if isinstance(workload, (list, tuple)):
         check_body({"type": "list", "workload": list(workload)})
         return json.loads(json.dumps(workload))
@@ -218,14 +221,14 @@ def _workload(workload: Any) -> Any:
     return None if workload is None else one_of("workload", workload, known)
 
 
-def _invariants(invariants: Any) -> tuple[Any, ...]:
+def _invariants(invariants: object) -> tuple[Any, ...]:
     invariants = [invariants] if callable(invariants) else invariants or ()
     if not isinstance(invariants, (list, tuple)) or not all(map(callable, invariants)):
         raise TypeError(f"invariants must be a list of functions of the nodes, not {short(invariants)}")
     return tuple(invariants)
 
 
-def _network(network: Any) -> dict[str, Any]:
+def _network(network: object) -> dict[str, Any]:
     if network is None or isinstance(network, Table):
         return {} if network is None else {"links": network}
     if not isinstance(network, Mapping):

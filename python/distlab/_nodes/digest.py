@@ -45,7 +45,7 @@ def in_library(module: str | None) -> bool:
     return top != "__main__" and (top in sys.stdlib_module_names or path.startswith(LIBRARIES))
 
 
-def parts(value: Any, values: bool = True) -> dict[str, str]:
+def parts(value: object, values: bool = True) -> dict[str, str]:
     """{name: digest} of a value (under "") and of each function, class and global value that it reaches."""
     walk = _Walk()
     whole = short_hash(walk.text(value, 0))
@@ -53,7 +53,7 @@ def parts(value: Any, values: bool = True) -> dict[str, str]:
     return {"": whole} | {name: short_hash(text) for name, text in sorted(found.items())}
 
 
-def modules(value: Any) -> set[str]:
+def modules(value: object) -> set[str]:
     """The user's modules from which a value reaches code."""
     walk = _Walk()
     walk.text(value, 0)
@@ -76,7 +76,7 @@ class _Walk:
         self.names: dict[int, tuple[str, Any]] = {}
         self._open: set[int] = set()
 
-    def text(self, value: Any, depth: int) -> str:
+    def text(self, value: object, depth: int) -> str:
         if isinstance(value, (*PLAIN, enum.Enum)):
             return repr(value)
         if isinstance(value, (type, types.FunctionType)):

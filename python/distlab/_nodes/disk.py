@@ -6,13 +6,16 @@ There are three kinds of disk with the same behaviour. They differ in the cost o
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
 from distlab._nodes.message import Message, pack, unpack
 
+if TYPE_CHECKING:
+    from distlab._nodes.protocols import NodeHost
 
-def encoded(name: str, value: Any) -> bytes:
+
+def encoded(name: str, value: object) -> bytes:
     """An attribute as bytes; a TypeError names the part that is not plain data."""
     return _core.plain_encode(value, pack, True, f"self.{name}")
 
@@ -20,7 +23,7 @@ def encoded(name: str, value: Any) -> bytes:
 class Disk:
     """Gives the whole content to the host, as bytes."""
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: NodeHost) -> None:
         self.host = host
 
     def write(self, state: dict[str, Any], names: Iterable[str], whole: bool, step: int) -> None:
@@ -42,7 +45,7 @@ class VersionedDisk(Disk):
     A node's next step waits for its writes, so older versions can be forgotten unless fsync lies.
     """
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: NodeHost) -> None:
         super().__init__(host)
         self.versions: dict[bytes, dict[str, Any]] = {}
         self.latest: dict[str, Any] = {}
@@ -73,7 +76,7 @@ class VersionedDisk(Disk):
         values = {k: v.items[: v.length] if type(v) is _Prefix else v for k, v in self.latest.items()}
         return _core.plain_copy(values, None, _copy_message)
 
-    def _copy(self, name: str, value: Any, before: Any) -> Any:
+    def _copy(self, name: str, value: object, before: Any) -> Any:
         """A copy of an attribute. The versions of a list that only grows are prefixes of one copy."""
         if type(value) is not list:
             return _core.plain_copy(value, before, _copy_message)
@@ -91,7 +94,7 @@ class _Prefix(NamedTuple):
     length: int
 
 
-def _copy_message(value: Any) -> Message:
+def _copy_message(value: object) -> Message:
     if type(value) is not Message:
         raise TypeError(f"{type(value).__name__} is not plain data")
     return unpack(_core.plain_copy(pack(value), None, _copy_message))
@@ -100,7 +103,7 @@ def _copy_message(value: Any) -> Message:
 class UnreadDisk(Disk):
     """For runs without restarts, in which nobody reads a disk: writes take their time, but keep nothing."""
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: NodeHost) -> None:
         super().__init__(host)
         self.writes: dict[str, int] = {}
 

@@ -5,9 +5,12 @@ from __future__ import annotations
 import linecache
 import os
 from types import TracebackType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import HERE
+
+if TYPE_CHECKING:
+    from distlab._nodes.node import Node
 
 _OURS = os.path.join(HERE, "_")  # private packages; exercises are like user code
 
@@ -61,7 +64,7 @@ def traceback_of(entries: list[TracebackType]) -> TracebackType | None:
     return trace
 
 
-def failure(error: BaseException, node: Any, event: str, time: float, hint: str = "") -> NodeError:
+def failure(error: BaseException, node: Node, event: str, time: float, hint: str = "") -> NodeError:
     """The NodeError for an exception in a handler of this node."""
     entries = user_frames(error.__traceback__)
     said = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 from types import MappingProxyType
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
 from distlab._nodes import errors, invariants
@@ -18,6 +18,9 @@ from distlab._nodes.message import check_body, pack, unpack
 from distlab._nodes.node import Node, Params
 from distlab._nodes.sets import ORDER, Order, SortedFrozenset, SortedSet
 from distlab._nodes.stage import RESTART, START, TIMER, Stage
+
+if TYPE_CHECKING:
+    from distlab._nodes.protocols import ClusterLike
 
 CRASH = 4  # the event after those of a simulation
 OUTCOMES_MAX = 60  # of one step, as in the core
@@ -157,7 +160,7 @@ class ExploredStage(Stage):
 
     host: Recorder
 
-    def __init__(self, cluster: Any, names: Sequence[str], *, crashes: bool, timed: bool) -> None:
+    def __init__(self, cluster: ClusterLike, names: Sequence[str], *, crashes: bool, timed: bool) -> None:
         super().__init__(cluster, disk=SortedDisk, host=Recorder(timed))
         self.begin(names, len(cluster.nodes))
         self.params_read: set[str] = set()
@@ -199,9 +202,9 @@ class ExploredStage(Stage):
 
     def _crashed(self, local: NodeState) -> NodeState:
         """Only invariants look at the last state; its names explain a missing attribute."""
-        state = (
-            local.state if self.cluster.invariants else _core.plain_encode(dict.fromkeys(decoded(local.state)))
-        )
+        state = local.state
+        if not self.cluster.invariants:
+            state = _core.plain_encode(dict.fromkeys(decoded(state)))
         return local._replace(state=state, timers=(), down=True)
 
     def _every_way(self, event: int, k: int, local: NodeState, src: int, text: str) -> Iterator[Outcome]:
@@ -234,7 +237,9 @@ class ExploredStage(Stage):
                 self.caveats[caveat] = None
             self.order.backwards = False
 
-    def _once(self, event: int, k: int, local: NodeState, src: int, text: str, picks: Sequence[int]) -> Outcome:
+    def _once(
+        self, event: int, k: int, local: NodeState, src: int, text: str, picks: Sequence[int]
+    ) -> Outcome:
         host, error, state = self.host, None, local.state
         host.open(local, picks)
         if event != START:

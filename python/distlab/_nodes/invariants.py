@@ -37,7 +37,7 @@ class View:
         hint = f"did you mean {near!r}?" if near else "an invariant sees only what handlers have set"
         raise AttributeError(f"{self.id} has no attribute {name!r}; {hint}")
 
-    def __setattr__(self, name: str, value: Any = None) -> NoReturn:
+    def __setattr__(self, name: str, value: object = None) -> NoReturn:
         raise AttributeError(f"an invariant cannot change {self.id}.{name}")
 
     __delattr__ = __setattr__
@@ -83,7 +83,7 @@ def violated(invariants: Sequence[Invariant], nodes: Mapping[str, View], count: 
     return -1, ""
 
 
-def _call_guarded(invariant: Invariant, nodes: Mapping[str, View]) -> Any:
+def _call_guarded(invariant: Invariant, nodes: Mapping[str, View]) -> object:
     """A view refuses assignments, but its lists, sets and dicts are those of the node."""
 
     def texts() -> dict[str, str]:
@@ -97,7 +97,7 @@ def _call_guarded(invariant: Invariant, nodes: Mapping[str, View]) -> Any:
     return answer
 
 
-def _holds(answer: Any) -> bool:
+def _holds(answer: object) -> bool:
     if isinstance(answer, (str, Iterator)):
         advice = 'write assert condition, "text"' if isinstance(answer, str) else "put all(...) around it"
         raise TypeError(f"an invariant must return True or False, not {short(answer)}; {advice}")

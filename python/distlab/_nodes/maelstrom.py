@@ -14,10 +14,13 @@ import signal
 import time
 from collections import deque
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import short
 from distlab._nodes.child import BUSY_SECONDS, Child
+
+if TYPE_CHECKING:
+    from distlab._nodes.protocols import ProgramLike
 
 SETUP = "c999999"  # the client that sends `init`; its messages do not cross the simulated network
 LINE_MAX = 1 << 24
@@ -71,7 +74,7 @@ def read_line(line: bytes, me: str) -> tuple[str, dict[str, Any]]:
 class Incarnation:
     """A process of a program as the node `me`, from its start until `end`."""
 
-    def __init__(self, program: Any, me: str, log: deque[str], look: Callable[[], None]) -> None:
+    def __init__(self, program: ProgramLike, me: str, log: deque[str], look: Callable[[], None]) -> None:
         self.program, self.me, self.log, self._look = program, me, log, look
         self._child: Child | None = None
         self._now = self._born = self._due = self._settled = 0.0

@@ -79,7 +79,7 @@ class Message(Mapping[str, Any]):
 
     __hash__ = None  # type: ignore[assignment]
 
-    def __setitem__(self, name: str, value: Any) -> NoReturn:
+    def __setitem__(self, name: str, value: object) -> NoReturn:
         raise TypeError("a message is read-only; message.body is a dict that you can change")
 
     def __getattr__(self, name: str) -> NoReturn:
@@ -95,7 +95,7 @@ class Message(Mapping[str, Any]):
         return f"<message {described(self._body)} from {self._src}>"
 
 
-def pack(value: Any) -> Any:
+def pack(value: object) -> Any:
     """A message in a state as plain data; NotImplemented for anything else."""
     return (value._src, value._dest, value._body) if type(value) is Message else NotImplemented
 

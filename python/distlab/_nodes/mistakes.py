@@ -23,7 +23,7 @@ _OTHER_NAMES = {
 }
 
 
-def check_class(given: Any) -> None:
+def check_class(given: object) -> None:
     """Raise a TypeError unless this is a class of nodes whose handlers can be called."""
     if hasattr(given, "node_class") and not isinstance(given, type):
         return

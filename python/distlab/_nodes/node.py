@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, MutableSequence, Sequence
 from functools import lru_cache
 from operator import attrgetter
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from distlab import _core
 from distlab._base.checks import nearest, real, short, unknown
 from distlab._nodes.message import Message, check_body
+
+if TYPE_CHECKING:
+    from distlab._nodes.protocols import NodeHost
 
 EVENTS = ("on_start", "on_restart", "on_message", "on_timer")
 TIME_MAX = 1e7  # s
@@ -41,7 +44,7 @@ class Params:
         hint = f"did you mean {near!r}?" if near else f"give it with dl.Cluster(..., {name}=...)"
         raise AttributeError(f"the cluster has no parameter {name!r}; {hint}")
 
-    def __setattr__(self, name: str, value: Any) -> NoReturn:
+    def __setattr__(self, name: str, value: object) -> NoReturn:
         raise AttributeError(f"parameters are read-only; keep a value that changes in self.{name}")
 
     def __repr__(self) -> str:
@@ -51,7 +54,7 @@ class Params:
 class Random:
     """Random numbers from the stream of the node, which follows from the seed of the run."""
 
-    def __init__(self, host: Any) -> None:
+    def __init__(self, host: NodeHost) -> None:
         self._host = host
 
     def random(self) -> float:
@@ -95,7 +98,7 @@ def _ordered(values: Any) -> list[Any]:
 
 
 def _given(name: str, path: str, doc: str) -> Any:
-    def refuse(node: Node, value: Any) -> NoReturn:
+    def refuse(node: Node, value: object) -> NoReturn:
         raise AttributeError(f"self.{name} is set by the cluster; choose another name for your attribute")
 
     return property(attrgetter(path), refuse, doc=doc)
@@ -271,7 +274,7 @@ def _no_handler(node: Node, name: str, argument: str) -> str:
     return f"{type(node).__name__} has no method {name}(self, {argument}){hint}"
 
 
-def _no_destination(dest: Any, known: dict[str, int]) -> Exception:
+def _no_destination(dest: object, known: dict[str, int]) -> Exception:
     if isinstance(dest, str):
         return _core.UnknownNameError(
             f"the destination {short(dest)} does not exist (known: {_listed(known)})"
@@ -294,7 +297,7 @@ def _quantity(text: str) -> float:
     return _core.quantity(text, "s")
 
 
-def _seconds(time: Any) -> float:
+def _seconds(time: object) -> float:
     time = _quantity(time) if isinstance(time, str) else time
     if type(time) is float and 0 <= time <= TIME_MAX:
         return time

@@ -16,7 +16,7 @@ import tempfile
 import time
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from distlab import _core
 from distlab._base.checks import boolean, real, short
@@ -24,6 +24,11 @@ from distlab._nodes.child import CAN_SEE_THREADS
 from distlab._nodes.digest import short_hash
 from distlab._nodes.maelstrom import LOG_LINES, Incarnation, Sent
 from distlab._nodes.node import Node
+
+if TYPE_CHECKING:
+    from distlab._core import Token
+    from distlab._nodes.message import Message
+    from distlab._nodes.protocols import ClusterLike
 
 Word = str | os.PathLike[str]
 
@@ -92,7 +97,7 @@ class Program:
         """The class that stands in for the processes."""
         return type(self.name, (_StandIn,), {"program": self, "__slots__": ()})
 
-    def _identity(self) -> Any:
+    def _identity(self) -> list[object]:
         """What a checkpoint compares: the settings, and the contents of the files in the command."""
         words = []
         for word in self.command:
@@ -107,11 +112,11 @@ class Program:
         return f"<distlab program {self.name}>"
 
 
-def _seconds(name: str, value: Any, least: float, most: float) -> float:
+def _seconds(name: str, value: object, least: float, most: float) -> float:
     return float(real(name, _core.quantity(value, "s") if isinstance(value, str) else value, least, most))
 
 
-def _command(given: Any) -> tuple[str, ...]:
+def _command(given: object) -> tuple[str, ...]:
     parts = [given] if isinstance(given, (str, os.PathLike)) else given
     if not isinstance(parts, (list, tuple)) or not all(isinstance(w, (str, os.PathLike)) for w in parts):
         raise TypeError(
@@ -190,7 +195,7 @@ class _Through(BaseException):
 _session: contextvars.ContextVar[Session] = contextvars.ContextVar("distlab programs")
 
 
-def _looker(token: Any, progress: Any) -> Callable[[], None]:
+def _looker(token: Token | None, progress: Callable[[int, int], object] | None) -> Callable[[], None]:
     """A function that raises an exception if the run is to stop; it asks `progress` every 50 ms."""
     due = 0.0
 
@@ -206,7 +211,12 @@ def _looker(token: Any, progress: Any) -> Callable[[], None]:
 
 
 @contextlib.contextmanager
-def session(cluster: Any, token: Any, progress: Any, played: Recording | None) -> Iterator[Session | None]:
+def session(
+    cluster: ClusterLike,
+    token: Token | None,
+    progress: Callable[[int, int], object] | None,
+    played: Recording | None,
+) -> Iterator[Session | None]:
     """The session of a run, or None without programs. At its end no process and no directory is left."""
     if not any(isinstance(node, Program) for node in cluster.nodes):
         yield None
@@ -236,7 +246,7 @@ class _StandIn(Node):
     def on_restart(self) -> None:
         self.on_start()
 
-    def on_message(self, message: Any) -> None:
+    def on_message(self, message: Message) -> None:
         self._pass(lambda programs: programs.incarnations[self.id].step(self.now, message.src, message.body))
 
     def on_timer(self, name: str) -> None:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 import random
 import threading
-from typing import Any
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -19,6 +20,11 @@ from distlab._nodes.trace import NodeTrace, readable
 from distlab._outputs import block as _block
 from distlab._outputs.run import Run, job_of_row, run_of_block
 from distlab._pages.markup import escape
+
+if TYPE_CHECKING:
+    from distlab._core import Token
+    from distlab._nodes.protocols import ClusterLike
+    from distlab._traces.diagram import Diagram
 
 
 class ClusterRun(Run):
@@ -103,7 +109,9 @@ class ClusterRun(Run):
                 warn(f"the trace keeps only the last events, from {first:g} s on; use a shorter duration")
         return self._trace
 
-    def diagram(self, start: float | str | None = None, stop: float | str | None = None, **more: Any) -> Any:
+    def diagram(
+        self, start: float | str | None = None, stop: float | str | None = None, **more: Any
+    ) -> Diagram:
         """The space-time diagram; see ``Trace.diagram``. If the trace was not kept, the run is repeated."""
         return (self if "trace" in self.tables else self.replay(trace=True)).trace.diagram(
             start, stop, **more
@@ -117,7 +125,9 @@ class ClusterRun(Run):
         parts = self._history
         return History.from_array(parts["operations"], texts=parts["texts"], elements=parts["elements"])
 
-    def replay(self, *, keep: Any = None, trace: bool = False, budget: Any = None, token: Any = None) -> Any:
+    def replay(
+        self, *, keep: Any = None, trace: bool = False, budget: Any = None, token: Token | None = None
+    ) -> ClusterRun:
         """Repeat the run, for example to keep its trace. The arguments are those of ``Cluster.run``."""
         decide = {"choices": self._decided_by, "record": self.choices is not None}
         return run_key(
@@ -157,15 +167,15 @@ class ClusterRun(Run):
 
 
 def run_key(
-    cluster: Any,
+    cluster: ClusterLike,
     key: int,
     *,
     seed: int = 1,
     keep: Any = None,
     trace: bool = False,
     budget: Any = None,
-    token: Any = None,
-    progress: Any = None,
+    token: Token | None = None,
+    progress: Callable[[int, int], object] | None = None,
     at: tuple[int, int] = (0, 0),
     decide: dict[str, Any] | None = None,
     kept: tuple[str, ...] = (),
@@ -197,7 +207,7 @@ def run_key(
     return run
 
 
-def _disk_for(cluster: Any, chosen: bool) -> type[disk.Disk]:
+def _disk_for(cluster: ClusterLike, chosen: bool) -> type[disk.Disk]:
     """The fastest kind of disk that behaves correctly with the settings of this cluster."""
     fields = cluster.model.fields
     given = {name for name, value in cluster.settings.items() if value not in (None, 0)}

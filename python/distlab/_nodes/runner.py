@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import functools
-from typing import Any, ClassVar
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, ClassVar
 
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._engine import executor
 from distlab._engine.run import check_warnings
@@ -17,6 +19,14 @@ from distlab._nodes.errors import NodeError
 from distlab._nodes.maelstrom import ProgramError
 from distlab._nodes.run import run_key
 from distlab._outputs import block as _block
+
+if TYPE_CHECKING:
+    from distlab._inputs.design import Dim
+    from distlab._inputs.written import WrittenModel
+    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.run import ClusterRun
+    from distlab._outputs.job import Job
+    from distlab._outputs.results import Sweep
 
 CODES = {NodeError: "NODE", ProgramError: "PROGRAM", _core.BudgetError: "EBUDGET", MemoryError: "ENOMEM"}
 WRONG = (ValueError, TypeError, KeyError, *CODES)
@@ -33,7 +43,7 @@ NOT_THE_SAME = (
 _unpacked = functools.lru_cache(maxsize=1)(lambda data, code: shipping.unpack(data, code and dict(code)))
 
 
-def keywords_of(cluster: Any) -> dict[str, Any]:
+def keywords_of(cluster: ClusterLike) -> dict[str, Any]:
     """All arguments of a cluster."""
     named = {"nodes": cluster.nodes, "workload": cluster.workload, "invariants": cluster.invariants or None}
     return named | cluster.options | cluster.params | cluster.settings
@@ -47,7 +57,9 @@ class Runner:
 
     errors: ClassVar[dict[str, type]] = {"NodeError": NodeError, "ProgramError": ProgramError}
 
-    def __init__(self, cluster: Any, values: dict[str, dict[str, Any]], changed: bool = False) -> None:
+    def __init__(
+        self, cluster: ClusterLike, values: dict[str, dict[str, Any]], changed: bool = False
+    ) -> None:
         self._code: Any = (cluster, values)
         self._packed: Any = None
         self._changed = changed  # the code is known to differ from that of the sweep
@@ -77,7 +89,7 @@ class Runner:
         (cluster, mine), theirs = self.code, other.code[1]
         return Runner(cluster, {name: mine[name] | theirs[name] for name in mine})
 
-    def cluster_at(self, model: Any, row: Any, pool: Any) -> Any:
+    def cluster_at(self, model: Any, row: Array, pool: Any) -> ClusterLike:
         """The cluster of one point."""
         (cluster, values), keywords = self.code, {}
         for name in model.written["given"]:
@@ -93,7 +105,7 @@ class Runner:
             "nodes can be a number only if all nodes of the cluster are alike; give lists of nodes"
         )
 
-    def check(self, job: Any, dims: Any) -> None:
+    def check(self, job: Job, dims: Sequence[Dim]) -> None:
         """Raise the error of a wrong point, and issue warnings, before any process starts."""
         for row in () if job.mask else job.rows[:POINTS_CHECKED]:
             model, row, pool = self.cluster_at(job.model, row, job.pool).plan()
@@ -126,7 +138,7 @@ class Runner:
                 runs.append((np.zeros((), job.model.metrics_dtype), np.zeros(0, np.uint64), 0, {}))
         return _joined(job, where, runs, failures)
 
-    def replay(self, sweep: Any, point: int, rep: int, **options: Any) -> Any:
+    def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> ClusterRun:
         """Repeat a row in this process; if that gives another run, in a worker like those of the sweep."""
         model, row, key = sweep.model, sweep._rows[point], int(sweep._keys[point, rep])
         options |= {"seed": sweep.seed, "at": (point, rep), "kept": (*sweep.tables, *sweep._flat_series)}
@@ -149,13 +161,13 @@ class Runner:
         return run
 
 
-def _run_there(model: Any, row: Any, pool: Any, key: int, options: dict[str, Any]) -> Any:
+def _run_there(model: WrittenModel, row: Array, pool: Any, key: int, options: dict[str, Any]) -> ClusterRun:
     run = run_key(model.runner.cluster_at(model, row, pool), key, **options)
     run.cluster = None
     return run
 
 
-def _joined(job: Any, where: tuple[int, int, int, int], runs: list[Any], failures: list[Any]) -> _block.Block:
+def _joined(job: Job, where: tuple[int, int, int, int], runs: list[Any], failures: list[Any]) -> _block.Block:
     """The block of these runs, each (metrics, buckets, fingerprint, tables)."""
     points, reps = where[1] - where[0], where[3] - where[2]
     rows = [

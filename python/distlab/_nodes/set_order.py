@@ -46,7 +46,7 @@ def check(classes: Iterable[type], states: Iterable[Mapping[str, Any] | None] = 
             return
 
 
-def _depth(value: Any, depth: int = 0) -> int | None:
+def _depth(value: object, depth: int = 0) -> int | None:
     if isinstance(value, (set, frozenset)):
         return (
             depth if any(_varies(member) for member, _ in zip(value, range(SAMPLE), strict=False)) else None
@@ -57,7 +57,7 @@ def _depth(value: Any, depth: int = 0) -> int | None:
     return None
 
 
-def _varies(member: Any) -> bool:
+def _varies(member: object) -> bool:
     """Does its hash differ between processes?"""
     if isinstance(member, (tuple, frozenset)):
         return any(map(_varies, member))

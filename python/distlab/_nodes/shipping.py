@@ -12,6 +12,7 @@ import io
 import pickle
 import sys
 import types
+from types import ModuleType
 from typing import Any
 
 from distlab._nodes import digest
@@ -26,7 +27,7 @@ class CannotSend(Exception):
 class _ByName(pickle.Pickler):
     """A pickler that refuses what a worker cannot import."""
 
-    def reducer_override(self, value: Any) -> Any:
+    def reducer_override(self, value: object) -> Any:
         if isinstance(value, (type, types.FunctionType)):
             name = value.__qualname__
             if value.__module__ == "__main__" or "<" in name:
@@ -35,7 +36,7 @@ class _ByName(pickle.Pickler):
         return NotImplemented
 
 
-def _by_value(cloudpickle: Any, value: Any) -> bytes:
+def _by_value(cloudpickle: ModuleType, value: object) -> bytes:
     before = cloudpickle.list_registry_pickle_by_value()
     names = {name for name in digest.modules(value) if name not in before and name in sys.modules}
     own = [sys.modules[name] for name in names if name.partition(".")[0] not in ("__main__", "distlab")]
@@ -46,7 +47,7 @@ def _by_value(cloudpickle: Any, value: Any) -> bytes:
         return bytes(cloudpickle.dumps(value))
 
 
-def pack(value: Any) -> tuple[bytes, dict[str, str] | None]:
+def pack(value: object) -> tuple[bytes, dict[str, str] | None]:
     """The value for `unpack`: its pickle, and the digests of code that the worker has to import."""
     reason = None
     try:

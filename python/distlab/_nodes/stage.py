@@ -6,7 +6,7 @@ import copy
 import json
 from collections.abc import Sequence
 from types import MappingProxyType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.checks import nearest
@@ -15,6 +15,9 @@ from distlab._nodes.disk import Disk, encoded
 from distlab._nodes.message import Message, described
 from distlab._nodes.node import Node, Params, Random
 
+if TYPE_CHECKING:
+    from distlab._nodes.protocols import ClusterLike
+
 START, RESTART, MESSAGE, TIMER = range(4)
 _read_json = json.JSONDecoder().raw_decode
 
@@ -22,7 +25,7 @@ _read_json = json.JSONDecoder().raw_decode
 class Stage:
     """The nodes of a cluster while it runs. The core calls ``begin``, ``step``, ``crash`` and ``check``."""
 
-    def __init__(self, cluster: Any, *, disk: type[Disk] = Disk, host: Any = None) -> None:
+    def __init__(self, cluster: ClusterLike, *, disk: type[Disk] = Disk, host: Any = None) -> None:
         self.cluster, self.disk = cluster, disk
         self.classes = [node if isinstance(node, type) else node.node_class() for node in cluster.nodes]
         self.params = Params(cluster.values() | copy.deepcopy(cluster.params), list(cluster.params))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import itertools
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -18,6 +18,11 @@ from distlab._inputs.written import WrittenModel
 from distlab._nodes import digest
 from distlab._nodes.runner import Runner, keywords_of
 
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
+    from distlab._nodes.protocols import ClusterLike
+    from distlab._outputs.results import Sweep
+
 LABEL_MAX, LITERAL_MAX = 60, 100_000
 OF_ONE_RUN = ("trace", "history")  # their rows refer to names and bodies that only their run has
 
@@ -25,7 +30,7 @@ Convert = Callable[[str, Any], Any]
 
 
 def swept(
-    cluster: Any, axes: tuple[Any, ...], design: Any, given: dict[str, Any], keep: Any, executor: Any
+    cluster: ClusterLike, axes: tuple[Any, ...], design: Any, given: dict[str, Any], keep: Any, executor: Any
 ) -> tuple[Any, ...]:
     """(model, axes, design, keywords, keep, executor) for ``dl.sweep``."""
     given, network = dict(given), given.get("network")
@@ -72,7 +77,7 @@ def _keep(model: WrittenModel, keep: Any) -> Any:
     return keep
 
 
-def _is_axis(name: str, value: Any) -> bool:
+def _is_axis(name: str, value: object) -> bool:
     """Whether a keyword is an axis. Nodes, invariants and requests are lists even as a single value."""
     if not _params.is_axis(value) or isinstance(value, type):
         return False
@@ -119,7 +124,7 @@ class _Call:
             design = [{name: convert(name, value) for name, value in point.items()} for point in design]
         return axes, design, {name: self._keyword(name, value, convert) for name, value in self.given.items()}
 
-    def _keyword(self, name: str, value: Any, convert: Convert) -> Any:
+    def _keyword(self, name: str, value: object, convert: Convert) -> Any:
         if isinstance(value, Axis):
             return self._axis(name, value, convert)
         return _each(value, lambda one: convert(name, one)) if _is_axis(name, value) else convert(name, value)
@@ -143,7 +148,7 @@ class _Call:
 class _Labels:
     """The type of each keyword that needs a field of its own, and labels for values that are no numbers."""
 
-    def __init__(self, model: Any, seen: dict[str, list[Any]]) -> None:
+    def __init__(self, model: Model, seen: dict[str, list[Any]]) -> None:
         self.own: dict[str, str] = {}
         self.values: dict[str, dict[str, Any]] = {}
         self.described: dict[str, dict[str, list[Any]]] = {}
@@ -155,7 +160,7 @@ class _Labels:
             if self.own.get(name) == "phrase":
                 self.values[name], self.described[name] = {}, {}
 
-    def cell(self, name: str, value: Any) -> Any:
+    def cell(self, name: str, value: object) -> Any:
         """What stands for a value in a row."""
         if name not in self.values or value is None:
             return value
@@ -163,7 +168,7 @@ class _Labels:
             self._by_id[name, id(value)] = (self._label(name, value), value)
         return self._by_id[name, id(value)][0]
 
-    def _label(self, name: str, value: Any) -> str:
+    def _label(self, name: str, value: object) -> str:
         mark, known = mark_of(name, value), self.described[name]
         label = text = _text(name, value)
         for number in itertools.count(2):
@@ -174,7 +179,7 @@ class _Labels:
         return label
 
 
-def mark_of(name: str, value: Any) -> str:
+def mark_of(name: str, value: object) -> str:
     """The digest of the value of a keyword, without the code that it reaches."""
     value = list(value) if name in ("nodes", "invariants") and isinstance(value, tuple) else value
     return digest.parts(value)[""]
@@ -194,7 +199,7 @@ def _kind(values: list[Any]) -> str:
     return "int" if all(isinstance(value, (int, np.integer)) for value in values) else "double"
 
 
-def _name(value: Any) -> str:
+def _name(value: object) -> str:
     return str(getattr(value, "__name__", None) or getattr(value, "name", None) or type(value).__name__)
 
 
@@ -204,7 +209,7 @@ def counted_names(values: Iterable[Any]) -> str:
     return ", ".join(word if count == 1 else f"{count} × {word}" for word, count in counts)
 
 
-def _text(name: str, value: Any) -> str:
+def _text(name: str, value: object) -> str:
     """A short label that is the same in every process."""
     if name in ("nodes", "invariants") and isinstance(value, (list, tuple)):
         text = counted_names(value) or "no"
@@ -219,7 +224,7 @@ def _text(name: str, value: Any) -> str:
     return text if usable else f"[{text[1:-1]}]" if isinstance(value, tuple) else short(text, 2 * LABEL_MAX)
 
 
-def _literal(value: Any) -> str | None:
+def _literal(value: object) -> str | None:
     """The repr of a value, if that can be read back and has no set, whose order differs between processes."""
     text = repr(value)
     try:
@@ -231,7 +236,7 @@ def _literal(value: Any) -> str | None:
         return None
 
 
-def replay_saved(cluster: Any, sweep: Any, point: Any, rep: int, options: dict[str, Any]) -> Any:
+def replay_saved(cluster: ClusterLike, sweep: Sweep, point: Any, rep: int, options: dict[str, Any]) -> Any:
     """Repeat a row of a sweep with the code of this cluster."""
     if not getattr(getattr(sweep, "model", None), "written", None):
         raise TypeError(f"expected the Sweep of a cluster, got {short(sweep)}")

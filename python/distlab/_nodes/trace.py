@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -12,6 +12,9 @@ from numpy.typing import ArrayLike
 from distlab._nodes.message import fields_of, fields_text
 from distlab._traces import data
 from distlab._traces.trace import Trace
+
+if TYPE_CHECKING:
+    from distlab._core import Host
 
 SIGNS = {"send": "> {} to", "deliver": "< {} from", "drop": "x {} to", "duplicate": "+ {} to"}
 VERBS = {"start": "starts", "pause": "pauses", "wake": "wakes", "crash": "crashes", "restart": "restarts"}
@@ -31,7 +34,7 @@ class BodyNames(data.Names):
             return None, "status" if kind == "persisted" else None, None
         return (None, None, None) if kind == "state" else super().says(kind, label)
 
-    def payload(self, kind: str, label: int, number: int, a: Any, b: Any) -> list[Any]:
+    def payload(self, kind: str, label: int, number: int, a: int, b: int) -> list[Any]:
         out = super().payload(kind, label, number, a, b)
         if kind == "note":
             return [("text", self.bodies[b])] if self.text(kind, label, b) else []
@@ -54,7 +57,7 @@ def _with_body(rows: np.ndarray, names: data.Names) -> np.ndarray:
     return np.isin(rows["type"], [names.code[kind] for kind in (*SIGNS, "note")])
 
 
-def readable(host: Any, rows: np.ndarray, ids: Sequence[str]) -> tuple[np.ndarray, dict[str, Any]]:
+def readable(host: Host, rows: np.ndarray, ids: Sequence[str]) -> tuple[np.ndarray, dict[str, Any]]:
     """The rows and the schema of a NodeTrace, from the rows of a run whose host is still open."""
     schema, rows = host.schema(), rows.copy()
     mine = _with_body(rows, data.Names(schema))

@@ -14,7 +14,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab.cli.terminal import (
@@ -32,6 +32,9 @@ from distlab.cli.terminal import (
     write_json,
     write_rows,
 )
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -57,7 +60,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         return _complain(str(error), kinds.get(type(error).__name__, EXIT_BROKEN))
 
 
-def _show_warning(message: Any, *_rest: Any, **_more: Any) -> None:
+def _show_warning(message: object, *_rest: Any, **_more: Any) -> None:
     _complain(f"warning: {message}", 0)
 
 
@@ -170,7 +173,7 @@ def _overview() -> None:
     )
 
 
-def _model_argument(text: str) -> Any:
+def _model_argument(text: str) -> Model:
     """A model by name; a wrong name raises with the nearest one."""
     from distlab._inputs import model as _model
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 import textwrap
 import warnings
-from argparse import BooleanOptionalAction
+from argparse import BooleanOptionalAction, Namespace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.files import check_file
@@ -19,6 +19,9 @@ from distlab._histories.isolation import check_isolation
 from distlab._histories.isolation_names import levels
 from distlab._histories.sessions import VERSION_ORDERS, check_session
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _near
+
+if TYPE_CHECKING:
+    from distlab._histories.history import History
 
 EXIT_NO, EXIT_UNKNOWN = 1, 3
 ISOLATION_ONLY = ("isolation", "exhaustive", "steps")
@@ -70,7 +73,7 @@ def command(argv: list[str]) -> int:
     return EXIT_DONE if verdict.valid else EXIT_UNKNOWN if verdict.valid is None else EXIT_NO
 
 
-def _read(args: Any) -> Any:
+def _read(args: Namespace) -> History:
     """The history, with warnings that name flags."""
     from distlab._histories.history import read_history
 
@@ -82,7 +85,7 @@ def _read(args: Any) -> Any:
     return history
 
 
-def _options(args: Any) -> dict[str, Any]:
+def _options(args: Namespace) -> dict[str, Any]:
     options: dict[str, Any] = {"fail": "maybe" if args.fail_may_have_happened else args.fail}
     options |= {"any_initial": args.any_initial, "nil_unknown": args.nil_unknown}
     for name, kind in (("seconds", float), ("states", int)):
@@ -95,7 +98,7 @@ def _options(args: Any) -> dict[str, Any]:
     return options
 
 
-def _session_options(args: Any) -> dict[str, Any]:
+def _session_options(args: Namespace) -> dict[str, Any]:
     """The options of `--session`; those of a search make no sense there."""
     for name in ("any_initial", "nil_unknown", "seconds", "states", "memory"):
         if getattr(args, name):
@@ -113,7 +116,7 @@ def _session_options(args: Any) -> dict[str, Any]:
     return options
 
 
-def _isolation_options(args: Any, parser: Parser) -> dict[str, Any] | None:
+def _isolation_options(args: Namespace, parser: Parser) -> dict[str, Any] | None:
     """The options of `--isolation`, or None without it. Flags of another check are refused."""
     given = [name for name, value in vars(args).items() if value != parser.get_default(name)]
     for name in given:
@@ -240,7 +243,7 @@ def _number(name: str, text: str, kind: Any) -> Any:
         raise Mistake(f"--{name} takes {word}, not {text!r}") from None
 
 
-def _value(text: str) -> Any:
+def _value(text: str) -> int | str | None:
     if text in ("nil", "null"):
         return None
     if text in ("true", "false"):

@@ -9,7 +9,7 @@ import sys
 import traceback
 import types
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base import files
 from distlab._base.checks import nearest
@@ -19,6 +19,10 @@ from distlab._drills.drill import Drill
 from distlab._drills.incident import UNKNOWN, checked, playbooks
 from distlab.cli import drill_prompt
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _complain, write_json, write_rows
+
+if TYPE_CHECKING:
+    from distlab._drills.report import DrillReport
+    from distlab._drills.score import PolicyScore
 
 EXAMPLES = f"""examples:
   {PROG} drill partition --seed 3
@@ -104,7 +108,7 @@ def _result(args: argparse.Namespace, how: dict[str, Any]) -> Any:
     return drill_prompt.follow(drill, text, name or "script", quiet=args.format == "json")
 
 
-def _with_policy(given: str, playbook: str, how: dict[str, Any]) -> Any:
+def _with_policy(given: str, playbook: str, how: dict[str, Any]) -> DrillReport | PolicyScore:
     """The report of one drill, or the score of many. An error in the user's file is told with its line."""
     path, colon, name = given.rpartition(":")
     path, name = (path, name) if colon and name.isidentifier() else (given, "policy")

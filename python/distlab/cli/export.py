@@ -11,8 +11,9 @@ from __future__ import annotations
 
 import argparse
 import os
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.checks import need, unknown
@@ -28,6 +29,12 @@ from distlab._traces import trace as _trace
 from distlab.cli import from_file, replay
 from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mistake, Parser, _complain, _near
 
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+
 TABLES = (".csv", ".json", ".xlsx", ".parquet", ".npy")
 EXAMPLE = f"for example: {PROG} export sweep.npz sweep.csv"
 
@@ -38,7 +45,7 @@ class Rows:
     def __init__(self, array: Any) -> None:
         self.array = array
 
-    def frame(self) -> Any:
+    def frame(self) -> DataFrame:
         """The rows as a pandas DataFrame."""
         frame = need("pandas", "sweep").DataFrame(self.array)
         for name in self.array.dtype.names:
@@ -157,7 +164,7 @@ def _check_out(out: str) -> None:
         raise Mistake(f"{out}: it cannot be written")
 
 
-def _write(writer: Any, thing: Any, out: str, ending: str) -> None:
+def _write(writer: Callable[[Any, str], object], thing: object, out: str, ending: str) -> None:
     """Beside it first: a file that was there stays whole until the new one is. Some writers look at the
     ending and know small letters only."""
     partial = f"{out}.partial{ending}"
@@ -225,12 +232,12 @@ def _of_file(path: str, args: argparse.Namespace) -> tuple[Any, int]:
     return Rows(run.tables[args.table]), code
 
 
-def _check_table(model: Any, args: argparse.Namespace) -> None:
+def _check_table(model: Model, args: argparse.Namespace) -> None:
     if args.table is not None and args.table not in model.outputs:
         raise unknown(f"--table: output of {model.name}", args.table, model.outputs.names)
 
 
-def _row(saved: Any, args: argparse.Namespace, **more: Any) -> tuple[Any, int]:
+def _row(saved: Run | Sweep, args: argparse.Namespace, **more: Any) -> tuple[Any, int]:
     """One row made again, and 0 if it is the one that was saved."""
     if isinstance(saved, Run):
         place, run = (0, 0), saved.replay(**more)

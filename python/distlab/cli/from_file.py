@@ -6,15 +6,19 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base import units
 from distlab.cli.terminal import Mistake
 
+if TYPE_CHECKING:
+    from distlab._inputs.distribution import Distribution
+    from distlab._inputs.model import Model
+
 MARK = "@"
 
 
-def taken(model: Any, given: dict[str, str]) -> tuple[dict[str, str], dict[str, Any]]:
+def taken(model: Model, given: dict[str, str]) -> tuple[dict[str, str], dict[str, Any]]:
     """(the parameters that are texts, the values of those that are read from files)."""
     marked = {name: text for name, text in given.items() if text.startswith(MARK)}
     files = {n: t for n, t in marked.items() if model.field(n).type != "phrase"}  # free text stays text
@@ -52,7 +56,7 @@ def _parts(name: str, text: str) -> tuple[str, str | int | None, str | None]:
     return path, int(column) if column and column.isdigit() else column, unit
 
 
-def _distribution(name: str, path: str, column: str | int | None, unit: str | None) -> Any:
+def _distribution(name: str, path: str, column: str | int | None, unit: str | None) -> Distribution:
     from distlab._samples.empirical import empirical
 
     if column is None:

@@ -6,7 +6,8 @@ import json
 import math
 import os
 import sys
-from typing import Any
+from argparse import Namespace
+from typing import TYPE_CHECKING, Any
 
 from distlab._base import units
 from distlab._base.checks import check_seed, short, text_table
@@ -26,6 +27,9 @@ from distlab.cli.terminal import (
     _near,
     write_json,
 )
+
+if TYPE_CHECKING:
+    from distlab._nodes.run import ClusterRun
 
 EXAMPLE = f"{PROG} maelstrom -w broadcast --bin ./my-node --node-count 5 --time-limit 10 --nemesis partition"
 NEMESES = {"partition": ("partition_rate", "partition"), "kill": ("crash_rate", "restart"),
@@ -76,7 +80,7 @@ def _names() -> list[str]:
     return [name for name in workloads() if name != OWN_REQUESTS]
 
 
-def _keywords(args: Any) -> dict[str, Any]:
+def _keywords(args: Namespace) -> dict[str, Any]:
     """The keywords of the cluster: from Maelstrom's flags, and from name=value pairs, which override them."""
     given: dict[str, Any] = {"duration": args.time_limit, "client_rate": args.rate}
     if args.concurrency is not None:
@@ -111,7 +115,7 @@ def _keywords(args: Any) -> dict[str, Any]:
     return given
 
 
-def _faults(args: Any) -> dict[str, Any]:
+def _faults(args: Namespace) -> dict[str, Any]:
     """Faults that begin and end once in `--nemesis-interval` on average."""
     if args.nemesis is None:
         if args.nemesis_interval is not None:
@@ -130,7 +134,7 @@ def _faults(args: Any) -> dict[str, Any]:
     return given
 
 
-def _report(run: Any, args: Any) -> None:
+def _report(run: ClusterRun, args: Namespace) -> None:
     about = {"valid": run.valid, "broken": run.broken, "why": run.why, "workload": args.workload}
     about |= {"seed": run.seed, "results": dict(run.results), "metrics": dict(run.metrics)}
     if args.log_stderr:
@@ -151,7 +155,7 @@ def _report(run: Any, args: Any) -> None:
     print(f"\n{run.verdict}")
 
 
-def _store(run: Any, folder: str, about: dict[str, Any]) -> None:
+def _store(run: ClusterRun, folder: str, about: dict[str, Any]) -> None:
     """Write the results, the history, the diagram and the log of each node."""
     figures = {part: {k: x if math.isfinite(x) else None for k, x in about[part].items()}
                for part in ("results", "metrics")}  # fmt: skip

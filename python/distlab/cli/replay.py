@@ -10,7 +10,7 @@ from __future__ import annotations
 import argparse
 import os
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import grid
@@ -23,6 +23,9 @@ from distlab._outputs.run import Run
 from distlab.cli import from_file
 from distlab.cli import run as _cli_run
 from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mistake, Parser
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
 
 COLUMNS_SHOWN = 8
 
@@ -111,7 +114,7 @@ def _file(path: str, args: argparse.Namespace) -> int:
     return _verdict(saved, values, failed, lambda **more: saved.replay(p, r, **more), args)
 
 
-def _place(sweep: Any, args: argparse.Namespace) -> tuple[int, int]:
+def _place(sweep: Sweep, args: argparse.Namespace) -> tuple[int, int]:
     numbers = [
         _cli_run._integer(name, getattr(args, name)) if getattr(args, name) is not None else 0
         for name in ("point", "rep")
@@ -123,7 +126,7 @@ def _place(sweep: Any, args: argparse.Namespace) -> tuple[int, int]:
     return p, r
 
 
-def _values(result: Any, p: int, r: int) -> dict[str, bytes]:
+def _values(result: Run | Sweep, p: int, r: int) -> dict[str, bytes]:
     """Every bit that tells two results apart, by name; of a saved one only what was recorded."""
     if isinstance(result, Run):
         row, mark = result._metrics, result.fingerprint or 0
@@ -178,7 +181,7 @@ def _differences(saved: dict[str, bytes], now: dict[str, bytes]) -> list[str]:
     return lines[:COLUMNS_SHOWN] + more
 
 
-def _show(run: Any, args: argparse.Namespace) -> None:
+def _show(run: Run, args: argparse.Namespace) -> None:
     """The trace as text, the diagram as a page."""
     if args.trace:
         print(run.trace.text())

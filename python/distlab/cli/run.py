@@ -5,8 +5,9 @@ from __future__ import annotations
 import argparse
 import math
 import os
+from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -31,6 +32,11 @@ from distlab.cli.terminal import (
     write_json,
     write_rows,
 )
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
 
 COLUMNS_SHOWN = 6
 SHORTHANDS = ("threads", "processes")
@@ -83,7 +89,7 @@ def _check_files(args: argparse.Namespace) -> None:
             check_extras(path.suffix.lower())
 
 
-def _parser(name: str, model: Any) -> Parser:
+def _parser(name: str, model: Model | None) -> Parser:
     """Common options, and one flag for each parameter of the model."""
     title = (
         f"{model.name}: {model.title}"
@@ -136,7 +142,7 @@ def _sweep_options(call: Any) -> None:
     call.add_argument("--hue", metavar="NAME", help="parameter told apart by colour in --plot")
 
 
-def _model_options(parser: Parser, model: Any, name: str) -> None:
+def _model_options(parser: Parser, model: Model, name: str) -> None:
     groups: dict[str, Any] = {}
     for field in model.fields:
         heading = field.group or "parameters"
@@ -159,7 +165,7 @@ def _model_options(parser: Parser, model: Any, name: str) -> None:
             continue  # the flag is taken; name=value still sets it
 
 
-def _given(model: Any, args: argparse.Namespace) -> dict[str, str]:
+def _given(model: Model, args: argparse.Namespace) -> dict[str, str]:
     """Parameters as texts, from flags, pairs and a preset."""
     given = {k[6:]: v for k, v in vars(args).items() if k.startswith("param ") and v is not None}
     for pair in args.pairs:
@@ -189,7 +195,7 @@ def _real(name: str, text: str) -> float:
         raise Mistake(f"--{name} takes a number, not {text!r}") from None
 
 
-def axis_values(field: Field, text: str) -> Any:
+def axis_values(field: Field, text: str) -> object:
     """What a parameter's text means in a sweep: several values of it, or one."""
     plain = field.type in ("double", "int") and "(" not in text
     if plain and ":" in text:
@@ -202,7 +208,7 @@ def axis_values(field: Field, text: str) -> Any:
     return parts
 
 
-def _sweep_value(model: Any, name: str, text: str) -> Any:
+def _sweep_value(model: Model, name: str, text: str) -> object:
     """JSON, as in a recipe, is one value with commas of its own; so are the rows of a table."""
     field = model.field(name)
     if field.type == "table" or text[:1] in ("[", "{"):
@@ -212,7 +218,7 @@ def _sweep_value(model: Any, name: str, text: str) -> Any:
     return axis_values(field, text)
 
 
-def _range(field: Field, text: str) -> Any:
+def _range(field: Field, text: str) -> object:
     """`low:high:count`, or `log:low:high:count`."""
     parts = text.split(":")
     geometric = parts[0] == "log"
@@ -233,12 +239,12 @@ def _range(field: Field, text: str) -> Any:
     return np.unique(np.round(values).astype(np.int64)) if field.type == "int" else values
 
 
-def _wanted(model: Any, args: argparse.Namespace, default: list[str]) -> list[str]:
+def _wanted(model: Model, args: argparse.Namespace, default: list[str]) -> list[str]:
     names = [n.strip() for n in args.columns.split(",")] if args.columns else default
     return [model.column(n).name for n in names]
 
 
-def _run(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
+def _run(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
     for n, text in given.items():
         if model.field(n).type in ("double", "int", "bool") and len(pieces(text, ",")) > 1:
             raise Mistake(f"{n}={text} has several values: use `{PROG} sweep {model.name} {n}={text}`")
@@ -273,7 +279,7 @@ def _run(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
     return EXIT_DONE
 
 
-def _print_table(model: Any, call: dict[str, Any], args: argparse.Namespace) -> int:
+def _print_table(model: Model, call: dict[str, Any], args: argparse.Namespace) -> int:
     """The rows of one output table, in SI units."""
     if args.plot:
         raise Mistake("--plot draws the metrics; leave out --table or --plot")
@@ -298,7 +304,7 @@ def _print_table(model: Any, call: dict[str, Any], args: argparse.Namespace) -> 
     return EXIT_DONE
 
 
-def print_run(run: Any, names: list[str], form: str) -> None:
+def print_run(run: Run, names: list[str], form: str) -> None:
     """One row for each column: value, unit, closed form."""
     model, theory = run.model, dict(run.theory or {})
     rows = [
@@ -311,7 +317,7 @@ def print_run(run: Any, names: list[str], form: str) -> None:
         print(sentence)
 
 
-def _display(model: Any, row: list[Any]) -> list[Any]:
+def _display(model: Model, row: list[Any]) -> list[Any]:
     column = model.column(row[0])
     if column.choices:
         return [row[0], _units.value_text(row[1], column), "", row[3]]
@@ -319,7 +325,7 @@ def _display(model: Any, row: list[Any]) -> list[Any]:
     return [row[0], row[1] * scale, _units.field_unit(column), row[3] * scale]
 
 
-def _texts(model: Any, params: Any) -> dict[str, Any]:
+def _texts(model: Model, params: Mapping[str, Any]) -> dict[str, Any]:
     return {f.name: params[f.name] for f in model.fields if f.name in params}
 
 
@@ -354,7 +360,7 @@ def _sweep(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
     return EXIT_DONE
 
 
-def _print_sweep(sweep: Any, names: list[str], form: str, asked: bool) -> None:
+def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None:
     """One row for each point: its coordinates, then each column with its interval.
 
     asked: the user has named the columns.
@@ -403,7 +409,7 @@ def _print_sweep(sweep: Any, names: list[str], form: str, asked: bool) -> None:
     write_rows(form, head, rows, right=names)
 
 
-def _item(value: Any, form: str) -> Any:
+def _item(value: object, form: str) -> object:
     """A coordinate; None among numbers is NaN there."""
     plain = value.item() if isinstance(value, np.generic) else value
     return "off" if is_nan(plain) and form != "json" else plain

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import units
@@ -12,6 +12,10 @@ from distlab._studies.solve.solution import solve
 from distlab.cli import from_file
 from distlab.cli.run import _given, _integer, _model_options
 from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, _near, write_json
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
+    from distlab._studies.solve.solution import Solution
 
 EXAMPLE = f"{PROG} solve queueing.station arrival_rate=900 --vary servers=1:100 --target latency_p99=20ms"
 
@@ -52,7 +56,7 @@ def command(argv: list[str]) -> int:
     return EXIT_DONE
 
 
-def answer(found: Any) -> str:
+def answer(found: Solution) -> str:
     """The answer as a sentence, with what the neighbour would give."""
     model, about = found.model, found.model.column(found.column)
     field = model.field(found.vary)
@@ -68,7 +72,7 @@ def answer(found: Any) -> str:
     return f"{text}{said[1]} ({said[0]} with {other})"
 
 
-def _parser(model: Any) -> Parser:
+def _parser(model: Model | None) -> Parser:
     parser = Parser(
         prog=f"{PROG} solve {model.name if model else 'MODEL'}",
         usage="%(prog)s [name=value ...] --vary NAME=LOW:HIGH --target COLUMN=VALUE",
@@ -103,7 +107,7 @@ def _span(text: str | None) -> tuple[str, tuple[Any, Any]]:
     return name, (_number(low), _number(high))
 
 
-def _number(text: str) -> Any:
+def _number(text: str) -> float | str:
     try:
         return int(text)
     except ValueError:

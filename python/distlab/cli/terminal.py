@@ -6,7 +6,7 @@ import argparse
 import codecs
 import math
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any, NoReturn
 
 from distlab import _core
@@ -68,7 +68,7 @@ def _complain(text: str, code: int) -> int:
     return code
 
 
-def _near(wanted: str, names: Any) -> str:
+def _near(wanted: str, names: Iterable[str]) -> str:
     """The hint at the nearest name, or nothing."""
     near = _core.nearest(wanted, list(names))
     return f", did you mean {near!r}?" if near else ""
@@ -94,7 +94,7 @@ def write_rows(form: str, head: list[str], rows: list[list[Any]], right: Sequenc
         print("  ".join(cells).rstrip())
 
 
-def _cell(value: Any) -> str:
+def _cell(value: object) -> str:
     if isinstance(value, bool) or not isinstance(value, (int, float)):
         return str(value)
     if isinstance(value, int):
@@ -102,11 +102,11 @@ def _cell(value: Any) -> str:
     return "-" if math.isnan(value) else f"{value:.{DIGITS}g}"
 
 
-def write_json(value: Any) -> None:
+def write_json(value: object) -> None:
     """Strict JSON: NaN is null, infinities are the texts "inf" and "-inf"."""
     import json
 
-    def clean(v: Any) -> Any:
+    def clean(v: object) -> object:
         if isinstance(v, dict):
             return {str(k): clean(x) for k, x in v.items()}
         if isinstance(v, (set, frozenset)):

@@ -11,11 +11,14 @@ import itertools
 import os
 import shlex
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import pieces
 from distlab.cli import run
 from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, write_json, write_rows
+
+if TYPE_CHECKING:
+    from distlab._studies.whatif.study import WhatIf
 
 
 def command(argv: list[str]) -> int:
@@ -100,7 +103,7 @@ def _check_page(text: str | None) -> None:
         raise Mistake(f"--html {text}: it cannot be written")
 
 
-def _variants(args: argparse.Namespace) -> Any:
+def _variants(args: argparse.Namespace) -> dict[str, dict[str, str]] | None:
     """{label: parameters} of --set and --variant; None: those of the file."""
     if not args.set and not args.variant:
         return None
@@ -138,7 +141,7 @@ def _add(out: dict[str, dict[str, str]], label: str | None, changes: dict[str, s
     out[label] = changes
 
 
-def _show(result: Any, form: str) -> None:
+def _show(result: WhatIf, form: str) -> None:
     if form == "table":
         # Warnings went to stderr when they were made; the table need not repeat them.
         print(result.summary(notes=False))

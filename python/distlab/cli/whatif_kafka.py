@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab.cli import run, whatif
 from distlab.cli.terminal import PROG, Parser, write_json, write_rows
+
+if TYPE_CHECKING:
+    from distlab._studies.kafka.report import KafkaWhatIf
 
 
 def command(argv: list[str]) -> int:
@@ -64,7 +67,7 @@ def _parser() -> Parser:
     return parser
 
 
-def _show(result: Any, form: str) -> None:
+def _show(result: KafkaWhatIf, form: str) -> None:
     if form == "table":
         print(result.summary())
         return

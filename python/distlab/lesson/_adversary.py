@@ -7,12 +7,18 @@ Without a kernel the page shows a list of moves that reaches the goal.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
 
 from distlab._inputs.choices import Choices
 from distlab._studies.search.result import ScheduleSearch
 from distlab._studies.search.schedules import search_schedules
 from distlab.lesson import _page
+
+if TYPE_CHECKING:
+    from ipywidgets import Button
+
+    from distlab.lesson._protocols import LessonLike
 
 WON, LOST, OPEN = "won", "lost", "open"
 
@@ -26,7 +32,7 @@ class Adversary:
 
     def __init__(
         self,
-        lesson: Any,
+        lesson: LessonLike,
         target: str,
         text: str,
         moves: Sequence[str],
@@ -101,7 +107,7 @@ class Adversary:
     def _diagram(self) -> str:
         return str(self.now.diagram()._repr_html_()) if len(self.path) > 1 else ""
 
-    def _show(self, tools: Any) -> None:
+    def _show(self, tools: ModuleType) -> None:
         count, goal = min(self.now.trace.text().count(self.reach[0]), self.reach[1]), self.reach[1]
         says = {
             WON: f"You did it, in {len(self.path) - 1} moves. Nothing stops you from going on like this.",
@@ -118,10 +124,10 @@ class Adversary:
         self.buttons.children = made
         self.picture.value = self._diagram()
 
-    def _button(self, tools: Any, words: str, act: Any, style: str = "") -> Any:
+    def _button(self, tools: ModuleType, words: str, act: Any, style: str = "") -> Button:
         button = tools.Button(description=words, layout={"width": "520px"}, button_style=style)
 
-        def pressed(_: Any) -> None:
+        def pressed(_: object) -> None:
             act()
             self._show(tools)
 

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab._core import t_quantile
 
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+
 
 def coverage(
-    sweep: Any, column: str, runs: Sequence[int], truth: float | None = None
+    sweep: Sweep, column: str, runs: Sequence[int], truth: float | None = None
 ) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
     """The share of 95 % intervals that hold the true mean (%), for reports of so many runs each.
 

@@ -6,11 +6,12 @@ Every picture maps names to results, as `distlab.plots` does, and needs no coord
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import units
+from distlab._base.aliases import Axes
 from distlab._histories import clients, cycle
 from distlab._plots import (
     compared,
@@ -30,8 +31,15 @@ from distlab._traces.plot import LEGEND_COLUMNS
 from distlab.lesson import _page
 from distlab.lesson._play import Play
 
+if TYPE_CHECKING:
+    from distlab._gate.report import ReadinessGate
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
+    from distlab._studies.search.result import ScheduleSearch
 
-def _verdict(search: Any) -> str:
+
+def _verdict(search: ScheduleSearch) -> str:
     if search.holds is None:
         return _page.box(f"unknown after {search.states:,} states", "amber")
     if search.holds:
@@ -110,7 +118,7 @@ class Drawings:
         """Space-time diagrams of short runs, one panel each; `numbers` names a value to write on events."""
         rows = max(len(run.trace.nodes) for run in runs.values())
 
-        def paint(ax: Any, run: Any, title: str) -> None:
+        def paint(ax: Axes, run: Any, title: str) -> None:
             run.trace.plot(ax, **how)
             ax.set_ylabel("")
             legend = ax.get_legend()
@@ -169,7 +177,7 @@ class Drawings:
             raise ValueError("there is no cycle to draw: a history keeps its level")
         self._panels(cases, cycle.paint, caption, (8.0, max(map(cycle.height, cases.values())) * len(cases)))
 
-    def live(self, model: Any, *axes: Any, caption: str = "", **how: Any) -> None:
+    def live(self, model: str | Model, *axes: Any, caption: str = "", **how: Any) -> None:
         """A curve that follows its sliders: `live("queueing.station", y="latency_p99",
         arrival_rate=range(10, 100, 5), servers=[1, 2, 3])`.
 
@@ -187,7 +195,7 @@ class Drawings:
             return
         self.place_when_open(tools, lambda: (figure.widgets(tools), tools.HTML(_page.page(head))))
 
-    def play(self, run: Any, goal: str) -> Play:
+    def play(self, run: Run, goal: str) -> Play:
         """The reader chooses every step of a model and tries to keep both outcomes possible.
 
         `run` was made with `keep=["configurations", "moves"]`. Without a kernel the page lists the choices.
@@ -200,7 +208,7 @@ class Drawings:
         self.place_when_open(tools, lambda: (game.build(tools, head),))
         return game
 
-    def table(self, sweep: Any, *columns: str, digits: int = 1) -> None:
+    def table(self, sweep: Sweep, *columns: str, digits: int = 1) -> None:
         """Columns of a sweep in their display units, one row a point."""
         about = [sweep.model.column(name) for name in columns or (sweep.model.main_column,)]
         frame = sweep.frame(per="point")
@@ -211,11 +219,11 @@ class Drawings:
             shown[units.column_label(column)] = values.round(digits) if named is None else named
         self.gated(lambda: str(shown.to_html(index=False, border=0)))
 
-    def gate_list(self, gate: Any, design: str | None = None) -> None:
+    def gate_list(self, gate: ReadinessGate, design: str | None = None) -> None:
         """The one-page list of a design in the result of `dl.readiness_gate`."""
         self.gated(lambda: gate.checklist(design))
 
-    def schedule(self, search: Any) -> None:
+    def schedule(self, search: ScheduleSearch) -> None:
         """The numbered steps that `dl.search_schedules` has found, and its verdict."""
         steps = "".join(f"<li>{_page.inline(step)}</li>" for step in search.steps)
         self.gated(lambda: f"<ol>{steps}</ol>{_verdict(search)}")

@@ -6,7 +6,7 @@ the answers to the reference policy's probes, and the causes as folds to choose 
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._drills import page, report
 from distlab._drills.checklist import drill_checklist
@@ -15,6 +15,9 @@ from distlab._drills.incident import SEEN, Play
 from distlab._drills.terms import clock
 from distlab._pages.markup import code, escape, prose, quiet
 from distlab.lesson import _page
+
+if TYPE_CHECKING:
+    from distlab.lesson._protocols import LessonLike
 
 FAST_DRILLS = 6  # of a checklist where DISTLAB_FAST is set
 
@@ -31,7 +34,7 @@ class LessonDrill:
     def _ipython_display_(self) -> None:
         """Nothing more: `lesson.drill` has shown it."""
 
-    def place(self, lesson: Any) -> None:
+    def place(self, lesson: LessonLike) -> None:
         """Put the console, or its static form, on the page."""
         tools = _page.widgets()
         if tools is None:

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import re
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab.lesson import _offline
+
+if TYPE_CHECKING:
+    from nbformat import NotebookNode
 
 HIDDEN = "hide-input"  # the tag of cells whose source is prose, a question or drawing
 
 
-def page(notebook: Any, theme: str = "light") -> str:
+def page(notebook: NotebookNode, theme: str = "light") -> str:
     """The HTML of an executed notebook (an nbformat node)."""
     from nbconvert import HTMLExporter
     from traitlets.config import Config

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base import style
+from distlab._base.aliases import Axes, Figure
+
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
 
 SIMULATED, BAD, GOOD, GUESS, MUTED = "#0072B2", "#D55E00", "#009E73", "#E69F00", "#8A8F98"
 EXACT = style.INK
 SLIDE = (12.8, 7.2)  # inches; 1280 x 720 at 100 dots an inch
 
 
-def dress(ax: Any) -> None:
+def dress(ax: Axes) -> None:
     """Quiet spines, a light grid."""
     ax.spines[["top", "right"]].set_visible(False)
     ax.spines[["left", "bottom"]].set_color(style.QUIET)
@@ -67,7 +71,7 @@ def axes_of(picture: style.Picture) -> list[dict[str, str]]:
     return found
 
 
-def slide(paint: Callable[..., Any], args: tuple[Any, ...], panels: int | tuple[int, int]) -> Any:
+def slide(paint: Callable[..., Any], args: tuple[Any, ...], panels: int | tuple[int, int]) -> Figure:
     """The picture of a lesson on the ground of a slide; `slide_png` adds the words."""
     made, axes = figure(SLIDE, panels)
     made.get_layout_engine().set(rect=(0.03, 0.16, 0.94, 0.71))
@@ -78,7 +82,7 @@ def slide(paint: Callable[..., Any], args: tuple[Any, ...], panels: int | tuple[
     return made
 
 
-def slide_png(made: Any, title: str, note: str, credit: str) -> bytes:
+def slide_png(made: Figure, title: str, note: str, credit: str) -> bytes:
     """The slide with what it says on top and the finding below."""
     made.text(0.045, 0.915, title, fontsize=25, weight="bold", color=style.INK)
     made.text(0.045, 0.145, "\n".join(textwrap.wrap(note, 104)[:3]), fontsize=14, color=style.INK, va="top")
@@ -86,7 +90,7 @@ def slide_png(made: Any, title: str, note: str, credit: str) -> bytes:
     return style.Picture(made, title).png(dpi=100)
 
 
-def log_axis(axis: Any, values: Any) -> None:
+def log_axis(axis: Any, values: ArrayLike) -> None:
     """A logarithmic axis (`ax.xaxis` or `ax.yaxis`) with plain numbers on it."""
     import numpy as np
 
@@ -96,7 +100,7 @@ def log_axis(axis: Any, values: Any) -> None:
     style.plain_log(axis, found[found > 0])
 
 
-def direct(ax: Any, x: float, y: float, text: str, colour: str = EXACT, **options: Any) -> None:
+def direct(ax: Axes, x: float, y: float, text: str, colour: str = EXACT, **options: Any) -> None:
     """A label at the thing it names, on a white ground so that lines do not cross the letters."""
     place = {"fontsize": 10, "va": "center", "ha": "left", **options}
     ax.text(

@@ -7,10 +7,13 @@ same place as soon as that is on record.
 from __future__ import annotations
 
 import base64
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._pages.markup import escape
 from distlab.lesson import _page
+
+if TYPE_CHECKING:
+    from distlab.lesson._protocols import LessonLike
 
 
 def as_html(data: dict[str, Any]) -> str:
@@ -30,7 +33,7 @@ def as_html(data: dict[str, Any]) -> str:
 class Gate:
     """Stands between a cell's results and the page until it is opened."""
 
-    def __init__(self, lesson: Any) -> None:
+    def __init__(self, lesson: LessonLike) -> None:
         self.lesson = lesson
         self.shell: Any = None
         self.usual: Any = None
@@ -42,7 +45,7 @@ class Gate:
             return
         self.shell, self.usual = shell, shell.display_formatter.format
 
-        def held(obj: Any, *args: Any, **how: Any) -> Any:
+        def held(obj: object, *args: Any, **how: Any) -> object:
             ours = isinstance(obj, (_page.Box, tools.Widget)) or hasattr(obj, "_ipython_display_")
             if ours or self.lesson.open:
                 return self.usual(obj, *args, **how)

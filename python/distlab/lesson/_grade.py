@@ -7,13 +7,19 @@ import math
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import SimpleNamespace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import units
 from distlab._core import t_quantile
 from distlab.lesson import _page
+
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
+
+    from distlab._outputs.results import Sweep
+    from distlab.lesson._protocols import LessonLike
 
 Z_LIMIT = 3.0  # standard errors; a sound simulator exceeds it in 3 of 1000 checks
 EXACT = 1e-9  # relative: what rounding may change
@@ -26,9 +32,9 @@ class Check:
     def __init__(
         self,
         name: str,
-        expected: Any,
-        measured: Any,
-        se: Any = None,
+        expected: ArrayLike,
+        measured: ArrayLike,
+        se: ArrayLike | None = None,
         tolerance: float | None = None,
         unit: str = "",
         scale: float = 1.0,
@@ -131,7 +137,7 @@ def _counts(sweeps: Sequence[Any], column: str) -> bool:
     return all(bool((np.nan_to_num(sweep.array[column]) >= 0).all()) for sweep in sweeps)
 
 
-def _moments(sweep: Any, column: str, expected: Any) -> tuple[np.ndarray, ...]:
+def _moments(sweep: Sweep, column: str, expected: Any) -> tuple[np.ndarray, ...]:
     """For each point: expected, mean, error for Hall's statistic, degrees of freedom."""
     rows = np.asarray(sweep.array[column], dtype=float)
     rows = rows.reshape(-1, rows.shape[-1]) if rows.ndim else rows.reshape(1, 1)
@@ -206,7 +212,7 @@ class Exercise:
 
     def __init__(
         self,
-        lesson: Any,
+        lesson: LessonLike,
         name: str,
         text: str,
         task: Callable[[np.random.Generator], Mapping[str, Any]],
@@ -242,13 +248,13 @@ class Exercise:
             what = "answer" if self._read else f"number{self._unit()}"
             self.verdict = Verdict(None, note=f"Not answered yet: put your {what} in place of `None`.")
         else:
-            self.verdict = self._grade(value)
+            self.verdict = self._verdict_on(value)
         return self.verdict
 
     def _unit(self) -> str:
         return f" ({self.unit})" if self.unit else ""
 
-    def _grade(self, value: Any) -> Verdict:
+    def _verdict_on(self, value: Any) -> Verdict:
         if self._read is not None:
             try:
                 answer = self._read(value)

@@ -8,13 +8,18 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Sequence
-from typing import Any
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import style
+from distlab._base.aliases import Axes
 from distlab._core import Cancelled, Token
 from distlab.lesson import _figure, _grade, _page, _predict
+
+if TYPE_CHECKING:
+    from distlab.lesson._protocols import LessonLike
 
 
 class Knob:
@@ -26,7 +31,7 @@ class Knob:
 
     def __init__(
         self,
-        lesson: Any,
+        lesson: LessonLike,
         goal: str,
         values: Sequence[float],
         start: float,
@@ -58,7 +63,7 @@ class Knob:
 
     # grading
 
-    def _run(self, value: float, token: Any = None) -> tuple[float, _grade.Verdict]:
+    def _run(self, value: float, token: Token | None = None) -> tuple[float, _grade.Verdict]:
         y = float(np.asarray(self.measure(np.array([value]), self._hidden, token)).reshape(-1)[0])
         return y, _grade.judged(self.met(value, y, (self.swept, self.envelope)))
 
@@ -77,7 +82,7 @@ class Knob:
     def picture(self, value: float | None = None, y: float | None = None) -> style.Picture:
         """The sweep, the goal, and where the learner stands."""
 
-        def paint(ax: Any) -> None:
+        def paint(ax: Axes) -> None:
             ax.plot(
                 self.swept, self.envelope, color=_figure.SIMULATED, linewidth=2, marker="o", markersize=4.5
             )
@@ -146,7 +151,7 @@ class Knob:
             return
         self.lesson.place_when_open(tools, lambda: self._build(tools, head))
 
-    def _build(self, tools: Any, head: str) -> tuple[Any, ...]:
+    def _build(self, tools: ModuleType, head: str) -> tuple[Any, ...]:
         options = [(self.show(float(v)), float(v)) for v in self.values]
         nearest = min((v for _, v in options), key=lambda v: abs(v - self.start))
         self.slider = tools.SelectionSlider(
@@ -174,7 +179,7 @@ class Knob:
         self._thread = threading.Thread(target=self._work, args=(float(change["new"]), token), daemon=True)
         self._thread.start()
 
-    def _work(self, value: float, token: Any) -> None:
+    def _work(self, value: float, token: Token) -> None:
         try:
             y, verdict = self._run(value, token)
             picture = self.picture(value, y).png()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
+from types import ModuleType
 from typing import Any
 
 import numpy as np
@@ -102,7 +103,7 @@ class Lesson(Drawings):
         else:
             self._acts.append(act)
 
-    def place_when_open(self, tools: Any, build: Callable[[], Sequence[Any]]) -> None:
+    def place_when_open(self, tools: ModuleType, build: Callable[[], Sequence[Any]]) -> None:
         """A place on the page for widgets that are built when it is open."""
         box = tools.VBox([])
 
@@ -477,7 +478,7 @@ class Lesson(Drawings):
         }
 
 
-def _plain(value: Any) -> Any:
+def _plain(value: object) -> Any:
     if isinstance(value, Mapping):
         return {k: _plain(v) for k, v in value.items()}
     if isinstance(value, (list, tuple)):

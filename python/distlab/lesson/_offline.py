@@ -8,11 +8,14 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._live import parts
 from distlab._pages.markup import escape
 from distlab.lesson import _page
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
 
 SCRIPT = Path(__file__).with_name("page.js")
 STYLE = Path(__file__).with_name("page.css")
@@ -44,7 +47,7 @@ def _finite(value: float) -> float | None:
     return value if abs(value) != float("inf") else None
 
 
-def shot(picture: Any, png: bytes, x: float, truth: float, unit: str, width: float) -> str:
+def shot(picture: Picture, png: bytes, x: float, truth: float, unit: str, width: float) -> str:
     """The picture, with what a script needs to draw an interval at `x` in data coordinates."""
     ax, figure = picture.figure.axes[0], picture.figure
     wide, tall = figure.bbox.width, figure.bbox.height

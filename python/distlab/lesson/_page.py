@@ -12,9 +12,13 @@ import html
 import os
 import re
 import string
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
 from distlab._pages.markup import escape, page_table, style
+
+if TYPE_CHECKING:
+    from ipywidgets import Widget
 
 CSS = style(
     ".dl{margin:.5em 0;line-height:1.5;max-width:780px;font-size:1em;color:inherit}"
@@ -110,7 +114,7 @@ def show(body: str) -> None:
     display(Box(body))
 
 
-def display(widget: Any) -> None:
+def display(widget: Widget) -> None:
     """Put a widget on the page."""
     from IPython.display import display as show_widget
 
@@ -120,7 +124,7 @@ def display(widget: Any) -> None:
 class _Plain(string.Formatter):
     """str.format whose fields escape what they insert; an unknown name says which names there are."""
 
-    def get_value(self, key: Any, args: Any, kwargs: Any) -> Any:
+    def get_value(self, key: int | str, args: Sequence[object], kwargs: Mapping[str, object]) -> object:
         if isinstance(key, str) and key not in kwargs:
             raise KeyError(f"the text asks for {{{key}}}; known values: {', '.join(kwargs) or 'none'}")
         return super().get_value(key, args, kwargs)

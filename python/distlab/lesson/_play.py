@@ -8,10 +8,16 @@ chosen; every choice opens and says what it leads to.
 from __future__ import annotations
 
 from collections import deque
-from typing import Any
+from types import ModuleType
+from typing import TYPE_CHECKING
 
 from distlab._pages.markup import escape
 from distlab.lesson import _page
+
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+
+    from distlab._outputs.run import Run
 
 OPEN = "bivalent"
 STEPS_MAX = 12  # on a page without a kernel
@@ -25,7 +31,7 @@ def words(action: str) -> str:
 class Play:
     """The steps of a run of a model with method="exact", as a game."""
 
-    def __init__(self, run: Any, start: int = 1) -> None:
+    def __init__(self, run: Run, start: int = 1) -> None:
         columns = run.model.outputs["configurations"].columns
         names = next(column.choices for column in columns if column.name == "valence")
         rows = run.tables["configurations"]
@@ -124,7 +130,7 @@ class Play:
             "Still open." if self.is_open(end) else f"Settled: only {self.valence[end]} can be decided now."
         )
 
-    def build(self, tools: Any, head: str) -> Any:
+    def build(self, tools: ModuleType, head: str) -> Widget:
         """The game as buttons."""
         board, choices = tools.HTML(), tools.VBox([])
         again = tools.Button(description="Begin again", icon="refresh")
@@ -141,7 +147,7 @@ class Play:
                 buttons.append(button)
             choices.children = tuple(buttons)
 
-        def begin(_: Any = None) -> None:
+        def begin(_: object = None) -> None:
             self.restart()
             show("Choose the next message.")
 

@@ -8,13 +8,21 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import labels, units
 from distlab._base import style as _style
+from distlab._base.aliases import Axes
 from distlab.lesson import _figure, _page, _store
+
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
+
+    from distlab._base.style import Picture
+    from distlab.lesson._protocols import LessonLike
 
 DARK = "#8a5a00"  # of the guess, for letters
 REFUSAL = "Commit to a guess first: it costs ten seconds, and a picture you did not predict teaches little."
@@ -59,7 +67,7 @@ class Guess:
         """Whose guess it is, as a label."""
         return "sample guess" if self.sample else "your 90 % interval"
 
-    def bar(self, ax: Any, x: float, width: float, label: tuple[float, float]) -> None:
+    def bar(self, ax: Axes, x: float, width: float, label: tuple[float, float]) -> None:
         """The interval as a vertical bar around one x; its name stands at `label`, tied by a thin line."""
         edges = [x - width, x + width]
         ax.fill_between(edges, self.low, self.high, color=_figure.GUESS, alpha=0.5, zorder=6, linewidth=0)
@@ -79,7 +87,7 @@ class Guess:
             arrowprops={"arrowstyle": "-", "color": DARK, "lw": 0.8},
         )
 
-    def bar_at(self, ax: Any, x: float) -> None:
+    def bar_at(self, ax: Axes, x: float) -> None:
         """The interval as a bar around one place of the horizontal axis; its name finds room by itself."""
         left, right = ax.get_xlim()
         if ax.get_xscale() == "log":
@@ -96,12 +104,12 @@ class Guess:
             ax.plot(edges, [end, end], color=_figure.GUESS, linewidth=2.2, zorder=7)
         labels.note(ax, x, (self.low + self.high) / 2, self.owner, DARK)
 
-    def band(self, ax: Any, at: float) -> None:
+    def band(self, ax: Axes, at: float) -> None:
         """The interval as a horizontal band, named at one x."""
         ax.axhspan(self.low, self.high, color=_figure.GUESS, alpha=0.28, zorder=1, linewidth=0)
         _figure.direct(ax, at, self.high, self.owner, DARK, va="bottom")
 
-    def span(self, ax: Any, at: float) -> None:
+    def span(self, ax: Axes, at: float) -> None:
         """The interval along the horizontal axis as a vertical band, named at one y.
 
         Its name stands where there is room; a band beside the axes is named at their edge, with an arrow.
@@ -119,7 +127,7 @@ class Guess:
         else:
             _figure.direct(ax, self.low, at, self.owner, DARK, ha="right")
 
-    def holds(self, value: Any) -> Any:
+    def holds(self, value: ArrayLike) -> Any:
         """Is the value inside? Works on arrays."""
         return (np.asarray(value) >= self.low) & (np.asarray(value) <= self.high)
 
@@ -129,7 +137,7 @@ class Prediction:
 
     def __init__(
         self,
-        lesson: Any,
+        lesson: LessonLike,
         question: str,
         curves: Mapping[str, tuple[str, Any]],
         x: tuple[str, Sequence[float]],
@@ -211,7 +219,7 @@ class Prediction:
         """A guess in words."""
         return f"curve {guess.choice}, {guess.low:g} to {guess.high:g} {self.unit}".rstrip()
 
-    def _build(self, tools: Any) -> None:
+    def _build(self, tools: ModuleType) -> None:
         """Four buttons, two fields, one commit."""
         from IPython.display import display
 
@@ -223,7 +231,7 @@ class Prediction:
         button = tools.Button(description="Commit", button_style="primary", icon="check")
         status = tools.HTML()
 
-        def press(_: Any) -> None:
+        def press(_: object) -> None:
             try:
                 ends = [float(field.value.replace(",", ".")) for field in (low, high)]
             except ValueError:
@@ -291,7 +299,7 @@ class Prediction:
         size: tuple[float, float] = _style.SIZE,
         panels: int | tuple[int, int] = 1,
         about: str = "",
-        such: Any = None,
+        such: ArrayLike | None = None,
         **numbers: Any,
     ) -> None:
         """The picture, with the guess drawn on it by `paint(ax, guess)` and a caption rendered from results.
@@ -339,7 +347,7 @@ class Prediction:
 
     draws_offline = False  # True: on pages without a kernel the browser adds the reader's own guess
 
-    def offline(self, picture: Any, png: bytes, width: float) -> str:
+    def offline(self, picture: Picture, png: bytes, width: float) -> str:
         """The picture for such a page."""
         del picture, width
         return _page.image(png)
@@ -388,7 +396,7 @@ def calibration_picture(entries: list[dict[str, Any]]) -> _style.Picture:
     """Every interval beside the answer it was meant to hold."""
     rows = entries[-40:]
 
-    def paint(ax: Any) -> None:
+    def paint(ax: Axes) -> None:
         for row, entry in enumerate(rows):
             ends = np.array([entry["low"], entry["high"]]) / entry["truth"]
             hit = entry["low"] <= entry["truth"] <= entry["high"]

@@ -75,7 +75,7 @@ def register(lesson: Any) -> None:
     usual = shell.magics_manager.magics["cell"].get("markdown")
     usual = getattr(usual, "_distlab_usual", usual)
 
-    def cell(line: str, body: str) -> Any:
+    def cell(line: str, body: str) -> object:
         kind = line.strip()
         if not kind and usual is not None:
             return usual(line, body)

@@ -11,12 +11,18 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from distlab._base.aliases import Axes
 from distlab._plots import compared, grouped, loop
 from distlab.lesson import _figure, _offline, _predict
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
+    from distlab.lesson._predict import Guess
+    from distlab.lesson._protocols import LessonLike
 
 KINDS: dict[str, Callable[..., None]] = {
     "lines": compared.lines,
@@ -33,7 +39,7 @@ class Question(_predict.Prediction):
 
     def __init__(
         self,
-        lesson: Any,
+        lesson: LessonLike,
         question: str,
         options: Mapping[str, tuple[str, Any, str]],
         x: tuple[str, Sequence[float]],
@@ -64,7 +70,7 @@ class Question(_predict.Prediction):
         """A form that works without a kernel."""
         return _offline.form(self)
 
-    def offline(self, picture: Any, png: bytes, width: float) -> str:
+    def offline(self, picture: Picture, png: bytes, width: float) -> str:
         """The picture on which the browser draws the reader's interval."""
         at = self.at
         if at is None:
@@ -125,7 +131,7 @@ class Question(_predict.Prediction):
         if kind not in KINDS:
             raise ValueError(f"kind = {kind!r}: expected one of {', '.join(KINDS)}")
 
-        def paint(ax: Any, guess: Any) -> None:
+        def paint(ax: Axes, guess: Guess) -> None:
             KINDS[kind](ax, data, guess=guess, at=self.at, **how)
 
         super().reveal(paint, truth=self.truth, caption=text, size=size)

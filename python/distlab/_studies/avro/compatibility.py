@@ -95,7 +95,7 @@ class SchemaReport:
         return self.summary()
 
 
-def mode_of(mode: Any) -> str:
+def mode_of(mode: object) -> str:
     """The name of a mode, which registries write in capitals."""
     return one_of("mode", mode.lower().replace("-", "_") if isinstance(mode, str) else mode, MODES)
 
@@ -106,7 +106,7 @@ def _strongest(modes: tuple[str, ...]) -> str:
     return ", ".join(m for m in modes if not any(asks[m] < other for other in asks.values()))
 
 
-def _json(value: Any) -> str:
+def _json(value: object) -> str:
     text = json.dumps(value)
     return text if len(text) <= RECORD_WIDTH else text[: RECORD_WIDTH - 3] + "..."
 

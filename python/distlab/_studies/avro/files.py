@@ -8,8 +8,10 @@ import re
 from collections.abc import Iterable, Mapping
 from itertools import pairwise
 from pathlib import Path
+from types import ModuleType
 from typing import Any
 
+from distlab._base.aliases import FilePath, JsonObject
 from distlab._base.checks import need, short, warn
 from distlab._base.files import LEGACY, is_text, text_of
 
@@ -38,7 +40,7 @@ class Schema:
     Logical types are kept as text under the key `logical`, so that fastavro passes the stored values through.
     """
 
-    def __init__(self, source: Any, label: str, shared: Mapping[str, tuple[Any, str]]) -> None:
+    def __init__(self, source: object, label: str, shared: Mapping[str, tuple[Any, str]]) -> None:
         fastavro = need("fastavro", "avro")
         data, path = load(source, label)
         self.name = path or label
@@ -81,7 +83,7 @@ class Schema:
             return all(self._fits(item, node["values"]) for item in value.values())
         return kind != "array" or all(self._fits(item, node["items"]) for item in value)
 
-    def _culprit(self, fastavro: Any) -> str:
+    def _culprit(self, fastavro: ModuleType) -> str:
         """The innermost field that fastavro rejects on its own; its errors do not name one."""
         for name, node in reversed(self.named.items()):
             for field in node.get("fields", ()):
@@ -102,7 +104,7 @@ class Schema:
         node = self.node(type_)
         return str(node.get("name", node["type"]))
 
-    def _type(self, data: Any, space: str, where: str) -> Any:
+    def _type(self, data: object, space: str, where: str) -> Any:
         if isinstance(data, str):
             return data if data in PRIMITIVES else self._reference(data, space, where)
         if isinstance(data, list):
@@ -153,7 +155,7 @@ class Schema:
             node["fields"] = fields
         return node
 
-    def _field(self, data: Any, space: str, record: str) -> dict[str, Any]:
+    def _field(self, data: JsonObject, space: str, record: str) -> dict[str, Any]:
         name = _member(data, "name", str, f"a field of {record}")
         if not NAME.fullmatch(name) or "." in name:
             raise ValueError(f"{record}: {short(name)} is not a valid name for a field")
@@ -184,7 +186,7 @@ class Schema:
         return None
 
 
-def _member(data: Any, key: str, kind: type, where: str) -> Any:
+def _member(data: object, key: str, kind: type, where: str) -> Any:
     if not isinstance(data, Mapping) or key not in data:
         raise ValueError(f'{where}: expected an object with "{key}", got {short(data)}')
     if not isinstance(data[key], kind):
@@ -224,7 +226,7 @@ def _blank_comment(found: re.Match[str]) -> str:
     return found[0] if found[0][0] == '"' else re.sub(r"[^\n]", " ", found[0])
 
 
-def load(source: Any, label: str) -> tuple[Any, str]:
+def load(source: object, label: str) -> tuple[Any, str]:
     """The JSON of a schema and its path. Comments are skipped, and a registry's reply is unwrapped."""
     data, path = source, ""
     if not isinstance(source, (Mapping, list)):
@@ -254,11 +256,11 @@ def definitions(sources: Iterable[Any]) -> dict[str, tuple[Any, str]]:
     return found
 
 
-def _numbers(path: Any) -> list[int]:
+def _numbers(path: FilePath) -> list[int]:
     return [int(part) for part in re.findall(r"\d+", os.fspath(path))]
 
 
-def _used_types(data: Any) -> set[str]:
+def _used_types(data: object) -> set[str]:
     """The types that this JSON uses by name, without their namespaces."""
     if isinstance(data, Mapping):
         data = [data.get(key) for key in ("type", "items", "values", "fields")]
@@ -284,7 +286,7 @@ def _versions(files: list[Path]) -> list[Path]:
     return found
 
 
-def _is_path(source: Any) -> bool:
+def _is_path(source: object) -> bool:
     return isinstance(source, (str, os.PathLike)) and not is_text(source)
 
 

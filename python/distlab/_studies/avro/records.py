@@ -66,7 +66,7 @@ class Records:
                 return b"a" * node.get("size", 1)
         return SIMPLE[node["type"]]
 
-    def reaching(self, type_: Any, steps: Steps, value: Any) -> Any:
+    def reaching(self, type_: Any, steps: Steps, value: object) -> object:
         """The smallest value that has `value` at the end of the steps."""
         if not steps:
             return value
@@ -110,7 +110,7 @@ class Records:
                 return
 
 
-def pass_on(record: Any, writer: Schema, reader: Schema) -> tuple[Any, str]:
+def pass_on(record: object, writer: Schema, reader: Schema) -> tuple[Any, str]:
     """Write a record with one schema and read it with the other: (what is read, "") or (None, the error)."""
     fastavro = need("fastavro", "avro")
     wire = io.BytesIO()
@@ -125,7 +125,7 @@ def pass_on(record: Any, writer: Schema, reader: Schema) -> tuple[Any, str]:
         return None, f"{type(error).__name__}: {text[:200]}"
 
 
-def plain(value: Any) -> Any:
+def plain(value: object) -> object:
     """A value for JSON: without the names of branches, and with bytes as Avro's JSON writes them."""
     if isinstance(value, tuple):
         return plain(value[1])

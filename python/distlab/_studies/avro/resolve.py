@@ -90,7 +90,7 @@ class Pair:
         """Whether a registry finds that the reader can read the writer."""
         return all(problem.outcome != UNDECODABLE for problem in self.problems)
 
-    def report(self, outcome: str, field: str, reason: str, steps: Steps, value: Any) -> None:
+    def report(self, outcome: str, field: str, reason: str, steps: Steps, value: object) -> None:
         """Note a problem, with a record that has this value at the end of the steps."""
         record = self.records.reaching(self.writer.root, steps, value)
         read, error = pass_on(record, self.writer, self.reader)
@@ -162,7 +162,7 @@ class Pair:
                     self.report(WRONG, place, reason, inside, self._other_than(branch, field["default"]))
                     return
 
-    def _other_than(self, node: Node, default: Any) -> Any:
+    def _other_than(self, node: Node, default: object) -> Any:
         value = self.records.smallest(node)
         if node["type"] == "enum":
             return next((symbol for symbol in node["symbols"] if symbol != default), value)

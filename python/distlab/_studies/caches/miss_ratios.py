@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 
+from distlab._base.aliases import Axes
 from distlab._base.checks import DistlabWarning, boolean, one_of, real, short, text_table, warn
 from distlab._engine.run import run
 from distlab._inputs import params as parameters
@@ -78,7 +79,7 @@ class MissRatios:
             + text_table(rows, [self.unit, *self.miss_ratio], width=300)
         )
 
-    def plot(self, ax: Any = None, *, y: str = "miss_ratio") -> Any:
+    def plot(self, ax: Axes | None = None, *, y: str = "miss_ratio") -> Any:
         """Draw one line for each policy.
 
         Parameters

@@ -45,7 +45,7 @@ class Latest:
         self._token: Token | None = None
         self._due = self._busy = self._closed = False
 
-    def ask(self, request: Any) -> None:
+    def ask(self, request: object) -> None:
         """Take a new request and return at once; everything older is given up."""
         with self._lock:
             if self._closed:

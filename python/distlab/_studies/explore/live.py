@@ -7,7 +7,8 @@ import base64
 import json
 import warnings
 from collections.abc import Mapping
-from typing import Any
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import units
@@ -19,6 +20,13 @@ from distlab._live.spec import Figure
 from distlab._pages.markup import escape
 from distlab._studies.explore import views
 from distlab._studies.explore.latest import Latest
+
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+
+    from distlab._base.style import Picture
+    from distlab._core import Token
+    from distlab._outputs.results import Sweep
 
 REPS = 8
 
@@ -52,7 +60,7 @@ class Live:
             self.sweep = self.run([slider["start"] for slider in self.spec["sliders"]])
         self.sliders: list[Any] = []
 
-    def run(self, places: list[int], token: Any = None) -> Any:
+    def run(self, places: list[int], token: Token | None = None) -> Sweep:
         """The sweep with the sliders at these positions."""
         given = dict(self.spec["set"])
         for slider, place in zip(self.spec["sliders"], places, strict=True):
@@ -71,7 +79,7 @@ class Live:
         words: Any = {key: about[key] for key in ("unit", "display", "doc")}
         return axis(name, coords.tolist(), lambda at: {param: texts[at]}, **words)
 
-    def picture(self) -> Any:
+    def picture(self) -> Picture:
         """The curve as it is now."""
         picture = self.sweep.plot(y=self.spec["y"]["name"])
         picture.figure.axes[0].set_ylabel(self.spec["y"]["label"])
@@ -91,7 +99,7 @@ class Live:
 
     # With a kernel
 
-    def widgets(self, tools: Any) -> Any:
+    def widgets(self, tools: ModuleType) -> Widget:
         """The sliders and the curve as widgets."""
         about = {"style": {"description_width": "150px"}, "layout": {"width": "620px"}}
         self.sliders = [
@@ -110,7 +118,7 @@ class Live:
             slider.observe(lambda _: self.runs.ask([s.value for s in self.sliders]), names="value")
         return tools.VBox([*self.sliders, self.image, self.said])
 
-    def _work(self, places: list[int], token: Any) -> None:
+    def _work(self, places: list[int], token: Token | None) -> None:
         """In the background: simulate and draw."""
         try:
             self.sweep = self.run(places, token)

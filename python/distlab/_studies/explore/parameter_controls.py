@@ -8,8 +8,9 @@ given in the call.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable
-from typing import Any
+from collections.abc import Callable, Iterable, Sequence
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -20,6 +21,11 @@ from distlab._inputs import params
 from distlab._inputs.literal import literal
 from distlab._inputs.model import accepted
 from distlab._pages.markup import escape
+
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+
+    from distlab._inputs.model import Model
 
 STEPS, STEPS_MOST = 100, 1_000_000_000  # of a linear slider
 LOG_SPREAD = 1e4  # a range wider than this is logarithmic whatever the field says
@@ -32,7 +38,7 @@ _WIDE = {"width": "auto"}
 class Range:
     """The values a control runs over: low..high in SI, or explicit values."""
 
-    def __init__(self, field: Field, low: float, high: float, values: Any = None) -> None:
+    def __init__(self, field: Field, low: float, high: float, values: Sequence[Any] | None = None) -> None:
         self.field, self.low, self.high, self.values = field, low, high, values
         wide = low > 0 and high > LOG_SPREAD * low
         self.log = bool(low > 0 and (field.log_scale or wide))
@@ -59,7 +65,7 @@ def base_range(field: Field) -> Range | None:
     return Range(field, low, high)
 
 
-def given_range(model: Any, field: Field, given: Any) -> Range | list[Any]:
+def given_range(model: Model, field: Field, given: Any) -> Range | list[Any]:
     """What a user gave for a parameter to vary over: (low, high), or several values."""
     name = field.name
     values = list(given.values()) if isinstance(given, dict) else list(given)
@@ -125,7 +131,13 @@ class Control:
     """One parameter and its widgets: `value` as dl.run takes it, `widget` to show, `observe` for changes."""
 
     def __init__(
-        self, field: Field, widget: Any, parts: Iterable[Any], read: Any, write: Any, switch: Any
+        self,
+        field: Field,
+        widget: Widget,
+        parts: Iterable[Any],
+        read: Callable[[], Any],
+        write: Callable[[Any], None],
+        switch: Widget | None,
     ) -> None:
         self.field, self.widget, self.parts, self.switch = field, widget, tuple(parts), switch
         self._read, self._write = read, write
@@ -152,7 +164,7 @@ class Control:
             part.observe(changed, names="value")
 
 
-def make(tools: Any, field: Field, span: Any, start: Any) -> Control | None:
+def make(tools: ModuleType, field: Field, span: Any, start: Any) -> Control | None:
     """The control of a parameter that starts at a value; None for a kind that has none (tables)."""
     kind = field.type
     tip = tooltip(field)
@@ -213,7 +225,7 @@ def middle(span: Range) -> float:
     return float(round(middle)) if span.field.type == "int" else float(f"{middle:.2g}")
 
 
-def _slider(tools: Any, span: Range, start: float, about: dict[str, Any]) -> Any:
+def _slider(tools: ModuleType, span: Range, start: float, about: dict[str, Any]) -> Any:
     """A linear slider in display units."""
     field, factor = span.field, units.field_factor(span.field)
     whole = field.type == "int" and factor == 1
@@ -244,11 +256,11 @@ def _slider(tools: Any, span: Range, start: float, about: dict[str, Any]) -> Any
     return widget, (widget,), read, write
 
 
-def _positions(tools: Any, span: Range, start: float, about: dict[str, Any]) -> Any:
+def _positions(tools: ModuleType, span: Range, start: float, about: dict[str, Any]) -> Any:
     """A slider over values in SI units, shown in display units."""
     field, factor = span.field, units.field_factor(span.field)
 
-    def options(extra: Any) -> list[tuple[str, Any]]:
+    def options(extra: float) -> list[tuple[str, Any]]:
         return [(units.number(v * factor), v) for v in round_values(span, extra)]
 
     if not span.low <= start <= span.high or (span.values and start not in span.values):
@@ -270,12 +282,12 @@ def _positions(tools: Any, span: Range, start: float, about: dict[str, Any]) -> 
     return widget, (widget,), lambda: widget.value, write
 
 
-def _menu(tools: Any, field: Field, options: list[Any], start: Any, about: dict[str, Any]) -> Any:
+def _menu(tools: ModuleType, field: Field, options: list[Any], start: object, about: dict[str, Any]) -> Any:
     known = [v for _, v in options]
     first = start if start in known else known[0]
     widget = tools.Dropdown(options=options, value=first, **about)
 
-    def write(value: Any) -> None:
+    def write(value: object) -> None:
         if value not in [v for _, v in widget.options]:
             raise ValueError(f"{field.name} = {short(value)}: its menu has {', '.join(map(str, known))}")
         widget.value = value
@@ -283,12 +295,12 @@ def _menu(tools: Any, field: Field, options: list[Any], start: Any, about: dict[
     return widget, (widget,), lambda: widget.value, write
 
 
-def _box(tools: Any, start: bool, about: dict[str, Any]) -> Any:
+def _box(tools: ModuleType, start: bool, about: dict[str, Any]) -> Any:
     widget = tools.Checkbox(value=bool(start), **about)
     return widget, (widget,), lambda: widget.value, lambda value: setattr(widget, "value", bool(value))
 
 
-def _boxes(tools: Any, field: Field, start: Any, tip: str) -> Any:
+def _boxes(tools: ModuleType, field: Field, start: Sequence[str] | None, tip: str) -> Any:
     """A set of names: one box each."""
     boxes = [
         tools.Checkbox(
@@ -302,7 +314,7 @@ def _boxes(tools: Any, field: Field, start: Any, tip: str) -> Any:
     ).add_class("dlab-name")
     row = tools.HBox(boxes, layout={"flex_flow": "row wrap"})
 
-    def write(names: Any) -> None:
+    def write(names: Sequence[str]) -> None:
         for box in boxes:
             box.value = box.description in names
 
@@ -310,7 +322,7 @@ def _boxes(tools: Any, field: Field, start: Any, tip: str) -> Any:
     return widget, boxes, lambda: frozenset(b.description for b in boxes if b.value), write
 
 
-def _text(tools: Any, field: Field, start: Any, about: dict[str, Any]) -> Any:
+def _text(tools: ModuleType, field: Field, start: Any, about: dict[str, Any]) -> Any:
     """A field for text: distributions, and numbers without a typical range."""
     is_dist = field.type == "distribution"
     example = units.value_text(start, field) if start is not None else _example(field) if is_dist else ""
@@ -323,7 +335,7 @@ def _text(tools: Any, field: Field, start: Any, about: dict[str, Any]) -> Any:
     def read() -> Any:
         return held.get(widget.value, widget.value.strip())
 
-    def write(value: Any) -> None:
+    def write(value: object) -> None:
         text = value if isinstance(value, str) else units.value_text(value, field)
         held.clear()
         if not isinstance(value, str):

@@ -11,7 +11,7 @@ import base64
 import math
 import re
 import textwrap
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -20,6 +20,12 @@ from distlab._inputs.literal import literal
 from distlab._outputs.theory import reasons, sentences
 from distlab._pages import markup
 from distlab._pages.markup import escape
+
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
 
 PIXELS = 760  # width of the picture
 DOTS = 110  # dots an inch
@@ -79,7 +85,7 @@ def _foldable(word: str) -> str:
     return re.sub(r'"(?:[^"\\]|\\.)*"(: )?', lambda text: text[0].replace(" ", "\0"), word)
 
 
-def arguments(model: Any, values: dict[str, Any]) -> list[tuple[str, str]]:
+def arguments(model: Model, values: dict[str, Any]) -> list[tuple[str, str]]:
     """(name, text) of the values that are not the defaults."""
     out = []
     for name, value in values.items():
@@ -91,7 +97,7 @@ def arguments(model: Any, values: dict[str, Any]) -> list[tuple[str, str]]:
     return out
 
 
-def numbers_html(sweep: Any) -> str:
+def numbers_html(sweep: Sweep) -> str:
     """Every metric at one setting: value, interval, unit, closed form."""
     model, rows, missing = sweep.model, [], 0
     shown = [c for c in model.columns if c.part != "se" and c.q not in (0.9, 0.95)]
@@ -115,7 +121,7 @@ def numbers_html(sweep: Any) -> str:
     return markup.block(markup.table(head, rows), markup.quiet("<br>".join([how + more, *map(escape, why)])))
 
 
-def picture(sweep: Any, y: str, here: Any) -> style.Picture:
+def picture(sweep: Sweep, y: str, here: float | None) -> style.Picture:
     """The curve of one column along the axis of the sweep, with a mark at the current setting (SI)."""
     drawn = sweep.plot(x=sweep.dims[0], y=y)
     values = np.asarray(sweep.coords[sweep.dims[0]], float)
@@ -140,7 +146,7 @@ class Still:
     def __init__(self, mark: str, body: str, png: bytes | None, line: str) -> None:
         self.mark, self.body, self.png, self.line = mark, body, png, line
 
-    def _repr_mimebundle_(self, include: Any = None, exclude: Any = None) -> dict[str, Any]:
+    def _repr_mimebundle_(self, include: object = None, exclude: object = None) -> dict[str, Any]:
         page = f'<div id="{self.mark}">{STYLE}{self.body}{code_html(self.line)}</div>'
         bundle = {"text/plain": self.line, "text/html": page}
         if self.png is not None:
@@ -148,7 +154,7 @@ class Still:
         return bundle
 
 
-def live_bundle(box: Any, name: str) -> dict[str, Any]:
+def live_bundle(box: Widget, name: str) -> dict[str, Any]:
     """The widgets, and words for a page that cannot show them."""
     bundle = dict(box._repr_mimebundle_())
     words = f"{name}: the controls need a running kernel; this is the last picture."

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from distlab._base.checks import nearest, unknown
@@ -48,7 +48,7 @@ class Files:
         self.roles: set[str] = set()
         self.notes: list[str] = []
 
-    def read(self, source: Any, role: str | None = None) -> None:
+    def read(self, source: object, role: str | None = None) -> None:
         """Add a file, text or dict. Later settings replace earlier ones."""
         if isinstance(source, Mapping):
             entries, path = [Property(str(k), _text(v), 0, "=") for k, v in source.items()], ""
@@ -155,14 +155,14 @@ def _roles(file: str, keys: set[str]) -> list[str]:
     return sorted(found)
 
 
-def _full_name(key: str, roles: Any) -> str | None:
+def _full_name(key: str, roles: Iterable[str]) -> str | None:
     names = [f"{role}.{key}" for role in roles]
     if found := PREFIX.fullmatch(key):
         names.append(f"{found[2]}.{found[3].replace('-', '.') if found[1] else found[3]}")
     return next((name for name in names if name in SETTINGS), None)
 
 
-def _text(value: Any) -> str:
+def _text(value: object) -> str:
     return str(value).lower() if isinstance(value, bool) else "" if value is None else str(value)
 
 

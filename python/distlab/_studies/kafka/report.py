@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import intervals, units
+from distlab._base.aliases import Array, FilePath
 from distlab._base.checks import need, one_of, text_table
 from distlab._base.descriptors import Column
 from distlab._base.files import write_text
@@ -16,6 +17,11 @@ from distlab._pages.markup import block, escape
 from distlab._studies.kafka.settings import VERSION
 from distlab._studies.whatif import assertion, page
 from distlab._studies.whatif.study import BASE, Judged
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._studies.kafka.files import Files
 
 BUFFER_MEMORY = 32 * 2**20
 SYMPTOMS = {
@@ -62,7 +68,7 @@ class KafkaWhatIf(Judged):
     """
 
     def __init__(
-        self, files: Any, configs: Any, trials: Any, failures: list[str], asserts: list[str], advice: bool
+        self, files: Files, configs: Any, trials: Any, failures: list[str], asserts: list[str], advice: bool
     ) -> None:
         self._configs, self._trials, base = configs, trials, configs[BASE]
         self.failures = {name: trials.failures[name].text for name in failures}
@@ -99,7 +105,7 @@ class KafkaWhatIf(Judged):
         config = self._configs[one_of("variant", label, self._configs)]
         return dict(self._trials.parameters(config, one_of("failure", failure, self._trials.failures)))
 
-    def _runs(self, column: str, label: str) -> Any:
+    def _runs(self, column: str, label: str) -> Array:
         failure, _, key = self.column(column).name.rpartition(".")
         one_of("variant", label, self._configs)
         parts = [self._counts[label, name][key] for name in ([failure] if failure else self.failures)]
@@ -135,7 +141,7 @@ class KafkaWhatIf(Judged):
             for name in COLUMNS
         ]
 
-    def frame(self) -> Any:
+    def frame(self) -> DataFrame:
         """``table`` as a pandas DataFrame (needs the sweep extra)."""
         return need("pandas", "sweep").DataFrame(self.table())
 
@@ -199,7 +205,7 @@ class KafkaWhatIf(Judged):
         title = "What do these Kafka settings lose?"
         return page.document(title, [f"<h1>{title}</h1>", *self._markup()])
 
-    def save(self, path: Any) -> str:
+    def save(self, path: FilePath) -> str:
         """Write the page to a file; returns the path."""
         return write_text(path, [self.html()])
 

@@ -8,6 +8,7 @@ from typing import Any
 
 import numpy as np
 
+from distlab._base.aliases import Quantity
 from distlab._base.checks import DistlabWarning, check_seed, integer, one_of, real
 from distlab._engine.sweep import sweep
 from distlab._studies.kafka.config import MODEL, Config
@@ -167,7 +168,7 @@ def _configs(files: Files, overrides: Any, variants: Any) -> dict[str, Config]:
 
 
 def _workload(
-    configs: dict[str, Config], brokers: Any, consumers: Any, rate: Any, size: Any
+    configs: dict[str, Config], brokers: int | None, consumers: int, rate: Quantity, size: Quantity
 ) -> dict[str, Any]:
     replicas = max(config.parameters["replication_factor"] for config in configs.values())
     brokers = max(3, replicas) if brokers is None else integer("brokers", brokers, 1, 32)

@@ -108,7 +108,7 @@ def _system(text: str, names: tuple[str, ...]) -> Quorums:
     return Quorums(names, reads, _core.quorum_derive("dual", len(names), reads), label)
 
 
-def _names(nodes: Any) -> tuple[str, ...]:
+def _names(nodes: object) -> tuple[str, ...]:
     if not isinstance(nodes, (list, tuple)):
         return tuple(LETTERS[: integer("nodes", nodes, 1, NODES_MAX)])
     if not all(isinstance(name, str) and NAME.fullmatch(name) for name in nodes) or len(set(nodes)) < len(

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple, Self
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import units
+from distlab._base.aliases import Array
 from distlab._base.checks import integer, naming, need, one_of, real, short, text_table, unknown
 from distlab._inputs.table import Table
 
@@ -63,7 +64,7 @@ class Quorums(Table):
 
     __slots__ = ("_masks", "nodes")
 
-    def __init__(self, nodes: tuple[str, ...], reads: Any, writes: Any, label: str) -> None:
+    def __init__(self, nodes: tuple[str, ...], reads: Array, writes: Array, label: str) -> None:
         self.nodes, self._masks = nodes, (reads, writes)
         kinds = ["read"] * len(reads) + ["write"] * len(writes)
         members = ["|".join(_members(mask, LETTERS)) for mask in [*reads.tolist(), *writes.tolist()]]
@@ -87,7 +88,7 @@ class Quorums(Table):
         """Number of nodes that can fail, whichever they are, while reads and writes go on."""
         return min(self._smallest_cut(masks) for masks in self._masks) - 1
 
-    def _smallest_cut(self, masks: Any) -> int:
+    def _smallest_cut(self, masks: Array) -> int:
         """Nodes in the smallest set that meets every quorum."""
         return min(mask.bit_count() for mask in _core.quorum_derive("dual", len(self.nodes), masks).tolist())
 
@@ -152,7 +153,14 @@ class Quorums(Table):
 class Program:
     """The linear program: a share for each quorum, and the busiest node's time for each read fraction."""
 
-    def __init__(self, nodes: Any, masks: Any, fractions: Any, times: Any, waits: Any) -> None:
+    def __init__(
+        self,
+        nodes: tuple[str, ...],
+        masks: Sequence[Array],
+        fractions: Mapping[float, float],
+        times: Sequence[Array],
+        waits: Sequence[Array],
+    ) -> None:
         self.nodes, self.masks, self.fractions = nodes, masks, fractions
         self.busy = [_inside(m, len(nodes)) * time[:, None] for m, time in zip(masks, times, strict=True)]
         mean = sum(share * weight for share, weight in fractions.items())
@@ -213,10 +221,10 @@ def _used(nodes: tuple[str, ...], masks: np.ndarray, shares: np.ndarray) -> dict
 
 def program_of(
     system: Quorums,
-    read_fraction: Any,
-    read_capacity: Any,
-    write_capacity: Any,
-    reply_time: Any,
+    read_fraction: object,
+    read_capacity: object,
+    write_capacity: object,
+    reply_time: object,
     *,
     resilience: int,
 ) -> Program:
@@ -231,7 +239,7 @@ def program_of(
     return Program(system.nodes, masks, fractions, times, waits)
 
 
-def _spared(system: Quorums, kind: str, masks: Any, spare: int) -> Any:
+def _spared(system: Quorums, kind: str, masks: Array, spare: int) -> Array:
     for _ in range(spare):
         masks = _core.quorum_derive("spare", len(system.nodes), masks)
     if not len(masks):
@@ -255,7 +263,7 @@ def _waits(masks: np.ndarray, enough: np.ndarray, replies: np.ndarray) -> np.nda
     return np.array([slowest[mask & enough == enough].min() for mask in masks])
 
 
-def each_node(nodes: tuple[str, ...], name: str, given: Any, unit: str, low: float) -> np.ndarray:
+def each_node(nodes: tuple[str, ...], name: str, given: object, unit: str, low: float) -> np.ndarray:
     """One number for each node, from one for all or from a dict."""
     if not isinstance(given, Mapping):
         given = dict.fromkeys(nodes, given)
@@ -268,18 +276,18 @@ def each_node(nodes: tuple[str, ...], name: str, given: Any, unit: str, low: flo
     return np.array([number(f"{name} of {node}", given[node], unit, low) for node in nodes], float)
 
 
-def _members(mask: int, names: Any) -> tuple[str, ...]:
+def _members(mask: int, names: Iterable[str]) -> tuple[str, ...]:
     return tuple(name for place, name in enumerate(names) if mask >> place & 1)
 
 
-def number(name: str, given: Any, unit: str, low: float = 0.0) -> Any:
+def number(name: str, given: object, unit: str, low: float = 0.0) -> float | None:
     if isinstance(given, str):
         with naming(name):
             given = _core.quantity(given, unit)
     return None if given is None else real(name, given, low, 1e12)
 
 
-def fractions_of(given: Any) -> dict[float, float]:
+def fractions_of(given: object) -> dict[float, float]:
     """Weights of the read fractions; their sum is 1."""
     pairs = dict(given) if isinstance(given, Mapping) else {given: 1.0}
     checked = {real("read_fraction", k, 0, 1): real("its weight", v, 0, 1e12) for k, v in pairs.items()}

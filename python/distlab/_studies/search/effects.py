@@ -31,7 +31,7 @@ WALKS = PLAIN | {"strategy": "random", "runs_max": 300, "steps_max": 60}
 WALKS |= {"all_failures": True, "shrink": False}
 
 
-def other_values(field: Field, value: Any) -> Iterator[Any]:
+def other_values(field: Field, value: object) -> Iterator[Any]:
     """Values that differ from this one: those that most likely change a search first."""
     kind = field.type
     others: list[Any] = []
@@ -82,7 +82,7 @@ class Comparison:
             self._references[states] = how, found
         return self._references[states]
 
-    def begins_alike(self, earlier: Settings, name: str, value: Any) -> bool:
+    def begins_alike(self, earlier: Settings, name: str, value: object) -> bool:
         """Are the first states the same with this change, and with the earlier ones as well?"""
         for states in PROBES:
             how, reference = self._reference(states)

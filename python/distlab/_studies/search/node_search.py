@@ -5,9 +5,10 @@ from __future__ import annotations
 import json
 import time
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
+from distlab._base.aliases import Axes
 from distlab._base.checks import Named, integer, one_of, unknown, warn
 from distlab._nodes import set_order
 from distlab._nodes.errors import NodeError
@@ -20,6 +21,9 @@ from distlab._studies.search import node_coverage
 from distlab._studies.search.coverage import Coverage
 from distlab._studies.search.result import REPLAY, ScheduleSearch
 from distlab._studies.search.settings import ignored_options, setting_text, settings_of_a_search
+
+if TYPE_CHECKING:
+    from distlab._nodes.protocols import ClusterLike
 
 SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
 OPERATIONS, OPERATIONS_MAX, SETTLE = 2, 30, 8
@@ -65,7 +69,7 @@ class ClusterSearch(ScheduleSearch):
     ) -> None:
         super().__init__(stage.cluster.title, stage.cluster.title, strategy, scope, found, seconds, coverage)
         story = Story(stage, found["events"], found["schema"], int(scope.get("settle", SETTLE)))
-        self.cluster = stage.cluster
+        self.cluster: Any = stage.cluster
         self.node_steps, self.handler_calls, self.invariant_calls = (
             found["node_steps"],
             stage.calls,
@@ -110,7 +114,7 @@ class ClusterSearch(ScheduleSearch):
 
     _given: dict[str, Any]
 
-    def plot(self, ax: Any = None) -> Any:
+    def plot(self, ax: Axes | None = None) -> Any:
         """Draw the schedule in the graph of states, with what else was possible at each step."""
         from distlab._plots import state_graph
 
@@ -147,7 +151,7 @@ def _readable(words: str) -> str:
         return words
 
 
-def _split_settings(cluster: Any, given: dict[str, Any]) -> tuple[Any, dict[str, str]]:
+def _split_settings(cluster: ClusterLike, given: dict[str, Any]) -> tuple[Any, dict[str, str]]:
     """The cluster with the keywords that are its own, and the settings of the search as text."""
     known = settings_of_a_search()
     own = [*cluster.params, *cluster.options, "nodes", "clients", "workload", "invariants"]
@@ -171,7 +175,7 @@ def _split_settings(cluster: Any, given: dict[str, Any]) -> tuple[Any, dict[str,
     return cluster, texts
 
 
-def _names(cluster: Any) -> list[str]:
+def _names(cluster: ClusterLike) -> list[str]:
     """The ids of nodes, clients and services, as in a simulation."""
     nodes, clients = len(cluster.nodes), 0
     if cluster.workload is not None:
@@ -222,7 +226,7 @@ def _coverage(
 
 
 def search(
-    cluster: Any,
+    cluster: ClusterLike,
     strategy: str | None,
     given: dict[str, Any],
     more: dict[str, Any],

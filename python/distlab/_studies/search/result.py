@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import math
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import units
+from distlab._base.aliases import Axes
 from distlab._base.checks import text_table
 from distlab._inputs.choices import Choices
 from distlab._pages.markup import escape
@@ -23,6 +24,9 @@ from distlab._studies.search.settings import (
 )
 from distlab._traces.steps import StepTrace
 from distlab._traces.trace import Trace
+
+if TYPE_CHECKING:
+    from distlab._traces.diagram import Diagram
 
 SHOWN = 60  # steps in the summary
 REPLAY = "replay"  # the strategy of a schedule that was given
@@ -146,11 +150,11 @@ class ScheduleSearch:
         about = {"parameters": ", ".join(f"{k} {v}" for k, v in self.scope.items())}
         return Trace(self._rows, _core.trace_schema(self.model) or {}, model=self.model, about=about)
 
-    def diagram(self, **options: Any) -> Any:
+    def diagram(self, **options: Any) -> Diagram:
         """The space-time diagram of the schedule; options as in ``Trace.diagram``."""
         return self.trace.diagram(**options)
 
-    def plot(self, ax: Any = None) -> Any:
+    def plot(self, ax: Axes | None = None) -> Any:
         """Draw the schedule in the graph of states, with what else was possible at each step.
 
         Parameters

@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import time
 from collections.abc import Mapping
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
 from distlab._base.checks import check_seed, integer, one_of, short, size, unknown, warn
@@ -34,6 +34,10 @@ from distlab._studies.search.settings import (
     settings_of_a_search,
 )
 
+if TYPE_CHECKING:
+    from distlab._core import Token
+    from distlab._nodes.cluster import Cluster
+
 PROTOCOL = "raft"  # the one small system that needs a scope; the others end by themselves
 
 
@@ -47,7 +51,7 @@ def targets() -> list[str]:
     return [*systems(), *(m.name for m in models() if _core.explorable(m.name) and m.name != EXPLORER)]
 
 
-def model_of(target: Any) -> Model:
+def model_of(target: object) -> Model:
     """The model that is searched: of a small system, the explorer itself."""
     name = getattr(target, "name", target)
     if not isinstance(name, str):
@@ -100,7 +104,7 @@ class Wanted(NamedTuple):
         return planted | {k: v for k, v in self.texts.items() if k != "strategy"} | own
 
 
-def _given(scope: Any, settings: dict[str, Any]) -> dict[str, Any]:
+def _given(scope: object, settings: dict[str, Any]) -> dict[str, Any]:
     if scope is not None and not isinstance(scope, Mapping):
         raise TypeError(f"scope must be a dict such as {{'crashes': 1}}, not {short(scope)}")
     return {**(scope or {}), **settings}
@@ -133,7 +137,7 @@ def _wanted(target: Any, bug: str | None, strategy: str | None, given: dict[str,
     return Wanted(model, params, name, texts, defaults)
 
 
-def _for_the_core(seed: int, memory: int | str, schedule: Any, token: Any) -> dict[str, Any]:
+def _for_the_core(seed: int, memory: int | str, schedule: Any, token: Token | None) -> dict[str, Any]:
     return {
         "key": int(_core.row_keys(check_seed(seed), 1, 1, True).flat[0]),
         "memory_max": size("memory", memory),
@@ -243,7 +247,12 @@ def _of_model(
 
 
 def _of_cluster(
-    cluster: Any, bug: Any, strategy: Any, options: dict[str, Any], given: dict[str, Any], more: Any
+    cluster: Cluster,
+    bug: str | None,
+    strategy: str | None,
+    options: dict[str, Any],
+    given: dict[str, Any],
+    more: dict[str, Any],
 ) -> ScheduleSearch:
     from distlab._studies.search.node_search import search
 
@@ -263,7 +272,7 @@ def search_schedules(
     schedule: Any = None,
     threads: int | None = None,
     memory: int | str = "1GiB",
-    token: Any = None,
+    token: Token | None = None,
     **settings: Any,
 ) -> ScheduleSearch:
     """Search the schedules of a system for one that violates an invariant.

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
 from distlab._base.descriptors import Field
 from distlab._inputs.model import find
@@ -51,7 +50,7 @@ def settings_of_a_search() -> dict[str, Field]:
     return {field.name: field for field in find(EXPLORER).fields if field.group in GROUPS}
 
 
-def setting_text(value: Any) -> str:
+def setting_text(value: object) -> str:
     """A setting as the core reads it."""
     if isinstance(value, bool):
         return "true" if value else "false"

@@ -10,13 +10,16 @@ import base64
 import math
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import units
 from distlab._inputs import source
 from distlab._pages import markup
 from distlab._pages.markup import escape
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
 
 SENTENCES_MAX = 3
 RECIPE_MAX = 2000
@@ -163,7 +166,7 @@ def _pictures(result: Any) -> str:
     return "<h2>Pictures</h2>" + "".join(map(_picture, drawn)) if drawn else ""
 
 
-def _picture(picture: Any) -> str:
+def _picture(picture: Picture) -> str:
     data = base64.b64encode(picture.png(DPI)).decode()
     text = escape(picture.caption, quote=True)
     return f'<figure><img alt="{text}" src="data:image/png;base64,{data}"></figure>'

@@ -8,12 +8,13 @@ from typing import Any
 import numpy as np
 
 from distlab._base import style, units
+from distlab._base.aliases import Axes
 
 CHANGES_MAX = 60
 TAIL_LEAST = 1e-4
 
 
-def plot_change(result: Any, ax: Any = None) -> Any:
+def plot_change(result: Any, ax: Axes | None = None) -> Any:
     """A forest plot: variant / base of every metric, in per cent, with its interval."""
     style.require()
     if not result.labels:
@@ -57,7 +58,7 @@ def tail_metric(result: Any) -> str | None:
     return None
 
 
-def plot_tail(result: Any, ax: Any = None) -> Any:
+def plot_tail(result: Any, ax: Axes | None = None) -> Any:
     """The share of values above each one, base and variants, with the limits of asserts."""
     style.require()
     name = tail_metric(result)

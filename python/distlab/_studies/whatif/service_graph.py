@@ -16,13 +16,17 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from graphlib import CycleError, TopologicalSorter
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import naming, short, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._inputs import params
 from distlab._inputs.table import BLANK, Table, table, table_of_text
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
 
 MODEL, PREFIX = "services.graph", "services."
 NAME = re.compile(r"[^\W\d][\w-]*")
@@ -88,7 +92,7 @@ def flat(given: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]
 class Graph:
     """The services of a base. `names` begins with the one that clients call."""
 
-    def __init__(self, model: Any, names: list[str]) -> None:
+    def __init__(self, model: Model, names: list[str]) -> None:
         self.model, self.names = model, names
 
     @property
@@ -181,7 +185,7 @@ class Graph:
     def _nodes(self, rows: Mapping[str, Any], shared: Mapping[str, Any]) -> dict[str, Any]:
         """What fault plans call each service: a number, or with fault_scope = replica a range."""
 
-        def stored(row: Any, key: str) -> int:
+        def stored(row: JsonObject, key: str) -> int:
             value = row.get(key, shared.get(key, self.model.field(key).default))
             return int(params.convert(self.model, self.model.field(key), value))
 
@@ -203,7 +207,7 @@ class Graph:
         return Misplaced(text, keys[0] if keys else service)
 
 
-def named_faults(model: Any, services: Mapping[str, Any], shared: Mapping[str, Any]) -> Table:
+def named_faults(model: Model, services: Mapping[str, Any], shared: Mapping[str, Any]) -> Table:
     """Faults with services in the place of nodes, so that they keep their victims if the graph changes."""
     victims: list[dict[str, Any]] = []
     for name, mine in Graph(model, list(services))._nodes(services, shared).items():
@@ -212,7 +216,7 @@ def named_faults(model: Any, services: Mapping[str, Any], shared: Mapping[str, A
     return table([victims[int(fault.pop("node"))] | fault for fault in rows_of(shared["faults"])])
 
 
-def unmeasured_faults(model: Any, point: Mapping[str, Any], offered: float) -> Iterator[str]:
+def unmeasured_faults(model: Model, point: Mapping[str, Any], offered: float) -> Iterator[str]:
     """Remarks on faults that the metrics miss, at least in part, at this many requests per second."""
     if point.get("faults") is None or not offered > 0:
         return

@@ -6,7 +6,7 @@ They come from the output table `services`, and are merged and compared as the m
 from __future__ import annotations
 
 import math
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -14,6 +14,9 @@ from distlab import _core
 from distlab._base import intervals
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Column
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
 
 TABLE = "services"
 SHOWN = ("calls", "utilisation", "latency_p99", "errors")
@@ -23,7 +26,7 @@ ABSENT = (math.nan, math.nan, math.nan)  # a service that only another variant h
 class Services:
     """The columns of each service in each variant; `names` has the services of each variant, base first."""
 
-    def __init__(self, model: Any, names: list[list[str]]) -> None:
+    def __init__(self, model: Model, names: list[list[str]]) -> None:
         self.model, self.names = model, names
         self.every = list(dict.fromkeys(name for some in names for name in some))
         self.confidence = math.nan

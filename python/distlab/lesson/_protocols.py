@@ -1,0 +1,29 @@
+"""What the parts of a lesson use of it. They cannot import `Lesson`, because it imports them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from types import ModuleType
+from typing import TYPE_CHECKING, Any, Protocol
+
+from distlab._base.style import Picture
+
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+
+
+class LessonLike(Protocol):
+    """A `Lesson`."""
+
+    id: str
+    predictions: list[dict[str, Any]]
+
+    @property
+    def open(self) -> bool: ...
+    def step(self, name: str) -> None: ...
+    def note(self, step: str, picture: Picture) -> bytes: ...
+    def gated(self, render: Callable[[], str]) -> None: ...
+    def holder(self, render: Callable[[], str], raw: bool = False) -> Widget: ...
+    def place_when_open(self, tools: ModuleType, build: Callable[[], Sequence[Widget]]) -> None: ...
+    def open_gate(self) -> None: ...
+    def prose(self, kind: str, text: str, names: Mapping[str, Any]) -> None: ...
