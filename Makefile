@@ -1,6 +1,6 @@
 # The two commands: `make run` (first lessons as pages) and `make test` (every check of a change).
-# Further: make lab, book, playground, bench, soak, properties, install PREFIX=..., uninstall PREFIX=..., generate,
-# fingerprints, format, clean.
+# Further: make lab, book, playground, test MODEL=..., test-release, test-sanitizers, bench, soak, properties,
+# install PREFIX=..., uninstall PREFIX=..., generate, fingerprints, format, clean.
 PYTHON ?= python3
 VENV   ?= .venv
 BIN     = $(VENV)/bin

@@ -6,6 +6,7 @@ Usage: tools/pages.py FOLDER [LESSON.ipynb...]
 import concurrent.futures
 import os
 import sys
+import tempfile
 import time
 import tomllib
 from pathlib import Path
@@ -27,6 +28,7 @@ def execute(notebook, folder):
     """Run one notebook in a fresh kernel and write the page; returns (page, seconds)."""
     import nbformat
     from nbclient import NotebookClient
+    from traitlets.config import Config
 
     from distlab.lesson import page as to_page
 
@@ -34,9 +36,10 @@ def execute(notebook, folder):
     os.environ["DISTLAB_BOOK"] = "1"  # nobody sits here: lessons show a sample guess
     page = folder / (notebook.stem + ".html")
     node = nbformat.read(notebook, as_version=4)
-    NotebookClient(
-        node, timeout=300, kernel_name="python3", resources={"metadata": {"path": str(notebook.parent)}}
-    ).execute()
+    with tempfile.TemporaryDirectory() as sockets:  # a kernel on a TCP port warns that it is not encrypted
+        config = Config({"KernelManager": {"transport": "ipc", "ip": f"{sockets}/kernel"}})
+        resources = {"metadata": {"path": str(notebook.parent)}}
+        NotebookClient(node, timeout=300, kernel_name="python3", resources=resources, config=config).execute()
     page.write_text(to_page(node))
     return page, time.monotonic() - start
 
@@ -46,7 +49,7 @@ def main():
     notebooks = [Path(p).resolve() for p in sys.argv[2:]] or starters()
     folder.mkdir(parents=True, exist_ok=True)
     print(f"executing {len(notebooks)} lessons ...", flush=True)
-    with concurrent.futures.ProcessPoolExecutor(2) as pool:
+    with concurrent.futures.ProcessPoolExecutor(min(len(notebooks), os.cpu_count() or 2)) as pool:
         for page, seconds in pool.map(execute, notebooks, [folder] * len(notebooks)):
             print(f"  {page}  ({seconds:.0f} s)")
     print(

@@ -73,7 +73,7 @@ from distlab._signatures.transactions import Models as _Transactions
 _Real = float | str
 _Int = int | str
 _Bool = bool | str
-_Law = Distribution | float | str
+_DistributionLike = Distribution | float | str
 _Values = Sequence[Any] | NDArray[Any] | Mapping[str, Any] | Axis
 _Keep = bool | str | Sequence[str] | Mapping[str, Any] | None
 _Budget = Mapping[str, int | str] | int | None
@@ -262,7 +262,7 @@ def fault(
     at: _Real | None = None,
     every: _Real | None = None,
     rate: _Real | None = None,
-    lasts: _Law | None = None,
+    lasts: _DistributionLike | None = None,
     peer: int | None = None,
     members: Iterable[int] | None = None,
     amount: float | None = None,
@@ -326,7 +326,7 @@ def hyperexponential(
     shift: _Real = 0,
     unit: str | None = None,
 ) -> Distribution: ...
-def join(*parts: tuple[float, _Law]) -> Any: ...
+def join(*parts: tuple[float, _DistributionLike]) -> Any: ...
 def load(path: str | PathLike[str]) -> Sweep: ...
 def lognormal(
     median: _Real | None = None,
@@ -348,7 +348,11 @@ def miss_ratios(
     seed: int | None = 1,
     **params: Any,
 ) -> Any: ...
-def mixture(*parts: tuple[float, _Law], shift: _Real = 0, unit: str | None = None) -> Distribution: ...
+def mixture(
+    *parts: tuple[float, _DistributionLike],
+    shift: _Real = 0,
+    unit: str | None = None,
+) -> Distribution: ...
 def models(text: Any = None, /) -> Catalogue: ...
 def normal(
     mean: _Real,

@@ -21,7 +21,7 @@ PAGE_OBJECTS = $(PAGE_SINGLES) $(PAGE_UNITS)
 .PHONY: page-core
 page-core: $(PAGE_CORE)
 
-# -O2 makes code a tenth larger and up to a tenth faster; the core of the drills has no room for the last three.
+# -O2 makes code a tenth larger and up to a tenth faster; the core of the drills has no space for the last three.
 PAGE_SMALL = page/page.o page/page_check.o \
              $(addprefix csrc/,app/% $(addprefix engine/,frame/% base/closed_forms% base/distribution% checkers/% explorer/% history/%) \
                components/contrast/% components/generated_histories/% $(addprefix models/,check/% lab/% replication/%))

@@ -8,7 +8,7 @@ from numpy.typing import NDArray
 _Real = float | str
 _Int = int | str
 _Bool = bool | str
-_Law = Distribution | float | str
+_DistributionLike = Distribution | float | str
 _Values = Sequence[Any] | NDArray[Any] | Mapping[str, Any] | Axis
 _Keep = bool | str | Sequence[str] | Mapping[str, Any] | None
 _Budget = Mapping[str, int | str] | int | None

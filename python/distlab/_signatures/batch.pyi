@@ -6,14 +6,14 @@ from typing import Any, Literal, Protocol
 from distlab import Axis, Choices, Model, Run, Sweep, Table, Token
 from numpy.typing import NDArray
 
-from . import _Bool, _Budget, _Int, _Keep, _Law, _Precision, _Progress, _Real, _Values
+from . import _Bool, _Budget, _Int, _Keep, _DistributionLike, _Precision, _Progress, _Real, _Values
 
 class _BatchDag(Model):
     def __call__(  # type: ignore[override]
         self,
         *,
         tasks: _Int = 1000,
-        task_time: _Law = "lognormal(median=1s, sigma=1)",
+        task_time: _DistributionLike = "lognormal(median=1s, sigma=1)",
         wait_for: _Int | None = None,
         error_probability: _Real = 0.0,
         task_list: Table | str | None = None,
@@ -24,7 +24,7 @@ class _BatchDag(Model):
         assignment: Literal["queue", "static"] = "queue",
         order: Literal["fifo", "lpt"] = "fifo",
         dispatch_time: _Real = 0.0,
-        slowdown: _Law = "constant(1)",
+        slowdown: _DistributionLike = "constant(1)",
         inherent_share: _Real = 0.0,
         workers_per_host: _Int = 1,
         slow_hosts: _Int = 0,
@@ -71,7 +71,7 @@ class _BatchDag(Model):
         self,
         *axes: Axis,
         tasks: _Int | _Values = 1000,
-        task_time: _Law | _Values = "lognormal(median=1s, sigma=1)",
+        task_time: _DistributionLike | _Values = "lognormal(median=1s, sigma=1)",
         wait_for: _Int | None | _Values = None,
         error_probability: _Real | _Values = 0.0,
         task_list: Table | str | None | _Values = None,
@@ -82,7 +82,7 @@ class _BatchDag(Model):
         assignment: Literal["queue", "static"] | _Values = "queue",
         order: Literal["fifo", "lpt"] | _Values = "fifo",
         dispatch_time: _Real | _Values = 0.0,
-        slowdown: _Law | _Values = "constant(1)",
+        slowdown: _DistributionLike | _Values = "constant(1)",
         inherent_share: _Real | _Values = 0.0,
         workers_per_host: _Int | _Values = 1,
         slow_hosts: _Int | _Values = 0,

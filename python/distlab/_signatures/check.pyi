@@ -6,7 +6,7 @@ from typing import Any, Literal, Protocol
 from distlab import Axis, Choices, Model, Run, Sweep, Table, Token
 from numpy.typing import NDArray
 
-from . import _Bool, _Budget, _Int, _Keep, _Law, _Precision, _Progress, _Real, _Values
+from . import _Bool, _Budget, _Int, _Keep, _DistributionLike, _Precision, _Progress, _Real, _Values
 
 class _CheckIsolation(Model):
     def __call__(  # type: ignore[override]
@@ -152,8 +152,8 @@ class _CheckSession(Model):
         keys: _Int = 5,
         ops: _Int = 5000,
         read_fraction: _Real = 0.5,
-        think_time: _Law = "exponential(50ms)",
-        delay: _Law = "exponential(100ms)",
+        think_time: _DistributionLike = "exponential(50ms)",
+        delay: _DistributionLike = "exponential(100ms)",
         loss: _Real = 0.0,
         routing: Literal["sticky", "any"] = "sticky",
         delivery: Literal["arrival", "session_order", "causal"] = "arrival",
@@ -181,8 +181,8 @@ class _CheckSession(Model):
         keys: _Int | _Values = 5,
         ops: _Int | _Values = 5000,
         read_fraction: _Real | _Values = 0.5,
-        think_time: _Law | _Values = "exponential(50ms)",
-        delay: _Law | _Values = "exponential(100ms)",
+        think_time: _DistributionLike | _Values = "exponential(50ms)",
+        delay: _DistributionLike | _Values = "exponential(100ms)",
         loss: _Real | _Values = 0.0,
         routing: Literal["sticky", "any"] | _Values = "sticky",
         delivery: Literal["arrival", "session_order", "causal"] | _Values = "arrival",

@@ -6,7 +6,7 @@ from typing import Any, Literal, Protocol
 from distlab import Axis, Choices, Model, Run, Sweep, Table, Token
 from numpy.typing import NDArray
 
-from . import _Bool, _Budget, _Int, _Keep, _Law, _Precision, _Progress, _Real, _Values
+from . import _Bool, _Budget, _Int, _Keep, _DistributionLike, _Precision, _Progress, _Real, _Values
 
 class _ClocksIdGenerator(Model):
     def __call__(  # type: ignore[override]
@@ -103,7 +103,7 @@ class _ClocksLogical(Model):
         send_fraction: _Real = 0.3,
         peers: _Int | None = None,
         event_rate: _Real = 100.0,
-        delay: _Law = "1ms",
+        delay: _DistributionLike = "1ms",
         receive: Literal["first", "on_arrival", "any_time"] = "first",
         skew: _Real = 0.01,
         drift: _Real = 50.0,
@@ -133,7 +133,7 @@ class _ClocksLogical(Model):
         send_fraction: _Real | _Values = 0.3,
         peers: _Int | None | _Values = None,
         event_rate: _Real | _Values = 100.0,
-        delay: _Law | _Values = "1ms",
+        delay: _DistributionLike | _Values = "1ms",
         receive: Literal["first", "on_arrival", "any_time"] | _Values = "first",
         skew: _Real | _Values = 0.01,
         drift: _Real | _Values = 50.0,
@@ -177,8 +177,8 @@ class _ClocksPhysical(Model):
         sync: Literal["ntp", "cristian", "ptp", "gps"] = "ntp",
         rtt: _Real = 0.02,
         path_asymmetry: _Real = 0.0,
-        queueing: _Law | None = "exponential(1ms)",
-        service: _Law | None = None,
+        queueing: _DistributionLike | None = "exponential(1ms)",
+        service: _DistributionLike | None = None,
         loss: _Real = 0.0,
         samples: _Int = 1,
         filter: Literal["fastest", "mean"] = "fastest",
@@ -188,8 +188,8 @@ class _ClocksPhysical(Model):
         leap: Literal["none", "step", "smear", "mixed"] = "none",
         leap_time: _Real = 1800.0,
         leap_smear: _Real = 86400.0,
-        write_gap: _Law | None = "exponential(100ms)",
-        replication: _Law | None = None,
+        write_gap: _DistributionLike | None = "exponential(100ms)",
+        replication: _DistributionLike | None = None,
         commit_wait: _Bool = False,
         wait_factor: _Real = 2.0,
         duration: _Real = 3600.0,
@@ -217,8 +217,8 @@ class _ClocksPhysical(Model):
         sync: Literal["ntp", "cristian", "ptp", "gps"] | _Values = "ntp",
         rtt: _Real | _Values = 0.02,
         path_asymmetry: _Real | _Values = 0.0,
-        queueing: _Law | None | _Values = "exponential(1ms)",
-        service: _Law | None | _Values = None,
+        queueing: _DistributionLike | None | _Values = "exponential(1ms)",
+        service: _DistributionLike | None | _Values = None,
         loss: _Real | _Values = 0.0,
         samples: _Int | _Values = 1,
         filter: Literal["fastest", "mean"] | _Values = "fastest",
@@ -228,8 +228,8 @@ class _ClocksPhysical(Model):
         leap: Literal["none", "step", "smear", "mixed"] | _Values = "none",
         leap_time: _Real | _Values = 1800.0,
         leap_smear: _Real | _Values = 86400.0,
-        write_gap: _Law | None | _Values = "exponential(100ms)",
-        replication: _Law | None | _Values = None,
+        write_gap: _DistributionLike | None | _Values = "exponential(100ms)",
+        replication: _DistributionLike | None | _Values = None,
         commit_wait: _Bool | _Values = False,
         wait_factor: _Real | _Values = 2.0,
         duration: _Real | _Values = 3600.0,

@@ -6,7 +6,7 @@ from typing import Any, Literal, Protocol
 from distlab import Axis, Choices, Model, Run, Sweep, Table, Token
 from numpy.typing import NDArray
 
-from . import _Bool, _Budget, _Int, _Keep, _Law, _Precision, _Progress, _Real, _Values
+from . import _Bool, _Budget, _Int, _Keep, _DistributionLike, _Precision, _Progress, _Real, _Values
 
 class _LabFaultCampaign(Model):
     def __call__(  # type: ignore[override]

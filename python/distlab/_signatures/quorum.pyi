@@ -6,7 +6,7 @@ from typing import Any, Literal, Protocol
 from distlab import Axis, Choices, Model, Run, Sweep, Table, Token
 from numpy.typing import NDArray
 
-from . import _Bool, _Budget, _Int, _Keep, _Law, _Precision, _Progress, _Real, _Values
+from . import _Bool, _Budget, _Int, _Keep, _DistributionLike, _Precision, _Progress, _Real, _Values
 
 class _QuorumProbabilisticStaleness(Model):
     def __call__(  # type: ignore[override]
@@ -19,12 +19,12 @@ class _QuorumProbabilisticStaleness(Model):
         t: _Real = 0.0,
         k: _Int = 1,
         latencies: Literal["given", "linkedin_ssd", "linkedin_disk", "yammer"] = "given",
-        write_delay: _Law = "exponential(10ms)",
-        ack_delay: _Law = "exponential(10ms)",
-        read_delay: _Law = "exponential(10ms)",
-        response_delay: _Law = "exponential(10ms)",
-        write_round_trip: _Law | None = None,
-        read_round_trip: _Law | None = None,
+        write_delay: _DistributionLike = "exponential(10ms)",
+        ack_delay: _DistributionLike = "exponential(10ms)",
+        read_delay: _DistributionLike = "exponential(10ms)",
+        response_delay: _DistributionLike = "exponential(10ms)",
+        write_round_trip: _DistributionLike | None = None,
+        read_round_trip: _DistributionLike | None = None,
         outbound_share: _Real = 0.5,
         region_delay: _Real = 0.0,
         trials: _Int = 100000,
@@ -48,12 +48,12 @@ class _QuorumProbabilisticStaleness(Model):
         t: _Real | _Values = 0.0,
         k: _Int | _Values = 1,
         latencies: Literal["given", "linkedin_ssd", "linkedin_disk", "yammer"] | _Values = "given",
-        write_delay: _Law | _Values = "exponential(10ms)",
-        ack_delay: _Law | _Values = "exponential(10ms)",
-        read_delay: _Law | _Values = "exponential(10ms)",
-        response_delay: _Law | _Values = "exponential(10ms)",
-        write_round_trip: _Law | None | _Values = None,
-        read_round_trip: _Law | None | _Values = None,
+        write_delay: _DistributionLike | _Values = "exponential(10ms)",
+        ack_delay: _DistributionLike | _Values = "exponential(10ms)",
+        read_delay: _DistributionLike | _Values = "exponential(10ms)",
+        response_delay: _DistributionLike | _Values = "exponential(10ms)",
+        write_round_trip: _DistributionLike | None | _Values = None,
+        read_round_trip: _DistributionLike | None | _Values = None,
         outbound_share: _Real | _Values = 0.5,
         region_delay: _Real | _Values = 0.0,
         trials: _Int | _Values = 100000,
@@ -96,7 +96,7 @@ class _QuorumSystem(Model):
         read_fraction: _Real = 0.5,
         read_capacity: _Real = 1000.0,
         write_capacity: _Real = 1000.0,
-        reply_time: _Law = "exponential(10ms)",
+        reply_time: _DistributionLike = "exponential(10ms)",
         node_price: _Real = 1.0,
         witness_price: _Real = 0.1,
         bug: Literal["none", "even_half_is_majority", "weights_ignored"] = "none",
@@ -128,7 +128,7 @@ class _QuorumSystem(Model):
         read_fraction: _Real | _Values = 0.5,
         read_capacity: _Real | _Values = 1000.0,
         write_capacity: _Real | _Values = 1000.0,
-        reply_time: _Law | _Values = "exponential(10ms)",
+        reply_time: _DistributionLike | _Values = "exponential(10ms)",
         node_price: _Real | _Values = 1.0,
         witness_price: _Real | _Values = 0.1,
         bug: Literal["none", "even_half_is_majority", "weights_ignored"] | _Values = "none",
