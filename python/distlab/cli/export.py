@@ -30,8 +30,6 @@ from distlab.cli import from_file, replay
 from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mistake, Parser, _complain, _near
 
 if TYPE_CHECKING:
-    from pandas import DataFrame
-
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
 
@@ -45,7 +43,7 @@ class Rows:
     def __init__(self, array: Any) -> None:
         self.array = array
 
-    def frame(self) -> DataFrame:
+    def frame(self) -> Any:
         """The rows as a pandas DataFrame."""
         frame = need("pandas", "sweep").DataFrame(self.array)
         for name in self.array.dtype.names:
