@@ -14,13 +14,10 @@
  * each read returned, accepts any number of sessions, overlaps and unknown outcomes, and names witnesses. The
  * views of PRAM and causal memory take a third of the time, causal pasts an eighth, and generating the
  * history less than a tenth. */
-#include <string.h>
+#include <math.h>
 
-#include <distlab/client_watch.h>
-#include <distlab/session.h>
-
-#include "engine/checkers/replica_histories/replica_histories.h"
 #include "engine/containers/rows.h"
+#include "models/check/session/internal.h"
 
 #define BUGS(X)                                                                                       \
     X(NONE, "none", "The checker as it should be.", NULL, NULL)                                       \
@@ -29,16 +26,6 @@
       "theory.missed", "delivery=arrival ops=2000 reps=20")
 
 DLAB_DEFINE_BUGS(BUGS);
-
-typedef struct params {
-    dlab_ref history;
-    dlab_replica_store made;
-    uint32_t guarantees;
-    int32_t version_order;
-    double staleness_bound;
-    int64_t versions_bound;
-    int32_t bug;
-} params;
 
 #define FUNCTIONS(X) X(READ, "read") X(WRITE, "write") X(CAS, "cas")
 #define EVENT(m, ...) DLAB_FIELD(dlab_client_event, m, __VA_ARGS__)
@@ -53,7 +40,7 @@ static const dlab_field event_columns[] = {
     EVENT(expected, DLAB_OFF(-1), .dflt = -1, .max = 1e15, .doc = "Value that a cas replaces."),
     DLAB_END,
 };
-static const dlab_table event_table = {
+const dlab_table dlab_check_session_event_table = {
     .name = "history",
     .doc = "Events of a recorded history, in the order in which they happened.",
     .columns = event_columns,
@@ -65,7 +52,7 @@ static const char *const guarantee_names[] = { DLAB_GUARANTEES(GUARANTEE_NAME) N
 
 static const dlab_field param_fields[] = {
     DLAB_FIELD(
-        params, history, .table = &event_table, .group = "History",
+        params, history, .table = &dlab_check_session_event_table, .group = "History",
         .doc = "A recorded history, as stores keep it in their output table history. None: one is made up."),
     DLAB_GROUP(params, made, dlab_replica_store_fields, .group = "Made-up history"),
     DLAB_FIELD(params, guarantees, .choices = guarantee_names, .group = "Check", .dflt = DLAB_ALL_GUARANTEES,
@@ -83,24 +70,6 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_END,
 };
-
-#define LEVELS(X)                              \
-    X(LEVEL_NONE, "none")                      \
-    X(LEVEL_SESSIONS, "session_guarantees")    \
-    X(LEVEL_PRAM, "pram")                      \
-    X(LEVEL_CAUSAL, "causal")                  \
-    X(LEVEL_CONVERGENCE, "causal_convergence") \
-    X(LEVEL_MEMORY, "causal_memory")
-enum { LEVELS(DLAB_CODE) };
-
-typedef struct metrics {
-    dlab_ratio broken[DLAB_GUARANTEE_COUNT];
-    int64_t violations;
-    int32_t strongest;
-    dlab_ratio stale_fraction;
-    dlab_histogram staleness, versions_behind;
-    dlab_ratio missed, false_alarms;
-} metrics;
 
 #define BROKEN_SHARE(code, name_, guarantee)                                            \
     { .name = name_,                                                                    \
@@ -128,16 +97,6 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-/* An operation of the history, with what the check says about it. */
-typedef struct judged_row {
-    int64_t operation, process;
-    int32_t function;
-    int64_t key;
-    double value, time, staleness;
-    int64_t versions_behind;
-    uint32_t broken, witness;
-} judged_row;
-
 #define COLUMN(m, ...) DLAB_FIELD(judged_row, m, __VA_ARGS__)
 static const dlab_field judged_columns[] = {
     COLUMN(operation, .max = INFINITY, .doc = "Number of the operation, in the order of calls."),
@@ -154,7 +113,7 @@ static const dlab_field judged_columns[] = {
     COLUMN(witness, .choices = guarantee_names, .doc = "Guarantees of whose first violation it is a part."),
     DLAB_END,
 };
-enum { HISTORY_TABLE, JUDGED_TABLE };
+
 static const dlab_table output_tables[] = {
     DLAB_HISTORY_TABLE,
     DLAB_ROWS(judged,
@@ -162,158 +121,9 @@ static const dlab_table output_tables[] = {
     { .name = NULL }
 };
 
-static int emit(const dlab_history *h, const dlab_session_result *r, dlab_ctx *ctx)
-{
-    uint32_t *witness = dlab_alloc(ctx, r->count + 1, sizeof *witness);
-    for (int g = 0; g < DLAB_GUARANTEE_COUNT && witness != NULL; g++)
-        for (uint32_t k = 0; k < r->of[g].count; k++)
-            if (r->of[g].operations[k] != DLAB_NO_EVENT) witness[r->of[g].operations[k]] |= 1u << g;
-    for (size_t i = 0; i < r->count && ctx->err.code == DLAB_OK; i++) {
-        const dlab_operation *op = dlab_history_at(h, i);
-        const dlab_value value = op->f == DLAB_F_READ ? op->result : op->argument;
-        const judged_row row = { .operation = (int64_t)i,
-                                 .process = op->process,
-                                 .function = (int32_t)op->f,
-                                 .key = op->key.kind == DLAB_VALUE_INT ? op->key.number : -1,
-                                 .value = value.kind == DLAB_VALUE_INT ? (double)value.number : NAN,
-                                 .time = dlab_seconds(op->call),
-                                 .staleness = r->staleness[i] < 0 ? NAN : dlab_seconds(r->staleness[i]),
-                                 .versions_behind = r->behind[i],
-                                 .broken = r->broken[i],
-                                 .witness = witness[i] };
-        (void)dlab_emit(ctx, JUDGED_TABLE, &row);
-    }
-    return ctx->err.code;
-}
-
-static int64_t number(dlab_value v) { return v.kind == DLAB_VALUE_INT ? v.number : 0; }
-
-/* Write the history in the table format of the store models, so that the same tools can read, draw and check
- * it. */
-static int emit_events(const dlab_history *h, dlab_ctx *ctx)
-{
-    dlab_buffer events = { .row_size = sizeof(dlab_history_event) };
-    (void)dlab_history_events(h, &events, &ctx->err);
-    for (size_t k = 0; k < events.count && ctx->err.code == DLAB_OK; k++) {
-        const dlab_history_event *e = DLAB_ROWS_OF(const dlab_history_event, events) + k;
-        const bool cas = e->f == DLAB_F_CAS, asks = e->f == DLAB_F_READ && e->type != DLAB_HISTORY_OK;
-        const dlab_value *pair = cas ? dlab_history_elements(h, e->value) : NULL;
-        const dlab_client_event row = { .time = dlab_seconds(e->time),
-                                        .process = e->process,
-                                        .type = e->type,
-                                        .f = cas ? 2 : e->f == DLAB_F_WRITE,
-                                        .key = number(e->key),
-                                        .value = asks ? -1 : number(cas ? pair[1] : e->value),
-                                        .expected = cas ? number(pair[0]) : -1 };
-        (void)dlab_emit(ctx, HISTORY_TABLE, &row);
-    }
-    dlab_buffer_free(&events, h->memory);
-    return ctx->err.code;
-}
-
-/* Read a recorded history from its table. */
-static int read_recorded(const params *p, dlab_history *h, dlab_ctx *ctx)
-{
-    static const uint32_t functions[] = { DLAB_F_READ, DLAB_F_WRITE, DLAB_F_CAS };
-    size_t n;
-    const dlab_client_event *events = dlab_table_rows(ctx, &event_table, p->history, &n);
-    for (size_t k = 0; k < n && ctx->err.code == DLAB_OK; k++) {
-        const dlab_client_event *e = &events[k];
-        dlab_history_event out = { .time = dlab_ns(e->time),
-                                   .process = e->process,
-                                   .key = dlab_int(e->key),
-                                   .value = e->value > 0 ? dlab_int(e->value) : dlab_nil(),
-                                   .f = functions[e->f],
-                                   .type = e->type };
-        if (out.f == DLAB_F_CAS) {
-            const dlab_value pair[] = { e->expected > 0 ? dlab_int(e->expected) : dlab_nil(),
-                                        dlab_int(e->value) };
-            (void)dlab_history_list(h, pair, 2, &out.value, &ctx->err);
-        }
-        (void)dlab_history_event_add(h, &out, &ctx->err);
-    }
-    return ctx->err.code ? ctx->err.code : dlab_history_complete(h, &ctx->err);
-}
-
-static int32_t level_of(const dlab_session_result *r)
-{
-    static const struct {
-        uint32_t guarantees;
-        int32_t level;
-    } levels[] = { { 1u << DLAB_GUARANTEE_CAUSAL_MEMORY, LEVEL_MEMORY },
-                   { 1u << DLAB_GUARANTEE_CAUSAL_CONVERGENCE, LEVEL_CONVERGENCE },
-                   { 1u << DLAB_GUARANTEE_CAUSAL, LEVEL_CAUSAL },
-                   { 1u << DLAB_GUARANTEE_PRAM, LEVEL_PRAM },
-                   { DLAB_SESSION_GUARANTEES, LEVEL_SESSIONS } };
-    uint32_t kept = 0;
-    for (int g = 0; g < DLAB_GUARANTEE_COUNT; g++)
-        kept |= (uint32_t)(r->of[g].verdict == DLAB_VERDICT_YES) << g;
-    for (size_t k = 0; k < sizeof levels / sizeof *levels; k++)
-        if ((kept & levels[k].guarantees) == levels[k].guarantees) return levels[k].level;
-    return LEVEL_NONE;
-}
-
-/* Only the first `count` operations are measured for staleness, which leaves out the final reads of all
- * replicas. */
-static void measure(const dlab_session_result *r, size_t count, const dlab_replica_store_truth *truth,
-                    metrics *m)
-{
-    for (int g = 0; g < DLAB_GUARANTEE_COUNT; g++)
-        m->broken[g] = (dlab_ratio){ (double)r->of[g].violations, (double)r->of[g].judged };
-    m->strongest = level_of(r);
-    for (size_t i = 0; i < r->count; i++) {
-        m->violations += r->broken[i] != 0;
-        if (r->staleness[i] < 0 || i >= count) continue;
-        dlab_ratio_add(&m->stale_fraction, r->behind[i] > 0, 1);
-        dlab_histogram_record(&m->staleness, r->staleness[i]);
-        dlab_histogram_record(&m->versions_behind, r->behind[i]);
-    }
-    for (size_t i = 0; i < truth->count; i++) {
-        if (r->staleness[i] < 0) continue;
-        const bool found = (r->broken[i] >> DLAB_GUARANTEE_CAUSAL & 1) != 0;
-        if (truth->overtaken[i]) dlab_ratio_add(&m->missed, !found, 1);
-        else dlab_ratio_add(&m->false_alarms, found, 1);
-    }
-}
-
-static bool poll(void *ctx, uint64_t operations) { return dlab_step(ctx, operations) != DLAB_OK; }
-
-/* Can the generating store tell which reads the checker should find? */
-static bool has_ground_truth(const params *p)
-{
-    enum { CELLS_MAX = 20000000 };
-    return p->history.count == 0 && p->made.crash_fraction == 0 &&
-           p->version_order != DLAB_VERSION_ORDER_SESSIONS &&
-           (p->guarantees >> DLAB_GUARANTEE_CAUSAL & 1) != 0 && p->made.ops * p->made.clients <= CELLS_MAX;
-}
-
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    const dlab_session_options options = { .guarantees = p->guarantees,
-                                           .version_order = p->version_order,
-                                           .bug = p->bug,
-                                           .staleness_bound = dlab_ns(p->staleness_bound),
-                                           .versions_bound = p->versions_bound,
-                                           .poll = poll,
-                                           .poll_arg = ctx };
-    dlab_replica_store_truth truth = { 0 };
-    dlab_history h;
-    dlab_session_result r;
-    if (dlab_history_open(&h, ctx->arena.memory, &ctx->err)) return ctx->err.code;
-    const int code = p->history.count > 0
-                         ? read_recorded(p, &h, ctx)
-                         : dlab_replica_store_history(&p->made, p->staleness_bound, &h,
-                                                      has_ground_truth(p) ? &truth : NULL, ctx);
-    if (code == DLAB_OK && dlab_check_sessions(&h, &options, ctx->arena.memory, &r, &ctx->err) == DLAB_OK) {
-        const size_t made = p->history.count > 0 ? r.count : (size_t)p->made.ops;
-        measure(&r, made, &truth, metrics_);
-        if (dlab_wants(ctx, HISTORY_TABLE)) (void)emit_events(&h, ctx);
-        if (dlab_wants(ctx, JUDGED_TABLE)) (void)emit(&h, &r, ctx);
-        dlab_session_result_free(&r);
-    }
-    dlab_history_close(&h);
-    return ctx->err.code;
+    return dlab_check_session_run(params_, metrics_, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -340,46 +150,9 @@ static double steps(const void *params_, const dlab_pool *pool)
 static const char *const theory_columns[] = { "missed", "false_alarms", "stale_fraction", "bounded_staleness",
                                               NULL };
 
-static bool is_exponential(const dlab_distribution *d)
-{
-    return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0;
-}
-
-/* Writes to a key arrive at rate r, and another site shows one after an exponential time of mean L. A read at
- * a random site misses the last write, of age s, with probability c exp(-s/L), c = 1 - 1/sites. It returns
- * what was replaced more than t ago if it misses all writes of the last t and the one before them:
- *     exp(-r (t - c L (1 - exp(-t/L)))) * c exp(-t/L) r / (r + 1/L) */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    const dlab_replica_store *m = &p->made;
-    values[0] = values[1] = has_ground_truth(p) ? 0 : NAN;
-    values[2] = values[3] = NAN;
-    dlab_explain_nan(ctx, "missed false_alarms",
-                     "a generated history of moderate size without crashes, whose version_order is not "
-                     "sessions, checked for causal consistency");
-    const bool spread = m->routing == DLAB_ROUTING_ANY || m->clients % m->sites == 0;
-    if (!dlab_assume(ctx, p->history.count == 0 && p->version_order != DLAB_VERSION_ORDER_SESSIONS, NULL,
-                     "a generated history whose version_order is not sessions") ||
-        !dlab_assume(ctx, is_exponential(&m->think_time) && is_exponential(&m->delay), NULL,
-                     "that think_time and delay are exponential") ||
-        !dlab_assume(ctx, spread && m->sites > 1, NULL, "several sites with equal shares of the clients") ||
-        !dlab_assume(ctx, m->delivery == DLAB_DELIVERY_ARRIVAL && m->loss == 0 && m->crash_fraction == 0,
-                     NULL, "delivery = arrival, without loss or crashes") ||
-        !dlab_assume(ctx, p->guarantees >> DLAB_GUARANTEE_BOUNDED_STALENESS & 1, NULL,
-                     "that bounded staleness is among the guarantees"))
-        return DLAB_OK;
-    const double think = dlab_distribution_mean(&m->think_time, ctx->pool);
-    const double delay = dlab_distribution_mean(&m->delay, ctx->pool), t = p->staleness_bound;
-    const double rate = (double)m->clients * (1 - m->read_fraction) / (think * (double)m->keys);
-    const double elsewhere = 1 - 1 / (double)m->sites, late = exp(-t / delay);
-    if (!dlab_assume(ctx, rate != 0 && m->read_fraction > 0 && delay != 0, NULL,
-                     "reads, writes, and a delay above 0"))
-        return DLAB_OK;
-    values[2] = elsewhere * rate / (rate + 1 / delay);
-    if (dlab_assume(ctx, p->versions_bound == 0, NULL, "no versions_bound"))
-        values[3] = values[2] * late * exp(-rate * (t - elsewhere * delay * (1 - late)));
-    return DLAB_OK;
+    return dlab_check_session_theory(params_, values, ctx);
 }
 
 const dlab_model dlab_check_session = {

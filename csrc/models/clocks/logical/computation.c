@@ -81,6 +81,7 @@ typedef struct machine {
 
 uint32_t dlab_pick(dlab_ctx *ctx, dlab_rng *rng, unsigned decides, uint64_t about, uint32_t n)
 {
+    /* Not DLAB_FIRST_WHERE: each halving tosses a coin whose chance depends on both bounds. */
     uint32_t low = 0, high = n;
     while (high - low > 1) {
         const uint32_t middle = low + (high - low) / 2;

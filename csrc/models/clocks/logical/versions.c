@@ -255,7 +255,7 @@ static int versions_open(store *s, const dlab_computation *c)
 }
 
 int dlab_versions_run(const dlab_versions_params *p, dlab_computation *c, int gets_table, uint32_t *siblings,
-                      dlab_versions_metrics *metrics, dlab_ctx *ctx)
+                      dlab_versions_metrics *measured, dlab_ctx *ctx)
 {
     store s = { .p = p, .ctx = ctx };
     dlab_rng rng;
@@ -267,7 +267,7 @@ int dlab_versions_run(const dlab_versions_params *p, dlab_computation *c, int ge
         version_set *here = &s.replicas[event->process];
         int code = DLAB_OK;
         if (event->kind == DLAB_LOGICAL_LOCAL) {
-            code = act(&s, event, e, &rng, gets_table, metrics, c->processes);
+            code = act(&s, event, e, &rng, gets_table, measured, c->processes);
         } else if (event->kind == DLAB_LOGICAL_RECEIVE) {
             code = merge(&s, here, &s.messages[event->cause]);
         } else {
@@ -277,6 +277,6 @@ int dlab_versions_run(const dlab_versions_params *p, dlab_computation *c, int ge
         if (code != DLAB_OK) return code;
         siblings[e] = size_of(&s, here->versions);
     }
-    if (s.count > 0) dlab_ratio_add(&metrics->lost_writes, (double)size_of(&s, s.lost) / s.count, s.count);
+    if (s.count > 0) dlab_ratio_add(&measured->lost_writes, (double)size_of(&s, s.lost) / s.count, s.count);
     return DLAB_OK;
 }

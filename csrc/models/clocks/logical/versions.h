@@ -42,6 +42,6 @@ extern const dlab_field dlab_get_columns[];
 /* Let the clients act in the local events of a computation, which become gets and puts. siblings[e] is how
  * many versions the process has after event e. */
 int dlab_versions_run(const dlab_versions_params *p, dlab_computation *c, int gets_table, uint32_t *siblings,
-                      dlab_versions_metrics *metrics, dlab_ctx *ctx);
+                      dlab_versions_metrics *measured, dlab_ctx *ctx);
 
 #endif

@@ -1,188 +1,107 @@
-/* See physical.h. Times are whole nanoseconds of true time; t1 ... t4 are readings, as in RFC 5905. */
-#include "models/clocks/physical/physical.h"
-
+/* One run: read all clocks at regular intervals, and order writes by them. See model.c. */
 #include <math.h>
+#include <stdlib.h>
 
-#include <distlab/real.h>
+#include "models/clocks/physical/internal.h"
 
-#define SECOND INT64_C(1000000000)
-#define LONGEST INT64_C(1000000000000000) /* a message is under way for at most 11 days */
+static double bound_of(int64_t ns) { return ns == INT64_MAX ? NAN : dlab_seconds(ns); }
 
-static int64_t time_after(int64_t now, double ns)
+/* All clocks of a run, at true time 0. */
+static dlab_synced_clock *open_clocks(const params *p, const dlab_physical *d, dlab_ctx *ctx)
 {
-    return ns < (double)(DLAB_TIME_MAX - now) ? now + (int64_t)(ns + 0.5) : DLAB_TIME_MAX;
+    dlab_synced_clock *clocks = dlab_alloc(ctx, (size_t)p->nodes, sizeof *clocks);
+    if (clocks == NULL || dlab_step(ctx, (uint64_t)p->nodes / 4)) return NULL;
+    for (uint32_t i = 0; i < (uint32_t)p->nodes; i++) dlab_synced_clock_open(&clocks[i], d, i);
+    return clocks;
 }
 
-int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_physical_bugs bugs,
-                       dlab_ctx *ctx)
+/* An observer that reads all clocks at regular intervals. */
+typedef struct reader {
+    dlab_synced_clock *clocks;
+    int64_t from; /* ns: measured from then on */
+    metrics *m;
+    dlab_ctx *ctx;
+} reader;
+
+static int note_sync(const reader *r, const dlab_synced_clock *k)
 {
-    *d = (dlab_physical){ .p = p, .bugs = bugs, .ctx = ctx, .half_rtt = dlab_ns(p->rtt / 2) };
-    d->interval = isinf(p->clocks.sync_interval) ? INT64_MAX : dlab_ns(p->clocks.sync_interval);
-    d->exchange_loss = 1 - (1 - p->loss) * (1 - p->loss);
-    (void)dlab_sampler_init_optional(&d->queueing, &p->queueing, ctx->pool, &ctx->arena, &ctx->err);
-    (void)dlab_sampler_init_optional(&d->service, &p->service, ctx->pool, &ctx->arena, &ctx->err);
-    return ctx->err.code;
+    const int64_t now = k->corrected_at, offset = dlab_clock_wall(&k->clock, now) - now;
+    const syncs_row row = { dlab_seconds(now),
+                            k->node,
+                            dlab_seconds(k->found.offset),
+                            dlab_seconds(k->found.round_trip),
+                            dlab_seconds(offset),
+                            bound_of(dlab_synced_clock_error(k, now)) };
+    if (now >= r->from) {
+        dlab_histogram_record(&r->m->sync_error, llabs(offset));
+        dlab_histogram_record(&r->m->correction, llabs(k->found.offset));
+        if (k->by->p->sync != DLAB_SYNC_GPS) dlab_histogram_record(&r->m->round_trip, k->found.round_trip);
+    }
+    return dlab_emit(r->ctx, SYNCS_TABLE, &row);
 }
 
-static void await_jump(dlab_synced_clock *k, int64_t now)
+static int advance(const reader *r, dlab_synced_clock *k, int64_t now)
 {
-    const double rate = k->by->p->jump_rate;
-    k->jumps_at = rate > 0 ? time_after(now, 1e9 * dlab_rng_exponential(&k->jumps) / rate) : INT64_MAX;
+    for (int done; (done = dlab_synced_clock_step(k, now)) != DLAB_CLOCK_RESTS;)
+        if (dlab_step(r->ctx, dlab_synced_clock_cost(k)) || (done == DLAB_CLOCK_SYNCED && note_sync(r, k)))
+            return r->ctx->err.code;
+    return DLAB_OK;
 }
 
-void dlab_synced_clock_open(dlab_synced_clock *k, const dlab_physical *d, uint32_t node)
+/* Measure one node's clock, and return how far it is ahead. */
+static int64_t read_clock(const reader *r, const dlab_synced_clock *k, int64_t now)
 {
-    const dlab_ctx *ctx = d->ctx;
-    *k = (dlab_synced_clock){ .by = d, .node = node, .ends_at = INT64_MAX, .corrected_at = -1 };
-    dlab_clock_open(&k->clock, &d->p->clocks, ctx, node);
-    if (d->bugs.bound_not_widened) k->clock.bound_ppb = 0;
-    k->ppm = 1e-3 * (double)k->clock.ppb;
-    dlab_stream(ctx, &k->link, dlab_purpose_of("clocks.discipline.link"), node);
-    dlab_stream(ctx, &k->jumps, dlab_purpose_of("clocks.discipline.jumps"), node);
-    const double phase = dlab_rng_unit(&k->link); /* nodes do not ask all at once */
-    k->begins_at = d->interval == INT64_MAX ? INT64_MAX : (int64_t)(phase * (double)d->interval);
-    await_jump(k, 0);
+    metrics *m = r->m;
+    const int64_t offset = dlab_synced_clock_reads(k, now) - dlab_time_of_day(k->by, now),
+                  bound = dlab_synced_clock_error(k, now);
+    const clocks_row row = { dlab_seconds(now), k->node, dlab_seconds(offset), bound_of(bound) };
+    if (now >= r->from) dlab_histogram_record(&m->offset, llabs(offset));
+    if (now >= r->from && bound != INT64_MAX) {
+        dlab_histogram_record(&m->error_bound, bound);
+        dlab_ratio_add(&m->out_of_bound, llabs(offset) > bound, 1);
+        if (llabs(offset) > bound) dlab_break(&m->invariants, INVARIANT_WITHIN_BOUND);
+    }
+    (void)dlab_emit(r->ctx, CLOCKS_TABLE, &row);
+    return offset;
 }
 
-static int64_t draw(const dlab_sampler *sampler, dlab_rng *rng)
+static int read_clocks(const params *p, const reader *r)
 {
-    const int64_t ns = dlab_sample_ns(sampler, rng);
-    return ns < LONGEST ? ns : LONGEST;
-}
-
-/* The delay of one direction. The asymmetry of odd nodes is the opposite of that of even nodes. */
-static int64_t one_way_delay(dlab_synced_clock *k, bool there)
-{
-    const dlab_physical *d = k->by;
-    const double longer = (k->node % 2 == 0) == there ? d->p->path_asymmetry : -d->p->path_asymmetry;
-    const int64_t queued = draw(&d->queueing, &k->link);
-    return (int64_t)((1 + longer) * (double)d->half_rtt + 0.5) + (d->p->sync == DLAB_SYNC_PTP ? 0 : queued);
-}
-
-/* One exchange that begins at `now`. *end receives the time at which its reply arrives. */
-static dlab_exchange ask(dlab_synced_clock *k, int64_t now, int64_t *end)
-{
-    const dlab_physical *d = k->by;
-    const int64_t t1 = dlab_clock_wall(&k->clock, now);
-    const int64_t t2 = now + one_way_delay(k, true), t3 = t2 + draw(&d->service, &k->link);
-    *end = t3 + one_way_delay(k, false);
-    const int64_t t4 = dlab_clock_wall(&k->clock, *end);
-    /* Cristian's client knows one reading of the server only: it takes t2 = t3. */
-    dlab_exchange x = dlab_exchange_of(t1, d->p->sync == DLAB_SYNC_CRISTIAN ? t3 : t2, t3, t4);
-    if (d->bugs.half_rtt_not_added) x.offset = t3 - t4;
-    return x;
-}
-
-/* All exchanges of one synchronisation. Its result is applied when the last reply is there. */
-static void begin(dlab_synced_clock *k, int64_t now)
-{
-    const dlab_physical *d = k->by;
-    int64_t at = now, offsets = 0, trips = 0, count = 0;
-    k->began = k->first = now;
-    k->begins_at = INT64_MAX;
-    k->heard = false;
-    for (int64_t i = 0; i < d->p->samples && d->p->sync != DLAB_SYNC_GPS; i++) {
-        const int64_t sent = at;
-        const dlab_exchange x = ask(k, sent, &at);
-        if (d->exchange_loss > 0 && dlab_rng_unit(&k->link) < d->exchange_loss) continue;
-        if (!k->heard || (d->p->filter == DLAB_FILTER_FASTEST && x.round_trip < k->found.round_trip)) {
-            k->found = x;
-            k->first = sent;
+    const int64_t end = dlab_ns(p->duration), every = dlab_ns(p->sample_interval);
+    for (int64_t now = 0; now <= end; now += every) {
+        int64_t lowest = INT64_MAX, highest = INT64_MIN;
+        for (int64_t i = 0; i < p->nodes; i++) {
+            if (advance(r, &r->clocks[i], now)) return r->ctx->err.code;
+            const int64_t offset = read_clock(r, &r->clocks[i], now);
+            if (offset < lowest) lowest = offset;
+            if (offset > highest) highest = offset;
         }
-        k->heard = true;
-        offsets += x.offset;
-        trips += x.round_trip;
-        count++;
-    }
-    if (k->heard && d->p->filter == DLAB_FILTER_MEAN)
-        k->found = (dlab_exchange){ offsets / count, trips / count + (trips % count > 0) };
-    k->ends_at = at;
-}
-
-/* The clock went wrong by `offset` since its last correction: correct a share of that rate. The node knows
- * only that its oscillator is within `drift`, so its bound has to grow faster by the correction. */
-static void correct_rate(dlab_synced_clock *k, int64_t now, int64_t offset)
-{
-    const dlab_physical *d = k->by;
-    const double most = fabs(d->p->clocks.drift);
-    if (d->p->rate_correction > 0 && k->corrected_at >= 0 && now > k->corrected_at) {
-        const double fast_by = -1e6 * (double)offset / (double)(now - k->corrected_at);
-        k->taken_off = fmax(-most, fmin(most, k->taken_off + d->p->rate_correction * fast_by));
-        dlab_clock_set_drift(&k->clock, now, k->ppm - k->taken_off);
-        if (!d->bugs.bound_not_widened) k->clock.bound_ppb = (int64_t)ceil(1e3 * (most + fabs(k->taken_off)));
-    }
-    k->corrected_at = now;
-}
-
-/* Apply a synchronisation when its last reply arrives. The bound is half of the round trip, plus what the
- * clock may have drifted since the exchange began. */
-static int finish(dlab_synced_clock *k, int64_t now)
-{
-    const dlab_physical *d = k->by;
-    const dlab_clocks *clocks = &d->p->clocks;
-    k->ends_at = INT64_MAX;
-    k->begins_at = dlab_clock_after(&k->clock, k->began, d->interval);
-    if (k->begins_at <= now) k->begins_at = now + 1;
-    if (d->p->sync == DLAB_SYNC_GPS) {
-        const int64_t left = dlab_clock_leftover(clocks, d->ctx, k->node, ++k->syncs);
-        k->found = (dlab_exchange){ now + left - dlab_clock_wall(&k->clock, now), 0 };
-        correct_rate(k, now, k->found.offset);
-        dlab_clock_sync(&k->clock, now, left, dlab_ns(clocks->clock_error));
-        return DLAB_CLOCK_SYNCED;
-    }
-    if (!k->heard) return DLAB_CLOCK_CHANGED;
-    const double since = (double)(now - k->first) * (double)k->clock.bound_ppb * 1e-9;
-    const int64_t drifted = since > 0 ? (int64_t)(1.2 * since) + 2 : 0; /* measured with the clock itself */
-    const int64_t offset = dlab_clock_wall(&k->clock, now) - now + k->found.offset;
-    k->syncs++;
-    correct_rate(k, now, k->found.offset);
-    dlab_clock_sync(&k->clock, now, offset, (k->found.round_trip + 1) / 2 + drifted);
-    return DLAB_CLOCK_SYNCED;
-}
-
-int dlab_synced_clock_step(dlab_synced_clock *k, int64_t until)
-{
-    const int64_t due = dlab_synced_clock_due(k);
-    if (due > until || due >= DLAB_TIME_MAX) return DLAB_CLOCK_RESTS;
-    if (due == k->jumps_at) {
-        dlab_clock_jump(&k->clock, due, (int64_t)(k->by->p->jump * 1e9));
-        await_jump(k, due);
-        if (k->ends_at != INT64_MAX) begin(k, due); /* what was measured before the jump is void */
-        return DLAB_CLOCK_CHANGED;
-    }
-    if (due == k->ends_at) return finish(k, due);
-    begin(k, due);
-    return DLAB_CLOCK_CHANGED;
-}
-
-int dlab_synced_clock_advance(dlab_synced_clock *k, int64_t now)
-{
-    while (dlab_synced_clock_due(k) <= now) {
-        if (dlab_synced_clock_step(k, now) == DLAB_CLOCK_RESTS) break;
-        if (dlab_step(k->by->ctx, dlab_synced_clock_cost(k))) return k->by->ctx->err.code;
+        if (now >= r->from) dlab_histogram_record(&r->m->clock_difference, highest - lowest);
+        if (r->ctx->err.code || dlab_step(r->ctx, 1 + (uint64_t)p->nodes / 16)) return r->ctx->err.code;
     }
     return DLAB_OK;
 }
 
-/* The time of day for a count of ns around a leap second: the last second repeats or, with `smears`, the
- * clock runs slower (linearly, as at Google's and Amazon's time servers). */
-static int64_t leap(const dlab_physical *d, bool smears, int64_t count)
+/* The observer and the writers each open the clocks, and both see the same ones. */
+int dlab_clocks_physical_run(const params *p, metrics *m, dlab_ctx *ctx)
 {
-    const int64_t end = dlab_ns(d->p->leap_time);
-    if (!smears) return count >= end ? count - SECOND : count;
-    const double part = 0.5 + 1e-9 * (double)(count - end) / d->p->leap_smear;
-    return count - (int64_t)(1e9 * fmax(0, fmin(1, part)));
-}
-
-int64_t dlab_synced_clock_reads(const dlab_synced_clock *k, int64_t now)
-{
-    const int32_t how = k->by->p->leap;
-    const int64_t count = dlab_clock_wall(&k->clock, now);
-    if (how == DLAB_LEAP_NONE) return count;
-    return leap(k->by, how == DLAB_LEAP_SMEAR || (how == DLAB_LEAP_MIXED && k->node % 2 == 1), count);
-}
-
-int64_t dlab_time_of_day(const dlab_physical *d, int64_t now)
-{
-    return d->p->leap == DLAB_LEAP_NONE ? now : leap(d, d->p->leap == DLAB_LEAP_SMEAR, now);
+    dlab_physical d;
+    const dlab_physical_bugs planted = { .half_rtt_not_added = p->bug == BUG_HALF_RTT_NOT_ADDED,
+                                         .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
+    if (dlab_physical_open(&d, &p->discipline, planted, ctx)) return ctx->err.code;
+    const reader r = { open_clocks(p, &d, ctx), dlab_ns(p->warmup), m, ctx };
+    if (r.clocks == NULL || read_clocks(p, &r) || p->order.write_gap.kind < 0) return ctx->err.code;
+    dlab_order writes = { .p = &p->order,
+                          .clocks = open_clocks(p, &d, ctx),
+                          .nodes = (uint32_t)p->nodes,
+                          .from = r.from,
+                          .last = dlab_ns(p->duration),
+                          .writes_table = WRITES_TABLE,
+                          .history_table = HISTORY_TABLE,
+                          .by_uptime = p->bug == BUG_STAMPED_WITH_UPTIME,
+                          .metrics = &m->order };
+    if (writes.clocks == NULL || dlab_order_run(&writes, ctx)) return ctx->err.code;
+    if (writes.out_of_order > 0) dlab_break(&m->invariants, INVARIANT_COMMIT_ORDER);
+    if (writes.out_of_order > 1) m->invariants.violations += writes.out_of_order - 1;
+    return DLAB_OK;
 }

@@ -9,47 +9,14 @@
 #include <math.h>
 #include <stdio.h>
 
-#include <distlab/vocabulary.h>
-#include <distlab/world.h>
+#include "models/links/reliable_channel/internal.h"
 
-#include "models/links/reliable_channel/reliable_channel.h"
-#include "engine/sim/world_internal.h"
-
-#define BUGS(X)                                                                                             \
-    X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                            \
-    X(WINDOW_OVER_HALF, "window_over_half_sequence_space",                                                  \
-      "There are only window + 1 sequence numbers, so that the receiver takes a repeated packet for a new " \
-      "one "                                                                                                \
-      "(selective_repeat).",                                                                                \
-      "payload_intact", "protocol=selective_repeat loss=0.05 reps=5")                                       \
-    X(DUPLICATE_ACK_ADVANCES, "duplicate_ack_advances",                                                     \
-      "A repeated acknowledgement counts for the next packet, which is never sent again.",                  \
-      "done_means_received", "loss=0.05 reps=5")
-
-DLAB_DEFINE_BUGS(BUGS);
+static const char *const bug_names[] = { RELIABLE_CHANNEL_BUGS(DLAB_BUG_NAME) NULL };
+static const dlab_bug bugs[] = { RELIABLE_CHANNEL_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
 enum { WINDOW_MAX = 1 << 16 };
 /* Limits that keep a run to some minutes, or to some seconds if most transmissions are repetitions. */
 static const double TRANSMISSIONS_MAX = 1e9, REPETITIONS_MAX = 1e8;
-
-typedef struct params {
-    int32_t protocol;
-    int64_t send_window, sequence_bits;
-    double timeout, payload;
-    int64_t mss, handshake_rtts;
-    double rtt, bandwidth, loss, ack_loss, duplicate, reorder;
-    int64_t exchange;
-    int32_t bug;
-} params;
-
-typedef struct metrics {
-    dlab_ratio transfer_rate, utilisation;
-    double completion_time;
-    dlab_ratio transmissions, window_mean;
-    double transfer_rate_limit, window_limit;
-    double lone_attack, joint_attack, safe_rules;
-    int64_t violations;
-} metrics;
 
 #define CHANCE DLAB_SHARE, .high = 0.2
 static const dlab_field param_fields[] = {
@@ -128,141 +95,9 @@ static const dlab_field metric_fields[] = {
 
 static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
 
-/* Seconds on the wire of a packet with this payload. */
-static double wire(const params *p, double payload)
-{
-    return (payload + DLAB_RELIABLE_CHANNEL_HEADER) / p->bandwidth;
-}
-
-static int64_t window_of(const params *p)
-{
-    return p->protocol == DLAB_RELIABLE_CHANNEL_STOP_AND_WAIT ? 1 : p->send_window;
-}
-
-static double loss_of_acks(const params *p) { return p->ack_loss >= 0 ? p->ack_loss : p->loss; }
-
-/* The time from sending a full packet to its acknowledgement, on an idle link. */
-static double round_trip(const params *p) { return wire(p, (double)p->mss) + p->rtt + wire(p, 0); }
-
-static double timeout_of(const params *p)
-{
-    const double queued = (double)(window_of(p) - 1) * wire(p, (double)p->mss);
-    return isinf(p->timeout) ? round_trip(p) + queued + 1e-6 : p->timeout;
-}
-
-static void compute_limits(const params *p, metrics *m)
-{
-    const double mss = (double)p->mss, window = (double)window_of(p);
-    double rate = fmin(1 / wire(p, mss), window / round_trip(p));
-    m->window_limit = sqrt(1.5 / p->loss);
-    if (p->protocol == DLAB_RELIABLE_CHANNEL_AIMD) rate = fmin(rate, m->window_limit / p->rtt);
-    m->transfer_rate_limit = rate * mss;
-}
-
-static void run_generals(const params *p, metrics *m)
-{
-    const dlab_generals g = dlab_generals_try((int)p->exchange, p->loss);
-    m->lone_attack = g.disagreement;
-    m->joint_attack = g.attack;
-    m->safe_rules = (double)g.safe_rules;
-    m->completion_time = m->transfer_rate_limit = m->window_limit = NAN;
-}
-
-static int note_end(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
-{
-    (void)node;
-    if (o->kind == DLAB_REPLY) *(int64_t *)arg = dlab_world_now(w);
-    return DLAB_OK;
-}
-
-/* The time that the link needs to retransmit a whole window after a timeout; 0 for aimd, which backs off. */
-static double repetition_time(const params *p)
-{
-    const double packets = fmin((double)window_of(p), ceil(p->payload / (double)p->mss));
-    return p->protocol == DLAB_RELIABLE_CHANNEL_AIMD ? 0 : packets * wire(p, (double)p->mss);
-}
-
-/* Report congestion collapse. Retransmissions that are made faster than the link sends them delay later
- * packets, which are then retransmitted even more. */
-static int refuse_collapse(const params *p, dlab_error *err)
-{
-    *err = (dlab_error){ .code = DLAB_OK };
-    return dlab_fail(err, DLAB_ERANGE,
-                     "links.reliable_channel: congestion collapse: with timeout = %.4g s, repeated packets "
-                     "pile up, and the link needs %.4g s to send a window once: raise timeout or bandwidth",
-                     timeout_of(p), repetition_time(p));
-}
-
-static int transfer(const params *p, dlab_reliable_channel *channel, metrics *m, dlab_ctx *ctx)
-{
-    int64_t end = -1;
-    dlab_core core = dlab_reliable_channel_core(channel);
-    dlab_world w;
-    const dlab_network network = { .delay = { .kind = DLAB_DIST_CONSTANT, .p = { p->rtt / 2 } },
-                                   .loss = p->loss,
-                                   .duplicate = p->duplicate,
-                                   .reorder = p->reorder,
-                                   .bandwidth = p->bandwidth,
-                                   .link_queue = INFINITY };
-    const dlab_world_setup setup = { .core = &core,
-                                     .network = &network,
-                                     .check = true,
-                                     .arg = &end,
-                                     .on_output = note_end,
-                                     .parks_timers = true };
-    int code = dlab_world_open(&w, &setup, ctx);
-    if (code == DLAB_OK && p->ack_loss >= 0) code = dlab_net_set_loss(&w.net, 1, 0, p->ack_loss);
-    if (code == DLAB_OK)
-        code = dlab_world_request(&w, 0, 0, 1, DLAB_RELIABLE_CHANNEL_TRANSFER, channel->packets, 0);
-    while (code == DLAB_OK && end < 0) {
-        const int taken = dlab_world_step(&w, INT64_MAX);
-        if (taken == 0) break; /* a chooser has left no event to take */
-        if (taken < 0) code = ctx->err.code;
-    }
-    if (code == DLAB_ELIMIT && w.flight_count == DLAB_FLIGHTS_MAX) code = refuse_collapse(p, &ctx->err);
-    if (code == DLAB_OK) {
-        const dlab_reliable_channel_sender *s = dlab_world_state(&w, 0);
-        const double time = (double)(end < 0 ? dlab_world_now(&w) : end) * 1e-9;
-        m->transfer_rate = (dlab_ratio){ end < 0 ? 0 : p->payload, time };
-        const double busy = end < 0 || isinf(p->bandwidth) ? 0 : p->payload / p->bandwidth;
-        m->utilisation = (dlab_ratio){ fmin(busy, time), time }; /* a bug can end a transfer too early */
-        m->completion_time = end < 0 ? NAN : time;
-        m->transmissions = (dlab_ratio){ (double)s->sent, channel->packets };
-        m->window_mean = (dlab_ratio){ s->size_time, time };
-        m->violations = (int64_t)w.broken_count;
-        code = dlab_world_finish(&w);
-    }
-    dlab_world_close(&w);
-    return code;
-}
-
-static double packets_of(const params *p) { return fmax(1, ceil(p->payload / (double)p->mss)); }
-
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    metrics *m = metrics_;
-    m->lone_attack = m->joint_attack = m->safe_rules = NAN;
-    if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) {
-        run_generals(p, m);
-        return dlab_step(ctx, 10);
-    }
-    const double packets = packets_of(p);
-    dlab_reliable_channel channel = {
-        .protocol = p->protocol,
-        .packets = (uint32_t)packets,
-        .window = (uint32_t)window_of(p),
-        .mss = (uint32_t)p->mss,
-        .last = (uint32_t)(p->payload - (packets - 1) * (double)p->mss),
-        .numbers = UINT64_C(1) << (p->protocol == DLAB_RELIABLE_CHANNEL_AIMD ? 32 : p->sequence_bits),
-        .handshake = dlab_ns((double)p->handshake_rtts * p->rtt),
-        .timeout = dlab_ns(timeout_of(p)),
-        .repeated_ack_counts = p->bug == BUG_DUPLICATE_ACK_ADVANCES
-    };
-    if (p->bug == BUG_WINDOW_OVER_HALF && p->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT)
-        channel.numbers = channel.window + 1;
-    compute_limits(p, m);
-    return transfer(p, &channel, m, ctx);
+    return dlab_links_reliable_channel_run(params_, metrics_, ctx);
 }
 
 /* The approximate number of transmissions of a packet. Go-back-N repeats the whole window for each loss, but
@@ -333,27 +168,9 @@ static double steps(const void *params_, const dlab_pool *pool)
 static const char *const theory_columns[] = { "transfer_rate", "utilisation", "completion_time",
                                               "transmissions", NULL };
 
-/* stop_and_wait: each transmission fails with a probability q and then costs a timeout. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    const double n = packets_of(p), q = 1 - (1 - p->loss) * (1 - loss_of_acks(p));
-    for (int i = 0; i < 4; i++) values[i] = NAN;
-    if (!dlab_assume(ctx, p->protocol == DLAB_RELIABLE_CHANNEL_STOP_AND_WAIT, NULL,
-                     "protocol = stop_and_wait") ||
-        !dlab_assume(ctx, p->reorder == 0 && timeout_of(p) >= round_trip(p), NULL,
-                     "reorder = 0 and a timeout of at least a round trip") ||
-        !dlab_assume(ctx, p->duplicate == 0 || loss_of_acks(p) == 0, NULL,
-                     "duplicate = 0: a duplicate is a second chance for a lost acknowledgement") ||
-        !dlab_assume(ctx, q > 0, NULL, "some loss"))
-        return DLAB_OK;
-    const double served = n * (p->rtt + 2 * wire(p, 0)) + p->payload / p->bandwidth;
-    const double time = (double)p->handshake_rtts * p->rtt + served + n * timeout_of(p) * q / (1 - q);
-    values[0] = p->payload / time;
-    values[1] = isinf(p->bandwidth) ? 0 : values[0] / p->bandwidth;
-    values[2] = time;
-    values[3] = 1 / (1 - q);
-    return DLAB_OK;
+    return dlab_links_reliable_channel_theory(params_, values, ctx);
 }
 
 const dlab_model dlab_links_reliable_channel = {

@@ -14,32 +14,12 @@
  * Computer Science Applications (2002), chapter 8; Gibson, Redundant Disk Arrays (1992); Fleming (1975). */
 #include <math.h>
 
-#include <distlab/vocabulary.h>
+#include "models/queueing/availability_markov/internal.h"
 
-#include "models/queueing/availability_markov/availability_markov.h"
-
-enum { BLOCKS_MAX = 64, SITES_MAX = 10 };
 static const double FAILURES_MAX = 1e9; /* on a simulated path */
-static const double YEAR = 365 * 86400.0;
 
-#define BUGS(X)                                                                                            \
-    X(NONE, "none", "The model as it should be.", NULL, NULL)                                              \
-    X(CREW_PER_UNIT, "crew_per_unit",                                                                      \
-      "Every failed unit has a crew of its own, whatever repair_crews says, so availability is too high.", \
-      "theory.availability", "units=5 required=4 mttf=20h mttr=1h")                                        \
-    X(COMMON_CAUSE_IGNORED, "common_cause_ignored",                                                        \
-      "All failures are independent, whatever common_cause says, so replicas show too many nines.",        \
-      "theory.availability", "units=3 required=1 common_cause=0.1 mttf=20h mttr=1h")
-
-DLAB_DEFINE_BUGS(BUGS);
-
-typedef struct params {
-    dlab_repairable block;
-    dlab_ref blocks;
-    int64_t sites;
-    double loss_window, duration;
-    int32_t bug;
-} params;
+static const char *const bug_names[] = { AVAILABILITY_MARKOV_BUGS(DLAB_BUG_NAME) NULL };
+static const dlab_bug bugs[] = { AVAILABILITY_MARKOV_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, block, dlab_repairable_fields),
@@ -56,14 +36,6 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_END,
 };
-
-typedef struct metrics {
-    double availability, nines, downtime_per_year, outages_per_year, outage_mean, downtime_independent;
-    double downtime_detect, downtime_diagnose, downtime_repair, sensitivity, mttdl, loss_probability;
-    dlab_ratio simulated_availability;
-    double simulated_downtime, simulated_outages;
-    dlab_histogram outage_length;
-} metrics;
 
 #define MINUTES .unit = "s", .display = "min", .max = INFINITY, .may_be_nan = true
 static const dlab_field metric_fields[] = {
@@ -102,122 +74,9 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-/* The share of downtime and the rate of outages of blocks in series and sites in parallel. `each` receives
- * those of the single blocks. */
-static int system_downtime(const dlab_repairable *blocks, size_t count, int64_t sites, dlab_downtime *out,
-                           dlab_downtime *each, dlab_ctx *ctx)
-{
-    double log_up = 0, rate = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (dlab_availability_markov_steady(&blocks[i], NULL, &each[i], ctx)) return ctx->err.code;
-        log_up += log1p(-each[i].share);
-        rate += each[i].rate / (1 - each[i].share);
-    }
-    /* The outage of a block begins an outage of the site only while the other blocks are up. */
-    const double down = 0 - expm1(log_up), up = exp(log_up), others = pow(down, (double)sites - 1);
-    *out = (dlab_downtime){ down * others, up > 0 ? (double)sites * up * rate * others : 0 };
-    return DLAB_OK;
-}
-
-static void scale_repairs(dlab_repairable *blocks, size_t count, double factor)
-{
-    for (size_t i = 0; i < count; i++) {
-        blocks[i].detect *= factor;
-        blocks[i].diagnose *= factor;
-        blocks[i].mttr *= factor;
-    }
-}
-
-/* Compute the sensitivity to repair times and the downtime without common causes. This changes `blocks`. */
-static int fill_comparisons(dlab_repairable *blocks, size_t count, int64_t sites, metrics *m, dlab_ctx *ctx)
-{
-    const double step = 1e-3;
-    dlab_downtime all[3], each[BLOCKS_MAX];
-    scale_repairs(blocks, count, 1 + step);
-    if (system_downtime(blocks, count, sites, &all[0], each, ctx)) return ctx->err.code;
-    scale_repairs(blocks, count, 1 / (1 + step) / (1 + step));
-    if (system_downtime(blocks, count, sites, &all[1], each, ctx)) return ctx->err.code;
-    scale_repairs(blocks, count, 1 + step);
-    for (size_t i = 0; i < count; i++) blocks[i].common_cause = 0;
-    if (system_downtime(blocks, count, sites, &all[2], each, ctx)) return ctx->err.code;
-    m->sensitivity = all[1].share > 0 ? fmax(0, log(all[0].share / all[1].share) / (2 * log1p(step))) : NAN;
-    m->downtime_independent = YEAR * all[2].share;
-    return DLAB_OK;
-}
-
-/* Split the downtime into detection, diagnosis and repair, in proportion to their times in each block. */
-static void split_downtime(const dlab_repairable *blocks, size_t count, const dlab_downtime *each, metrics *m)
-{
-    double sum = 0;
-    for (size_t i = 0; i < count; i++) sum += each[i].share;
-    for (size_t i = 0; i < count && sum > 0; i++) {
-        const double part =
-            m->downtime_per_year * (each[i].share / sum) / dlab_availability_markov_down(&blocks[i]);
-        m->downtime_detect += part * blocks[i].detect;
-        m->downtime_diagnose += part * blocks[i].diagnose;
-        m->downtime_repair += part * blocks[i].mttr;
-    }
-}
-
-static int fill_losses(const params *p, const dlab_repairable *blocks, size_t count, metrics *m,
-                       dlab_ctx *ctx)
-{
-    double rate = 0, kept = 0;
-    for (size_t i = 0; i < count; i++) {
-        double loss;
-        rate += 1 / dlab_availability_markov_first(&blocks[i]);
-        if (dlab_step(ctx, 1 + (uint64_t)blocks[i].units / 50) ||
-            dlab_availability_markov_loss(&blocks[i], p->loss_window, &loss, ctx))
-            return ctx->err.code;
-        kept += log1p(-loss);
-    }
-    m->mttdl = 1 / rate;
-    m->loss_probability = -expm1(kept);
-    return DLAB_OK;
-}
-
-/* Copy the blocks to `out` and return their number; 0 with the error set. */
-static size_t read_blocks(const params *p, dlab_repairable *out, dlab_ctx *ctx)
-{
-    size_t count = 0;
-    const dlab_repairable *rows = dlab_table_rows(ctx, &dlab_blocks_table, p->blocks, &count);
-    if (ctx->err.code) return 0;
-    if (rows == NULL) {
-        rows = &p->block;
-        count = 1;
-    }
-    for (size_t i = 0; i < count; i++) out[i] = rows[i];
-    return count;
-}
-
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    metrics *m = metrics_;
-    dlab_repairable blocks[BLOCKS_MAX];
-    dlab_downtime all, each[BLOCKS_MAX];
-    dlab_availability_markov_path path;
-    const size_t count = read_blocks(p, blocks, ctx);
-    if (count == 0) return ctx->err.code;
-    for (size_t i = 0; i < count; i++) {
-        if (p->bug == BUG_CREW_PER_UNIT) blocks[i].repair_crews = 0;
-        if (p->bug == BUG_COMMON_CAUSE_IGNORED) blocks[i].common_cause = 0;
-    }
-    if (system_downtime(blocks, count, p->sites, &all, each, ctx)) return ctx->err.code;
-    m->availability = 1 - all.share;
-    m->nines = all.share > 0 ? fmax(0, -log10(all.share)) : INFINITY;
-    m->downtime_per_year = YEAR * all.share;
-    m->outages_per_year = YEAR * all.rate;
-    m->outage_mean = all.rate > 0 ? all.share / all.rate : NAN;
-    split_downtime(blocks, count, each, m);
-    if (fill_losses(p, blocks, count, m, ctx)) return ctx->err.code;
-    if (dlab_availability_markov_simulate(blocks, count, p->sites, p->duration, &m->outage_length, &path,
-                                          ctx))
-        return ctx->err.code;
-    m->simulated_availability = (dlab_ratio){ p->duration - path.down, p->duration };
-    m->simulated_downtime = path.down;
-    m->simulated_outages = (double)path.outages;
-    return fill_comparisons(blocks, count, p->sites, m, ctx);
+    return dlab_queueing_availability_markov_run(params_, metrics_, ctx);
 }
 
 /* The rows of the table, or the single block. */
@@ -270,29 +129,9 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static const char *const theory_columns[] = { "availability", "mttdl", "simulated_availability", NULL };
 
-/* Fewer outages on a path than this say little about its availability. */
-static const double OUTAGES_LEAST = 3;
-
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    dlab_repairable blocks[BLOCKS_MAX];
-    const size_t count = read_blocks(p, blocks, ctx);
-    double up = 1, rate = 0;
-    for (size_t i = 0; i < count; i++) {
-        double availability, first;
-        if (dlab_step(ctx, 200)) return ctx->err.code;
-        dlab_availability_markov_solve(&blocks[i], &availability, &first);
-        up *= availability;
-        rate += 1 / first;
-    }
-    dlab_assume(ctx, !isnan(up), NULL, "at most 24 units in a block");
-    dlab_explain_nan(ctx, "simulated_availability",
-                     "one site, and a duration in which at least 3 outages are expected");
-    values[0] = p->sites == 1 ? up : -expm1((double)p->sites * log1p(-up));
-    values[1] = 1 / rate;
-    values[2] = p->sites == 1 && p->duration * rate >= OUTAGES_LEAST ? values[0] : NAN;
-    return ctx->err.code;
+    return dlab_queueing_availability_markov_theory(params_, values, ctx);
 }
 
 const dlab_model dlab_queueing_availability_markov = {

@@ -12,52 +12,11 @@
 #include <math.h>
 #include <stdio.h>
 
-#include <distlab/vocabulary.h>
-
 #include "engine/base/empty_start.h"
-#include "models/queueing/network/network.h"
-#include "engine/sim/think.h"
+#include "models/queueing/network/internal.h"
 
-#define BUGS(X)                                                                                            \
-    X(NONE, "none", "The network as it should be.", NULL, NULL)                                            \
-    X(ARRIVAL_SEES_OWN_JOB, "arrival_sees_own_job",                                                        \
-      "Mean value analysis in which a request finds the queues of all clients, its own request included, " \
-      "instead of those of the others (method=exact, closed).",                                            \
-      "theory.response", "clients=20 think_time=0.1 method=exact")                                         \
-    X(THINK_TIME_IN_RESPONSE, "think_time_in_response",                                                    \
-      "The response time includes the time to think (closed).", "theory.response",                         \
-      "clients=20 think_time=0.1 method=simulation reps=20")
-
-DLAB_DEFINE_BUGS(BUGS);
-
-#define METHODS(X) X(METHOD_EXACT, "exact") X(METHOD_SIMULATION, "simulation")
-enum { METHODS(DLAB_CODE) };
-
-typedef struct params {
-    dlab_queueing_network_settings net;
-    int32_t method, measure;
-    double duration, warmup;
-    dlab_distribution pause;
-    double pause_start, pause_interval;
-    int32_t bug;
-} params;
-
-typedef struct metrics {
-    dlab_ratio throughput, response;
-    dlab_histogram latency, true_latency;
-    dlab_ratio omitted, utilisation, in_system_mean;
-    int64_t bottleneck;
-    double throughput_bound, response_bound, knee;
-} metrics;
-
-typedef struct station_load_row {
-    int64_t station;
-    double visits, demand, throughput, utilisation, in_system, response;
-} station_load_row;
-typedef struct class_load_row {
-    int64_t job_class;
-    double throughput, response;
-} class_load_row;
+static const char *const bug_names[] = { QUEUEING_NETWORK_BUGS(DLAB_BUG_NAME) NULL };
+static const dlab_bug bugs[] = { QUEUEING_NETWORK_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, net, dlab_queueing_network_fields),
@@ -152,170 +111,9 @@ static const dlab_table output_tables[] = {
     { .name = NULL },
 };
 
-/* What both methods know: mean busy servers and jobs by station, and replies and response by class. */
-typedef struct answer {
-    double *busy, *present, *visits; /* by station; visits: per second */
-    double *throughput, *response;   /* by class */
-} answer;
-
-static int report(const dlab_queueing_network_layout *net, const answer *a, metrics *m, dlab_ctx *ctx)
-{
-    const dlab_queueing_network_bounds bounds = dlab_queueing_network_bound(net);
-    double replies = 0;
-    m->bottleneck = bounds.bottleneck;
-    m->throughput_bound = bounds.throughput;
-    m->response_bound = bounds.response;
-    m->knee = bounds.knee > 0 ? bounds.knee : NAN;
-    m->in_system_mean.den = 1;
-    for (int r = 0; r < net->classes; r++) replies += a->throughput[r];
-    for (int k = 0; k < net->stations; k++) {
-        const double servers = (double)net->station[k].is.servers;
-        double visits = 0, demand = 0;
-        for (int r = 0; r < net->classes; r++) {
-            visits += a->throughput[r] / replies * net->visits[r * net->stations + k];
-            demand += a->throughput[r] / replies * net->demand[r * net->stations + k];
-        }
-        const station_load_row row = { k,
-                                       visits,
-                                       demand,
-                                       a->visits[k],
-                                       servers > 0 ? fmin(1, a->busy[k] / servers) : NAN,
-                                       a->present[k],
-                                       a->present[k] / replies };
-        m->in_system_mean.num += a->present[k];
-        /* A denominator of 1 would make saturation the outcome of a single trial. Doubling is exact. */
-        if (k == bounds.bottleneck) m->utilisation = (dlab_ratio){ 2 * row.utilisation, 2 };
-        if (dlab_wants(ctx, 0) && dlab_emit(ctx, 0, &row)) return ctx->err.code;
-    }
-    for (int r = 0; r < net->classes && dlab_wants(ctx, 1); r++) {
-        const class_load_row row = { r, a->throughput[r], a->response[r] };
-        if (dlab_emit(ctx, 1, &row)) return ctx->err.code;
-    }
-    return DLAB_OK;
-}
-
-static int open_answer(const dlab_queueing_network_layout *net, answer *a, dlab_ctx *ctx)
-{
-    const size_t stations = (size_t)net->stations, classes = (size_t)net->classes;
-    a->busy = dlab_alloc(ctx, 3 * stations + 2 * classes, sizeof *a->busy);
-    if (a->busy == NULL) return ctx->err.code;
-    a->present = a->busy + stations;
-    a->visits = a->present + stations;
-    a->throughput = a->visits + stations;
-    a->response = a->throughput + classes;
-    return DLAB_OK;
-}
-
-/* Mean response time of all classes together. */
-static double mean_response(const dlab_queueing_network_layout *net, const dlab_queueing_network_means *means)
-{
-    double sum = 0, replies = 0;
-    for (int r = 0; r < net->classes; r++) {
-        replies += means->throughput[r];
-        sum += means->throughput[r] * means->response[r];
-    }
-    return sum / replies;
-}
-
-static int solve(const dlab_queueing_network_layout *net, int extra, bool second,
-                 dlab_queueing_network_means *means, dlab_ctx *ctx)
-{
-    if (net->load == DLAB_QUEUEING_NETWORK_OPEN) {
-        dlab_queueing_network_jackson(net, means);
-        return DLAB_OK;
-    }
-    return dlab_queueing_network_fits_mva(net) && !second
-               ? dlab_queueing_network_mva(net, extra, means, ctx)
-               : dlab_queueing_network_convolution(net, extra, means, ctx);
-}
-
-/* The planted bug: a request of a class sees one job of its class too many. */
-static int mistake_own_job(const dlab_queueing_network_layout *net, dlab_queueing_network_means *means,
-                           dlab_ctx *ctx)
-{
-    dlab_queueing_network_means more;
-    if (net->load == DLAB_QUEUEING_NETWORK_OPEN || dlab_queueing_network_means_open(net, &more, ctx))
-        return ctx->err.code;
-    for (int r = 0; r < net->classes; r++) {
-        if (solve(net, r, false, &more, ctx)) return ctx->err.code;
-        means->response[r] = more.response[r];
-        means->throughput[r] = (double)net->class[r].is.clients / (net->think[r] + more.response[r]);
-    }
-    return DLAB_OK;
-}
-
-static int run_exactly(const params *p, const dlab_queueing_network_layout *net, answer *a, metrics *m,
-                       dlab_ctx *ctx)
-{
-    dlab_queueing_network_means means;
-    if (dlab_queueing_network_check_product_form(net, &ctx->err) ||
-        dlab_queueing_network_means_open(net, &means, ctx) || solve(net, -1, false, &means, ctx))
-        return ctx->err.code;
-    if (p->bug == BUG_ARRIVAL_SEES_OWN_JOB && mistake_own_job(net, &means, ctx)) return ctx->err.code;
-    for (int r = 0; r < net->classes; r++) {
-        if (p->bug == BUG_THINK_TIME_IN_RESPONSE && net->load == DLAB_QUEUEING_NETWORK_CLOSED)
-            means.response[r] += net->think[r];
-        a->throughput[r] = means.throughput[r];
-        a->response[r] = means.response[r];
-        m->throughput.num += means.throughput[r];
-        for (int k = 0; k < net->stations; k++) {
-            const int at = r * net->stations + k;
-            a->busy[k] += means.throughput[r] * net->demand[at];
-            a->visits[k] += means.throughput[r] * net->visits[at];
-            a->present[k] += means.in_station[at];
-        }
-    }
-    /* An overloaded station passes on what it can. */
-    if (dlab_queueing_network_is_overloaded(net, 1))
-        m->throughput.num = dlab_queueing_network_bound(net).throughput;
-    m->throughput.den = 1;
-    m->response = (dlab_ratio){ mean_response(net, &means), 1 };
-    return DLAB_OK;
-}
-
-static int run_events(const params *p, const dlab_queueing_network_layout *net, answer *a, metrics *m,
-                      dlab_ctx *ctx)
-{
-    const double span = p->duration - p->warmup;
-    const dlab_queueing_network_run how = { .duration = p->duration,
-                                            .warmup = p->warmup,
-                                            .measure = p->measure,
-                                            .pause = p->pause,
-                                            .pause_start = p->pause_start,
-                                            .pause_interval = p->pause_interval,
-                                            .thinks_too = p->bug == BUG_THINK_TIME_IN_RESPONSE };
-    dlab_queueing_network_measured seen = { .latency = &m->latency,
-                                            .true_latency = &m->true_latency,
-                                            .busy = a->busy,
-                                            .present = a->present,
-                                            .visits = a->visits,
-                                            .replies = a->throughput,
-                                            .sum = a->response,
-                                            .sent =
-                                                dlab_alloc(ctx, (size_t)net->classes, sizeof *seen.sent) };
-    if (seen.sent == NULL || dlab_queueing_network_simulate(net, &how, &seen, ctx)) return ctx->err.code;
-    m->throughput.den = span;
-    for (int r = 0; r < net->classes; r++) {
-        m->throughput.num += seen.replies[r];
-        m->response.num += seen.sum[r];
-        m->response.den += seen.sent[r];
-        a->throughput[r] = seen.replies[r] / span;
-        a->response[r] = seen.sum[r] / seen.sent[r];
-    }
-    m->omitted = (dlab_ratio){ (double)seen.omitted, (double)seen.due };
-    return DLAB_OK;
-}
-
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    metrics *m = metrics_;
-    dlab_queueing_network_layout net;
-    answer a = { 0 };
-    if (dlab_queueing_network_read(&p->net, &net, ctx) || open_answer(&net, &a, ctx)) return ctx->err.code;
-    if (p->method == METHOD_EXACT ? run_exactly(p, &net, &a, m, ctx) : run_events(p, &net, &a, m, ctx))
-        return ctx->err.code;
-    return report(&net, &a, m, ctx);
+    return dlab_queueing_network_evaluate(params_, metrics_, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -422,43 +220,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static const char *const theory_columns[] = { "throughput", "response", "utilisation", "in_system_mean",
                                               NULL };
 
-/* A simulation is compared with the exact steady state, and mean value analysis with convolution. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    dlab_queueing_network_layout net;
-    dlab_queueing_network_means means;
-    dlab_error none = { .code = DLAB_OK };
-    for (int i = 0; i < 4; i++) values[i] = NAN;
-    if (dlab_queueing_network_read(&p->net, &net, ctx) || dlab_queueing_network_means_open(&net, &means, ctx))
-        return ctx->err.code;
-    const bool simulated = p->method == METHOD_SIMULATION;
-    if (!dlab_assume(ctx, p->pause.kind < 0 && net.load != DLAB_QUEUEING_NETWORK_SKIPPING, NULL,
-                     "no pauses, and an open or closed load") ||
-        !dlab_assume(ctx, dlab_queueing_network_check_product_form(&net, &none) == DLAB_OK, NULL,
-                     "that service at a fifo station is exponential, with one mean for all classes") ||
-        !dlab_assume(ctx, !dlab_queueing_network_is_overloaded(&net, 1), NULL, "a utilisation below 1") ||
-        !dlab_assume(ctx, !simulated || !dlab_queueing_network_falls_into_step(&net, ctx->pool), NULL,
-                     "some randomness: clients whose times are all constant keep their rhythm") ||
-        !dlab_assume(
-            ctx,
-            simulated || (net.load != DLAB_QUEUEING_NETWORK_OPEN && dlab_queueing_network_fits_mva(&net)),
-            NULL,
-            "with method = exact a closed network of single servers, for which a second method is known"))
-        return DLAB_OK;
-    dlab_explain_nan(ctx, "utilisation", "a station with a limited number of servers");
-    if (solve(&net, -1, true, &means, ctx)) return ctx->err.code;
-    const int k = dlab_queueing_network_bound(&net).bottleneck;
-    double busy = 0;
-    values[0] = values[3] = 0;
-    for (int r = 0; r < net.classes; r++) {
-        values[0] += means.throughput[r];
-        if (k >= 0) busy += means.throughput[r] * net.demand[r * net.stations + k];
-        for (int i = 0; i < net.stations; i++) values[3] += means.in_station[r * net.stations + i];
-    }
-    values[1] = mean_response(&net, &means);
-    values[2] = k >= 0 ? fmin(1, busy / (double)net.station[k].is.servers) : NAN;
-    return DLAB_OK;
+    return dlab_queueing_network_theory(params_, values, ctx);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -15,40 +15,10 @@
  * The fit of the first law to measurements is distlab/scalability.h. */
 #include <math.h>
 
-#include <distlab/scalability.h>
-#include <distlab/vocabulary.h>
+#include "models/queueing/scalability_law/internal.h"
 
-#include "engine/containers/bisect.h"
-
-enum { NODES_MAX = 10000, SEARCH_MAX = 1000000000 };
-
-#define BUGS(X)                                                                                         \
-    X(NONE, "none", "The laws as they should be.", NULL, NULL)                                          \
-    X(COHERENCY_LINEAR, "coherency_linear",                                                             \
-      "Each node pays for agreement once instead of once for every other node: coherency n instead of " \
-      "coherency n (n - 1), so throughput never falls (usl).",                                          \
-      "theory.speedup", "nodes=64")                                                                     \
-    X(SERIAL_PART_SHARED, "serial_part_shared",                                                         \
-      "Machines share the serial part of the work, too, so throughput grows with their number "         \
-      "(amdahl).",                                                                                      \
-      "theory.speedup", "law=amdahl")
-
-DLAB_DEFINE_BUGS(BUGS);
-
-#define LAWS(X) X(USL, "usl") X(AMDAHL, "amdahl") X(GUSTAFSON, "gustafson")
-enum { LAWS(DLAB_CODE) };
-
-typedef struct params {
-    int32_t law;
-    int64_t nodes;
-    double contention, coherency, serial, node_throughput, target_throughput;
-    double node_speed, unit_price, price_exponent;
-    int64_t spare_nodes;
-    double peak_to_mean, elastic_price;
-    int64_t failing_nodes, measured_nodes;
-    double measurement_error;
-    int32_t bug;
-} params;
+static const char *const bug_names[] = { SCALABILITY_LAW_BUGS(DLAB_BUG_NAME) NULL };
+static const dlab_bug bugs[] = { SCALABILITY_LAW_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, law, .choices = DLAB_NAMES(LAWS), .group = "Scalability",
@@ -91,12 +61,6 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
-typedef struct metrics {
-    double speedup, efficiency, throughput, peak_nodes, speedup_max, nodes_at_target;
-    double cost, cost_per_million, idle, elastic_nodes, elastic_cost_per_million, capacity_lost;
-    double peak_error, forecast_error, peak;
-} metrics;
-
 #define NUMBER .max = INFINITY, .may_be_nan = true
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, speedup, .max = INFINITY,
@@ -132,105 +96,9 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-static double speedup_of(const params *p, double nodes)
-{
-    if (nodes <= 0) return 0;
-    switch (p->law) {
-    case AMDAHL: return dlab_scalability_speedup(nodes, p->bug == BUG_SERIAL_PART_SHARED ? 0 : p->serial, 0);
-    case GUSTAFSON: return p->serial + (1 - p->serial) * nodes;
-    default: break;
-    }
-    if (p->bug == BUG_COHERENCY_LINEAR)
-        return nodes / (1 + p->contention * (nodes - 1) + p->coherency * nodes);
-    return dlab_scalability_speedup(nodes, p->contention, p->coherency);
-}
-
-/* Does one more machine than n help? For the universal law, speedup(n + 1) > speedup(n) is the same as
- * coherency n (n + 1) < 1 - contention, which rounding cannot spoil where throughput is almost flat. */
-static bool more_helps(const params *p, double n)
-{
-    if (p->law != USL) return p->serial < 1;
-    const double exchange = p->bug == BUG_COHERENCY_LINEAR ? 0 : p->coherency;
-    return exchange * n * (n + 1) < 1 - p->contention;
-}
-
-/* The number of machines after which one more does not help; INFINITY beyond SEARCH_MAX. */
-static double peak_of(const params *p)
-{
-    if (more_helps(p, SEARCH_MAX)) return INFINITY;
-    return (double)DLAB_FIRST_WHERE(int64_t, n, 1, SEARCH_MAX, !more_helps(p, (double)n));
-}
-
-/* The same for real numbers: the speed-up has the derivative 0 at n^2 = (1 - contention) / coherency. */
-static double real_peak_of(const params *p)
-{
-    const bool falls = p->law == USL && p->coherency > 0 && p->bug != BUG_COHERENCY_LINEAR;
-    return falls ? sqrt((1 - p->contention) / p->coherency) : INFINITY;
-}
-
-static double limit_of(const params *p, double peak)
-{
-    if (isfinite(peak)) return speedup_of(p, peak);
-    const double share = p->law == USL ? p->contention : p->serial;
-    if (p->law == GUSTAFSON) return share < 1 ? INFINITY : 1;
-    return share > 0 ? 1 / share : INFINITY;
-}
-
-/* The fewest machines with at least this speed-up, up to the peak; NaN if there are none. Where the speed-up
- * is nearly flat, rounding makes the result depend on the midpoints, which differ from those of
- * DLAB_FIRST_WHERE. */
-static double nodes_for(const params *p, double speedup, double peak)
-{
-    int64_t few = 0, enough = isfinite(peak) ? (int64_t)peak : SEARCH_MAX;
-    if (speedup_of(p, (double)enough) < speedup) return NAN;
-    while (enough - few > 1) {
-        const int64_t n = few + (enough - few) / 2;
-        if (speedup_of(p, (double)n) < speedup) few = n;
-        else enough = n;
-    }
-    return (double)enough;
-}
-
-/* Mean number of machines that demand needs: the n-th one runs while demand exceeds what n - 1 can serve. */
-static int follow_demand(const params *p, double speedup, double *nodes, dlab_ctx *ctx)
-{
-    *nodes = 0;
-    for (int64_t n = 1; n <= p->nodes; n++) {
-        const double served = speedup_of(p, (double)n - 1) / speedup;
-        if (served >= 1) break;
-        *nodes += p->peak_to_mean > 1 ? 1 - pow(served, 1 / (p->peak_to_mean - 1)) : 1;
-        if (n % 16 == 0 && dlab_step(ctx, 1)) return ctx->err.code;
-    }
-    return DLAB_OK;
-}
-
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    metrics *m = metrics_;
-    const double nodes = (double)p->nodes, rate = p->node_throughput * p->node_speed;
-    const double price = p->unit_price * pow(p->node_speed, p->price_exponent);
-    if (dlab_step(ctx, 2 + (uint64_t)p->measured_nodes / 64)) return ctx->err.code;
-    m->speedup = speedup_of(p, nodes);
-    m->efficiency = m->speedup / nodes;
-    m->throughput = rate * m->speedup;
-    m->peak_nodes = peak_of(p);
-    m->peak = real_peak_of(p);
-    m->speedup_max = limit_of(p, m->peak_nodes);
-    m->nodes_at_target = nodes_for(p, p->target_throughput / rate, m->peak_nodes);
-    if (follow_demand(p, m->speedup, &m->elastic_nodes, ctx)) return ctx->err.code;
-    const double spares = (double)p->spare_nodes, millions = 3600e-6 * m->throughput / p->peak_to_mean;
-    m->cost = (nodes + spares) * price;
-    m->cost_per_million = m->cost / millions;
-    m->elastic_cost_per_million = p->elastic_price * (m->elastic_nodes + spares) * price / millions;
-    m->idle = 1 - 1 / p->peak_to_mean;
-    const double left = fmin(nodes, nodes + spares - (double)p->failing_nodes);
-    m->capacity_lost = 1 - speedup_of(p, left) / m->speedup;
-    m->peak_error = m->forecast_error = NAN;
-    if (p->law == USL)
-        dlab_scalability_precision(p->contention, p->coherency, p->measured_nodes, p->measurement_error,
-                                   nodes, &m->peak_error, &m->forecast_error);
-    return DLAB_OK;
+    return dlab_queueing_scalability_law_run(params_, metrics_, ctx);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -242,26 +110,9 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static const char *const theory_columns[] = { "speedup", "throughput", "peak_nodes", NULL };
 
-/* The second witness adds up times: a unit of work takes its serial part, a share of its parallel part, and
- * one exchange with each other machine. The peak is where the derivative of that time is 0. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    const double n = (double)p->nodes, wait = p->law == USL ? p->contention : p->serial;
-    const double exchange = p->law == USL ? p->coherency : 0;
-    (void)ctx;
-    const double time = wait + (1 - wait) / n + exchange * (n - 1);
-    values[0] = p->law == GUSTAFSON ? n - wait * (n - 1) : 1 / time;
-    values[1] = values[0] * p->node_throughput * p->node_speed;
-    values[2] = INFINITY;
-    if (wait >= 1) {
-        values[2] = 1;
-    } else if (exchange > 0) {
-        /* Of the two whole numbers around the peak, the one that takes less time. */
-        const double low = fmax(1, floor(sqrt((1 - wait) / exchange))), high = low + 1;
-        values[2] = (1 - wait) / low + exchange * low <= (1 - wait) / high + exchange * high ? low : high;
-    }
-    return DLAB_OK;
+    return dlab_queueing_scalability_law_theory(params_, values, ctx);
 }
 
 const dlab_model dlab_queueing_scalability_law = {

@@ -1,0 +1,175 @@
+/* One run: stamp a computation, check its timestamps and write the tables. See model.c. */
+#include <math.h>
+
+#include "models/clocks/logical/internal.h"
+
+/* The arguments of trace records, as MESSAGES and NOTES label them. */
+static inline void set_lamport_time(dlab_record *r, uint32_t time) { r->a = time; }
+static inline void set_versions(dlab_record *r, uint32_t versions) { r->b = versions; }
+static inline void set_drop_reason(dlab_record *r, uint32_t reason) { r->a = reason; }
+
+typedef struct analysis {
+    const params *p;
+    dlab_computation computation;
+    dlab_truth truth;
+    dlab_vectors vectors;
+    uint32_t *siblings;
+} analysis;
+
+static int emit_record(dlab_ctx *ctx, const dlab_record *record)
+{
+    dlab_trace_row row;
+    dlab_record_to_row(record, &row);
+    return dlab_emit(ctx, TRACE_TABLE, &row);
+}
+
+static int emit_event(const analysis *j, uint32_t k, dlab_ctx *ctx)
+{
+    const dlab_logical_event *e = &j->computation.events[k];
+    dlab_record r = { .time = e->time, .node = (uint16_t)e->process, .peer = DLAB_NO_NODE };
+    set_lamport_time(&r, e->lamport);
+    if (e->kind == DLAB_LOGICAL_SEND || e->kind == DLAB_LOGICAL_RECEIVE) {
+        r.type = e->kind == DLAB_LOGICAL_SEND ? DLAB_TRACE_SEND : DLAB_TRACE_DELIVER;
+        r.peer = (uint16_t)e->peer;
+        r.id = 1 + (e->kind == DLAB_LOGICAL_SEND ? k : e->cause);
+    } else {
+        r.type = DLAB_TRACE_NOTE;
+        r.label = e->kind == DLAB_LOGICAL_GET   ? NOTE_GET
+                  : e->kind == DLAB_LOGICAL_PUT ? NOTE_PUT
+                                                : NOTE_LOCAL;
+        set_versions(&r, j->siblings[k]);
+    }
+    return emit_record(ctx, &r);
+}
+
+static int emit_trace(const analysis *j, dlab_ctx *ctx)
+{
+    const dlab_computation *c = &j->computation;
+    uint32_t refusal = 0;
+    for (uint32_t k = 0; k <= c->count; k++) {
+        for (; refusal < c->refusal_count && c->refusals[refusal].position == k; refusal++) {
+            const dlab_logical_event *from = &c->events[c->refusals[refusal].cause];
+            dlab_record r = { .time = c->refusals[refusal].time,
+                              .type = DLAB_TRACE_DROP,
+                              .node = (uint16_t)from->process,
+                              .peer = (uint16_t)from->peer,
+                              .id = 1 + c->refusals[refusal].cause };
+            set_drop_reason(&r, DLAB_DROP_REFUSED);
+            if (emit_record(ctx, &r)) return ctx->err.code;
+        }
+        if (k < c->count && emit_event(j, k, ctx)) return ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int emit_events(const analysis *j, dlab_ctx *ctx)
+{
+    const dlab_computation *c = &j->computation;
+    const double tick = j->p->computation.tick;
+    for (uint32_t k = 0; k < c->count; k++) {
+        const dlab_logical_event *e = &c->events[k];
+        events_row row = { (double)e->time / 1e9,  e->process,
+                           (int32_t)e->kind,       e->lamport,
+                           (double)e->wall * tick, (double)e->hlc * tick,
+                           e->hlc_counter,         0 };
+        for (size_t w = 0; w < j->truth.words; w++)
+            row.causes += __builtin_popcountll(j->truth.past[k * j->truth.words + w]);
+        if (dlab_emit(ctx, EVENTS_TABLE, &row)) return ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int emit_processes(const analysis *j, dlab_ctx *ctx)
+{
+    const dlab_computation *c = &j->computation;
+    processes_row *rows = dlab_alloc(ctx, c->processes, sizeof *rows);
+    if (rows == NULL) return ctx->err.code;
+    for (uint32_t k = 0; k < c->count; k++) {
+        const dlab_logical_event *e = &c->events[k];
+        rows[e->process].clock_offset = (double)(e->wall * c->tick_ns - e->time) / 1e9;
+        rows[e->process].hlc_lead = fmax(rows[e->process].hlc_lead, (double)dlab_hlc_lead(c, e) / 1e9);
+    }
+    for (uint32_t k = 0; k < c->refusal_count; k++) rows[c->events[c->refusals[k].cause].process].refused++;
+    for (uint32_t k = 0; k < c->processes; k++) {
+        rows[k].process = k;
+        if (dlab_emit(ctx, PROCESSES_TABLE, &rows[k])) return ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int emit_tables(const analysis *j, dlab_ctx *ctx)
+{
+    int code = dlab_wants(ctx, TRACE_TABLE) ? emit_trace(j, ctx) : DLAB_OK;
+    if (code == DLAB_OK && dlab_wants(ctx, EVENTS_TABLE)) code = emit_events(j, ctx);
+    if (code == DLAB_OK && dlab_wants(ctx, PROCESSES_TABLE)) code = emit_processes(j, ctx);
+    return code;
+}
+
+/* An effect needs a later timestamp than its direct causes; then it is later than all others too. */
+static void check_timestamps(const dlab_computation *c, metrics *m)
+{
+    for (uint32_t k = 0; k < c->count; k++) {
+        const dlab_logical_event *e = &c->events[k];
+        const uint32_t from[] = { e->earlier, e->cause };
+        const int64_t lead = dlab_hlc_lead(c, e);
+        for (int i = 0; i < 2; i++) {
+            const dlab_logical_event *cause = from[i] != DLAB_LOGICAL_NO_EVENT ? &c->events[from[i]] : NULL;
+            if (cause == NULL) continue;
+            if (cause->lamport >= e->lamport) dlab_break(&m->invariants, INVARIANT_LAMPORT_ORDER);
+            if (cause->hlc > e->hlc || (cause->hlc == e->hlc && cause->hlc_counter >= e->hlc_counter))
+                dlab_break(&m->invariants, INVARIANT_HLC_ORDER);
+        }
+        if (lead < 0 || lead > c->clock_difference + c->tick_ns)
+            dlab_break(&m->invariants, INVARIANT_HLC_BOUND);
+        dlab_histogram_record(&m->hlc_lead, lead);
+        dlab_histogram_record(&m->hlc_counter, e->hlc_counter);
+        m->messages += e->kind == DLAB_LOGICAL_SEND;
+        if (e->kind == DLAB_LOGICAL_RECEIVE) dlab_ratio_add(&m->refused, 0, 1);
+    }
+    dlab_ratio_add(&m->refused, 1, c->refusal_count);
+    m->clock_difference_max = (double)c->clock_difference / 1e9;
+}
+
+static int evaluate(analysis *j, metrics *m, dlab_ctx *ctx)
+{
+    const params *p = j->p;
+    dlab_verdict v = { 0 };
+    if (dlab_truth_find(&j->truth, &j->computation, ctx) ||
+        (p->scheme == DLAB_SCHEME_VECTOR && dlab_vectors_stamp(&j->vectors, &j->computation, ctx)) ||
+        dlab_logical_check_order(&v, p->scheme, &j->computation, &j->truth, &j->vectors, ctx) ||
+        dlab_logical_check_snapshots(&m->broken_snapshots, p->scheme, &j->computation, ctx))
+        return ctx->err.code;
+    const double ordered = (double)(v.causal - v.missed + v.concurrent_ordered);
+    m->false_order = (dlab_ratio){ (double)v.concurrent_ordered, ordered };
+    m->missed_concurrency = (dlab_ratio){ (double)v.concurrent_ordered, (double)v.concurrent };
+    m->false_concurrency = (dlab_ratio){ (double)v.missed, (double)v.causal };
+    m->reversed = (dlab_ratio){ (double)v.reversed, (double)v.causal };
+    m->concurrent = (dlab_ratio){ (double)v.concurrent, (double)(v.concurrent + v.causal) };
+    m->bytes_per_message = j->vectors.bytes;
+    if (p->scheme != DLAB_SCHEME_VECTOR)
+        m->bytes_per_message = (dlab_ratio){ DLAB_ENTRY_BYTES * (double)m->messages, (double)m->messages };
+    else if (is_exact(p) && v.missed + v.reversed + v.concurrent_ordered > 0)
+        dlab_break(&m->invariants, INVARIANT_VECTOR_ORDER);
+    return DLAB_OK;
+}
+
+int dlab_clocks_logical_run(const params *p, metrics *m, dlab_ctx *ctx)
+{
+    analysis j = { .p = p,
+                   .computation = { .p = &p->computation,
+                                    .no_increment_on_receive = p->bug == BUG_NO_INCREMENT_ON_RECEIVE },
+                   .vectors = { .entries = (uint32_t)p->vector_entries,
+                                .form = p->vector,
+                                .overwritten = p->bug == BUG_VECTOR_OVERWRITTEN_NOT_MERGED } };
+    j.siblings = dlab_alloc(ctx, (size_t)p->computation.events, sizeof *j.siblings);
+    if (j.siblings == NULL || dlab_computation_run(&j.computation, ctx)) return ctx->err.code;
+    check_timestamps(&j.computation, m);
+    if (dlab_versions_run(&p->versions, &j.computation, GETS_TABLE, j.siblings, &m->versions, ctx) ||
+        evaluate(&j, m, ctx))
+        return ctx->err.code;
+    const int32_t policy = p->versions.siblings_policy;
+    if ((policy == DLAB_VERSIONS_DVV || policy == DLAB_VERSIONS_CLIENTS) &&
+        m->versions.false_siblings.num + m->versions.lost_writes.num > 0)
+        dlab_break(&m->invariants, INVARIANT_VERSIONS_EXACT);
+    return emit_tables(&j, ctx);
+}

@@ -1,0 +1,51 @@
+/* What the files of the analytic queueing model share. See model.c. */
+#ifndef DISTLAB_QUEUEING_ANALYTIC_INTERNAL_H
+#define DISTLAB_QUEUEING_ANALYTIC_INTERNAL_H
+#include <math.h>
+
+#include <distlab/vocabulary.h>
+
+#include "models/queueing/analytic/analytic.h"
+
+#define QUEUEING_ANALYTIC_BUGS(X)                                                                        \
+    X(NONE, "none", "The formulas as they should be.", NULL, NULL)                                       \
+    X(ERLANG_B_FOR_C, "erlang_b_for_c",                                                                  \
+      "Erlang's loss formula where the delay formula belongs: as if those who wait went away, so waits " \
+      "come out too short (mm1, mmc).",                                                                  \
+      "theory.wait", "system=mmc servers=5 arrival_rate=400")
+enum { QUEUEING_ANALYTIC_BUGS(DLAB_BUG_CODE) };
+
+typedef struct params {
+    dlab_analytic setup;
+    dlab_analytic_questions ask;
+    int32_t bug;
+} params;
+typedef struct metrics {
+    dlab_analytic_answers answers;
+} metrics;
+
+static inline bool by_class(const params *p)
+{
+    return p->setup.system == DLAB_ANALYTIC_PRIORITY || p->setup.system == DLAB_ANALYTIC_PRIORITY_PREEMPTIVE;
+}
+
+/* Steps for one quantile. With a capacity, about ten sums over a few standard deviations of a Poisson
+ * distribution are needed. */
+static inline double quantile_cost(const params *p)
+{
+    const bool capacity = p->setup.system == DLAB_ANALYTIC_MMCK && p->setup.capacity > 0;
+    return (double)p->setup.servers / 200 + (capacity ? 6 * sqrt((double)p->setup.capacity) : 0) +
+           (p->setup.system == DLAB_ANALYTIC_MM1_LIFO ? 100 : 5);
+}
+
+/* Steps for everything except the quantiles. */
+static inline double base_cost(const params *p)
+{
+    return 20 + (double)p->setup.servers / 5 + (p->setup.system == DLAB_ANALYTIC_MG1_SRPT ? 2000 : 0) +
+           (p->setup.system == DLAB_ANALYTIC_MD1 ? (double)p->setup.capacity / 200 : 0);
+}
+
+/* Compute the metrics and tables of one run. */
+int dlab_queueing_analytic_run(const params *p, metrics *m, dlab_ctx *ctx);
+
+#endif
