@@ -6,6 +6,8 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/sort.h"
+
 enum { AVERAGE_CALLS = 600, AVERAGE_FIRST = 10, PROBE_CALLS = 50, INTERVALS_AT_MINIMUM = 5 };
 
 static const char *const kinds[] = { DLAB_BULKHEADS(DLAB_NAME_) NULL };
@@ -79,8 +81,7 @@ static void keep(dlab_compartment *c, int64_t latency, dlab_rng *rng)
         if (out >= i--) return;
         memmove(c->samples + out, c->samples + out + 1, (size_t)(i - out) * sizeof *c->samples);
     }
-    for (; i > 0 && c->samples[i - 1] > latency; i--) c->samples[i] = c->samples[i - 1];
-    c->samples[i] = latency;
+    DLAB_INSERT_SORTED(c->samples, i, latency, other, other > latency);
 }
 
 static double take_median(dlab_compartment *c)

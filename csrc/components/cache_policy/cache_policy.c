@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "engine/containers/heap.h"
+#include "engine/containers/sort.h"
 
 typedef struct dlab_cache_slot {
     uint64_t rank;
@@ -147,12 +148,9 @@ static uint32_t idle(const dlab_cache *c, uint32_t key) { return (uint32_t)c->ti
 /* Add a key to the candidates, which are ordered with the longest idle first. */
 static void add_candidate(dlab_cache *c, uint32_t key)
 {
-    int at = c->candidate_count;
     for (int k = 0; k < c->candidate_count; k++)
         if (c->candidates[k] == key) return;
-    for (; at > 0 && idle(c, c->candidates[at - 1]) < idle(c, key); at--)
-        c->candidates[at] = c->candidates[at - 1];
-    c->candidates[at] = key;
+    DLAB_INSERT_SORTED(c->candidates, c->candidate_count, key, other, idle(c, other) < idle(c, key));
     c->candidate_count += c->candidate_count < DLAB_CACHE_CANDIDATES;
 }
 

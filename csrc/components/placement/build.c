@@ -34,6 +34,7 @@ static int build_ring(dlab_placement *r, dlab_ctx *ctx)
     for (uint32_t node = 0; node < r->nodes; node++)
         for (uint32_t k = dlab_placement_points(r, node); k > 0; k--, next++) {
             uint32_t i = r->first[(*next >> r->shift) + 1]++;
+            /* Not a sort of sort.h, which cannot move two parallel arrays. */
             for (; i > 0 && r->point[i - 1] > *next; i--) {
                 r->point[i] = r->point[i - 1];
                 r->owner[i] = r->owner[i - 1];

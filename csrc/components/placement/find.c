@@ -116,6 +116,7 @@ static void find_by_score(dlab_placement *t, uint64_t hash, uint32_t *chosen)
         if (i < count && best[i] >= score) continue;
         if (i == count && count < most) count++;
         else if (i == count) i--;
+        /* Not DLAB_INSERT_SORTED, which cannot move two parallel arrays. */
         for (; i > 0 && best[i - 1] < score; i--) {
             best[i] = best[i - 1];
             chosen[i] = chosen[i - 1];

@@ -4,6 +4,7 @@
 #include <distlab/statistics.h>
 
 #include "components/sketch/sketch.h"
+#include "engine/containers/rows.h"
 
 enum { CAPACITY_MIN = 256 };
 
@@ -14,9 +15,9 @@ static int reserve(dlab_sketch *s, size_t more)
     if (needed <= e->capacity) return DLAB_OK;
     size_t capacity = e->capacity > 0 ? 2 * e->capacity : CAPACITY_MIN;
     while (capacity < needed) capacity *= 2;
-    int64_t *values = dlab_alloc(s->ctx, capacity, sizeof *values);
+    int64_t *values = dlab_rows_enlarge(e->values, (size_t)s->count, capacity, sizeof *values, &s->ctx->arena,
+                                        &s->ctx->err);
     if (values == NULL) return s->ctx->err.code;
-    if (s->count > 0) memcpy(values, e->values, (size_t)s->count * sizeof *values);
     *e = (dlab_exact){ .values = values, .capacity = capacity };
     return DLAB_OK;
 }

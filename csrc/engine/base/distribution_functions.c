@@ -133,6 +133,7 @@ double dlab_distribution_tail(const dlab_distribution *d, const dlab_pool *pool,
 static double bisect(const dlab_distribution *d, const dlab_pool *pool, double p, double low, double high)
 {
     enum { HALVINGS = 2200 }; /* enough to exhaust any range of doubles */
+    /* Not DLAB_BISECT: this stops when the bounds are adjacent numbers. */
     for (int i = 0; i < HALVINGS; i++) {
         const double middle = low + 0.5 * (high - low);
         if (!(middle > low && middle < high)) break;

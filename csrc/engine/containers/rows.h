@@ -61,6 +61,16 @@
         (array)->count = (array)->capacity = 0;                                             \
     } while (0)
 
+/* Copy `count` rows to a new block of an arena, with space for `capacity` rows and zeros behind the copies.
+ * The old block stays until the arena is reset. On failure the result is NULL, with the error set. */
+static inline void *dlab_rows_enlarge(const void *rows, size_t count, size_t capacity, size_t row_size,
+                                      dlab_arena *arena, dlab_error *err)
+{
+    void *larger = dlab_arena_alloc(arena, capacity, row_size, err);
+    if (larger != NULL && count > 0) __builtin_memcpy(larger, rows, count * row_size);
+    return larger;
+}
+
 /* The rows of a dlab_buffer as an array of this type. */
 #define DLAB_ROWS_OF(type, buffer) ((type *)(void *)(buffer).rows)
 

@@ -1,6 +1,5 @@
 /* Typed sorts, for the places where qsort is too slow, has no context, or must be stable. They allocate
- * nothing:
- * the caller lends a spare array. */
+ * nothing: the caller lends a spare array. */
 #ifndef DISTLAB_CONTAINERS_SORT_H
 #define DISTLAB_CONTAINERS_SORT_H
 #include <stdint.h>
@@ -9,6 +8,21 @@
 #include "engine/containers/template.h"
 
 enum { DLAB_SORT_FEW = 12 }; /* up to this many items, insertion is quicker than merging */
+
+/* Insert an item among `count` sorted ones, which have space for one more. The condition tells whether
+ * `other`, a variable that the macro declares, belongs behind the new item.
+ *     DLAB_INSERT_SORTED(times, count++, now, other, other > now); */
+#define DLAB_INSERT_SORTED(items, count, item, other, ...)          \
+    do {                                                            \
+        __typeof__(&*(items)) const sorted_ = (items);              \
+        size_t place_ = (size_t)(count);                            \
+        for (; place_ > 0; place_--) {                              \
+            const __typeof__(*sorted_) other = sorted_[place_ - 1]; \
+            if (!(__VA_ARGS__)) break;                              \
+            sorted_[place_] = other;                                \
+        }                                                           \
+        sorted_[place_] = (item);                                   \
+    } while (0)
 
 /* Stable sorts by precedes(owner, const type *a, const type *b); the owner is a pointer of type `owner_type`.
  *   name_insert(owner, items, count)               insertion sort, for few or nearly sorted items

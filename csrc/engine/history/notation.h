@@ -65,8 +65,8 @@ typedef struct dlab_reader {
     uint64_t forms;
     dlab_frame stack[DLAB_DEPTH_MAX];
     int depth;
-    dlab_buffer nodes; /* dlab_form: the nodes of the last form */
-    dlab_buffer text;  /* the texts of these nodes */
+    DLAB_TYPED_ROWS(dlab_form) nodes; /* the nodes of the last form */
+    dlab_buffer text;                 /* the texts of these nodes */
     dlab_memory *memory;
     dlab_error *err;
 } dlab_reader;
@@ -79,10 +79,7 @@ void dlab_reader_close(dlab_reader *reader);
 /* Read the next form; *found is false at the end of the text. */
 int dlab_reader_next(dlab_reader *reader, bool *found);
 
-static inline dlab_form *dlab_reader_nodes(const dlab_reader *reader)
-{
-    return DLAB_ROWS_OF(dlab_form, reader->nodes);
-}
+static inline dlab_form *dlab_reader_nodes(const dlab_reader *reader) { return reader->nodes.rows; }
 
 static inline const char *dlab_node_text(const dlab_reader *reader, const dlab_form *node)
 {

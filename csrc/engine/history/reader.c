@@ -102,8 +102,6 @@ int dlab_reader_open(dlab_reader *reader, const char *text, size_t length, int32
                              .line_start = text,
                              .line = 1,
                              .notation = notation,
-                             .nodes = { .row_size = sizeof(dlab_form) },
-
                              .text = { .row_size = 1 },
                              .memory = memory,
                              .err = err };
@@ -116,7 +114,7 @@ int dlab_reader_open(dlab_reader *reader, const char *text, size_t length, int32
 
 void dlab_reader_close(dlab_reader *reader)
 {
-    dlab_buffer_free(&reader->nodes, reader->memory);
+    dlab_rows_free(&reader->nodes, reader->memory);
     dlab_buffer_free(&reader->text, reader->memory);
 }
 
@@ -168,7 +166,7 @@ static int push(dlab_reader *r, const dlab_form *node)
     if (r->nodes.count >= DLAB_HISTORY_EVENTS)
         return dlab_fail(r->err, DLAB_ELIMIT, "line %" PRId64 ": a single value has more than %d parts",
                          node->line, DLAB_HISTORY_EVENTS);
-    const int code = dlab_buffer_push(&r->nodes, r->memory, node, 1, r->err);
+    const int code = dlab_rows_push(&r->nodes, r->memory, r->err, *node);
     if (code == DLAB_OK) dlab_reader_nodes(r)[r->nodes.count - 1].next = (uint32_t)r->nodes.count;
     return code;
 }

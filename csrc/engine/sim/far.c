@@ -7,6 +7,7 @@
  * and an epoch reaches so far that most new entries go straight to a bucket. */
 #include <string.h>
 
+#include "engine/containers/sort.h"
 #include "engine/sim/far.h"
 
 enum { REST_FIRST = 256, FEW = 16, PER_CHUNK = 7 };
@@ -105,9 +106,7 @@ static int64_t upper_quartile(const dlab_far *f)
     const size_t n = f->rest_count, samples = n < SAMPLES_FROM ? SAMPLES_FEW : SAMPLES;
     for (size_t k = 0; k < samples; k++) {
         const int64_t t = dlab_time_of(f->rest[k * n / samples]);
-        size_t at = k;
-        for (; at > 0 && sample[at - 1] > t; at--) sample[at] = sample[at - 1];
-        sample[at] = t;
+        DLAB_INSERT_SORTED(sample, k, t, other, other > t);
     }
     return sample[samples * 3 / 4];
 }

@@ -3,10 +3,10 @@
  *
  * "Chances" are a link's probabilities of loss, duplication, reordering and corruption. A message is "spared"
  * if none of these happens to it. */
-#include <string.h>
 
 #include <distlab/network.h>
 
+#include "engine/containers/rows.h"
 #include "engine/sim/spare.h"
 
 /* A link is busy from its BUSY_FROM-th message on; the first BUSY_MAX busy links of a run draw ahead. */
@@ -45,9 +45,9 @@ static bool make_busy(dlab_net *net, dlab_link *link)
         if (net->ahead_count == BUSY_MAX) return false;
         const uint32_t capacity = net->ahead_capacity == 0 ? 16 : 2 * net->ahead_capacity;
         if (!dlab_can_spare(net->ctx->arena.memory, capacity * sizeof *net->ahead)) return false;
-        dlab_link_ahead *more = dlab_alloc(net->ctx, capacity, sizeof *more);
+        dlab_link_ahead *more = dlab_rows_enlarge(net->ahead, net->ahead_count, capacity, sizeof *more,
+                                                  &net->ctx->arena, &net->ctx->err);
         if (more == NULL) return false;
-        if (net->ahead_count > 0) memcpy(more, net->ahead, net->ahead_count * sizeof *more);
         net->ahead = more;
         net->ahead_capacity = capacity;
     }

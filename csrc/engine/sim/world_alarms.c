@@ -78,6 +78,8 @@ int dlab_world_set_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t 
     dlab_alarm *a = find(w, node, timer, ticket);
     if (a == NULL) {
         if (w->free_alarm == DLAB_NONE && grow(w)) return w->ctx->err.code;
+        /* Not a free list of pool.h, which ends with 0: `next` also links the chains, and ends with
+         * DLAB_NONE. */
         const uint32_t slot = w->free_alarm;
         a = &w->alarms[slot];
         w->free_alarm = a->next;

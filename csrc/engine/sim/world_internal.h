@@ -177,6 +177,7 @@ uint32_t dlab_world_more_flights(dlab_world *w);
 /* Copy a message to a free slot and return the slot's number; DLAB_NONE with the error set. */
 static inline uint32_t dlab_world_new_flight(dlab_world *w, const dlab_message *message, uint64_t name)
 {
+    /* Not a free list of pool.h, which needs an array: the size of a slot is known only at run time. */
     uint32_t slot = w->free_flight;
     if (__builtin_expect(slot != DLAB_NONE, 1)) w->free_flight = dlab_world_flight(w, slot)->next;
     else if ((slot = dlab_world_more_flights(w)) == DLAB_NONE) return DLAB_NONE;

@@ -131,6 +131,7 @@ void dlab_world_discard(dlab_world *w, const dlab_event *event)
 static int enqueue(dlab_world *w, const dlab_event *event, bool in_front)
 {
     dlab_node *node = &w->nodes[event->node];
+    /* Not a free list of pool.h, which ends with 0: `next` also links the inbox, and ends with DLAB_NONE. */
     uint32_t entry = w->free_entry;
     if (entry != DLAB_NONE) {
         w->free_entry = w->inbox[entry].next;

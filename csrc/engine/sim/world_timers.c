@@ -63,6 +63,7 @@ dlab_handle dlab_world_plan_timer(dlab_world *w, int64_t time, uint32_t kind, ui
     if (!dlab_may_schedule(s, time)) return (dlab_handle){ 0 };
     if (w->free_parked == DLAB_NONE && !add_parked_slot(w))
         return w->ctx->err.code == DLAB_OK ? plan_soon(w, time, kind, node, a, b) : (dlab_handle){ 0 };
+    /* Not a free list of pool.h: a free slot has no link of its own, and keeps it in its event's payload. */
     const uint32_t slot = w->free_parked;
     w->free_parked = (uint32_t)w->parked[slot].event.a;
     w->parked[slot].event = (dlab_event){ time, kind, node, a, b };

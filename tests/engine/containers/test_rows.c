@@ -47,11 +47,29 @@ static void a_failure_changes_nothing(void **state)
     assert_int_equal(points.count + points.capacity + memory.used, 0);
 }
 
+static void rows_are_enlarged_in_an_arena(void **state)
+{
+    (void)state;
+    dlab_memory memory = { 0 };
+    dlab_arena arena = { .memory = &memory };
+    dlab_error err = { 0 };
+    int *few = dlab_rows_enlarge(NULL, 0, 2, sizeof *few, &arena, &err);
+    few[0] = 5;
+    few[1] = 6;
+    const int *more = dlab_rows_enlarge(few, 2, 4, sizeof *few, &arena, &err), expected[] = { 5, 6, 0, 0 };
+    assert_memory_equal(more, expected, sizeof expected);
+    assert_null(dlab_rows_enlarge(more, 4, SIZE_MAX / 2, sizeof *more, &arena, &err));
+    assert_int_not_equal(err.code, DLAB_OK);
+    dlab_arena_free(&arena);
+    assert_int_equal(memory.used, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_grow_like_a_buffer),
         cmocka_unit_test(a_failure_changes_nothing),
+        cmocka_unit_test(rows_are_enlarged_in_an_arena),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,6 +43,10 @@ static void all_sorts_are_stable(void **state)
         assert_memory_equal(items, expected, size);
         sort_items_insert(memcpy(items, given, size), count);
         assert_memory_equal(items, expected, size);
+        memset(items, 0, size);
+        for (uint32_t k = 0, sorted = 0; k < count; k++)
+            DLAB_INSERT_SORTED(items, sorted++, given[k], other, other.key > given[k].key);
+        assert_memory_equal(items, expected, size);
 
         uint32_t ends[DIGITS];
         sort_by_digit(&(int){ 0 }, given, items, count, ends, DIGITS);

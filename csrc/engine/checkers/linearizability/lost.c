@@ -105,6 +105,7 @@ bool dlab_stack_insert_lost(dlab_queue_or_stack *object, uint32_t **order, uint3
         lost[lost_count++] = i;
     }
     if (lost_count == 0) return true;
+    /* Not the counting sort of sort.h: the loop above has counted, and some items are left out. */
     for (uint32_t k = 0; k < g.count; k++) by_end[k + 1] += by_end[k];
     for (uint32_t k = 0; k < lost_count; k++)
         if (g.closed[at[k]] < g.count) row[by_end[g.closed[at[k]]]++] = k;

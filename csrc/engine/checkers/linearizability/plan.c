@@ -144,6 +144,7 @@ static int group(dlab_plan *p, dlab_error *err)
         p->return_start[p->acts[i].object + 2]++;
         at_place[p->acts[i].returned] = i + 1;
     }
+    /* Not the counting sort of sort.h: one pass counts for two indexes. */
     for (uint32_t k = 2; k < p->objects + 2; k++) {
         p->object_start[k] += p->object_start[k - 1];
         p->return_start[k] += p->return_start[k - 1];

@@ -40,6 +40,7 @@ static uint32_t agree(const dlab_prefixes *q, const char *x, const char *y, uint
 {
     const size_t width = q->width;
     if (count == 0 || memcmp(x, y, count * width) == 0) return count;
+    /* Not DLAB_FIRST_WHERE: each comparison starts at the lower bound, which keeps the total linear. */
     uint32_t low = 0, high = count; /* the first low agree, the first high do not */
     while (high - low > 1) {
         const uint32_t middle = low + (high - low) / 2;

@@ -276,6 +276,7 @@ static uint32_t write_order(dlab_queue_or_stack *l, const uint32_t *row, uint32_
     uint32_t *start = new_words(l, (size_t)l->empty_count + 2), *sorted = new_words(l, l->count);
     uint32_t *spare = new_words(l, l->count), written = 0, empty = 0;
     if (start == NULL || sorted == NULL || spare == NULL) return 0;
+    /* Not the counting sort of sort.h: counting needs no detour through `row`. */
     for (uint32_t i = 0; i < l->count; i++) start[l->items[i].part + 1]++;
     for (uint32_t k = 0; k <= l->empty_count; k++) start[k + 1] += start[k];
     for (uint32_t k = 0; k < l->count; k++) sorted[start[l->items[row[k]].part]++] = row[k];

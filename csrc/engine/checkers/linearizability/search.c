@@ -42,6 +42,7 @@ void dlab_search_close(dlab_search *s)
 static int push(dlab_search *s, uint32_t state)
 {
     if (s->frame_count == s->frame_capacity) {
+        /* Not typed rows, whose first size differs: the memory of a search counts against its limit. */
         const size_t more = s->frame_capacity == 0 ? FRAMES_FIRST : 2 * s->frame_capacity;
         dlab_frame *bigger = dlab_memory_realloc(s->memory, s->frames, s->frame_capacity * sizeof *bigger,
                                                  more * sizeof *bigger, s->err);

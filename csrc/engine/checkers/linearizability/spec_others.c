@@ -91,6 +91,7 @@ static int split_by_object(dlab_search *s, product *t)
     uint32_t *ends = dlab_arena_alloc(s->arena, (size_t)p->objects + 1, sizeof *ends, s->err);
     dlab_act *acts = dlab_arena_alloc(s->arena, (size_t)n + 1, sizeof *acts, s->err);
     if (ends == NULL || acts == NULL) return DLAB_ENOMEM;
+    /* Not the counting sort of sort.h: the new position of each act is recorded too. */
     for (uint32_t k = 0; k < n; k++) ends[p->acts[k].object]++;
     for (uint32_t o = 0, start = 0; o < p->objects; o++) {
         t->problems[o] = (dlab_problem){ .plan = p->plan, .acts = acts + start, .objects = 1 };

@@ -149,6 +149,9 @@ static uint32_t step_parts(dlab_search *s, uint32_t state, const dlab_act *act)
     return act->reads ? state : intern(s, t->spare, count);
 }
 
+/* What an act of kind DLAB_ACT_COUNT adds to a counter. */
+static inline uint64_t increment_of(const dlab_act *act) { return act->a | (uint64_t)act->b << 32; }
+
 static uint32_t step(dlab_search *s, uint32_t state, uint32_t which)
 {
     store *t = s->self;
@@ -164,7 +167,7 @@ static uint32_t step(dlab_search *s, uint32_t state, uint32_t which)
         return (at < count && words[at] == act->a) == (act->b != 0) ? state : DLAB_NONE;
     }
     case DLAB_ACT_COUNT: {
-        const uint64_t sum = (words[0] | (uint64_t)words[1] << 32) + (act->a | (uint64_t)act->b << 32);
+        const uint64_t sum = (words[0] | (uint64_t)words[1] << 32) + increment_of(act);
         const uint32_t number[2] = { (uint32_t)sum, (uint32_t)(sum >> 32) };
         return intern(s, number, 2);
     }

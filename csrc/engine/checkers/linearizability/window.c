@@ -71,6 +71,7 @@ static void bisect(trials *t)
     uint32_t low = 0, high = all ? p->answered : p->return_start[w->object + 1] - p->return_start[w->object];
     while (high > 1 && p->acts[returns[high - 2]].returned >= w->until) high--;
     t->doubtful = false;
+    /* Not DLAB_FIRST_WHERE: trials use up work, so their order affects the witness. */
     while (high - low > 1 && w->check->err->code == DLAB_OK) {
         const uint32_t middle = low + (high - low) / 2;
         w->until = p->acts[returns[middle - 1]].returned;

@@ -145,6 +145,7 @@ static int index_edges(graph *g)
     g->by = dlab_arena_alloc(&g->arena, (size_t)n + 1, sizeof(uint32_t), g->err);
     g->component = dlab_arena_alloc(&g->arena, (size_t)g->count + 1, sizeof(uint32_t), g->err);
     if (g->first == NULL || g->by == NULL || g->component == NULL) return DLAB_ENOMEM;
+    /* Not the counting sort of sort.h: the edges stay in place, and their positions are stored. */
     for (uint32_t k = 0; k < n; k++) g->first[g->edges.rows[k].from + 2]++;
     for (uint32_t k = 2; k < g->count + 2; k++) g->first[k] += g->first[k - 1];
     for (uint32_t k = 0; k < n; k++) g->by[g->first[g->edges.rows[k].from + 1]++] = k;

@@ -372,6 +372,7 @@ static void sort_writes(reader *r)
         dlab_arena_alloc(&index->arena, (size_t)index->keys + 2, sizeof *first, &r->err);
     uint32_t *next = dlab_arena_alloc(&index->arena, (size_t)index->keys + 1, sizeof *next, &r->err);
     if (first == NULL || next == NULL) return;
+    /* Not the counting sort of sort.h: only writes count, and they fill several arrays. */
     for (uint32_t i = 0; i < index->count; i++) first[index->at[i].key + 2] += index->at[i].writes;
     for (uint32_t k = 2; k < index->keys + 2; k++) first[k] += first[k - 1];
     index->write_count = first[index->keys + 1];

@@ -30,6 +30,7 @@ int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip
             if (round == 0) first[a->writer + 1]++;
             else order->readers[first[a->writer]++] = i;
         }
+        /* Not the counting sort of sort.h: only some reads count, and their positions are stored. */
         if (round == 0)
             for (uint32_t i = 1; i <= index->count; i++) first[i] += first[i - 1];
     }

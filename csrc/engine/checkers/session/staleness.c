@@ -94,6 +94,7 @@ int dlab_session_check_staleness(const dlab_session_index *index, dlab_error *er
     int code = first != NULL && reads != NULL && versions != NULL ? DLAB_OK : DLAB_ENOMEM;
     for (uint32_t i = 0; i < index->count && code == DLAB_OK; i++)
         if (!index->at[i].writes && index->at[i].writer != DLAB_NONE) first[index->at[i].key + 2]++;
+    /* Not the counting sort of sort.h: only some reads count, and their positions are stored. */
     for (uint32_t k = 2; k < keys + 1 && code == DLAB_OK; k++) first[k] += first[k - 1];
     for (uint32_t i = 0; i < index->count && code == DLAB_OK; i++)
         if (!index->at[i].writes && index->at[i].writer != DLAB_NONE)

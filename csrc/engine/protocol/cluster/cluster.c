@@ -6,6 +6,7 @@
 
 #include <distlab/explorer.h>
 
+#include "engine/containers/sort.h"
 #include "engine/explorer/level.h"
 #include "engine/protocol/cluster/cluster_internal.h"
 
@@ -148,11 +149,8 @@ static void send_messages(dlab_cluster *c, head *h, const effect *d)
         atomic_store_explicit(&c->full, true, memory_order_relaxed);
         return;
     }
-    for (uint32_t k = 0; k < d->sends; k++) {
-        uint32_t i = h->messages++;
-        for (; i > 0 && messages[i - 1] > sent[k]; i--) messages[i] = messages[i - 1];
-        messages[i] = sent[k];
-    }
+    for (uint32_t k = 0; k < d->sends; k++)
+        DLAB_INSERT_SORTED(messages, h->messages++, sent[k], other, other > sent[k]);
 }
 
 /* Remove the message of this name from the network, unless a `copy` stays there. Returns its receiver. */

@@ -312,6 +312,14 @@ static bool feed_message(dlab_cluster *c, workspace *b, uint32_t node, uint64_t 
     return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_MESSAGE, .message = &m }, w, d);
 }
 
+/* The message of a request. A write has its value in `b`, to which `offset` is added. */
+static inline dlab_message request_message(const dlab_request *r, uint32_t node, uint32_t offset)
+{
+    return (dlab_message){
+        .from = DLAB_NO_NODE, .to = (uint16_t)node, .kind = (uint16_t)r->kind, .a = r->a, .b = r->b + offset
+    };
+}
+
 /* Give the node request k of the search target. Each write gets a unique value: 1, 2, ... for the first
  * client, 101, 102, ... for the second. */
 static bool feed_request(dlab_cluster *c, workspace *b, uint32_t node, uint32_t k, coin_spy *w, effect *d)
@@ -322,9 +330,7 @@ static bool feed_request(dlab_cluster *c, workspace *b, uint32_t node, uint32_t 
     const uint32_t number =
         writes_value ? 100 * (node - rules->servers) + ((const dlab_client *)(void *)b->bytes)->sequence + 1
                      : 0;
-    const dlab_message m = {
-        .from = DLAB_NO_NODE, .to = (uint16_t)node, .kind = (uint16_t)r->kind, .a = r->a, .b = r->b + number
-    };
+    const dlab_message m = request_message(r, node, number);
     return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_REQUEST, .ticket = k + 1, .message = &m }, w, d);
 }
 

@@ -6,6 +6,7 @@
  * result wins. The renaming of a node, a message or a ghost is memoized like a step. */
 #include <string.h>
 
+#include "engine/containers/sort.h"
 #include "engine/explorer/level.h"
 #include "engine/protocol/cluster/cluster_internal.h"
 
@@ -128,9 +129,7 @@ static void rename_all(dlab_cluster *c, const void *state, void *out, const uint
     for (uint32_t i = 0; i < servers && c->tick_ns > 0; i++) ticks_of(c, out)[to[i]] = ticks_of(c, state)[i];
     for (uint32_t i = 0; i < h->messages; i++) {
         const uint64_t message = rename_message(c, from[i], to);
-        uint32_t k = i;
-        for (; k > 0 && messages[k - 1] > message; k--) messages[k] = messages[k - 1];
-        messages[k] = message;
+        DLAB_INSERT_SORTED(messages, i, message, other, other > message);
     }
 }
 

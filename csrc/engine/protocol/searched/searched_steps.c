@@ -2,6 +2,7 @@
  * messages that the node sends are put in flight. */
 #include <string.h>
 
+#include "engine/containers/sort.h"
 #include "engine/protocol/searched/searched_internal.h"
 
 static bool is_client(const dlab_searched *s, uint32_t node)
@@ -144,10 +145,8 @@ const effects *dlab_searched_effects(dlab_searched *s, const world *w, unsigned 
 
 void dlab_searched_put_in_flight(const dlab_searched *s, world *w, uint32_t number)
 {
-    uint32_t *flight = flight_of(s, w), i = w->messages++;
-    for (; i > 0 && message_at(s, flight[i - 1])->choice > message_at(s, number)->choice; i--)
-        flight[i] = flight[i - 1];
-    flight[i] = number;
+    DLAB_INSERT_SORTED(flight_of(s, w), w->messages++, number, other,
+                       message_at(s, other)->choice > message_at(s, number)->choice);
 }
 
 /* Send messages. Clients get theirs at once. If the others do not all fit in flight, all are lost, as in

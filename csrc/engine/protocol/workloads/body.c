@@ -13,10 +13,11 @@
 int dlab_json_parse(dlab_reader *reader, const char *text, size_t length, dlab_memory *memory, dlab_json *out,
                     dlab_error *err)
 {
-    const dlab_buffer nodes = reader->nodes, kept = reader->text;
+    const __typeof__(reader->nodes) nodes = reader->nodes;
+    const dlab_buffer kept = reader->text;
     *out = (dlab_json){ 0 };
     int code = dlab_reader_open(reader, text, length, DLAB_NOTATION_JSON, memory, err);
-    if (nodes.row_size != 0) {
+    if (kept.row_size != 0) {
         reader->nodes = nodes;
         reader->text = kept;
     }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/containers/sort.h"
 #include "engine/protocol/workloads/key_pool.h"
 
 enum { KEY_COUNT = 4, WRITES_PER_KEY = 32, ASSIGNED_MAX = 4, REASSIGN_ONE_IN = 10, NAME_BYTES = 24 };
@@ -68,9 +69,7 @@ static void assign(consumer *c, int64_t key)
     (void)snprintf(p.name, sizeof p.name, "%" PRId64, key);
     for (int k = 0; k < c->count; k++)
         if (c->at[k].key == key) return;
-    int k = c->count++;
-    for (; k > 0 && strcmp(c->at[k - 1].name, p.name) > 0; k--) c->at[k] = c->at[k - 1];
-    c->at[k] = p;
+    DLAB_INSERT_SORTED(c->at, c->count++, p, other, strcmp(other.name, p.name) > 0);
 }
 
 static int ask_send(dlab_json_out *out, int64_t key, int64_t message)

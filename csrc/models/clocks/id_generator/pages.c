@@ -14,10 +14,10 @@
  * The last page splits as in PostgreSQL (documentation of the index parameter fillfactor): the left page
  * keeps this share of the rows. All others are halved. */
 #include <math.h>
-#include <string.h>
 
 #include <distlab/real.h>
 
+#include "engine/containers/rows.h"
 #include "models/clocks/id_generator/id_generator.h"
 
 enum { FAR_AWAY = 16 }; /* pages between two ids; beyond, the next page is drawn from the steady state */
@@ -132,9 +132,11 @@ static uint32_t cut_by_rank(const tree *t, const page *p, uint32_t left, uint32_
 
 static int reserve(tree *t)
 {
-    page *pages = dlab_alloc(t->ctx, t->capacity *= 2, sizeof *pages);
+    t->capacity *= 2;
+    page *pages =
+        dlab_rows_enlarge(t->pages, t->count, t->capacity, sizeof *pages, &t->ctx->arena, &t->ctx->err);
     if (pages == NULL) return t->ctx->err.code;
-    t->pages = memcpy(pages, t->pages, t->count * sizeof *pages);
+    t->pages = pages;
     return DLAB_OK;
 }
 

@@ -63,7 +63,7 @@ static void schedule(simulation *s, uint32_t kind, int64_t time, delivery d)
     dlab_schedule(&s->scheduler, &(dlab_event){ time, kind, d.command, packed, (uint64_t)d.added_ns }, kind);
 }
 
-static delivery delivery_of(const dlab_event *e)
+static inline delivery delivery_of(const dlab_event *e)
 {
     return (delivery){
         e->node, (uint16_t)e->a, { (uint16_t)(e->a >> 16), (uint32_t)(e->a >> 32) }, (int64_t)e->b

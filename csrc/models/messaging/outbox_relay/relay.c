@@ -42,7 +42,8 @@ void dlab_outbox_relay_offer(pipeline *s, int32_t number)
     const change *c = &s->changes[number];
     reader *r = &s->readers[(s->bugs.splits_by_id ? c->id : c->key) % s->relays];
     if (dlab_rows_push(&r->queue, s->ctx->arena.memory, &s->ctx->err, number)) return;
-    /* A poller reads in the order of ids, so the change goes before unfetched ones with a higher id. */
+    /* A poller reads in the order of ids, so the change goes before unfetched ones with a higher id.
+     * DLAB_INSERT_SORTED does not tell how many moved, which is charged as steps. */
     size_t k = r->queue.count - 1;
     for (; polls(s) && k > r->end && entry(s, r, k - 1)->id > c->id; k--) entries(r)[k] = entries(r)[k - 1];
     entries(r)[k] = number;

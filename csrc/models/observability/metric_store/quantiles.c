@@ -52,6 +52,7 @@ static int gather(dlab_metric_store_run *r, server_latencies *l)
         return r->ctx->err.code;
     for (size_t i = 0; i < l->n; i++) l->start[rows[i].server + 2]++;
     for (size_t i = 1; i < l->servers + 2; i++) l->start[i] += l->start[i - 1];
+    /* Not the counting sort of sort.h, which moves whole items: only the latency is kept, in nanoseconds. */
     for (size_t i = 0; i < l->n; i++) l->ns[l->start[rows[i].server + 1]++] = dlab_ns(rows[i].latency);
     return dlab_step(r->ctx, l->n / 50);
 }

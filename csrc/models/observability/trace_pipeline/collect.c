@@ -49,8 +49,9 @@ static size_t partition(span *spans, size_t count, const span pivot)
 /* A merge sort, which is quick for spans that are nearly in order. */
 DLAB_DEFINE_SORT(sort_part, span, is_before);
 
-/* Quicksort splits the spans into parts that take less than a millisecond, so that a run can be stopped. No
- * two spans are equal, so the order does not depend on the pivots. */
+/* Quicksort splits the spans into parts that take less than a millisecond, so that a run can be stopped,
+ * which the sorts of sort.h do not allow. No two spans are equal, so the order does not depend on the
+ * pivots. */
 static int sort(dlab_ctx *ctx, span *spans, size_t count, span *aside)
 {
     while (count > PART_MAX) {

@@ -173,6 +173,7 @@ static double quantile(const call_theory *l, tail_function *tail, double p)
         low = high;
         high *= 2;
     }
+    /* Not DLAB_BISECT: this stops when the bounds are adjacent numbers. */
     for (int i = 0; i < HALVINGS; i++) {
         const double middle = low + 0.5 * (high - low);
         if (!(middle > low && middle < high)) break;

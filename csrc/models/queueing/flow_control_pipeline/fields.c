@@ -15,7 +15,7 @@ static const dlab_field stage_fields[] = {
     DLAB_FIELD(
         dlab_flow_control_stage, mode, .choices = DLAB_NAMES(DLAB_FLOW_CONTROL_MODES),
         .group = "Flow control",
-        .doc = "When an item is handed to the next stage. block: when its buffer has room; until then the "
+        .doc = "When an item is handed to the next stage. block: when its buffer has space; until then the "
                "server keeps the item and does nothing else. push: at once, into a buffer without limit. "
                "drop_newest, drop_oldest: at once; a full buffer loses an item. pull: when an idle server "
                "has asked for it. credits: while credit is left. request_n: the same, but credit is "

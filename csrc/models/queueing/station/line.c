@@ -4,6 +4,8 @@
  * three, and behind it a binary heap for long lines. */
 #include <string.h>
 
+#include "engine/containers/rows.h"
+#include "engine/containers/sort.h"
 #include "models/queueing/station/line.h"
 #include "engine/containers/heap.h"
 
@@ -32,9 +34,9 @@ static bool grow(dlab_line *line, dlab_ctx *ctx)
 {
     const size_t had = line->job_capacity, more = had > 0 ? had : JOBS_FIRST;
     if (by_key(line) || line->discipline == DLAB_DISCIPLINE_RANDOM) {
-        dlab_ranked *array = dlab_alloc(ctx, had + more, sizeof *array);
+        dlab_ranked *array =
+            dlab_rows_enlarge(line->array, had, had + more, sizeof *array, &ctx->arena, &ctx->err);
         if (array == NULL) return false;
-        if (had > 0) memcpy(array, line->array, had * sizeof *array);
         line->array = array;
     }
     line->unused = dlab_alloc(ctx, more, sizeof *line->unused);
@@ -93,11 +95,9 @@ void dlab_line_rank(dlab_line *line, dlab_job *job, int64_t key)
 {
     const dlab_ranked entry = { key, job };
     if ((in_heap(line) > 0 || line->front_count == DLAB_LINE_FRONT) && !goes_in_front(line, entry)) return;
-    dlab_ranked *hole = &line->front[line->front_count++];
     line->count++;
     job->place = IN_FRONT;
-    for (; hole > line->front && precedes(hole[-1], entry); hole--) hole[0] = hole[-1];
-    *hole = entry;
+    DLAB_INSERT_SORTED(line->front, line->front_count++, entry, other, precedes(other, entry));
 }
 
 void dlab_line_remove(dlab_line *line, dlab_job *job)

@@ -60,7 +60,8 @@ static inline player replay(player *players, player p)
     return p;
 }
 
-/* Arrivals are lost until this time. The ring starts with zeros, so the first jobs find a place. */
+/* Arrivals are lost until this time. The ring starts with zeros, so the first jobs find a place. It is always
+ * full and has exactly `capacity` entries, so it is not a ring of ring.h, whose size is a power of two. */
 static inline int64_t full_until(const recursion *s, int64_t oldest, int64_t earliest)
 {
     return s->capacity == 0 ? earliest : s->starts[oldest];

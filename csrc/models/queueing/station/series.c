@@ -1,6 +1,6 @@
 /* See series.h. Changes of one instant are emitted as one row. */
-#include <string.h>
 
+#include "engine/containers/rows.h"
 #include "models/queueing/station/series.h"
 #include "engine/containers/heap.h"
 
@@ -35,9 +35,9 @@ dlab_queue_series *dlab_queue_series_open(dlab_ctx *ctx, int k)
 static int push(dlab_queue_series *s, dlab_ctx *ctx, change c)
 {
     if (s->count == s->capacity) {
-        change *bigger = dlab_alloc(ctx, 2 * s->capacity, sizeof *bigger);
+        change *bigger =
+            dlab_rows_enlarge(s->heap, s->count, 2 * s->capacity, sizeof *bigger, &ctx->arena, &ctx->err);
         if (bigger == NULL) return ctx->err.code;
-        memcpy(bigger, s->heap, s->count * sizeof *bigger);
         s->heap = bigger;
         s->capacity *= 2;
     }

@@ -82,8 +82,8 @@ static inline dlab_handle schedule_plain_departure(dlab_scheduler *s, int64_t ti
                                 DLAB_EVENT_DEPARTURE);
 }
 
-/* Insert the job's departure into `ahead`, to happen after others of the same instant. No branch depends on
- * its position. */
+/* Insert the job's departure into `ahead`, to happen after others of the same instant. Unlike in
+ * DLAB_INSERT_SORTED, no branch depends on its position. */
 static inline void dlab_servers_expect(dlab_servers *f, dlab_job *job)
 {
     const int64_t time = job->leaves;
