@@ -119,12 +119,14 @@ def test_comma_operators_are_seen():
         "a = 1, b = 2;", "if (a) f(a), b++;", "if (a) b = 1; else *p = 1, *q = 2;", "return f(a), 2;",
         "switch (a) { case 1: p->x = 1, y = 2; }", "a = b ? (f(), 1) : 2;", "for (;;) a++, b++;",
         "do { a[0] = (pair){ 1, 2 }, b = 1; } while (0);", "while (a = f(), a) g();", "EACH(a) { b++, c++; }",
+        "do a, b; while (c);", "do *p = 1, q++; while (c);", "if (a) do b++, c++; while (d);",
     ]  # fmt: skip
     separators = [
         "int a = 1, *b;", "const pair *a = f(1, 2), b = { 1, 2 };", "pair **a, b;", "enum { A, B };",
         "for (a = 0, b = 1; a < b; a++, b--) f(a, b);", "return (pair){ a, b };", "f(\"a, b\", ',');",
         "a = 1; /* b, c */", "table[a](b, c);", "int (*f)(int, int) = g;", "case 1: int a, b;",
         "__attribute__((cold, unused)) int a;", "LOOP(f, (int a, int b));", "#define X(a, b) { a, b },",
+        "do f(a, b); while (c);", "do { int a, b; } while (0);",
     ]  # fmt: skip
     for line in operators + separators:
         text = f"#define BOTH a, b\nint x, y;\nint f(int a, int b)\n{{\n    {line}\n}}\n"
@@ -135,6 +137,25 @@ def test_no_comma_operator():
     """Write one statement after the other. The header of a `for` loop may have commas."""
     found = ((path, lines_with_comma_operator(text_of(path))) for path in C_FILES if path not in GENERATED)
     none(f"{relative(path)}:{line}" for path, lines in found for line in lines)
+
+
+def unpacked_payloads(text):
+    """The lines that shift or mask a member `a` or `b` outside of a `static inline` function."""
+    accessor = r"^static inline [^{;]*(?:\{[^\n]*\}$|\{.*?^\})"
+    rest = re.sub(accessor, lambda found: "\n" * found[0].count("\n"), text, flags=re.DOTALL | re.MULTILINE)
+    unpacks = re.compile(r"(->|\.)[ab]\)* (>>|<<|&) ")
+    return [number for number, line in enumerate(rest.split("\n"), 1) if unpacks.search(line)]
+
+
+def test_unpacked_payloads_are_seen():
+    accessors = "static inline f(E *e) { return e->a >> 8; }\nstatic inline int g(E e)\n{\n  e.b & 1;\n}\n"
+    assert unpacked_payloads(accessors + "f(e->a >> 8);\ne->a && e->ab & 1;\n(int)(m.b) & 1;\n") == [6, 8]
+
+
+def test_only_accessors_unpack_payloads():
+    """Give the part of a payload a name, beside the list of the kinds of messages or events."""
+    sources = (path for path in C_FILES if relative(path).startswith("csrc/"))
+    none(f"{relative(path)}:{line}" for path in sources for line in unpacked_payloads(text_of(path)))
 
 
 def test_symbols_carry_the_prefix():

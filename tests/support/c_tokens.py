@@ -45,7 +45,7 @@ def nested(text: str, start: int = 0, end: int | None = None) -> list[Token]:
 
 def is_block(before: list[str]) -> bool:
     """Does a brace hold statements, if these tokens of its own statement precede it?"""
-    if not before or before[-1] == "do":
+    if not before:
         return True
     called = before[-1] == "(" and len(before) > 1 and before[-2].isidentifier() and before[-2] != "return"
     return called and "=" not in before
@@ -94,7 +94,7 @@ def comma_operators(tokens: list[Token], in_function: bool = False) -> Iterator[
             yield token.offset
         label = token.text == ":" and (len(words) == 1 or words[:1] == ["case"])
         head = token.text == "(" and len(words) == 1 and words[0] in CONTROL
-        words = [] if label or head or token.text in (";", "else") else [*words, token.text]
+        words = [] if label or head or token.text in (";", "else", "do") else [*words, token.text]
 
 
 def lines_with_comma_operator(text: str) -> list[int]:
