@@ -121,7 +121,9 @@ PyArrayObject *dlab_py_vector(PyObject *object, int type, const char *what); /* 
 PyObject *dlab_py_numbers(int type, const void *values, size_t count);       /* a copy as an array */
 PyArrayObject *dlab_py_copied(PyObject *object, int type, const char *what); /* always a copy */
 PyArrayObject *dlab_py_any(PyObject *object, int type);                      /* any shape */
-int dlab_py_u64(PyObject *object, const char *what, uint64_t *out);          /* NULL leaves *out unchanged */
+
+/* Convert an integer argument. If `object` is NULL, *out keeps its value. Returns -1 with an exception. */
+int dlab_py_u64(PyObject *object, const char *what, uint64_t *out);
 int dlab_py_inside(double value, double low, double high, const char *what); /* checks low < value < high */
 
 /* Values of an array; never NULL. */

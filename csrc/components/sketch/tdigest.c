@@ -3,8 +3,8 @@
  *
  * New values are buffered. When there are enough, they and the centroids are sorted, and one pass merges
  * neighbours as long as a centroid spans at most 1 on the scale k. The scale here is the paper's k2 with its
- * normaliser: k(q) = d / Z log(q / (1 - q)), Z = 4 log(n / d) + 24, so one step of k multiplies the odds q /
- * (1 - q) by e^(Z / d). The first and the last centroid then hold one value each.
+ * normaliser: k(q) = d / Z log(q / (1 - q)), Z = 4 log(n / d) + 24, so one step of k multiplies the odds
+ * q / (1 - q) by e^(Z / d). The first and the last centroid then hold one value each.
  *
  * A quantile is read between the middles of two centroids, linearly; centroids of a single value are exact.
  * Merging two digests merges their centroids, so, unlike with the other sketches, the result depends a little

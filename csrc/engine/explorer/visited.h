@@ -22,7 +22,7 @@ void dlab_visited_close(dlab_visited *v, dlab_memory *memory);
 /* Copy the slots first .. end - 1 into a larger set. Several threads can each copy a range. */
 void dlab_visited_fill(dlab_visited *to, const dlab_visited *from, uint64_t first, uint64_t end);
 
-/* Grow the set, in one thread, if it has no space for more than `count` states. */
+/* Grow the set once if `count` states reach its limit. No other thread may use it meanwhile. */
 int dlab_visited_reserve(dlab_visited *v, uint64_t count, dlab_memory *memory, dlab_error *err);
 
 /* The number of states that fit. The table is at most four fifths full. */

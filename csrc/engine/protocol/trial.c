@@ -192,7 +192,8 @@ static bool has_done_more(const demand *d, const dlab_world *w)
     return d->trial->done != NULL && d->trial->done(d->trial->arg, w) > d->done;
 }
 
-/* Has there been no progress since the demand, although a client is waiting? */
+/* Is the trial stuck? It is if nothing was completed or violated since the counters in `d` were taken, and
+ * its clients, if it has any, have waited in vain. */
 static bool is_stuck(const demand *d, const dlab_world *w)
 {
     const dlab_trial *t = d->trial;

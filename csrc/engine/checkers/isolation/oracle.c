@@ -72,10 +72,10 @@ static bool holds(const uint32_t *writes, uint32_t count, uint32_t write)
 
 /* What one read implies under the current order. */
 typedef struct read_result {
-    uint32_t states; /* the states in which it would return its result */
-    /* transactions whose write to the key it shows; those that wrote a later version */
-    uint32_t seen, missed;
-    bool committed; /* it is a read of committed data */
+    uint32_t states; /* bit p: it would return its result after the first p transactions of the order */
+    uint32_t seen;   /* as bits: the other transactions whose writes it returned */
+    uint32_t missed; /* as bits: the earlier transactions that wrote a version which it did not see */
+    bool committed;  /* it is a read of committed data */
 } read_result;
 
 static read_result evaluate_read(const oracle *o, uint32_t s)

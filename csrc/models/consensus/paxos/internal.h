@@ -15,9 +15,10 @@ enum { PAXOS_IDLE, PAXOS_PREPARING, PAXOS_PROPOSING, PAXOS_WAITING, PAXOS_DONE }
 typedef struct paxos_proposer {
     uint64_t own; /* the value that it was asked to propose; 0: none */
     uint32_t ballot, unused;
-    uint32_t phase, seen;  /* seen: the highest ballot it has heard of */
-    uint32_t heard, voted; /* acceptors that have answered, as bits; the ballot of `value`, 0: none */
-    uint64_t value;        /* the value that it has adopted, is proposing, or knows to be chosen */
+    uint32_t phase, seen; /* seen: the highest ballot it has heard of */
+    uint32_t heard;       /* as bits: the acceptors that have answered in this phase */
+    uint32_t voted;       /* the ballot in which an acceptor voted for `value`; 0: none */
+    uint64_t value;       /* the value that it has adopted, is proposing, or knows to be chosen */
 } paxos_proposer;
 enum { PAXOS_DURABLE = offsetof(paxos_proposer, phase) };
 _Static_assert(sizeof(paxos_acceptor) <= PAXOS_DURABLE, "an acceptor fits into what disks keep");

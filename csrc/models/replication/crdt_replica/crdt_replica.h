@@ -128,7 +128,7 @@ typedef struct dlab_crdt {
     uint64_t stamp; /* the highest Lamport time */
     uint32_t count, changes, armed, unused;
     uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* version vector */
-    /* This replica's change number that each other one has confirmed. */
+    /* For each other replica: how many of this replica's changes it has acknowledged. */
     uint32_t confirmed[DLAB_CRDT_REPLICAS_MAX];
     /* The last known version vector of each replica. */
     uint32_t known[DLAB_CRDT_REPLICAS_MAX][DLAB_CRDT_REPLICAS_MAX];

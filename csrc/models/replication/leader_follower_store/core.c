@@ -114,7 +114,8 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
 typedef struct ghost {
     uint32_t epoch, leader; /* node + 1 */
     uint64_t acknowledged, late;
-    uint32_t broken, must_check; /* a set of invariants; 1 if the leader's log must be checked */
+    uint32_t broken;     /* as bits: the violated invariants */
+    uint32_t must_check; /* 1 if the leader's log must be checked */
 } ghost;
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)

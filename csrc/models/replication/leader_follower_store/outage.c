@@ -6,7 +6,7 @@
 
 enum {
     CHECK_INTERVAL_NS = 1000000, /* ns between checks while all is well, because a lease may expire */
-    BRIEF_NS = 100000000         /* ns; a shorter silence with a lost write does not count as an outage */
+    BRIEF_NS = 100000000         /* ns; a timed-out write alone makes only a longer wait an outage */
 };
 
 void dlab_leader_follower_store_outage_open(dlab_leader_follower_store_outage *x,

@@ -43,7 +43,8 @@ typedef struct leader_follower_live {
     uint64_t votes;
     int64_t heard, led; /* local time of the last message of its leader; since when it leads */
     int64_t beats[LEADER_FOLLOWER_ROUNDS]; /* of a leader: when it sent its last heartbeats */
-    uint32_t round, attempt; /* leader: the number of its last heartbeat; follower: both as last received */
+    uint32_t round;   /* the number of the last heartbeat that it sent as leader or received as follower */
+    uint32_t attempt; /* of a follower: `attempt` of the last SHIP message from its leader */
     /* For bounded staleness: the leader's wall time that the visible data reflects, and the times that it
      * will reflect once replay reaches fresh_end and later_end (positions plus one). */
     int64_t fresh, fresh_next, later;

@@ -144,7 +144,7 @@ static inline uint32_t regions_up(const dlab_message *m) { return m->a; }
 /* The region of a request FAIL_OVER or FAIL_BACK. */
 static inline uint32_t request_region(const dlab_message *m) { return m->a; }
 
-/* The request of a search that the user at `node` send an operation to this region. */
+/* In a search: make the user at `node` send an operation to this region. */
 static inline dlab_request client_request(uint32_t node, uint32_t kind, uint32_t region)
 {
     return (dlab_request){ .node = node, .kind = kind, .a = region };

@@ -1,8 +1,7 @@
 /* Does a workflow of local transactions end with all of its effects or none, and who notices if it does not?
  * Sagas are orchestrated or choreographed, share rows, and meet lost messages and crashes.
  *
- * The assumptions are described in saga.h, the rules in rules.c, the closed forms in
- * theory.c. */
+ * The assumptions are described in saga.h, the rules in rules.c, the closed forms in theory.c. */
 #include <stdio.h>
 
 #include "models/transactions/saga/saga.h"
