@@ -111,6 +111,7 @@ static void remember_prices(evaluator *e)
 {
     const dlab_capacity *c = &e->c;
     prices *p = &e->known[e->next];
+    /* Not a ring of ring.h: nothing is ever taken out, and the oldest entry is overwritten. */
     e->next = (e->next + 1) % PRICES;
     if (e->count < PRICES) e->count++;
     p->sum = p->read[0] = p->write[0] = 0;

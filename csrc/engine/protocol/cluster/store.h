@@ -1,5 +1,5 @@
 /* The memory of a search: interned byte strings, and memoized answers under keys. Many threads read without
- * waiting, and one at a time writes.
+ * waiting, and one at a time writes. So the tables have atomic slots, and cannot use containers/index.h.
  *
  * The number of a byte string is its address: the segment in the upper bits, and the offset in words of 8
  * bytes in the lower ones. A key is a 64-bit fingerprint of the question. */

@@ -109,6 +109,7 @@ int dlab_json_raw(dlab_json_out *out, const char *text, size_t length)
 
 int dlab_json_printf(dlab_json_out *out, const char *format, ...)
 {
+    /* Not dlab_append, which cuts a text off: this one grows. */
     char small[256];
     va_list args;
     va_start(args, format);

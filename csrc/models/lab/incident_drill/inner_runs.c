@@ -11,6 +11,7 @@ void dlab_drill_write(dlab_drill *d, const char *format, ...)
     dlab_drill_record *r = d->record;
     va_list args;
     va_start(args, format);
+    /* Not dlab_append, which cuts a text off: this one grows. */
     const int length = vsnprintf(NULL, 0, format, args);
     va_end(args);
     if (d->ctx->err.code != DLAB_OK || DLAB_CHECK(&d->ctx->err, length >= 0)) return;

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "engine/containers/rows.h"
-#include "engine/containers/sort.h"
 #include "models/queueing/station/line.h"
 #include "engine/containers/heap.h"
 
@@ -95,9 +94,12 @@ void dlab_line_rank(dlab_line *line, dlab_job *job, int64_t key)
 {
     const dlab_ranked entry = { key, job };
     if ((in_heap(line) > 0 || line->front_count == DLAB_LINE_FRONT) && !goes_in_front(line, entry)) return;
+    dlab_ranked *hole = &line->front[line->front_count++];
     line->count++;
     job->place = IN_FRONT;
-    DLAB_INSERT_SORTED(line->front, line->front_count++, entry, other, precedes(other, entry));
+    /* Not DLAB_INSERT_SORTED, which takes more instructions for each entry that moves in this hot loop. */
+    for (; hole > line->front && precedes(hole[-1], entry); hole--) hole[0] = hole[-1];
+    *hole = entry;
 }
 
 void dlab_line_remove(dlab_line *line, dlab_job *job)
