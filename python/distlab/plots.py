@@ -7,13 +7,15 @@ beside what they name and find their own places.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, overload
 
 from distlab._base.aliases import Axes
 from distlab._plots import compared, over_time
+from distlab._plots.compared import Histograms, Lines
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._base.protocols import RunLike, SweepLike
+    from distlab._base.style import Picture
 
 
 __all__ = [
@@ -22,7 +24,11 @@ __all__ = [
 ]  # fmt: skip
 
 
-def lines(data: Any, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def lines(data: Lines, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def lines(data: Lines, ax: Axes, **look: Any) -> Axes: ...
+def lines(data: Lines, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """Lines with intervals, and closed forms where the models know them.
 
     `data` maps names to a sweep, (sweep, column), (sweep, column, function of the column), or (x, y[, half
@@ -32,17 +38,31 @@ def lines(data: Any, ax: Axes | None = None, **look: Any) -> Any:
     return compared.pictured(compared.lines, data, ax=ax, **look)
 
 
-def bars(data: Any, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def bars(data: Lines, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def bars(data: Lines, ax: Axes, **look: Any) -> Axes: ...
+def bars(data: Lines, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """One bar for each name or category, with its interval; `data` is as for `lines`."""
     return compared.pictured(compared.bars, data, ax=ax, **look)
 
 
-def runs(data: Any, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def runs(data: Lines, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def runs(data: Lines, ax: Axes, **look: Any) -> Axes: ...
+def runs(data: Lines, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """Every repetition of a sweep as a dot; `relative=True` shows them in per cent of the closed form."""
     return compared.pictured(compared.runs, data, ax=ax, **look)
 
 
-def heat(result: Any, column: str | None = None, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def heat(result: SweepLike | RunLike, column: str | None = None, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def heat(result: SweepLike | RunLike, column: str | None = None, ax: Axes = ..., **look: Any) -> Axes: ...
+def heat(
+    result: SweepLike | RunLike, column: str | None = None, ax: Axes | None = None, **look: Any
+) -> Picture | Axes:
     """One column of a sweep over two parameters, as colours with numbers.
 
     Of a run that kept a series with a key (each stage, each service): the column over time, a row for each
@@ -52,7 +72,11 @@ def heat(result: Any, column: str | None = None, ax: Axes | None = None, **look:
     return compared.pictured(paint, result, column, ax=ax, **look)
 
 
-def distribution(data: Any, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def distribution(data: Histograms, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def distribution(data: Histograms, ax: Axes, **look: Any) -> Axes: ...
+def distribution(data: Histograms, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """The share of values at most each value; with `tail=True` the share above it, on a logarithmic axis.
 
     `data` maps names to runs, sweeps or (result, histogram metric).
@@ -60,12 +84,24 @@ def distribution(data: Any, ax: Axes | None = None, **look: Any) -> Any:
     return compared.pictured(compared.distribution, data, ax=ax, **look)
 
 
-def change(before: Mapping[str, Any], after: Mapping[str, Any], ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def change(
+    before: Mapping[str, object], after: Mapping[str, object], ax: None = None, **look: Any
+) -> Picture: ...
+@overload
+def change(before: Mapping[str, object], after: Mapping[str, object], ax: Axes, **look: Any) -> Axes: ...
+def change(
+    before: Mapping[str, object], after: Mapping[str, object], ax: Axes | None = None, **look: Any
+) -> Picture | Axes:
     """Before and after for each name: two dots with intervals, joined by an arrow."""
     return compared.pictured(compared.change, before, after, ax=ax, **look)
 
 
-def periods(run: RunLike, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def periods(run: RunLike, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def periods(run: RunLike, ax: Axes, **look: Any) -> Axes: ...
+def periods(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """What lasts for a while, such as faults and suspicions: a row for each, a bar for each period.
 
     The run keeps output tables with the columns `start` and `end`. `names` renames the rows.
@@ -75,14 +111,22 @@ def periods(run: RunLike, ax: Axes | None = None, **look: Any) -> Any:
     return compared.pictured(_periods.paint, run, ax=ax, size=(9.0, 3.0), **look)
 
 
-def ring(run: RunLike, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def ring(run: RunLike, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def ring(run: RunLike, ax: Axes, **look: Any) -> Axes: ...
+def ring(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """The hash ring of a run made with `keep=["points", "nodes"]`: who owns which arcs, and which move."""
     from distlab._plots import ring as _ring
 
     return compared.pictured(_ring.paint, run, ax=ax, size=(5.0, 5.4), **look)
 
 
-def spans(run: RunLike, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def spans(run: RunLike, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def spans(run: RunLike, ax: Axes, **look: Any) -> Axes: ...
+def spans(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """The parallel calls of one request, in a run made with `keep="calls"`: a bar for each.
 
     They stand in the order of their replies. `request` chooses one of several requests; grey is waiting.
@@ -92,7 +136,13 @@ def spans(run: RunLike, ax: Axes | None = None, **look: Any) -> Any:
     return compared.pictured(_spans.paint, run, ax=ax, size=(9.0, 3.8), **look)
 
 
-def waterfall(run: RunLike, ax: Axes | None = None, request: int | str = "first", **look: Any) -> Any:
+@overload
+def waterfall(run: RunLike, ax: None = None, request: int | str = "first", **look: Any) -> Picture: ...
+@overload
+def waterfall(run: RunLike, ax: Axes, request: int | str = "first", **look: Any) -> Axes: ...
+def waterfall(
+    run: RunLike, ax: Axes | None = None, request: int | str = "first", **look: Any
+) -> Picture | Axes:
     """One request through a graph of services, in a run made with `keep="spans"`: a row for each attempt.
 
     `request` is the number of a traced request, or "first", "slowest", "largest" (most spans), "failed" or
@@ -104,14 +154,22 @@ def waterfall(run: RunLike, ax: Axes | None = None, request: int | str = "first"
     return compared.pictured(_waterfall.paint, run, ax=ax, size=size, request=request, **look)
 
 
-def timeline(run: Any, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def timeline(run: RunLike, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def timeline(run: RunLike, ax: Axes, **look: Any) -> Axes: ...
+def timeline(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """Who leads when, in a run made with `trace=True`; `state` shows another state of its nodes."""
     from distlab._traces import reigns
 
     return compared.pictured(reigns.paint, run.trace, ax=ax, size=(9.0, 2.6), **look)
 
 
-def history(source: object, ax: Axes | None = None, **look: Any) -> Any:
+@overload
+def history(source: object, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def history(source: object, ax: Axes, **look: Any) -> Axes: ...
+def history(source: object, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """What clients asked and when they got a reply: a row for each client, a bar for each request.
 
     `source` is a History, or a run made with `keep="history"`. Operations that prove the history wrong are

@@ -83,7 +83,7 @@ class Named(dict):
     def __missing__(self, name: str) -> Any:
         raise unknown(self._what, name, list(self))
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return Named, (self._what, dict(self))
 
 
@@ -210,7 +210,9 @@ def is_nan(value: object) -> bool:
     return isinstance(value, (float, np.floating)) and bool(np.isnan(value))
 
 
-def text_table(rows: Iterable[Iterable[Any]], header: Iterable[Any] | None = None, width: int = 100) -> str:
+def text_table(
+    rows: Iterable[Iterable[object]], header: Iterable[object] | None = None, width: int = 100
+) -> str:
     """Aligned columns of text, no line longer than width."""
     lines = [list(map(str, row)) for row in ([header] if header else []) + list(rows)]
     if not lines:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Container, Sequence
-from typing import Any
 
 import numpy as np
 
@@ -76,7 +75,7 @@ class Undecided(float):
         warn("the verdict is NaN (not checked or not decided), which counts as true; compare it with == 1")
         return True
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return float, (float(self),)
 
 
@@ -112,5 +111,5 @@ class Code(float):
 
     __hash__ = float.__hash__
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return float, (float(self),)

@@ -16,7 +16,7 @@ import time
 import zlib
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from typing import Any, TextIO, cast
+from typing import Any, BinaryIO, TextIO, cast
 
 from distlab._base.checks import short
 
@@ -75,7 +75,7 @@ def open_text(source: Any, errors: str = "strict") -> Iterator[tuple[TextIO, str
         yield io.StringIO(source.removeprefix("\ufeff"), newline=None), name
         return
     if isinstance(source, (bytes, bytearray, memoryview)):
-        binary: Any = io.BytesIO(source)
+        binary: BinaryIO = io.BytesIO(source)
     elif isinstance(source, (str, os.PathLike)):
         name = os.fsdecode(source)
         binary = _opened(name)
@@ -91,7 +91,7 @@ def open_text(source: Any, errors: str = "strict") -> Iterator[tuple[TextIO, str
             raise ValueError(f"{where}this is not text in UTF-8 ({error.reason}): save it as UTF-8") from None
 
 
-def _opened(name: str) -> Any:
+def _opened(name: str) -> BinaryIO:
     check_file(name)
     return open(name, "rb")
 

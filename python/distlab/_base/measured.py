@@ -24,7 +24,7 @@ def once(figure: Figure) -> Iterator[None]:
     from matplotlib.axis import XAxis, YAxis
     from matplotlib.text import Annotation, Text
 
-    methods: dict[type, tuple[str, Callable[..., Any]]] = {
+    methods: dict[type, tuple[str, Callable[..., object]]] = {
         XAxis: ("_update_ticks", _of_axis),
         YAxis: ("_update_ticks", _of_axis),
         Text: ("_get_layout", _of_text),
@@ -41,10 +41,10 @@ def once(figure: Figure) -> Iterator[None]:
 
 def _remembering(
     artist: Artist, method: Callable[..., object], question: Callable[..., object], figure: Figure
-) -> Callable[..., Any]:
-    last: list[Any] = [None, None]
+) -> Callable[..., object]:
+    last: list[object] = [None, None]
 
-    def answer(*args: Any, **options: Any) -> Any:
+    def answer(*args: object, **options: object) -> object:
         asked = (figure.dpi, args, options, question(artist))
         if asked != last[0]:
             last[:] = asked, method(*args, **options)
@@ -53,13 +53,13 @@ def _remembering(
     return answer
 
 
-def _of_axis(axis: Axis) -> Any:
+def _of_axis(axis: Axis) -> list[float]:
     """Ticks depend on the limits and length of the axis; shared ticks, on the axis that owns the locator."""
     owner = getattr(getattr(axis.get_major_locator(), "axis", None), "axes", axis.axes)
     return [*axis.get_view_interval(), *axis.axes.bbox.get_points().flat, *owner.bbox.get_points().flat]
 
 
-def _of_text(text: Any) -> Any:
+def _of_text(text: Any) -> object:
     if text.get_wrap():
         return object()  # its lines depend on its place
     return text.get_text(), text.get_rotation(), text.get_ha(), text.get_va(), hash(text.get_fontproperties())

@@ -16,19 +16,21 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import fonts, labels, measured
+from distlab._base.aliases import FilePath, JsonObject
 from distlab._base.files import check_folder
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.axis import Axis
     from matplotlib.figure import Figure
+    from matplotlib.typing import ColorType, LineStyleType
 
 INK = "#1a1a1a"  # closed forms, text
 QUIET = "#666666"  # footnotes, spines
 GRID = "#e4e4e4"
 # Okabe and Ito's palette without its yellow, which is too light for lines on white.
 COLOURS = ("#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#4D4D4D")
-LINES = ("-", (0, (6, 2)), (0, (2, 1.5)), (0, (7, 2, 1.5, 2)))
+LINES: tuple[LineStyleType, ...] = ("-", (0, (6, 2)), (0, (2, 1.5)), (0, (7, 2, 1.5, 2)))
 MARKERS = ("o", "s", "^", "D", "v", "P", "X")
 SIZE = (7.0, 4.3)  # inches
 DPI = 150
@@ -39,8 +41,8 @@ _render_lock = threading.Lock()
 class Look(NamedTuple):
     """Colour, line style and marker of one series."""
 
-    colour: Any
-    line: Any
+    colour: ColorType
+    line: LineStyleType
     marker: str
 
 
@@ -136,7 +138,7 @@ class Picture:
                 ax.set_position(self._places.setdefault(ax, ax.get_position()))
                 ax.set_in_layout(True)
 
-    def _repr_png_(self) -> tuple[bytes, dict[str, Any]] | None:
+    def _repr_png_(self) -> tuple[bytes, JsonObject] | None:
         if self.svg:
             return None
         width, height = self.figure.get_size_inches()
@@ -145,7 +147,7 @@ class Picture:
     def _repr_svg_(self) -> str | None:
         return self._render("svg", 72, {"Date": None}).decode() if self.svg else None
 
-    def save(self, path: str | Path) -> Path:
+    def save(self, path: FilePath) -> Path:
         """Write the plot to a file in the format of its extension: .png, .svg or .pdf."""
         target = Path(path)
         form = target.suffix.lstrip(".").lower()
@@ -183,7 +185,7 @@ def canvas(ax: Axes | None, size: tuple[float, float] = SIZE) -> tuple[Figure | 
     return figure, ax
 
 
-def finish(figure: Figure | None, ax: Axes, note: str, caption: str) -> Any:
+def finish(figure: Figure | None, ax: Axes, note: str, caption: str) -> Picture | Axes:
     """The caller's own axes, or the finished Picture with its footnote."""
     for axis in (ax.xaxis, ax.yaxis):
         axis.label.set_fontsize(11)

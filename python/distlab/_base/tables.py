@@ -14,7 +14,6 @@ import os
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain, islice
-from typing import Any
 
 import numpy as np
 
@@ -32,7 +31,7 @@ def numbers(
     source: object,
     column: str | int,
     *,
-    where: Mapping[str, Any] | None = None,
+    where: Mapping[str, object] | None = None,
     delimiter: str | None = None,
     decimal: str | None = None,
     most: int,
@@ -89,7 +88,7 @@ class TableReader:
         self.latest: list[str] = []  # its cells
         self.reader = csv.reader(_kept(chain(head, lines), self.row), delimiter=self.delimiter)
 
-    def cells(self, where: Mapping[str, Any] | None) -> Iterator[tuple[int, str]]:
+    def cells(self, where: Mapping[str, object] | None) -> Iterator[tuple[int, str]]:
         """(line, text) of the column in the chosen rows."""
         place = self.header.place(self.column, self.name)
         wanted = [

@@ -19,6 +19,7 @@ from distlab._base.descriptors import Field
 from distlab._inputs import provenance
 from distlab._inputs.model import Model
 from distlab._outputs import layout
+from distlab._outputs.results import Sweep
 
 FORMAT = 1
 TEXT_SHOWN = 60
@@ -146,7 +147,7 @@ def layout_of(model: Model, told: str) -> dict[str, Any] | None:
     return None
 
 
-def identity(plan: Any, call: dict[str, Any], there: dict[str, str]) -> dict[str, str]:
+def identity(plan: Sweep, call: dict[str, Any], there: dict[str, str]) -> dict[str, str]:
     """Everything that determines a sweep, as {name: text} like in a file. plan: the Sweep before its first
     row."""
     model, rows, pool = plan.model, plan._rows, plan._pool
@@ -157,7 +158,7 @@ def identity(plan: Any, call: dict[str, Any], there: dict[str, str]) -> dict[str
     }  # fmt: skip
     known = layout_of(model, there["layout"]) or _today(model)
     default = np.array(_core.defaults(model.name)).reshape(1)
-    none: list[Any] = []
+    none: list[Array] = []
     for field in model.fields:
         text = _text(model, field, rows, pool, known["inputs"])
         if f"parameter {field.name}" not in there and text == _text(model, field, default, none, {}):

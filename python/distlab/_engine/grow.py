@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -26,9 +26,9 @@ def grow(
     /,
     *,
     threads: int | None = None,
-    progress: Any = None,
+    progress: bool | Callable[[int, int], object] | None = None,
     token: Token | None = None,
-    executor: Any = None,
+    executor: object = None,
     budget: Mapping[str, object] | None = None,
     **axes: Any,
 ) -> Sweep:
@@ -91,7 +91,7 @@ def _keep(saved: Sweep) -> dict[str, Any]:
     return block.parse_keep(saved.model, dict.fromkeys(saved.tables) | times)
 
 
-def _plan(saved: Sweep, name: str, values: Any) -> design.Plan:
+def _plan(saved: Sweep, name: str, values: object) -> design.Plan:
     """The grid of the sweep with other values of one dimension."""
     model, pool = saved.model, params.Pool(saved._pool)
     setters = {field for field, owner in saved._varied.items() if owner == name}

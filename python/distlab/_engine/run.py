@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
@@ -10,10 +10,10 @@ from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, 
 from distlab._inputs import design
 from distlab._inputs import params as _params
 from distlab._inputs.choices import Choices
-from distlab._inputs.model import find
+from distlab._inputs.model import Model, find
 from distlab._inputs.recipe import WORDS, value_of, words_of
 from distlab._inputs.setup import read as read_setup
-from distlab._outputs.run import run_row
+from distlab._outputs.run import Run, run_row
 
 if TYPE_CHECKING:
     from distlab._core import Token
@@ -117,7 +117,12 @@ def check_warnings(model, rows, pool, dims=()):
     warn(f"{model.name}: {said[0][0].rstrip('.')}{first}")
 
 
-def run_recipe(recipe: str | Iterable[str], *, read: Any = None, **more: Any) -> Any:
+def run_recipe(
+    recipe: str | Iterable[str],
+    *,
+    read: Callable[[Model, dict[str, str]], tuple[dict[str, str], dict[str, Any]]] | None = None,
+    **more: Any,
+) -> Run:
     """Repeat the run of a recipe (text, or a list of words); more: keep, trace, token.
 
     ``read(model, texts)`` takes out the parameters that name files: it returns (other texts, their values).
@@ -155,14 +160,14 @@ def run_recipe(recipe: str | Iterable[str], *, read: Any = None, **more: Any) ->
 
 def run_setup(
     setup: str,
-    key: Any,
+    key: str | bytes,
     /,
     *,
-    keep: Any = None,
+    keep: object = None,
     trace: bool = False,
     budget: Mapping[str, object] | None = None,
     token: Token | None = None,
-) -> Any:
+) -> Run:
     """Repeat one run of an experiment by itself, for example with its trace.
 
     Parameters

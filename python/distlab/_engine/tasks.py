@@ -14,6 +14,7 @@ from typing import Any
 
 import numpy as np
 
+from distlab._base.aliases import Json
 from distlab._inputs.model import Model
 from distlab._outputs import block as _block
 from distlab._outputs import layout
@@ -39,7 +40,7 @@ def _hash(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
-def _described(dtype: np.dtype) -> Any:
+def _described(dtype: np.dtype) -> Json:
     """A dtype as JSON: text, [dtype, shape], or {"size": bytes, "fields": [[name, dtype, offset]]}."""
     if dtype.subdtype is not None:
         return [_described(dtype.subdtype[0]), list(dtype.shape)]

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 from distlab import _core
 from distlab._base.aliases import Axes
 from distlab._histories.history import History
 from distlab._histories.isolation_names import name_of, renamed
 from distlab._histories.operation import Operation, value_text
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
 
 NOBODY = 2**32 - 1
 NICKNAMES = {
@@ -29,7 +32,7 @@ class Dependency(NamedTuple):
     kind: str
     before: Operation
     after: Operation
-    key: Any
+    key: object
     text: str
 
     @property
@@ -89,7 +92,11 @@ class Anomaly:
 
         return anomaly_html(self)
 
-    def plot(self, ax: Axes | None = None) -> Any:
+    @overload
+    def plot(self, ax: None = None) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes) -> Axes: ...
+    def plot(self, ax: Axes | None = None) -> Picture | Axes:
         """Plot the transactions and the dependencies between them (needs the notebooks extra)."""
         from distlab._histories.cycle import plot_cycle
 

@@ -31,7 +31,7 @@ UNITS = (("s", 1e9), ("ms", 1e6), ("µs", 1e3), ("ns", 1.0))
 class Shown(NamedTuple):
     """One request in the picture, times in ns."""
 
-    op: Any
+    op: Operation
     row: int
     start: float
     end: float
@@ -69,7 +69,7 @@ def shown_of(history: History, rows: Mapping[int, int], low: float, high: float)
     return out[::-1]
 
 
-def instants(order: Sequence[Any]) -> dict[int, float]:
+def instants(order: Sequence[Operation]) -> dict[int, float]:
     """An instant between call and reply for each operation of a valid order, apart from each other."""
     end = max((op.ret or op.call for op in order), default=0) + 1
     late: list[float] = []  # the last moment for each: its reply, or that of one behind it
@@ -85,7 +85,7 @@ def instants(order: Sequence[Any]) -> dict[int, float]:
     return out
 
 
-def numbered(history: History) -> dict[Any, int]:
+def numbered(history: History) -> dict[int, int]:
     """Short names for values that are long numbers: their places in the order in which they were written."""
     written = [op.argument for op in history if isinstance(op.argument, int)]
     if max(written, default=0) <= LONG:
@@ -93,7 +93,7 @@ def numbered(history: History) -> dict[Any, int]:
     return {value: k for k, value in enumerate(dict.fromkeys(written), 1)}
 
 
-def words(op: Operation, names: Mapping[Any, Any]) -> str:
+def words(op: Operation, names: Mapping[int, int]) -> str:
     """What was asked, and what came back."""
     value = op.argument if op.argument is not None else op.result
     if value is None:
@@ -139,7 +139,7 @@ def paint(
 
 
 def _bars(
-    ax: Axes, shown: Iterable[Shown], wrong: set[int], names: Mapping[Any, Any], scale: float, span: float
+    ax: Axes, shown: Iterable[Shown], wrong: set[int], names: Mapping[int, int], scale: float, span: float
 ) -> None:
     """The bars, with what was asked above them; a label that does not fit there goes beside its bar."""
     taken: dict[int, float] = {}  # where the last words of a row end

@@ -14,6 +14,7 @@ from distlab._histories.page import COLOURS, RED
 from distlab._pages.markup import escape
 
 if TYPE_CHECKING:
+    from distlab._base.style import Picture
     from distlab._histories.protocols import AnomalyLike
 
 
@@ -114,7 +115,7 @@ def paint(ax: Axes, anomaly: AnomalyLike, title: str) -> None:
     ax.set_title(title, loc="left", fontsize=11, weight="bold", parse_math=False)
 
 
-def plot_cycle(anomaly: AnomalyLike, ax: Axes | None = None) -> Any:
+def plot_cycle(anomaly: AnomalyLike, ax: Axes | None = None) -> Picture | Axes:
     """The picture on its own, or on the caller's axes."""
     figure, ax = style.canvas(ax, (7.4, height(anomaly) + 0.3))
     paint(ax, anomaly, anomaly.title)

@@ -9,15 +9,15 @@ from __future__ import annotations
 import json
 import os
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import late
-from distlab._base.aliases import Json
+from distlab._base.aliases import Array, Duration, Json
 from distlab._base.checks import boolean, integer, nearest, one_of, real, short, unknown, warn
 from distlab._histories.operation import BOOL, INT, LIST, NEVER, OUTCOMES, TEXT, Operation, plain
 from distlab._histories.paired import FUNCTIONS, of_table
@@ -26,6 +26,9 @@ from distlab._histories.step_rows import step_columns
 from distlab._histories.tables import COLUMNS, EVENT_FIELDS, rows_of
 from distlab._histories.ties import ends_of, in_order, with_places
 from distlab._histories.transactions import events_of_schedule, events_of_transactions
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
 
 
 class History:
@@ -36,11 +39,11 @@ class History:
     number.
     """
 
-    def __init__(self, core: Any, source: str = "", *, _tied: bool = False) -> None:
+    def __init__(self, core: object, source: str = "", *, _tied: bool = False) -> None:
         self._core, self.source = core, source
         self._tied = _tied  # the order of events with the same time is binding only within a process
         self._parts: dict[str, Any] | None = None
-        self._texts: list[Any] | None = None
+        self._texts: list[object] | None = None
         self.numbered = False  # whether transactions are named after their processes, as in a schedule
 
     # Contents
@@ -102,7 +105,7 @@ class History:
             int(row["call"]), None if ret == NEVER else ret,
         )  # fmt: skip
 
-    def value(self, cell: Any) -> Any:
+    def value(self, cell: Array | np.void) -> Any:
         """The Python value of a cell. EDN values without an equivalent are text: ":a", "{:a 1}"."""
         number, count, kind = int(cell["number"]), int(cell["count"]), int(cell["kind"])
         if kind == LIST:
@@ -163,9 +166,9 @@ class History:
         *,
         process: object = None,
         key: object = None,
-        f: Any = None,
-        outcome: Any = None,
-        between: Any = None,
+        f: str | Iterable[str] | None = None,
+        outcome: str | Iterable[str] | None = None,
+        between: Sequence[Duration] | Array | None = None,
     ) -> History:
         """Select a part of the operations, as a history.
 
@@ -203,7 +206,7 @@ class History:
         core = _core.history_open(rows[keep], self.elements, self.texts, True, self.parts["timed"])
         return History(core, self.source, _tied=self._tied)
 
-    def frame(self) -> Any:
+    def frame(self) -> DataFrame:
         """The operations as a pandas DataFrame, with times in nanoseconds (needs the sweep extra)."""
         from distlab._base.checks import need
 
@@ -223,7 +226,7 @@ class History:
         """Check this history with `dl.check_sequential`; returns a Verdict."""
         return late.public("check_sequential")(self, spec, **options)
 
-    def check_session(self, guarantees: Any = None, **options: Any) -> Any:
+    def check_session(self, guarantees: str | Iterable[str] | None = None, **options: Any) -> Any:
         """Check this history with `dl.check_session`; returns a SessionVerdict."""
         return late.public("check_session")(self, guarantees, **options)
 
@@ -296,7 +299,7 @@ class History:
         return cls(core)
 
     @classmethod
-    def from_operations(cls, operations: Any) -> History:
+    def from_operations(cls, operations: Iterable[Operation | Mapping[str, object]]) -> History:
         """Make a history from operations: dicts with process, f, call, ret (ns), argument, result, key and
         outcome.
 
@@ -313,7 +316,7 @@ class History:
         return cls(cls.from_events(events)._core, _tied=tied)
 
     @classmethod
-    def from_transactions(cls, transactions: Iterable[Any]) -> History:
+    def from_transactions(cls, transactions: Iterable[object]) -> History:
         """Make a history from transactions such as [("r", "x", None), ("w", "x", 1)] or [("append", "y", 2)].
 
         All have committed, overlap in time, and have a process of their own. To say otherwise, give dicts
@@ -342,7 +345,7 @@ class History:
         array: np.ndarray,
         *,
         texts: Iterable[str] | None = None,
-        elements: Any = None,
+        elements: Array | None = None,
         timed: bool = True,
     ) -> History:
         """Make a history from a structured array.
@@ -372,7 +375,7 @@ class History:
         return cls._from_columns({n: array[n] for n in array.dtype.names})
 
     @classmethod
-    def from_frame(cls, frame: Any) -> History:
+    def from_frame(cls, frame: DataFrame) -> History:
         """Make a history from a pandas DataFrame with the columns of `frame()` or of `from_events`.
 
         Other columns are ignored.
@@ -432,7 +435,7 @@ def _several(value: object) -> list[Any]:
     return list(value) if isinstance(value, (list, tuple, set, range, np.ndarray)) else [value]
 
 
-def _in(value: Any, wanted: Any) -> bool:
+def _in(value: object, wanted: Iterable[object]) -> bool:
     return any(type(value) is type(w) and value == w for w in wanted)
 
 

@@ -6,7 +6,7 @@ import os
 import time
 from collections.abc import Iterable
 from functools import cached_property
-from typing import Any
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
@@ -21,9 +21,12 @@ from distlab._histories.operation import Operation
 from distlab._histories.transactions import are_transactions, is_schedule
 from distlab._histories.verdict import FAIL, MEMORY, as_history, initial_cell
 
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
+
 
 def check_isolation(
-    history: Any,
+    history: object,
     level: str = "serializable",
     *,
     initial: object = None,
@@ -81,7 +84,7 @@ def check_isolation(
     return IsolationVerdict(history, level, core, options, boolean("exhaustive", exhaustive))
 
 
-def as_transactions(history: Any) -> History:
+def as_transactions(history: object) -> History:
     """A history in any of the forms that `check_isolation` takes."""
     if isinstance(history, str) and is_schedule(history) and not os.path.exists(history):
         return History.from_schedule(history)
@@ -117,7 +120,7 @@ class IsolationVerdict:
     """
 
     def __init__(
-        self, history: History, level: str, core: Any, options: dict[str, Any], exhaustive: bool
+        self, history: History, level: str, core: object, options: dict[str, Any], exhaustive: bool
     ) -> None:
         self.history, self.level, self.core, self.options = history, level, core, options
         self.exhaustive = exhaustive
@@ -215,7 +218,11 @@ class IsolationVerdict:
 
         return isolation_html(self)
 
-    def plot(self, name: str | None = None, ax: Axes | None = None) -> Any:
+    @overload
+    def plot(self, name: str | None = None, ax: None = None) -> Picture: ...
+    @overload
+    def plot(self, name: str | None = None, ax: Axes = ...) -> Axes: ...
+    def plot(self, name: str | None = None, ax: Axes | None = None) -> Picture | Axes:
         """Plot a case of an anomaly, by default the one that breaks the level (needs the notebooks extra)."""
         shown = self[name] if name is not None else self.witness or next(iter(self.anomalies.values()), None)
         if shown is None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 OUTCOMES = ("invoke", "ok", "fail", "info")
 NIL, INT, BOOL, TEXT, LIST = range(5)  # kinds of values, as the core numbers them
@@ -74,7 +74,7 @@ def value_text(value: object, width: int = 40) -> str:
     return text if len(text) <= width else text[: width - 1] + "…"
 
 
-def plain(text: str) -> Any:
+def plain(text: str) -> object:
     """The Python value of a text of the core, which can represent a number with a fraction."""
     if text.startswith("##") and "/" not in text and not text.endswith("M"):
         body = text[2:]

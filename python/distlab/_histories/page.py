@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import os
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab._histories.operation import describe, value_text
+from distlab._histories.protocols import TimelineLike
 from distlab._histories.timeline import bars, label, title
 from distlab._histories.why import remarks, when
 from distlab._pages.markup import block, code, document, escape, fit, page_table, quiet, table
@@ -72,7 +73,7 @@ def _cell(value: object) -> str:
     return "" if value is None else escape(value_text(value, 30))
 
 
-def timeline_svg(verdict: Any, limit: int, stretch: float = 0) -> str:
+def timeline_svg(verdict: TimelineLike, limit: int, stretch: float = 0) -> str:
     """The operations as bars in the order of events, with a lane for each process.
 
     Few events are stretched to this width, so that their names can be read.
@@ -93,7 +94,7 @@ def timeline_svg(verdict: Any, limit: int, stretch: float = 0) -> str:
     return "".join(parts)
 
 
-def _bar(bar: Bar, step: int) -> str:
+def _bar(bar: Bar, step: float) -> str:
     x, w = LEFT + step * bar.start, max(step * (bar.end - bar.start), 2)
     y = LANE * bar.lane + 4
     red = bar.role in ("stuck", "witness")

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab._base import style
 from distlab._base.aliases import Axes
+from distlab._histories.protocols import TimelineLike
 from distlab._histories.timeline import bars, label
 
 if TYPE_CHECKING:
+    from distlab._base.style import Picture
     from distlab._histories.timeline import Bar
 
 
@@ -20,7 +22,9 @@ HEIGHT = 0.62  # of a bar, in lanes
 LETTERS = 80  # of a name, along the whole axis
 
 
-def plot_verdict(verdict: Any, ax: Axes | None = None, limit: int = 200, by: str = "time") -> Any:
+def plot_verdict(
+    verdict: TimelineLike, ax: Axes | None = None, limit: int = 200, by: str = "time"
+) -> Picture | Axes:
     """Plot the operations over time or by the order of events; the witness has a red outline."""
     style.require()
     drawn, lanes, _ = bars(verdict, limit, by=by)
@@ -45,7 +49,7 @@ def plot_verdict(verdict: Any, ax: Axes | None = None, limit: int = 200, by: str
     return style.finish(figure, ax, note, f"{verdict.title}: operations of each process over time")
 
 
-def _bar(ax: Axes, bar: Bar, scale: float, said: set[Any], meaning: str) -> None:
+def _bar(ax: Axes, bar: Bar, scale: float, said: set[str], meaning: str) -> None:
     colour, role = OUTCOME_COLOURS[bar.op.outcome], bar.role
     red = role in ("stuck", "witness")
     width = max(bar.end - bar.start, 0.0) / scale
@@ -72,7 +76,7 @@ def _bar(ax: Axes, bar: Bar, scale: float, said: set[Any], meaning: str) -> None
         said.add("point")
 
 
-def _names(ax: Axes, drawn: list[Any], scale: float, span: float) -> None:
+def _names(ax: Axes, drawn: list[Bar], scale: float, span: float) -> None:
     """Write the operations into their bars; those of the witness can also be written above."""
     for bar in drawn:
         text, red = label(bar.op), bar.role in ("stuck", "witness")

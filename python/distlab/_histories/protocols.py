@@ -14,7 +14,7 @@ class HistoryLike(Protocol):
 
     source: str
     numbered: bool
-    _core: Any
+    _core: object
     _tied: bool
 
     @property
@@ -32,7 +32,7 @@ class HistoryLike(Protocol):
     @property
     def processes(self) -> list[int]: ...
     @property
-    def select(self) -> Callable[..., Any]: ...
+    def select(self) -> Callable[..., HistoryLike]: ...
     @property
     def to_jsonl(self) -> Callable[..., Any]: ...
     def __len__(self) -> int: ...
@@ -43,14 +43,15 @@ class HistoryLike(Protocol):
 class VerdictLike(Protocol):
     """A `Verdict` on linearizability or sequential consistency."""
 
-    spec: Any
+    spec: str
     criterion: str
+    red: str
     valid: bool | None
     reason: Any  # the limit that ended an undecided check, else None
     objects: int
     details: dict[str, Any]
     options: dict[str, Any]
-    core: Any
+    core: object
     states: list[Any]
 
     @property
@@ -71,6 +72,57 @@ class VerdictLike(Protocol):
     def explain(self) -> Callable[..., str]: ...
 
 
+class TimelineLike(Protocol):
+    """What a timeline draws: a `Verdict` or a `Guarantee`."""
+
+    @property
+    def history(self) -> HistoryLike: ...
+    @property
+    def valid(self) -> bool | None: ...
+    @property
+    def title(self) -> str: ...
+    @property
+    def red(self) -> str: ...
+    @property
+    def criterion(self) -> str: ...
+    @property
+    def stuck(self) -> Operation | None: ...
+    @property
+    def witness(self) -> list[Operation]: ...
+    @property
+    def window(self) -> list[Operation]: ...
+
+
+class GuaranteeLike(TimelineLike, Protocol):
+    """A `Guarantee`."""
+
+    @property
+    def name(self) -> str: ...
+    @property
+    def violations(self) -> int: ...
+    @property
+    def judged(self) -> int: ...
+    @property
+    def text(self) -> str: ...
+
+
+class DependencyLike(Protocol):
+    """A `Dependency`."""
+
+    @property
+    def kind(self) -> str: ...
+    @property
+    def before(self) -> Operation: ...
+    @property
+    def after(self) -> Operation: ...
+    @property
+    def key(self) -> object: ...
+    @property
+    def text(self) -> str: ...
+    @property
+    def label(self) -> str: ...
+
+
 class AnomalyLike(Protocol):
     """An `Anomaly`."""
 
@@ -84,7 +136,7 @@ class AnomalyLike(Protocol):
     @property
     def history(self) -> HistoryLike: ...
     @property
-    def cycle(self) -> Sequence[Any]: ...
+    def cycle(self) -> Sequence[DependencyLike]: ...
     @property
     def title(self) -> str: ...
     @property
@@ -122,12 +174,12 @@ class SessionLike(Protocol):
     seconds: float
     details: dict[str, Any]
     options: dict[str, Any]
-    core: Any
+    core: object
 
     @property
     def history(self) -> HistoryLike: ...
     @property
-    def guarantees(self) -> Mapping[str, Any]: ...
+    def guarantees(self) -> Mapping[str, GuaranteeLike]: ...
     @property
     def valid(self) -> bool | None: ...
     @property
@@ -140,4 +192,4 @@ class SessionLike(Protocol):
     def versions_behind(self) -> Array: ...
     @property
     def words(self) -> str: ...
-    def __iter__(self) -> Iterator[Any]: ...
+    def __iter__(self) -> Iterator[GuaranteeLike]: ...

@@ -7,7 +7,6 @@ distlab saved.
 from __future__ import annotations
 
 import os
-from typing import Any
 
 from distlab import _core
 from distlab._base.checks import boolean, one_of, warn
@@ -23,7 +22,7 @@ SQLITE = b"SQLite format 3\0"
 
 def core_of(
     source: object, form: str | None, independent: bool | None, order: str, name: str = ""
-) -> tuple[Any, str]:
+) -> tuple[object, str]:
     """The history of a path, text, bytes or open file as the core has it, and the name of the file."""
     pairs = 2 if independent is None else int(boolean("independent", independent))
     order = one_of("order", order, ORDERS)

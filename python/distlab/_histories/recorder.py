@@ -14,7 +14,7 @@ import os
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import IO, Any, Self, cast
+from typing import IO, Any, Self, TypeVar, cast
 
 from distlab._base.checks import boolean, integer, short
 from distlab._base.files import check_folder
@@ -23,6 +23,8 @@ from distlab._histories.operation import OUTCOMES
 
 PROCESS_MAX = 2**62
 READERS = ("read", "get", "contains", "dequeue", "pop")  # need a result, because None means "empty"
+
+Value = TypeVar("Value")
 
 
 class Recorder:
@@ -139,7 +141,7 @@ class Recorder:
         if not txn.op.done:
             txn.op.ok(txn.steps)
 
-    def record(self, f: str, *, process: object = None) -> Any:
+    def record(self, f: str, *, process: object = None) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
         """A decorator that records the calls of a client's method ``method(self, key, value)``.
 
         The return value of the method is the result. Each thread is a separate process unless ``process`` is
@@ -150,7 +152,7 @@ class Recorder:
             import functools
 
             @functools.wraps(call)
-            def recorded(self_: object, key: object = None, value: object = None) -> Any:
+            def recorded(self_: object, key: object = None, value: object = None) -> object:
                 number = self._thread() if process is None else process
                 with self.operation(number, f, key=key, value=value) as op:
                     result = call(self_, *[a for a in (key, value) if a is not None])
@@ -243,9 +245,9 @@ class Transaction:
 
     def __init__(self, op: Pending) -> None:
         self.op = op
-        self.steps: list[list[Any]] = []
+        self.steps: list[list[object]] = []
 
-    def read(self, key: object, value: object) -> Any:
+    def read(self, key: object, value: Value) -> Value:
         """Note that a read returned this value or list (None: there was none), and return it."""
         self._note("r", key, value)
         return value

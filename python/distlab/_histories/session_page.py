@@ -9,6 +9,7 @@ import numpy as np
 from distlab import _core
 from distlab._histories.operation import describe
 from distlab._histories.page import PAGE_CSS, timeline_svg
+from distlab._histories.protocols import GuaranteeLike
 from distlab._histories.why import time_text, when
 from distlab._pages.markup import block, code, document, escape, fit, page_table, quiet, table
 
@@ -45,7 +46,7 @@ def _head(verdict: SessionLike) -> str:
     return f"{verdict.words}; strongest level{'s' if len(levels) > 1 else ''} kept: {', '.join(levels)}"
 
 
-def _texts(verdict: SessionLike) -> list[tuple[Any, str]]:
+def _texts(verdict: SessionLike) -> list[tuple[GuaranteeLike, str]]:
     """Each guarantee with its earliest violation, which is told once."""
     first: dict[str, str] = {}
     texts = []
@@ -56,7 +57,7 @@ def _texts(verdict: SessionLike) -> list[tuple[Any, str]]:
     return texts
 
 
-def _answer(one: Any) -> str:
+def _answer(one: GuaranteeLike) -> str:
     if one.valid is None:
         return "not checked (no operation concerned)"
     if one.valid:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Iterable, Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
@@ -16,6 +16,9 @@ from distlab._core import Token
 from distlab._histories.history import History, _nanoseconds
 from distlab._histories.operation import NEVER, Operation
 from distlab._histories.verdict import FAIL, as_history, initial_cell
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
 
 VERSION_ORDERS = ("real_time", "sessions", "values")
 # Each level with the guarantees that it contains, from the strongest down.
@@ -34,7 +37,7 @@ WIDE = 0.05  # of an operation in a picture over time
 
 
 def check_session(
-    history: Any,
+    history: object,
     guarantees: str | Iterable[str] | None = None,
     *,
     version_order: str = "real_time",
@@ -103,7 +106,7 @@ def check_session(
     return _verdict_of(history, core, options)
 
 
-def _verdict_of(history: History, core: Any, options: dict[str, Any]) -> SessionVerdict:
+def _verdict_of(history: History, core: object, options: dict[str, Any]) -> SessionVerdict:
     timed = history.parts["timed"]
     if not timed:  # places of events are no times
         options["staleness_bound"] = NEVER
@@ -187,7 +190,11 @@ class Guarantee:
     def __repr__(self) -> str:
         return f"<distlab guarantee: {self.title}; {self.violations} of {self.judged} operations break it>"
 
-    def plot(self, ax: Axes | None = None, *, limit: int = 40) -> Any:
+    @overload
+    def plot(self, ax: None = None, *, limit: int = 40) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes, *, limit: int = 40) -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, limit: int = 40) -> Picture | Axes:
         """Plot the earliest violation with what happened around it (needs the notebooks extra)."""
         from distlab._histories.plot import plot_verdict
 
@@ -219,7 +226,7 @@ class SessionVerdict:
     """
 
     def __init__(
-        self, history: History, found: dict[str, Any], core: Any, options: dict[str, Any], seconds: float
+        self, history: History, found: dict[str, Any], core: object, options: dict[str, Any], seconds: float
     ) -> None:
         self.history, self.details, self.core, self.options = history, found, core, options
         self.seconds = seconds
@@ -303,7 +310,11 @@ class SessionVerdict:
 
         return session_html(self)
 
-    def plot(self, name: str | None = None, ax: Axes | None = None, *, limit: int = 40) -> Any:
+    @overload
+    def plot(self, name: str | None = None, ax: None = None, *, limit: int = 40) -> Picture: ...
+    @overload
+    def plot(self, name: str | None = None, ax: Axes = ..., *, limit: int = 40) -> Axes: ...
+    def plot(self, name: str | None = None, ax: Axes | None = None, *, limit: int = 40) -> Picture | Axes:
         """Plot the earliest violation of a guarantee, by default of the first one that is broken."""
         if name is None:
             name = next(iter([*self.broken, *self.guarantees]))

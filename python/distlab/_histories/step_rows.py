@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import short
@@ -30,7 +31,7 @@ def step_columns(history: HistoryLike) -> dict[str, list[Any]]:
         got = short(list(history.functions))
         raise ValueError(f"only a history of transactions (txn) can become a table; this one has {got}")
     events = [json.loads(line) for line in history.to_jsonl().splitlines()]
-    rows: list[tuple[Any, ...]] = []
+    rows: list[tuple[object, ...]] = []
     running: dict[int, Any] = {}
     ends = [event for event in events if event["process"] != "nemesis"]
     start = last = ends[0].get("time", 0)
@@ -48,7 +49,9 @@ def step_columns(history: HistoryLike) -> dict[str, list[Any]]:
     return columns | {"key": _numbered(columns["key"], 0), "value": _numbered(columns["value"], 1)}
 
 
-def _rows(head: tuple[Any, ...], steps: Any) -> list[tuple[Any, ...]]:
+def _rows(
+    head: tuple[int, float, int, str], steps: Sequence[Sequence[Any]] | None
+) -> list[tuple[object, ...]]:
     if not steps:
         return [(*head, 0, "none", None, None)]
     return [

@@ -9,6 +9,7 @@ from typing import Any
 
 import numpy as np
 
+from distlab._base.aliases import Json
 from distlab._base.checks import nearest, unknown
 
 COLUMNS = ("process", "f", "key", "argument", "result", "outcome", "call", "ret")
@@ -51,7 +52,7 @@ def _parsed(cells: list[Any]) -> list[Any]:
     return parsed if all(isinstance(_json_or_text(cell), list) for cell in lists) else cells
 
 
-def _json_or_text(cell: str | None) -> Any:
+def _json_or_text(cell: str | None) -> Json:
     try:
         return cell if cell is None else json.loads(cell.replace("None", "null"))
     except ValueError:

@@ -55,7 +55,7 @@ def with_places(rows: np.ndarray) -> tuple[np.ndarray, int]:
     return placed, most
 
 
-def core_to_check(history: HistoryLike, texts: Sequence[str] = ()) -> Any:
+def core_to_check(history: HistoryLike, texts: Sequence[str] = ()) -> object:
     """The history as checkers get it, with these further texts. Where the order of its events says too much,
     operations that touch are concurrent, and the checkers keep the order of each process."""
     tied = history._tied and history.parts["timed"]

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._histories.operation import Operation, describe, value_text
+from distlab._histories.protocols import TimelineLike
 
 CONTEXT = 200
 
@@ -27,7 +28,7 @@ class Bar(NamedTuple):
     point: float | None
 
 
-def chosen(verdict: Any, limit: int) -> list[int]:
+def chosen(verdict: TimelineLike, limit: int) -> list[int]:
     """The operations to draw: the witness and concurrent operations if there is one, else the first ones."""
     if verdict.valid is not False:
         return list(range(min(limit, len(verdict.history))))
@@ -45,7 +46,7 @@ def points_of(verdict: Any, places: list[int]) -> dict[int, tuple[float, int]]:
     if verdict.valid is not True or verdict.criterion != "linearizable":
         return {}
     rows = verdict.history.array
-    last: dict[Any, float] = {}
+    last: dict[object, float] = {}
     points: dict[int, tuple[float, int]] = {}
     for rank, index in enumerate(verdict.details["order"]):
         row = rows[index]
@@ -56,7 +57,9 @@ def points_of(verdict: Any, places: list[int]) -> dict[int, tuple[float, int]]:
     return {k: points[k] for k in places if k in points}
 
 
-def bars(verdict: Any, limit: int = CONTEXT, by: str = "order") -> tuple[Any, ...]:
+def bars(
+    verdict: TimelineLike, limit: int = CONTEXT, by: str = "order"
+) -> tuple[list[Bar], list[str], float]:
     """(bars, names of lanes, end of the axis), by the order of events or by the time in nanoseconds."""
     history, places = verdict.history, chosen(verdict, limit)
     rows = history.array
@@ -65,8 +68,8 @@ def bars(verdict: Any, limit: int = CONTEXT, by: str = "order") -> tuple[Any, ..
     spots = points_of(verdict, places)
     compact = _compact(rows, places)
     drawn = []
-    lanes: dict[Any, Any] = {}
-    ends: dict[Any, Any] = {}
+    lanes: dict[tuple[int, int], None] = {}
+    ends: dict[tuple[int, int], float] = {}
     top = max([compact(rows[k]["called"]) for k in places] + [0]) + 2
     if by == "time":
         top = _last_time(rows, places)
@@ -74,7 +77,7 @@ def bars(verdict: Any, limit: int = CONTEXT, by: str = "order") -> tuple[Any, ..
         row, op = rows[k], history[k]
         unanswered = op.outcome == "info"
         start = float(op.call) if by == "time" else compact(row["called"])
-        end = float(top) if unanswered else float(op.ret) if by == "time" else compact(row["returned"])
+        end = float(top) if unanswered else float(op.ret or 0) if by == "time" else compact(row["returned"])
         sub = 0
         while ends.get((op.process, sub), -np.inf) > start:
             sub += 1

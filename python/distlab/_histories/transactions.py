@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from numbers import Integral
 from typing import Any, NamedTuple
 
+from distlab._base.aliases import Json
 from distlab._base.checks import integer, one_of, short, unknown
 from distlab._histories.operation import NEVER, OUTCOMES
 from distlab._histories.ties import in_order
@@ -40,11 +41,11 @@ def are_transactions(items: Sequence[Any]) -> bool:
     )
 
 
-def _asked(steps: list[list[Any]]) -> list[list[Any]]:
+def _asked(steps: list[list[object]]) -> list[list[object]]:
     return [[f, key, None if f in ("r", "select") else value] for f, key, value in steps]
 
 
-def _steps(k: int, steps: object) -> list[list[Any]]:
+def _steps(k: int, steps: object) -> list[list[object]]:
     if not isinstance(steps, (list, tuple)):
         raise TypeError(f'transaction {k} must be a list of steps such as ("r", "x", 1), not {short(steps)}')
     for step in steps:
@@ -55,7 +56,7 @@ def _steps(k: int, steps: object) -> list[list[Any]]:
     return [[FUNCTIONS[f], key, value] for f, key, value in steps]
 
 
-def events_of_transactions(transactions: Iterable[Any]) -> tuple[list[Event], bool]:
+def events_of_transactions(transactions: Iterable[object]) -> tuple[list[Event], bool]:
     """The events of transactions, as from `in_order`.
 
     Without times, each begins as early as it can, as in engine/history/ends.c.
@@ -106,7 +107,7 @@ class Step(NamedTuple):
     text: str
 
 
-def _value(text: str) -> Any:
+def _value(text: str) -> Json:
     if text.startswith("["):
         return [_value(word) for word in text[1:-1].replace(",", " ").split()]
     return None if text in ("nil", "None") else int(text) if re.fullmatch(r"-?\d{1,18}", text) else text
@@ -143,15 +144,15 @@ class _Store:
     def __init__(self, steps: list[Step]) -> None:
         self.lists = {step.key for step in steps if step.f == "append"}
         self.written = {(s.key, repr(s.value)) for s in steps if s.f != "r" and s.told}
-        self.versions: dict[Any, list[tuple[int, Any]]] = {}
-        self.initial: dict[Any, Any] = {}
+        self.versions: dict[object, list[tuple[int, object]]] = {}
+        self.initial: dict[object, object] = {}
         self.aborted: set[int] = set()
         for step in steps:  # w1(x) writes 1 if it can, so that r2(x=1) names it
             if step.f in ("w", "append") and not step.told:
                 self.written.add((step.key, repr(step.txn)))
         self.explicit = {(s.key, repr(s.value)) for s in steps if s.f != "r" and s.told}
 
-    def write(self, step: Step) -> Any:
+    def write(self, step: Step) -> object:
         value = step.value
         if not step.told:
             value = step.txn
@@ -162,7 +163,7 @@ class _Store:
         self.versions.setdefault(step.key, []).append((step.txn, value))
         return value
 
-    def read(self, step: Step) -> Any:
+    def read(self, step: Step) -> object:
         if not step.told:
             versions = self.versions.get(step.key, [])
             values = (value for txn, value in reversed(versions) if txn not in self.aborted)
@@ -186,7 +187,7 @@ def events_of_schedule(text: str) -> list[Event]:
     steps = _parsed(text)
     store = _Store(steps)
     events: list[Event] = []
-    done: dict[int, list[list[Any]]] = {}
+    done: dict[int, list[list[object]]] = {}
     ended: set[int] = set()
     for step in steps:
         if step.txn in ended:

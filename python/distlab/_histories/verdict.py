@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import time
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 from distlab import _core
 from distlab._base.aliases import Axes
@@ -14,6 +14,9 @@ from distlab._histories.history import History, is_iterable, read_history
 from distlab._histories.operation import BOOL, INT, NIL, OUTCOMES, TEXT, Operation
 from distlab._histories.ties import core_to_check
 from distlab._histories.why import assumed, limit, why
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
 
 CRITERIA = {"linearizable": "linearizability", "sequential": "sequential"}
 WORDS = {"linearizable": "linearizable", "sequential": "sequentially consistent"}
@@ -29,7 +32,7 @@ def specifications() -> dict[str, str]:
 
 
 def check_linearizable(
-    history: Any,
+    history: object,
     spec: object = "register",
     *,
     fail: str = "never",
@@ -101,7 +104,7 @@ def check_linearizable(
 
 
 def check_sequential(
-    history: Any,
+    history: object,
     spec: object = "register",
     *,
     fail: str = "never",
@@ -139,7 +142,7 @@ def check_sequential(
 
 
 def _check(
-    history: Any, spec: object, criterion: str, *, fail: str = "never", initial: object = None,
+    history: object, spec: object, criterion: str, *, fail: str = "never", initial: object = None,
     any_initial: bool = False, nil_unknown: bool = False, seconds: float | None = None,
     states: int | None = None, memory: int | str = MEMORY, explain: bool = True, shrink: bool = True,
     token: Token | None = None,
@@ -188,7 +191,7 @@ def as_history(history: Any) -> History:
     raise TypeError(f"history must be a History, a path or events, not {short(history)}")
 
 
-def spec_name(spec: object) -> tuple[Any, ...]:
+def spec_name(spec: object) -> tuple[str, User | None]:
     """The name of the specification in the core, and the user's own specification or None."""
     if isinstance(spec, str):
         name = spec.replace("-", "_")
@@ -205,7 +208,7 @@ def spec_name(spec: object) -> tuple[Any, ...]:
     return "user", User(spec)
 
 
-def initial_cell(history: History, initial: Any) -> tuple[Any, tuple[int, int, int]]:
+def initial_cell(history: History, initial: Any) -> tuple[object, tuple[int, int, int]]:
     """The history in the core, and the initial value as a cell of it."""
     start = _cell(history, initial)
     if start is not None:
@@ -241,8 +244,8 @@ class User:
     def __init__(self, spec: Any) -> None:
         self.spec = spec
         self.name = getattr(spec, "name", None) or type(spec).__name__
-        self.states: list[Any] = []
-        self.ids: dict[Any, int] = {}
+        self.states: list[object] = []
+        self.ids: dict[object, int] = {}
         self.number(spec.init(), "init()")
 
     def number(self, state: object, what: str) -> int:
@@ -268,13 +271,13 @@ class User:
         dtype = history.array.dtype["key"]
         cells = {}
 
-        def value(cell: tuple[int, int, int]) -> Any:
+        def value(cell: tuple[int, int, int]) -> object:
             if cell not in cells:
                 cells[cell] = history.value(np.array(cell, dtype))
             return cells[cell]
 
         def step(
-            state: Any,
+            state: int,
             f: int,
             outcome: int,
             key: tuple[int, int, int],
@@ -330,12 +333,12 @@ class Verdict:
     def __init__(
         self,
         history: History,
-        spec: Any,
+        spec: str,
         criterion: str,
         fail: str,
         found: dict[str, Any],
         seconds: float,
-        core: Any,
+        core: object,
         options: dict[str, Any],
     ) -> None:
         self.history, self.spec, self.criterion, self.fail = history, spec, criterion, fail
@@ -419,7 +422,11 @@ class Verdict:
 
         return verdict_html(self)
 
-    def plot(self, ax: Axes | None = None, *, limit: int = 200) -> Any:
+    @overload
+    def plot(self, ax: None = None, *, limit: int = 200) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes, *, limit: int = 200) -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, limit: int = 200) -> Picture | Axes:
         """Plot the operations as bars, with a line for each process (needs the notebooks extra).
 
         The witness is red. If the history is linearizable, marks show when each operation can take effect. At

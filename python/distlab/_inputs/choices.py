@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, overload
 
 import numpy as np
 
@@ -90,7 +90,11 @@ class Choices:
     def __iter__(self) -> Iterator[str]:
         return map(entry_text, self.array.tolist())
 
-    def __getitem__(self, index: int | slice) -> Any:
+    @overload
+    def __getitem__(self, index: int) -> str: ...
+    @overload
+    def __getitem__(self, index: slice) -> Choices: ...
+    def __getitem__(self, index: int | slice) -> str | Choices:
         if isinstance(index, slice):
             return Choices(self.array[index])
         return entry_text(self.array[integer("index", index, -len(self), len(self) - 1)])
@@ -111,7 +115,7 @@ class Choices:
     def __hash__(self) -> int:
         return hash(self.array.tobytes())
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return _again, (np.array(self.array), self.incomplete)
 
     @property
@@ -131,7 +135,7 @@ def _again(array: np.ndarray, incomplete: bool) -> Choices:
     return Choices(array, incomplete=incomplete)
 
 
-def _array(choices: Any) -> np.ndarray:
+def _array(choices: object) -> np.ndarray:
     if isinstance(choices, Choices):
         return choices.array
     if isinstance(choices, str):

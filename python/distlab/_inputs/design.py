@@ -7,7 +7,7 @@ example from a sampler.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -28,7 +28,7 @@ class Axis:
     def __init__(
         self,
         name: str,
-        values: Any,
+        values: Collection[object],
         fn: Callable[[Any], Any] | None,
         unit: str | None,
         display: str | None,
@@ -139,7 +139,7 @@ class Dim:
 def _param_dim(
     model: Model,
     name: str,
-    values: Any,
+    values: object,
     pool: params.Pool,
     rename: str | None = None,
     meta: dict[str, Any] | None = None,
@@ -157,7 +157,7 @@ def _param_dim(
     return Dim(rename or name, _distinct(rename or name, labels, column), {name: column}, **about)
 
 
-def _distinct(name: str, coords: np.ndarray, cells: Any = ()) -> np.ndarray:
+def _distinct(name: str, coords: np.ndarray, cells: Collection[object] = ()) -> np.ndarray:
     """The coordinates, if each value is there once. Equal texts of different cells are numbered."""
     if coords.dtype.kind == "U" and len(cells) == len(coords):
         coords = _numbered(coords, [_identity(cell) for cell in cells])
@@ -170,14 +170,14 @@ def _distinct(name: str, coords: np.ndarray, cells: Any = ()) -> np.ndarray:
     return coords
 
 
-def _identity(cell: object) -> Any:
+def _identity(cell: object) -> bytes | str:
     """What tells different values apart: the stored bytes, or the value itself."""
     return cell.tobytes() if isinstance(cell, (np.ndarray, np.generic)) else repr(cell)
 
 
-def _numbered(texts: np.ndarray, cells: list[Any]) -> np.ndarray:
+def _numbered(texts: np.ndarray, cells: list[bytes | str]) -> np.ndarray:
     """The texts; the second and later ones of equal texts get a number if their cells differ."""
-    seen: dict[str, list[Any]] = {}
+    seen: dict[str, list[bytes | str]] = {}
     out = []
     for text, cell in zip(texts.tolist(), cells, strict=True):
         others = seen.setdefault(text, [])
@@ -222,7 +222,7 @@ def _mapped_dim(
     return Dim(given.name, coords, _point_columns(model, given.name, points, pool), **meta)
 
 
-def _coordinate(name: str, values: list[Any]) -> np.ndarray:
+def _coordinate(name: str, values: Sequence[object]) -> np.ndarray:
     """The coordinates: numbers remain numbers, everything else becomes text."""
     plain = (int, float, np.integer, np.floating)
     if all(isinstance(v, plain) and not isinstance(v, (bool, np.bool_)) for v in values):
@@ -235,7 +235,7 @@ def _coordinate(name: str, values: list[Any]) -> np.ndarray:
 
 
 def _point_columns(
-    model: Model, name: str, points: Sequence[Any], pool: params.Pool
+    model: Model, name: str, points: Sequence[Mapping[str, object]], pool: params.Pool
 ) -> dict[str, np.ndarray]:
     """One column for each parameter, from a list of dicts that set the same parameters."""
     names = list(points[0])
@@ -321,9 +321,9 @@ def _same(a: np.ndarray, b: np.ndarray) -> bool:
 
 def plan(
     model: Model,
-    axes: Iterable[Any],
-    given: dict[str, Any],
-    design: Any = None,
+    axes: Iterable[object],
+    given: Mapping[str, object],
+    design: object = None,
     check: bool = True,
 ) -> Plan:
     """The Plan of these axes and parameters; the core checks every row unless check is False."""
@@ -388,7 +388,7 @@ def _fill(rows: np.ndarray, base: np.ndarray) -> None:
         flat[k : k + ROWS_AT_ONCE] = one
 
 
-def _check_dims(dims: Sequence[Dim], given: dict[str, Any]) -> None:
+def _check_dims(dims: Sequence[Dim], given: Mapping[str, object]) -> None:
     seen, setters = set(), {name for name, value in given.items() if not params.is_axis(value)}
     setters = {name for name in setters if not isinstance(given[name], Axis)}
     for dim in dims:

@@ -8,16 +8,19 @@ parameter in seconds.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, SupportsFloat, overload
 
 import numpy as np
 
 from distlab import _core
-from distlab._base.aliases import Array, Axes, Duration
+from distlab._base.aliases import Array, Axes, Duration, FloatArray
 from distlab._base.checks import check_seed, integer, naming, short
 
 if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
+
+    from distlab._base.style import Picture
     from distlab._inputs.source import Source
 
 SAMPLES_MAX = 100_000_000
@@ -57,7 +60,7 @@ class Distribution:
 
     def __init__(
         self,
-        record: Any,
+        record: Array | np.void,
         pool: Sequence[np.ndarray] = (),
         text: str | None = None,
         unit: str | None = None,
@@ -75,7 +78,7 @@ class Distribution:
     def __setattr__(self, name: str, value: object) -> None:
         raise AttributeError(f"a Distribution is immutable: cannot set {name!r}")
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return Distribution, (np.asarray(self.record), self._pool, self.text, self.unit, self.source)
 
     def _describe(self) -> str:
@@ -123,18 +126,18 @@ class Distribution:
         mean, variance = _core.distribution_moments(self.record, self._pool)
         return variance / mean**2 if mean else float("nan")
 
-    def cdf(self, x: Any) -> Any:
+    def cdf(self, x: ArrayLike) -> Any:
         """The probability of a draw of at most x, in the shape of x."""
         return self._map(_core.distribution_cdf, "x", x)
 
-    def quantile(self, p: Any) -> Any:
+    def quantile(self, p: ArrayLike) -> Any:
         """The p-quantile for 0 <= p <= 1, in the shape of p."""
         array = _numbers("p", p)
         if not np.all((array >= 0) & (array <= 1)):
             raise ValueError(f"p = {short(p)} is outside 0 to 1")
         return self._map(_core.distribution_quantile, "p", p)
 
-    def _map(self, function: Any, name: str, value: object) -> Any:
+    def _map(self, function: Callable[..., FloatArray], name: str, value: object) -> Any:
         array = _numbers(name, value)
         out = np.asarray(function(self.record, np.ascontiguousarray(array.ravel()), self._pool))
         return out.reshape(array.shape) if array.ndim else float(out.reshape(-1)[0])
@@ -154,7 +157,11 @@ class Distribution:
         shown = (f"{name} {pretty(self.quantile(q), self.unit)}" for q, name in SHOWN)
         return f"{self.text}: mean {pretty(self.mean, self.unit)}, {', '.join(shown)}"
 
-    def plot(self, ax: Axes | None = None, **style: Any) -> Any:
+    @overload
+    def plot(self, ax: None = None, **style: Any) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes, **style: Any) -> Axes: ...
+    def plot(self, ax: Axes | None = None, **style: Any) -> Picture | Axes:
         """Plot the cumulative distribution function, or with tail=True the tail above it.
 
         Returns a Picture, or the axes if ``ax`` is given. Needs the notebooks extra.
@@ -163,7 +170,7 @@ class Distribution:
 
         return plot_distribution(self, ax=ax, **style)
 
-    def __add__(self, shift: Any) -> Distribution:
+    def __add__(self, shift: str | SupportsFloat) -> Distribution:
         """The same distribution with a shift added to every draw (a number, or text such as "1ms")."""
         if isinstance(shift, str):
             shift = _core.quantity(shift, self.unit or "s")
@@ -179,7 +186,7 @@ class Distribution:
         source = None if self.source is None else self.source.moved(1.0, float(shift))
         return Distribution(record, self._pool, text, self.unit, source)
 
-    def key(self) -> tuple[Any, ...]:
+    def key(self) -> tuple[object, ...]:
         """A hashable value that is equal for equal distributions only."""
         record = self.record
         head = (int(record["kind"]), tuple(record["p"].tolist()), float(record["shift"]))
@@ -265,7 +272,7 @@ def _check_unit(unit: object) -> str | None:
     return unit
 
 
-def distribution(text: Any, unit: str | None = None) -> Distribution:
+def distribution(text: str | float | np.number | Distribution, unit: str | None = None) -> Distribution:
     """Make a distribution from text such as ``"lognormal(median=5ms, p99=80ms) + 1ms"``.
 
     Parameters
@@ -304,7 +311,9 @@ def _parse(text: str, unit: str | None) -> Distribution:
     return Distribution(record, () if parts is None else (parts,), text, unit)
 
 
-def _make(name: str, given: dict[str, Any], shift: float | str = 0, unit: str | None = None) -> Distribution:
+def _make(
+    name: str, given: Mapping[str, Any], shift: float | str = 0, unit: str | None = None
+) -> Distribution:
     """Write "name(key=value, ...) + shift" and let the core read it, so that all rules are in one place."""
     words = []
     for key, value in given.items():
@@ -330,7 +339,7 @@ def _make(name: str, given: dict[str, Any], shift: float | str = 0, unit: str | 
     )
 
 
-def _text(name: str, key: str, value: Any) -> str:
+def _text(name: str, key: str, value: SupportsFloat) -> str:
     try:
         number = float(value)
     except OverflowError:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from functools import cached_property
 from inspect import Signature
-from typing import Any
+from typing import Any, SupportsIndex, overload
 
 import numpy as np
 
@@ -129,7 +129,7 @@ class Model:
             self._exactly = twin
         return self._exactly
 
-    def sweep(self, *axes: Any, **params: Any) -> Any:
+    def sweep(self, *axes: object, **params: Any) -> Any:
         """Call ``dl.sweep`` with this model."""
         return public("sweep")(self, *axes, **params)
 
@@ -212,7 +212,7 @@ class Model:
         references."""
         return _docstring(self)
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return (_find_exact if self._exactly is self else find), (self.name,)
 
     def __repr__(self) -> str:
@@ -330,7 +330,7 @@ class Family:
         start = self.__name__ + "."
         return [name[len(start) :] for name in _core.models() if name.startswith(start)]
 
-    def __getattr__(self, leaf: str) -> Any:
+    def __getattr__(self, leaf: str) -> Model:
         if leaf.startswith("_"):
             raise AttributeError(leaf)
         if leaf not in self._leaves():
@@ -357,7 +357,11 @@ class Catalogue(Fields[Model]):
 
     __slots__ = ()
 
-    def __getitem__(self, key: Any) -> Any:
+    @overload
+    def __getitem__(self, key: str | SupportsIndex) -> Model: ...
+    @overload
+    def __getitem__(self, key: slice) -> tuple[Model, ...]: ...
+    def __getitem__(self, key: str | SupportsIndex | slice) -> Model | tuple[Model, ...]:
         return find(key) if isinstance(key, str) else tuple.__getitem__(self, key)
 
     @property

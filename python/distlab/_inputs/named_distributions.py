@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 import numpy as np
@@ -149,7 +150,7 @@ def bimodal(
     return _make("bimodal", {"fast": fast, "slow": slow, "p": p}, shift, unit)
 
 
-def mixture(*parts: Any, shift: float | str = 0, unit: str | None = None) -> Distribution:
+def mixture(*parts: Sequence[Any], shift: float | str = 0, unit: str | None = None) -> Distribution:
     """A mixture of distributions, such as ``dl.mixture((0.9, "exponential(5ms)"), (0.1, dl.empirical(a)))``.
 
     Parameters

@@ -9,18 +9,24 @@ from __future__ import annotations
 
 import math
 import re
+from collections.abc import Iterable, Mapping
 from types import SimpleNamespace
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn, SupportsIndex
 
 import numpy as np
 
 from distlab import _core
-from distlab._base.aliases import Duration, Quantity
+from distlab._base.aliases import Duration, FloatArray, Quantity
 from distlab._base.checks import integer, naming, one_of, real, short
 from distlab._base.descriptors import Field, schema_of
 from distlab._inputs import params
+from distlab._inputs.distribution import Distribution
 from distlab._inputs.named_distributions import lognormal
 from distlab._inputs.table import Table, table
+
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
+    from pandas import DataFrame
 
 _FAULTS = schema_of(_core.fault_table())
 COLUMNS = {column.name: column for column in _FAULTS.columns}
@@ -33,12 +39,12 @@ _EXTRAS = {"loss": None, "duplicate": None, "reorder": None, "corrupt": None, "b
 
 
 def topology(
-    matrix: Any,
+    matrix: ArrayLike | DataFrame,
     /,
     *,
     unit: str = "ms",
     measure: str = "rtt",
-    nodes: Any = None,
+    nodes: Iterable[str | SupportsIndex] | None = None,
     scv: float = 0,
     loss: object = None,
     duplicate: object = None,
@@ -107,13 +113,13 @@ def _not_text(name: str, value: object) -> NoReturn:
     raise TypeError(f"{name} must be text such as 'ms', not {short(value)}")
 
 
-def _delay(mean: float, scv: float) -> Any:
+def _delay(mean: float, scv: float) -> float | Distribution:
     if scv == 0 or math.isnan(mean) or mean == 0:
         return mean
     return lognormal(mean=mean, scv=scv, unit="s")
 
 
-def _square(name: str, matrix: Any) -> tuple[Any, ...]:
+def _square(name: str, matrix: Any) -> tuple[FloatArray, list[str] | None]:
     """The entries as floats, checked to be finite or NaN and not negative, and the names of the sites or
     None."""
     names = None
@@ -192,7 +198,7 @@ def fault(
     at: float | str | None = None,
     every: float | str | None = None,
     rate: float | str | None = None,
-    lasts: Any = None,
+    lasts: Duration | Distribution | None = None,
     peer: int | str | None = None,
     members: object = None,
     amount: float | str | None = None,
@@ -312,7 +318,7 @@ def _side(members: object) -> int:
     return side
 
 
-def faults(*rows: Any, label: str | None = None) -> Table:
+def faults(*rows: Mapping[str, object] | Table, label: str | None = None) -> Table:
     """Combine faults, or whole fault plans, to one fault plan.
 
     Parameters

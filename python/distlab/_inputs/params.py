@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Sequence
-from typing import Any
+from typing import Any, SupportsInt
 
 import numpy as np
 
@@ -187,7 +187,7 @@ def _as_distribution(field: Field, value: object) -> Distribution:
     return value
 
 
-def _from_text(model: Model, field: Field, text: str) -> Any:
+def _from_text(model: Model, field: Field, text: str) -> object:
     if "\0" in text or len(text) > 100_000:
         what = "a NUL character" if "\0" in text else f"{len(text)} characters, more than 100000"
         raise ValueError(f"{field.name}: the text {short(text)} has {what}")
@@ -230,7 +230,7 @@ def _known_columns(model: Model, field: Field, made: Table) -> Table:
     return made
 
 
-def column(model: Model, field: Field, values: Any, pool: Pool) -> tuple[np.ndarray, np.ndarray]:
+def column(model: Model, field: Field, values: Iterable[object], pool: Pool) -> tuple[np.ndarray, np.ndarray]:
     """Values of one parameter along an axis: (array of the field's dtype, labels for the coordinate)."""
     dtype = model.params_dtype[field.name]
     array = np.asarray(values) if isinstance(values, (np.ndarray, range)) else None
@@ -261,7 +261,7 @@ def _cell(model: Model, field: Field, value: Any, pool: Pool) -> Any:
     return pool.text(value) if field.type in phrase.TYPES else value
 
 
-def _labels(field: Field, values: Any, stored: list[Any]) -> np.ndarray:
+def _labels(field: Field, values: Iterable[object], stored: Sequence[object]) -> np.ndarray:
     """The coordinate: numbers if all values are numbers, otherwise text. None is NaN among numbers."""
     kind = field.type
     if kind in ("double", "int"):
@@ -292,7 +292,7 @@ def label(field: Field, value: object, stored: Any, position: int) -> str:
     return str(value).strip() if isinstance(value, str) else str(stored)
 
 
-def flag_names(field: Field, word: Any) -> list[str]:
+def flag_names(field: Field, word: SupportsInt) -> list[str]:
     """The names in a flags word."""
     return [name for bit, name in enumerate(field.choices) if int(word) >> bit & 1]
 
@@ -368,7 +368,7 @@ def table_rows(model: Model, field: Field, value: Table, pool: Pool) -> np.ndarr
     return rows
 
 
-def _lists(spec: Field, cells: Iterable[Any], pool: Pool) -> np.ndarray:
+def _lists(spec: Field, cells: Iterable[object], pool: Pool) -> np.ndarray:
     """Cells that refer to rows by name or number, as (table, first, count) of names in the pool."""
     names: list[bytes] = []
     places: list[tuple[int, int]] = []

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 import numpy as np
 
@@ -99,6 +98,6 @@ def _row(table: Table, k: int) -> str:
     )
 
 
-def listed(values: Mapping[str, Any]) -> str:
+def listed(values: Mapping[str, object]) -> str:
     """Several values: "timeout=0.05, queue=none"."""
     return ", ".join(f"{name}={written(value)}" for name, value in values.items())

@@ -23,7 +23,7 @@ from distlab._inputs import distribution, params, phrase
 from distlab._inputs.choices import Choices
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import Model
-from distlab._inputs.table import table
+from distlab._inputs.table import Table, table
 
 TEXT_MAX = 100_000
 HEAD = ("distlab", "replay")
@@ -117,7 +117,7 @@ def _compact(value: object) -> str:
     return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 
 
-def _exact(field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -> Any:
+def _exact(field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -> object:
     """The exact value of one field as plain Python values, to compare two runs."""
     if field.type == "distribution":
         return _distribution_entry(row[field.name], pool)
@@ -126,7 +126,7 @@ def _exact(field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -> An
         return repr(value) if isinstance(value, float) else value
     ref = row[field.name]
     first, count = int(ref["first"]), int(ref["count"])
-    rows: Any = pool[int(ref["table"])][first : first + count] if count else []
+    rows: Iterable[np.void] = pool[int(ref["table"])][first : first + count] if count else []
     return [_cells(field.table, line, pool) for line in rows]
 
 
@@ -147,9 +147,9 @@ def table_text(field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -
     return "; ".join(lines) or "none"
 
 
-def _cells(table: TableSchema, line: Any, pool: Sequence[np.ndarray]) -> dict[str, Any]:
+def _cells(table: TableSchema, line: np.void, pool: Sequence[np.ndarray]) -> dict[str, object]:
     """A row of a table as a dict, without blank cells."""
-    out: dict[str, Any] = {}
+    out: dict[str, object] = {}
     for spec in table.columns:
         name, kind, value = spec.name, spec.type, line[spec.name]
         if params.is_blank(spec, value) or (kind == "distribution" and value == table.empty[name]):
@@ -173,7 +173,7 @@ def _cells(table: TableSchema, line: Any, pool: Sequence[np.ndarray]) -> dict[st
     return out
 
 
-def _distribution_entry(record: Any, pool: Sequence[np.ndarray]) -> Any:
+def _distribution_entry(record: Array | np.void, pool: Sequence[np.ndarray]) -> Any:
     """A distribution as a dict of plain values; None: off or blank."""
     if record["kind"] < 0:
         return None
@@ -226,7 +226,7 @@ def _distribution_from(name: str, value: object, unit: str | None) -> Distributi
     return Distribution(record, unit=unit)
 
 
-def value_of(model: Model, name: str, text: str) -> Any:
+def value_of(model: Model, name: str, text: str) -> str | Distribution | Table | None:
     """The value of one argument of a recipe: text, or the table or distribution that JSON describes."""
     field = model.field(name)
     if field.type not in ("table", "distribution") or text[:1] not in ("[", "{"):

@@ -8,12 +8,15 @@ there is such a parameter or the column can be off; otherwise it is an error.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base.checks import pieces, short, unknown
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
 
 ROWS_MAX = 10_000_000
 
@@ -56,7 +59,7 @@ class Table:
         label = f" {self.label!r}" if self.label else ""
         return f"<distlab table{label}: {self.count} rows, columns {', '.join(self.columns)}>"[:100]
 
-    def frame(self) -> Any:
+    def frame(self) -> DataFrame:
         """The rows as a pandas DataFrame (needs the sweep extra)."""
         from distlab._base.checks import need
 
@@ -170,15 +173,15 @@ def _cells(name: str, cells: Any) -> list[Any]:
     return [_plain(c) for c in cells]
 
 
-def _plain(cell: object) -> Any:
+def _plain(cell: object) -> object:
     return cell.item() if isinstance(cell, np.generic) and not cell.dtype.names else cell
 
 
-def _blank(cell: object) -> Any:
+def _blank(cell: object) -> object:
     return BLANK if isinstance(cell, str) and not cell.strip() else cell
 
 
-def check_columns(owner: str, columns: dict[str, Any], known: Iterable[str]) -> None:
+def check_columns(owner: str, columns: Mapping[str, object], known: Iterable[str]) -> None:
     """Check that the model knows every column of the table."""
     for name in columns:
         if name not in known:

@@ -91,5 +91,5 @@ class WrittenModel(Model):
         both = a | {"labels": labels, "given": given, "code": a["code"] | b["code"]}
         return WrittenModel(both, self.runner.joined(other.runner) if self.runner and other.runner else None)
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return WrittenModel, (self.written, self.runner)

@@ -251,7 +251,7 @@ class _Joined:
             out[column] = joined
         return out
 
-    def _failures(self) -> list[Any]:
+    def _failures(self) -> list[tuple[int, int, str, str]]:
         return sorted(
             (int(place[p]), r, code, text)
             for k, (part, place) in enumerate(zip(self.parts, self.places, strict=True))

@@ -11,16 +11,20 @@ A parameter that this version does not know, and that was not at its default val
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from typing import Any
+from collections.abc import Collection, Iterable, Sequence
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import codes
+from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Field
 from distlab._inputs.model import Model
 from distlab._outputs import block
+
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
 
 ROW = ("row", "point", "rep")  # first columns of the kept tables of a sweep
 PIECE = 1 << 20  # bytes that stay in the processor's cache while one field after the other is copied
@@ -54,7 +58,7 @@ def _packed_dtype(dtype: np.dtype) -> np.dtype[Any]:
     return np.dtype([(name, _packed_dtype(dtype[name])) for name in dtype.names])
 
 
-def fitted(array: np.ndarray, dtype: np.dtype, base: Any = None) -> np.ndarray:
+def fitted(array: np.ndarray, dtype: np.dtype, base: ArrayLike | None = None) -> np.ndarray:
     """The array in another layout, with fields matched by name; new fields are taken from base, or zero."""
     if array.dtype == dtype:
         return array
@@ -151,7 +155,13 @@ class Origin:
     """
 
     def __init__(
-        self, model: Model, version: str, where: str, *, names: Any = None, changed: Any = None
+        self,
+        model: Model,
+        version: str,
+        where: str,
+        *,
+        names: JsonObject | None = None,
+        changed: Collection[str] | None = None,
     ) -> None:
         self.model, self.version, self._where = model, version, where
         self.parameters: list[str] = []

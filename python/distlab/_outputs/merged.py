@@ -7,20 +7,20 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator
-from typing import Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import codes
 from distlab._base.checks import real
+from distlab._outputs.protocols import StoredSweep
 
 STATS = ("mean", "low", "high", "se", "n")
 AT_ONCE = 1 << 27  # bytes of columns that are merged in one call, and that a sweep remembers
 FEW_ROWS = 256  # up to here, one call for all columns is cheaper than several calls
 
 
-def column(sweep: Any, name: str, confidence: float | None, *, asked: bool = True) -> np.ndarray:
+def column(sweep: StoredSweep, name: str, confidence: float | None, *, asked: bool = True) -> np.ndarray:
     """The STATS of one column, shape (*shape, 5); the caller must not change them.
 
     asked: the user has named this column, so the mean of a code warns.
@@ -34,19 +34,19 @@ def column(sweep: Any, name: str, confidence: float | None, *, asked: bool = Tru
     return _remembered(sweep, k, first, end, confidence)
 
 
-def columns(sweep: Any, confidence: float | None) -> Iterator[tuple[str, np.ndarray]]:
+def columns(sweep: StoredSweep, confidence: float | None) -> Iterator[tuple[str, np.ndarray]]:
     """The name and the STATS of every column. Neighbours are merged together, because they share work."""
     names = sweep.model.columns.names
     for k, name in enumerate(names):
         yield name, _remembered(sweep, k, k, min(k + _most(sweep), len(names)), confidence)
 
 
-def _most(sweep: Any) -> int:
+def _most(sweep: StoredSweep) -> int:
     """The number of columns in AT_ONCE."""
     return max(1, AT_ONCE // (8 * len(STATS) * sweep.points))
 
 
-def _remembered(sweep: Any, k: int, first: int, end: int, confidence: float | None) -> np.ndarray:
+def _remembered(sweep: StoredSweep, k: int, first: int, end: int, confidence: float | None) -> np.ndarray:
     """Column k; if it is not known, the columns first..end are merged, and the oldest ones forgotten."""
     level = real("confidence", sweep.confidence if confidence is None else confidence, 0, 1, closed=False)
     known = sweep._cache.get("merged", {})
@@ -58,7 +58,7 @@ def _remembered(sweep: Any, k: int, first: int, end: int, confidence: float | No
     return known[level, k].reshape(*sweep.shape, len(STATS))
 
 
-def _merge(sweep: Any, first: int, end: int, confidence: float) -> list[np.ndarray]:
+def _merge(sweep: StoredSweep, first: int, end: int, confidence: float) -> list[np.ndarray]:
     index, offsets = sweep._groups()
     rows = sweep._metrics.reshape(-1)
     out = _core.merge(

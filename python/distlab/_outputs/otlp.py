@@ -11,7 +11,7 @@ import itertools
 import json
 import os
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -40,7 +40,7 @@ class Signal(NamedTuple):
     """The tables that a signal is made from, and what the protocol calls its parts."""
 
     tables: tuple[str, ...]
-    items: Any
+    items: Callable[..., Iterable[signals.Item]]
     noun: str  # as in resourceSpans and scopeSpans
     member: str
     package: str

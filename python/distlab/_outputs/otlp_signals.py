@@ -9,13 +9,14 @@ from __future__ import annotations
 import hashlib
 import math
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import names
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
 
@@ -44,7 +45,7 @@ def length(run: RunLike) -> float:
     return float((len(run.tables["load"]) + 1) * run.params["interval"])
 
 
-def attributes(values: dict[str, Any]) -> list[dict[str, Any]]:
+def attributes(values: Mapping[str, object]) -> list[dict[str, Any]]:
     """A list of KeyValue; None is left out."""
     kinds = {str: "stringValue", int: "intValue"}
     return [
@@ -202,7 +203,9 @@ def metrics(source: Source) -> Iterator[Item]:
                         yield place, head | {kind: data}
 
 
-def _metric(run: RunLike, table: str, column: Field, rows: np.ndarray) -> tuple[Any, str, Any, Any]:
+def _metric(
+    run: RunLike, table: str, column: Field, rows: np.ndarray
+) -> tuple[dict[str, str], str, JsonObject, Iterator[JsonObject | None]]:
     """Unit and description of a column, its kind of metric, the members of that kind, and its values."""
     values, cumulative = rows[column.name], {"aggregationTemporality": CUMULATIVE}
     unit = column.unit or ("1" if column.type == "ratio" else "")

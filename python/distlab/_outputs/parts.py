@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import Any, TypeVar
 
 import numpy as np
 
 from distlab._base import grid
 from distlab._base.checks import real
 from distlab._inputs import params as _params
+from distlab._outputs.protocols import StoredSweep
+
+Whole = TypeVar("Whole", bound=StoredSweep)
 
 
 def indices(name: str, values: np.ndarray, wanted: Any) -> np.ndarray:
@@ -30,7 +33,7 @@ def indices(name: str, values: np.ndarray, wanted: Any) -> np.ndarray:
     return np.array(grid.locate(name, values, wanted))
 
 
-def selected(sweep: Any, keep: dict[str, np.ndarray], dropped: dict[str, Any]) -> Any:
+def selected(sweep: Whole, keep: dict[str, np.ndarray], dropped: Mapping[str, object]) -> Whole:
     """The sweep with these indices of each dimension, and without the dimensions that are dropped."""
     every = np.arange(sweep.points).reshape(sweep.shape)
     flat = (every[np.ix_(*keep.values())] if keep else every).reshape(-1)
@@ -58,7 +61,7 @@ def selected(sweep: Any, keep: dict[str, np.ndarray], dropped: dict[str, Any]) -
     )
 
 
-def listed(sweep: Any, points: Sequence[int]) -> Any:
+def listed(sweep: Whole, points: Sequence[int]) -> Whole:
     """The rows of these different points as a sweep along one dimension, without kept outputs."""
     flat = np.array(points, np.intp)
     part = sweep._like(
@@ -69,14 +72,14 @@ def listed(sweep: Any, points: Sequence[int]) -> Any:
     return part
 
 
-def _places(sweep: Any, flat: np.ndarray) -> np.ndarray:
+def _places(sweep: StoredSweep, flat: np.ndarray) -> np.ndarray:
     """For each point of the sweep, its position among these points, or -1."""
     place = np.full(sweep.points, -1)
     place[flat] = np.arange(flat.size)
     return place
 
 
-def _rows(sweep: Any, flat: np.ndarray, place: np.ndarray) -> dict[str, Any]:
+def _rows(sweep: StoredSweep, flat: np.ndarray, place: np.ndarray) -> dict[str, Any]:
     """What a sweep has for each row, of these points."""
     return {
         "rows": np.ascontiguousarray(sweep._rows[flat]),

@@ -6,7 +6,7 @@ import math
 import os
 import re
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -26,7 +26,9 @@ SECONDS = [float(f"{digits}e{power}") for power in range(-6, 5) for digits in (1
 NUMBERS = [0.0, *(float(f"{digits}e{power}") for power in range(10) for digits in (1, 2, 5))]
 
 
-def to_prometheus(run: RunLike, path: str | os.PathLike[str] | None, labels: Mapping[str, Any] | None) -> str:
+def to_prometheus(
+    run: RunLike, path: str | os.PathLike[str] | None, labels: Mapping[str, object] | None
+) -> str:
     """The text, which is also written to `path` if there is one; see Run.to_prometheus."""
     common = {"model": run.model.name} | _checked(labels)
     text = "".join([*_metrics(run, common), *_tables(run, common)])
@@ -35,7 +37,7 @@ def to_prometheus(run: RunLike, path: str | os.PathLike[str] | None, labels: Map
     return text
 
 
-def _checked(labels: Mapping[str, Any] | None) -> Labels:
+def _checked(labels: Mapping[str, object] | None) -> Labels:
     if labels is not None and not isinstance(labels, Mapping):
         raise TypeError(f"labels must be a dict of names and values, not {type(labels).__name__}")
     for name in labels or {}:

@@ -431,7 +431,7 @@ def run_row(model, row, pool, key, seed, *, keep, trace, budget, token, mutant, 
 
 
 def job_of_row(
-    model: Model, row: np.ndarray, pool: Sequence[Array], key: int, keep: Any, trace: bool,
+    model: Model, row: np.ndarray, pool: Sequence[Array], key: int, keep: object, trace: bool,
     budget: Mapping[str, object] | None, token: Token | None, decide: dict[str, Any] | None,
     kept: tuple[str, ...],
 ) -> Job:  # fmt: skip

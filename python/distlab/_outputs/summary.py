@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import numpy as np
 
 from distlab._base import cells, units
 from distlab._base.checks import text_table
 from distlab._inputs.recipe import maybe
+from distlab._outputs.protocols import StoredSweep
 
 
-def summary(sweep: Any) -> str:
+def summary(sweep: StoredSweep) -> str:
     """A short description, with the main column at the first, middle and last point."""
     names = [sweep.main_column]
     lines = [repr(sweep)[1:-1]]

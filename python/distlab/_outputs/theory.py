@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 from numpy.typing import NDArray
 
 from distlab import _core
+from distlab._base.aliases import Records
+from distlab._outputs.protocols import StoredSweep
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -18,7 +20,7 @@ NO_COLUMN = "The model has no closed form for this column."
 NAMES_SHOWN = 4
 
 
-def reasons(model: Model, rows: NDArray[Any], pool: _core.Pool) -> list[dict[str, str]]:
+def reasons(model: Model, rows: Records, pool: _core.Pool) -> list[dict[str, str]]:
     """For each row, the columns whose closed form is NaN, with words that complete "The closed form"."""
     found = _core.theory_reasons(model.name, np.ascontiguousarray(rows).reshape(-1), pool)
     return [{name: f"assumes {text}" if text else NO_REASON for name, text in row.items()} for row in found]
@@ -46,7 +48,7 @@ def _listed(names: list[str]) -> str:
     return " and ".join(filter(None, [", ".join(names[:-1]), names[-1]]))
 
 
-def of_sweep(sweep: Any, name: str) -> NDArray[np.object_]:
+def of_sweep(sweep: StoredSweep, name: str) -> NDArray[np.object_]:
     """The sentence of a column for each point of a sweep."""
     model = sweep.model
     out = np.full(sweep.points, sentence(model, {}, name), object)
@@ -63,7 +65,7 @@ def of_sweep(sweep: Any, name: str) -> NDArray[np.object_]:
 class ClosedForms(dict[str, float]):
     """The closed forms that hold for a run. Its text and its KeyError say why the others do not."""
 
-    def __init__(self, model: Model, row: NDArray[Any], pool: _core.Pool) -> None:
+    def __init__(self, model: Model, row: Records, pool: _core.Pool) -> None:
         values = _core.theory(model.name, row.reshape(1), pool)[0] if model.theory_columns else ()
         known = zip(model.theory_columns, values, strict=True)
         super().__init__({name: float(value) for name, value in known if not np.isnan(value)})
@@ -87,5 +89,5 @@ class ClosedForms(dict[str, float]):
     def __repr__(self) -> str:
         return "\n# ".join([super().__repr__(), *self.reasons()])
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return dict, (dict(self),)

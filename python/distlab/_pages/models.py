@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
-from typing import Any
 
 from distlab._base import units
 from distlab._base.descriptors import DescribedModel, Field
 from distlab._pages.markup import Number, block, code, escape, fit, prose, quiet, table, unit_note
 
 
-def models_html(models: Iterable[Any]) -> str:
+def models_html(models: Iterable[DescribedModel]) -> str:
     """The catalogue: name, title, and number of parameters and metrics of each model."""
     models = list(models)
 

@@ -13,6 +13,7 @@ import numpy as np
 
 from distlab._base import cells, codes, units
 from distlab._base.descriptors import Field
+from distlab._base.protocols import DistributionLike, SourceLike
 from distlab._pages import markup
 from distlab._pages.markup import escape
 from distlab._pages.spark import curve, lines
@@ -43,7 +44,7 @@ def _changed(result: RunLike | SweepLike) -> str:
     return "<br>".join([text, *map(escape, getattr(result, "remarks", ()))])
 
 
-def _histograms(model: DescribedModel, values: Mapping[str, Any], theory: Mapping[str, float]) -> str:
+def _histograms(model: DescribedModel, values: Mapping[str, float], theory: Mapping[str, float]) -> str:
     """One row for each histogram: its mean, quantiles and maximum; closed forms below."""
     rows = []
     for metric in model.metrics:
@@ -228,7 +229,7 @@ def _spark(sweep: SweepLike, name: str) -> str:
     return lines(values[:SPARK_LINES] * scale, text)
 
 
-def distribution_html(distribution: Any) -> str:
+def distribution_html(distribution: DistributionLike) -> str:
     """A distribution: its text, mean, quantiles, and cumulative distribution function."""
     unit = distribution.unit
     median = float(distribution.quantile(0.5))
@@ -254,7 +255,7 @@ def distribution_html(distribution: Any) -> str:
     )
 
 
-def source_html(source: Any) -> str:
+def source_html(source: SourceLike) -> str:
     """The source of a measured distribution, shown below its table."""
     word = "<b>Tail:</b> " if source.serious else "Tail: "
     told = [f"{escape(source.reader)} · {escape(source.origin, 200)} · {source.values}"]

@@ -8,25 +8,33 @@ units that the axes name; where an interval is not symmetric, `half_width` has t
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
+from numpy.typing import ArrayLike
 
 from distlab._base import labels, style, units
-from distlab._base.aliases import Axes
+from distlab._base.aliases import Axes, FloatArray
 from distlab._base.descriptors import Column, Field
+from distlab._base.protocols import GuessLike, ResultLike, SweepLike
 from distlab._plots.plan import Plan, make_lines, make_plan
 
 if TYPE_CHECKING:
     from matplotlib.typing import ColorType
 
-    from distlab._base.protocols import SweepLike
+    from distlab._base.style import Picture
 
 
 LOG_SPREAD = 100.0  # largest over smallest value that asks for a logarithmic axis
 FEW_POINTS = 12  # up to here intervals are bars, above a band
 MARKED = 60  # up to here each point of a line has a marker
+
+
+Change = Callable[[FloatArray], ArrayLike]  # converts the values of a column
+Line = SweepLike | Sequence[object]  # a sweep, (sweep, column[, Change]) or (x, y[, half width])
+Lines = Line | Mapping[Any, object]  # or a Line by name; a dict of mixed forms is inferred as one of objects
+Histograms = ResultLike | Sequence[object] | Mapping[Any, object]
 
 
 class Series(NamedTuple):
@@ -41,7 +49,7 @@ class Series(NamedTuple):
     plan: Plan
 
 
-def _own(name: str, parts: Any) -> Series:
+def _own(name: str, parts: tuple[ArrayLike, ...]) -> Series:
     """Numbers that are no result of a sweep."""
     x, y, half = (np.asarray(part, dtype=float) for part in (*parts, 0.0)[:3])
     y, (below, above) = np.broadcast_to(y, x.shape), np.broadcast_to(half, (2, *x.shape))
@@ -54,15 +62,15 @@ def _own(name: str, parts: Any) -> Series:
     return Series(name, x, y, y - below, y + above, None, plan)
 
 
-def _split(value: object) -> tuple[Any, str | None, Callable[[Any], Any] | None]:
-    parts = tuple(value) if isinstance(value, (tuple, list)) else (value,)
+def _split(value: object) -> tuple[SweepLike, str | None, Change | None]:
+    parts: tuple[Any, ...] = tuple(value) if isinstance(value, (tuple, list)) else (value,)
     if not 1 <= len(parts) <= 3 or not hasattr(parts[0], "stats"):
         raise TypeError(f"expected a sweep, (sweep, column) or (sweep, column, function), got {value!r:.60}")
-    sweep, column, change = (*parts, None, None)[:3]
-    return sweep, column, change
+    column, change = (*parts[1:], None, None)[:2]
+    return parts[0], column, change
 
 
-def _point(name: str, sweep: SweepLike, column: str | None, change: Callable[[Any], Any] | None) -> Series:
+def _point(name: str, sweep: SweepLike, column: str | None, change: Change | None) -> Series:
     """A sweep of a single point."""
     field = sweep.column(column or sweep.model.main_column)
     stats, scale = sweep.stats(field.name), units.field_factor(field)
@@ -72,11 +80,10 @@ def _point(name: str, sweep: SweepLike, column: str | None, change: Callable[[An
     return Series(name, np.zeros(1), mean, np.minimum(low, high), np.maximum(low, high), None, plan)
 
 
-def series_of(data: Any, x: str | None = None) -> list[Series]:
+def series_of(data: Lines, x: str | None = None) -> list[Series]:
     """Every line of `data`, in its order."""
     out: list[Series] = []
-    single = not isinstance(data, Mapping)
-    for name, value in ({"": data} if single else data).items():
+    for name, value in (data if isinstance(data, Mapping) else {"": data}).items():
         if isinstance(value, tuple) and len(value) in (2, 3) and np.ndim(value[0]) == 1:
             out.append(_own(str(name), value))
             continue
@@ -151,12 +158,12 @@ def _shared_x(found: list[Series]) -> Plan:
 
 def lines(
     ax: Axes,
-    data: Any,
+    data: Lines,
     x: str | None = None,
     y: str | None = None,
     along: str | None = None,
     logy: bool | None = None,
-    guess: Any = None,
+    guess: GuessLike | None = None,
     at: float | None = None,
     logx: bool | None = None,
 ) -> None:
@@ -208,12 +215,12 @@ def _interval(ax: Axes, one: Series, colour: ColorType) -> None:
 
 def runs(
     ax: Axes,
-    data: Any,
+    data: Lines,
     x: str | None = None,
     y: str | None = None,
     relative: bool = False,
     shown: int = 100,
-    guess: Any = None,
+    guess: GuessLike | None = None,
     at: float | None = None,
 ) -> None:
     """Every repetition as a dot, with one standard deviation around the mean.
@@ -261,10 +268,10 @@ def runs(
 
 def bars(
     ax: Axes,
-    data: Any,
+    data: Lines,
     x: str | None = None,
     y: str | None = None,
-    guess: Any = None,
+    guess: GuessLike | None = None,
     at: float | None = None,
 ) -> None:
     """One bar for each name, or for each value of a sweep's dim, with its interval."""
@@ -334,7 +341,12 @@ def heat(
 
 
 def distribution(
-    ax: Axes, data: Any, x: str | None = None, tail: bool = False, guess: Any = None, at: float | None = None
+    ax: Axes,
+    data: Histograms,
+    x: str | None = None,
+    tail: bool = False,
+    guess: GuessLike | None = None,
+    at: float | None = None,
 ) -> None:
     """Shares of all values at most (or, with `tail`, above) each value: one line for each result.
 
@@ -376,7 +388,7 @@ def _middle(x: np.ndarray, y: np.ndarray) -> tuple[float, float]:
     return float(x[k]), float(y[k])
 
 
-def change(ax: Axes, before: Mapping[str, Any], after: Mapping[str, Any], y: str | None = None) -> None:
+def change(ax: Axes, before: Mapping[str, object], after: Mapping[str, object], y: str | None = None) -> None:
     """Before and after for each name: two dots with intervals, joined by an arrow."""
     first, second = series_of(before), series_of(after)
     if [s.name for s in first] != [s.name for s in second]:
@@ -410,11 +422,11 @@ def change(ax: Axes, before: Mapping[str, Any], after: Mapping[str, Any], y: str
 
 def pictured(
     paint: Callable[..., None],
-    *data: Any,
+    *data: object,
     ax: Axes | None = None,
     size: tuple[float, float] | None = None,
     **how: Any,
-) -> Any:
+) -> Picture | Axes:
     """A picture made by one of the functions above; the axes themselves where the caller brought some."""
     figure, ax = style.canvas(ax, size or style.SIZE)
     paint(ax, *data, **how)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -14,6 +14,7 @@ from distlab._plots.plan import dim_field
 
 if TYPE_CHECKING:
     from distlab._base.protocols import SweepLike
+    from distlab._base.style import Picture
 
 
 CONVERGENCE_POINTS = 120
@@ -21,7 +22,7 @@ CONVERGENCE_POINTS = 120
 
 def plot_convergence(
     sweep: SweepLike, column: str | None = None, point: object = None, ax: Axes | None = None
-) -> Any:
+) -> Picture | Axes:
     """Plot the estimate of a column and its interval against the number of repetitions.
 
     `point` is an index, a tuple of indices or a dict of coordinates, by default the point with the widest

@@ -3,22 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 import numpy as np
 
 from distlab._base import style, units
 from distlab._base.aliases import Axes
+from distlab._base.protocols import GuessLike
 from distlab._plots import compared
+from distlab._plots.compared import Lines
 
 
 def paint(
     ax: Axes,
-    data: Any,
+    data: Lines,
     names: Sequence[str] | None = None,
     x: str = "",
     y: str | None = None,
-    guess: Any = None,
+    guess: GuessLike | None = None,
     at: float | None = None,
 ) -> None:
     """A group at each place of the series in `data`, which are evenly spaced; `names` names the groups."""

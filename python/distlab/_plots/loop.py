@@ -6,13 +6,15 @@ between the first two lines, where the result depends on the past, is shaded.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab._base import labels, style
 from distlab._base.aliases import Axes
+from distlab._base.protocols import GuessLike
 from distlab._plots import compared
+from distlab._plots.compared import Lines
 
 if TYPE_CHECKING:
     from matplotlib.typing import ColorType
@@ -34,11 +36,11 @@ def _arrows(ax: Axes, one: compared.Series, colour: ColorType, shift: float) -> 
 
 def paint(
     ax: Axes,
-    data: Any,
+    data: Lines,
     x: str | None = None,
     y: str | None = None,
     inside: str = "",
-    guess: Any = None,
+    guess: GuessLike | None = None,
     at: float | None = None,
 ) -> None:
     """Draw the lines with their directions; `inside` names the shaded area."""

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
 from distlab._base import style, units
 from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
+from distlab._base.protocols import DistributionLike
 from distlab._plots import over_time
 
 if TYPE_CHECKING:
     from distlab._base.protocols import ComparisonLike, RunLike
+    from distlab._base.style import Picture
 
 
 MARKED = ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"))
@@ -23,7 +25,13 @@ LOG_SPREAD = 30.0
 FOREST_MAX = 60  # rows of a forest plot
 
 
-def plot_run(run: RunLike, what: str | None = None, ax: Axes | None = None, tail: bool = False) -> Any:
+@overload
+def plot_run(run: RunLike, what: str | None = None, ax: None = None, tail: bool = False) -> Picture: ...
+@overload
+def plot_run(run: RunLike, what: str | None = None, ax: Axes = ..., tail: bool = False) -> Axes: ...
+def plot_run(
+    run: RunLike, what: str | None = None, ax: Axes | None = None, tail: bool = False
+) -> Picture | Axes:
     """Plot a run: the distribution of a histogram metric, or a kept series over time.
 
     `what` is the name of a histogram metric or a series; a series with a key (each stage, each service) is a
@@ -66,7 +74,7 @@ def _run_note(run: RunLike) -> str:
     return " · ".join([run.model.name, *parts, "exact" if run.model.exact else f"one run, seed {run.seed}"])
 
 
-def _run_histogram(run: RunLike, name: str, ax: Axes | None, tail: bool) -> Any:
+def _run_histogram(run: RunLike, name: str, ax: Axes | None, tail: bool) -> Picture | Axes:
     edges, counts = run.histogram(name)
     field = _metric(run, name)
     total = float(np.sum(counts))
@@ -87,7 +95,7 @@ def _run_histogram(run: RunLike, name: str, ax: Axes | None, tail: bool) -> Any:
     return style.finish(figure, ax, note, f"{run.model.name}: distribution of {word} in one run")
 
 
-def _run_series(run: RunLike, name: str, ax: Axes | None) -> Any:
+def _run_series(run: RunLike, name: str, ax: Axes | None) -> Picture | Axes:
     """Plot a kept series; each value holds until the next one."""
     times, values, field = run.series_data(name)
     figure, ax = style.canvas(ax)
@@ -102,7 +110,7 @@ def _run_series(run: RunLike, name: str, ax: Axes | None) -> Any:
     return style.finish(figure, ax, _run_note(run), f"{run.model.name}: {units.words(name)} over time")
 
 
-def _run_bars(run: RunLike, ax: Axes | None) -> Any:
+def _run_bars(run: RunLike, ax: Axes | None) -> Picture | Axes:
     """Bars for all columns with the unit of the main column."""
     main = run.model.column(run.main_column)
     unit, theory = (main.unit, main.display), dict(run.theory or {})
@@ -131,7 +139,9 @@ def _run_bars(run: RunLike, ax: Axes | None) -> Any:
     return style.finish(figure, ax, _run_note(run), f"{run.model.name}: metrics of one run")
 
 
-def plot_distribution(distribution: Any, ax: Axes | None = None, tail: bool = False) -> Any:
+def plot_distribution(
+    distribution: DistributionLike, ax: Axes | None = None, tail: bool = False
+) -> Picture | Axes:
     """Plot the cumulative distribution function, with the median, p90, p99 and mean marked.
 
     A density would need a choice of bins or bandwidth, and does not exist for single values with a
@@ -240,7 +250,9 @@ def _mark_quantiles(ax: Axes, marks: list[tuple[float, str, float]], tail: bool,
         )
 
 
-def plot_compare(comparison: ComparisonLike, column: str | None = None, ax: Axes | None = None) -> Any:
+def plot_compare(
+    comparison: ComparisonLike, column: str | None = None, ax: Axes | None = None
+) -> Picture | Axes:
     """A forest plot: each difference with its interval, and a line at 0."""
     style.require()
     about = comparison.column(column or comparison.main_column)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -13,6 +13,7 @@ from distlab._base.descriptors import Field
 
 if TYPE_CHECKING:
     from distlab._base.protocols import RunLike
+    from distlab._base.style import Picture
 
 
 SHOWN = ("double", "int", "bool", "ratio")  # types of columns that are one number in each row
@@ -86,7 +87,7 @@ def paint(
     ax.figure.colorbar(image, ax=ax, label=note or units.axis_label(grid.field), pad=0.02)
 
 
-def plot(run: RunLike, column: str | None, ax: Axes | None, note: str) -> Any:
+def plot(run: RunLike, column: str | None, ax: Axes | None, note: str) -> Picture | Axes:
     """The same as a picture of a run."""
     figure, ax = style.canvas(ax)
     paint(ax, run, column)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 import numpy as np
 
@@ -32,13 +32,17 @@ class Line(NamedTuple):
 class Ticks(Sequence[str]):
     """The texts of the values along x, each made when it is read: a long axis shows none of them."""
 
-    def __init__(self, values: list[Any], field: Field) -> None:
+    def __init__(self, values: list[object], field: Field) -> None:
         self._values, self._field = values, field
 
     def __len__(self) -> int:
         return len(self._values)
 
-    def __getitem__(self, k: Any) -> Any:
+    @overload
+    def __getitem__(self, k: int) -> str: ...
+    @overload
+    def __getitem__(self, k: slice) -> Ticks: ...
+    def __getitem__(self, k: int | slice) -> str | Ticks:
         if isinstance(k, slice):
             return Ticks(self._values[k], self._field)
         return _units.value_text(self._values[k], self._field, unit=False)
@@ -60,7 +64,7 @@ class Plan(NamedTuple):
     fixed: list[str]
 
 
-def _names(items: Any) -> str:
+def _names(items: Iterable[object]) -> str:
     return ", ".join(map(str, items))
 
 
@@ -97,7 +101,9 @@ def _choose(wanted: str | None, among: Sequence[str], what: str, sweep: SweepLik
     return wanted
 
 
-def make_plan(sweep: SweepLike, x: str | None, y: Any, hue: str | None, logx: bool | None) -> Plan:
+def make_plan(
+    sweep: SweepLike, x: str | None, y: str | Sequence[str] | None, hue: str | None, logx: bool | None
+) -> Plan:
     dims = list(sweep.dims)
     size = {d: len(sweep.coords[d]) for d in dims}
     x, hue = _choose(x, dims, "x", sweep), _choose(hue, dims, "hue", sweep)
@@ -153,7 +159,7 @@ def _literal(value: object) -> str:
     return repr(value.item() if isinstance(value, np.generic) else value)
 
 
-def _columns(sweep: SweepLike, y: Any) -> list[Column]:
+def _columns(sweep: SweepLike, y: str | Sequence[str] | None) -> list[Column]:
     if y is not None and not isinstance(y, (str, list, tuple)):
         raise TypeError(f"y must be the name of a column or a list of names, not {y!r:.60}")
     names = [y] if isinstance(y, str) else list(y) if y is not None else [sweep.main_column]

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab._base import style
 from distlab._base.aliases import Axes
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
 
 WORDS_MAX = 34
 LABELS_MAX = 16
@@ -32,7 +35,7 @@ def places(near: Near) -> dict[int, tuple[float, float]]:
     return at
 
 
-def draw(near: Near, schedule: Sequence[str], ax: Axes | None = None, note: str = "") -> Any:
+def draw(near: Near, schedule: Sequence[str], ax: Axes | None = None, note: str = "") -> Picture | Axes:
     """Draw the schedule (its steps in words) with the steps that were possible beside it."""
     states, edges = near
     at = places(near)

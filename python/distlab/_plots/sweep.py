@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
@@ -14,6 +14,7 @@ from distlab._plots.plan import Line, Plan, make_lines, make_plan
 
 if TYPE_CHECKING:
     from distlab._base.protocols import SweepLike
+    from distlab._base.style import Picture
 
 
 FEW_POINTS = 5  # up to this number of points, intervals are bars, otherwise a band
@@ -21,17 +22,41 @@ MANY_POINTS = 40  # above this number of points, they have no marker
 LOG_SPREAD = 100.0  # above this ratio of largest to smallest value, the y axis is logarithmic
 
 
+@overload
 def plot_sweep(
     sweep: SweepLike,
     x: str | None = None,
     y: str | Sequence[str] | None = None,
     hue: str | None = None,
-    ax: Any = None,
+    ax: None = None,
     theory: bool = True,
     band: bool = True,
     logx: bool | None = None,
     logy: bool | None = None,
-) -> Any:
+) -> Picture: ...
+@overload
+def plot_sweep(
+    sweep: SweepLike,
+    x: str | None = None,
+    y: str | Sequence[str] | None = None,
+    hue: str | None = None,
+    ax: Axes = ...,
+    theory: bool = True,
+    band: bool = True,
+    logx: bool | None = None,
+    logy: bool | None = None,
+) -> Axes: ...
+def plot_sweep(
+    sweep: SweepLike,
+    x: str | None = None,
+    y: str | Sequence[str] | None = None,
+    hue: str | None = None,
+    ax: Axes | None = None,
+    theory: bool = True,
+    band: bool = True,
+    logx: bool | None = None,
+    logy: bool | None = None,
+) -> Picture | Axes:
     """Plot columns of a sweep against one of its dimensions, with a colour for each value of a second one."""
     _style.require()
     plan = make_plan(sweep, x, y, hue, logx)
@@ -47,11 +72,11 @@ def plot_sweep(
     _scale(ax, plan, lines, logy)
     _label(ax, plan, with_theory, sweep.model.exact)
     if figure is not None:
-        for line in (
-            line for line in ax.lines if line.get_marker() in _style.MARKERS and len(line.get_xdata())
+        for marked in (
+            line for line in ax.lines if line.get_marker() in _style.MARKERS and np.size(line.get_xdata())
         ):
-            line.set_clip_on(False)  # a marker on the edge is shown whole
-            line.set_in_layout(False)
+            marked.set_clip_on(False)  # a marker on the edge is shown whole
+            marked.set_in_layout(False)
     note = _note(sweep, plan, lines, drawn, infinite)
     return _style.finish(figure, ax, note, _caption(sweep, plan))
 
@@ -251,7 +276,7 @@ def _label(ax: Axes, plan: Plan, with_theory: bool, exact: bool) -> None:
 
 def _entry(ax: Axes, look: _style.Look, text: str, width: float = 1.7, size: float = 5.2) -> None:
     """Add an entry to the legend."""
-    style = {"color": look.colour, "linestyle": look.line, "linewidth": width}
+    style: dict[str, Any] = {"color": look.colour, "linestyle": look.line, "linewidth": width}
     ax.plot([], [], **style, marker=look.marker, markersize=size, label=text)
 
 

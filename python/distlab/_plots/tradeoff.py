@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import labels, style
 from distlab._base.aliases import Axes
 
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
 
-def front(points: Iterable[Any]) -> np.ndarray:
+
+def front(points: ArrayLike) -> np.ndarray:
     """The rows (x, y) that no other row beats, from left to right. Less is better in both."""
     rows = np.unique(np.asarray(points, dtype=float).reshape(-1, 2), axis=0)
     rows = rows[np.isfinite(rows).all(axis=1)]
@@ -33,7 +36,7 @@ def paint(
         raise ValueError("there is nothing to draw: data has no points")
     for k, (name, rows) in enumerate(groups.items()):
         look = style.look(k, len(groups))
-        dots = {"color": look.colour, "marker": look.marker}
+        dots: dict[str, Any] = {"color": look.colour, "marker": look.marker}
         layer = 2 + 1 / (2 + len(rows))  # small groups lie on top
         ax.plot(*np.unique(rows, axis=0).T, linestyle="none", markersize=4, alpha=0.35, zorder=layer, **dots)
         ax.plot(

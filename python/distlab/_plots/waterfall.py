@@ -6,7 +6,7 @@ caller's wait as a line and the server's queue and work as bars. Work beyond the
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -23,7 +23,7 @@ ROWS_MAX = 40
 PICKS = ("first", "slowest", "largest", "failed", "hedged")
 
 
-def rows_of(run: RunLike, request: int | str = "first") -> list[tuple[int, Any]]:
+def rows_of(run: RunLike, request: int | str = "first") -> list[tuple[int, np.void]]:
     """(depth, span) of one request, each span followed by those that it caused."""
     if "spans" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep="spans"')
@@ -32,7 +32,7 @@ def rows_of(run: RunLike, request: int | str = "first") -> list[tuple[int, Any]]
     if names.is_stored(run):  # a request can have fallen into several traces, and parents can be missing
         mine = spans[spans["request"] == mine["request"][0]]
     known = set(zip(mine["trace"].tolist(), mine["span"].tolist(), strict=True))
-    children: dict[tuple[int, int] | None, list[Any]] = {}
+    children: dict[tuple[int, int] | None, list[np.void]] = {}
     for span in mine:
         parent = int(span["trace"]), int(span["parent"])
         children.setdefault(parent if parent in known else None, []).append(span)

@@ -8,7 +8,7 @@ random, as a Poisson process would place them; bursts shorter than a tick are lo
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -36,7 +36,7 @@ class Form(NamedTuple):
     """A way to write times: a pattern, and its groups as an ISO time and a time zone."""
 
     pattern: re.Pattern[str]
-    iso: Any
+    iso: Callable[..., tuple[str, str | None]]
 
 
 FORMS = (
@@ -64,7 +64,7 @@ def arrivals(
     column: str | int | None = None,
     *,
     unit: str | None = None,
-    where: Mapping[str, Any] | None = None,
+    where: Mapping[str, object] | None = None,
 ) -> dict[str, Any]:
     """Use the time stamps of a log or an array as the arrivals of a model, with their bursts.
 
@@ -114,7 +114,7 @@ def arrivals(
 
 
 def _column(
-    stream: Any, name: str, column: str | int, where: Mapping[str, Any] | None
+    stream: Iterable[str], name: str, column: str | int, where: Mapping[str, object] | None
 ) -> Iterator[tuple[int, str]]:
     return tables.TableReader(stream, name, column, None).cells(where)
 

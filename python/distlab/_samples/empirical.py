@@ -52,7 +52,9 @@ class Empirical:
 
     __slots__ = ()
 
-    def __call__(self, samples: Any, *, shift: float | str = 0, unit: str | None = None) -> Distribution:
+    def __call__(
+        self, samples: ArrayLike, *, shift: float | str = 0, unit: str | None = None
+    ) -> Distribution:
         """Make a distribution that draws each of the given samples with the same probability.
 
         Parameters
@@ -101,7 +103,7 @@ class Empirical:
         tail: str = "last",
         delimiter: str | None = None,
         samples_max: int = ROWS_MAX,
-        where: Mapping[str, Any] | None = None,
+        where: Mapping[str, object] | None = None,
         decimal: str | None = None,
     ) -> Distribution:
         """Read samples from a column of a CSV file with one value in each row.
@@ -213,7 +215,7 @@ class Empirical:
         metric: str,
         labels: Mapping[str, str] | None = None,
         *,
-        since: Any = None,
+        since: object = None,
         unit: str | None = None,
         tail: str = "last",
         points: int = measured.POINTS,

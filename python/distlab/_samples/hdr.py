@@ -27,6 +27,7 @@ from typing import Any
 
 import numpy as np
 
+from distlab._base.aliases import IntArray
 from distlab._base.checks import short, warn
 from distlab._base.files import COLOURS, LEGACY, open_text
 from distlab._samples import percentiles
@@ -218,7 +219,7 @@ def _counts(data: bytes, where: str) -> list[tuple[int, int]]:
     return out
 
 
-def edges(cells: Any, shape: tuple[int, int, float]) -> tuple[np.ndarray, np.ndarray]:
+def edges(cells: IntArray, shape: tuple[int, int, float]) -> tuple[np.ndarray, np.ndarray]:
     """Lower and upper edges of cells, in the recorded unit."""
     digits, unit_bits, ratio = shape
     half_bits = max(math.ceil(math.log2(2 * 10**digits)), 1) - 1

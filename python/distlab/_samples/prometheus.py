@@ -11,6 +11,7 @@ before, it was reset by a restart; the later value is then the increase since th
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping
 from typing import Any
 
 import numpy as np
@@ -34,7 +35,7 @@ class Series:
     """The buckets of one series (labels without le): {edge: (count, where)}, its quantiles, sum and count."""
 
     def __init__(self) -> None:
-        self.buckets: dict[float, Any] = {}
+        self.buckets: dict[float, tuple[float, str]] = {}
         self.quantiles: dict[float, float] = {}
         self.sum = self.count = math.nan
 
@@ -47,11 +48,11 @@ def _number(text: str, where: str) -> float:
 
 
 def read(
-    source: object, metric: str, labels: dict[str, Any], what: str
-) -> tuple[dict[frozenset[Any], Series], Exposition]:
+    source: object, metric: str, labels: Mapping[str, str], what: str
+) -> tuple[dict[frozenset[tuple[str, str]], Series], Exposition]:
     """The matching series as a dict {labels without le: Series}, and the source."""
     text = Exposition(source, what)
-    out: dict[frozenset[Any], Series] = {}
+    out: dict[frozenset[tuple[str, str]], Series] = {}
     values: dict[str, set[str]] = {}
     for name, given, value, where in text.samples(metric):
         for label, told in given.items():
@@ -65,7 +66,7 @@ def read(
 
 
 def _keep(
-    out: dict[frozenset[Any], Series], given: dict[str, Any], part: str, value: float, where: str
+    out: dict[frozenset[tuple[str, str]], Series], given: dict[str, Any], part: str, value: float, where: str
 ) -> None:
     edge, quantile = given.pop("le", None), given.pop("quantile", None)
     series = out.setdefault(frozenset(given.items()), Series())
@@ -90,7 +91,9 @@ def _keep(
         series.count = value
 
 
-def _none(name: str, metric: str, labels: dict[str, Any], seen: set[str], values: dict[str, Any]) -> str:
+def _none(
+    name: str, metric: str, labels: Mapping[str, str], seen: set[str], values: dict[str, set[str]]
+) -> str:
     if metric in seen:
         for key, value in labels.items():
             if key not in values:
@@ -129,7 +132,7 @@ def _checked(series: Series, metric: str) -> tuple[np.ndarray, np.ndarray]:
 
 
 def bins(
-    source: object, metric: str, labels: dict[str, Any], since: Any, unit: str | None
+    source: object, metric: str, labels: Mapping[str, str], since: object, unit: str | None
 ) -> tuple[Bins, dict[str, Any]]:
     """(Bins, about) of the histogram, summed over the matching series, minus the counts of `since`."""
     metric = metric.removesuffix("_bucket")
@@ -172,13 +175,13 @@ def bins(
 def _result(
     name: str,
     metric: str,
-    labels: dict[str, Any],
+    labels: Mapping[str, str],
     unit: str | None,
     edges: np.ndarray,
     total: np.ndarray,
     sums: float,
     many: int,
-    since: Any,
+    since: object,
     resets: int,
 ) -> tuple[Bins, dict[str, Any]]:
     si, factor = unit_of(unit)
@@ -219,7 +222,7 @@ def _unit(metric: str, unit: str | None, told: str | None) -> str | None:
 
 
 def _summary(
-    now: dict[frozenset[Any], Series], name: str, metric: str, unit: str | None, since: Any
+    now: dict[frozenset[tuple[str, str]], Series], name: str, metric: str, unit: str | None, since: object
 ) -> tuple[Bins, dict[str, Any]]:
     """The histogram that the quantiles of a summary describe."""
     if len(now) > 1 or since is not None:

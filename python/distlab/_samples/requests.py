@@ -44,7 +44,7 @@ def read_requests(
     time: Column = None,
     size: Column = None,
     pattern: str | None = None,
-    where: Mapping[str, Any] | None = None,
+    where: Mapping[str, object] | None = None,
     header: bool | None = None,
     unit: str | None = None,
 ) -> Table:
@@ -141,7 +141,7 @@ def _of_table(
     titles: tuple[int, list[str]] | None,
     name: str,
     columns: dict[str, Column],
-    where: Mapping[str, Any] | None,
+    where: Mapping[str, object] | None,
     header: bool | None,
 ) -> Iterator[Row]:
     top, cells = titles or (0, [])

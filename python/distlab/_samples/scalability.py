@@ -5,15 +5,21 @@ from __future__ import annotations
 import math
 import os
 from collections.abc import Mapping
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import style, tables, units
-from distlab._base.aliases import Axes
+from distlab._base.aliases import Array, Axes, FilePath
 from distlab._base.checks import one_of, real, short, text_table, warn
 from distlab._pages.markup import escape
+
+if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
+    from pandas import DataFrame
+
+    from distlab._base.style import Picture
 
 ROWS_MAX = 1_000_000
 CURVE = 97  # points of the drawn curve
@@ -74,7 +80,7 @@ class ScalabilityFit:
         """The parameters for ``dl.run("queueing.scalability_law", **fit.params, nodes=32)``."""
         return {name: getattr(self, name).value for name in ANSWERS[:3]}
 
-    def forecast(self, nodes: Any) -> Any:
+    def forecast(self, nodes: ArrayLike) -> Any:
         """Return the throughput of the fitted law at other numbers of nodes.
 
         Parameters
@@ -133,7 +139,11 @@ class ScalabilityFit:
         table = text_table(rows, ["", "estimate", f"{level} % interval"])
         return "\n\n".join([head, table, *self.notes])
 
-    def plot(self, ax: Axes | None = None) -> Any:
+    @overload
+    def plot(self, ax: None = None) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes) -> Axes: ...
+    def plot(self, ax: Axes | None = None) -> Picture | Axes:
         """Draw the measurements, the fitted curve with its interval, and the peak.
 
         Parameters
@@ -196,11 +206,11 @@ def _text(name: str, value: float) -> str:
 
 
 def fit_scalability(
-    nodes: Any,
-    throughput: Any = None,
+    nodes: ArrayLike | FilePath | DataFrame,
+    throughput: ArrayLike | None = None,
     *,
     columns: tuple[str | int, str | int] = (0, 1),
-    where: Mapping[str, Any] | None = None,
+    where: Mapping[str, object] | None = None,
     scatter: str = "constant",
     confidence: float = 0.95,
 ) -> ScalabilityFit:
@@ -246,7 +256,7 @@ def fit_scalability(
     return made
 
 
-def _columns(source: Any, columns: Any, where: Mapping[str, Any] | None) -> tuple[Any, Any]:
+def _columns(source: Any, columns: object, where: Mapping[str, object] | None) -> tuple[Array, Array]:
     """The two columns of a frame or a CSV file."""
     if not isinstance(columns, (tuple, list)) or len(columns) != 2:
         raise TypeError(f"columns must be a pair such as ('clients', 'throughput'), not {short(columns)}")

@@ -8,7 +8,7 @@ trace.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 import numpy as np
@@ -37,6 +37,9 @@ def has_dirty_padding(rows: np.ndarray) -> bool:
     return bool(rows.view(PADDING)["padding"].any())
 
 
+Record = tuple[float, int, int, int, int, int, int, int]  # the COLUMNS of an event as Python numbers
+
+
 class Names:
     """The names in a schema, by type of record."""
 
@@ -51,14 +54,14 @@ class Names:
                 [(row, None, None) for row in rows] if name in PLAIN else list(map(tuple, rows))
             )
 
-    def row(self, kind: str, label: int) -> tuple[Any, ...]:
+    def row(self, kind: str, label: int) -> tuple[str, str | None, str | None]:
         """(name, name of a, name of b) of a label of this type; "#3" for label 3 if it has no name."""
         rows = self.lists.get(LABELS.get(kind), ())
         if 0 <= label < len(rows):
             return rows[label]
         return (f"#{label}", "a", "b") if kind in LABELS else ("", None, None)
 
-    def says(self, kind: str, label: int) -> tuple[Any, ...]:
+    def says(self, kind: str, label: int) -> tuple[str | None, str | None, str | None]:
         """The names of the values a, b and id of a record; None for a value without meaning."""
         _, a, b = self.row(kind, label)
         fixed = {
@@ -71,7 +74,7 @@ class Names:
             return "row", None, None
         return fixed.get(kind, (a, b, None))
 
-    def values(self, kind: str) -> tuple[Any, ...]:
+    def values(self, kind: str) -> tuple[str | None, Sequence[str]]:
         """(column, names of its values) if a or b is a code, such as the reason why a message was lost."""
         if kind == "drop":
             return "a", self.drops
@@ -79,7 +82,7 @@ class Names:
             return "a", self.keeps
         return ("b", self.statuses) if kind == "persisted" else (None, ())
 
-    def payload(self, kind: str, label: int, number: int, a: Any, b: Any) -> list[Any]:
+    def payload(self, kind: str, label: int, number: int, a: Any, b: Any) -> list[tuple[str, object]]:
         """The named values of a record: [(name, value)]."""
         a_name, b_name, id_name = self.says(kind, label)
         coded, names = self.values(kind)
@@ -103,7 +106,7 @@ def _pick(names: Sequence[str], k: int) -> str:
     return names[k] if 0 <= k < len(names) else f"#{k}"
 
 
-def decoded(names: Names, row: tuple[Any, ...]) -> dict[str, Any]:
+def decoded(names: Names, row: Record) -> dict[str, Any]:
     """A record as a dict with time, type, label, node, peer, id, a, b, and the named values."""
     time, code, label, node, peer, number, a, b = row
     kind = names.types[code]
@@ -112,7 +115,7 @@ def decoded(names: Names, row: tuple[Any, ...]) -> dict[str, Any]:
     return out | {"id": number, "a": a, "b": b, "says": dict(names.payload(kind, label, number, a, b))}
 
 
-def sentence(pairs: list[Any]) -> str:
+def sentence(pairs: Iterable[tuple[str, object]]) -> str:
     """The named values of a record as text: "term 2, index 5"."""
     return ", ".join(f"{name} {value:g} s" if name == "due" else f"{name} {value}" for name, value in pairs)
 
@@ -209,13 +212,13 @@ class Flights:
 
 def stretches(
     rows: np.ndarray, names: Names, begins: tuple[str, ...], ends: tuple[str, ...], end: float
-) -> list[Any]:
+) -> list[tuple[int, float, float, int, int]]:
     """Periods of each node that start and end with records of these types: [(node, from, to, label,
     position)]."""
     code = names.code
     wanted = np.flatnonzero(np.isin(rows["type"], [code[k] for k in (*begins, *ends)]) & (rows["node"] >= 0))
     starting, out = {code[k] for k in begins}, []
-    open_at: dict[int, Any] = {}
+    open_at: dict[int, int] = {}
     for k in wanted.tolist():
         node, time = int(rows["node"][k]), float(rows["time"][k])
         if node in open_at:
@@ -228,7 +231,7 @@ def stretches(
     return sorted(out, key=lambda stretch: stretch[4])
 
 
-def faults(rows: np.ndarray, names: Names, end: float) -> list[Any]:
+def faults(rows: np.ndarray, names: Names, end: float) -> list[tuple[int, int, int, float, float]]:
     """The faults of the plan except crashes and pauses, which the lanes show: [(label, node, peer, from,
     to)]."""
     code = names.code
@@ -236,7 +239,7 @@ def faults(rows: np.ndarray, names: Names, end: float) -> list[Any]:
     instant = {k for k, (name, _, _) in enumerate(names.lists["faults"]) if name in INSTANT}
     wanted = np.flatnonzero(np.isin(rows["type"], [code["fault"], code["heal"]]))
     out = []
-    open_at: dict[Any, Any] = {}
+    open_at: dict[tuple[int, int, int], tuple[int, float]] = {}
     for k in wanted.tolist():
         label, node = int(rows["label"][k]), int(rows["node"][k])
         if label in lanes:

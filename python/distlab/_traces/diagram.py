@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from distlab._base.aliases import Json
 from distlab._base.checks import integer
 from distlab._base.files import check_ending, write_text
 from distlab._base.style import COLOURS
@@ -196,7 +197,7 @@ def _tick(span: float) -> float:
     return max(1e-9, 10.0 ** math.ceil(math.log10(span / TICKS))) if span > 0 else 1e-9
 
 
-def _kind(names: Names, code: int, label: int) -> list[Any]:
+def _kind(names: Names, code: int, label: int) -> list[Json]:
     """[type, label, its number, names of a, b and id, the column that is a code, the names of its values]."""
     kind = names.types[code]
     column, values = names.values(kind)
@@ -206,7 +207,7 @@ def _kind(names: Names, code: int, label: int) -> list[Any]:
 
 
 def _columns(
-    names: Names, rows: np.ndarray, kinds: list[Any], kind: np.ndarray, low: float, tick: float
+    names: Names, rows: np.ndarray, kinds: list[list[Json]], kind: np.ndarray, low: float, tick: float
 ) -> dict[str, Any]:
     """The columns that only some records have, each in the order of the records."""
     code = names.code
@@ -236,6 +237,6 @@ def _columns(
     }
 
 
-def _numbers(values: list[Any]) -> list[Any]:
+def _numbers(values: list[int]) -> list[int | str]:
     """Integers for JavaScript; those that are too large become text."""
     return [value if -EXACT < value < EXACT else str(value) for value in values]

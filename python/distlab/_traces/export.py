@@ -5,17 +5,20 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from pathlib import Path
+from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base.aliases import Array
+from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import need
 from distlab._base.files import write_text
 from distlab._traces import data
+from distlab._traces.data import Record
 
 if TYPE_CHECKING:
     from numpy.typing import ArrayLike
+    from pandas import DataFrame
 
     from distlab._traces.protocols import TraceLike
 
@@ -25,7 +28,7 @@ EVENTS, STATES, DOWN, PAUSED = 1, 2, 3, 4  # threads of a node in Perfetto
 THREADS = {EVENTS: "events", STATES: "state", DOWN: "down", PAUSED: "paused"}
 
 
-def frame(trace: TraceLike) -> Any:
+def frame(trace: TraceLike) -> DataFrame:
     """The DataFrame of a trace; see Trace.frame."""
     pandas = need("pandas", "sweep")
     names, rows = trace.names, trace._plain(slice(None))
@@ -57,7 +60,7 @@ def to_jsonl(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     return write_text(path, (json.dumps(row, ensure_ascii=False) + "\n" for row in rows))
 
 
-def _title(names: data.Names, row: tuple[Any, ...]) -> str:
+def _title(names: data.Names, row: Record) -> str:
     """The title of an event in other tools."""
     kind = names.types[row[1]]
     label = names.row(kind, row[2])[0]
@@ -72,7 +75,7 @@ def to_shiviz(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     gone = flights.dropped & (flights.sent >= 0)
     lost = dict(zip(flights.sent[gone].tolist(), flights.reason[gone].tolist(), strict=True))
 
-    def events() -> Iterator[Any]:
+    def events() -> Iterator[str]:
         yield f"{SHIVIZ}\n\n"
         for k in trace._lived().tolist():
             row, known = rows[k], np.flatnonzero(clocks[k])
@@ -99,7 +102,7 @@ def to_perfetto(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     return write_text(path, [text])
 
 
-def _threads(trace: TraceLike) -> Iterator[Any]:
+def _threads(trace: TraceLike) -> Iterator[JsonObject]:
     for node, name in enumerate(trace.nodes):
         yield {"ph": "M", "name": "process_name", "pid": node + 1, "args": {"name": name}}
         yield {"ph": "M", "name": "process_sort_index", "pid": node + 1, "args": {"sort_index": node}}
@@ -129,7 +132,7 @@ def _lengths(trace: TraceLike) -> np.ndarray:
     return out
 
 
-def _slices(trace: TraceLike) -> Iterator[Any]:
+def _slices(trace: TraceLike) -> Iterator[JsonObject]:
     """A slice for each event of a node, and a mark across all nodes for faults and violated invariants.
 
     An arrow belongs to the last slice before it that has the same time, so its ends follow their slices.
@@ -156,14 +159,14 @@ def _slices(trace: TraceLike) -> Iterator[Any]:
             yield from ends.get(k, ())
 
 
-def _arrows(trace: TraceLike) -> dict[int, list[Any]]:
+def _arrows(trace: TraceLike) -> dict[int, list[JsonObject]]:
     """The ends of arrows at each event: an arrow for each received message that was sent in the trace."""
     flights, names = data.Flights(trace.array, trace.names), trace.names
     whole = (flights.sent >= 0) & (flights.arrived >= 0) & ~flights.dropped
     columns = (flights.kind, flights.sent, flights.arrived, flights.origin, flights.goal, flights.departure,
                flights.arrival)  # fmt: skip
     rows = zip(*(column[whole].tolist() for column in columns), strict=True)
-    out: dict[int, list[Any]] = {}
+    out: dict[int, list[JsonObject]] = {}
     for number, (kind, sent, arrived, origin, goal, departure, arrival) in enumerate(rows):
         base = {"name": names.row("send", kind)[0], "cat": "message", "id": number, "tid": EVENTS}
         out.setdefault(sent, []).append(base | {"ph": "s", "pid": origin + 1, "ts": _micro(departure)})
@@ -172,7 +175,7 @@ def _arrows(trace: TraceLike) -> dict[int, list[Any]]:
     return out
 
 
-def _stretches(trace: TraceLike) -> Iterator[Any]:
+def _stretches(trace: TraceLike) -> Iterator[JsonObject]:
     names, rows, (_, end) = trace.names, trace.array, trace.span
     lanes = (
         (STATES, ("state",), ("crash",), None),
@@ -191,7 +194,7 @@ def _stretches(trace: TraceLike) -> Iterator[Any]:
             }  # fmt: skip
 
 
-def _picture(trace: TraceLike, path: str | os.PathLike[str]) -> str:
+def _picture(trace: TraceLike, path: str | os.PathLike[str]) -> Path:
     return trace.plot().save(path)
 
 

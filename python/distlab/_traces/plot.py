@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -12,6 +12,7 @@ from distlab._base.style import COLOURS, INK, QUIET, canvas, finish
 from distlab._traces import data
 
 if TYPE_CHECKING:
+    from distlab._base.style import Picture
     from distlab._traces.data import Flights
     from distlab._traces.protocols import TraceLike
 
@@ -36,7 +37,7 @@ def plot_trace(
     start: Duration | None,
     stop: Duration | None,
     numbers: str | None = None,
-) -> Any:
+) -> Picture | Axes:
     """See Trace.plot."""
     low, high = trace.window(start, stop)
     lanes = len(trace.nodes)

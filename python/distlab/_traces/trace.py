@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn, overload
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -16,12 +16,18 @@ from distlab import _core
 from distlab._base.aliases import Axes, Duration
 from distlab._base.checks import integer, naming, nearest, real, short, unknown
 from distlab._traces import data
+from distlab._traces.data import Record
 from distlab._traces.diagram import Diagram
 from distlab._traces.known import (
     NAME,
     has_trace,  # noqa: F401 - its released place
     require,
 )
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._base.style import Picture
 
 
 def of_run(run: Any) -> Trace:
@@ -93,12 +99,12 @@ class Trace:
             f"{first:g} s to {last:g} s>"
         )[:100]
 
-    def __getitem__(self, index: int) -> Any:
+    def __getitem__(self, index: int) -> dict[str, Any]:
         """An event as a dict: time, type, label, node, peer, id, a, b, and `says` (the named values)."""
         k = self._event("index", index)
         return data.decoded(self.names, self._plain(slice(k, k + 1))[0])
 
-    def _plain(self, part: slice) -> list[tuple[Any, ...]]:
+    def _plain(self, part: slice) -> list[Record]:
         """The rows as tuples of Python numbers."""
         columns = (self.array[name][part].tolist() for name in data.COLUMNS)
         return list(zip(*columns, strict=True))
@@ -207,7 +213,7 @@ class Trace:
         part = self.array[np.concatenate([born, events])]  # the first rows only define the roles of the nodes
         return list(_core.trace_lines(self.model, part))[born.size :]
 
-    def frame(self) -> Any:
+    def frame(self) -> DataFrame:
         """A pandas DataFrame with a row for each event and names for codes (needs the sweep extra)."""
         from distlab._traces.export import frame
 
@@ -281,6 +287,26 @@ class Trace:
     def _repr_html_(self) -> str:
         return self.diagram()._repr_html_()
 
+    @overload
+    def plot(
+        self,
+        ax: None = None,
+        *,
+        start: float | str | None = None,
+        stop: float | str | None = None,
+        numbers: str | None = None,
+        kinds: str | Iterable[str] | None = None,
+    ) -> Picture: ...
+    @overload
+    def plot(
+        self,
+        ax: Axes,
+        *,
+        start: float | str | None = None,
+        stop: float | str | None = None,
+        numbers: str | None = None,
+        kinds: str | Iterable[str] | None = None,
+    ) -> Axes: ...
     def plot(
         self,
         ax: Axes | None = None,
@@ -289,7 +315,7 @@ class Trace:
         stop: float | str | None = None,
         numbers: str | None = None,
         kinds: str | Iterable[str] | None = None,
-    ) -> Any:
+    ) -> Picture | Axes:
         """Plot the space-time diagram with matplotlib (needs the notebooks extra).
 
         ``numbers`` is the name of a value, such as "term", that is written on each event that has it.
