@@ -144,7 +144,11 @@ class DrillChecklist:
     def __init__(self, first: Incident, items: list[Item], drills: int, runs: int, confidence: float) -> None:
         self.playbook, self.drills, self.runs, self.confidence = first.playbook, drills, runs, confidence
         self.items = {item.cause: item for item in items}
-        self._first, self._entry = first, playbooks()[first.playbook]
+        self._first = first
+
+    @property
+    def _entry(self) -> dict[str, Any]:
+        return playbooks()[self.playbook]
 
     def _about(self) -> str:
         return (

@@ -26,6 +26,14 @@ LIBRARIES = tuple({sysconfig.get_path(name) + os.sep for name in ("stdlib", "pur
 PLAIN = (type(None), bool, int, float, complex, str, bytes, range, type(...), np.generic)
 STORED_AS = {  # modules that nodes may use, under the names that the digests in stored files contain
     "distlab._inputs.named_distributions": "distlab._inputs.laws",
+    "distlab._studies.avro.compatibility": "distlab._studies.schemas",
+    "distlab._studies.caches.miss_ratios": "distlab._studies.miss_ratios",
+    "distlab._studies.explore.explorer": "distlab._studies.explore",
+    "distlab._studies.kafka.study": "distlab._studies.kafka",
+    "distlab._studies.search.result": "distlab._studies.schedule_search",
+    "distlab._studies.search.schedules": "distlab._studies.schedules",
+    "distlab._studies.solve.solution": "distlab._studies.solve",
+    "distlab._studies.whatif.study": "distlab._studies.whatif",
     "distlab._studies.quorums.systems": "distlab._studies.quorums",
     "distlab._studies.quorums.search": "distlab._studies.quorum_search",
 }

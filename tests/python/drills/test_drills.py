@@ -204,6 +204,15 @@ def test_a_stall_that_is_over_is_told_by_its_standstill():
     assert any(stalled) and [one.readings[dip] == 0 for one in seen] == stalled
 
 
+def test_a_checklist_pickled_by_the_release_still_prints():
+    made = dl.drill_checklist("partition", drills=10, seed=1)
+    names = ("playbook", "drills", "runs", "confidence", "items", "_first")
+    stored = object.__new__(dl.DrillChecklist)
+    vars(stored).update({name: vars(made)[name] for name in names}, _book=playbooks()["partition"])
+    opened = pickle.loads(pickle.dumps(stored))
+    assert (repr(opened), opened._repr_html_()) == (repr(made), made._repr_html_())
+
+
 def test_the_checklist_finds_what_the_playbook_implements(tmp_path):
     made = dl.drill_checklist("partition", drills=32, difficulty=1)
     remedies = {"crashed_node": "restart_node", "isolated_node": "reset_port", "cut_link": "reroute"}

@@ -191,6 +191,25 @@ def test_hash_seeds_change_nothing_even_if_the_nodes_iterate_over_sets(tmp_path)
     assert (tmp_path / "1.npz").read_bytes() == (tmp_path / "2.npz").read_bytes()
 
 
+def test_the_digests_of_public_names_are_those_in_files_of_the_release():
+    """A digest contains the module of each library function, so moving one would invalidate checkpoints."""
+    released = {
+        "exponential": "6c794204a946",
+        "quorums": "198f33b96757",
+        "search_quorums": "76191ec1d4cd",
+        "check_schemas": "1afac5f93b80",
+        "miss_ratios": "fefd366e3984",
+        "explore": "e68083d43bff",
+        "whatif_kafka": "bbecc481b323",
+        "ScheduleSearch": "2f7489c89cb4",
+        "search_schedules": "e2f046eaa751",
+        "solve": "db56172ffc8f",
+        "whatif": "975389614d0d",
+        "Node": "d8499e5f681a",
+    }
+    assert {name: digest.parts(getattr(dl, name))[""] for name in released} == released
+
+
 def test_digests_follow_the_code_and_not_its_layout():
     def parts(old="", new=""):
         return digest.parts(cell(SOURCE.replace(old, new))["Counter"])
