@@ -330,7 +330,7 @@ class Family:
         start = self.__name__ + "."
         return [name[len(start) :] for name in _core.models() if name.startswith(start)]
 
-    def __getattr__(self, leaf: str) -> Model:
+    def __getattr__(self, leaf: str) -> Any:  # the stubs give each model a signature of its own
         if leaf.startswith("_"):
             raise AttributeError(leaf)
         if leaf not in self._leaves():

@@ -202,7 +202,8 @@ def sweep_html(sweep: SweepLike) -> str:
         many = len(sweep._failed)
         failed = f" · {many} run{'s' if many != 1 else ''} failed" if many else ""
         return markup.block(
-            f"<p><b>{escape(model.name)}</b> · {points} point{'s' if points != 1 else ''} · {how}{failed}</p>",
+            f"<p><b>{escape(model.name)}</b> · {points} point{'s' if points != 1 else ''}"
+            f" · {how}{failed}</p>",
             *(markup.quiet(_dim_line(sweep, d)) for d in dims),
             markup.quiet(_changed(sweep)),
             _spark(sweep, names[0]),
