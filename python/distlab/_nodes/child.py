@@ -54,7 +54,7 @@ def threads(pid: int | str) -> Threads:
 
 
 class Child:
-    """A running program. `out` and `err` hold what it has written, `unsent` what it has yet to get."""
+    """A running program. `out` and `err` hold what it has written, `unsent` its pending input."""
 
     def __init__(self, command: Sequence[str], folder: str, env: Mapping[str, str]) -> None:
         self.out, self.err, self.unsent = bytearray(), bytearray(), bytearray()
@@ -110,7 +110,7 @@ class Child:
     def settle(self, look: Callable[[], None], patience: float, busy: float = BUSY_SECONDS) -> bool:
         """Exchange bytes until the program is idle; returns False if it stays busy.
 
-        patience is the longest wait, and busy the most processor time; `look` can raise an exception.
+        `patience` limits real time and `busy` CPU time, in seconds. `look` can raise to end the wait.
         """
         began = moved = time.monotonic()
         first, pause = None, 0.0
@@ -121,7 +121,7 @@ class Child:
             if CAN_SEE_THREADS:
                 now = threads(self.process.pid)
                 running = any(runs for runs, _, _ in now.values())
-                # Two equal looks: no thread ran in between, so none has woken another unseen.
+                # Two equal snapshots mean that no thread ran in between, so none can have woken another.
                 if not running and now == self._asleep and not self.exchange():
                     break
                 self._asleep, pause = now, LOOK_SECONDS if running else 0.0

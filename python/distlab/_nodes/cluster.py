@@ -1,4 +1,4 @@
-"""``dl.Cluster``: nodes that users write, the world around them, and the clients that ask them."""
+"""``dl.Cluster``: nodes that users write, their simulated network and disks, and their clients."""
 
 from __future__ import annotations
 
@@ -22,10 +22,16 @@ from distlab._nodes.sweep import counted_names, replay_saved, swept
 from distlab._outputs.results import Sweep
 
 if TYPE_CHECKING:
+    from distlab._base.aliases import Array
     from distlab._core import Token
+    from distlab._inputs.choices import Choices
+    from distlab._inputs.design import Axis
+    from distlab._nodes.node import Node
+    from distlab._nodes.program import Program
+    from distlab._nodes.protocols import Budget, Keep
 
 ARGUMENTS = ("nodes", "network", "workload", "invariants")
-OWN_REQUESTS = "requests"  # the workload behind a list
+OWN_REQUESTS = "requests"  # the name of the workload when it is given as a list of requests
 
 
 @cache
@@ -67,19 +73,19 @@ class Cluster:
 
     def __init__(
         self,
-        nodes: Sequence[Any],
+        nodes: Sequence[type[Node] | Program],
         *,
-        workload: str | Sequence[Any] | None = None,
-        network: Mapping[str, Any] | Table | None = None,
-        faults: Any = None,
-        invariants: Iterable[Callable[[Any], Any]] = (),
+        workload: str | Sequence[object] | None = None,
+        network: Mapping[str, object] | Table | None = None,
+        faults: Mapping[str, object] | Sequence[object] | Table | str | None = None,
+        invariants: Iterable[Callable[[Any], object]] = (),
         **keywords: Any,
     ) -> None:
         given = {"nodes": nodes, "workload": workload, "network": network, "invariants": invariants}
         self._set(given | ({} if faults is None else {"faults": faults}) | keywords, ())
 
     def _set(self, keywords: dict[str, Any], checked: Iterable[str]) -> None:
-        """Check and sort the keywords; own parameters that were `checked` before are not warned of again."""
+        """Validate and classify the keywords. User parameters in `checked` cause no second warning."""
         self.nodes = _nodes(keywords.pop("nodes"))
         self.workload = _workload(keywords.pop("workload"))
         self.invariants = _invariants(keywords.pop("invariants"))
@@ -122,7 +128,7 @@ class Cluster:
         check_body({"type": "options", **options})
         return self._workload_name, json.dumps(options, sort_keys=True, separators=(",", ":"))
 
-    def plan(self) -> tuple[Model, Any, Any]:
+    def plan(self) -> tuple[Model, Array, Sequence[Array]]:
         """The built-in parameters as the core takes them: (model, checked row, pool)."""
         model = self.model
         given = check_one(model, self.settings, "a Cluster")
@@ -148,13 +154,13 @@ class Cluster:
         self,
         *,
         seed: int | None = 1,
-        keep: Any = None,
+        keep: Keep = None,
         trace: bool = False,
-        budget: Any = None,
+        budget: Budget = None,
         token: Token | None = None,
         record: bool = False,
-        choices: Any = None,
-        ask: Any = None,
+        choices: Choices | Sequence[str] | str | Array | None = None,
+        ask: Callable[[list[str]], int | None] | None = None,
         **keywords: Any,
     ) -> ClusterRun:
         """Run the cluster once. The arguments are those of ``dl.run``; other keywords go to ``replace``.
@@ -175,7 +181,7 @@ class Cluster:
             error.__traceback__ = errors.traceback_of(errors.user_frames(error.__traceback__))
             raise
 
-    def sweep(self, *axes: Any, **keywords: Any) -> Sweep:
+    def sweep(self, *axes: Axis, **keywords: Any) -> Sweep:
         """Run the cluster at all points of a grid, with several repetitions, in processes.
 
         The arguments are those of ``dl.sweep``. Any argument of the cluster can be an axis: built-in
@@ -187,7 +193,14 @@ class Cluster:
         """
         return sweep(self, *axes, **keywords)
 
-    def replay(self, saved: Sweep, /, point: Any = 0, rep: int = 0, **options: Any) -> ClusterRun:
+    def replay(
+        self,
+        saved: Sweep,
+        /,
+        point: int | Sequence[int] | Mapping[str, object] = 0,
+        rep: int = 0,
+        **options: Any,
+    ) -> ClusterRun:
         """Repeat a row of a sweep with the code of this cluster: after ``dl.load``, or after a repair.
 
         The other arguments are those of ``Sweep.replay``. Warns if the code differs from that of the sweep.
@@ -213,7 +226,7 @@ def _nodes(nodes: object) -> tuple[Any, ...]:
     return tuple(nodes)
 
 
-def _workload(workload: object) -> Any:
+def _workload(workload: object) -> str | list[Any] | None:
     if isinstance(workload, (list, tuple)):
         check_body({"type": "list", "workload": list(workload)})
         return json.loads(json.dumps(workload))
@@ -221,7 +234,7 @@ def _workload(workload: object) -> Any:
     return None if workload is None else one_of("workload", workload, known)
 
 
-def _invariants(invariants: object) -> tuple[Any, ...]:
+def _invariants(invariants: object) -> tuple[Callable[[Any], object], ...]:
     invariants = [invariants] if callable(invariants) else invariants or ()
     if not isinstance(invariants, (list, tuple)) or not all(map(callable, invariants)):
         raise TypeError(f"invariants must be a list of functions of the nodes, not {short(invariants)}")

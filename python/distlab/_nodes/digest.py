@@ -45,7 +45,7 @@ def short_hash(data: str | bytes) -> str:
 
 
 def in_library(module: str | None) -> bool:
-    """Whether a module belongs to Python, distlab's frame or an installed package, and not to the user."""
+    """Whether a module belongs to Python, distlab (except its exercises) or an installed package."""
     top = (module or "").partition(".")[0]
     if top == "distlab":
         return not (module or "").startswith("distlab.exercises")
@@ -81,7 +81,7 @@ class _Walk:
     def __init__(self) -> None:
         self.found: dict[str, str] = {}
         self.values: dict[str, str] = {}  # global variables
-        self.names: dict[int, tuple[str, Any]] = {}
+        self.names: dict[int, tuple[str, object]] = {}
         self._open: set[int] = set()
 
     def text(self, value: object, depth: int) -> str:

@@ -21,13 +21,13 @@ def encoded(name: str, value: object) -> bytes:
 
 
 class Disk:
-    """Gives the whole content to the host, as bytes."""
+    """A disk that passes its whole content to the host, as bytes, on every write."""
 
     def __init__(self, host: NodeHost) -> None:
         self.host = host
 
     def write(self, state: dict[str, Any], names: Iterable[str], whole: bool, step: int) -> None:
-        """Persist these attributes in this step of the run; whole: nothing else stays on disk."""
+        """Persist these attributes in this step of the run; `whole` discards all other attributes."""
         before = None if whole else self.host.persisted()
         content = _core.plain_decode(before) if before else {}
         content.update((name, encoded(name, state[name])) for name in names)
@@ -40,16 +40,16 @@ class Disk:
 
 
 class VersionedDisk(Disk):
-    """Keeps copies that share what has not changed, and gives the host their numbers.
+    """A disk that keeps versions, which share unchanged data, and passes only version numbers to the host.
 
-    A node's next step waits for its writes, so older versions can be forgotten unless fsync lies.
+    A node's next step waits for its writes, so older versions can be dropped if fsync is reliable.
     """
 
     def __init__(self, host: NodeHost) -> None:
         super().__init__(host)
         self.versions: dict[bytes, dict[str, Any]] = {}
         self.latest: dict[str, Any] = {}
-        self.logs: dict[str, tuple[Any, list[Any]]] = {}  # of each list: its tracker and its latest copy
+        self.logs: dict[str, tuple[object, list[object]]] = {}  # by name: change tracker, latest copy
         self.count = 0
         self.step: int | None = None  # of the latest write in this incarnation of the node
 
@@ -76,7 +76,7 @@ class VersionedDisk(Disk):
         values = {k: v.items[: v.length] if type(v) is _Prefix else v for k, v in self.latest.items()}
         return _core.plain_copy(values, None, _copy_message)
 
-    def _copy(self, name: str, value: object, before: Any) -> Any:
+    def _copy(self, name: str, value: object, before: object) -> object:
         """A copy of an attribute. The versions of a list that only grows are prefixes of one copy."""
         if type(value) is not list:
             return _core.plain_copy(value, before, _copy_message)
@@ -90,7 +90,7 @@ class VersionedDisk(Disk):
 
 
 class _Prefix(NamedTuple):
-    items: list[Any]
+    items: list[object]
     length: int
 
 
@@ -110,7 +110,7 @@ class UnreadDisk(Disk):
     def write(self, state: dict[str, Any], names: Iterable[str], whole: bool, step: int) -> None:
         for name in names:
             count = self.writes[name] = self.writes.get(name, 0) + 1
-            if count < 16 or count & (count - 1) == 0:  # mistakes show early; the end checks everything
+            if count < 16 or count & (count - 1) == 0:  # a sample; the final state is checked in full
                 encoded(name, state[name])
         self.host.persist(b"-")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import linecache
 import os
 from types import TracebackType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab._base.checks import HERE
 
@@ -39,7 +39,7 @@ class NodeError(RuntimeError):
     line: int | None = None
     error: BaseException | None = None
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return NodeError, self.args, {name: value for name, value in vars(self).items() if name != "error"}
 
 

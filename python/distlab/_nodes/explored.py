@@ -7,7 +7,7 @@ there by the number of its NodeState.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -42,7 +42,7 @@ class ClockNeeded(Exception):
 
 
 class NodeState(NamedTuple):
-    """All that the future of a node depends on. Times are in ns, and 0 unless the search has clocks."""
+    """The complete state of a node. Times are in ns, and 0 unless the search models clocks."""
 
     state: bytes = _core.plain_encode({})
     disk: bytes | None = None
@@ -62,7 +62,7 @@ class Outcome(NamedTuple):
 
 
 class Recorder:
-    """The host of a search: it writes down what one handler does, and hands out the draws that are due."""
+    """The host of a search: it records what one handler does, and supplies the chosen random draws."""
 
     def __init__(self, timed: bool) -> None:
         self.timed = timed
@@ -127,20 +127,20 @@ class Recorder:
     def _pick(self, count: int) -> int:
         k = len(self.draws)
         if k >= DRAWS_MAX:
-            return k % count  # ends a loop that draws until it likes the value
+            return k % count  # cycling through the values ends a rejection-sampling loop
         self.options.append(count)
         return self.picks[k] if k < len(self.picks) else 0
 
 
 class SortedDisk(Disk):
-    """Gives sets back as the search has them."""
+    """A disk that returns sets as SortedSet and SortedFrozenset, as the search requires."""
 
     def read(self, data: bytes | None) -> dict[str, Any]:
         return {name: decoded(value) for name, value in (_core.plain_decode(data) if data else {}).items()}
 
 
 class RecordingParams(Params):
-    """Notes the names that nodes read: a setting of the simulation has that much effect on a search."""
+    """Records which parameters the nodes read. Other simulation settings have no effect on a search."""
 
     def __init__(self, params: Params, read: set[str]) -> None:
         vars(self).update(vars(params), _read=read)
@@ -174,8 +174,8 @@ class ExploredStage(Stage):
         self.checks, self.shares = 0, False
         self.caveats = dict.fromkeys([CLOCK] if timed else [])
 
-    def outcomes(self, event: int, k: int, number: int, src: int, text: str) -> list[tuple[Any, ...]]:
-        """All that node k can do with an input, as the core takes it."""
+    def outcomes(self, event: int, k: int, number: int, src: int, text: str) -> list[tuple[object, ...]]:
+        """Every outcome of an input to node k, in the format that the core expects."""
         local = self.node_states[number]
         if event == CRASH:
             return [self._numbered(k, Outcome(self._crashed(local)))]
@@ -183,7 +183,7 @@ class ExploredStage(Stage):
             timers = dict(local.timers)
             due = timers.pop(text)
             local = local._replace(timers=tuple(timers.items()), clock=max(local.clock, due))
-        found: dict[Any, Outcome] = {}
+        found: dict[tuple[object, ...], Outcome] = {}
         thinned, token = False, ORDER.set(self.order)
         try:
             for outcome in self._every_way(event, k, local, src, text):
@@ -201,7 +201,7 @@ class ExploredStage(Stage):
         return [self._numbered(k, way) for way in ways[:OUTCOMES_MAX]]
 
     def _crashed(self, local: NodeState) -> NodeState:
-        """Only invariants look at the last state; its names explain a missing attribute."""
+        """The state after a crash. Without invariants, only attribute names are kept, for error hints."""
         state = local.state
         if not self.cluster.invariants:
             state = _core.plain_encode(dict.fromkeys(decoded(state)))
@@ -249,7 +249,7 @@ class ExploredStage(Stage):
             self.step(event, k, local.disk if event == RESTART else text, src)
         except errors.NodeError as raised:
             error = raised
-            host.reads -= 1  # for its text
+            host.reads -= 1  # the error message has read the clock, not the node
         if host.reads > 0 and not host.timed:
             raise ClockNeeded
         try:
@@ -270,7 +270,7 @@ class ExploredStage(Stage):
         vars(node).update(decoded(state))
         return node
 
-    def _numbered(self, k: int, outcome: Outcome) -> tuple[Any, ...]:
+    def _numbered(self, k: int, outcome: Outcome) -> tuple[object, ...]:
         local = outcome.local
         number = self.state_numbers.setdefault(local, len(self.node_states))
         size = OVERHEAD + sum(len(body) + 120 for _, body in outcome.sends)
@@ -304,7 +304,7 @@ def decoded(state: bytes) -> Any:
     return _core.plain_decode(state, unpack, SortedSet, SortedFrozenset)
 
 
-def _shared(state: dict[str, Any]) -> tuple[str, str] | None:
+def _shared(state: Mapping[str, object]) -> tuple[str, str] | None:
     """The type of a list, dict or set that is in the state twice, and the attribute with the second."""
     seen = set()
     for name, value in state.items():
@@ -319,5 +319,5 @@ def _shared(state: dict[str, Any]) -> tuple[str, str] | None:
     return None
 
 
-def _effect(outcome: Outcome) -> tuple[Any, ...]:
+def _effect(outcome: Outcome) -> tuple[object, ...]:
     return outcome.local, tuple(sorted(outcome.sends)), outcome.error is not None

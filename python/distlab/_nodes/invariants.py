@@ -9,8 +9,8 @@ from distlab._base.checks import nearest, short
 from distlab._nodes.node import Node
 from distlab._nodes.sets import SortedSet
 
-Invariant = Callable[[Mapping[str, Any]], Any]
-GIVEN = ("node_ids", "peers", "params")  # what a view has of the class Node
+Invariant = Callable[[Mapping[str, Any]], object]
+GIVEN = ("node_ids", "peers", "params")  # the attributes of Node that a View exposes
 
 
 class View:
@@ -65,7 +65,7 @@ def name_of(invariant: Invariant) -> str:
 def violated(invariants: Sequence[Invariant], nodes: Mapping[str, View], count: int) -> tuple[int, str]:
     """The index of the first invariant that does not hold, and a sentence on it; (-1, "") if all hold.
 
-    count numbers the checks. The early ones, and then ever fewer, make sure that no state is changed.
+    `count` numbers the checks. The first 15, and each power of two, also verify that no state was changed.
     """
     guarded = count < 16 or count & (count - 1) == 0
     for index, invariant in enumerate(invariants):

@@ -2,7 +2,7 @@
 
 The process has timers of its own, which run in real time. So simulated time is held back in two ways: it
 never runs faster than real time, and it stands still while the process computes. On a busy machine the
-program's timers then seem to fire early, or a little late, and no client gives up for want of a processor.
+program's timers then seem to fire early, or a little late, and no client times out because the CPU was busy.
 """
 
 from __future__ import annotations
@@ -27,8 +27,8 @@ LINE_MAX = 1 << 24
 UNSENT_MAX = 1 << 26
 MESSAGES_MAX = 10_000  # of one step
 LOG_LINES, LOG_LINE_MAX, LOG_SHOWN = 100_000, 4096, 5
-CATCH_UP = 0.01  # s by which simulated time may hurry after it has fallen behind
-SETTLE_SECONDS = 0.05  # a look at the threads is costly, so a silent process gets one only this often
+CATCH_UP = 0.01  # largest lag behind real time, in s, that simulated time may make up
+SETTLE_SECONDS = 0.05  # inspecting threads is slow, so a silent process is inspected only this often
 WAIT_SECONDS, EXIT_SECONDS = 0.001, 1.0
 MORE_TIME = "increase timeout (--init-timeout)"
 
@@ -80,7 +80,7 @@ class Incarnation:
         self._now = self._born = self._due = self._settled = 0.0
         self._held: list[tuple[str, dict[str, Any]]] | None = []  # messages that wait for init_ok
         self._sent: Sent = []
-        self._scanned = 0  # bytes of the output that are known to have no end of a line
+        self._scanned = 0  # bytes of the output that are known to contain no newline
 
     def start(self, now: float, node_ids: list[str], folder: str) -> Sent:
         """Start the process, send `init`, and wait for its first message."""

@@ -88,7 +88,7 @@ class Message(Mapping[str, Any]):
         hint = f'write message["{name}"]' if name in self._body else "it has type, src, dest, body, address"
         raise AttributeError(f"a message has no attribute {name!r}; {hint}")
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return Message, pack(self)
 
     def __repr__(self) -> str:
@@ -100,35 +100,37 @@ def pack(value: object) -> Any:
     return (value._src, value._dest, value._body) if type(value) is Message else NotImplemented
 
 
-def unpack(parts: Any) -> Message:
+def unpack(parts: tuple[str, str, dict[str, Any]]) -> Message:
     """The message that ``pack`` was given."""
     return Message(*parts)
 
 
-def fields_of(body: dict[str, Any]) -> list[tuple[str, Any]]:
+def fields_of(body: Mapping[str, object]) -> list[tuple[str, object]]:
     """The fields without the type, and with the ids last."""
     own = [(name, value) for name, value in body.items() if name != "type" and name not in IDS]
     return own + [(name, body[name]) for name in IDS if name in body]
 
 
-def fields_text(body: dict[str, Any], width: int = 60) -> str:
+def fields_text(body: Mapping[str, object], width: int = 60) -> str:
     """The fields as text: "term 2, entries [1, 2]". Each value is cut at the width."""
     return ", ".join(f"{name} {_value_text(value, width)}" for name, value in fields_of(body))
 
 
-def _value_text(value: Any, width: int) -> str:
-    bare = isinstance(value, str) and value.isidentifier()
-    text = value if bare else json.dumps(value, ensure_ascii=False, default=repr)
+def _value_text(value: object, width: int) -> str:
+    if isinstance(value, str) and value.isidentifier():
+        text = value
+    else:
+        text = json.dumps(value, ensure_ascii=False, default=repr)
     return text if len(text) <= width else text[: width - 1] + "…"
 
 
-def described(body: dict[str, Any]) -> str:
+def described(body: Mapping[str, object]) -> str:
     """Type and fields as text: "vote (term 2)"."""
     fields = fields_text(body)
     return f"{body.get('type')} ({fields})" if fields else str(body.get("type"))
 
 
-def check_body(body: dict[str, Any]) -> None:
+def check_body(body: Mapping[str, object]) -> None:
     """Raise an error that names the first part of a body that is not JSON data."""
     if type(body.get("type")) is not str or not body["type"]:
         raise TypeError(f'the type of a message must be text such as "vote", not {short(body.get("type"))}')

@@ -7,7 +7,6 @@ import difflib
 import inspect
 from collections.abc import Iterable
 from types import CodeType, FunctionType
-from typing import Any
 
 from distlab._base.checks import RESERVED, nearest, short, warn
 from distlab._core import UnknownNameError
@@ -46,7 +45,7 @@ def check_class(given: object) -> None:
             _check_method(given, name, value)
 
 
-def _members(kind: type) -> dict[str, Any]:
+def _members(kind: type) -> dict[str, object]:
     return {
         name: value
         for base in kind.__mro__[::-1]
@@ -91,7 +90,7 @@ def _alike(name: str, known: Iterable[str], ratio: float = ALIKE) -> str | None:
     return bare[found[0]] if found else None
 
 
-def mentioned(things: Iterable[Any]) -> set[str]:
+def mentioned(things: Iterable[object]) -> set[str]:
     """The attributes and texts in the code of these classes and functions, and of the functions they call."""
     words: set[str] = set()
     todo, seen = list(things), set()
@@ -121,8 +120,8 @@ def _words(code: CodeType) -> set[str]:
     return words.union(*(_words(value) for value in code.co_consts if isinstance(value, CodeType)))
 
 
-def check_own(names: Iterable[str], built_in: Iterable[str], code: Iterable[Any]) -> None:
-    """Object to own parameters that look like built-in ones, or that no node reads."""
+def check_own(names: Iterable[str], built_in: Iterable[str], code: Iterable[object]) -> None:
+    """Raise an error or warn if a user parameter resembles a built-in one, or if no node reads it."""
     built_in, read = list(built_in), mentioned(code)
     for name in names:
         if name in RESERVED:

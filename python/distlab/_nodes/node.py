@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, MutableSequence, Sequence
+from collections.abc import Iterable, Iterator, MutableSequence, Sequence
 from functools import lru_cache
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from distlab import _core
 from distlab._base.checks import nearest, real, short, unknown
@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 EVENTS = ("on_start", "on_restart", "on_message", "on_timer")
 TIME_MAX = 1e7  # s
+T = TypeVar("T")
 
 
 class Params:
@@ -74,18 +75,18 @@ class Random:
         """An integer from low to high, both included."""
         return self.randrange(low, high + 1)
 
-    def choice(self, values: Any) -> Any:
+    def choice(self, values: Iterable[T]) -> T:
         """One of the values. A set is sorted first."""
         values = values if isinstance(values, Sequence) else _ordered(values)
         return values[self.randrange(len(values))]
 
-    def shuffle(self, values: MutableSequence[Any]) -> None:
+    def shuffle(self, values: MutableSequence[T]) -> None:
         """Put a list in random order."""
         for k in range(len(values) - 1, 0, -1):
             j = self.randrange(k + 1)
             values[k], values[j] = values[j], values[k]
 
-    def sample(self, values: Any, k: int) -> list[Any]:
+    def sample(self, values: Iterable[T], k: int) -> list[T]:
         """k of the values, none of them twice. A set is sorted first."""
         rest = _ordered(values)
         if not 0 <= k <= len(rest):
@@ -93,7 +94,7 @@ class Random:
         return [rest.pop(self.randrange(len(rest))) for _ in range(k)]
 
 
-def _ordered(values: Any) -> list[Any]:
+def _ordered(values: Iterable[T]) -> list[T]:
     return sorted(values, key=_core.plain_encode) if isinstance(values, (set, frozenset)) else list(values)
 
 

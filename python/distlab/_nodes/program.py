@@ -50,7 +50,7 @@ class Program:
         real second, and two runs with the same seed differ. False: it only reacts to messages. On Linux the
         run is then as fast as the program, and the seed determines it if the program is deterministic.
     poll : float or str
-        Simulated time between two looks at the output of a program with timers. A message that a timer sends
+        Simulated time between two polls of the output of a program with timers. A message that a timer sends
         enters the network up to this much later.
     timeout : float or str
         Real time that the program may take to answer ``init``, or to handle one message.

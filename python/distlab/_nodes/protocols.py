@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Protocol, Self
 
 from distlab._base.aliases import Array
 from distlab._inputs.model import Model
+
+Keep = bool | str | Iterable[str] | None  # the output tables to keep; True: all
+Budget = Mapping[str, object] | None  # the limits "steps" and "memory"
 
 
 class ClusterLike(Protocol):
@@ -24,7 +27,7 @@ class ClusterLike(Protocol):
     @property
     def title(self) -> str: ...
     def exam(self) -> tuple[str | None, str | None]: ...
-    def plan(self) -> tuple[Model, Array, Any]: ...
+    def plan(self) -> tuple[Model, Array, Sequence[Array]]: ...
     def values(self) -> dict[str, Any]: ...
     def replace(self, **keywords: Any) -> Self: ...
 

@@ -22,8 +22,9 @@ from distlab._outputs.run import Run, job_of_row, run_of_block
 from distlab._pages.markup import escape
 
 if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
     from distlab._core import Token
-    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.protocols import Budget, ClusterLike, Keep
     from distlab._traces.diagram import Diagram
 
 
@@ -56,7 +57,7 @@ class ClusterRun(Run):
     nodes: dict[str, dict[str, Any] | None]
     bodies: dict[int, dict[str, Any]]
     _decided_by: Any
-    _schema: dict[str, Any]
+    _schema: JsonObject
     _history: dict[str, Any] | None
     _recording: program.Recording | None = None
 
@@ -126,7 +127,7 @@ class ClusterRun(Run):
         return History.from_array(parts["operations"], texts=parts["texts"], elements=parts["elements"])
 
     def replay(
-        self, *, keep: Any = None, trace: bool = False, budget: Any = None, token: Token | None = None
+        self, *, keep: Keep = None, trace: bool = False, budget: Budget = None, token: Token | None = None
     ) -> ClusterRun:
         """Repeat the run, for example to keep its trace. The arguments are those of ``Cluster.run``."""
         decide = {"choices": self._decided_by, "record": self.choices is not None}
@@ -171,9 +172,9 @@ def run_key(
     key: int,
     *,
     seed: int = 1,
-    keep: Any = None,
+    keep: Keep = None,
     trace: bool = False,
-    budget: Any = None,
+    budget: Budget = None,
     token: Token | None = None,
     progress: Callable[[int, int], object] | None = None,
     at: tuple[int, int] = (0, 0),
@@ -184,7 +185,7 @@ def run_key(
     """Run a cluster with the key of a row. decide, kept: as in ``run_row``; played replaces programs."""
     model, row, pool = cluster.plan()
     job = job_of_row(model, row, pool, key, keep, trace, budget, token, decide, kept)
-    job.keep = dict.fromkeys(job.keep)  # whole, never on a grid
+    job.keep = dict.fromkeys(job.keep)  # keep whole tables; do not resample them on a time grid
     random_state = random.getstate()
     stage = Stage(cluster, disk=_disk_for(cluster, bool(job.decide)))
     try:

@@ -1,9 +1,9 @@
-"""Run the rows of a sweep of a cluster: in a worker, in this process, or once more for a closer look."""
+"""Run the rows of a sweep of a cluster: in a worker, in this process, or again as a replay."""
 
 from __future__ import annotations
 
 import functools
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar
 
 import numpy as np
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 CODES = {NodeError: "NODE", ProgramError: "PROGRAM", _core.BudgetError: "EBUDGET", MemoryError: "ENOMEM"}
 WRONG = (ValueError, TypeError, KeyError, *CODES)
-POINTS_CHECKED = 1000  # before the first run; the others when it is their turn
+POINTS_CHECKED = 1000  # points validated before the first run; the rest are validated when they run
 SET_ORDER = (
     "the nodes depend on the order of a set of texts, which differs between Python processes; iterate over "
     "sorted(...) of it. The row was repeated in a worker, where the order is fixed"
@@ -39,6 +39,8 @@ NOT_THE_SAME = (
     "the repeated run differs from the row of the sweep. Nodes must take time from self.now and random "
     "numbers from self.random, and keep their state in self, not in their class or in global variables"
 )
+
+_Result = tuple[Array, Array, int, dict[str, Array]]  # of one run: metrics, buckets, fingerprint, tables
 
 _unpacked = functools.lru_cache(maxsize=1)(lambda data, code: shipping.unpack(data, code and dict(code)))
 
@@ -74,13 +76,13 @@ class Runner:
             self._packed = (data, code and tuple(code.items()))
         return None
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         if self.why_not_sent() is not None:
             return type(None), ()  # the result is pickled like one from a file
         return Runner, (None, {}), {"_code": None, "_packed": self._packed}
 
     @property
-    def code(self) -> Any:
+    def code(self) -> tuple[ClusterLike, dict[str, dict[str, Any]]]:
         """(cluster, values)."""
         return self._code or _unpacked(*self._packed)
 
@@ -89,7 +91,7 @@ class Runner:
         (cluster, mine), theirs = self.code, other.code[1]
         return Runner(cluster, {name: mine[name] | theirs[name] for name in mine})
 
-    def cluster_at(self, model: Any, row: Array, pool: Any) -> ClusterLike:
+    def cluster_at(self, model: Any, row: Array, pool: Sequence[Array]) -> ClusterLike:
         """The cluster of one point."""
         (cluster, values), keywords = self.code, {}
         for name in model.written["given"]:
@@ -113,17 +115,20 @@ class Runner:
                 check_warnings(model, row.reshape(1), pool)
                 return
 
-    def block(self, job: Any, where: tuple[int, int, int, int], progress: Any) -> _block.Block:
+    def block(
+        self, job: Job, where: tuple[int, int, int, int], progress: Callable[[int, int], object] | None
+    ) -> _block.Block:
         """Run a rectangle of rows, one after the other."""
         p0, p1, r0, r1 = where
         shape, failures = (p1 - p0, r1 - r0), []
-        runs: list[Any] = []
+        runs: list[_Result] = []
         look = progress and (lambda *_: progress(len(runs), shape[0] * shape[1]))
         clusters = functools.lru_cache(1)(lambda p: self.cluster_at(job.model, job.rows[p], job.pool))
         for p, r in np.ndindex(shape):
             if job.token is not None and job.token.cancelled:
                 raise _core.Cancelled(f"{job.model.name}: stopped after {len(runs)} rows")
-            look and look()
+            if progress:
+                progress(len(runs), shape[0] * shape[1])
             try:
                 run = run_key(
                     clusters(p0 + p), int(job.keys[p0 + p, r0 + r]), keep=list(job.keep), token=job.token,
@@ -161,14 +166,18 @@ class Runner:
         return run
 
 
-def _run_there(model: WrittenModel, row: Array, pool: Any, key: int, options: dict[str, Any]) -> ClusterRun:
+def _run_there(
+    model: WrittenModel, row: Array, pool: Sequence[Array], key: int, options: dict[str, Any]
+) -> ClusterRun:
     run = run_key(model.runner.cluster_at(model, row, pool), key, **options)
     run.cluster = None
     return run
 
 
-def _joined(job: Job, where: tuple[int, int, int, int], runs: list[Any], failures: list[Any]) -> _block.Block:
-    """The block of these runs, each (metrics, buckets, fingerprint, tables)."""
+def _joined(
+    job: Job, where: tuple[int, int, int, int], runs: list[_Result], failures: list[tuple[int, int, str, str]]
+) -> _block.Block:
+    """Combine the results of these runs into one block."""
     points, reps = where[1] - where[0], where[3] - where[2]
     rows = [
         _block.Block(

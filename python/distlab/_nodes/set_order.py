@@ -14,7 +14,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import lru_cache
 from types import CodeType, FunctionType
-from typing import Any
 
 from distlab._base.checks import warn
 from distlab._nodes.node import Node
@@ -25,11 +24,11 @@ FORGET_ORDER = ("sorted", "set", "frozenset", "len", "any", "all", "sum", "min",
 SET_METHODS = ("union", "intersection", "difference", "symmetric_difference", "copy")
 HARMLESS = ("add", "discard", "remove", "update", "cancel", "max", "min", "len", "get")  # calls in a loop
 SAMPLE = 20  # members and values that are looked at
-Kinds = Mapping[str, int]  # names that hold such a set, with the number of lists or dicts around it
+Kinds = Mapping[str, int]  # names that hold a set of strings, with its nesting depth in lists or dicts
 
 
-def check(classes: Iterable[type], states: Iterable[Mapping[str, Any] | None] = ()) -> None:
-    """Warn of the first such place in these classes; states are attributes that their nodes have had."""
+def check(classes: Iterable[type], states: Iterable[Mapping[str, object] | None] = ()) -> None:
+    """Warn of the first use of a set's order in these classes. `states` are sample states of their nodes."""
     found = ((f"self.{name}", _depth(value)) for state in states for name, value in (state or {}).items())
     kinds = frozenset((name, depth) for name, depth in found if depth is not None)
     for kind in dict.fromkeys(classes):

@@ -6,7 +6,7 @@ the state of a node are of these classes, and so is every set that is computed f
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextvars import ContextVar
 from typing import Any
 
@@ -20,7 +20,7 @@ _METHODS = (
 
 
 class Order:
-    """The direction in which sets are iterated, and whether one with several members was."""
+    """The direction in which sets are iterated, and whether a set with several members was iterated."""
 
     def __init__(self) -> None:
         self.backwards = self.used = False
@@ -39,7 +39,7 @@ def _members(values: Any) -> Iterator[Any]:
     return iter(members)
 
 
-def _text(values: Any) -> str:
+def _text(values: Collection[object]) -> str:
     return "{" + ", ".join(map(repr, values)) + "}" if values else "set()"
 
 
@@ -64,8 +64,8 @@ class SortedFrozenset(frozenset[Any]):
     __iter__, __repr__ = _members, _text
 
 
-def _keeping_order(method: Callable[..., Any]) -> Callable[..., Any]:
-    def call(*sets: Any) -> Any:
+def _keeping_order(method: Callable[..., Iterable[object]]) -> Callable[..., Iterable[object]]:
+    def call(*sets: Iterable[object]) -> Iterable[object]:
         result = method(*sets)
         if result is NotImplemented:
             return result

@@ -31,8 +31,8 @@ class Stage:
         self.params = Params(cluster.values() | copy.deepcopy(cluster.params), list(cluster.params))
         self.nodes: list[Any] = []  # None: down
         self.lost: dict[int, set[str]] = {}  # attributes that a node had when it crashed
-        self.sheltered: dict[str, Any] = {}  # from the disk, while on_start runs again
-        self.visible: dict[str, Any] = {}  # what invariants see
+        self.sheltered: dict[str, object] = {}  # persisted attributes, set aside while on_start runs again
+        self.visible: dict[str, invariants.View] = {}  # what invariants see
         self.calls = self.checks = 0
         self.why = ""  # of the first invariant that is violated
         names = [invariants.name_of(one) for one in cluster.invariants]
@@ -56,10 +56,10 @@ class Stage:
         node._dl_id, node._dl_peers, node._dl_stage = self.servers[k], self.peers[k], self
         return node
 
-    def step(self, event: int, k: int, data: Any, src: int, state: Any = None) -> None:
+    def step(self, event: int, k: int, data: Any, src: int, state: object = None) -> None:
         """Call the handler of node k. data: the body, the name of the timer, or what the disk holds."""
         if event == RESTART:
-            self.crash(k)  # unless that has been noticed
+            self.crash(k)  # no effect if the crash was already reported
         node = self.nodes[k] if event >= MESSAGE else self.fresh(k)
         self.calls += 1
         try:
@@ -89,7 +89,7 @@ class Stage:
     def check(self, running: Sequence[bool]) -> int:
         """The index of the first invariant that is violated, or -1."""
         for name, node, up in zip(self.servers, self.nodes, running, strict=True):
-            view: Any = self.visible.get(name)
+            view = self.visible.get(name)
             if node is None and view is None:
                 continue
             up = up and node is not None

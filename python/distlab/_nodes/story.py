@@ -1,10 +1,10 @@
-"""A schedule of a cluster for people: its steps in words, and its trace."""
+"""A readable account of a cluster's schedule: its steps in words, and its trace."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -13,6 +13,9 @@ from distlab._base.checks import short
 from distlab._nodes.explored import ExploredStage, Outcome, decoded
 from distlab._nodes.message import described, unpack
 from distlab._traces import data
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
 
 CHANGES_SHOWN = 4
 INPUTS = ("start", "restart", "deliver", "fire")
@@ -28,7 +31,7 @@ class Story:
     """
 
     def __init__(
-        self, stage: ExploredStage, events: Sequence[Event], schema: dict[str, Any], settle: int
+        self, stage: ExploredStage, events: Sequence[Event], schema: JsonObject, settle: int
     ) -> None:
         self.stage, self.names = stage, stage.names
         self.steps: list[tuple[int, str]] = []
@@ -38,7 +41,7 @@ class Story:
         self._labels: dict[str, dict[str, int]] = {name: {} for name in set(data.LABELS.values())}
         self._labels["faults"] = {name: k for k, name in enumerate(schema["faults"])}
         self._bodies = {"": 0}
-        self._rows: list[tuple[Any, ...]] = []
+        self._rows: list[tuple[float, ...]] = []
         self._flying: dict[tuple[int, int, str], list[int]] = {}
         self._states: dict[int, dict[str, Any]] = {}
         self._lanes: dict[int, str] = {}
@@ -139,7 +142,7 @@ class Story:
                 self._lanes[node] = words
 
     def _message(self, kind: str, src: int, to: int, text: str) -> None:
-        """Of equal messages, the earliest arrives."""
+        """Trace a message event. Among identical messages in flight, the oldest is delivered first."""
         label, flying = json.loads(text)["type"], self._flying.setdefault((src, to, text), [])
         if kind == "send":
             self._sent += 1
@@ -154,7 +157,7 @@ class Story:
         self._copy = kind == "duplicate"
         self._put(kind, src, label, to, number, reason, self._body(text))
 
-    def table(self, broken: str | None) -> tuple[np.ndarray, dict[str, Any]]:
+    def table(self, broken: str | None) -> tuple[np.ndarray, JsonObject]:
         """The rows and the schema of the trace, which ends with the invariant that is violated."""
         if broken is not None:
             self._put("broken", -1, broken)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import itertools
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -20,17 +20,23 @@ from distlab._nodes.runner import Runner, keywords_of
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
-    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.protocols import ClusterLike, Keep
+    from distlab._nodes.run import ClusterRun
     from distlab._outputs.results import Sweep
 
 LABEL_MAX, LITERAL_MAX = 60, 100_000
 OF_ONE_RUN = ("trace", "history")  # their rows refer to names and bodies that only their run has
 
-Convert = Callable[[str, Any], Any]
+Convert = Callable[[str, object], object]
 
 
 def swept(
-    cluster: ClusterLike, axes: tuple[Any, ...], design: Any, given: dict[str, Any], keep: Any, executor: Any
+    cluster: ClusterLike,
+    axes: tuple[Axis, ...],
+    design: object,
+    given: dict[str, Any],
+    keep: Keep,
+    executor: object,
 ) -> tuple[Any, ...]:
     """(model, axes, design, keywords, keep, executor) for ``dl.sweep``."""
     given, network = dict(given), given.get("network")
@@ -39,7 +45,7 @@ def swept(
     if "trace" in given:
         raise TypeError("a sweep has no traces; use sweep.replay(point, rep, trace=True) for one of its rows")
     call = _Call(axes, design, given)
-    seen: dict[str, list[Any]] = {name: [] for name, value in given.items() if not isinstance(value, Axis)}
+    seen: dict[str, list[object]] = {name: [] for name, value in given.items() if not isinstance(value, Axis)}
     call.converted(lambda name, value: seen.setdefault(name, []).append(value))
     fixed = {name: value for name, value in keywords_of(cluster).items() if name not in seen}
     labels = _Labels(cluster.model, {name: [value] for name, value in fixed.items()} | seen)
@@ -55,8 +61,8 @@ def swept(
     return model, axes, design, given, _keep(model, keep), _executor(runner, executor)
 
 
-def _executor(runner: Runner, executor: Any) -> Any:
-    """Processes by default, and this process if the code cannot leave it."""
+def _executor(runner: Runner, executor: object) -> object:
+    """The executor: processes by default, or this process if the code cannot be sent to workers."""
     if executor == "threads" or (why := runner.why_not_sent()) is None:
         return "processes" if executor is None else executor
     if executor is not None:
@@ -65,7 +71,7 @@ def _executor(runner: Runner, executor: Any) -> Any:
     return "threads"
 
 
-def _keep(model: WrittenModel, keep: Any) -> Any:
+def _keep(model: WrittenModel, keep: Keep) -> Keep:
     if keep is True:
         return [name for name in model.outputs.names if name not in OF_ONE_RUN]
     names = [keep] if isinstance(keep, str) else keep if isinstance(keep, Iterable) else ()
@@ -90,13 +96,13 @@ def _is_axis(name: str, value: object) -> bool:
     return bool(value) and all(isinstance(item, (list, tuple, int, np.integer)) for item in value)
 
 
-def _each(values: Any, convert: Callable[[Any], Any]) -> Any:
+def _each(values: Any, convert: Callable[[object], object]) -> dict[object, object] | list[object]:
     if isinstance(values, dict):
         return {label: convert(value) for label, value in values.items()}
     return [convert(value) for value in (values.tolist() if hasattr(values, "tolist") else values)]
 
 
-def _points(design: Any) -> Any:
+def _points(design: object) -> object:
     """A design as a list of dicts; one that is not valid stays as it is, for the engine to refuse."""
     if isinstance(design, tuple) and len(design) == 2 and isinstance(design[0], (list, tuple)):
         names, rows = design[0], np.asarray(design[1])
@@ -112,11 +118,11 @@ def _points(design: Any) -> Any:
 class _Call:
     """The arguments of a sweep that hold values of keywords. The function of an axis is called only once."""
 
-    def __init__(self, axes: tuple[Any, ...], design: Any, given: dict[str, Any]) -> None:
+    def __init__(self, axes: tuple[Axis, ...], design: object, given: dict[str, Any]) -> None:
         self.axes, self.design, self.given = axes, _points(design), given
         self._results: dict[int, list[Any]] = {}
 
-    def converted(self, convert: Convert) -> tuple[Any, Any, dict[str, Any]]:
+    def converted(self, convert: Convert) -> tuple[tuple[Axis, ...], object, dict[str, Any]]:
         """(axes, design, keywords) with convert(name, value) in place of each value."""
         axes = tuple(self._axis(None, one, convert) if isinstance(one, Axis) else one for one in self.axes)
         design = self.design
@@ -124,7 +130,7 @@ class _Call:
             design = [{name: convert(name, value) for name, value in point.items()} for point in design]
         return axes, design, {name: self._keyword(name, value, convert) for name, value in self.given.items()}
 
-    def _keyword(self, name: str, value: object, convert: Convert) -> Any:
+    def _keyword(self, name: str, value: object, convert: Convert) -> object:
         if isinstance(value, Axis):
             return self._axis(name, value, convert)
         return _each(value, lambda one: convert(name, one)) if _is_axis(name, value) else convert(name, value)
@@ -146,13 +152,13 @@ class _Call:
 
 
 class _Labels:
-    """The type of each keyword that needs a field of its own, and labels for values that are no numbers."""
+    """The type of each keyword that needs a field of its own, and labels for values that are not numbers."""
 
-    def __init__(self, model: Model, seen: dict[str, list[Any]]) -> None:
+    def __init__(self, model: Model, seen: dict[str, list[object]]) -> None:
         self.own: dict[str, str] = {}
         self.values: dict[str, dict[str, Any]] = {}
         self.described: dict[str, dict[str, list[Any]]] = {}
-        self._by_id: dict[tuple[str, int], tuple[str, Any]] = {}
+        self._by_id: dict[tuple[str, int], tuple[str, object]] = {}
         for name, values in seen.items():
             kind, field = _kind(values), model.fields.get(name)
             if field is None or field.type == "table" or (name == "nodes" and kind == "phrase"):
@@ -160,8 +166,8 @@ class _Labels:
             if self.own.get(name) == "phrase":
                 self.values[name], self.described[name] = {}, {}
 
-    def cell(self, name: str, value: object) -> Any:
-        """What stands for a value in a row."""
+    def cell(self, name: str, value: object) -> object:
+        """What a row stores for a value: its label, or the value itself if it needs none."""
         if name not in self.values or value is None:
             return value
         if (name, id(value)) not in self._by_id:
@@ -190,7 +196,7 @@ def _exact(number: Any) -> bool:
     return bool(abs(number) < 2**53)
 
 
-def _kind(values: list[Any]) -> str:
+def _kind(values: list[object]) -> str:
     if all(isinstance(value, (bool, np.bool_)) for value in values):
         return "bool"
     numbers = (int, float, np.integer, np.floating)
@@ -203,7 +209,7 @@ def _name(value: object) -> str:
     return str(getattr(value, "__name__", None) or getattr(value, "name", None) or type(value).__name__)
 
 
-def counted_names(values: Iterable[Any]) -> str:
+def counted_names(values: Iterable[object]) -> str:
     """The names of classes, programs or functions, with equal neighbours counted: "2 × Replica, Witness"."""
     counts = ((word, len(list(same))) for word, same in itertools.groupby(map(_name, values)))
     return ", ".join(word if count == 1 else f"{count} × {word}" for word, count in counts)
@@ -236,7 +242,13 @@ def _literal(value: object) -> str | None:
         return None
 
 
-def replay_saved(cluster: ClusterLike, sweep: Sweep, point: Any, rep: int, options: dict[str, Any]) -> Any:
+def replay_saved(
+    cluster: ClusterLike,
+    sweep: Sweep,
+    point: int | Sequence[int] | Mapping[str, object],
+    rep: int,
+    options: dict[str, Any],
+) -> ClusterRun:
     """Repeat a row of a sweep with the code of this cluster."""
     if not getattr(getattr(sweep, "model", None), "written", None):
         raise TypeError(f"expected the Sweep of a cluster, got {short(sweep)}")

@@ -14,6 +14,7 @@ from distlab._traces import data
 from distlab._traces.trace import Trace
 
 if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
     from distlab._core import Host
 
 SIGNS = {"send": "> {} to", "deliver": "< {} from", "drop": "x {} to", "duplicate": "+ {} to"}
@@ -23,11 +24,11 @@ VERBS = {"start": "starts", "pause": "pauses", "wake": "wakes", "crash": "crashe
 class BodyNames(data.Names):
     """Names for records in which b is the position of a body or a note in ``schema["bodies"]``."""
 
-    def __init__(self, schema: dict[str, Any]) -> None:
+    def __init__(self, schema: JsonObject) -> None:
         super().__init__(schema)
         self.bodies = schema["bodies"]
 
-    def says(self, kind: str, label: int) -> tuple[Any, ...]:
+    def says(self, kind: str, label: int) -> tuple[str | None, ...]:
         if kind in SIGNS or kind == "note":
             return "reason" if kind == "drop" else None, "fields", None
         if kind in ("persist", "persisted"):
@@ -57,7 +58,7 @@ def _with_body(rows: np.ndarray, names: data.Names) -> np.ndarray:
     return np.isin(rows["type"], [names.code[kind] for kind in (*SIGNS, "note")])
 
 
-def readable(host: Host, rows: np.ndarray, ids: Sequence[str]) -> tuple[np.ndarray, dict[str, Any]]:
+def readable(host: Host, rows: np.ndarray, ids: Sequence[str]) -> tuple[np.ndarray, JsonObject]:
     """The rows and the schema of a NodeTrace, from the rows of a run whose host is still open."""
     schema, rows = host.schema(), rows.copy()
     mine = _with_body(rows, data.Names(schema))
@@ -73,7 +74,7 @@ class NodeTrace(Trace):
     names: BodyNames
 
     def __init__(
-        self, rows: np.ndarray, schema: dict[str, Any], *, model: str, about: dict[str, Any] | None = None
+        self, rows: np.ndarray, schema: JsonObject, *, model: str, about: dict[str, Any] | None = None
     ) -> None:
         super().__init__(rows, schema, model=model, about=about)
         self.names = BodyNames(schema)

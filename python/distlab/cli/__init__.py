@@ -14,7 +14,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab import _core
 from distlab.cli.terminal import (
@@ -34,6 +34,8 @@ from distlab.cli.terminal import (
 )
 
 if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
+    from distlab._base.descriptors import Descriptor
     from distlab._inputs.model import Model
 
 
@@ -60,7 +62,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         return _complain(str(error), kinds.get(type(error).__name__, EXIT_BROKEN))
 
 
-def _show_warning(message: object, *_rest: Any, **_more: Any) -> None:
+def _show_warning(message: object, *_rest: object, **_more: object) -> None:
     _complain(f"warning: {message}", 0)
 
 
@@ -229,13 +231,13 @@ def _describe(argv: list[str]) -> int:
     return EXIT_DONE
 
 
-def _plain(row: Any) -> dict[str, Any]:
+def _plain(row: Descriptor) -> JsonObject:
     """A descriptor row as JSON can hold it."""
     kept = {k: v for k, v in row.items() if k not in ("dtype", "off", "scale") and v is not None}
     if kept.get("table"):
         kept["table"] = {
-            "name": row.table.name,
-            "columns": [c.name for c in row.table.columns],
+            "name": row["table"].name,
+            "columns": [c.name for c in row["table"].columns],
         }
     return kept
 

@@ -9,6 +9,7 @@ import re
 import textwrap
 import warnings
 from argparse import BooleanOptionalAction, Namespace
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -22,6 +23,9 @@ from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _near
 
 if TYPE_CHECKING:
     from distlab._histories.history import History
+    from distlab._histories.isolation import IsolationVerdict
+    from distlab._histories.sessions import SessionVerdict
+    from distlab._histories.verdict import Verdict
 
 EXIT_NO, EXIT_UNKNOWN = 1, 3
 ISOLATION_ONLY = ("isolation", "exhaustive", "steps")
@@ -29,7 +33,7 @@ ISOLATION_ALSO = (
     "file", "format", "independent", "order", "fail", "fail_may_have_happened", "initial", "seconds",
     "memory", "html", "quiet",
 )  # fmt: skip
-# Arguments of Python in a text, and their flags here.
+# Matches the Python keyword arguments that have a command-line flag.
 ARGUMENT = re.compile(
     r"\b(order|independent|initial|any_initial|nil_unknown|seconds|states|memory|fail|format|spec|"
     r"version_order|staleness_bound|versions_bound|skip_ambiguous|clients|guarantees|steps)="
@@ -58,7 +62,9 @@ def command(argv: list[str]) -> int:
     options = _session_options(args) if args.session else _options(args)
     try:
         if isolation is not None:
-            verdict: Any = check_isolation(_read(args), args.isolation, **isolation)
+            verdict: IsolationVerdict | SessionVerdict | Verdict = check_isolation(
+                _read(args), args.isolation, **isolation
+            )
         elif args.session:
             verdict = check_session(_read(args), **options)
         else:
@@ -133,7 +139,7 @@ def _isolation_options(args: Namespace, parser: Parser) -> dict[str, Any] | None
 
 
 def as_flags(text: str) -> str:
-    """A text about arguments of Python as one about flags of the command line."""
+    """Rewrite the Python keyword arguments in a message as command-line flags."""
 
     def flag(match: re.Match[str]) -> str:
         name, value = match[1].replace("_", "-"), match[2] or match[3]
@@ -235,7 +241,7 @@ def _other_checks(parser: Parser) -> None:
     )
 
 
-def _number(name: str, text: str, kind: Any) -> Any:
+def _number(name: str, text: str, kind: Callable[[str], float]) -> float:
     try:
         return kind(text)
     except ValueError:

@@ -9,10 +9,13 @@ import shlex
 import sys
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.descriptors import describe
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
 
 PACKAGE = Path(__file__).resolve().parent.parent
 LINK = "-lm -pthread"
@@ -63,7 +66,7 @@ def _source(*parts: str) -> list[Path]:
 
 
 def report() -> tuple[list[str], bool]:
-    """The doctor's lines, and whether all is well."""
+    """The lines that `distlab doctor` prints, and whether all checks passed."""
     import numpy
 
     facts = [
@@ -149,7 +152,7 @@ def lessons_home() -> Path:
     )
 
 
-Change = Callable[[Path, dict[str, Any]], dict[str, Any]]
+Change = Callable[[Path, "JsonObject"], "JsonObject"]
 
 
 def copy_notebooks(directory: str, force: bool = False, change: Change | None = None) -> list[str]:

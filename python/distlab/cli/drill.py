@@ -21,6 +21,7 @@ from distlab.cli import drill_prompt
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _complain, write_json, write_rows
 
 if TYPE_CHECKING:
+    from distlab._drills.checklist import DrillChecklist
     from distlab._drills.report import DrillReport
     from distlab._drills.score import PolicyScore
 
@@ -91,7 +92,9 @@ def command(argv: list[str]) -> int:
     return EXIT_DONE
 
 
-def _result(args: argparse.Namespace, how: dict[str, Any]) -> Any:
+def _result(
+    args: argparse.Namespace, how: dict[str, Any]
+) -> DrillChecklist | DrillReport | PolicyScore | None:
     if args.checklist:
         return drill_checklist(args.playbook, **how)
     if args.policy:
@@ -109,7 +112,7 @@ def _result(args: argparse.Namespace, how: dict[str, Any]) -> Any:
 
 
 def _with_policy(given: str, playbook: str, how: dict[str, Any]) -> DrillReport | PolicyScore:
-    """The report of one drill, or the score of many. An error in the user's file is told with its line."""
+    """The report of one drill, or the score of many. An error in the user's file names its line."""
     path, colon, name = given.rpartition(":")
     path, name = (path, name) if colon and name.isidentifier() else (given, "policy")
     files.check_file(path)

@@ -8,7 +8,7 @@ import math
 import sys
 import textwrap
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -18,6 +18,9 @@ from distlab._drills.drill import Drill
 from distlab._drills.report import DrillReport
 from distlab._drills.terms import clock
 from distlab.cli.terminal import Mistake
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
 
 HELP = """\
   ACTION [TARGET]         make a move; also: act ACTION [TARGET]
@@ -129,12 +132,12 @@ def _reply(drill: Drill, words: list[str], before: float) -> str:
     return "\n".join(part for part in (graphs, log, f"{page.status(drill)}.") if part)
 
 
-def say(value: dict[str, Any]) -> None:
-    """One line of strict JSON, at once."""
+def say(value: JsonObject) -> None:
+    """Print one line of strict JSON and flush it."""
     print(json.dumps(value, allow_nan=False), flush=True)
 
 
-def _rows(rows: np.ndarray, after: float) -> list[dict[str, Any]]:
+def _rows(rows: np.ndarray, after: float) -> list[JsonObject]:
     names = rows.dtype.names or ()
     return [
         {
@@ -145,13 +148,13 @@ def _rows(rows: np.ndarray, after: float) -> list[dict[str, Any]]:
     ]
 
 
-def _update(drill: Drill, after: float) -> dict[str, Any]:
+def _update(drill: Drill, after: float) -> JsonObject:
     """What a program is told: the state, and the telemetry that is new."""
     state = {"time": drill.time, "moves_left": drill.moves_left, "over": drill.over}
     return state | {name: _rows(getattr(drill, name), after) for name in ("metrics", "log", "spans")}
 
 
-def _briefing(drill: Drill) -> dict[str, Any]:
+def _briefing(drill: Drill) -> JsonObject:
     lists = {
         n: [row._asdict() for row in getattr(drill, n).values()] for n in ("causes", "actions", "signals")
     }
@@ -166,7 +169,7 @@ def _remember_lines() -> None:
 
 
 def converse(drill: Drill, as_json: bool) -> DrillReport | None:
-    """Take commands from standard input until `finish` or its end. A mistake is told, and costs nothing."""
+    """Take commands from standard input until `finish` or its end. An invalid command costs no move."""
     person = sys.stdin.isatty() and not as_json
     if person:
         _remember_lines()

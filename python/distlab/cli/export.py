@@ -1,7 +1,7 @@
 """`distlab export`: a saved result, or the trace, a table or the telemetry of a row, in another format.
 
-The ending of the file says which; the tables of endings belong to `_save` and `_trace_export`. A trace or
-table that was not kept is made again from the row, which is compared with what was saved.
+The file extension selects the format; see `WAYS` in `_outputs.save` and `_traces.export`. For a trace or
+table that was not kept, the row is replayed and compared with the saved one.
 
 Exit codes: 0 done, 1 done, but the row made again differs from the saved one, 2 a user's mistake, 3 as 1, but
 another version of distlab made the file.
@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import argparse
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -30,6 +30,9 @@ from distlab.cli import from_file, replay
 from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mistake, Parser, _complain, _near
 
 if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._base.aliases import Array
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
 
@@ -40,13 +43,13 @@ EXAMPLE = f"for example: {PROG} export sweep.npz sweep.csv"
 class Rows:
     """A table of a result, with what the writers of results ask for."""
 
-    def __init__(self, array: Any) -> None:
+    def __init__(self, array: Array) -> None:
         self.array = array
 
-    def frame(self) -> Any:
+    def frame(self) -> DataFrame:
         """The rows as a pandas DataFrame."""
         frame = need("pandas", "sweep").DataFrame(self.array)
-        for name in self.array.dtype.names:
+        for name in self.array.dtype.names or ():
             if self.array.dtype[name].kind == "S":  # texts of the core are UTF-8
                 frame[name] = frame[name].str.decode("utf-8")
         return frame
@@ -93,7 +96,7 @@ def command(argv: list[str]) -> int:
 
 
 def _parser() -> Parser:
-    def listed(ways: Any) -> str:
+    def listed(ways: Mapping[str, tuple[str, object]]) -> str:
         return "\n".join(f"  {ending:<14} {words}" for ending, (words, _) in ways.items())
 
     parser = Parser(
@@ -163,8 +166,10 @@ def _check_out(out: str) -> None:
 
 
 def _write(writer: Callable[[Any, str], object], thing: object, out: str, ending: str) -> None:
-    """Beside it first: a file that was there stays whole until the new one is. Some writers look at the
-    ending and know small letters only."""
+    """Write to a temporary file and rename it, so that a failure leaves an existing file intact.
+
+    The temporary name has the extension in lower case, which some writers require.
+    """
     partial = f"{out}.partial{ending}"
     try:
         writer(thing, partial)
@@ -235,8 +240,8 @@ def _check_table(model: Model, args: argparse.Namespace) -> None:
         raise unknown(f"--table: output of {model.name}", args.table, model.outputs.names)
 
 
-def _row(saved: Run | Sweep, args: argparse.Namespace, **more: Any) -> tuple[Any, int]:
-    """One row made again, and 0 if it is the one that was saved."""
+def _row(saved: Run | Sweep, args: argparse.Namespace, **more: Any) -> tuple[Run, int]:
+    """Replay one row. Returns the run and the exit code, which is 0 if it matches the saved row."""
     if isinstance(saved, Run):
         place, run = (0, 0), saved.replay(**more)
     else:

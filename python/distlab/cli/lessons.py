@@ -6,11 +6,14 @@ import ast
 import json
 import re
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab._base.files import text_of
 from distlab.cli import doctor
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
 
 ANSWER = re.compile(r"^(\w+)\.answer\(None\)$", re.MULTILINE)
 NAMED = re.compile(r'(\w+) = lesson\.exercise\(\s*"(\w+)",')
@@ -38,12 +41,12 @@ def notebooks(argv: list[str]) -> int:
     return EXIT_DONE
 
 
-def _source(cell: dict[str, Any]) -> str:
+def _source(cell: JsonObject) -> str:
     found = cell["source"]
     return found if isinstance(found, str) else "".join(found)
 
 
-def for_students(path: Path, notebook: dict[str, Any]) -> dict[str, Any]:
+def for_students(path: Path, notebook: JsonObject) -> JsonObject:
     """A lesson that ends with its guess."""
     cells = notebook["cells"]
     asked = [k for k, cell in enumerate(cells) if cell["cell_type"] == "code" and GUESS.search(_source(cell))]
@@ -53,7 +56,7 @@ def for_students(path: Path, notebook: dict[str, Any]) -> dict[str, Any]:
     return {**notebook, "cells": [*cells[: asked[0] + 1], last]}
 
 
-def with_answers(path: Path, notebook: dict[str, Any]) -> dict[str, Any]:
+def with_answers(path: Path, notebook: JsonObject) -> JsonObject:
     """A lesson whose exercises are answered by its solution: the function, its reason, and the call."""
     home = doctor.lessons_home()
     place = home / "solutions" / path.with_suffix(".py")
@@ -123,9 +126,9 @@ def guesses(argv: list[str]) -> int:
     return EXIT_DONE
 
 
-def gathered(paths: list[Path]) -> list[dict[str, Any]]:
+def gathered(paths: list[Path]) -> list[JsonObject]:
     """Every prediction in these files."""
-    out: list[dict[str, Any]] = []
+    out: list[JsonObject] = []
     for path in paths:
         files = sorted(path.rglob("*.json")) if path.is_dir() else [path]
         if path.is_dir() and not files:

@@ -29,6 +29,7 @@ from distlab.cli.terminal import (
 )
 
 if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
     from distlab._nodes.run import ClusterRun
 
 EXAMPLE = f"{PROG} maelstrom -w broadcast --bin ./my-node --node-count 5 --time-limit 10 --nemesis partition"
@@ -115,7 +116,7 @@ def _keywords(args: Namespace) -> dict[str, Any]:
     return given
 
 
-def _faults(args: Namespace) -> dict[str, Any]:
+def _faults(args: Namespace) -> dict[str, float | str]:
     """Faults that begin and end once in `--nemesis-interval` on average."""
     if args.nemesis is None:
         if args.nemesis_interval is not None:
@@ -124,7 +125,7 @@ def _faults(args: Namespace) -> dict[str, Any]:
     interval = min(10.0, args.time_limit / 4) if args.nemesis_interval is None else args.nemesis_interval
     if not 0 < interval < math.inf:
         raise Mistake(f"--nemesis-interval and --time-limit must be more than 0 seconds, not {interval:g}")
-    given: dict[str, Any] = {}
+    given: dict[str, float | str] = {}
     for name in map(str.strip, args.nemesis.split(",")):
         if name not in NEMESES:
             raise Mistake(f"--nemesis must be one or more of {','.join(NEMESES)}, not {short(name)}")
@@ -155,7 +156,7 @@ def _report(run: ClusterRun, args: Namespace) -> None:
     print(f"\n{run.verdict}")
 
 
-def _store(run: ClusterRun, folder: str, about: dict[str, Any]) -> None:
+def _store(run: ClusterRun, folder: str, about: JsonObject) -> None:
     """Write the results, the history, the diagram and the log of each node."""
     figures = {part: {k: x if math.isfinite(x) else None for k, x in about[part].items()}
                for part in ("results", "metrics")}  # fmt: skip

@@ -11,11 +11,14 @@ import json
 import re
 import runpy
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab import _core
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _near
 from distlab.lesson import _sources
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
 
 SKELETON = Path(__file__).resolve().parent / "skeleton"
 FAMILIES = {
@@ -177,7 +180,7 @@ def drafts(root: Path, family: str, leaf: str) -> Path:
     return root / "drafts" / f"{family}_{leaf}"
 
 
-def planned(root: Path, name: str) -> dict[str, Any] | None:
+def planned(root: Path, name: str) -> JsonObject | None:
     """The lesson of the course that waits for this model; a short one if there is a choice."""
     home = root / "notebooks"
     if not (home / "curriculum.toml").is_file():
@@ -188,7 +191,7 @@ def planned(root: Path, name: str) -> dict[str, Any] | None:
 
 
 def draft(
-    folder: Path, kind: str, family: str, leaf: str, imports: str, entry: dict[str, Any] | None
+    folder: Path, kind: str, family: str, leaf: str, imports: str, entry: JsonObject | None
 ) -> dict[Path, str]:
     """A lesson and what it reads: of the course, or with a curriculum of its own until it joins one."""
     texts = {name: filled(f"{kind}{name}.toml", family, leaf) for name in ("curriculum", "glossary")}
@@ -228,7 +231,7 @@ def references(root: Path, family: str, leaf: str) -> str:
 
 def notebook(text: str) -> str:
     """A script with `# %%` marks as a notebook: `# %% [markdown]`, `# %% ID`, `# %% ID hidden`."""
-    cells: list[dict[str, Any]] = []
+    cells: list[JsonObject] = []
     for number, part in enumerate(re.split(r"^# %%", text, flags=re.MULTILINE)[1:]):
         mark, _, body = part.partition("\n")
         words = mark.split()
@@ -236,7 +239,7 @@ def notebook(text: str) -> str:
             source = re.sub(r"^# ?", "", body.strip(), flags=re.MULTILINE)
             cells.append({"cell_type": "markdown", "id": f"words-{number}", "metadata": {}, "source": source})
             continue
-        hidden: dict[str, Any] = {"jupyter": {"source_hidden": True}, "tags": ["hide-input"]}
+        hidden: JsonObject = {"jupyter": {"source_hidden": True}, "tags": ["hide-input"]}
         cells.append(
             {
                 "cell_type": "code",

@@ -9,8 +9,9 @@ from __future__ import annotations
 
 import argparse
 import os
+from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab import _core
 from distlab._base import grid
@@ -141,8 +142,14 @@ def agree(saved: dict[str, bytes], now: dict[str, bytes]) -> bool:
     return not bits.differing(saved, now)
 
 
-def _verdict(saved: Any, values: Any, failed: Any, replay: Any, args: argparse.Namespace) -> int:
-    """Say whether the row is what it was; the exit code."""
+def _verdict(
+    saved: Run | Sweep,
+    values: dict[str, bytes] | None,
+    failed: tuple[str, str] | None,
+    replay: Callable[..., Run],
+    args: argparse.Namespace,
+) -> int:
+    """Replay the row, print whether it matches the saved one, and return the exit code."""
     version, model = saved.provenance["distlab"], saved.model
     run, error = None, None
     try:
@@ -151,7 +158,7 @@ def _verdict(saved: Any, values: Any, failed: Any, replay: Any, args: argparse.N
         if isinstance(told, _core.Cancelled) or (failed is None and not hasattr(told, "row")):
             raise
         error = str(told)
-    if failed is not None or run is None:
+    if failed is not None or values is None or run is None:
         same = failed is not None and error == failed[1]
         lines = [f"saved: {failed[1] if failed else 'a result'}", f"now:   {error or 'a result'}"]
         what = f"it fails as it did: {error}"

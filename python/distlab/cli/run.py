@@ -123,7 +123,7 @@ def _parser(name: str, model: Model | None) -> Parser:
     return parser
 
 
-def _sweep_options(call: Any) -> None:
+def _sweep_options(call: argparse._ArgumentGroup) -> None:
     call.add_argument("--reps", default=None, metavar="N", help="repetitions of each point (default 20)")
     call.add_argument(
         "--crn",
@@ -143,7 +143,7 @@ def _sweep_options(call: Any) -> None:
 
 
 def _model_options(parser: Parser, model: Model, name: str) -> None:
-    groups: dict[str, Any] = {}
+    groups: dict[str, argparse._ArgumentGroup] = {}
     for field in model.fields:
         heading = field.group or "parameters"
         if heading not in groups:
@@ -291,7 +291,7 @@ def _print_table(model: Model, call: dict[str, Any], args: argparse.Namespace) -
             raise Mistake(f"the table {args.table} has no column {name}{_near(name, known)}")
     choices = {c.name: c.choices for c in model.outputs[args.table].columns if c.type == "choice"}
 
-    def cell(name: str, value: Any) -> Any:
+    def cell(name: str, value: Any) -> object:
         if name in choices and 0 <= value < len(choices[name]):
             return choices[name][value]
         return value.decode() if isinstance(value, bytes) else value
@@ -325,11 +325,11 @@ def _display(model: Model, row: list[Any]) -> list[Any]:
     return [row[0], row[1] * scale, _units.field_unit(column), row[3] * scale]
 
 
-def _texts(model: Model, params: Mapping[str, Any]) -> dict[str, Any]:
+def _texts(model: Model, params: Mapping[str, object]) -> dict[str, object]:
     return {f.name: params[f.name] for f in model.fields if f.name in params}
 
 
-def _sweep(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
+def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
     given, from_files = from_file.taken(model, given)
     values = from_files | {n: _sweep_value(model, n, text) for n, text in given.items()}
     call: dict[str, Any] = {"seed": _integer("seed", args.seed), "crn": args.crn}
@@ -344,7 +344,7 @@ def _sweep(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
     from distlab._pages.results import main_columns, shown_columns
 
     main = main_columns(model, COLUMNS_SHOWN)
-    verdicts = [column.instead for column in map(model.column, main) if codes.is_repeated(column)]
+    verdicts = [c.instead for c in map(model.column, main) if codes.is_repeated(c) and c.instead]
     names = _wanted(model, args, main + verdicts)
     sweep = model.sweep(**call, **values)
     if args.format == "table" and not args.columns:
@@ -378,7 +378,7 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
     rows = []
     for i in range(math.prod(shape)):
         place = np.unravel_index(i, shape) if shape else ()
-        row: list[Any] = [_item(sweep.coords[d][k], form) for d, k in zip(dims, place, strict=True)]
+        row: list[object] = [_item(sweep.coords[d][k], form) for d, k in zip(dims, place, strict=True)]
         for n in names:
             mean, low, high = stats[n][place][:3].tolist()
             if form == "table":
@@ -410,6 +410,6 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
 
 
 def _item(value: object, form: str) -> object:
-    """A coordinate; None among numbers is NaN there."""
+    """A coordinate for printing. A numeric axis stores None as NaN, which is shown as off."""
     plain = value.item() if isinstance(value, np.generic) else value
     return "off" if is_nan(plain) and form != "json" else plain

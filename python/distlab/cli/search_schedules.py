@@ -46,7 +46,7 @@ def command(argv: list[str]) -> int:
             given[name] = _integer(name, value) if name in ("seed", "threads") else value
     found = search_schedules(args.target, **given)
     if args.format == "json":
-        about: dict[str, Any] = {"target": found.target, "strategy": found.strategy, "scope": found.scope}
+        about: dict[str, object] = {"target": found.target, "strategy": found.strategy, "scope": found.scope}
         about |= {name: getattr(found, name) for name in JSON.split()}
         write_json(about | {"schedule": str(found.schedule)})
     else:

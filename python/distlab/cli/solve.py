@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab import _core
 from distlab._base import units
@@ -44,7 +44,7 @@ def command(argv: list[str]) -> int:
     }
     found = solve(model, vary=vary, between=(low, high), column=column, target=target, **call, **values)
     if args.format == "json":
-        about: dict[str, Any] = {
+        about: dict[str, object] = {
             "model": model.name,
             "vary": vary,
             "value": found.value,
@@ -99,7 +99,7 @@ def _pair(option: str, text: str | None, example: str) -> tuple[str, str]:
     return name.strip().replace("-", "_"), value.strip()
 
 
-def _span(text: str | None) -> tuple[str, tuple[Any, Any]]:
+def _span(text: str | None) -> tuple[str, tuple[float | str, float | str]]:
     name, span = _pair("vary", text, "servers=1:100")
     low, colon, high = span.partition(":")
     if not colon or not low.strip() or not high.strip():

@@ -74,7 +74,9 @@ def _near(wanted: str, names: Iterable[str]) -> str:
     return f", did you mean {near!r}?" if near else ""
 
 
-def write_rows(form: str, head: list[str], rows: list[list[Any]], right: Sequence[str] = ()) -> None:
+def write_rows(
+    form: str, head: list[str], rows: Sequence[Sequence[object]], right: Sequence[str] = ()
+) -> None:
     """Rows as an aligned table (numbers and the columns named in `right` flush right), CSV or JSON."""
     if form == "json":
         write_json([dict(zip(head, row, strict=True)) for row in rows])

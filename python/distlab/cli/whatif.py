@@ -1,4 +1,4 @@
-"""`distlab whatif`: a base and changed variants under the same luck, with intervals, asserts and a page.
+"""`distlab whatif`: a base and changed variants, with paired intervals, asserts and a page.
 
 Exit codes: 0 every assert holds (or none was made), 1 one fails, 2 a user's mistake, 3 undecided: a limit
 lies inside its interval, so more repetitions are needed.

@@ -1,12 +1,12 @@
 """A game against a protocol: the reader decides which message arrives next, and which timer fires.
 
-It is the search of schedules, one step at a time: the same protocol code, and nothing that could not happen.
+The game runs the schedule search one step at a time, so it offers only moves that the protocol allows.
 Without a kernel the page shows a list of moves that reaches the goal.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
@@ -16,7 +16,7 @@ from distlab._studies.search.schedules import search_schedules
 from distlab.lesson import _page
 
 if TYPE_CHECKING:
-    from ipywidgets import Button
+    from ipywidgets import Button, Widget
 
     from distlab.lesson._protocols import LessonLike
 
@@ -24,7 +24,7 @@ WON, LOST, OPEN = "won", "lost", "open"
 
 
 class Adversary:
-    """One game. `reach` is what must happen, and how often; `avoid` ends the game: both words of the trace.
+    """One game. To win, the text `reach[0]` must occur `reach[1]` times in the trace; `avoid` loses.
 
     `moves` is one way to the goal: the beginning of each move, as the page names them. `lost` says what
     `avoid` means.
@@ -46,7 +46,7 @@ class Adversary:
         self.path = [self._after(Choices(""))]
 
     def _after(self, schedule: Choices) -> ScheduleSearch:
-        settings: dict[str, Any] = {"bug": "none", **self.settings}  # also where a bug is planted everywhere
+        settings: dict[str, Any] = {"bug": "none", **self.settings}  # overrides a bug planted in all models
         return search_schedules(self.target, schedule=schedule, threads=1, **settings)
 
     @property
@@ -86,13 +86,13 @@ class Adversary:
             return
         self.words, self.buttons, self.picture = tools.HTML(), tools.VBox([]), tools.HTML()
 
-        def build() -> tuple[Any, ...]:
+        def build() -> tuple[Widget, ...]:
             self._show(tools)
             return self.words, self.buttons, self.picture
 
         self.lesson.place_when_open(tools, build)
 
-    def _listed(self) -> Any:
+    def _listed(self) -> Callable[[], str]:
         """The moves that reach the goal, and what they look like."""
         for move in self.moves:
             self.take(move)
@@ -124,7 +124,7 @@ class Adversary:
         self.buttons.children = made
         self.picture.value = self._diagram()
 
-    def _button(self, tools: ModuleType, words: str, act: Any, style: str = "") -> Button:
+    def _button(self, tools: ModuleType, words: str, act: Callable[..., None], style: str = "") -> Button:
         button = tools.Button(description=words, layout={"width": "520px"}, button_style=style)
 
         def pressed(_: object) -> None:

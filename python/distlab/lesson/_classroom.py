@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab.lesson import _figure
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import Axes
+    from distlab._base.style import Picture
 
 SHOWN = 60  # intervals
 
 
-def classroom(entries: Sequence[Mapping[str, Any]]) -> Any:
+def classroom(entries: Sequence[Mapping[str, Any]]) -> Picture:
     """How many chose each curve, and every interval: green where it holds the measured answer."""
     if not entries:
         raise ValueError("there are no guesses to draw")
@@ -20,13 +24,16 @@ def classroom(entries: Sequence[Mapping[str, Any]]) -> Any:
     rows = sorted(entries, key=lambda e: (e["low"] + e["high"]) / 2)[:SHOWN]
     truth = next((float(e["truth"]) for e in entries if e.get("truth") is not None), None)
 
-    def paint(axes: Any) -> None:
+    def paint(axes: Sequence[Axes]) -> None:
+        from matplotlib.ticker import MaxNLocator
+
         left, other = axes
         colours = [_figure.GOOD if letter == right else _figure.MUTED for letter in letters]
         left.bar(letters, [votes[letter] for letter in letters], color=colours)
         left.set_xlabel("curve (letter; green: what was measured)")
         left.set_ylabel("learners (count)")
-        left.yaxis.get_major_locator().set_params(integer=True)
+        if isinstance(ticks := left.yaxis.get_major_locator(), MaxNLocator):
+            ticks.set_params(integer=True)
         for k, entry in enumerate(rows):
             holds = truth is None or entry["low"] <= truth <= entry["high"]
             other.plot(

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 def coverage(
     sweep: Sweep, column: str, runs: Sequence[int], truth: float | None = None
 ) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-    """The share of 95 % intervals that hold the true mean (%), for reports of so many runs each.
+    """The share of 95 % intervals that hold the true mean (%), for each report size in `runs`.
 
     The repetitions of the sweep, which has a single point, are divided into reports. `truth` is the true mean
     in SI units; by default it is the closed form of the model. Returns the numbers of runs, the shares, and
@@ -47,7 +47,7 @@ def coverage(
 
 
 def _interval(share: float, count: int, z: float = 1.96) -> tuple[float, float]:
-    """Wilson's interval of a share: inside 0 to 1, and of some width for none and for all as well."""
+    """The Wilson score interval: within 0 to 1, and of nonzero width even for a share of 0 or 1."""
     middle = (share + z * z / (2 * count)) / (1 + z * z / count)
     half = z / (1 + z * z / count) * math.sqrt(share * (1 - share) / count + z * z / (4 * count * count))
     return min(middle - half, share), max(middle + half, share)

@@ -6,6 +6,7 @@ Every picture maps names to results, as `distlab.plots` does, and needs no coord
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -32,7 +33,13 @@ from distlab.lesson import _page
 from distlab.lesson._play import Play
 
 if TYPE_CHECKING:
+    from ipywidgets import Widget
+
+    from distlab._base.style import Picture
     from distlab._gate.report import ReadinessGate
+    from distlab._histories.history import History
+    from distlab._histories.isolation import IsolationVerdict
+    from distlab._inputs.design import Axis
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
@@ -52,26 +59,26 @@ class Drawings:
 
     draw: Callable[..., None]
     gated: Callable[[Callable[[], str]], None]
-    note: Callable[[str, Any], bytes]
-    place_when_open: Callable[[Any, Callable[[], Sequence[Any]]], None]
+    note: Callable[[str, Picture], bytes]
+    place_when_open: Callable[[ModuleType, Callable[[], Sequence[Widget]]], None]
 
-    def lines(self, data: Any, caption: str = "", **how: Any) -> None:
+    def lines(self, data: object, caption: str = "", **how: Any) -> None:
         """Lines with intervals, and closed forms where the models know them."""
         self._one(compared.lines, data, caption, how)
 
-    def bars(self, data: Any, caption: str = "", **how: Any) -> None:
+    def bars(self, data: object, caption: str = "", **how: Any) -> None:
         """One bar for each name or category, with its interval."""
         self._one(compared.bars, data, caption, how)
 
-    def runs(self, data: Any, caption: str = "", **how: Any) -> None:
+    def runs(self, data: object, caption: str = "", **how: Any) -> None:
         """Every repetition of a sweep as a dot: how far single runs scatter."""
         self._one(compared.runs, data, caption, how)
 
-    def distribution(self, data: Any, caption: str = "", **how: Any) -> None:
+    def distribution(self, data: object, caption: str = "", **how: Any) -> None:
         """How values are distributed: shares at most, or with `tail=True` above, each value."""
         self._one(compared.distribution, data, caption, how)
 
-    def heat(self, data: Any, caption: str = "", **how: Any) -> None:
+    def heat(self, data: object, caption: str = "", **how: Any) -> None:
         """One column of a sweep over two parameters, or of each run in `{title: run}` over time."""
         if not isinstance(data, Mapping):
             self._one(compared.heat, data, caption, how)
@@ -84,7 +91,7 @@ class Drawings:
             data, lambda ax, run, title: over_time.paint(ax, run, title=title, **look), caption, size
         )
 
-    def outcomes(self, data: Mapping[str, Any], caption: str = "", **how: Any) -> None:
+    def outcomes(self, data: Mapping[str, object], caption: str = "", **how: Any) -> None:
         """A map of `{row: {column: [names of outcomes]}}`, with a colour for each name.
 
         Only the names in `good` are green; by default "holds", "kept", "once", "prevented", "resolved" and
@@ -92,7 +99,7 @@ class Drawings:
         """
         self._one(outcomes.paint, data, caption, {"size": (9.0, 0.8 + 0.7 * len(data)), **how})
 
-    def tradeoff(self, data: Mapping[str, Any], caption: str = "", **how: Any) -> None:
+    def tradeoff(self, data: Mapping[str, object], caption: str = "", **how: Any) -> None:
         """Designs as dots, `{group: [(x, y), ...]}`, and each group's Pareto front; less is better.
 
         `x` and `y` name the axes, and `named={name: (x, y)}` marks single designs.
@@ -100,7 +107,7 @@ class Drawings:
         self._one(tradeoff.paint, data, caption, {"size": (9.0, 4.6), **how})
 
     def change(
-        self, before: Mapping[str, Any], after: Mapping[str, Any], caption: str = "", **how: Any
+        self, before: Mapping[str, object], after: Mapping[str, object], caption: str = "", **how: Any
     ) -> None:
         """Before and after, for each name."""
         height = 1.6 + 0.5 * len(before)
@@ -108,17 +115,17 @@ class Drawings:
             "break", lambda ax: compared.change(ax, before, after, **how), caption, (8.0, height), 1, {}
         )
 
-    def timeline(self, runs: Mapping[str, Any], caption: str = "", **how: Any) -> None:
+    def timeline(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """Who leads when: one panel for each run that was made with `trace=True`."""
         rows = max(len(run.trace.nodes) for run in runs.values())
         size = (9.0, (0.9 + 0.28 * min(rows, 12)) * len(runs) + 0.4)
         self._panels(runs, lambda ax, run, title: reigns.paint(ax, run.trace, title, **how), caption, size)
 
-    def messages(self, runs: Mapping[str, Any], caption: str = "", **how: Any) -> None:
+    def messages(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """Space-time diagrams of short runs, one panel each; `numbers` names a value to write on events."""
         rows = max(len(run.trace.nodes) for run in runs.values())
 
-        def paint(ax: Axes, run: Any, title: str) -> None:
+        def paint(ax: Axes, run: Run, title: str) -> None:
             run.trace.plot(ax, **how)
             ax.set_ylabel("")
             legend = ax.get_legend()
@@ -127,8 +134,8 @@ class Drawings:
 
         self._panels(runs, paint, caption, (9.0, (1.7 + 0.5 * min(rows, 12)) * len(runs)))
 
-    def periods(self, runs: Mapping[str, Any], caption: str = "", **how: Any) -> None:
-        """What lasts for a while, such as faults and who noticed them: one panel for each run."""
+    def periods(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
+        """Time intervals, such as faults and who detected them: one panel for each run."""
         rows = max(len(periods.rows_of(run)) for run in runs.values())
         size = (9.0, (0.9 + 0.28 * min(rows, 12)) * len(runs) + 0.4)
         self._panels(runs, lambda ax, run, title: periods.paint(ax, run, title, **how), caption, size)
@@ -140,29 +147,29 @@ class Drawings:
         size = (9.0, 1.0 * len(accounts) + 0.3 * len(times))
         self._panels(accounts, lambda ax, one, title: sequence.paint(ax, one, title, span), caption, size)
 
-    def rings(self, runs: Mapping[str, Any], caption: str = "") -> None:
+    def rings(self, runs: Mapping[str, Run], caption: str = "") -> None:
         """Hash rings side by side: one for each run that was made with `keep=["points", "nodes"]`."""
         self._panels(runs, ring.paint, caption, (9.0, 5.0), across=True)
 
-    def spans(self, runs: Mapping[str, Any], caption: str = "", **how: Any) -> None:
+    def spans(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """The parallel calls of one request: one panel for each run that was made with `keep="calls"`."""
         self._panels(
             runs, lambda ax, run, title: spans.paint(ax, run, title, **how), caption, (9.0, 3.4), across=True
         )
 
-    def gantt(self, runs: Mapping[str, Any], caption: str = "", **how: Any) -> None:
+    def gantt(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """Who works on what when: one panel for each run made with `keep="gantt"`, all on one time scale."""
         how.setdefault("stop", max(float(gantt.rows_of(run)["end"].max()) for run in runs.values()))
         size = (9.0, 2.6 * len(runs) + 0.4)
         self._panels(runs, lambda ax, run, title: gantt.paint(ax, run, title, **how), caption, size)
 
-    def waterfall(self, runs: Mapping[str, Any], caption: str = "", **how: Any) -> None:
+    def waterfall(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """One request through a graph of services: one panel for each run made with `keep="spans"`."""
         tallest = max(waterfall.height(run, how.get("request", "first")) for run in runs.values())
         size = (9.0, tallest * len(runs))
         self._panels(runs, lambda ax, run, title: waterfall.paint(ax, run, title, **how), caption, size)
 
-    def history(self, sources: Mapping[str, Any], caption: str = "", **how: Any) -> None:
+    def history(self, sources: Mapping[str, History | Run], caption: str = "", **how: Any) -> None:
         """What clients asked and when they got a reply: one panel for each History or run."""
         rows = max(len(clients.rows_of(source)[0]) for source in sources.values())
         size = (9.0, (1.0 + 0.42 * min(rows, 12)) * len(sources) + 0.3)
@@ -170,14 +177,14 @@ class Drawings:
             sources, lambda ax, source, title: clients.paint(ax, source, title, **how), caption, size
         )
 
-    def cycles(self, verdicts: Mapping[str, Any], caption: str = "") -> None:
-        """Why transactions break a level: one panel for each verdict of `dl.check_isolation`."""
-        cases = {title: verdict.witness for title, verdict in verdicts.items()}
-        if None in cases.values():
+    def cycles(self, verdicts: Mapping[str, IsolationVerdict], caption: str = "") -> None:
+        """Why transactions violate an isolation level: one panel for each verdict of `dl.check_isolation`."""
+        cases = {title: one.witness for title, one in verdicts.items() if one.witness is not None}
+        if len(cases) < len(verdicts):
             raise ValueError("there is no cycle to draw: a history keeps its level")
         self._panels(cases, cycle.paint, caption, (8.0, max(map(cycle.height, cases.values())) * len(cases)))
 
-    def live(self, model: str | Model, *axes: Any, caption: str = "", **how: Any) -> None:
+    def live(self, model: str | Model, *axes: Axis, caption: str = "", **how: Any) -> None:
         """A curve that follows its sliders: `live("queueing.station", y="latency_p99",
         arrival_rate=range(10, 100, 5), servers=[1, 2, 3])`.
 
@@ -228,7 +235,7 @@ class Drawings:
         steps = "".join(f"<li>{_page.inline(step)}</li>" for step in search.steps)
         self.gated(lambda: f"<ol>{steps}</ol>{_verdict(search)}")
 
-    def verdicts(self, searches: Mapping[str, Mapping[str, Any]]) -> None:
+    def verdicts(self, searches: Mapping[str, Mapping[str, ScheduleSearch]]) -> None:
         """A table of `{row: {column: search}}`: the violated invariant, or the number of states checked."""
         columns = list(dict.fromkeys(name for row in searches.values() for name in row))
         rows = [
@@ -237,14 +244,14 @@ class Drawings:
         ]
         self.gated(lambda: _page.table(rows, ["", *map(_page.inline, columns)]))
 
-    def _one(self, paint: Callable[..., None], data: Any, caption: str, how: dict[str, Any]) -> None:
+    def _one(self, paint: Callable[..., None], data: object, caption: str, how: dict[str, Any]) -> None:
         size = how.pop("size", (9.0, 3.8))
         self.draw(how.pop("step", "see"), lambda ax: paint(ax, data, **how), caption, size, 1, {})
 
     def _panels(
         self,
         data: Mapping[str, Any],
-        paint: Callable[[Any, Any, str], None],
+        paint: Callable[[Axes, Any, str], None],
         caption: str,
         size: tuple[float, float],
         across: bool = False,
@@ -252,7 +259,7 @@ class Drawings:
         """One panel for each entry of `{title: source}`, below one another or side by side."""
 
         def every(axes: Any) -> None:
-            panels: Sequence[Any] = axes if len(data) > 1 else [axes]
+            panels: Sequence[Axes] = axes if len(data) > 1 else [axes]
             for ax, (title, source) in zip(panels, data.items(), strict=True):
                 paint(ax, source, title)
 

@@ -32,7 +32,7 @@ class LessonDrill:
         self.truth, self.reference = self._reference.truth, self._reference.grades
 
     def _ipython_display_(self) -> None:
-        """Nothing more: `lesson.drill` has shown it."""
+        """Display nothing: `lesson.drill` has already shown it."""
 
     def place(self, lesson: LessonLike) -> None:
         """Put the console, or its static form, on the page."""
@@ -43,7 +43,7 @@ class LessonDrill:
             lesson.place_when_open(tools, lambda: [self.drill.console()])
 
     def static(self) -> str:
-        """Telemetry and a guess."""
+        """The drill as HTML for a page without a kernel: the telemetry, and the causes to choose from."""
         drill, played = self.drill, self._reference
         guesses = "".join(
             page.fold(f"{code(cause.name)}: {prose(cause.doc)}", self._reply(cause.name))

@@ -1,4 +1,4 @@
-"""Executed lessons as pages that need nothing: no kernel, no network, and no cell that only held prose."""
+"""Executed lessons as HTML pages that work without a kernel or a network."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Pictures of a lesson: drawn on `Figure` objects, dressed like all of distlab, listed for the tests."""
+"""Pictures of a lesson: Matplotlib figures in distlab's style, and their axis labels for the tests."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SLIDE = (12.8, 7.2)  # inches; 1280 x 720 at 100 dots an inch
 
 
 def dress(ax: Axes) -> None:
-    """Quiet spines, a light grid."""
+    """Apply distlab's style: grey spines and a light grid."""
     ax.spines[["top", "right"]].set_visible(False)
     ax.spines[["left", "bottom"]].set_color(style.QUIET)
     ax.tick_params(colors=style.INK, labelsize=10, color=style.QUIET)
@@ -28,8 +28,8 @@ def dress(ax: Axes) -> None:
 
 def figure(
     size: tuple[float, float], panels: int | tuple[int, int] = 1, **options: Any
-) -> tuple[Any, list[Any]]:
-    """A figure and its axes: so many side by side, or in (rows, columns)."""
+) -> tuple[Any, list[Axes]]:
+    """A figure and its axes. `panels` is a number of axes side by side, or (rows, columns)."""
     style.require()
     from matplotlib.figure import Figure
 
@@ -43,8 +43,8 @@ def figure(
 
 
 def draw(
-    paint: Callable[..., Any],
-    *args: Any,
+    paint: Callable[..., object],
+    *args: object,
     size: tuple[float, float] = style.SIZE,
     panels: int | tuple[int, int] = 1,
     caption: str = "",
@@ -54,7 +54,7 @@ def draw(
     paint(axes[0] if panels == 1 else axes, *args)
     for ax in axes:
         for axis in (ax.xaxis, ax.yaxis):
-            axis.label.set_size(11)
+            axis.label.set_fontsize(11)
             axis.label.set_color(style.INK)
     return style.Picture(made, caption)
 
@@ -71,19 +71,19 @@ def axes_of(picture: style.Picture) -> list[dict[str, str]]:
     return found
 
 
-def slide(paint: Callable[..., Any], args: tuple[Any, ...], panels: int | tuple[int, int]) -> Figure:
-    """The picture of a lesson on the ground of a slide; `slide_png` adds the words."""
+def slide(paint: Callable[..., object], args: tuple[object, ...], panels: int | tuple[int, int]) -> Figure:
+    """The picture of a lesson laid out as a slide; `slide_png` adds the text."""
     made, axes = figure(SLIDE, panels)
     made.get_layout_engine().set(rect=(0.03, 0.16, 0.94, 0.71))
     paint(axes[0] if panels == 1 else axes, *args)
     for ax in axes:
         for item in (ax.xaxis.label, ax.yaxis.label, *ax.get_xticklabels(), *ax.get_yticklabels(), *ax.texts):
-            item.set_fontsize(item.get_fontsize() * 1.35)
+            item.set_fontsize(float(item.get_fontsize()) * 1.35)
     return made
 
 
 def slide_png(made: Figure, title: str, note: str, credit: str) -> bytes:
-    """The slide with what it says on top and the finding below."""
+    """The slide as a PNG, with the title above the picture and the note below it."""
     made.text(0.045, 0.915, title, fontsize=25, weight="bold", color=style.INK)
     made.text(0.045, 0.145, "\n".join(textwrap.wrap(note, 104)[:3]), fontsize=14, color=style.INK, va="top")
     made.text(0.955, 0.02, credit, fontsize=10.5, color=style.QUIET, ha="right")
@@ -101,7 +101,7 @@ def log_axis(axis: Any, values: ArrayLike) -> None:
 
 
 def direct(ax: Axes, x: float, y: float, text: str, colour: str = EXACT, **options: Any) -> None:
-    """A label at the thing it names, on a white ground so that lines do not cross the letters."""
+    """A label at the thing it names, on a white background so that lines do not cross the letters."""
     place = {"fontsize": 10, "va": "center", "ha": "left", **options}
     ax.text(
         x,

@@ -1,4 +1,4 @@
-"""Nothing below the guess gives it away: while a person has not committed, results of cells wait as well.
+"""Hide the results of cells until the reader has committed to a guess, so that they do not reveal the answer.
 
 A result that a cell ends with, or displays, is replaced by a line that asks for the guess; it appears in the
 same place as soon as that is on record.
@@ -31,7 +31,7 @@ def as_html(data: dict[str, Any]) -> str:
 
 
 class Gate:
-    """Stands between a cell's results and the page until it is opened."""
+    """Holds back the results of cells until it is opened."""
 
     def __init__(self, lesson: LessonLike) -> None:
         self.lesson = lesson
@@ -39,13 +39,13 @@ class Gate:
         self.usual: Any = None
 
     def close(self) -> None:
-        """From now on results wait."""
+        """Start holding back results."""
         tools, shell = _page.widgets(), _page.shell()
         if tools is None or shell is None or self.usual is not None:
             return
         self.shell, self.usual = shell, shell.display_formatter.format
 
-        def held(obj: object, *args: Any, **how: Any) -> object:
+        def held(obj: object, *args: object, **how: object) -> object:
             ours = isinstance(obj, (_page.Box, tools.Widget)) or hasattr(obj, "_ipython_display_")
             if ours or self.lesson.open:
                 return self.usual(obj, *args, **how)
@@ -55,7 +55,7 @@ class Gate:
         shell.display_formatter.format = held
 
     def open(self) -> None:
-        """Results go to the page again."""
+        """Stop holding back results."""
         if self.usual is not None:
             self.shell.display_formatter.format = self.usual
             self.usual = None

@@ -1,4 +1,4 @@
-"""What is measured against what is known: check badges, exercises graded by simulation on a hidden seed."""
+"""Checks of measured against expected values, and exercises graded by simulation with a hidden seed."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 Z_LIMIT = 3.0  # standard errors; a sound simulator exceeds it in 3 of 1000 checks
 EXACT = 1e-9  # relative: what rounding may change
-ERRORS = 1e-3  # of the checks of a column, a sound simulator fails about so many
+ERRORS = 1e-3  # probability that a correct simulator fails the check of a column
 
 
 class Check:
@@ -92,21 +92,21 @@ class Check:
         return f"{text} {self.unit}" if self.unit else text
 
     def _ipython_display_(self) -> None:
-        """Nothing more: the lesson has shown the badge."""
+        """Display nothing: the lesson has already shown the badge."""
 
     def __repr__(self) -> str:
         return f"<Check {self.name!r} {'holds' if self.ok else 'fails'}>"
 
 
 def z_limit(count: int) -> float:
-    """Standard errors allowed for each of `count` points: all together err as rarely as one at Z_LIMIT."""
+    """Standard errors allowed for each of `count` points: the Šidák correction of Z_LIMIT."""
     from statistics import NormalDist
 
     both = 2 * (1 - NormalDist().cdf(Z_LIMIT))
     return NormalDist().inv_cdf(1 - (1 - (1 - both) ** (1 / count)) / 2)
 
 
-def check_column(name: str, expected: Any, sweeps: Sequence[Any], column: str) -> Check:
+def check_column(name: str, expected: ArrayLike, sweeps: Sequence[Sweep], column: str) -> Check:
     """The mean of a column at every point of some sweeps against what is expected there.
 
     Few repetitions of skewed data exceed three standard errors far more often than 3 times in 1000. So the
@@ -132,12 +132,12 @@ def check_column(name: str, expected: Any, sweeps: Sequence[Any], column: str) -
     return Check(name, wanted, mean, se=error, limit=t_quantile(p, float(degrees.min())), **look)
 
 
-def _counts(sweeps: Sequence[Any], column: str) -> bool:
-    """Does the column hold numbers that are never negative? Then a mean of 0 leaves room for none."""
+def _counts(sweeps: Sequence[Sweep], column: str) -> bool:
+    """Whether the column is never negative, so that a mean of 0 requires every value to be 0."""
     return all(bool((np.nan_to_num(sweep.array[column]) >= 0).all()) for sweep in sweeps)
 
 
-def _moments(sweep: Sweep, column: str, expected: Any) -> tuple[np.ndarray, ...]:
+def _moments(sweep: Sweep, column: str, expected: ArrayLike) -> tuple[np.ndarray, ...]:
     """For each point: expected, mean, error for Hall's statistic, degrees of freedom."""
     rows = np.asarray(sweep.array[column], dtype=float)
     rows = rows.reshape(-1, rows.shape[-1]) if rows.ndim else rows.reshape(1, 1)
@@ -200,7 +200,7 @@ def secret(*parts: str) -> int:
 
 
 def learner() -> str:
-    """Who is learning; it varies the exercises. Empty: the standard ones."""
+    """The learner's name, which varies the exercises; empty for the standard exercises."""
     return os.environ.get("DISTLAB_LEARNER", "").strip()
 
 
@@ -219,7 +219,7 @@ class Exercise:
         grade: Callable[..., Iterable[tuple[bool, str]]],
         hints: Sequence[str],
         unit: str = "",
-        read: Callable[[Any], Any] | None = None,
+        read: Callable[[Any], object] | None = None,
     ) -> None:
         if not 1 <= len(hints) <= 3:
             raise ValueError(f"an exercise has one to three hints, not {len(hints)}")
@@ -232,7 +232,7 @@ class Exercise:
         self.verdict = Verdict(None)
 
     def _ipython_display_(self) -> None:
-        """Nothing more: `ask` has shown it."""
+        """Display nothing: `ask` has already shown it."""
 
     def ask(self) -> None:
         """Show the task and its folded hints."""
@@ -242,7 +242,7 @@ class Exercise:
         )
         _page.show(_page.box(_page.paragraphs(self.text, **self.values) + hints, "amber"))
 
-    def answer(self, value: Any) -> Verdict:
+    def answer(self, value: object) -> Verdict:
         """Grade an answer; None means that the question stays open."""
         if value is None or value is Ellipsis:
             what = "answer" if self._read else f"number{self._unit()}"

@@ -7,7 +7,7 @@ page shows the whole sweep and where in it the goal is met, so it teaches all th
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
@@ -19,6 +19,9 @@ from distlab._core import Cancelled, Token
 from distlab.lesson import _figure, _grade, _page, _predict
 
 if TYPE_CHECKING:
+    from ipywidgets import Widget
+    from numpy.typing import ArrayLike
+
     from distlab.lesson._protocols import LessonLike
 
 
@@ -35,8 +38,8 @@ class Knob:
         goal: str,
         values: Sequence[float],
         start: float,
-        measure: Callable[..., Any],
-        met: Callable[..., Any],
+        measure: Callable[..., ArrayLike],
+        met: Callable[..., Iterable[tuple[bool, str]]],
         x: str,
         y: str,
         show: Callable[[float], str] = "{:g}".format,
@@ -55,11 +58,11 @@ class Knob:
         self.envelope = np.asarray(measure(self.swept, seed, None), dtype=float)
         self.verdict = _grade.Verdict(None)
         self._lock = threading.Lock()
-        self._token: Any = None
+        self._token: Token | None = None
         self._thread: threading.Thread | None = None
 
     def _ipython_display_(self) -> None:
-        """Nothing more: `place` has shown it."""
+        """Display nothing: `place` has already shown it."""
 
     # grading
 
@@ -80,7 +83,7 @@ class Knob:
     # pictures
 
     def picture(self, value: float | None = None, y: float | None = None) -> style.Picture:
-        """The sweep, the goal, and where the learner stands."""
+        """The sweep, the goal, and the current position of the slider."""
 
         def paint(ax: Axes) -> None:
             ax.plot(
@@ -151,7 +154,7 @@ class Knob:
             return
         self.lesson.place_when_open(tools, lambda: self._build(tools, head))
 
-    def _build(self, tools: ModuleType, head: str) -> tuple[Any, ...]:
+    def _build(self, tools: ModuleType, head: str) -> tuple[Widget, ...]:
         options = [(self.show(float(v)), float(v)) for v in self.values]
         nearest = min((v for _, v in options), key=lambda v: abs(v - self.start))
         self.slider = tools.SelectionSlider(

@@ -1,16 +1,15 @@
-"""The lesson object: one method for each step of the anatomy, and a record of what happened for the tests."""
+"""The lesson object: one method for each step of a lesson, and a record of the steps for the tests."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import numpy as np
 
 from distlab._base import style
-from distlab._pages.markup import escape
 from distlab._samples.empirical import empirical
 from distlab.lesson import _figure, _grade, _page, _predict, _prose, _sources, _store, _system, _task
 from distlab.lesson._adversary import Adversary
@@ -20,7 +19,16 @@ from distlab.lesson._gate import Gate
 from distlab.lesson._knob import Knob
 from distlab.lesson._question import Question
 
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+    from numpy.typing import ArrayLike
+
+    from distlab._base.aliases import JsonObject
+    from distlab._inputs.distribution import Distribution
+    from distlab._outputs.run import Run
+
 INCIDENT_WORDS, WHY_WORDS = 80, 120
+T = TypeVar("T")
 
 
 def start(name: str, decide: str = "") -> Lesson:
@@ -41,19 +49,19 @@ class Lesson(Drawings):
         self.checks: list[_grade.Check] = []
         self.exercises: dict[str, _grade.Exercise] = {}
         self.knobs: list[Knob] = []
-        self.predictions: list[dict[str, Any]] = []
-        self.figures: list[dict[str, Any]] = []
+        self.predictions: list[JsonObject] = []
+        self.figures: list[JsonObject] = []
         self.words: dict[str, int] = {}
         self.samples = ""  # whose values `load_samples` returned, in words
         self.prediction: _predict.Prediction | None = None
-        self._waiting: list[tuple[Any, Callable[[], str]]] = []  # what is shown once the guess is in
+        self._waiting: list[tuple[Widget, Callable[[], str]]] = []  # what is shown once the guess is in
         self._acts: list[Callable[[], None]] = []  # and what is done then
         self._gate = Gate(self)
 
     # what every step uses
 
     def step(self, name: str) -> None:
-        """Remember that a step of the anatomy was reached."""
+        """Record that the lesson has reached this step."""
         if name not in self.steps:
             self.steps.append(name)
 
@@ -65,11 +73,11 @@ class Lesson(Drawings):
         self.figures.append({"step": step, "caption": picture.caption, "axes": axes, "clashes": clashes})
         return png
 
-    def fast(self, full: Any, fast: Any) -> Any:
+    def fast(self, full: T, fast: T) -> T:
         """The size of a run: the second one where DISTLAB_FAST is set."""
         return fast if _page.flag("DISTLAB_FAST") else full
 
-    def say(self, text: str, **numbers: Any) -> None:
+    def say(self, text: str, **numbers: object) -> None:
         """A paragraph whose numbers come from results: `say("{cv:.0%} scatter", cv=...)`."""
         body = _page.paragraphs(text, **numbers)
         self.gated(lambda: body)
@@ -90,7 +98,7 @@ class Lesson(Drawings):
         """May answers be shown?"""
         return self.prediction is None or self.prediction.open
 
-    def holder(self, render: Callable[[], str], raw: bool = False) -> Any:
+    def holder(self, render: Callable[[], str], raw: bool = False) -> Widget:
         """A place on the page that is filled once the reader has committed; `raw`: with HTML as it is."""
         made = _page.widgets().HTML(_page.page(_page.box(_page.inline(_predict.REFUSAL), "blue")))
         self._waiting.append((made, (lambda: f"<div>{render()}</div>") if raw else render))
@@ -103,7 +111,7 @@ class Lesson(Drawings):
         else:
             self._acts.append(act)
 
-    def place_when_open(self, tools: ModuleType, build: Callable[[], Sequence[Any]]) -> None:
+    def place_when_open(self, tools: ModuleType, build: Callable[[], Sequence[Widget]]) -> None:
         """A place on the page for widgets that are built when it is open."""
         box = tools.VBox([])
 
@@ -129,11 +137,11 @@ class Lesson(Drawings):
     def draw(
         self,
         step: str,
-        paint: Callable[..., Any],
+        paint: Callable[..., object],
         caption: str,
         size: tuple[float, float],
         panels: int | tuple[int, int],
-        numbers: Mapping[str, Any],
+        numbers: Mapping[str, object],
     ) -> None:
         """A picture with its rendered caption."""
         text = _page.inline(caption, **numbers)
@@ -142,7 +150,7 @@ class Lesson(Drawings):
         body = _page.image(png, picture.caption, 100 * size[0]) + f'<p class="dl-head">{text}</p>'
         self.gated(lambda: body)
 
-    # 1 header, 2 incident, 3 recall
+    # Opening
 
     def header(self, decide: str) -> None:
         """Level, minutes, needs, terms, and what can be decided afterwards.
@@ -163,7 +171,7 @@ class Lesson(Drawings):
             + "".join(f"<span>{f}</span>" for f in facts)
             + "</p>"
             + (f"<p>After this you can decide {_page.inline(decide)}.</p>" if decide else "")
-            + _terms("Terms", [key for key in entry["terms"] if key not in later])
+            + _sources.terms_fold("Terms", [key for key in entry["terms"] if key not in later])
         )
         _page.show(_page.box(body))
 
@@ -185,8 +193,8 @@ class Lesson(Drawings):
             if self.id in entry["needs"] and _sources.written(entry)
         ]
 
-    def incident(self, text: str, **numbers: Any) -> None:
-        """Somebody must choose now; at most 80 words."""
+    def incident(self, text: str, **numbers: object) -> None:
+        """Show the opening incident, a situation that needs a decision, in at most 80 words."""
         self._short("incident", text, INCIDENT_WORDS)
         _page.show(_page.box(_page.paragraphs(text, **numbers), "red"))
 
@@ -208,7 +216,7 @@ class Lesson(Drawings):
         )
         _page.show(_page.box(f'<p class="dl-head">{_page.inline(question)}</p>{folds}'))
 
-    # 4 predict, 5 see, 6 and 7 are methods of the prediction
+    # Prediction and observation
 
     def predict(self, question: str, **how: Any) -> _predict.Prediction:
         """Ask for a curve and an interval; the returned prediction has `commit` and `reveal`.
@@ -222,8 +230,8 @@ class Lesson(Drawings):
         self._gate.close()
         return self.prediction
 
-    def prose(self, kind: str, text: str, names: Mapping[str, Any]) -> None:
-        """What a cell `%%markdown KIND` says."""
+    def prose(self, kind: str, text: str, names: Mapping[str, object]) -> None:
+        """Show the text of a `%%markdown KIND` cell."""
         if kind == "caption":
             if not isinstance(self.prediction, Question):
                 raise ValueError("%%markdown caption follows p.reveal({...}) of a prediction with options")
@@ -245,16 +253,16 @@ class Lesson(Drawings):
 
     def see(
         self,
-        paint: Callable[..., Any],
+        paint: Callable[..., object],
         caption: str,
         size: tuple[float, float] = (7.0, 3.0),
         panels: int | tuple[int, int] = 1,
-        **numbers: Any,
+        **numbers: object,
     ) -> None:
-        """One run, looked at closely."""
+        """Show a picture of one run in detail."""
         self.draw("see", paint, caption, size, panels, numbers)
 
-    def diagrams(self, step: str, runs: Mapping[str, Any], **window: Any) -> None:
+    def diagrams(self, step: str, runs: Mapping[str, Run], **window: Any) -> None:
         """Space-time diagrams of runs to zoom and to click; `window` is as for `Trace.diagram`."""
         self.step(step)
         body = "".join(
@@ -263,9 +271,9 @@ class Lesson(Drawings):
         )
         self.gated(lambda: body)
 
-    # 8 why and check, 9 knob, 10 break
+    # Explanation and experiments
 
-    def why(self, text: str, formula: str, **numbers: Any) -> None:
+    def why(self, text: str, formula: str, **numbers: object) -> None:
         """The explanation, at most 120 words, and one formula or counter-example."""
         self._short("why", text, WHY_WORDS)
         body = _page.paragraphs(text, **numbers) + f'<div class="dl-formula">{formula}</div>'
@@ -274,10 +282,10 @@ class Lesson(Drawings):
     def check(
         self,
         name: str,
-        expected: Any,
+        expected: ArrayLike,
         *measured: Any,
         column: str | None = None,
-        se: Any = None,
+        se: ArrayLike | None = None,
         tolerance: float | None = None,
         unit: str = "",
         scale: float = 1.0,
@@ -328,16 +336,16 @@ class Lesson(Drawings):
 
     def broken(
         self,
-        paint: Callable[..., Any],
+        paint: Callable[..., object],
         caption: str,
         size: tuple[float, float] = (7.0, 3.8),
         panels: int | tuple[int, int] = 1,
-        **numbers: Any,
+        **numbers: object,
     ) -> None:
-        """The guarantee removed, or the assumption broken: the picture of the witness."""
+        """Show a picture of the counterexample when a guarantee is removed or an assumption fails."""
         self.draw("break", paint, caption, size, panels, numbers)
 
-    # 11 decide, 12 limits, 13 system, 14 next
+    # Exercises and closing
 
     def exercise(self, name: str, text: str = "", **how: Any) -> _grade.Exercise:
         """A new case; its `.answer(value)` is graded by simulation. See `Exercise`.
@@ -355,7 +363,7 @@ class Lesson(Drawings):
         made.ask()
         return made
 
-    def limits(self, question: str, answer: str, **numbers: Any) -> None:
+    def limits(self, question: str, answer: str, **numbers: object) -> None:
         """When is this false? The learner writes a sentence, then opens the model answer."""
         self.step("limits")
         head = f'<p class="dl-head">{_page.inline(question)}</p>'
@@ -370,12 +378,14 @@ class Lesson(Drawings):
         field = tools.Textarea(placeholder="One sentence of yours, then compare", layout={"width": "700px"})
         display(tools.VBox([field, tools.HTML(_page.page(model))]))
 
-    def in_your_system(self, *names: str, text: str = "", **numbers: Any) -> None:
+    def in_your_system(self, *names: str, text: str = "", **numbers: object) -> None:
         """What the parameters are called in real systems."""
         self.step("system")
         _page.show(_page.box(_page.paragraphs(text, **numbers) + _system.settings_table(names)))
 
-    def load_samples(self, path: str | Path, column: str | int | None = None, unit: str = "s") -> Any:
+    def load_samples(
+        self, path: str | Path, column: str | int | None = None, unit: str = "s"
+    ) -> Distribution:
         """The learner's own measurements as a distribution; generated values while the file is not there.
 
         `lesson.samples` names them for pictures and text: "your measurements" or "generated values".
@@ -402,7 +412,7 @@ class Lesson(Drawings):
         return f"{self.id}.png", _figure.slide_png(made, title, note, credit)
 
     def next(self, slide: str = "") -> None:
-        """The way back, the way on, and the slide; its title is the lesson's question where none is given."""
+        """Link to the previous and next lessons and to the slide, whose default title is the question."""
         self.step("next")
         slide = slide or str(self.entry["question"])
         name, png = self.slide(slide)
@@ -426,7 +436,7 @@ class Lesson(Drawings):
             *self._extras(),
             f'<a download="{name}" href="data:image/png;base64,{data}">this lesson on one slide</a>',
         ]
-        if learned := _terms("Terms that you now know", self.entry.get("explains", [])):
+        if learned := _sources.terms_fold("Terms that you now know", self.entry.get("explains", [])):
             self.gated(lambda: _page.box(learned))
         _page.show(
             _page.box('<p class="dl-row">' + "".join(f"<span>{p}</span>" for p in parts if p) + "</p>")
@@ -451,7 +461,7 @@ class Lesson(Drawings):
 
     # for the tests
 
-    def report(self) -> dict[str, Any]:
+    def report(self) -> JsonObject:
         """Everything a test wants to know, as plain data."""
         checks = [
             {"name": c.name, "ok": c.ok, "distance": float(np.max(c.distance)), "limit": c.limit}
@@ -478,21 +488,9 @@ class Lesson(Drawings):
         }
 
 
-def _plain(value: object) -> Any:
+def _plain(value: object) -> object:
     if isinstance(value, Mapping):
         return {k: _plain(v) for k, v in value.items()}
     if isinstance(value, (list, tuple)):
         return [_plain(v) for v in value]
     return value.item() if isinstance(value, np.generic) else value
-
-
-def _terms(title: str, keys: Sequence[str]) -> str:
-    """Terms with their definitions, folded; nothing where there are none."""
-    found = [_sources.term(key) for key in keys]
-    hover = [f'<abbr title="{_attribute(t["definition"])}">{_page.inline(t["name"])}</abbr>' for t in found]
-    meanings = [f"<p><b>{_page.inline(t['name'])}</b>: {_page.inline(t['definition'])}</p>" for t in found]
-    return _page.fold(f"{title}: {', '.join(hover)}", "".join(meanings)) if found else ""
-
-
-def _attribute(text: str) -> str:
-    return escape(" ".join(text.split()))

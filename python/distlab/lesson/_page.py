@@ -140,7 +140,7 @@ def said(step: str) -> str:
     return step.replace(" < ", " receives ")
 
 
-def inline(text: str, **values: Any) -> str:
+def inline(text: str, **values: object) -> str:
     """Light markup to HTML: values filled in, then `code`, **bold**, *emphasis*."""
     filled = _Plain().format(text, **values) if values else text
     line = re.sub(r"[ \t\r\n]+", " ", filled).strip()  # a no-break space stays one
@@ -150,7 +150,7 @@ def inline(text: str, **values: Any) -> str:
     return re.sub(r"(?<![\w*])\*([^*\s][^*]*)\*", r"<em>\1</em>", marked)
 
 
-def paragraphs(text: str, **values: Any) -> str:
+def paragraphs(text: str, **values: object) -> str:
     """Each block between blank lines as a paragraph."""
     return "".join(f"<p>{inline(block, **values)}</p>" for block in re.split(r"\n\s*\n", text.strip()))
 

@@ -44,7 +44,7 @@ class Play:
         self.restart()
 
     def _ipython_display_(self) -> None:
-        """Nothing more: `lesson.play` has shown it."""
+        """Display nothing: `lesson.play` has already shown it."""
 
     def restart(self) -> None:
         """Begin again."""

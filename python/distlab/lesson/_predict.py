@@ -1,4 +1,4 @@
-"""Commit first, look later: four drawn curves, a 90 % interval, and no reveal before both are on record.
+"""Predictions: the reader chooses one of four curves and a 90 % interval before the result is shown.
 
 Where nobody can answer (an exported page, a test) a sample guess stands in, says that it is one, and the
 picture waits behind a fold.
@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping, Sequence
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 import numpy as np
 
@@ -19,45 +19,48 @@ from distlab._base.aliases import Axes
 from distlab.lesson import _figure, _page, _store
 
 if TYPE_CHECKING:
+    from ipywidgets import Widget
     from numpy.typing import ArrayLike
 
+    from distlab._base.aliases import Array, Figure, JsonObject
     from distlab._base.style import Picture
     from distlab.lesson._protocols import LessonLike
 
-DARK = "#8a5a00"  # of the guess, for letters
+DARK = "#8a5a00"  # colour of the text that labels a guess
 REFUSAL = "Commit to a guess first: it costs ten seconds, and a picture you did not predict teaches little."
+Curve: TypeAlias = "Callable[[Array], ArrayLike] | ArrayLike"  # a function of x, or its values
 
 
 class Pending:
     """Stands in for a guess while a picture is painted; remembers what the picture wants to show of it."""
 
     def __init__(self) -> None:
-        self.wanted: list[tuple[str, tuple[Any, ...], dict[str, Any]]] = []
+        self.wanted: list[tuple[str, tuple[object, ...], dict[str, object]]] = []
 
-    def bar(self, *args: Any, **how: Any) -> None:
+    def bar(self, *args: object, **how: object) -> None:
         """See `Guess.bar`."""
         self.wanted.append(("bar", args, how))
 
-    def bar_at(self, *args: Any, **how: Any) -> None:
+    def bar_at(self, *args: object, **how: object) -> None:
         """See `Guess.bar_at`."""
         self.wanted.append(("bar_at", args, how))
 
-    def band(self, *args: Any, **how: Any) -> None:
+    def band(self, *args: object, **how: object) -> None:
         """See `Guess.band`."""
         self.wanted.append(("band", args, how))
 
-    def span(self, *args: Any, **how: Any) -> None:
+    def span(self, *args: object, **how: object) -> None:
         """See `Guess.span`."""
         self.wanted.append(("span", args, how))
 
     def draw(self, guess: Guess) -> None:
-        """Show it."""
+        """Make the recorded drawing calls on the actual guess."""
         for name, args, how in self.wanted:
             getattr(guess, name)(*args, **how)
 
 
 class Guess:
-    """What was committed; draws itself on a picture."""
+    """What was committed: a curve and an interval, which can be drawn on a picture."""
 
     def __init__(self, choice: str, low: float, high: float, sample: bool = False) -> None:
         self.choice, self.low, self.high, self.sample = choice, low, high, sample
@@ -88,7 +91,7 @@ class Guess:
         )
 
     def bar_at(self, ax: Axes, x: float) -> None:
-        """The interval as a bar around one place of the horizontal axis; its name finds room by itself."""
+        """The interval as a vertical bar around one x; its label is placed automatically."""
         left, right = ax.get_xlim()
         if ax.get_xscale() == "log":
             width = (right / left) ** 0.012
@@ -139,7 +142,7 @@ class Prediction:
         self,
         lesson: LessonLike,
         question: str,
-        curves: Mapping[str, tuple[str, Any]],
+        curves: Mapping[str, tuple[str, Curve]],
         x: tuple[str, Sequence[float]],
         y: str,
         right: str,
@@ -148,7 +151,7 @@ class Prediction:
         sample: tuple[str, float, float],
         low: float = -math.inf,
         high: float = math.inf,
-        **look: Any,
+        **look: object,
     ) -> None:
         if len(curves) != 4:
             raise ValueError(f"a prediction offers 4 curves, not {len(curves)}")
@@ -159,11 +162,11 @@ class Prediction:
         self.look = look
         self.committed: Guess | None = None
         self.sample = Guess(*sample, sample=True)
-        self.slide: tuple[Any, str] | None = None  # the figure without the guess, and its caption
-        self._form: Any = None
+        self.slide: tuple[Figure, str] | None = None  # the figure without the guess, and its caption
+        self._form: tuple[Widget, list[Widget]] | None = None
 
     def _ipython_display_(self) -> None:
-        """Nothing more: `ask` has shown it."""
+        """Display nothing: `ask` has already shown it."""
 
     # the question
 
@@ -184,8 +187,8 @@ class Prediction:
         self.dress(axes)
         return _style.Picture(made, "; ".join(f"{k}: {name}" for k, (name, _) in self.curves.items()))
 
-    def dress(self, axes: list[Any]) -> None:
-        """Last touches to the small pictures."""
+    def dress(self, axes: list[Axes]) -> None:
+        """A hook for subclasses to adjust the axes of the four curves."""
 
     def ask(self) -> None:
         """Show the question, with buttons where a person can press them."""
@@ -293,14 +296,14 @@ class Prediction:
 
     def reveal(
         self,
-        paint: Callable[..., Any],
+        paint: Callable[..., object],
         truth: float,
         caption: str,
         size: tuple[float, float] = _style.SIZE,
         panels: int | tuple[int, int] = 1,
         about: str = "",
         such: ArrayLike | None = None,
-        **numbers: Any,
+        **numbers: object,
     ) -> None:
         """The picture, with the guess drawn on it by `paint(ax, guess)` and a caption rendered from results.
 
@@ -368,7 +371,7 @@ class Prediction:
         if not guess.sample:
             _store.save(entry)
 
-    def feedback(self, replies: Mapping[str, str], **numbers: Any) -> None:
+    def feedback(self, replies: Mapping[str, str], **numbers: object) -> None:
         """One reply per curve; the learner's own comes first, the others stay a click away."""
         if set(replies) != set(self.curves):
             raise ValueError(f"feedback needs one reply for each of {', '.join(self.curves)}")
@@ -392,7 +395,7 @@ class Prediction:
         self.lesson.gated(render)
 
 
-def calibration_picture(entries: list[dict[str, Any]]) -> _style.Picture:
+def calibration_picture(entries: list[JsonObject]) -> _style.Picture:
     """Every interval beside the answer it was meant to hold."""
     rows = entries[-40:]
 

@@ -14,17 +14,20 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab._pages.markup import escape
 from distlab.lesson import _page
+
+if TYPE_CHECKING:
+    from distlab.lesson._protocols import LessonLike
 
 KINDS = ("caption", "why", "limits", "recall", "say")
 FIELD = re.compile(r"\{\{|\}\}|\{([^{}]+)\}")
 
 
-def fill(text: str, names: Mapping[str, Any]) -> str:
-    """Text with its {expressions} worked out; `{{` and `}}` are braces."""
+def fill(text: str, names: Mapping[str, object]) -> str:
+    """Text with its {expressions} evaluated; `{{` and `}}` are braces."""
 
     def value(found: re.Match[str]) -> str:
         if found[1] is None:
@@ -58,7 +61,7 @@ def markdown(text: str) -> str:
         import mistune
     except ImportError:
         return _page.paragraphs(text)
-    render: Any = mistune.create_markdown(escape=False, plugins=["table"])
+    render = mistune.create_markdown(escape=False, plugins=["table"])
     return str(render(text))
 
 
@@ -67,8 +70,8 @@ def plain_line(text: str) -> str:
     return re.sub(r"^\s*<p>|</p>\s*$", "", markdown(text).strip())
 
 
-def register(lesson: Any) -> None:
-    """Let `%%markdown KIND` speak for this lesson."""
+def register(lesson: LessonLike) -> None:
+    """Register the cell magic `%%markdown KIND` for this lesson."""
     shell = _page.shell()
     if shell is None:
         return
@@ -81,7 +84,8 @@ def register(lesson: Any) -> None:
             return usual(line, body)
         if kind not in KINDS:
             raise ValueError(f"%%markdown {kind}: the kinds are {', '.join(KINDS)}")
-        return lesson.prose(kind, body.strip(), shell.user_ns)
+        lesson.prose(kind, body.strip(), shell.user_ns)
+        return None
 
     cell._distlab_usual = usual  # type: ignore[attr-defined]
     shell.register_magic_function(cell, "cell", "markdown")

@@ -4,19 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from distlab._base.style import Picture
 
 if TYPE_CHECKING:
     from ipywidgets import Widget
 
+    from distlab._base.aliases import JsonObject
+
 
 class LessonLike(Protocol):
     """A `Lesson`."""
 
     id: str
-    predictions: list[dict[str, Any]]
+    predictions: list[JsonObject]
 
     @property
     def open(self) -> bool: ...
@@ -26,4 +28,4 @@ class LessonLike(Protocol):
     def holder(self, render: Callable[[], str], raw: bool = False) -> Widget: ...
     def place_when_open(self, tools: ModuleType, build: Callable[[], Sequence[Widget]]) -> None: ...
     def open_gate(self) -> None: ...
-    def prose(self, kind: str, text: str, names: Mapping[str, Any]) -> None: ...
+    def prose(self, kind: str, text: str, names: Mapping[str, object]) -> None: ...

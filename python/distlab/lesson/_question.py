@@ -21,7 +21,7 @@ from distlab.lesson import _figure, _offline, _predict
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
-    from distlab.lesson._predict import Guess
+    from distlab.lesson._predict import Curve, Guess
     from distlab.lesson._protocols import LessonLike
 
 KINDS: dict[str, Callable[..., None]] = {
@@ -41,7 +41,7 @@ class Question(_predict.Prediction):
         self,
         lesson: LessonLike,
         question: str,
-        options: Mapping[str, tuple[str, Any, str]],
+        options: Mapping[str, tuple[str, Curve, str]],
         x: tuple[str, Sequence[float]],
         y: str,
         right: str,
@@ -79,7 +79,7 @@ class Question(_predict.Prediction):
             at = float(compared.series_of(data)[0].at[-1]) if self.truth == self._read(data) else 0.0
         return _offline.shot(picture, png, at, self.truth, self.unit, width)
 
-    def dress(self, axes: list[Any]) -> None:
+    def dress(self, axes: list[Axes]) -> None:
         """Scales and limits that the four small pictures share."""
         from matplotlib.ticker import LogLocator
 
@@ -89,7 +89,7 @@ class Question(_predict.Prediction):
                 if max(self.x[1]) > 1e4 * min(x for x in self.x[1] if x > 0):
                     ax.xaxis.set_major_locator(LogLocator(100))  # the numbers of all decades would touch
         if self.log_y:
-            values = [v for ax in axes for line in ax.lines for v in line.get_ydata()]
+            values = [v for ax in axes for line in ax.lines for v in np.asarray(line.get_ydata())]
             _figure.log_axis(axes[0].yaxis, values)
         if self.log_x or self.log_y:  # dozens of small ticks would take most of the time to draw
             for ax in axes:
@@ -99,7 +99,7 @@ class Question(_predict.Prediction):
         bottom, top = axes[0].get_ylim()
         axes[0].set_ylim(min(bottom, -0.04 * top) if bottom <= 0.1 * top else bottom, top)
 
-    def reveal(self, data: Any, *args: Any, **how: Any) -> None:  # type: ignore[override]
+    def reveal(self, data: object, *args: Any, **how: Any) -> None:  # type: ignore[override]
         """The picture with the guess on it.
 
         `data` maps a name to `(sweep, column)`, see `distlab.plots`; the first one is what was asked for.
@@ -116,7 +116,7 @@ class Question(_predict.Prediction):
         if args:
             self.caption(str(args[0]))
 
-    def _read(self, data: Any) -> float:
+    def _read(self, data: object) -> float:
         """The measured number: the first series where the question asked for it."""
         one = compared.series_of(data)[0]
         where = -1 if self.at is None else int(np.argmin(np.abs(one.at - self.at)))
@@ -139,7 +139,7 @@ class Question(_predict.Prediction):
 
 
 def _sample(
-    curves: Mapping[str, tuple[str, Any]], x: Sequence[float], right: str, low: float
+    curves: Mapping[str, tuple[str, Curve]], x: Sequence[float], right: str, low: float
 ) -> tuple[str, float, float]:
     """A guess for pages without a reader: the first wrong curve, and a range around its last value."""
     wrong = next(letter for letter in curves if letter != right)

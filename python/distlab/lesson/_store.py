@@ -9,7 +9,10 @@ from __future__ import annotations
 import json
 import os
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
 
 ENTRIES_MAX = 2000
 
@@ -22,7 +25,7 @@ def place() -> Path | None:
     return Path(wanted) if wanted else Path(".distlab") / "predictions.json"
 
 
-def load() -> list[dict[str, Any]]:
+def load() -> list[JsonObject]:
     """Every stored prediction; an unreadable file counts as empty."""
     path = place()
     if path is None or not path.is_file():
@@ -35,7 +38,7 @@ def load() -> list[dict[str, Any]]:
     return [entry for entry in found if isinstance(entry, dict) and keys <= set(entry)]
 
 
-def save(entry: dict[str, Any]) -> Path | None:
+def save(entry: JsonObject) -> Path | None:
     """Store one prediction; the latest for a lesson and question replaces the one before."""
     path = place()
     if path is None:

@@ -3,7 +3,7 @@
 A goal is `(run, column, "<=" or ">=", limit, words)`: `run(answer, **task)` gives the parameters, and the
 mean of the column over hidden repetitions has to keep the limit (a number, or the name of a value of the
 task). The verdict says which goal is missed and in which direction, never by how much: a measured value would
-let the reader find the answer by halving. Where what counts is no column, `run` returns the number itself; it
+let the reader find the answer by bisection. If the goal is not a column, `run` returns the number itself; it
 gets the hidden `seed` if it asks for one.
 """
 
@@ -19,7 +19,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.checks import DistlabWarning
 
-Goal = tuple[Callable[..., Mapping[str, Any]], str, str, Any, str]
+Goal = tuple[Callable[..., Mapping[str, Any] | float], str, str, float | str, str]
 SEEDS = 2**32
 
 
@@ -38,7 +38,7 @@ def grader(
         if sign not in ("<=", ">="):
             raise ValueError(f"the goal for {column} compares by {sign!r}: expected <= or >=")
 
-    def grade(answer: float, seed: int, **task: Any) -> list[tuple[bool, str]]:
+    def grade(answer: float, seed: int, **task: object) -> list[tuple[bool, str]]:
         low, high = between
         if not low <= answer <= high or (whole and answer != round(answer)):
             kind = "a whole number " if whole else ""
