@@ -228,7 +228,9 @@ class ExploredStage(Stage):
             picks[-1] += 1
         self.caveats[SOME_DRAWS] = None
 
-    def _try_backwards(self, outcome: Outcome, event: int, k: int, *step: Any) -> None:
+    def _try_backwards(
+        self, outcome: Outcome, event: int, k: int, *step: *tuple[NodeState, int, str, Sequence[int]]
+    ) -> None:
         """Find out whether the order of a set has mattered."""
         caveat = SET_ORDER.format(self.classes[k].__name__)
         if caveat not in self.caveats:

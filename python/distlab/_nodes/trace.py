@@ -28,7 +28,7 @@ class BodyNames(data.Names):
         super().__init__(schema)
         self.bodies = schema["bodies"]
 
-    def says(self, kind: str, label: int) -> tuple[str | None, ...]:
+    def says(self, kind: str, label: int) -> tuple[str | None, str | None, str | None]:
         if kind in SIGNS or kind == "note":
             return "reason" if kind == "drop" else None, "fields", None
         if kind in ("persist", "persisted"):

@@ -62,23 +62,23 @@ class Drawings:
     note: Callable[[str, Picture], bytes]
     place_when_open: Callable[[ModuleType, Callable[[], Sequence[Widget]]], None]
 
-    def lines(self, data: object, caption: str = "", **how: Any) -> None:
+    def lines(self, data: compared.Lines, caption: str = "", **how: Any) -> None:
         """Lines with intervals, and closed forms where the models know them."""
         self._one(compared.lines, data, caption, how)
 
-    def bars(self, data: object, caption: str = "", **how: Any) -> None:
+    def bars(self, data: compared.Lines, caption: str = "", **how: Any) -> None:
         """One bar for each name or category, with its interval."""
         self._one(compared.bars, data, caption, how)
 
-    def runs(self, data: object, caption: str = "", **how: Any) -> None:
+    def runs(self, data: compared.Lines, caption: str = "", **how: Any) -> None:
         """Every repetition of a sweep as a dot: how far single runs scatter."""
         self._one(compared.runs, data, caption, how)
 
-    def distribution(self, data: object, caption: str = "", **how: Any) -> None:
+    def distribution(self, data: compared.Histograms, caption: str = "", **how: Any) -> None:
         """How values are distributed: shares at most, or with `tail=True` above, each value."""
         self._one(compared.distribution, data, caption, how)
 
-    def heat(self, data: object, caption: str = "", **how: Any) -> None:
+    def heat(self, data: compared.Line | Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """One column of a sweep over two parameters, or of each run in `{title: run}` over time."""
         if not isinstance(data, Mapping):
             self._one(compared.heat, data, caption, how)

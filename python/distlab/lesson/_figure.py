@@ -10,6 +10,7 @@ from distlab._base import style
 from distlab._base.aliases import Axes, Figure
 
 if TYPE_CHECKING:
+    from matplotlib.axis import XAxis, YAxis
     from numpy.typing import ArrayLike
 
 SIMULATED, BAD, GOOD, GUESS, MUTED = "#0072B2", "#D55E00", "#009E73", "#E69F00", "#8A8F98"
@@ -90,7 +91,7 @@ def slide_png(made: Figure, title: str, note: str, credit: str) -> bytes:
     return style.Picture(made, title).png(dpi=100)
 
 
-def log_axis(axis: Any, values: ArrayLike) -> None:
+def log_axis(axis: XAxis | YAxis, values: ArrayLike) -> None:
     """A logarithmic axis (`ax.xaxis` or `ax.yaxis`) with plain numbers on it."""
     import numpy as np
 

@@ -16,13 +16,14 @@ from distlab.lesson import _page
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
+    from distlab.lesson._protocols import QuestionLike
 
 SCRIPT = Path(__file__).with_name("page.js")
 STYLE = Path(__file__).with_name("page.css")
 REST = "<b>Open this once you have written down your guess</b>"
 
 
-def form(question: Any) -> str:
+def form(question: QuestionLike) -> str:
     """Buttons for the curves, two numbers, one commit; the script shows it."""
     facts = {
         "lesson": question.lesson.id, "question": question.question, "right": question.right,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping, Sequence
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, TypeAlias
 
 import numpy as np
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from ipywidgets import Widget
     from numpy.typing import ArrayLike
 
-    from distlab._base.aliases import Array, Figure, JsonObject
+    from distlab._base.aliases import Array, BoolArray, Figure, JsonObject
     from distlab._base.style import Picture
     from distlab.lesson._protocols import LessonLike
 
@@ -130,7 +130,7 @@ class Guess:
         else:
             _figure.direct(ax, self.low, at, self.owner, DARK, ha="right")
 
-    def holds(self, value: ArrayLike) -> Any:
+    def holds(self, value: ArrayLike) -> BoolArray:
         """Is the value inside? Works on arrays."""
         return (np.asarray(value) >= self.low) & (np.asarray(value) <= self.high)
 

@@ -29,3 +29,17 @@ class LessonLike(Protocol):
     def place_when_open(self, tools: ModuleType, build: Callable[[], Sequence[Widget]]) -> None: ...
     def open_gate(self) -> None: ...
     def prose(self, kind: str, text: str, names: Mapping[str, object]) -> None: ...
+
+
+class QuestionLike(Protocol):
+    """A `Question`, as its form shows it."""
+
+    lesson: LessonLike
+    question: str
+    right: str
+    unit: str
+    low: float
+    high: float
+
+    @property
+    def curves(self) -> Mapping[str, tuple[str, object]]: ...

@@ -116,7 +116,7 @@ class Question(_predict.Prediction):
         if args:
             self.caption(str(args[0]))
 
-    def _read(self, data: object) -> float:
+    def _read(self, data: compared.Lines) -> float:
         """The measured number: the first series where the question asked for it."""
         one = compared.series_of(data)[0]
         where = -1 if self.at is None else int(np.argmin(np.abs(one.at - self.at)))
