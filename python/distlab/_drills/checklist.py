@@ -10,11 +10,11 @@ import math
 import textwrap
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from distlab import _core
 from distlab._base import files, units
-from distlab._base.aliases import FilePath
+from distlab._base.aliases import FilePath, JsonObject
 from distlab._base.checks import check_seed, integer, real
 from distlab._drills import page, remedies, signs
 from distlab._drills.incident import UNKNOWN, Incident, checked, playbooks
@@ -181,7 +181,7 @@ class DrillChecklist:
                 lines.append(textwrap.fill(text, WIDTH, initial_indent="- [ ] ", subsequent_indent="  "))
         return "\n".join([*lines, "", textwrap.fill(self._about(), WIDTH)])
 
-    def to_dict(self) -> dict[str, Any]:
+    def to_dict(self) -> JsonObject:
         """Everything as plain values, for JSON."""
 
         def plain(value: object) -> object:

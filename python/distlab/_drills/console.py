@@ -4,23 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab._base import units
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import need
 from distlab._drills import page
 from distlab._drills.terms import span
 from distlab._pages.markup import escape, prose
 
 if TYPE_CHECKING:
-    from ipywidgets import Button, Widget
+    from ipywidgets import Button, Dropdown, Widget
 
+    from distlab._drills.protocols import PlayableDrill
     from distlab._drills.terms import Action
 
 WAITS = (1, 3, 6)  # intervals
 
 
-def bundle(drill: Any) -> dict[str, Any]:
+def bundle(drill: PlayableDrill) -> JsonObject:
     """What a notebook shows of a drill: the widget where ipywidgets is installed, and a page without it."""
     data = {"text/html": drill._repr_html_(), "text/plain": repr(drill)}
     try:
@@ -33,19 +35,19 @@ def bundle(drill: Any) -> dict[str, Any]:
 class Console:
     """Widgets that follow a drill, whoever makes its moves."""
 
-    def __init__(self, drill: Any) -> None:
+    def __init__(self, drill: PlayableDrill) -> None:
         self.drill, self.tools = drill, need("ipywidgets", "notebooks")
         tools = self.tools
         self.head, self.screen, self.status = tools.HTML(), tools.HTML(), tools.HTML()
-        self.buttons: dict[str, Any] = {}
-        self.targets: dict[str, Any] = {}
+        self.buttons: dict[str, Button] = {}
+        self.targets: dict[str, Dropdown] = {}
         self.controls = tools.VBox([self.status, self._waits(), *map(self._action, drill.actions.values()),
                                     *self._diagnosis()])  # fmt: skip
         self.box = tools.VBox([self.head, self.screen, self.controls], layout={"max_width": "820px"})
         drill._watchers.append(self.show)
         self.show()
 
-    def _button(self, name: str, label: str, press: Callable[[], Any], width: str, **look: Any) -> Button:
+    def _button(self, name: str, label: str, press: Callable[[], object], width: str, **look: str) -> Button:
         def pressed(_button: object) -> None:
             try:
                 press()
@@ -83,7 +85,7 @@ class Console:
     def _small(self, markup: str) -> Widget:
         return self.tools.HTML(f'<div style="line-height:1.25;font-size:.92em;padding:.4em">{markup}</div>')
 
-    def _diagnosis(self) -> list[Any]:
+    def _diagnosis(self) -> list[Widget]:
         tools, causes = self.tools, self.drill.causes
         options = [("Choose the cause", ""), *((units.words(name), name) for name in causes)]
         self.cause = tools.Dropdown(options=options, layout={"width": "180px", "flex": "0 0 auto"})

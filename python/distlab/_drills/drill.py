@@ -7,11 +7,12 @@ incident and its future are variables of a closure, so that a policy does not co
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, NoReturn
 
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import REPS_MAX, check_seed, integer, naming, one_of, real, short
 from distlab._drills import console, page
 from distlab._drills.incident import SEEN, Incident, checked
@@ -268,7 +269,7 @@ class Drill:
         """The console as a widget (needs ipywidgets). It also follows the moves that code makes."""
         return console.Console(self).box
 
-    def _repr_mimebundle_(self, **_options: Any) -> dict[str, Any]:
+    def _repr_mimebundle_(self, **_options: object) -> JsonObject:
         return console.bundle(self)
 
     def _repr_html_(self) -> str:

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import cache
 from types import MappingProxyType
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import Named, unknown
 from distlab._base.names import choices
 from distlab._drills.terms import Action, Briefing, Cause, Grades, Move, Signal, Telemetry, Truth
@@ -27,14 +28,16 @@ COLUMNS = (  # of the model, in the order of Grades
     "acknowledged_lost",
 )  # fmt: skip
 
+Row = TypeVar("Row", Action, Cause, Signal)
+
 
 @cache
-def playbooks() -> dict[str, dict[str, Any]]:
+def playbooks() -> dict[str, JsonObject]:
     """The descriptions of the playbooks by name."""
     return {entry["name"]: entry for entry in _core.playbooks()}
 
 
-def _listed(what: str, rows: Sequence[Any]) -> Any:
+def _listed(what: str, rows: Sequence[Row]) -> Mapping[str, Row]:
     return MappingProxyType(Named(what, {row.name: row for row in rows}))
 
 
@@ -88,7 +91,7 @@ class Incident(NamedTuple):
         given = [f"{name}={value}" for name, value in self._asdict().items() if usual.get(name) != value]
         return f'dl.Drill("{self.playbook}", {", ".join(given)})'
 
-    def play(self, policy: str, keep: Sequence[str] = (), **given: Any) -> Play:
+    def play(self, policy: str, keep: Sequence[str] = (), **given: object) -> Play:
         """Let one of the model's policies play; `keep` names further tables."""
         model = find(MODEL)
         plan = design.plan(model, (), self.params | {"policy": policy} | given)
@@ -108,7 +111,7 @@ class Incident(NamedTuple):
         return self.play("given", keep, **{name: value for name, value in given.items() if value})
 
 
-def checked(playbook: object, seed: int, rep: int, **given: Any) -> Incident:
+def checked(playbook: object, seed: int, rep: int, **given: object) -> Incident:
     """The incident of a user's arguments, which the model checks and converts."""
     model = find(MODEL)
     if not isinstance(playbook, str) or playbook not in (*playbooks(), UNKNOWN):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -120,7 +120,7 @@ def log_box(log: np.ndarray) -> str:
     )
 
 
-def _tree(rows: np.ndarray) -> Iterator[tuple[int, Any]]:
+def _tree(rows: np.ndarray) -> Iterator[tuple[int, np.void]]:
     """(depth, span) with each span before those that it called."""
     waiting = [(1, row) for row in rows[~np.isin(rows["parent"], rows["span"])][::-1]]
     while waiting:

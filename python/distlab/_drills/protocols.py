@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Protocol
 
 from distlab._base.aliases import Array
@@ -36,3 +36,27 @@ class DrillLike(Protocol):
     def log(self) -> Array: ...
     @property
     def spans(self) -> Array: ...
+
+
+class ReportLike(Protocol):
+    """A `DrillReport`."""
+
+    def _repr_html_(self) -> str: ...
+
+
+class PlayableDrill(DrillLike, Protocol):
+    """A `Drill`, with what the console needs to play it."""
+
+    _watchers: list[Callable[[], None]]
+
+    @property
+    def over(self) -> bool: ...
+    @property
+    def finished(self) -> bool: ...
+    @property
+    def diagnosis(self) -> tuple[str, str]: ...
+    def wait(self, duration: float) -> None: ...
+    def act(self, action: str, target: str | None) -> object: ...
+    def diagnose(self, cause: str, place: str | None) -> None: ...
+    def finish(self) -> ReportLike: ...
+    def _repr_html_(self) -> str: ...

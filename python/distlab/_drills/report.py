@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from functools import cached_property
-from typing import Any
 
 from distlab._base import units
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import text_table
 from distlab._drills import graphs, page
 from distlab._drills.incident import Incident, Play
@@ -86,7 +86,7 @@ class DrillReport:
         """The grades of the policies reference, random, none and oracle in the same incident."""
         return {policy: self._plays[policy].grades for policy in POLICIES}
 
-    def to_dict(self) -> dict[str, Any]:
+    def to_dict(self) -> JsonObject:
         """Everything as plain values, for JSON."""
         players = {
             name: play.grades._asdict()

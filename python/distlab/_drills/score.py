@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping
-from typing import Any
 
 import numpy as np
 
 from distlab._base import intervals, units
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import REPS_MAX, Named, check_seed, integer, real, short, text_table, warn
 from distlab._drills import page
 from distlab._drills.drill import Drill, Exhausted
@@ -18,7 +18,7 @@ from distlab._drills.terms import Grades, span
 from distlab._engine.sweep import sweep
 from distlab._pages.markup import Number, escape, quiet, table
 
-Policy = Callable[[Drill], Any]
+Policy = Callable[[Drill], object]
 BASELINES = ("reference", "random")
 HEAD = ["policy", "score", "cause right", "mitigated", "time to mitigate", "users harmed", "data lost"]
 GRADES = np.dtype([(name, float) for name in Grades._fields])
@@ -95,7 +95,7 @@ class PolicyScore:
             for cause in np.unique(self.causes).tolist()
         }
 
-    def to_dict(self) -> dict[str, Any]:
+    def to_dict(self) -> JsonObject:
         """Means with intervals as plain values, for JSON."""
 
         def named(three: tuple[float, ...]) -> dict[str, float]:
@@ -161,7 +161,7 @@ class PolicyScore:
         )
 
 
-def _policies(policy: Any) -> dict[str, Policy]:
+def _policies(policy: Policy | Mapping[str, Policy]) -> dict[str, Policy]:
     named = dict(policy) if isinstance(policy, Mapping) else {"policy": policy}
     if not named or not all(isinstance(name, str) and name and callable(p) for name, p in named.items()):
         raise TypeError(

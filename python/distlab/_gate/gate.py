@@ -1,19 +1,20 @@
 """Run a readiness gate: every injection is an experiment of `lab.fault_campaign`, judged as an assert.
 
-Each treated run has a twin without the fault, which bounds call `base`. All experiments use the same keys, so
-a line does not depend on the others, and designs that share a part share its experiments.
+Each run with the fault is paired with a control run without it, which bounds call `base`. All experiments use
+the same keys, so a line does not depend on the others, and designs that share a part share its experiments.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import cache
 from typing import Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import intervals
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import integer, naming, one_of, real, unknown, warn
 from distlab._engine.sweep import sweep
 from distlab._gate import system as _system
@@ -23,6 +24,7 @@ from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.setup import read
 from distlab._studies.whatif import assertion
+from distlab._studies.whatif.study import Variants
 
 CAMPAIGN = "lab.fault_campaign"
 REPS, REPS_MAX = 10, 100_000
@@ -49,8 +51,8 @@ class Case(NamedTuple):
 
 
 def readiness_gate(
-    system: Any,
-    variants: Any = None,
+    system: _system.Source | Sequence[_system.Source] | Mapping[str, _system.Source],
+    variants: Variants | None = None,
     *,
     lines: Mapping[str, Mapping[str, Any]] | None = None,
     bounds: Mapping[str, str | Sequence[str]] | None = None,
@@ -63,7 +65,7 @@ def readiness_gate(
     seed: int | None = None,
     confidence: float | None = None,
     threads: int | None = None,
-    progress: Any = None,
+    progress: bool | Callable[[int, int], object] | None = None,
 ) -> ReadinessGate:
     """Inject the fault of each line of a checklist into a system, and judge the result against a bound.
 
@@ -120,14 +122,14 @@ def readiness_gate(
 
 def _settings(
     parts: dict[str, _system.Part], reps: int | None, seed: int | None, confidence: float | None
-) -> tuple[int, Any, float, str]:
-    """Runs, seed, level and title: what the call leaves open comes from the first file."""
-    said: dict[str, Any] = next((part.base.settings for part in parts.values() if part.base), {})
+) -> tuple[int, int, float, str]:
+    """Repetitions, seed, confidence and title; the first file supplies those that the call omits."""
+    said: JsonObject = next((part.base.settings for part in parts.values() if part.base), {})
     reps = integer("reps", said.get("reps", REPS) if reps is None else reps, 2, REPS_MAX)
-    seed = said.get("seed", 1) if seed is None else seed
+    root: int = said.get("seed", 1) if seed is None else seed
     confidence = said.get("confidence", 0.95) if confidence is None else confidence
     level = real("confidence", confidence, 0, 1, closed=False)
-    return reps, seed, level, str(said.get("title", ""))
+    return reps, root, level, str(said.get("title", ""))
 
 
 def _chosen(setups: dict[str, dict[str, str]], designs: Sequence[str] | None) -> dict[str, dict[str, str]]:
@@ -140,7 +142,7 @@ def _chosen(setups: dict[str, dict[str, str]], designs: Sequence[str] | None) ->
 
 
 def _plan(
-    design: dict[str, str], listed: list[tuple[str, Line]], cases_of: Callable[..., list[Case]]
+    design: dict[str, str], listed: list[tuple[str, Line]], cases_of: Callable[[str, Line, str], list[Case]]
 ) -> list[tuple[str, Line, list[Case]]]:
     """The lines that apply to a design, each with its part and its cases."""
     found = [(part, line, cases) for part, line in listed if (cases := cases_of(part, line, design[part]))]
@@ -151,9 +153,13 @@ def _plan(
 
 
 def _check_idle(
-    planned: list[Any], parts: Iterable[str], listed: list[tuple[str, Line]], bounds: Any, only: Any
+    planned: list[tuple[str, str, Line, list[Case]]],
+    parts: Iterable[str],
+    listed: list[tuple[str, Line]],
+    bounds: Collection[str] | None,
+    only: Sequence[str] | None,
 ) -> None:
-    """What was asked for but never runs must not look like a pass."""
+    """Raise for a requested line that never runs, and warn of an unexamined part: neither is a pass."""
     ran = {line.name for _, _, line, _ in planned}
     for _, line in listed:
         if line.name not in ran and (only is not None or line.name in (bounds or ())):
@@ -199,7 +205,7 @@ def _cases(part: str, line: Line, text: str) -> list[Case]:
     return cases
 
 
-def _run(experiments: list[Experiment], **call: Any) -> dict[Experiment, tuple[Any, np.ndarray]]:
+def _run(experiments: list[Experiment], **call: Any) -> dict[Experiment, tuple[np.void, np.ndarray]]:
     """The finding and the runs of each experiment."""
     points = {str(k): one._asdict() | {"fault": one.fault or None} for k, one in enumerate(experiments)}
     every = axis("experiment", list(points), points.__getitem__)
@@ -215,27 +221,29 @@ def _text(cell: object) -> str:
     return cell.decode() if isinstance(cell, bytes) else str(cell)
 
 
-def _interval(case: Case, twins: np.ndarray, values: np.ndarray, level: float) -> tuple[float, float, float]:
+def _interval(
+    case: Case, controls: np.ndarray, values: np.ndarray, level: float
+) -> tuple[float, float, float]:
     what, within = case.asked.what, find(case.system.partition("(")[0])._range(case.asked.column)
-    known = np.isfinite(values) & (np.isfinite(twins) | (what == "value"))
+    known = np.isfinite(values) & (np.isfinite(controls) | (what == "value"))
     if known.sum() < 2:
         return float(values[known][0]) if what == "value" and known.any() else math.nan, math.nan, math.nan
     if what == "value":
         mean, low, high, *_ = intervals.mean(values[known], within, level)
     else:
-        mean, low, high, *_ = intervals.contrast(what, twins[known], values[known], within, level)
+        mean, low, high, *_ = intervals.contrast(what, controls[known], values[known], within, level)
     return float(mean), float(low), float(high)
 
 
-def _evidence(case: Case, finding: Any, runs: np.ndarray, level: float) -> Evidence:
+def _evidence(case: Case, finding: np.void, runs: np.ndarray, level: float) -> Evidence:
     """The interval decides, unless a single run refutes the bound or the runs prove nothing."""
     asked, treated = case.asked, runs[runs["treated"]]
-    values, twins = treated["value"].astype(float), runs[~runs["treated"]]["value"].astype(float)
-    interval = _interval(case, twins, values, level)
-    verdict, reason = VERDICTS[assertion.evaluate(asked, interval, np.array_equal(values, twins))], ""
+    values, controls = treated["value"].astype(float), runs[~runs["treated"]]["value"].astype(float)
+    interval = _interval(case, controls, values, level)
+    verdict, reason = VERDICTS[assertion.evaluate(asked, interval, np.array_equal(values, controls))], ""
     sign = 1 if asked.sign in ("<", "<=") else -1
     with np.errstate(divide="ignore", invalid="ignore"):
-        compared = {"value": values, "difference": values - twins, "ratio": values / twins}[asked.what]
+        compared = {"value": values, "difference": values - controls, "ratio": values / controls}[asked.what]
     keys = [_text(key) for key in treated["key"]]
     worst = int(np.argmax(np.where(np.isnan(compared), math.inf, sign * compared)))
     never = (asked.what, asked.sign, asked.limit) == ("value", "<=", 0) and not (values < 0).any()

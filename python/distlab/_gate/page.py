@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
-
+from distlab._gate.protocols import GateLike, Result, ResultLike
 from distlab._pages import markup
 from distlab._pages.markup import escape
 from distlab._studies.whatif.page import document, grid
@@ -18,8 +17,8 @@ def _badge(verdict: str) -> str:
     return f'<span style="background:{colour};padding:0 .4em;white-space:nowrap">{mark} {verdict}</span>'
 
 
-def checklist(gate: Any, design: str | None) -> str:
-    """The list of one design."""
+def checklist(gate: GateLike[Result], design: str | None) -> str:
+    """The checklist of one design, as a table."""
     rows = [
         (
             _badge(one.verdict),
@@ -34,7 +33,7 @@ def checklist(gate: Any, design: str | None) -> str:
     return markup.block(table, markup.quiet(escape(f"{gate.tally(design)} · {gate.head()}")))
 
 
-def fragment(gate: Any) -> str:
+def fragment(gate: GateLike[Result]) -> str:
     """The matrix as a notebook shows it."""
     designs, matrix = list(gate.designs)[:DESIGNS_SHOWN], gate.matrix()
 
@@ -53,7 +52,7 @@ def fragment(gate: Any) -> str:
     return markup.fit(build, (60, 30, 10))
 
 
-def page(gate: Any) -> str:
+def page(gate: GateLike[Result]) -> str:
     """The whole document; each cell of the matrix links to its evidence."""
     cells: dict[str, dict[str, str]] = {}
     claims, details = {}, []
@@ -74,7 +73,7 @@ def page(gate: Any) -> str:
     return document(title, parts)
 
 
-def _evidence(one: Any, name: str) -> str:
+def _evidence(one: ResultLike, name: str) -> str:
     rows = [[_badge(e.verdict), markup.code(e.bound), escape(e.measured())] for e in one.evidence]
     advice = f" Look at {escape(one.settings)}." if one.settings and one.verdict != "pass" else ""
     if len(one.worst.system) <= SETUP_SHOWN:

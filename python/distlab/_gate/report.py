@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
 from distlab._base import units
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import need, short, text_table, unknown
 from distlab._base.files import text_of, write_text
 from distlab._engine.run import run_setup
@@ -70,7 +71,7 @@ class Evidence(NamedTuple):
     def measured(self) -> str:
         """The result as text, in display units."""
         column = find(self.system.partition("(")[0]).column(self.column)
-        shown: Any = self._replace(low=self.value, high=self.value) if self.reason else self
+        shown = self._replace(low=self.value, high=self.value) if self.reason else self
         share = self.what == "value" and self.bound.endswith("%")
         if self.what != "difference" and min(self.values) >= 0:  # show no impossible values
             top = 1 if share and max(self.values) <= 1 else math.inf
@@ -235,7 +236,7 @@ class ReadinessGate:
 
         return checklist(self, design)
 
-    def record(self) -> dict[str, Any]:
+    def record(self) -> JsonObject:
         """Everything as plain data, as ``save`` writes it to a JSON file."""
         results = [
             one._asdict() | {"verdict": one.verdict, "evidence": list(map(_stored, one.evidence))}
@@ -296,7 +297,7 @@ def _stored(evidence: Evidence) -> object:
     return _plain({key: value for key, value in evidence._asdict().items() if key != "system"})
 
 
-def _result(stored: dict[str, Any], designs: dict[str, dict[str, str]]) -> GateResult:
+def _result(stored: JsonObject, designs: dict[str, dict[str, str]]) -> GateResult:
     evidence, system = [], {"system": designs[stored["design"]][stored["part"]]}
     for one in stored["evidence"]:
         read: dict[str, Any] = {key: str((one | system)[key]) for key in Evidence._fields}
@@ -305,5 +306,5 @@ def _result(stored: dict[str, Any], designs: dict[str, dict[str, str]]) -> GateR
         evidence.append(Evidence(**read))
         if len(read["keys"]) != len(read["values"]) or one["key"] not in read["keys"]:
             raise ValueError("the keys do not match the values")
-    texts: list[Any] = [str(stored[key]) for key in GateResult._fields[:-1]]
+    texts = [str(stored[key]) for key in GateResult._fields[:-1]]
     return GateResult._make([*texts, tuple(evidence)])

@@ -8,20 +8,23 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeGuard
 
+from distlab._base.aliases import FilePath
 from distlab._base.checks import naming, one_of, short, unknown
 from distlab._gate.lines import STANDARD, WEIGHTS, Line, fixed
 from distlab._inputs.setup import changes, setup
 from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
-from distlab._studies.whatif.study import BASE, named_variants
+from distlab._studies.whatif.study import BASE, Variants, named_variants
 
 SETUP = re.compile(r"\s*\w+\.\w+\s*(\(.*\))?\s*", re.DOTALL)
 SECTION_KEYS = ("lines", "bounds", "skip")
 LINE_KEYS = ("fault", "bound", "part", "severity", "claim", "setting")
+
+Source = FilePath | Mapping[str, Any]  # of a part: a what-if file, a setup, or a dict like the file
 
 
 def model_of(text: str) -> str:
@@ -29,11 +32,11 @@ def model_of(text: str) -> str:
     return text.partition("(")[0]
 
 
-def _is_setup(given: object) -> bool:
+def _is_setup(given: object) -> TypeGuard[str]:
     return isinstance(given, str) and bool(SETUP.fullmatch(given)) and not given.endswith(".toml")
 
 
-def _is_base(given: Mapping[str, Any]) -> bool:
+def _is_base(given: Mapping[str, object]) -> bool:
     """Whether a dict is like a what-if file, and not a dict of parts."""
     services = given.get("services")
     sections = isinstance(services, (dict, list)) and not (isinstance(services, dict) and _is_base(services))
@@ -43,9 +46,9 @@ def _is_base(given: Mapping[str, Any]) -> bool:
 class Part:
     """One model of the system: its base, and its setup in each variant of its file."""
 
-    def __init__(self, given: Any) -> None:
+    def __init__(self, given: object) -> None:
         self.base = None if _is_setup(given) else Base(given)
-        self.setup = setup(given) if self.base is None else self._point(BASE, {})
+        self.setup = setup(given) if _is_setup(given) else self._point(BASE, {})
         self.variants = {}
         if self.base is not None:
             self.variants = {label: self._point(label, one) for label, one in self.base.variants.items()}
@@ -58,7 +61,7 @@ class Part:
         except (TypeError, ValueError) as error:
             raise self.base.blame(error) from None
 
-    def varied(self, label: str, given: Any) -> str:
+    def varied(self, label: str, given: str | dict[str, Any]) -> str:
         """The setup after changes, given as a dict or as text; another setup replaces it."""
         if isinstance(given, dict) and self.base is not None:
             return self._point(label, self.base.values(given, f"variant {label}"))
@@ -94,13 +97,15 @@ def parts_of(system: object) -> tuple[dict[str, Part], bool]:
     return dict(named), True
 
 
-def _named(given: Any) -> tuple[str, Part]:
+def _named(given: object) -> tuple[str, Part]:
+    """A part, named after its file or else after its model."""
     part = Part(given)
-    is_file = part.base is not None and isinstance(given, (str, os.PathLike))
-    return Path(given).stem if is_file else model_of(part.setup).partition(".")[2], part
+    if part.base is not None and isinstance(given, (str, os.PathLike)):
+        return Path(given).stem, part
+    return model_of(part.setup).partition(".")[2], part
 
 
-def designs_of(parts: dict[str, Part], several: bool, variants: Any) -> dict[str, dict[str, str]]:
+def designs_of(parts: dict[str, Part], several: bool, variants: Variants | None) -> dict[str, dict[str, str]]:
     """{design: {part: setup}}, the base first."""
     designs = {BASE: {name: part.setup for name, part in parts.items()}}
     changed: dict[str, dict[str, str]] = {}
@@ -110,7 +115,9 @@ def designs_of(parts: dict[str, Part], several: bool, variants: Any) -> dict[str
                 changed.setdefault(label, {})[name] = text
     else:
         texts = isinstance(variants, dict) and variants and all(_is_change(v) for v in variants.values())
-        for label, given in (variants if texts else named_variants(variants)).items():
+        for label, given in (
+            variants if isinstance(variants, dict) and texts else named_variants(variants)
+        ).items():
             each = given if several else dict.fromkeys(parts, given)
             if not isinstance(each, dict):
                 raise TypeError(f"variant {label}: expected {{part: changes}}, got {short(given)}")
@@ -157,17 +164,17 @@ def own_line(name: str, given: object, parts: Iterable[str], part: str | None = 
         )  # fmt: skip
 
 
-def _changes(given: Any) -> str:
+def _changes(given: str | dict[str, Any] | None) -> str:
     return changes(**given) if isinstance(given, dict) else changes(given)
 
 
-def _table(name: str, given: object) -> Mapping[str, Any]:
+def _table(name: str, given: object) -> Mapping[str, object]:
     if not isinstance(given, Mapping):
         raise TypeError(f"{name} must be a table with an entry for each line, not {short(given)}")
     return given
 
 
-def _names(name: str, given: object, known: Mapping[str, Any]) -> list[str]:
+def _names(name: str, given: object, known: Collection[str]) -> list[str]:
     names = [given] if isinstance(given, str) else given
     if not isinstance(names, (list, tuple, set)):
         raise TypeError(f"{name} must be a list of names of lines, not {short(given)}")
@@ -180,7 +187,7 @@ def _names(name: str, given: object, known: Mapping[str, Any]) -> list[str]:
 def lines_of(
     parts: dict[str, Part], standard: bool, lines: object, bounds: object, skip: object, only: object
 ) -> list[tuple[str, Line]]:
-    """(part, line) in the order of the list; what the call says comes after what the files say."""
+    """(part, line) in the order of the list; the arguments of the call override the files."""
     found: dict[str, dict[str, Line]] = {}
     for name, part in parts.items():
         mine = found[name] = {line.name: line for line in STANDARD if standard}
@@ -203,9 +210,11 @@ def lines_of(
     return [(name, line) for name, mine in found.items() for line in mine.values()]
 
 
-def _adjust(lists: list[dict[str, Line]], bounds: Any, skip: Any, only: Any) -> None:
+def _adjust(lists: list[dict[str, Line]], bounds: object, skip: object, only: object) -> None:
+    """Drop the lines that `skip` and `only` exclude, and replace the bounds of the others, in place."""
     known = dict.fromkeys([*(line.name for line in STANDARD), *(name for one in lists for name in one)])
-    _names("bounds", list(_table("bounds", bounds)), known)
+    bounds = _table("bounds", bounds)
+    _names("bounds", list(bounds), known)
     kept = set(known if only is None else _names("only", only, known)) - set(_names("skip", skip, known))
     for mine in lists:
         for name in list(mine):

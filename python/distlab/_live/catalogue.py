@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
-from typing import Any
 
 from distlab import _core
 from distlab._base import codes, units
+from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column, Field
 from distlab._inputs.example import values
 from distlab._inputs.model import Model, accepted
@@ -19,7 +19,7 @@ def _finite(value: float | None) -> float | None:
     return value if value is not None and math.isfinite(value) else None
 
 
-def _field(model: Model, field: Field) -> dict[str, Any]:
+def _field(model: Model, field: Field) -> JsonObject:
     """One parameter; its default as the text that the core takes."""
     kind, default = field.type, field.default
     text = "none" if default is None else str(default).lower() if kind == "bool" else default
@@ -52,9 +52,9 @@ def _field(model: Model, field: Field) -> dict[str, Any]:
     return about
 
 
-def _column(column: Column) -> dict[str, Any]:
+def _column(column: Column) -> JsonObject:
     """One column; a column of codes has their names, and may have a metric to show instead."""
-    about: dict[str, Any] = {
+    about: JsonObject = {
         "name": column.name,
         "label": units.column_label(column),
         "unit": units.field_unit(column),
@@ -67,7 +67,7 @@ def _column(column: Column) -> dict[str, Any]:
     return about
 
 
-def entry(model: Model) -> dict[str, Any]:
+def entry(model: Model) -> JsonObject:
     """One model."""
     x, y, better = model.headline
     schema = _core.trace_schema(model.name)
@@ -91,6 +91,6 @@ def entry(model: Model) -> dict[str, Any]:
     }
 
 
-def entries(models: Iterable[Model]) -> list[dict[str, Any]]:
+def entries(models: Iterable[Model]) -> list[JsonObject]:
     """Several models, in their order."""
     return [entry(model) for model in models]

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import Any
 from urllib.parse import urlencode
 
 from distlab import _core
@@ -21,7 +20,7 @@ LINKS = (
 MISSING = "this build has no core for pages: run `make page-core` in a checkout and install it again"
 
 
-def link(model: str, settings: Mapping[str, str], **state: Any) -> str:
+def link(model: str, settings: Mapping[str, str], **state: object) -> str:
     """The part of an address behind the # that opens the playground there; `link.js` reads it."""
     own = {"v": 1, "model": model} | {k: v for k, v in state.items() if v is not None}
     return "#" + urlencode(own | {f".{name}": text for name, text in settings.items()})
@@ -97,7 +96,7 @@ def _scripts(names: tuple[str, ...], start: str, core: str | None, settings: str
     return parts.scripts(names, start, core, settings)
 
 
-def _filled(name: str, **texts: Any) -> str:
+def _filled(name: str, **texts: str) -> str:
     """A template with its @MARKS@ replaced, each once."""
     out = (parts.HERE / name).read_text(encoding="utf-8")
     for mark, text in texts.items():

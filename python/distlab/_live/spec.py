@@ -12,7 +12,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import codes, units
-from distlab._base.aliases import Array
+from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Field
 from distlab._inputs import design, params, recipe
@@ -47,11 +47,11 @@ class Figure:
     def __init__(
         self,
         model: Model,
-        axes: Sequence[Any],
+        axes: Sequence[design.Axis],
         given: Mapping[str, Any],
         x: str | None,
         y: str | None,
-        start: Mapping[str, Any] | None,
+        start: Mapping[str, object] | None,
     ) -> None:
         self.model, self.plan = model, design.plan(model, axes, dict(given), check=False)
         dims = self.plan.dims
@@ -101,7 +101,7 @@ class Figure:
             return [units.joined(units.number(v * factor), unit) for v in coords.tolist()]
         return [{True: "on", False: "off"}.get(v, str(v)) for v in coords.tolist()]
 
-    def data(self, reps: int, seed: int) -> dict[str, Any]:
+    def data(self, reps: int, seed: int) -> JsonObject:
         """The figure for `live.js`."""
         return {
             "model": self.model.name,
@@ -127,7 +127,7 @@ class Figure:
             ],
         }
 
-    def _axis(self) -> dict[str, Any]:
+    def _axis(self) -> JsonObject:
         about, coords, sets = self.plan.about[self.x], self.plan.coords[self.x], self._sets(self.x)
         if coords.dtype.kind not in "fiu":
             raise ValueError(f"{self.x}: the axis of a live figure needs numbers, not {coords.tolist()[:3]}")

@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 import os
 from dataclasses import asdict, dataclass
-from typing import Any
 
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import need, one_of, text_table
-from distlab._studies.avro.files import Schema, definitions, listed, warn_of_order
+from distlab._studies.avro.files import Schema, Source, definitions, listed, warn_of_order
 from distlab._studies.avro.records import Records
 from distlab._studies.avro.resolve import DEPENDS, UNDECODABLE, WRONG, Pair, SchemaProblem
 
@@ -67,7 +67,7 @@ class SchemaReport:
         mode = mode_of(mode)
         return [version.version for version in self.versions if mode not in version.modes]
 
-    def to_dict(self) -> dict[str, Any]:
+    def to_dict(self) -> JsonObject:
         """Everything, for JSON."""
         return {"versions": list(map(asdict, self.versions)), "problems": list(map(asdict, self.problems))}
 
@@ -128,7 +128,7 @@ def _described(group: list[SchemaProblem]) -> list[str]:
 
 def _changed_defaults(pairs: dict[tuple[int, int], Pair], writer: int, readers: range) -> None:
     """A missing field stands for the default in the closest version that has one."""
-    closest: dict[str, tuple[int, Any]] = {}
+    closest: dict[str, tuple[int, object]] = {}
     for reader in readers:
         pair = pairs[writer, reader]
         for field, (default, steps, node) in pair.defaults.items():
@@ -153,7 +153,9 @@ def _version(pairs: dict[tuple[int, int], Pair], k: int, name: str) -> SchemaVer
     )
 
 
-def check_schemas(versions: Any, *, references: Any = ()) -> SchemaReport:
+def check_schemas(
+    versions: Source | tuple[Source, ...], *, references: Source | tuple[Source, ...] = ()
+) -> SchemaReport:
     """Find which registry modes accept each version of an Avro schema, and who has to upgrade first.
 
     Parameters

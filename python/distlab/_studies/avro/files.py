@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from itertools import pairwise
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import IO, Any, TypeGuard
 
 from distlab._base.aliases import FilePath, JsonObject
 from distlab._base.checks import need, short, warn
@@ -33,6 +33,10 @@ FIXED_MAX = 2**20
 NAME = re.compile(r"[^\W\d]\w*(\.[^\W\d]\w*)*")
 STRING_OR_COMMENT = re.compile(r'"(?:[^"\\\n]|\\.)*"?|//[^\n]*|/\*.*?(?:\*/|\Z)', re.DOTALL)
 
+AvroType = str | list["AvroType"] | JsonObject  # a name, the branches of a union, or a definition
+Definition = tuple[JsonObject, str]  # of a named type, and its namespace
+Source = FilePath | bytes | IO[str] | IO[bytes] | Mapping[str, object] | list[Any]  # a str may be JSON text
+
 
 class Schema:
     """One version. In `root` a named type is defined once and then appears by its full name.
@@ -40,11 +44,11 @@ class Schema:
     Logical types are kept as text under the key `logical`, so that fastavro passes the stored values through.
     """
 
-    def __init__(self, source: object, label: str, shared: Mapping[str, tuple[Any, str]]) -> None:
+    def __init__(self, source: object, label: str, shared: Mapping[str, Definition]) -> None:
         fastavro = need("fastavro", "avro")
         data, path = load(source, label)
         self.name = path or label
-        self.named: dict[str, dict[str, Any]] = {}
+        self.named: dict[str, JsonObject] = {}
         self._shared, self._folder = shared, Path(path).parent if path else None
         try:
             self.root = self._type(data, "", "the schema")
@@ -64,7 +68,7 @@ class Schema:
                         "is not a value of the field's type"
                     )
 
-    def _fits(self, value: Any, type_: Any) -> bool:
+    def _fits(self, value: Any, type_: AvroType) -> bool:
         """Whether this JSON can be a default. fastavro does not look into named types, arrays and maps."""
         node = self.node(type_)
         kind = node["type"]
@@ -93,18 +97,18 @@ class Schema:
                     return f"{name}.{field['name']}"
         return "the schema"
 
-    def node(self, type_: Any) -> dict[str, Any]:
+    def node(self, type_: AvroType) -> JsonObject:
         """Any type as a dictionary; a union has the type "union" and its "branches"."""
         if isinstance(type_, list):
             return {"type": "union", "branches": type_}
         return type_ if isinstance(type_, dict) else self.named.get(type_) or {"type": type_}
 
-    def branch_name(self, type_: Any) -> str:
+    def branch_name(self, type_: AvroType) -> str:
         """What tells a branch of a union from the others."""
         node = self.node(type_)
         return str(node.get("name", node["type"]))
 
-    def _type(self, data: object, space: str, where: str) -> Any:
+    def _type(self, data: object, space: str, where: str) -> AvroType:
         if isinstance(data, str):
             return data if data in PRIMITIVES else self._reference(data, space, where)
         if isinstance(data, list):
@@ -128,12 +132,12 @@ class Schema:
             return {"type": kind, **_logical(data)}
         return self._type(kind, space, where)
 
-    def _define(self, data: Mapping[str, Any], kind: str, space: str, where: str) -> dict[str, Any]:
+    def _define(self, data: Mapping[str, Any], kind: str, space: str, where: str) -> JsonObject:
         name = _full_name(data, space, where)
         if name in self.named:
             raise ValueError(f"{where}: the type {name} is defined twice; use its name the second time")
         space, _, last = name.rpartition(".")
-        node: dict[str, Any] = {
+        node: JsonObject = {
             "type": kind,
             "name": name,
             "namespace": space,
@@ -155,7 +159,7 @@ class Schema:
             node["fields"] = fields
         return node
 
-    def _field(self, data: JsonObject, space: str, record: str) -> dict[str, Any]:
+    def _field(self, data: JsonObject, space: str, record: str) -> JsonObject:
         name = _member(data, "name", str, f"a field of {record}")
         if not NAME.fullmatch(name) or "." in name:
             raise ValueError(f"{record}: {short(name)} is not a valid name for a field")
@@ -166,7 +170,7 @@ class Schema:
         default = {"default": data["default"]} if "default" in data else {}
         return {"name": name, "type": type_, "aliases": _aliases(data, where), **default}
 
-    def _reference(self, name: str, space: str, where: str) -> Any:
+    def _reference(self, name: str, space: str, where: str) -> AvroType:
         names = [f"{space}.{name}", name] if space and "." not in name else [name]
         for full in names if NAME.fullmatch(name) else []:
             if full in self.named:
@@ -179,7 +183,7 @@ class Schema:
             hint = "define it first, or give its file as a reference"
         raise ValueError(f"{where}: unknown type {short(name)}: {hint}")
 
-    def _beside(self, full: str) -> tuple[Any, str] | None:
+    def _beside(self, full: str) -> Definition | None:
         for stem in (full, full.rpartition(".")[2]):
             if self._folder is not None and (self._folder / f"{stem}.avsc").is_file():
                 return definitions([self._folder / f"{stem}.avsc"]).get(full)
@@ -203,11 +207,11 @@ def _distinct(names: Iterable[str], text: str) -> None:
         seen.add(name)
 
 
-def _aliases(data: Mapping[str, Any], where: str) -> list[str]:
+def _aliases(data: Mapping[str, object], where: str) -> list[str]:
     return [str(name) for name in _member(data, "aliases", list, where)] if "aliases" in data else []
 
 
-def _full_name(data: Mapping[str, Any], space: str, where: str) -> str:
+def _full_name(data: Mapping[str, object], space: str, where: str) -> str:
     name = _member(data, "name", str, where)
     if not NAME.fullmatch(name) or name in PRIMITIVES:
         raise ValueError(f"{where}: {short(name)} is not a valid name for a type")
@@ -216,7 +220,7 @@ def _full_name(data: Mapping[str, Any], space: str, where: str) -> str:
     return f"{space}.{name}" if space and "." not in name else str(name)
 
 
-def _logical(data: Mapping[str, Any]) -> dict[str, str]:
+def _logical(data: Mapping[str, object]) -> dict[str, str]:
     if data.get("logicalType") == "decimal":
         return {"logical": f"decimal({data.get('precision')}, {data.get('scale', 0)})"}
     return {"logical": str(data["logicalType"])} if "logicalType" in data else {}
@@ -245,7 +249,7 @@ def load(source: object, label: str) -> tuple[Any, str]:
     return data, path
 
 
-def definitions(sources: Iterable[Any]) -> dict[str, tuple[Any, str]]:
+def definitions(sources: Iterable[Source]) -> dict[str, Definition]:
     """The named types at the top of these schemas, with their namespaces, by full name."""
     found = {}
     for source in sources:
@@ -286,13 +290,13 @@ def _versions(files: list[Path]) -> list[Path]:
     return found
 
 
-def _is_path(source: object) -> bool:
+def _is_path(source: object) -> TypeGuard[FilePath]:
     return isinstance(source, (str, os.PathLike)) and not is_text(source)
 
 
-def listed(sources: Iterable[Any], *, versions: bool) -> list[Any]:
+def listed(sources: Iterable[Source], *, versions: bool) -> list[Source]:
     """The sources, with each folder replaced by its .avsc files, or by the versions among them."""
-    found: list[Any] = []
+    found: list[Source] = []
     for source in sources:
         if _is_path(source) and os.path.isdir(source):
             files = [p for p in Path(source).iterdir() if p.suffix.lower() == ".avsc" and p.name[0] != "."]
@@ -304,8 +308,8 @@ def listed(sources: Iterable[Any], *, versions: bool) -> list[Any]:
     return found
 
 
-def warn_of_order(sources: list[Any]) -> None:
-    """A shell's pattern puts v10 before v2."""
+def warn_of_order(sources: list[Source]) -> None:
+    """Warn of files in alphabetical order, as from a shell's pattern, which puts v10 before v2."""
     names = [os.fspath(source) for source in sources if _is_path(source)]
     if names == sorted(names) != sorted(names, key=_numbers):
         warn("the files are in the order of the alphabet, not of their numbers: name their folder instead")

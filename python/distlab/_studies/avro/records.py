@@ -8,8 +8,9 @@ import random
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import need
-from distlab._studies.avro.files import Schema
+from distlab._studies.avro.files import AvroType, Schema
 
 Steps = tuple[str | int | None, ...]  # a field's name, the number of a branch, None for an item
 SIMPLE = {"null": None, "boolean": True, "int": 1, "long": 1, "float": 1.5, "double": 1.5, "string": "a"}
@@ -17,7 +18,7 @@ VALUES_MAX = 10**6  # in one record
 SAMPLES_MAX = 64
 
 
-def inner(node: dict[str, Any]) -> Any:
+def inner(node: JsonObject) -> AvroType:
     """The type of the items of an array or map."""
     return node["items" if node["type"] == "array" else "values"]
 
@@ -41,13 +42,13 @@ class Records:
                     "make a field optional"
                 )
 
-    def _size(self, type_: Any) -> float:
+    def _size(self, type_: AvroType) -> float:
         node = self.schema.node(type_)
         if node["type"] == "union":
             return min(map(self._size, node["branches"]))
         return self._sizes[node["name"]] if "name" in node else 1
 
-    def smallest(self, type_: Any) -> Any:
+    def smallest(self, type_: AvroType) -> Any:
         """A value with as few parts as possible."""
         node = self.schema.node(type_)
         match node["type"]:
@@ -66,7 +67,7 @@ class Records:
                 return b"a" * node.get("size", 1)
         return SIMPLE[node["type"]]
 
-    def reaching(self, type_: Any, steps: Steps, value: object) -> object:
+    def reaching(self, type_: AvroType, steps: Steps, value: object) -> object:
         """The smallest value that has `value` at the end of the steps."""
         if not steps:
             return value
@@ -80,16 +81,16 @@ class Records:
         item = self.reaching(inner(node), steps[1:], value)
         return [item] if node["type"] == "array" else {"key": item}
 
-    def samples(self) -> Iterator[Any]:
+    def samples(self) -> Iterator[object]:
         """Records that go through the branches and symbols, until all were used or SAMPLES_MAX are made."""
-        unused: dict[int, list[Any]] = {}
+        unused: dict[int, list[AvroType]] = {}
         rng = random.Random(0)
 
-        def choose(options: Sequence[Any]) -> Any:
+        def choose(options: Sequence[AvroType]) -> AvroType:
             rest = unused.setdefault(id(options), list(options))
             return rest.pop() if rest else rng.choice(options)
 
-        def value(type_: Any, opened: set[str]) -> Any:
+        def value(type_: AvroType, opened: set[str]) -> object:
             node = self.schema.node(type_)
             if node["type"] == "union":
                 branch = choose(node["branches"])
@@ -110,7 +111,7 @@ class Records:
                 return
 
 
-def pass_on(record: object, writer: Schema, reader: Schema) -> tuple[Any, str]:
+def pass_on(record: object, writer: Schema, reader: Schema) -> tuple[object, str]:
     """Write a record with one schema and read it with the other: (what is read, "") or (None, the error)."""
     fastavro = need("fastavro", "avro")
     wire = io.BytesIO()

@@ -10,6 +10,7 @@ import json
 from dataclasses import dataclass
 from typing import Any
 
+from distlab._studies.avro.files import AvroType
 from distlab._studies.avro.records import Records, Steps, inner, pass_on, plain
 
 UNDECODABLE, DEPENDS, WRONG = "undecodable", "depends", "wrong"
@@ -78,7 +79,7 @@ class Pair:
             versions[reader].schema,
         )
         self.problems: list[SchemaProblem] = []
-        self.defaults: dict[str, tuple[Any, Steps, Node]] = {}  # that the reader uses, by field
+        self.defaults: dict[str, tuple[object, Steps, Node]] = {}  # that the reader uses, by field
         self._seen: set[tuple[str, str]] = set()
         root = self.reader.node(self.reader.root)
         self._walk(self.writer.root, self.reader.root, (), _short(root.get("name", "value")))
@@ -105,7 +106,7 @@ class Pair:
                 )
                 return
 
-    def _walk(self, written: Any, read: Any, steps: Steps, field: str) -> None:
+    def _walk(self, written: AvroType, read: AvroType, steps: Steps, field: str) -> None:
         w, r = self.writer.node(written), self.reader.node(read)
         if w["type"] == "union":
             for k, branch in enumerate(w["branches"]):
@@ -162,7 +163,7 @@ class Pair:
                     self.report(WRONG, place, reason, inside, self._other_than(branch, field["default"]))
                     return
 
-    def _other_than(self, node: Node, default: object) -> Any:
+    def _other_than(self, node: Node, default: object) -> object:
         value = self.records.smallest(node)
         if node["type"] == "enum":
             return next((symbol for symbol in node["symbols"] if symbol != default), value)

@@ -6,7 +6,7 @@ import math
 import warnings
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
@@ -19,6 +19,10 @@ from distlab._inputs.table import Table
 from distlab._pages.markup import escape
 from distlab._samples.requests import read_requests
 from distlab._studies.caches import libcachesim
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
+    from distlab._outputs.run import Run
 
 MODEL = "caching.eviction"
 POLICIES = ("lru", "fifo", "sieve", "s3_fifo", "min")
@@ -79,7 +83,11 @@ class MissRatios:
             + text_table(rows, [self.unit, *self.miss_ratio], width=300)
         )
 
-    def plot(self, ax: Axes | None = None, *, y: str = "miss_ratio") -> Any:
+    @overload
+    def plot(self, ax: None = None, *, y: str = "miss_ratio") -> Picture: ...
+    @overload
+    def plot(self, ax: Axes, *, y: str = "miss_ratio") -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, y: str = "miss_ratio") -> Picture | Axes:
         """Draw one line for each policy.
 
         Parameters
@@ -106,7 +114,7 @@ class MissRatios:
 
 
 def miss_ratios(
-    source: Any = None,
+    source: object = None,
     /,
     *,
     policies: str | Iterable[str] = POLICIES,
@@ -228,7 +236,7 @@ def _capacities(capacities: Iterable[float | str], axis: str) -> list[int]:
     return sorted({int(size) for size in sizes})
 
 
-def _foreign(names: list[str], sizes: list[int], first: Any, in_bytes: bool) -> dict[str, np.ndarray]:
+def _foreign(names: list[str], sizes: list[int], first: Run, in_bytes: bool) -> dict[str, np.ndarray]:
     """Rows of (miss ratio, byte miss ratio) for the policies of libcachesim."""
     names = [name for name in names if name in libcachesim.POLICIES]
     if not names:

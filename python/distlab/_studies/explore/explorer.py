@@ -11,27 +11,57 @@ from __future__ import annotations
 import itertools
 import threading
 import time
-from typing import Any
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any, Self, TypedDict
 
 from distlab import _core
 from distlab._base import style as _style
 from distlab._base import units
+from distlab._base.aliases import FilePath, FloatArray
 from distlab._base.checks import REPS_MAX, check_seed, integer, need, unknown
+from distlab._base.descriptors import Field
 from distlab._inputs import params as _params
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
-from distlab._inputs.model import find
+from distlab._inputs.model import Model, find
 from distlab._inputs.table import Table
 from distlab._pages import markup
 from distlab._studies.explore import parameter_controls, views
 from distlab._studies.explore.latest import Latest
+from distlab._studies.explore.parameter_controls import Span
+
+if TYPE_CHECKING:
+    from IPython.display import DisplayHandle
+    from ipywidgets import Widget
+
+    from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
 
 REPS, POINTS, POINTS_MAX = 8, 17, 500
 TELL_AFTER = 0.4  # seconds until a run in flight is mentioned
 _count = itertools.count(1)
 
 
-def explore(model, /, *, x=None, y=None, reps=None, seed=1, points=POINTS, threads=None, **params):
+class Request(TypedDict):
+    """What the controls ask for. Without `x`, it is the table of numbers."""
+
+    params: dict[str, Any]
+    x: str | None
+    y: str
+
+
+def explore(
+    model: str | Model,
+    /,
+    *,
+    x: str | None = None,
+    y: str | None = None,
+    reps: int | None = None,
+    seed: int | None = 1,
+    points: int = POINTS,
+    threads: int | None = None,
+    **params: Any,
+) -> Explorer:
     """Controls for every parameter of a model, and a curve and a table that follow (notebooks extra).
 
     Parameters
@@ -71,7 +101,19 @@ class Explorer:
     error : str or None, the sentence shown when the last setting could not be run
     """
 
-    def __init__(self, model, *, x, y, reps, seed, points, threads, params, latest=Latest):
+    def __init__(
+        self,
+        model: str | Model,
+        *,
+        x: str | None,
+        y: str | None,
+        reps: int | None,
+        seed: int | None,
+        points: int,
+        threads: int | None,
+        params: dict[str, Any],
+        latest: Callable[..., Latest[Request]] = Latest,
+    ) -> None:
         self._tools = need("ipywidgets", "notebooks")
         _style.require()
         self.model = find(model)
@@ -79,11 +121,19 @@ class Explorer:
         self.reps = 1 if self.model.exact else wanted
         self.points = integer("points", points, 2, POINTS_MAX)
         self.threads = None if threads is None else integer("threads", threads, 1, 256)
-        self.seed, self.error, self.fixed, self.controls = check_seed(seed), None, {}, {}
+        self.seed = check_seed(seed)
+        self.error: str | None = None
+        self.fixed: dict[str, Any] = {}
+        self.controls: dict[str, parameter_controls.Control] = {}
         self._mark = f"dlab-still-{next(_count)}-{time.time_ns() % 10**9:x}"
-        self._spans, self._seen, self._shown, self._still = {}, None, None, None
-        self._png, self._last, self._lock = None, None, threading.RLock()
-        self._better = {}  # where controls begin: what the model's headline says, else the defaults
+        self._spans: dict[str, Span] = {}
+        self._seen: Run | Sweep | None = None
+        self._shown: tuple[object, Sweep] | None = None  # the last sweep, after the key that identifies it
+        self._still: DisplayHandle | None = None
+        self._png: bytes | None = None
+        self._last: views.Still | None = None
+        self._lock = threading.RLock()
+        self._better: dict[str, str] = {}  # initial values from the model's headline
         given = x
         if x is None and y is None:
             first, y, self._better = self.model.headline
@@ -100,7 +150,7 @@ class Explorer:
 
     # Controls
 
-    def _take(self, params):
+    def _take(self, params: dict[str, Any]) -> None:
         """Sort what was given into fixed values and ranges, and find the ranges of the rest."""
         for name in params:
             self.model.field(name)
@@ -117,7 +167,7 @@ class Explorer:
                     parameter_controls.check_ends(field, stored)
                 self.fixed[name] = params[name]
 
-    def _start(self, field, span):
+    def _start(self, field: Field, span: Span) -> object:
         """Where a control begins: the default or the nearest in its range; a range given is never off."""
         start = field.default
         if field.name in self._better:
@@ -132,9 +182,9 @@ class Explorer:
                 start = int(start) if field.type == "int" else start
         return start
 
-    def _build(self, axes, x, column):
+    def _build(self, axes: list[str], x: str | None, column: str) -> None:
         tools = self._tools
-        groups: dict[str, list[Any]] = {}
+        groups: dict[str, list[Widget]] = {}
         for field in self.model.fields:
             if field.name in self.fixed:
                 continue
@@ -187,21 +237,21 @@ class Explorer:
         self.box.add_class("dlab-live")
         self._arrange()
 
-    def _arrange(self):
+    def _arrange(self) -> None:
         """Show what belongs to the mode."""
         curve = self.mode.value == "Curve"
         for widget, seen in ((self.x, curve), (self.y, curve), (self.image, curve), (self.table, not curve)):
             widget.layout.display = None if seen else "none"
 
-    def _changed(self, _change=None):
-        """Something was moved: ask for a run and return."""
+    def _changed(self, _change: object = None) -> None:
+        """A control has changed: request a run without waiting for it."""
         self._arrange()
         self.runs.ask(self._request())
 
     # Questions and answers
 
     @property
-    def value(self):
+    def value(self) -> dict[str, Any]:
         """The parameters it stands at (dict): ``dl.run(model, **e.value)`` runs them. SI units, None: off."""
         out = {}
         for field in self.model.fields:
@@ -214,7 +264,7 @@ class Explorer:
                 out[name] = None
         return out
 
-    def set(self, **params):
+    def set(self, **params: Any) -> Self:
         """Move controls by name, also x, y and mode ("Curve" or "Numbers"); returns the Explorer."""
         for name, value in params.items():
             if name in ("x", "y", "mode"):
@@ -232,18 +282,18 @@ class Explorer:
             self.controls[name].set(stored if plain else value)
         return self
 
-    def code(self):
+    def code(self) -> str:
         """The line that makes what is seen now (str).
 
         Samples and tables of more than some 10 000 characters stand in it by their parameter's name.
         """
         return self._line(self._request(), self.error is None and self._masked())
 
-    def _masked(self):
+    def _masked(self) -> bool:
         return bool(getattr(self._seen, "failures", None))
 
     @property
-    def result(self):
+    def result(self) -> Any:
         """The Sweep of the curve, or of the numbers (a Run where the model is exact); waits for it.
 
         ValueError with the sentence shown where this setting cannot be run.
@@ -255,32 +305,36 @@ class Explorer:
             raise ValueError(self.error)
         return self._seen
 
-    def wait(self, timeout=None):
+    def wait(self, timeout: float | None = None) -> bool:
         """Wait until what is shown belongs to the controls; False after timeout seconds."""
         return self.runs.wait(timeout)
 
-    def _request(self):
+    def _axis(self, x: str) -> tuple[Sequence[float] | FloatArray, str]:
+        span = self._spans[x]
+        assert isinstance(span, parameter_controls.Range)
+        return span.axis(self.points)
+
+    def _request(self) -> Request:
         x = self.x.value if self.mode.value == "Curve" else None
         return {"params": self.value, "x": x, "y": self.y.value}
 
-    def _line(self, request, mask=False):
+    def _line(self, request: Request, mask: bool = False) -> str:
         """The call behind a request."""
         values, x = dict(request["params"]), request["x"]
         if x is None and self.model.exact:
             return views.call("run", self.model.name, views.arguments(self.model, values))
-        values.pop(x, None)
-        given = views.arguments(self.model, values)
+        given = views.arguments(self.model, {name: v for name, v in values.items() if name != x})
         if x is not None:
-            given.insert(0, (x, self._spans[x].axis(self.points)[1]))
+            given.insert(0, (x, self._axis(x)[1]))
         if not self.model.exact:
             given += [("reps", str(self.reps)), ("seed", str(self.seed))]
         return views.call("sweep", self.model.name, [*given, *([("errors", '"mask"')] if mask else [])])
 
-    def _work(self, request, token):
+    def _work(self, request: Request, token: _core.Token) -> None:
         """In the background: run what is asked for, draw it, show it unless something newer came."""
         began = time.monotonic()
 
-        def tell(done, total):
+        def tell(done: int, total: int) -> None:
             if time.monotonic() - began > TELL_AFTER and not token.cancelled:
                 self.status.value = views.said(f"running … {done} of {total}", "quiet")
 
@@ -293,13 +347,13 @@ class Explorer:
             text = str(error) or type(error).__name__
             self._publish(token, request, error=text)
 
-    def _run(self, request, token, progress):
+    def _run(self, request: Request, token: _core.Token, progress: Callable[[int, int], None]) -> Sweep:
         """The sweep of a request; the last one again where only its picture changes."""
         from distlab._engine.sweep import sweep
 
         params, x = dict(request["params"]), request["x"]
         if x is not None:
-            params[x] = self._spans[x].axis(self.points)[0]
+            params[x] = self._axis(x)[0]
         key = self._line(request), [v for v in params.values() if isinstance(v, (Table, Distribution))]
         if self._shown is not None and self._shown[0] == key:
             return self._shown[1]
@@ -312,8 +366,8 @@ class Explorer:
         self._shown = (key, made)
         return made
 
-    def _answer(self, request, sweep, token):
-        """Draw a sweep and say what there is to say about it."""
+    def _answer(self, request: Request, sweep: Sweep, token: _core.Token) -> None:
+        """Show a sweep as a plot or a table, with its warnings."""
         kind, text = self._remarks(sweep)
         if request["x"] is None:
             seen = sweep.replay() if self.model.exact else sweep
@@ -323,7 +377,7 @@ class Explorer:
         png = drawn.png(views.DOTS)
         self._publish(token, request, sweep, png=png, caption=drawn.caption, said=(text, kind))
 
-    def _remarks(self, sweep):
+    def _remarks(self, sweep: Sweep) -> tuple[str, str]:
         """What the model has to say about these parameters, and which points are missing."""
         failed = sorted({f["point"] for f in sweep.failures})
         if failed:
@@ -335,9 +389,17 @@ class Explorer:
         return "mind", warned[0][0].rstrip(".") + where
 
     def _publish(
-        self, token, request, seen=None, png=None, table=None, caption="", said=("", ""), error=None
-    ):
-        """Put an answer on the page, all of it or nothing."""
+        self,
+        token: _core.Token,
+        request: Request,
+        seen: Run | Sweep | None = None,
+        png: bytes | None = None,
+        table: str | None = None,
+        caption: str = "",
+        said: tuple[str, str] = ("", ""),
+        error: str | None = None,
+    ) -> None:
+        """Show a result atomically, unless a newer request has cancelled it."""
         line = self._line(request, error is None and bool(getattr(seen, "failures", None)))
         with self._lock:
             if token.cancelled:
@@ -359,7 +421,7 @@ class Explorer:
             if self._still is not None:
                 self._still.update(still)
 
-    def to_html(self, path=None):
+    def to_html(self, path: FilePath | None = None) -> str:
         """Write a page that simulates without Python, at this setting; without a path, return it.
 
         It holds the core as WebAssembly and needs no network. ValueError for a model of one's own.
@@ -370,7 +432,7 @@ class Explorer:
         if not self.model.built_in:
             raise ValueError(f"{self.model.name} is not part of the core that pages hold")
         x = self.x.value
-        along = ",".join(literal(float(v)) for v in self._spans[x].axis(self.points)[0]) if x else None
+        along = ",".join(literal(float(v)) for v in self._axis(x)[0]) if x else None
         place = playground.link(
             self.model.name, spec.settings(self.model, self.value), x=x, xs=along, y=self.y.value,
             seed=self.seed, reps=self.reps, view="curve" if self.mode.value == "Curve" else "numbers",
@@ -380,7 +442,7 @@ class Explorer:
 
     # On the page
 
-    def _ipython_display_(self):
+    def _ipython_display_(self) -> None:
         from IPython.display import display
 
         display(views.live_bundle(self.box, self.model.name), raw=True)
@@ -394,12 +456,12 @@ class Explorer:
             if self._last is not None:
                 self._still = display(self._last, display_id=self._mark)
 
-    def close(self):
+    def close(self) -> None:
         """Stop what runs and take the controls away."""
         self.runs.close()
         self._still = None
         self.box.close()
 
-    def __repr__(self):
+    def __repr__(self) -> str:
         given = ", ".join(f"{k}={t}" for k, t in views.arguments(self.model, self.value))
         return f"<distlab explorer of {self.model.name}: {given or 'all defaults'}>"[:100]

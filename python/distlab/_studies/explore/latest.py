@@ -9,14 +9,16 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
-from typing import Any
+from typing import Generic, TypeVar
 
 from distlab._core import Cancelled, Token
 
 DELAY = 0.12  # seconds without a newer request before one is run
 
+Request = TypeVar("Request")
 
-class Latest:
+
+class Latest(Generic[Request]):
     """Runs ``work(request, token)`` for the newest request; work raises Cancelled when its token stops it.
 
     started, finished and cancelled count runs; dropped counts requests that never ran. `timer` has the
@@ -25,9 +27,9 @@ class Latest:
 
     def __init__(
         self,
-        work: Callable[[Any, Token], None],
+        work: Callable[[Request, Token], None],
         delay: float = DELAY,
-        timer: Callable[..., Any] = threading.Timer,
+        timer: Callable[..., threading.Timer] = threading.Timer,
     ) -> None:
         self.delay, self.asked, self.started, self.finished, self.cancelled, self.dropped = (
             delay,
@@ -40,12 +42,12 @@ class Latest:
         self._work, self._make = work, timer
         self._lock, self._idle = threading.Lock(), threading.Event()
         self._idle.set()
-        self._waiting: tuple[Any] | None = None
-        self._timer: Any = None
+        self._waiting: tuple[Request] | None = None
+        self._timer: threading.Timer | None = None
         self._token: Token | None = None
         self._due = self._busy = self._closed = False
 
-    def ask(self, request: object) -> None:
+    def ask(self, request: Request) -> None:
         """Take a new request and return at once; everything older is given up."""
         with self._lock:
             if self._closed:
@@ -71,7 +73,7 @@ class Latest:
         """The timer's thread: the request is due; this thread becomes the worker unless there is one."""
         with self._lock:
             if number != self.asked or self._closed:
-                return  # a timer that rang while it was cancelled
+                return  # the timer fired while it was being cancelled
             self._timer, self._due = None, True
             if self._busy:
                 return
@@ -101,7 +103,7 @@ class Latest:
                 self._token = None
                 self.cancelled += token.cancelled
                 self.finished += not token.cancelled
-                if not done:  # our own mistake: the next request must find a worker
+                if not done:  # an exception ends this thread: let the next request start a worker
                     self._busy = False
                     self._idle.set()
         return True

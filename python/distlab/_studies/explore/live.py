@@ -58,7 +58,7 @@ class Live:
         with warnings.catch_warnings():  # sliders go to extremes on purpose
             warnings.simplefilter("ignore", DistlabWarning)
             self.sweep = self.run([slider["start"] for slider in self.spec["sliders"]])
-        self.sliders: list[Any] = []
+        self.sliders: list[Widget] = []
 
     def run(self, places: list[int], token: Token | None = None) -> Sweep:
         """The sweep with the sliders at these positions."""
@@ -76,7 +76,7 @@ class Live:
             return axis(name, coords)
         points = self.spec["x"]["points"]
         texts = {at: point["text"] for at, point in zip(coords.tolist(), points, strict=True)}
-        words: Any = {key: about[key] for key in ("unit", "display", "doc")}
+        words: dict[str, Any] = {key: about[key] for key in ("unit", "display", "doc")}
         return axis(name, coords.tolist(), lambda at: {param: texts[at]}, **words)
 
     def picture(self) -> Picture:

@@ -8,13 +8,14 @@ given in the call.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import units
+from distlab._base.aliases import FloatArray
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
 from distlab._inputs import params
@@ -34,16 +35,19 @@ ROUND = (10, 11, 12, 13, 15, 16, 18, 20, 22, 24, 27, 30, 33, 36, 39, 43, 47, 51,
 _NUMBERS = ("double", "int")
 _WIDE = {"width": "auto"}
 
+# The widget to show, the input widgets in it, and the functions that read and write the parameter's value.
+Parts = tuple["Widget", Sequence["Widget"], Callable[[], object], Callable[[Any], None]]
+
 
 class Range:
     """The values a control runs over: low..high in SI, or explicit values."""
 
-    def __init__(self, field: Field, low: float, high: float, values: Sequence[Any] | None = None) -> None:
+    def __init__(self, field: Field, low: float, high: float, values: Sequence[float] | None = None) -> None:
         self.field, self.low, self.high, self.values = field, low, high, values
         wide = low > 0 and high > LOG_SPREAD * low
         self.log = bool(low > 0 and (field.log_scale or wide))
 
-    def axis(self, count: int) -> Any:
+    def axis(self, count: int) -> tuple[Sequence[float] | FloatArray, str]:
         """At most `count` values for the axis of a sweep, and the Python text that makes the same ones."""
         if self.values is not None:
             return list(self.values), "[" + ", ".join(literal(v) for v in self.values) + "]"
@@ -53,6 +57,9 @@ class Range:
             whole = sorted({int(v) for v in np.rint(made)})
             return whole, "[" + ", ".join(map(str, whole)) + "]"
         return made, f"np.{make}({literal(self.low)}, {literal(self.high)}, {count})"
+
+
+Span = Range | list[object] | None  # what a control offers: a range, a menu, or whatever its field allows
 
 
 def base_range(field: Field) -> Range | None:
@@ -65,7 +72,7 @@ def base_range(field: Field) -> Range | None:
     return Range(field, low, high)
 
 
-def given_range(model: Model, field: Field, given: Any) -> Range | list[Any]:
+def given_range(model: Model, field: Field, given: Iterable[object]) -> Range | list[object]:
     """What a user gave for a parameter to vary over: (low, high), or several values."""
     name = field.name
     values = list(given.values()) if isinstance(given, dict) else list(given)
@@ -113,8 +120,10 @@ def round_values(span: Range, start: float | None) -> list[float]:
 
 
 def nice_step(low: float, high: float, value: float, whole: bool) -> float:
-    """1, 2 or 5 times a power of ten, at least STEPS of which make the range, and some of which lead from low
-    to value: front ends move a slider that stands between two steps, and say that a user did."""
+    """A step of 1, 2 or 5 times a power of ten that divides value - low and gives at least STEPS positions.
+
+    Front ends snap a slider that stands between two steps, and report that as a change by the user.
+    """
     span = high - low
     for power in range(math.floor(math.log10(span / STEPS)), math.floor(math.log10(span / STEPS_MOST)), -1):
         for digit in (5, 2, 1):
@@ -134,8 +143,8 @@ class Control:
         self,
         field: Field,
         widget: Widget,
-        parts: Iterable[Any],
-        read: Callable[[], Any],
+        parts: Iterable[Widget],
+        read: Callable[[], object],
         write: Callable[[Any], None],
         switch: Widget | None,
     ) -> None:
@@ -144,10 +153,10 @@ class Control:
 
     @property
     def value(self) -> Any:
-        """The value it stands at; None: off."""
+        """The current value; None if it is switched off."""
         return None if self.switch is not None and not self.switch.value else self._read()
 
-    def set(self, value: Any) -> None:
+    def set(self, value: object) -> None:
         """Move it; ValueError where the value is outside of what it can show."""
         if value is None:
             if self.switch is None:
@@ -158,13 +167,13 @@ class Control:
         if self.switch is not None:
             self.switch.value = True
 
-    def observe(self, changed: Callable[[Any], None]) -> None:
+    def observe(self, changed: Callable[[object], None]) -> None:
         """Call this at every change."""
         for part in (*self.parts, *([self.switch] if self.switch is not None else [])):
             part.observe(changed, names="value")
 
 
-def make(tools: ModuleType, field: Field, span: Any, start: Any) -> Control | None:
+def make(tools: ModuleType, field: Field, span: Span, start: Any) -> Control | None:
     """The control of a parameter that starts at a value; None for a kind that has none (tables)."""
     kind = field.type
     tip = tooltip(field)
@@ -199,7 +208,7 @@ def make(tools: ModuleType, field: Field, span: Any, start: Any) -> Control | No
         for part in parts:
             part.disabled = off
 
-        def toggle(change: dict[str, Any]) -> None:
+        def toggle(change: Mapping[str, object]) -> None:
             for part in parts:
                 part.disabled = not change["new"]
 
@@ -220,12 +229,12 @@ def tooltip(field: Field) -> str:
 
 
 def middle(span: Range) -> float:
-    """Where a slider that is off waits to be switched on."""
+    """The initial position of a slider that is switched off."""
     middle = math.sqrt(span.low * span.high) if span.log else (span.low + span.high) / 2
     return float(round(middle)) if span.field.type == "int" else float(f"{middle:.2g}")
 
 
-def _slider(tools: ModuleType, span: Range, start: float, about: dict[str, Any]) -> Any:
+def _slider(tools: ModuleType, span: Range, start: float, about: Mapping[str, object]) -> Parts:
     """A linear slider in display units."""
     field, factor = span.field, units.field_factor(span.field)
     whole = field.type == "int" and factor == 1
@@ -239,13 +248,13 @@ def _slider(tools: ModuleType, span: Range, start: float, about: dict[str, Any])
         form = f".{digits}f" if high < 1e6 else ".4g"
         widget = tools.FloatSlider(value=shown, min=low, max=high, step=step, readout_format=form, **about)
 
-    held = {low: span.low, high: span.high, shown: min(max(start, span.low), span.high)}  # all their digits
+    held = {low: span.low, high: span.high, shown: min(max(start, span.low), span.high)}  # unrounded values
 
-    def read() -> Any:
+    def read() -> float:
         si = held.get(widget.value, float(f"{widget.value / factor:.15g}"))
         return round(si) if field.type == "int" else float(si)
 
-    def write(value: Any) -> None:
+    def write(value: float) -> None:
         if not span.low <= value <= span.high:
             raise ValueError(f"{field.name} = {value:g}: its slider goes from {span.low:g} to {span.high:g}")
         shown = round(value) if whole else float(f"{value * factor:.12g}")
@@ -256,18 +265,18 @@ def _slider(tools: ModuleType, span: Range, start: float, about: dict[str, Any])
     return widget, (widget,), read, write
 
 
-def _positions(tools: ModuleType, span: Range, start: float, about: dict[str, Any]) -> Any:
+def _positions(tools: ModuleType, span: Range, start: float, about: Mapping[str, object]) -> Parts:
     """A slider over values in SI units, shown in display units."""
     field, factor = span.field, units.field_factor(span.field)
 
-    def options(extra: float) -> list[tuple[str, Any]]:
+    def options(extra: float) -> list[tuple[str, float]]:
         return [(units.number(v * factor), v) for v in round_values(span, extra)]
 
     if not span.low <= start <= span.high or (span.values and start not in span.values):
         start = min(span.values or (span.low, span.high), key=lambda v: abs(v - start))
     widget = tools.SelectionSlider(options=options(start), value=start, **about)
 
-    def write(value: Any) -> None:
+    def write(value: float) -> None:
         known = [v for _, v in widget.options]
         if value not in known:
             if span.values is not None or not span.low <= value <= span.high:
@@ -282,7 +291,13 @@ def _positions(tools: ModuleType, span: Range, start: float, about: dict[str, An
     return widget, (widget,), lambda: widget.value, write
 
 
-def _menu(tools: ModuleType, field: Field, options: list[Any], start: object, about: dict[str, Any]) -> Any:
+def _menu(
+    tools: ModuleType,
+    field: Field,
+    options: Sequence[tuple[str, object]],
+    start: object,
+    about: Mapping[str, object],
+) -> Parts:
     known = [v for _, v in options]
     first = start if start in known else known[0]
     widget = tools.Dropdown(options=options, value=first, **about)
@@ -295,12 +310,12 @@ def _menu(tools: ModuleType, field: Field, options: list[Any], start: object, ab
     return widget, (widget,), lambda: widget.value, write
 
 
-def _box(tools: ModuleType, start: bool, about: dict[str, Any]) -> Any:
+def _box(tools: ModuleType, start: bool, about: Mapping[str, object]) -> Parts:
     widget = tools.Checkbox(value=bool(start), **about)
     return widget, (widget,), lambda: widget.value, lambda value: setattr(widget, "value", bool(value))
 
 
-def _boxes(tools: ModuleType, field: Field, start: Sequence[str] | None, tip: str) -> Any:
+def _boxes(tools: ModuleType, field: Field, start: Sequence[str] | None, tip: str) -> Parts:
     """A set of names: one box each."""
     boxes = [
         tools.Checkbox(
@@ -322,7 +337,7 @@ def _boxes(tools: ModuleType, field: Field, start: Sequence[str] | None, tip: st
     return widget, boxes, lambda: frozenset(b.description for b in boxes if b.value), write
 
 
-def _text(tools: ModuleType, field: Field, start: Any, about: dict[str, Any]) -> Any:
+def _text(tools: ModuleType, field: Field, start: object, about: Mapping[str, object]) -> Parts:
     """A field for text: distributions, and numbers without a typical range."""
     is_dist = field.type == "distribution"
     example = units.value_text(start, field) if start is not None else _example(field) if is_dist else ""
@@ -332,7 +347,7 @@ def _text(tools: ModuleType, field: Field, start: Any, about: dict[str, Any]) ->
     widget.continuous_update = False
     held = {example: start} if start is not None else {}
 
-    def read() -> Any:
+    def read() -> object:
         return held.get(widget.value, widget.value.strip())
 
     def write(value: object) -> None:

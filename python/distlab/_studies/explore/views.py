@@ -11,11 +11,13 @@ import base64
 import math
 import re
 import textwrap
-from typing import TYPE_CHECKING, Any
+from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab._base import cells, codes, style, units
+from distlab._base.aliases import JsonObject
 from distlab._inputs.literal import literal
 from distlab._outputs.theory import reasons, sentences
 from distlab._pages import markup
@@ -54,7 +56,7 @@ STYLE = markup.style(
 
 
 def said(text: str, kind: str = "") -> str:
-    """One sentence below the picture: bad, mind, quiet or plain."""
+    """A status line below the plot. `kind` is its CSS class: bad (error), mind (warning), quiet or none."""
     return f'<div class="dlab-said {kind}">{escape(text)}</div>'
 
 
@@ -81,11 +83,11 @@ def call(function: str, model: str, arguments: list[tuple[str, str]]) -> str:
 
 
 def _foldable(word: str) -> str:
-    """A line may end between the parts of a value, never inside of a text or behind a key."""
+    """Protect the spaces inside strings and after dict keys, so that no line breaks there."""
     return re.sub(r'"(?:[^"\\]|\\.)*"(: )?', lambda text: text[0].replace(" ", "\0"), word)
 
 
-def arguments(model: Model, values: dict[str, Any]) -> list[tuple[str, str]]:
+def arguments(model: Model, values: Mapping[str, object]) -> list[tuple[str, str]]:
     """(name, text) of the values that are not the defaults."""
     out = []
     for name, value in values.items():
@@ -146,7 +148,7 @@ class Still:
     def __init__(self, mark: str, body: str, png: bytes | None, line: str) -> None:
         self.mark, self.body, self.png, self.line = mark, body, png, line
 
-    def _repr_mimebundle_(self, include: object = None, exclude: object = None) -> dict[str, Any]:
+    def _repr_mimebundle_(self, include: object = None, exclude: object = None) -> dict[str, str]:
         page = f'<div id="{self.mark}">{STYLE}{self.body}{code_html(self.line)}</div>'
         bundle = {"text/plain": self.line, "text/html": page}
         if self.png is not None:
@@ -154,7 +156,7 @@ class Still:
         return bundle
 
 
-def live_bundle(box: Widget, name: str) -> dict[str, Any]:
+def live_bundle(box: Widget, name: str) -> JsonObject:
     """The widgets, and words for a page that cannot show them."""
     bundle = dict(box._repr_mimebundle_())
     words = f"{name}: the controls need a running kernel; this is the last picture."

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Mapping
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from distlab._base.checks import nearest, unknown
 from distlab._base.properties import Property, read_properties
@@ -166,7 +166,7 @@ def _text(value: object) -> str:
     return str(value).lower() if isinstance(value, bool) else "" if value is None else str(value)
 
 
-def changed(changes: Mapping[str, Any], origin: str) -> dict[str, Given]:
+def changed(changes: Mapping[str, object], origin: str) -> dict[str, Given]:
     """Changes by full name. Unlike a file, they may name only settings that are modelled."""
     if not isinstance(changes, Mapping):
         raise TypeError(f"{origin}: expected a dict such as {{'acks': 'all'}}, got {type(changes).__name__}")

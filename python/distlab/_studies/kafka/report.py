@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 import numpy as np
 
@@ -21,6 +21,8 @@ from distlab._studies.whatif.study import BASE, Judged
 if TYPE_CHECKING:
     from pandas import DataFrame
 
+    from distlab._studies.kafka.config import Config
+    from distlab._studies.kafka.failures import Failure
     from distlab._studies.kafka.files import Files
 
 BUFFER_MEMORY = 32 * 2**20
@@ -54,6 +56,18 @@ class Section(NamedTuple):
     paragraphs: Sequence[str] = ()
 
 
+class TrialsLike(Protocol):
+    """A `Trials`, whose module imports this one."""
+
+    workload: dict[str, Any]
+    call: dict[str, Any]
+    failures: dict[str, Failure]
+
+    def parameters(self, config: Config, failure: str) -> dict[str, Any]: ...
+    def counts(self, config: Config, failure: str) -> Counts: ...
+    def advice(self, config: Config, failure: str) -> Iterator[Advice]: ...
+
+
 class KafkaWhatIf(Judged):
     """What Kafka settings lose under standard failures; see ``dl.whatif_kafka``.
 
@@ -68,7 +82,13 @@ class KafkaWhatIf(Judged):
     """
 
     def __init__(
-        self, files: Files, configs: Any, trials: Any, failures: list[str], asserts: list[str], advice: bool
+        self,
+        files: Files,
+        configs: dict[str, Config],
+        trials: TrialsLike,
+        failures: list[str],
+        asserts: list[str],
+        advice: bool,
     ) -> None:
         self._configs, self._trials, base = configs, trials, configs[BASE]
         self.failures = {name: trials.failures[name].text for name in failures}

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import IO, Any
 
 import numpy as np
 
-from distlab._base.aliases import Quantity
+from distlab._base.aliases import FilePath, Quantity
 from distlab._base.checks import DistlabWarning, check_seed, integer, one_of, real
 from distlab._engine.sweep import sweep
 from distlab._studies.kafka.config import MODEL, Config
@@ -16,7 +16,9 @@ from distlab._studies.kafka.failures import broker_failures, consumer_failures, 
 from distlab._studies.kafka.files import Files, changed
 from distlab._studies.kafka.report import SYMPTOMS, Advice, Counts, KafkaWhatIf
 from distlab._studies.kafka.settings import OVERRIDDEN_BY
-from distlab._studies.whatif.study import BASE, named_variants
+from distlab._studies.whatif.study import BASE, Variants, named_variants
+
+Source = FilePath | bytes | IO[str] | IO[bytes] | Mapping[str, object]  # a str may be the text itself
 
 HEAL_TIME = 180
 # The columns of the report, as sums of the model's metrics.
@@ -91,13 +93,13 @@ class Trials:
 
 
 def whatif_kafka(
-    *files: Any,
-    broker: Any = None,
-    topic: Any = None,
-    producer: Any = None,
-    consumer: Any = None,
-    overrides: Mapping[str, Any] | None = None,
-    variants: Any = None,
+    *files: Source,
+    broker: Source | Sequence[Source] | None = None,
+    topic: Source | Sequence[Source] | None = None,
+    producer: Source | Sequence[Source] | None = None,
+    consumer: Source | Sequence[Source] | None = None,
+    overrides: Mapping[str, object] | None = None,
+    variants: Variants | None = None,
     failures: Sequence[str] | None = None,
     asserts: Sequence[str] = (),
     advice: bool = True,
@@ -109,7 +111,7 @@ def whatif_kafka(
     seed: int | None = 1,
     confidence: float = 0.95,
     threads: int | None = None,
-    progress: Any = None,
+    progress: bool | Callable[[int, int], object] | None = None,
 ) -> KafkaWhatIf:
     """Count the records that Kafka settings lose, duplicate, reorder and refuse under standard failures.
 
@@ -155,7 +157,9 @@ def _listed(texts: Sequence[str]) -> list[str]:
     return [texts] if isinstance(texts, str) else list(texts)
 
 
-def _configs(files: Files, overrides: Any, variants: Any) -> dict[str, Config]:
+def _configs(
+    files: Files, overrides: Mapping[str, object] | None, variants: Variants | None
+) -> dict[str, Config]:
     """The settings of the base and of each variant."""
     configs = {BASE: Config(files.given | changed(overrides or {}, "override"))}
     for label, changes in named_variants(variants or {}).items():

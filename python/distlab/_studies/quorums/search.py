@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -78,7 +78,10 @@ def search_quorums(
 
 
 def _refine(
-    candidates: Any, names: tuple[str, ...], case: dict[str, Any], latency_max: float | None
+    candidates: Callable[[int], list[tuple[str, float]]],
+    names: tuple[str, ...],
+    case: dict[str, Any],
+    latency_max: float | None,
 ) -> Quorums:
     """The best system by its own linear program. What the core says about a candidate bounds it: one mix for
     all read fractions is at best as good as the best mix for their mean, and a limit helps nobody."""

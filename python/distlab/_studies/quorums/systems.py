@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, NamedTuple, Self
+from typing import NamedTuple, Self
 
 import numpy as np
 
@@ -70,7 +70,7 @@ class Quorums(Table):
         members = ["|".join(_members(mask, LETTERS)) for mask in [*reads.tolist(), *writes.tolist()]]
         super().__init__({"members": members, "operation": kinds}, len(kinds), label)
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return Quorums, (self.nodes, *self._masks, self.label)
 
     @property

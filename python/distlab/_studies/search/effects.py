@@ -1,10 +1,10 @@
 """Which of the given settings have no effect on a search of a built-in target?
 
-No list says so. The search is repeated with another value of each setting: its default, or, if that is the
-value given, others of its range. A setting has no effect if the verdict and the numbers of states and steps
-stay the same. Two choices of a protocol can have equally many states, so for a choice or a switch the first
-states must have the same contents too. Most settings show their effect within a few thousand states; the
-others cost a second search.
+Targets do not declare this. The search is repeated with another value of each setting: its default, or, if
+that was given, others of its range. A setting has no effect if the verdict and the numbers of states and
+steps stay the same. Two choices of a protocol can have equally many states, so for a choice or a switch the
+first states must have the same contents too. Most settings show their effect within a few thousand states;
+the others cost a second search.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from typing import Any
 from distlab._base.descriptors import Field
 from distlab._studies.search.settings import EVERYTHING, SCOPE, setting_text, settings_of_a_search
 
-Settings = Mapping[str, Any]
-Found = Mapping[str, Any]
+Settings = Mapping[str, object]
+Found = Mapping[str, Any]  # the result of `_core.search`
 Search = Callable[[Settings], Found]  # with these settings changed; raises ValueError if they do not fit
 
 PROBES = (1_000, 30_000)  # states of the short searches that come first
@@ -31,10 +31,10 @@ WALKS = PLAIN | {"strategy": "random", "runs_max": 300, "steps_max": 60}
 WALKS |= {"all_failures": True, "shrink": False}
 
 
-def other_values(field: Field, value: object) -> Iterator[Any]:
+def other_values(field: Field, value: object) -> Iterator[object]:
     """Values that differ from this one: those that most likely change a search first."""
     kind = field.type
-    others: list[Any] = []
+    others: list[object] = []
     if kind == "choice":
         others = list(field.choices)
     elif kind == "bool":
@@ -48,7 +48,7 @@ def other_values(field: Field, value: object) -> Iterator[Any]:
     return (other for other in dict.fromkeys(others) if other != value)
 
 
-def smaller_scopes(name: str, text: str) -> list[Any]:
+def smaller_scopes(name: str, text: str) -> list[object]:
     """The values of an entry of the scope that this one is compared with; none if it allows nothing."""
     field = settings_of_a_search()[name]
     if field.group != SCOPE or name == "in_flight" or text.lower() in ("0", "0.0", "false"):
@@ -98,7 +98,7 @@ class Comparison:
         return True
 
     def is_alike(self, changes: Settings) -> bool:
-        """Is the whole search the same with changes that begin alike?"""
+        """Is the whole search the same with these changes, which have passed `begins_alike`?"""
         if not self.repeats or any(found["verdict"] == "yes" for _, found in self._references.values()):
             return True
         if self._found["verdict"] == "no" and not _same(self._run(WALKS), self._run({**WALKS, **changes})):
@@ -112,20 +112,20 @@ def _same(a: Found, b: Found) -> bool:
     return MEMORY not in (a["limit"], b["limit"]) and all(a[name] == b[name] for name in COMPARED)
 
 
-def _fitting(alike: Callable[..., bool], *changes: Any) -> bool | None:
-    """None if the target refuses these settings."""
+def _fitting(alike: Callable[..., bool], *changes: object) -> bool | None:
+    """The result of `alike(*changes)`; None if the target rejects these settings."""
     try:
         return alike(*changes)
     except ValueError:
         return None
 
 
-def _suspects(comparison: Comparison, others: Mapping[str, list[list[Any]]]) -> dict[str, Any]:
+def _suspects(comparison: Comparison, others: Mapping[str, list[list[object]]]) -> dict[str, object]:
     """The settings that do not change the first states, each with a value that stands in for it.
 
     Earlier suspects stay replaced: of two settings that switch the same thing on, one has an effect.
     """
-    suspects: dict[str, Any] = {}
+    suspects: dict[str, object] = {}
     for name, groups in others.items():
         for group in groups:
             fitting = []
@@ -141,7 +141,7 @@ def _suspects(comparison: Comparison, others: Mapping[str, list[list[Any]]]) -> 
     return suspects
 
 
-def without_effect(comparison: Comparison, others: Mapping[str, list[list[Any]]]) -> dict[str, str]:
+def without_effect(comparison: Comparison, others: Mapping[str, list[list[object]]]) -> dict[str, str]:
     """The settings that have no effect, each with the reason.
 
     others: for each setting, groups of values to compare with. The first group with a value that the target

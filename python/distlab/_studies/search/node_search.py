@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import time
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, overload
 
 from distlab import _core
 from distlab._base.aliases import Axes
@@ -23,6 +23,7 @@ from distlab._studies.search.result import REPLAY, ScheduleSearch
 from distlab._studies.search.settings import ignored_options, setting_text, settings_of_a_search
 
 if TYPE_CHECKING:
+    from distlab._base.style import Picture
     from distlab._nodes.protocols import ClusterLike
 
 SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
@@ -114,7 +115,11 @@ class ClusterSearch(ScheduleSearch):
 
     _given: dict[str, Any]
 
-    def plot(self, ax: Axes | None = None) -> Any:
+    @overload
+    def plot(self, ax: None = None) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes) -> Axes: ...
+    def plot(self, ax: Axes | None = None) -> Picture | Axes:
         """Draw the schedule in the graph of states, with what else was possible at each step."""
         from distlab._plots import state_graph
 
@@ -142,17 +147,17 @@ class ClusterSearch(ScheduleSearch):
 
 
 def _readable(words: str) -> str:
-    """The core's words for an action, with the message as the steps have it."""
+    """The core's description of an action, with its message formatted as in `steps`."""
     head, _, body = words.partition(": ")
     node, _, src = head.partition(" from ")
     try:
         return f"{node}{' of' if node.endswith('copy') else ''} {described(json.loads(body))} from {src}"
-    except (ValueError, AttributeError):  # no message, or one that is cut
+    except (ValueError, AttributeError):  # no message, or a truncated one
         return words
 
 
-def _split_settings(cluster: ClusterLike, given: dict[str, Any]) -> tuple[Any, dict[str, str]]:
-    """The cluster with the keywords that are its own, and the settings of the search as text."""
+def _split_settings(cluster: ClusterLike, given: dict[str, Any]) -> tuple[ClusterLike, dict[str, str]]:
+    """Split the keywords: the cluster with its own ones applied, and the search settings as text."""
     known = settings_of_a_search()
     own = [*cluster.params, *cluster.options, "nodes", "clients", "workload", "invariants"]
     for name, value in given.items():

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
@@ -26,6 +26,7 @@ from distlab._traces.steps import StepTrace
 from distlab._traces.trace import Trace
 
 if TYPE_CHECKING:
+    from distlab._base.style import Picture
     from distlab._traces.diagram import Diagram
 
 SHOWN = 60  # steps in the summary
@@ -154,7 +155,11 @@ class ScheduleSearch:
         """The space-time diagram of the schedule; options as in ``Trace.diagram``."""
         return self.trace.diagram(**options)
 
-    def plot(self, ax: Axes | None = None) -> Any:
+    @overload
+    def plot(self, ax: None = None) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes) -> Axes: ...
+    def plot(self, ax: Axes | None = None) -> Picture | Axes:
         """Draw the schedule in the graph of states, with what else was possible at each step.
 
         Parameters

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import functools
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
+from distlab._base.aliases import Array
 from distlab._base.checks import check_seed, integer, one_of, short, size, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._engine.run import check_one, check_warnings
@@ -35,6 +36,8 @@ from distlab._studies.search.settings import (
 )
 
 if TYPE_CHECKING:
+    from typing_extensions import TypeIs
+
     from distlab._core import Token
     from distlab._nodes.cluster import Cluster
 
@@ -66,7 +69,7 @@ def model_of(target: object) -> Model:
 
 
 def _check_names(name: str, model: Model, given: dict[str, Any], known: dict[str, Field]) -> None:
-    """Does each setting mean something to this target?"""
+    """Raise for a setting that this target does not have."""
     small = name in systems()
     own = [field.name for field in model.fields if not (small and field.name == "system")]
     for key in given:
@@ -110,11 +113,11 @@ def _given(scope: object, settings: dict[str, Any]) -> dict[str, Any]:
     return {**(scope or {}), **settings}
 
 
-def _wanted(target: Any, bug: str | None, strategy: str | None, given: dict[str, Any]) -> Wanted:
+def _wanted(target: str | Model, bug: str | None, strategy: str | None, given: dict[str, Any]) -> Wanted:
     """Split the keywords into parameters and search settings. Defaults make the target small; if the caller
     gives neither strategy nor scope, they also include the settings that find the bug."""
     known = settings_of_a_search()
-    model, name = model_of(target), getattr(target, "name", target)
+    model, name = model_of(target), target if isinstance(target, str) else target.name
     _check_names(name, model, given, known)
     scoped = any(known[key].group == SCOPE for key in given if key in known)
     params = {key: value for key, value in given.items() if key not in known}
@@ -137,7 +140,9 @@ def _wanted(target: Any, bug: str | None, strategy: str | None, given: dict[str,
     return Wanted(model, params, name, texts, defaults)
 
 
-def _for_the_core(seed: int, memory: int | str, schedule: Any, token: Token | None) -> dict[str, Any]:
+def _for_the_core(
+    seed: int, memory: int | str, schedule: Choices | Sequence[str] | str | Array | None, token: Token | None
+) -> dict[str, Any]:
     return {
         "key": int(_core.row_keys(check_seed(seed), 1, 1, True).flat[0]),
         "memory_max": size("memory", memory),
@@ -150,7 +155,7 @@ def _plan(model: Model, params: Mapping[str, Any]) -> design.Plan:
     return design.plan(model, (), check_one(model, params, "dl.search_schedules"))
 
 
-def _search(wanted: Wanted, changes: Mapping[str, Any], more: Mapping[str, Any]) -> dict[str, Any]:
+def _search(wanted: Wanted, changes: Mapping[str, object], more: Mapping[str, Any]) -> dict[str, Any]:
     """Run the core's search, with some settings or parameters changed."""
     known = settings_of_a_search()
     own = {k: v for k, v in changes.items() if k not in known and k not in more}
@@ -160,8 +165,8 @@ def _search(wanted: Wanted, changes: Mapping[str, Any], more: Mapping[str, Any])
     return _core.search(wanted.model.name, plan.rows.reshape(1), texts, pool=plan.pool, **more)
 
 
-def _other_parameters(wanted: Wanted, name: str) -> list[list[Any]]:
-    """The values that a given parameter is compared with: what it would be otherwise, or else others."""
+def _other_parameters(wanted: Wanted, name: str) -> list[list[object]]:
+    """Groups of values to compare a given parameter with: its default, then others of its range."""
     model, field = wanted.model, wanted.model.field(name)
     plan, pool = _plan(model, wanted.params), rows.Pool()
     value = rows.decode(model, field, plan.rows.reshape(()), plan.pool)
@@ -182,7 +187,7 @@ def _other_parameters(wanted: Wanted, name: str) -> list[list[Any]]:
 
 
 def _ignored(
-    wanted: Wanted, given: Mapping[str, Any], found: dict[str, Any], more: Mapping[str, Any]
+    wanted: Wanted, given: Mapping[str, object], found: dict[str, Any], more: Mapping[str, Any]
 ) -> tuple[dict[str, str], list[str]]:
     """The given parameters and entries of the scope that the target does not read, or that change nothing;
     and those of which this is not known, because the user has stopped the search."""
@@ -204,7 +209,7 @@ def _ignored(
 
 def _coverage(
     wanted: Wanted,
-    given: Mapping[str, Any],
+    given: Mapping[str, object],
     found: dict[str, Any],
     ignored: dict[str, str],
     undecided: list[str],
@@ -261,15 +266,20 @@ def _of_cluster(
     return search(cluster, strategy, given, more, seed=options["seed"])
 
 
+def _is_cluster(target: object) -> TypeIs[Cluster]:
+    """Tell a cluster without importing its module, which a search of a model does not need."""
+    return hasattr(type(target), "_run_cluster")
+
+
 def search_schedules(
-    target: Any,
+    target: str | Model | Cluster,
     /,
     *,
     bug: str | None = None,
     strategy: str | None = None,
     scope: Mapping[str, Any] | None = None,
     seed: int = 1,
-    schedule: Any = None,
+    schedule: Choices | Sequence[str] | str | Array | None = None,
     threads: int | None = None,
     memory: int | str = "1GiB",
     token: Token | None = None,
@@ -312,7 +322,7 @@ def search_schedules(
     """
     more = _for_the_core(seed, memory, schedule, token)
     given, options = _given(scope, settings), {"threads": threads, "seed": seed}
-    if hasattr(type(target), "_run_cluster"):
+    if _is_cluster(target):
         return _of_cluster(target, bug, strategy, options, given, more)
     wanted = _wanted(target, bug, strategy, given)
     more["threads"] = 0 if threads is None else integer("threads", threads, 1, 4096)

@@ -5,16 +5,20 @@ fails where the whole interval lies on the wrong side, and is undecided where th
 against the base, the interval is that of the paired difference (or ratio), which common random numbers make
 narrow. No interval of a share excludes everything but 0 or 1, so ``stuck <= 0`` asks about the runs that were
 made: it holds if all of them are at this end of the range. Likewise, ``stuck <= base`` holds if every run has
-the value of its twin.
+the value of the same repetition of the base.
 """
+
+from __future__ import annotations
 
 import math
 import re
-from typing import NamedTuple
+from collections.abc import Collection, Sequence
+from typing import NamedTuple, Protocol
 
 from distlab import _core
 from distlab._base import codes, units
 from distlab._base.checks import naming, short, unknown
+from distlab._base.descriptors import Column
 
 TEXT = re.compile(r"\s*(?:([^<>]+?)\s*:\s*)?((?:[\w-]+\.)*[A-Za-z_][A-Za-z0-9_]*)\s*(<=|>=|<|>)\s*(\S.*?)\s*")
 AGAINST = re.compile(r"(?:([0-9.eE+-]+)\s*\*\s*)?base(?:\s*([+-])\s*(.+))?")
@@ -46,8 +50,27 @@ class Answer(NamedTuple):
     verdict: str
 
 
-def parse(model, text, labels):
-    """An Assert out of its text."""
+class HasColumns(Protocol):
+    """A model, or a study with columns of its own."""
+
+    def column(self, name: str) -> Column: ...
+
+
+class Interval(Protocol):
+    """An `Answer`, or the `Evidence` of a readiness gate."""
+
+    @property
+    def what(self) -> str: ...
+    @property
+    def value(self) -> float: ...
+    @property
+    def low(self) -> float: ...
+    @property
+    def high(self) -> float: ...
+
+
+def parse(model: HasColumns, text: str, labels: Collection[str]) -> Assert:
+    """Parse the text of an assert; `labels` are the variants that it may name."""
     found = TEXT.fullmatch(text) if isinstance(text, str) else None
     if not found:
         raise ValueError(f"{short(text)} cannot be read: {SHAPE}")
@@ -66,7 +89,7 @@ def parse(model, text, labels):
     return Assert(" ".join(text.split()), label, column.name, sign, what, float(number))
 
 
-def _against(model, text, column, found):
+def _against(model: HasColumns, text: str, column: Column, found: re.Match[str]) -> tuple[str, float]:
     factor, sign, more = found.groups()
     if factor is None or float(factor) == 1:
         return "difference", 0.0 if more is None else float(f"{sign}1") * _core.quantity(more, column.unit)
@@ -77,8 +100,8 @@ def _against(model, text, column, found):
     return "ratio", float(factor)
 
 
-def evaluate(asked, interval, tied=False):
-    """A verdict from (value, low, high). tied: every run has the same value as its twin in the base."""
+def evaluate(asked: Assert, interval: Sequence[float], tied: bool = False) -> str:
+    """A verdict from (value, low, high). tied: every run equals the same repetition of the base."""
     value, low, high = interval
     at_the_end = value == asked.limit == {"<=": low, ">": low, ">=": high, "<": high}[asked.sign]
     if math.isinf(value) or at_the_end or (tied and asked.what == "difference" and asked.limit == 0):
@@ -95,7 +118,7 @@ def evaluate(asked, interval, tied=False):
     return "fails" if low > limit or (low == limit and strict) else "undecided"
 
 
-def interval_text(verdict, column):
+def interval_text(verdict: Interval, column: Column) -> str:
     """The interval a verdict is about, for people: "41.2 to 43.9 ms"."""
     if verdict.what == "ratio":
         return f"{units.number(verdict.low, 4)} to {units.number(verdict.high, 4)} times base"

@@ -19,16 +19,23 @@ Every mistake is one error that names the file, the line where it can be found, 
 Sections [services.NAME] describe a graph of services: see service_graph.
 """
 
+from __future__ import annotations
+
 import hashlib
 import re
 import tomllib
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 from distlab import _core
 from distlab._base import units
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import one_of, short, unknown, warn
+from distlab._base.descriptors import Field
 from distlab._base.files import text_of
 from distlab._inputs import design, params
+from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import find
 from distlab._inputs.presets import NAMES, preset
 from distlab._inputs.table import Table, table, table_of_text
@@ -40,7 +47,7 @@ from distlab._studies.whatif import service_graph
 BYTES_MAX = 2**20
 VARIANTS_MAX = 64
 ROWS_SHOWN = 4
-KEYS = {
+KEYS: dict[str, type | tuple[type, ...]] = {
     "model": str, "title": str, "note": str, "seed": int, "reps": int, "confidence": (int, float),
     "metrics": list, "asserts": list, "parameters": dict, "data": dict, "variants": dict,
     "services": (dict, list), "arrivals": (dict, str), "preset": str, "gate": dict,
@@ -66,6 +73,8 @@ WORDS = {str: "text", int: "an integer", (int, float): "a number", list: "a list
 WORDS |= {(dict, list): "sections such as [services.web]", (dict, str): "a path or a table"}
 RATE = re.compile(r"\s*arrivals\s*(?:\*\s*(\d+\.?\d*|\.\d+)\s*)?")
 
+Data = tuple[Distribution, str, dict[str, str]]  # a measured distribution, its kind, {file name: sha256}
+
 
 class Base:
     """A base that was read: model, settings, parameters of each variant as the library takes them.
@@ -80,10 +89,12 @@ class Base:
     log : (name of the file, its sha256, number of arrivals, their rate), or None without arrivals
     """
 
-    graph = log = None
+    graph: service_graph.Graph | None = None
+    log: tuple[str, str, int, float] | None = None
 
-    def __init__(self, given):
-        self.path, self.text, self.folder = None, "", Path()
+    def __init__(self, given: object) -> None:
+        self.path: Path | None = None
+        self.text, self.folder = "", Path()
         raw = self._load(given)
         for key, value in raw.items():
             if key not in KEYS:
@@ -101,18 +112,20 @@ class Base:
         except (KeyError, ValueError) as error:
             raise self.mistake(error, "", "model") from None
         self.settings = {k: v for k, v in raw.items() if k not in SECTIONS}
-        self._data, self.laws, self._spelled = raw.get("data", {}), {}, {}
+        self._data: JsonObject = raw.get("data", {})
+        self.laws: dict[str, Data] = {}
+        self._spelled: dict[int, tuple[object, str]] = {}  # by id: a value, and the text that named it
         self.parameters = self._arrivals(raw["arrivals"]) if "arrivals" in raw else {}
         self.parameters |= self._services(raw["services"]) if "services" in raw else {}
         self.parameters |= self.values(raw.get("parameters", {}), "parameters")
-        self.variants = {}
+        self.variants: dict[str, dict[str, Any]] = {}
         for label, changes in raw.get("variants", {}).items():
             if not isinstance(changes, dict):
                 text = f"a variant is a table of parameters, not {short(changes)}"
                 raise self.mistake(TypeError(text), "variants", label)
             self.variants[label] = self.values(changes, f"variants.{label}")
 
-    def _load(self, given):
+    def _load(self, given: object) -> JsonObject:
         if isinstance(given, dict):
             return given
         if not isinstance(given, (str, Path)):
@@ -129,7 +142,7 @@ class Base:
             quoted = f": {short(lines[int(found[1]) - 1])}" if found else ""  # shows invisible characters
             raise ValueError(f"{path.name}: this is no TOML: {error}{quoted}") from None
 
-    def _on_preset(self, raw):
+    def _on_preset(self, raw: JsonObject) -> JsonObject:
         """The base, with the parameters and services of its preset where it has none of its own."""
         try:
             given = preset(one_of("name", raw["preset"], NAMES))
@@ -144,7 +157,7 @@ class Base:
         services |= {name: services.get(name, {}) | settings for name, settings in own.items()}
         return raw | {"services": services, "parameters": given | raw.get("parameters", {})}
 
-    def _arrivals(self, given):
+    def _arrivals(self, given: str | JsonObject) -> dict[str, Any]:
         """The parameters that repeat the arrivals of a log."""
         given = {"path": given} if isinstance(given, str) else dict(given)
         for key in given:
@@ -163,7 +176,7 @@ class Base:
         self._spelled[id(found["arrival_times"])] = (found["arrival_times"], path.name)
         return found
 
-    def _services(self, given):
+    def _services(self, given: JsonObject | list[JsonObject]) -> dict[str, Any]:
         """The settings of all services."""
         try:
             if self.model.name != service_graph.MODEL:
@@ -171,7 +184,8 @@ class Base:
             sections = service_graph.sections(given)
         except (TypeError, ValueError) as error:
             raise self.mistake(error, "services") from None
-        self.graph, out = service_graph.Graph(self.model, list(sections)), {}
+        self.graph = service_graph.Graph(self.model, list(sections))
+        out: dict[str, Any] = {}
         for name, settings in sections.items():
             out |= self.values(settings, f"services.{name}", f"{name}.")
         try:
@@ -180,7 +194,7 @@ class Base:
             raise self._misplaced(error) from None
         return out
 
-    def point(self, label, changes):
+    def point(self, label: str, changes: dict[str, Any]) -> dict[str, Any]:
         """All parameters of the base or of a variant, as the model takes them."""
         settings = self.parameters | changes
         if self.graph is None:
@@ -194,28 +208,30 @@ class Base:
             found = self.graph.parameters(settings)
             design.plan(self.model, (), found)
         except (TypeError, ValueError, KeyError) as error:
-            placed = error if hasattr(error, "key") else self.graph.placed(error, settings)
+            placed = (
+                error if isinstance(error, service_graph.Misplaced) else self.graph.placed(error, settings)
+            )
             raise self._misplaced(placed, label if changes else None) from None
         return found
 
-    def _misplaced(self, error, label=None):
+    def _misplaced(self, error: service_graph.Misplaced, label: str | None = None) -> Exception:
         if label is not None:
             section = f"variants.{label}" if label in self.variants else f"variant {label}"
             return self.mistake(error, section, error.key.rstrip(".") or None)
         service, dot, key = error.key.rpartition(".")
         return self.mistake(error, f"services.{service}" if dot else "parameters" if key else "", key or None)
 
-    def field(self, name):
+    def field(self, name: str) -> Field:
         """The description of a parameter, or of the setting of a service."""
         return self.graph.field(name) if self.graph and "." in name else self.model.field(name)
 
-    def setting(self, name):
+    def setting(self, name: str) -> Any:
         """The value in the base: its own, that for all services, or the default."""
         shared = name.rpartition(".")[2]
-        default = self.model.fields.get(shared, {"default": []})["default"]
+        default = self.model.fields[shared].default if shared in self.model.fields else []
         return self.parameters.get(name, self.parameters.get(shared, default))
 
-    def mistake(self, error, section="", key=None):
+    def mistake(self, error: Exception, section: str = "", key: str | None = None) -> Exception:
         """The same mistake with file, line and section in front."""
         text = str(error.args[0] if isinstance(error, KeyError) and error.args else error)
         kind = type(error) if type(error) in (TypeError, ValueError, FileNotFoundError) else ValueError
@@ -232,15 +248,15 @@ class Base:
             place.append(section if key is None or key in text else f"{section}.{key}")
         return kind(": ".join([*place, text]))
 
-    def blame(self, error):
-        """A mistake that the sweep found, put where its text points: a parameter, or a setting."""
+    def blame(self, error: Exception) -> Exception:
+        """An error of the sweep, with the file and line of the parameter or setting that its text names."""
         for section, names in (("parameters", self.parameters), ("", self.settings)):
             for name in names:
                 if re.search(rf"(?<![\w.]){re.escape(name)}(?!\w)", str(error)):
                     return self.mistake(error, section, name)
         return self.mistake(error)
 
-    def values(self, given, section, prefix=""):
+    def values(self, given: Mapping[str, Any], section: str, prefix: str = "") -> dict[str, Any]:
         """Parameters as the library takes them, each one checked; prefix: that of a service, "db."."""
         out = {}
         for name, value in service_graph.flat(given, prefix) if self.graph else given.items():
@@ -252,12 +268,15 @@ class Base:
                     value = self._inline(name, value, section, key)
                 out[name] = self.value(name, value)
                 if isinstance(value, str) and not isinstance(out[name], str):
-                    self._spelled[id(out[name])] = (out[name], value)  # kept, so that its id stays its own
+                    self._spelled[id(out[name])] = (
+                        out[name],
+                        value,
+                    )  # the reference prevents reuse of its id
             except (TypeError, ValueError, KeyError, OSError) as error:
                 raise self.mistake(error, section, key) from None
         return out
 
-    def _inline(self, name, given, section, key):
+    def _inline(self, name: str, given: JsonObject, section: str, key: str) -> str:
         """Read data that is described where it is used; returns the text that refers to it."""
         name = re.sub(r"[^A-Za-z0-9_-]", "-", name)
         name += f"-{len(self._data)}" if name in self._data else ""
@@ -265,7 +284,7 @@ class Base:
         self.laws[name] = self._read(name, f"{section}.{key}")
         return f"data.{name}"
 
-    def value(self, name, value):
+    def value(self, name: str, value: Any) -> Any:
         """One value: data by its name, rows as a table, names as a set; text and numbers as they are."""
         field = self.field(name)
         if isinstance(value, str) and field.type == "distribution" and value.strip().startswith("data."):
@@ -283,14 +302,14 @@ class Base:
         stored = params.convert(self.model, field, value)
         return value if not isinstance(stored, Table) else stored
 
-    def _rate(self, text):
+    def _rate(self, text: str) -> float:
         """A multiple of the rate in the log."""
         found = RATE.fullmatch(text)
         if not found or self.log is None:
             raise ValueError(f'expected "arrivals * 1.5" and a section [arrivals], got {short(text)}')
         return self.log[3] * float(found[1] or 1)
 
-    def shown(self, name, value):
+    def shown(self, name: str, value: object) -> str:
         """A value as people read it: a distribution by the words that named it."""
         if id(value) in self._spelled:
             return self._spelled[id(value)][1]
@@ -299,7 +318,7 @@ class Base:
             return "; ".join(f"({', '.join(f'{k}={v}' for k, v in row.items())})" for row in rows)
         return units.value_text(value, self.field(name))
 
-    def distribution(self, text):
+    def distribution(self, text: str) -> Distribution:
         """A measured distribution, multiplied and shifted as the text says."""
         found = DATA.fullmatch(text)
         if not found:
@@ -319,7 +338,7 @@ class Base:
             distribution = measured.scaled(distribution, factor)
         return distribution if plus is None else distribution + plus
 
-    def _read(self, name, section):
+    def _read(self, name: str, section: str) -> Data:
         if not isinstance(self._data[name], dict):
             raise self.mistake(TypeError(f"expected a section [{section}] with a kind"), "data", name)
         given = dict(self._data[name])
@@ -352,23 +371,23 @@ class Base:
             raise self.mistake(error, section) from None
 
 
-def _sha256(path):
+def _sha256(path: Path) -> str:
     with open(path, "rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
-def _plain(text):
+def _plain(text: str) -> str:
     """A name without quotes and spaces, and without the word that a variant may put before a service."""
     return re.sub(r"[\s\"']", "", text).replace(".services.", ".")
 
 
-def _sets(name, key):
+def _sets(name: str, key: str) -> bool:
     """Whether a name with dots is this key or lies below it."""
     return f"{name}.".startswith(f"{key}.")
 
 
-def line_of(text, section, key):
-    """The line of a key (or of the head of its section), as the eye finds it; None where it is not plain."""
+def line_of(text: str, section: str, key: str | None) -> int | None:
+    """The line number of a key, or else of its section's header, by a text search; None if not found."""
     here, head = "", None
     wanted = _plain(".".join(filter(None, (section, key and str(key)))))
     for number, line in enumerate(text.splitlines(), 1):

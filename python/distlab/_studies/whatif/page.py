@@ -1,4 +1,4 @@
-"""A what-if as one page that needs no network: the answer first, then tables, pictures, data, how to redo it.
+"""A what-if as one offline page: the answer first, then tables, plots, data, and how to reproduce it.
 
 Pictures are inlined as PNG; there is no script and no address in it. Where matplotlib is missing the page
 says so and has its tables alone.
@@ -10,7 +10,7 @@ import base64
 import math
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab import _core
 from distlab._base import units
@@ -20,6 +20,7 @@ from distlab._pages.markup import escape
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
+    from distlab._studies.whatif.protocols import WhatIfLike
 
 SENTENCES_MAX = 3
 RECIPE_MAX = 2000
@@ -31,7 +32,7 @@ ANSWERS = {
 }
 
 
-def page(result: Any, recipe: str | None) -> str:
+def page(result: WhatIfLike, recipe: str | None) -> str:
     """The whole document."""
     title = str(result.base.settings.get("title") or f"What if? {result.model.name}")
     parts = [
@@ -54,14 +55,14 @@ def document(title: str, parts: list[str]) -> str:
     return markup.document(title, style, f"<main>\n{main}\n{footer}</main>", responsive=True) + "\n"
 
 
-def _opening(result: Any, title: str) -> str:
+def _opening(result: WhatIfLike, title: str) -> str:
     note = result.base.settings.get("note")
     told = f"<p>{escape(note)}</p>" if note else ""
     head = f"{escape(result.head())} · {escape(result.model.title)}"
     return f"<h1>{escape(title)}</h1><p class=quiet>{head}</p>{told}"
 
 
-def _answer(result: Any) -> str:
+def _answer(result: WhatIfLike) -> str:
     """Verdicts first, then what changed most, in sentences."""
     parts = []
     if result.verdicts:
@@ -80,8 +81,8 @@ def _answer(result: Any) -> str:
     return "".join(parts)
 
 
-def _sentence(result: Any, label: str) -> str:
-    """What a variant does to the first metrics that are told apart."""
+def _sentence(result: WhatIfLike, label: str) -> str:
+    """A sentence on the first metrics in which a variant differs significantly from the base."""
     told = []
     asked = [v.column for v in result.verdicts if v.variant == label]
     for name in dict.fromkeys([*asked, *result.metrics]):
@@ -108,9 +109,9 @@ def grid(head: Sequence[str], rows: Iterable[Sequence[str]], classes: Sequence[s
     return f"<div class=scroll>{markup.page_table(head, rows, classes)}</div>"
 
 
-def _tables(result: Any) -> str:
+def _tables(result: WhatIfLike) -> str:
     parts = ["<h2>Base and variants</h2>" if result.labels else "<h2>The base</h2>"]
-    for label in result.labels or [None]:
+    for label in result.labels or (None,):
         head = ["metric", "", markup.Number("base")]
         if label is not None:
             head += [markup.Number("changed"), markup.Number("difference"), markup.Number("change")]
@@ -142,7 +143,7 @@ def _tables(result: Any) -> str:
     return "".join(parts)
 
 
-def _services(result: Any, label: str | None) -> tuple[Any, Any]:
+def _services(result: WhatIfLike, label: str | None) -> tuple[list[str], list[list[str]]]:
     """Heading and rows of the table of services."""
     head, *rows = (
         [escape(name), *(markup.Number(escape(cell.replace("->", "→"))) for cell in cells)]
@@ -155,7 +156,7 @@ def _signed(text: str) -> str:
     return text.replace("-", "\u2212")
 
 
-def _pictures(result: Any) -> str:
+def _pictures(result: WhatIfLike) -> str:
     from distlab._studies.whatif.plot import plot_change, plot_tail, tail_metric
 
     try:
@@ -172,11 +173,12 @@ def _picture(picture: Picture) -> str:
     return f'<figure><img alt="{text}" src="data:image/png;base64,{data}"></figure>'
 
 
-def _data(result: Any) -> str:
-    """Every measured distribution: how much, where from, and what stands for its tail."""
+def _data(result: WhatIfLike) -> str:
+    """Every measured distribution: its number of values, its source, and how its tail is extrapolated."""
     parts = []
     for name, (distribution, kind, files) in result.base.laws.items():
         s = distribution.source
+        assert s is not None
         cells = [markup.Number(escape(source.pretty(distribution.mean, s.unit)))]
         cells += [
             markup.Number(escape(source.pretty(distribution.quantile(q), s.unit) + source.mark(s, q)))
@@ -211,7 +213,7 @@ def _data(result: Any) -> str:
     return "<h2>What was measured</h2>" + "".join(parts) if parts else ""
 
 
-def _changes(result: Any) -> str:
+def _changes(result: WhatIfLike) -> str:
     """What the base sets, and what each variant sets instead."""
     base = result.base.parameters
     names = list(dict.fromkeys([*base, *(n for c in result.changes.values() for n in c)]))
@@ -232,12 +234,12 @@ def _changes(result: Any) -> str:
     )
 
 
-def _again(result: Any, recipe: str | None) -> str:
-    """How to make this page again, and what it was made of."""
+def _again(result: WhatIfLike, recipe: str | None) -> str:
+    """The command and the inputs that reproduce this page."""
     parts = ["<h2>To make it again</h2>"]
     if recipe:
         parts.append(f"<pre>{escape(recipe)}</pre>")
-    if result.base.text:
+    if result.base.path and result.base.text:
         name = escape(result.base.path.name)
         parts.append(
             f"<details open><summary>{name}</summary><pre>{escape(result.base.text)}</pre></details>"
@@ -254,7 +256,7 @@ def _again(result: Any, recipe: str | None) -> str:
     return "".join(parts)
 
 
-def _rows(result: Any) -> list[str]:
+def _rows(result: WhatIfLike) -> list[str]:
     out = []
     for k in range(1 + len(result.labels)):
         try:
@@ -266,13 +268,13 @@ def _rows(result: Any) -> list[str]:
     return out
 
 
-def fragment(result: Any) -> str:
-    """The tables as they show themselves in a notebook."""
+def fragment(result: WhatIfLike) -> str:
+    """The tables as a notebook shows them."""
     parts = [f"<p><b>{escape(result.model.name)}</b> · {escape(result.head().partition(': ')[2])}</p>"]
     if result.verdicts:
         told = [(escape(t), escape(v), escape(i), escape(w)) for t, v, i, w in result.verdict_rows()]
         parts.append(markup.table(("assert", "variant", "interval", "verdict"), told[:12]))
-    for label in (result.labels or [None])[:4]:
+    for label in result.labels[:4] or (None,):
         rows: list[tuple[str, ...]] = []
         for name in result.metrics[:8]:
             unit, *cells = result.cells(name, label)

@@ -3,18 +3,27 @@
 from __future__ import annotations
 
 import math
-from typing import Any
+from typing import TYPE_CHECKING, overload
 
 import numpy as np
 
 from distlab._base import style, units
 from distlab._base.aliases import Axes
 
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
+    from distlab._studies.whatif.assertion import Answer
+    from distlab._studies.whatif.protocols import WhatIfLike
+
 CHANGES_MAX = 60
 TAIL_LEAST = 1e-4
 
 
-def plot_change(result: Any, ax: Axes | None = None) -> Any:
+@overload
+def plot_change(result: WhatIfLike, ax: None = None) -> Picture: ...
+@overload
+def plot_change(result: WhatIfLike, ax: Axes) -> Axes: ...
+def plot_change(result: WhatIfLike, ax: Axes | None = None) -> Picture | Axes:
     """A forest plot: variant / base of every metric, in per cent, with its interval."""
     style.require()
     if not result.labels:
@@ -48,7 +57,7 @@ def plot_change(result: Any, ax: Axes | None = None) -> Any:
     return style.finish(figure, ax, note, f"{result.model.name}: relative change of each metric")
 
 
-def tail_metric(result: Any) -> str | None:
+def tail_metric(result: WhatIfLike) -> str | None:
     """The first histogram with values in it; None where the model has none."""
     if result.model.exact:
         return None
@@ -58,8 +67,12 @@ def tail_metric(result: Any) -> str | None:
     return None
 
 
-def plot_tail(result: Any, ax: Axes | None = None) -> Any:
-    """The share of values above each one, base and variants, with the limits of asserts."""
+@overload
+def plot_tail(result: WhatIfLike, ax: None = None) -> Picture: ...
+@overload
+def plot_tail(result: WhatIfLike, ax: Axes) -> Axes: ...
+def plot_tail(result: WhatIfLike, ax: Axes | None = None) -> Picture | Axes:
+    """The complementary CDF of the base and of each variant, with the limits of asserts."""
     style.require()
     name = tail_metric(result)
     if name is None:
@@ -109,5 +122,5 @@ def plot_tail(result: Any, ax: Axes | None = None) -> Any:
     return style.finish(figure, ax, note, f"{result.model.name}: tail of {units.words(name)}")
 
 
-def _asks(verdict: Any, metric: str) -> bool:
+def _asks(verdict: Answer, metric: str) -> bool:
     return verdict.what == "value" and verdict.column.startswith(metric + "_")

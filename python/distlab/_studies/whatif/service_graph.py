@@ -49,7 +49,7 @@ class Misplaced(ValueError):
         self.key = key
 
 
-def sections(given: Any) -> dict[str, dict[str, Any]]:
+def sections(given: JsonObject | list[JsonObject]) -> dict[str, dict[str, Any]]:
     """{name: settings} of sections [services.NAME], or of [[services]] with a name each."""
     if isinstance(given, list):
         rows, given = given, {}
@@ -182,19 +182,19 @@ class Graph:
             out["faults"] = table([one for fault in rows_of(out["faults"]) for one in _aimed(fault, nodes)])
         return out
 
-    def _nodes(self, rows: Mapping[str, Any], shared: Mapping[str, Any]) -> dict[str, Any]:
-        """What fault plans call each service: a number, or with fault_scope = replica a range."""
+    def _nodes(self, rows: Mapping[str, JsonObject], shared: Mapping[str, Any]) -> dict[str, int | range]:
+        """The node number of each service in fault plans; with fault_scope = replica, a range of them."""
 
         def stored(row: JsonObject, key: str) -> int:
             value = row.get(key, shared.get(key, self.model.field(key).default))
             return int(params.convert(self.model, self.model.field(key), value))
 
-        nodes: dict[str, Any] = {}
+        nodes: dict[str, int | range] = {}
         first = 0
         for name, row in rows.items():
             each = self.columns["fault_scope"].choices[stored(row, "fault_scope")] == "replica"
-            nodes[name] = range(first, first + stored(row, "replicas")) if each else first
-            first += len(nodes[name]) if each else 1
+            mine = nodes[name] = range(first, first + stored(row, "replicas")) if each else first
+            first += len(mine) if isinstance(mine, range) else 1
         return nodes
 
     def placed(self, error: Exception, settings: Mapping[str, Any]) -> Misplaced:
@@ -207,9 +207,9 @@ class Graph:
         return Misplaced(text, keys[0] if keys else service)
 
 
-def named_faults(model: Model, services: Mapping[str, Any], shared: Mapping[str, Any]) -> Table:
-    """Faults with services in the place of nodes, so that they keep their victims if the graph changes."""
-    victims: list[dict[str, Any]] = []
+def named_faults(model: Model, services: Mapping[str, JsonObject], shared: Mapping[str, Any]) -> Table:
+    """Faults that name services instead of nodes, so that their targets stay if the graph changes."""
+    victims: list[dict[str, str | int]] = []
     for name, mine in Graph(model, list(services))._nodes(services, shared).items():
         replicas = [{}] if isinstance(mine, int) else [{"replica": k} for k in range(len(mine))]
         victims += [{"service": name} | replica for replica in replicas]
@@ -235,7 +235,7 @@ def unmeasured_faults(model: Model, point: Mapping[str, Any], offered: float) ->
             yield f"{text} in the unmeasured warm-up (about {share * end:.4g} s): decrease warmup_fraction"
 
 
-def _aimed(fault: dict[str, Any], nodes: Mapping[str, Any]) -> list[dict[str, Any]]:
+def _aimed(fault: dict[str, Any], nodes: Mapping[str, int | range]) -> list[dict[str, Any]]:
     """The rows of a fault that names its `service`, and perhaps a `replica`, instead of a node."""
     if "service" not in fault:
         return [fault]

@@ -6,7 +6,7 @@ They come from the output table `services`, and are merged and compared as the m
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -17,6 +17,7 @@ from distlab._base.descriptors import Column
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
 
 TABLE = "services"
 SHOWN = ("calls", "utilisation", "latency_p99", "errors")
@@ -49,8 +50,9 @@ class Services:
             raise unknown(f"{service}: column", key, [c for c in self.columns if c != "service"])
         return found | {"name": f"{service}.{found.name}", "choices": None}
 
-    def read(self, swept: Any) -> None:
+    def read(self, swept: Sweep) -> None:
         """Take the values of single repetitions and the merged ones from a sweep that kept the table."""
+        assert swept._cells is not None
         kept, cells, model = swept.tables[TABLE], swept._cells[TABLE], self.model.name
         rows = np.zeros(len(kept), self.model.outputs[TABLE].dtype)
         for name in rows.dtype.names or ():

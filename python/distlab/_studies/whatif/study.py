@@ -1,16 +1,21 @@
-"""What if? A base and changed variants of it under the same luck, with intervals of the paired differences.
+"""What if? A base and its variants on common random numbers, with intervals of the paired differences.
 
 ``dl.whatif("base.toml", {"servers": 2})`` runs both with common random numbers, repetition by repetition, and
 hands the comparison to ``dl.compare``. It is `python -m distlab whatif` in Python.
 """
 
+from __future__ import annotations
+
 import math
 import warnings
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
 from distlab._base import units
+from distlab._base.aliases import Array, Axes, FilePath, JsonObject
 from distlab._base.checks import need, short, text_table, unknown, warn
 from distlab._base.files import check_ending, write_text
 from distlab._engine.sweep import sweep
@@ -19,27 +24,48 @@ from distlab._outputs.compare import compare
 from distlab._studies.whatif import assertion, service_graph, service_results
 from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
 
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._base.descriptors import Column
+    from distlab._base.style import Picture
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+
 BASE = "base"
 METRICS_MAX = 14
 PARTS = ("mean", "p50", "p99", "p999")
 GRAPH_METRICS = ("latency_mean", "latency_p50", "latency_p99", "success_ratio", "goodput", "wasted_work")
 
+Variants = Mapping[str, Any] | Sequence[Mapping[str, Any]]  # changes, a list of them, or changes by label
+Points = dict[str, dict[str, Any]]  # parameters by the label of a variant
+
 
 class Judged:
     """The verdicts on asserts, for a result that has labels, column, value, difference and ratio."""
 
+    labels: list[str]
+    verdicts: list[assertion.Answer]
+
+    if TYPE_CHECKING:
+
+        def column(self, name: str) -> Column: ...
+        def value(self, column: str, label: str = BASE) -> tuple[float, ...]: ...
+        def difference(self, column: str, label: str | None = None) -> tuple[float, ...]: ...
+        def ratio(self, column: str, label: str | None = None) -> tuple[float, ...]: ...
+
     @property
-    def verdict(self):
+    def verdict(self) -> str:
         """ "holds" where every assert does, "fails" where one does, else "undecided"."""
         given = {v.verdict for v in self.verdicts}
         return "fails" if "fails" in given else "undecided" if "undecided" in given else "holds"
 
     @property
-    def exit_code(self):
+    def exit_code(self) -> int:
         """0 every assert holds, 1 one fails, 3 undecided."""
         return {"holds": 0, "fails": 1, "undecided": 3}[self.verdict]
 
-    def _verdicts(self, asked):
+    def _verdicts(self, asked: assertion.Assert) -> Iterator[assertion.Answer]:
         labels = [asked.label] if asked.label else self.labels or [BASE]
         for label in labels:
             if asked.what != "value" and label == BASE:
@@ -47,17 +73,17 @@ class Judged:
                     f"{asked.text!r}: the base is compared with itself; there is no variant to ask"
                 )
             read = {"value": self.value, "difference": self.difference, "ratio": self.ratio}[asked.what]
-            interval = read(asked.column, label)
+            value, low, high = interval = read(asked.column, label)
             verdict = assertion.evaluate(asked, interval, self._tied(asked, label))
             yield assertion.Answer(
-                asked.text, label, asked.column, asked.what, *interval, asked.limit, verdict
+                asked.text, label, asked.column, asked.what, value, low, high, asked.limit, verdict
             )
 
     def _tied(self, asked: assertion.Assert, label: str) -> bool:
-        """Whether a difference has an interval although every run has the value of its twin."""
+        """Whether every run of the variant has the same value as that repetition of the base."""
         return False
 
-    def verdict_rows(self):
+    def verdict_rows(self) -> list[tuple[str, str, str, str]]:
         """Texts of every verdict: assert, variant, interval, verdict."""
         return [
             (v.text, v.variant, assertion.interval_text(v, self.column(v.column)), v.verdict)
@@ -83,65 +109,77 @@ class WhatIf(Judged):
     If the base has services, the columns of one of them have names such as "db.latency_p99".
     """
 
-    _services = None
+    _services: service_results.Services | None = None
 
-    def __init__(self, base, changes, swept, metrics, asserts, told, chosen=True, services=None):
+    def __init__(
+        self,
+        base: Base,
+        changes: Points,
+        swept: Sweep,
+        metrics: list[str],
+        asserts: list[assertion.Assert],
+        told: list[str],
+        chosen: bool = True,
+        services: service_results.Services | None = None,
+    ) -> None:
         self._services = services
         self.base, self.model, self.sweep = base, base.model, swept
         self.changes, self.labels, self.warnings = changes, list(changes), told
         self.comparison = compare(swept, over="variant") if changes else None
         self.metrics = metrics
-        self.idle = []
+        self.idle: list[str] = []
         if not chosen:
             self.idle = [n for n in metrics if _idle(swept.array[n])]
             self.metrics = [n for n in metrics if n not in self.idle] or metrics[:1]
         self.verdicts = [v for a in asserts for v in self._verdicts(a)]
 
     @property
-    def confidence(self):
+    def confidence(self) -> float:
         """Level of every interval."""
         return self.sweep.confidence
 
     @property
-    def services(self):
+    def services(self) -> list[str]:
         """The names of the services in any variant; empty if the base has none."""
         return list(self._services.every) if self._services else []
 
-    def column(self, name):
+    def column(self, name: str) -> Column:
         """The description of a column of the model or of one service (dict)."""
         return (self._services or self.model).column(name)
 
-    def title(self, name):
+    def title(self, name: str) -> str:
         """A column as a heading: "Latency p99", or "db: Latency p99"."""
         service, dot, key = self.column(name).name.rpartition(".")
         return service + dot.replace(".", ": ") + units.column_title(self.column(name) | {"name": key})
 
-    def value(self, column, label=BASE):
+    def value(self, column: str, label: str = BASE) -> tuple[float, ...]:
         """(mean, low, high) of a column of one variant, SI units."""
         labels = [BASE, *self.labels]
         if label not in labels:
             raise unknown("variant", label, labels)
         if "." in self.column(column).name:
+            assert self._services is not None
             return self._services.value(column, labels.index(label))
         k, s = labels.index(label), self.sweep.stats(column)
         mean, low, high = (float(s[key].reshape(-1)[k]) for key in ("mean", "low", "high"))
         return (mean, mean, mean) if self.model.exact else (mean, low, high)
 
-    def difference(self, column, label=None):
+    def difference(self, column: str, label: str | None = None) -> tuple[float, ...]:
         """(mean, low, high) of variant - base of a column; by default of the first variant."""
         return self._paired("difference", column, label)
 
-    def ratio(self, column, label=None):
+    def ratio(self, column: str, label: str | None = None) -> tuple[float, ...]:
         """(mean, low, high) of variant / base of a column."""
         return self._paired("ratio", column, label)
 
-    def _paired(self, what, column, label):
+    def _paired(self, what: str, column: str, label: str | None) -> tuple[float, ...]:
         if self.comparison is None:
             raise ValueError("there is no variant to compare with the base")
         label = self.labels[0] if label is None else label
         if label not in self.labels:
             raise unknown("variant", label, self.labels)
         if "." in self.column(column).name:
+            assert self._services is not None
             return self._services.paired(what, column, 1 + self.labels.index(label))
         k, d = self.labels.index(label), getattr(self.comparison, what)(column)
         return tuple(float(d[key][k]) for key in ("mean", "low", "high"))
@@ -149,10 +187,11 @@ class WhatIf(Judged):
     def _tied(self, asked: assertion.Assert, label: str) -> bool:
         if asked.what != "difference" or "." in asked.column:
             return False
+        assert self.comparison is not None
         found, k = self.comparison.difference(asked.column), self.labels.index(label)
         return bool(found["mean"][k] == 0 and found["se"][k] == 0)
 
-    def table(self):
+    def table(self) -> list[dict[str, Any]]:
         """Rows as dicts: variant, metric, base, changed, difference low high, ratio, differs (SI units)."""
         rows, each = [], [f"{s}.{key}" for s in self.services for key in service_results.SHOWN]
         names = [*self.metrics, *(name for name in each if name not in self.metrics)]
@@ -169,11 +208,11 @@ class WhatIf(Judged):
             ]
         return rows
 
-    def frame(self):
+    def frame(self) -> DataFrame:
         """``table`` as a pandas DataFrame (needs the sweep extra)."""
         return need("pandas", "sweep").DataFrame(self.table())
 
-    def head(self):
+    def head(self) -> str:
         """One line: model, repetitions, seed, what the intervals are."""
         if self.model.exact:
             return f"{self.model.name}: exact, no interval"
@@ -181,11 +220,11 @@ class WhatIf(Judged):
         kind = "paired differences (common random numbers)" if self.labels else "the means"
         return f"{self.model.name}: {s.reps} repetitions, seed {s.seed}, {level} intervals of {kind}"
 
-    def summary(self, notes=True):
+    def summary(self, notes: bool = True) -> str:
         """The tables and verdicts as text, in display units; notes: what to know before believing it."""
         parts = [self.head()]
-        for label in self.labels or [None]:
-            changed = self.changes.get(label, {})
+        for label in self.labels or (None,):
+            changed = self.changes[label] if label else {}
             told = ", ".join(f"{k}={self.base.shown(k, v)}" for k, v in changed.items())
             title = f"{label}: {told}" if label not in (None, told) else label
             parts.append(("" if title is None else f"{title}\n") + self._text(label))
@@ -205,16 +244,17 @@ class WhatIf(Judged):
         parts += [f"note: {text}" for text in self.warnings if notes]
         return "\n\n".join(parts)
 
-    def service_rows(self, label=None):
+    def service_rows(self, label: str | None = None) -> list[list[str]]:
         """Texts of a heading and of a row for each service: the base's values, and those of a variant."""
         point = 0 if label is None else 1 + self.labels.index(label)
+        assert self._services is not None
         columns = [self._services.columns[key] for key in service_results.SHOWN]
         rows = [["service", *(units.with_unit(c.name, units.field_unit(c)) for c in columns)]]
         for service in self._services.names[point]:
             rows.append([service, *(self._change(f"{service}.{c.name}", label) for c in columns)])
         return rows
 
-    def _change(self, name, label):
+    def _change(self, name: str, label: str | None) -> str:
         scale = units.field_factor(self.column(name))
         values = [self.value(name, one)[0] * scale for one in (BASE, label or BASE)]
         before, after = ("none" if math.isnan(value) else units.number(value, 3) for value in values)
@@ -223,16 +263,16 @@ class WhatIf(Judged):
         _, low, high = self.difference(name, label)
         return f"{before} -> {after}{' *' if low > 0 or high < 0 else ''}"
 
-    def _text(self, label):
+    def _text(self, label: str | None) -> str:
         head = ("metric", "unit", "base") + (("changed", "difference", "change", "") if label else ())
         return text_table([(n, *self.cells(n, label)) for n in self.metrics], head, 120)
 
-    def cells(self, name, label):
+    def cells(self, name: str, label: str | None) -> tuple[str, ...]:
         """Texts of one row: unit, base, and of a variant its value, difference, change in %, mark."""
         column = self.column(name)
         scale, unit = units.field_factor(column), units.field_unit(column)
 
-        def shown(interval):
+        def shown(interval: tuple[float, ...]) -> str:
             mean, low, high = (v * scale for v in interval)
             return units.number(mean) if self.model.exact else units.with_interval(mean, low, high)
 
@@ -243,9 +283,12 @@ class WhatIf(Judged):
         star = "*" if d[1] > 0 or d[2] < 0 else "=" if d == (0, 0, 0) else ""
         return unit, shown(self.value(name)), shown(self.value(name, label)), shown(d), change, star
 
-    def plot(self, what="change", ax=None):
-        """Draw the relative "change" of every metric, or the "tail" of the first histogram; a picture or
-        axes."""
+    @overload
+    def plot(self, what: str = "change", ax: None = None) -> Picture: ...
+    @overload
+    def plot(self, what: str = "change", ax: Axes = ...) -> Axes: ...
+    def plot(self, what: str = "change", ax: Axes | None = None) -> Picture | Axes:
+        """Draw the relative "change" of every metric, or the "tail" of the first histogram."""
         from distlab._studies.whatif.plot import plot_change, plot_tail
 
         known = {"change": plot_change, "tail": plot_tail}
@@ -253,31 +296,41 @@ class WhatIf(Judged):
             raise unknown("what", what, known)
         return known[what](self, ax)
 
-    def html(self, recipe=None):
+    def html(self, recipe: str | None = None) -> str:
         """The whole page as text: offline, pictures inlined; recipe: the command that makes it again."""
         from distlab._studies.whatif.page import page
 
         return page(self, recipe)
 
-    def save(self, path, recipe=None):
+    def save(self, path: FilePath, recipe: str | None = None) -> str:
         """Write the page to a file; returns the path."""
         check_ending(path, "a page (.html)", dict.fromkeys((".png", ".svg", ".pdf"), "plot().save(path)"))
         return write_text(Path(path), [self.html(recipe)])
 
-    def __repr__(self):
+    def __repr__(self) -> str:
         many = f"{len(self.labels)} variant{'s' if len(self.labels) != 1 else ''}"
         told = f", asserts: {self.verdict}" if self.verdicts else ""
         return f"<distlab what-if of {self.model.name}: {many} beside the base{told}>"
 
-    def _repr_html_(self):
+    def _repr_html_(self) -> str:
         from distlab._studies.whatif.page import fragment
 
         return fragment(self)
 
 
-def whatif(base, variants=None, *, asserts=(), reps=None, seed=None, confidence=None, metrics=None,
-           threads=None, progress=None):  # fmt: skip
-    """Run a base and changed variants of it under the same luck, and say what differs.
+def whatif(
+    base: FilePath | JsonObject | Base,
+    variants: Variants | None = None,
+    *,
+    asserts: str | Sequence[str] = (),
+    reps: int | None = None,
+    seed: int | None = None,
+    confidence: float | None = None,
+    metrics: str | Sequence[str] | None = None,
+    threads: int | None = None,
+    progress: bool | Callable[[int, int], object] | None = None,
+) -> WhatIf:
+    """Run a base and variants of it with common random numbers, and say what differs.
 
     Parameters
     ----------
@@ -318,10 +371,11 @@ def whatif(base, variants=None, *, asserts=(), reps=None, seed=None, confidence=
                 error, "", "asserts" if k < len(settings.get("asserts", [])) else None
             ) from None
     columns = _columns(base, metrics, services or model)
-    call = {"seed": settings.get("seed", 1) if seed is None else seed}
+    call: dict[str, Any] = {"seed": settings.get("seed", 1) if seed is None else seed}
     given = {"reps": reps, "confidence": confidence}
     call |= {k: settings.get(k) if v is None else v for k, v in given.items()}
-    told = [f"{name}: {text}" for name, (data, _, _) in base.laws.items() for text in data.source.remarks]
+    sources = {name: data.source for name, (data, _, _) in base.laws.items()}
+    told = [f"{name}: {text}" for name, source in sources.items() if source for text in source.remarks]
     call |= {"threads": threads, "progress": progress, "keep": service_results.TABLE if services else None}
     swept, more = _run(base, changes, points, call)
     if services:
@@ -331,9 +385,9 @@ def whatif(base, variants=None, *, asserts=(), reps=None, seed=None, confidence=
     return WhatIf(base, changes, swept, shown, asked, told + more, bool(columns), services)
 
 
-def _unmeasured(points, swept):
+def _unmeasured(points: Points, swept: Sweep) -> list[str]:
     """Warn of faults outside the measured time, and return the warnings."""
-    found = {}
+    found: dict[str, list[str]] = {}
     for (label, point), offered in zip(points.items(), np.ravel(swept.mean("offered")), strict=True):
         for text in service_graph.unmeasured_faults(swept.model, point, float(offered)):
             found.setdefault(text, []).append(label)
@@ -343,12 +397,14 @@ def _unmeasured(points, swept):
     return told
 
 
-def _idle(values):
+def _idle(values: Array) -> bool:
     """Is a column the same in every run, or not there at all?"""
     return bool(np.isnan(values).all() or (values == values.flat[0]).all())
 
 
-def _columns(base, metrics, model):
+def _columns(
+    base: Base, metrics: str | Sequence[str] | None, model: assertion.HasColumns
+) -> list[str] | None:
     """The columns asked for; None where nobody did."""
     given = base.settings.get("metrics") if metrics is None else metrics
     if given is None:
@@ -359,7 +415,7 @@ def _columns(base, metrics, model):
         raise base.mistake(error, "", "metrics" if metrics is None else None) from None
 
 
-def default_metrics(model):
+def default_metrics(model: Model) -> list[str]:
     """Mean, p50, p99 and p99.9 of histograms, and the other metrics that are not codes."""
     names = []
     for metric in (metric for metric in model.metrics if not metric.choices):
@@ -368,14 +424,14 @@ def default_metrics(model):
     return names[:METRICS_MAX]
 
 
-def _variants(base, given):
+def _variants(base: Base, given: object) -> Points:
     """{label: parameters}, each checked."""
     if given is None:
         return named_variants(base.variants)
     return {label: base.values(one, f"variant {label}") for label, one in named_variants(given).items()}
 
 
-def named_variants(given):
+def named_variants(given: object) -> Points:
     """{label: changes} from any of the ways to give variants."""
     if isinstance(given, (list, tuple)):
         found = {_label(g): g for g in given}
@@ -397,13 +453,13 @@ def named_variants(given):
     return dict(found)
 
 
-def _label(changes):
+def _label(changes: object) -> str:
     if not isinstance(changes, dict):
         raise TypeError(f"a variant is a dict of parameters, not {short(changes)}")
     return ", ".join(f"{k}={v}" for k, v in changes.items())
 
 
-def _run(base, changes, points, call):
+def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> tuple[Sweep, list[str]]:
     """The sweep over the variants, and the warnings that came with it."""
     model = base.model
     names = list(dict.fromkeys(name for changed in changes.values() for name in changed if "." not in name))

@@ -1,0 +1,43 @@
+"""What the page and the plots of a what-if read from it. They cannot import `WhatIf`, which imports them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Protocol
+
+if TYPE_CHECKING:
+    from distlab._base.descriptors import Column
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+    from distlab._studies.whatif.assertion import Answer
+    from distlab._studies.whatif.base_file import Base
+
+
+class WhatIfLike(Protocol):
+    """A `WhatIf`."""
+
+    base: Base
+    model: Model
+    sweep: Sweep
+    changes: dict[str, dict[str, Any]]
+    labels: list[str]
+    metrics: list[str]
+    idle: list[str]
+    verdicts: list[Answer]
+    warnings: list[str]
+
+    @property
+    def confidence(self) -> float: ...
+    @property
+    def services(self) -> list[str]: ...
+    @property
+    def verdict(self) -> str: ...
+    def column(self, name: str) -> Column: ...
+    def title(self, name: str) -> str: ...
+    def value(self, column: str, label: str) -> tuple[float, ...]: ...
+    def difference(self, column: str, label: str) -> tuple[float, ...]: ...
+    def ratio(self, column: str, label: str) -> tuple[float, ...]: ...
+    def table(self) -> list[dict[str, Any]]: ...
+    def head(self) -> str: ...
+    def cells(self, name: str, label: str | None) -> tuple[str, ...]: ...
+    def service_rows(self, label: str | None) -> list[list[str]]: ...
+    def verdict_rows(self) -> list[tuple[str, str, str, str]]: ...
