@@ -10,7 +10,7 @@ import math
 import textwrap
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from distlab import _core
 from distlab._base import files, units
@@ -28,7 +28,7 @@ WIDTH = 100
 
 
 class Share(NamedTuple):
-    """So many of so many incidents, with the confidence interval of the share."""
+    """A count among a number of incidents, with the confidence interval of the share."""
 
     hits: int
     drills: int

@@ -54,7 +54,7 @@ def save(path: FilePath, title: str, body: str) -> str:
 
 
 def fold(summary: str, body: str) -> str:
-    """Something that the reader opens."""
+    """A collapsible section."""
     return f"<details><summary>{summary}</summary><div>{body}</div></details>"
 
 
@@ -174,7 +174,7 @@ def some(names: Sequence[str], most: int = 8) -> str:
 
 
 def actions_table(drill: DrillLike) -> str:
-    """What can be done."""
+    """The table of actions."""
     rows = [
         [markup.code(a.name), markup.prose(a.doc), escape(some(a.targets)), cost(a)]
         for a in drill.actions.values()
@@ -183,7 +183,7 @@ def actions_table(drill: DrillLike) -> str:
 
 
 def causes_table(drill: DrillLike) -> str:
-    """What it can be."""
+    """The table of possible causes."""
     rows = [[markup.code(c.name), markup.prose(c.doc), escape(some(c.places))] for c in drill.causes.values()]
     return markup.table(["cause", "", "places"], rows)
 

@@ -70,7 +70,7 @@ def _means(series: graphs.Series, after: float, until: float) -> dict[str, float
 
 
 def _of_past(found: Observed, name: str, unit: str, series: graphs.Series) -> None:
-    """What is left of a trigger that has gone: a peak, or a moment of standstill."""
+    """Signs of a transient trigger: a peak, or a moment of standstill."""
     long = [values for _, values in series.values() if len(values) >= PEAK]
     if long:
         peak = max(np.convolve(values, np.ones(PEAK) / PEAK, "valid").max() for values in long)

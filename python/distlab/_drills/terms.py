@@ -73,7 +73,7 @@ class Telemetry(NamedTuple):
     spans: np.ndarray
 
     def until(self, time: float) -> Telemetry:
-        """Read-only copies of what is known at this time. A view would lead to the rest."""
+        """Read-only copies of what is known at this time. A view would expose later rows."""
         parts = [rows[: np.searchsorted(rows["time"], time + 1e-9, "right")].copy() for rows in self]
         for rows in parts:
             rows.flags.writeable = False

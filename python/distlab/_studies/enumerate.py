@@ -1,18 +1,26 @@
-"""Every way the coins of a run can fall: probabilities instead of samples."""
+"""Enumerate all outcomes of the coin flips of a run: exact probabilities instead of samples."""
+
+from __future__ import annotations
 
 import math
+from collections.abc import Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, SupportsIndex
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import codes, units
+from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, need, text_table
 from distlab._engine.run import check_one, check_warnings
 from distlab._inputs import design
 from distlab._inputs.choices import Choices
-from distlab._inputs.model import find
+from distlab._inputs.model import Model, find
 from distlab._outputs.job import check_token
-from distlab._outputs.run import OneRow, run_row
+from distlab._outputs.run import OneRow, Run, run_row
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
 
 RUNS_MAX = 1_000_000
 RUNS_MOST = 100_000_000
@@ -29,16 +37,25 @@ class Enumeration(OneRow):
     params, changed : dict
         Every parameter; those that are not at their default.
     weights : float64 array (runs,)
-        Probability of each run; they add up to 1. Run 0 is the one where every coin falls quietly.
+        Probability of each run; they add up to 1. In run 0 every coin has its usual outcome.
     metrics : structured array (runs,)
         Every column of every run, SI units.
     fingerprints : uint64 array (runs,)
         Of the events of each run; 0: none.
     seed : int
-        What is no coin is drawn from it, the same in every run.
+        Of all other random draws, which are the same in every run.
     """
 
-    def __init__(self, model, row, pool, key, seed, mutant, out):
+    def __init__(
+        self,
+        model: Model,
+        row: Array,
+        pool: Sequence[Array],
+        key: int,
+        seed: int,
+        mutant: str | None,
+        out: Mapping[str, Array],
+    ) -> None:
         self.model, self.seed, self.mutant = model, seed, mutant
         self._row, self._pool, self._key = row, pool, key
         self.weights, self.fingerprints = out["weights"], out["fingerprints"]
@@ -48,23 +65,23 @@ class Enumeration(OneRow):
         for array in (self.weights, self.fingerprints):
             array.setflags(write=False)
 
-    def _read(self):
+    def _read(self) -> None:
         self.metrics = self._columns_of(self._rows, self._buckets)
         self.metrics.setflags(write=False)
 
-    def __setstate__(self, state):
+    def __setstate__(self, state: dict[str, Any]) -> None:
         self._reopen(state, "_row", "_rows")
         self._read()
 
-    def __len__(self):
+    def __len__(self) -> int:
         return self.weights.size
 
-    def expect(self, column):
+    def expect(self, column: str) -> float:
         """The exact expectation of a column, SI units; NaN when the column is NaN in some run."""
         codes.warn_of_mean(self.model.column(column))
         return math.fsum(self.weights * self.metrics[self.model.column(column).name])
 
-    def outcomes(self, by=None):
+    def outcomes(self, by: str | Sequence[str] | None = None) -> Array:
         """The probability of every combination of values of some columns.
 
         by: a column or a list of them; by default the first few that differ between runs. Returns a
@@ -81,9 +98,9 @@ class Enumeration(OneRow):
         out["probability"] = np.bincount(where.reshape(-1), self.weights, len(places))
         return out
 
-    def _by(self, by):
+    def _by(self, by: object) -> list[str]:
         if by is None:
-            every = self.metrics.dtype.names
+            every = self.metrics.dtype.names or ()
             return [n for n in every if np.unique(self.metrics[n]).size > 1][:COLUMNS_BY]
         if isinstance(by, (list, tuple)):
             return list(dict.fromkeys(self.model.column(name).name for name in by))
@@ -91,16 +108,24 @@ class Enumeration(OneRow):
             return [self.model.column(by).name]
         raise TypeError(f"by must be a column or a list of columns, not {type(by).__name__}")
 
-    def frame(self, by=None):
+    def frame(self, by: str | Sequence[str] | None = None) -> DataFrame:
         """``outcomes`` as a pandas DataFrame (needs the sweep extra)."""
         return need("pandas", "sweep").DataFrame(self.outcomes(by))
 
-    def choices(self, run):
-        """The Choices of one run: the coins that fell loud, and its events."""
+    def choices(self, run: SupportsIndex) -> Choices:
+        """The Choices of one run: the coins with an unusual outcome, and its events."""
         k = integer("run", run, 0, len(self) - 1)
         return Choices(self._choices[int(self._offsets[k]) : int(self._offsets[k + 1])])
 
-    def replay(self, run, *, keep=None, trace=False, budget=None, token=None):
+    def replay(
+        self,
+        run: SupportsIndex,
+        *,
+        keep: bool | str | Iterable[str] | None = None,
+        trace: object = False,
+        budget: Mapping[str, object] | None = None,
+        token: _core.Token | None = None,
+    ) -> Run:
         """One of the runs again, as a Run, keeping output tables."""
         return run_row(
             self.model, self._row, self._pool, self._key, self.seed, keep=keep, trace=trace, budget=budget,
@@ -108,11 +133,11 @@ class Enumeration(OneRow):
             decide={"choices": self.choices(run), "record": True},
         )  # fmt: skip
 
-    def summary(self):
+    def summary(self) -> str:
         """A few lines of text: the expectation of every column, and the probabilities of the outcomes."""
         rows = [
             (name, units.value_text(self.expect(name), self.column(name)))
-            for name in self.metrics.dtype.names
+            for name in self.metrics.dtype.names or ()
         ]
         table, names = self.outcomes(), self._by(None)
         shown = sorted(table.tolist(), key=lambda row: -row[-1])[:ROWS_SHOWN]
@@ -124,26 +149,35 @@ class Enumeration(OneRow):
             lines.append(text_table(texts, (*names, "probability")))
         return "\n".join(lines)
 
-    def __repr__(self):
-        every = (self.model.main_column, *self.metrics.dtype.names)
+    def __repr__(self) -> str:
+        every = (self.model.main_column, *(self.metrics.dtype.names or ()))
         main = next((name for name in every if not math.isnan(self.expect(name))), every[0])
         text = units.value_text(self.expect(main), self.model.column(main))
         return f"<distlab enumeration of {self.model.name}: {len(self)} runs, expected {main} = {text}>"[:100]
 
-    def _repr_html_(self):
+    def _repr_html_(self) -> str:
         from distlab._pages.results import enumeration_html
 
         return enumeration_html(self)
 
 
-def enumerate(model, /, *, seed=1, runs_max=RUNS_MAX, budget=None, token=None, **params):
+def enumerate(
+    model: str | Model,
+    /,
+    *,
+    seed: int | None = 1,
+    runs_max: int = RUNS_MAX,
+    budget: Mapping[str, object] | None = None,
+    token: _core.Token | None = None,
+    **params: Any,
+) -> Enumeration:
     """Run a model once for every way its coins can fall, and weigh each run with its probability.
 
     Parameters
     ----------
     model : str or Model
     seed : int in 0..2**64-1, or None
-        What is no coin (delays, service times) is drawn from it, the same in every run: expectations are
+        Of all other draws (delays, service times), which are the same in every run: expectations are
         exact where coins are the only randomness, and given these draws elsewhere.
     runs_max : int
         More ways than this raise BudgetError.

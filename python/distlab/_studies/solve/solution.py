@@ -1,19 +1,28 @@
 """Where does a model reach a target? For exact models a bracket is refined by whole rows of the core; for
 random ones see `stochastic`."""
 
+from __future__ import annotations
+
 import math
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import codes, units
+from distlab._base.aliases import Array, Quantity
 from distlab._base.checks import check_budget, naming, real, short
+from distlab._base.descriptors import Field
 from distlab._engine.run import run
 from distlab._inputs import design
 from distlab._inputs import params as _params
-from distlab._inputs.model import find
+from distlab._inputs.model import Model, find
 from distlab._outputs import block as _block
 from distlab._outputs.job import Job
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
 
 ROUND = 65
 ROUNDS = 60
@@ -34,16 +43,26 @@ class Solution:
         Of a random model: the answer and its neighbour, with intervals.
     """
 
-    def __init__(self, model, vary, column, target, value, run, sweep=None):
+    def __init__(
+        self,
+        model: Model,
+        vary: str,
+        column: str,
+        target: float,
+        value: float,
+        run: Run,
+        sweep: Sweep | None = None,
+    ) -> None:
         self.model, self.vary, self.column, self.target, self.run = model, vary, column, target, run
-        self.value, self.reached, self.sweep = value, run.metrics[column], sweep
+        self.value: Any = value  # an int or a float, as the parameter is
+        self.reached, self.sweep = run.metrics[column], sweep
         if sweep is not None:
             self.reached = float(sweep[column][-1] if isinstance(value, int) else sweep[column].mean())
 
-    def __float__(self):
+    def __float__(self) -> float:
         return float(self.value)
 
-    def __repr__(self):
+    def __repr__(self) -> str:
         at = units.value_text(self.value, self.model.field(self.vary))
         reached = units.value_text(self.reached, self.model.column(self.column))
         return f"<distlab solution of {self.model.name}: {self.vary} = {at} gives {self.column} = {reached}>"[
@@ -52,8 +71,19 @@ class Solution:
 
 
 def solve(
-    model, /, *, vary, between, column, target, reps=None, seed=1, threads=None, executor=None, **params
-):
+    model: str | Model,
+    /,
+    *,
+    vary: str,
+    between: tuple[Quantity, Quantity],
+    column: str,
+    target: Quantity,
+    reps: int | None = None,
+    seed: int | None = 1,
+    threads: int | None = None,
+    executor: object = None,
+    **params: Any,
+) -> Solution:
     """The value of one parameter at which a column of a model reaches a target.
 
     Parameters
@@ -119,10 +149,10 @@ def solve(
 class _Column:
     """The column as a function of the varied parameter, over whole arrays."""
 
-    def __init__(self, model, field, column, params):
+    def __init__(self, model: Model, field: Field, column: str, params: dict[str, Any]) -> None:
         self.model, self.field, self.column, self.params = model, field, column, params
 
-    def __call__(self, values):
+    def __call__(self, values: Array) -> Array:
         plan = design.plan(self.model, (), {**self.params, self.field.name: values})
         rows = np.ascontiguousarray(plan.rows)
         keys = np.asarray(_core.row_keys(1, len(rows), 1, True)).reshape(-1, 1)
@@ -131,7 +161,7 @@ class _Column:
         return _core.columns(self.model.name, block.metrics[:, 0], block.buckets)[self.column]
 
 
-def _bracket(column, target, grid):
+def _bracket(column: _Column, target: float, grid: Array) -> tuple[float, float]:
     """The first interval of the grid in which the column crosses the target."""
     values = column(grid)
     side = np.sign(values - target)
@@ -152,7 +182,7 @@ def _bracket(column, target, grid):
     return grid[change[0]], grid[change[0] + 1]
 
 
-def _reals(column, target, low, high):
+def _reals(column: _Column, target: float, low: float, high: float) -> float:
     for _ in range(ROUNDS):
         grid = np.unique(np.linspace(low, high, ROUND))
         if grid.size < 3:
@@ -164,7 +194,7 @@ def _reals(column, target, low, high):
     return float(ends[np.argmin(np.abs(column(ends) - target))])
 
 
-def _integers(column, target, low, high):
+def _integers(column: _Column, target: float, low: float, high: float) -> int:
     while True:
         grid = np.unique(np.linspace(low, high, ROUND).round().astype(np.int64))
         left, right = _bracket(column, target, grid)
