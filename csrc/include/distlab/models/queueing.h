@@ -754,7 +754,7 @@ typedef struct dlab_queueing_flow_control_pipeline_params {
     dlab_distribution service;
     /* [1 .. 10000] Number of equal servers of a stage, with a common buffer. */
     int64_t servers;
-    /* When an item is handed to the next stage. block: when its buffer has room; until then the server
+    /* When an item is handed to the next stage. block: when its buffer has space; until then the server
      * keeps the item and does nothing else. push: at once, into a buffer without limit. drop_newest,
      * drop_oldest: at once; a full buffer loses an item. pull: when an idle server has asked for it.
      * credits: while credit is left. request_n: the same, but credit is returned in portions. */
@@ -934,7 +934,7 @@ typedef struct dlab_queueing_flow_control_pipeline_per_stage_cell {
     dlab_distribution service;
     /* [1 .. 10000] Number of equal servers of a stage, with a common buffer. */
     int64_t servers;
-    /* When an item is handed to the next stage. block: when its buffer has room; until then the server
+    /* When an item is handed to the next stage. block: when its buffer has space; until then the server
      * keeps the item and does nothing else. push: at once, into a buffer without limit. drop_newest,
      * drop_oldest: at once; a full buffer loses an item. pull: when an idle server has asked for it.
      * credits: while credit is left. request_n: the same, but credit is returned in portions. */
