@@ -124,11 +124,7 @@ def solve(
         with naming("target"):
             target = _core.quantity(target, model.column(column).unit)
     target = real("target", target, -math.inf, math.inf)
-    if not isinstance(between, (tuple, list)) or len(between) != 2:
-        raise TypeError(f"between must be a pair (low, high), not {short(between)}")
-    low, high = (_params.convert(model, field, end) for end in between)
-    if not low < high:
-        raise ValueError(f"between = {short(between)} must be a pair with low < high")
+    low, high = _bounds(model, field, between)
     for word, value in params.items():
         if _params.is_axis(value) or isinstance(value, design.Axis):
             raise TypeError(f"solve: {word} takes one value, not {short(value)}")
@@ -144,6 +140,16 @@ def solve(
     refine = _integers if field.type == "int" else _reals
     value = refine(_Column(model, field, name, params), target, low, high)
     return Solution(model, vary, name, target, value, run(model, **params, **{vary: value}))
+
+
+def _bounds(model: Model, field: Field, between: tuple[Quantity, Quantity]) -> tuple[float, float]:
+    """The two ends of the range to search, checked and in SI units."""
+    if not isinstance(between, (tuple, list)) or len(between) != 2:
+        raise TypeError(f"between must be a pair (low, high), not {short(between)}")
+    low, high = (_params.convert(model, field, end) for end in between)
+    if not low < high:
+        raise ValueError(f"between = {short(between)} must be a pair with low < high")
+    return low, high
 
 
 class _Column:
