@@ -93,14 +93,18 @@ $(VENV)/.needs-%: pyproject.toml | $(BIN)/python
 	$(PIP) -r $@.txt
 	@touch $@
 
+# One job for all of that: otherwise make would start every compiler before it came back to pip.
+needs-%:
+	@$(MAKE) -s --no-print-directory $(VENV)/.needs-$*
+
 INSTALL_DISTLAB = rm -rf build/lib* build/bdist* && $(PIP) --no-build-isolation --no-deps . && touch $@
 
 $(VENV)/.pages: $(INPUTS) | system-packages
-	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory $(VENV)/.needs-pages lib
+	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory needs-pages lib
 	$(INSTALL_DISTLAB)
 
 $(VENV)/.notebooks $(VENV)/.docs $(VENV)/.test: $(VENV)/.%: $(INPUTS) $(wildcard page/*) | system-packages
-	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory $(VENV)/.needs-$* lib
+	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory needs-$* lib
 	@$(MAKE) -s -j$(JOBS) --no-print-directory page-core
 	$(INSTALL_DISTLAB)
 

@@ -185,7 +185,8 @@ class BuildExtension(build_ext):
         # pip puts NumPy in another place for every build, and only the binding includes it.
         note_flags(Path(self.build_temp, CSRC, "binding"), repr(ext.include_dirs))
         with ThreadPoolExecutor(self.parallel or os.cpu_count() or 1) as pool:
-            return list(pool.map(lambda unit: self.compile_one(ext, *unit[0], unit[1]), units(files).items()))
+            largest_first = sorted(units(files).items(), key=lambda unit: -len(unit[1]))
+            return list(pool.map(lambda unit: self.compile_one(ext, *unit[0], unit[1]), largest_first))
 
     def compile_one(self, ext: Extension, source: str, level: str, files: list[str]) -> str:
         if files != [source]:

@@ -145,7 +145,7 @@ static PyObject *result_of(const check_call *c)
 #define DLAB_WORD(name, ...) name,
 static const char *const specifications[] = { DLAB_SPECIFICATIONS(X) };
 static const char *const criteria[] = { DLAB_CRITERIA(X) };
-static const char *const failures[] = { DLAB_FAIL_SEMANTICS(X) };
+static const char *const check_failures[] = { DLAB_FAIL_SEMANTICS(X) };
 static const char *const bugs[] = { DLAB_CHECK_BUGS(X) };
 #undef X
 #define COUNT(words) ((int)(sizeof(words) / sizeof(words)[0]))
@@ -166,7 +166,7 @@ static int parse(check_args *a, check_call *c, PyObject *args, PyObject *kwargs)
                       "bug",     "switched_off", "any_initial", "nil_unknown", NULL };
 
     *a = (check_args){
-        .criterion = criteria[0], .fail = failures[0], .bug = bugs[0], .explain = 1, .shrink = 1
+        .criterion = criteria[0], .fail = check_failures[0], .bug = bugs[0], .explain = 1, .shrink = 1
     };
     return PyArg_ParseTupleAndKeywords(args, kwargs, "Os|$ssOKKdppOOOOpsIpp:history_check", names,
                                        &a->history, &a->specification, &a->criterion, &a->fail, &a->initial,
@@ -184,7 +184,7 @@ static int choose(dlab_py_state *state, check_call *c, const check_args *a)
     if (o->specification < 0) return -1;
     o->criterion = dlab_py_choice(state, "criterion", a->criterion, criteria, COUNT(criteria));
     if (o->criterion < 0) return -1;
-    o->fail_semantics = dlab_py_choice(state, "fail", a->fail, failures, COUNT(failures));
+    o->fail_semantics = dlab_py_choice(state, "fail", a->fail, check_failures, COUNT(check_failures));
     if (o->fail_semantics < 0) return -1;
     o->bug = dlab_py_choice(state, "bug", a->bug, bugs, COUNT(bugs));
     return o->bug < 0 ? -1 : 0;

@@ -9,18 +9,18 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *const kinds[] = { "none",
+static const char *const choose_kinds[] = { "none",
 #define X(name, text) text,
-                                     DLAB_CHOICE_KINDS(X)
+                                            DLAB_CHOICE_KINDS(X)
 #undef X
 };
-enum { KINDS = sizeof kinds / sizeof kinds[0], TEXT = 256 };
+enum { KINDS = sizeof choose_kinds / sizeof choose_kinds[0], TEXT = 256 };
 
 PyObject *dlab_py_choice_kinds(void)
 {
     PyObject *names = PyTuple_New(KINDS);
     for (int k = 0; names != NULL && k < KINDS; k++) {
-        PyObject *name = PyUnicode_FromString(kinds[k]);
+        PyObject *name = PyUnicode_FromString(choose_kinds[k]);
         if (name == NULL) Py_CLEAR(names);
         else PyTuple_SET_ITEM(names, k, name);
     }
@@ -35,7 +35,7 @@ static void describe_plainly(dlab_choice choice, char *text, size_t size)
     if (kind == DLAB_CHOICE_COIN)
         (void)snprintf(text, size, "coin %llu about %llx: %s", what >> 48,
                        (what & UINT64_C(0xffffffffffff)) >> 1, (what & 1) != 0 ? "loud" : "quiet");
-    else if (kind < KINDS) (void)snprintf(text, size, "%s %llx", kinds[kind], what);
+    else if (kind < KINDS) (void)snprintf(text, size, "%s %llx", choose_kinds[kind], what);
     else (void)snprintf(text, size, "%u %llx", kind, what);
 }
 

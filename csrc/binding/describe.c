@@ -59,7 +59,7 @@ static PyObject *number_of(const dlab_field *field, double value)
     return PyFloat_FromDouble(value);
 }
 
-static PyObject *value_of(const dlab_field *field, const void *row)
+static PyObject *describe_value_of(const dlab_field *field, const void *row)
 {
     if (field->type != DLAB_FLAGS && dlab_field_is_off(field, row)) return Py_NewRef(Py_None);
     if (field->type == DLAB_DISTRIBUTION) return text_or_none(field->text);
@@ -80,7 +80,7 @@ static PyObject *default_of(dlab_py_state *state, const dlab_field *field)
     dlab_error err = { 0 };
     char *row = PyMem_Calloc(1, field->offset + sizeof(dlab_distribution));
     if (row == NULL) return PyErr_NoMemory();
-    PyObject *value = dlab_field_set_default(field, row, &err) == DLAB_OK ? value_of(field, row)
+    PyObject *value = dlab_field_set_default(field, row, &err) == DLAB_OK ? describe_value_of(field, row)
                                                                           : dlab_py_raise(state, &err);
     PyMem_Free(row);
     return value;
@@ -89,7 +89,7 @@ static PyObject *default_of(dlab_py_state *state, const dlab_field *field)
 static PyObject *describe_table(dlab_py_state *state, const dlab_table *table, PyArray_Descr *dtype,
                                 int depth);
 
-static PyObject *table_of(dlab_py_state *state, const dlab_field *field, int depth)
+static PyObject *describe_table_of(dlab_py_state *state, const dlab_field *field, int depth)
 {
     if (field->type != DLAB_TABLE || field->table == NULL || depth >= TABLE_DEPTH_MAX)
         return Py_NewRef(Py_None);
@@ -133,7 +133,7 @@ static PyObject *describe_field(dlab_py_state *state, const dlab_field *field, b
         put(dict, "type", PyUnicode_FromString(type_names[field->type])) < 0 ||
         put(dict, "choices",
             field->choices != NULL ? dlab_py_names(field->choices, UINT32_MAX) : Py_NewRef(Py_None)) < 0 ||
-        put(dict, "table", table_of(state, field, depth)) < 0 ||
+        put(dict, "table", describe_table_of(state, field, depth)) < 0 ||
         put(dict, "rows_of", text_or_none(names_rows(field) ? field->table->name : NULL)) < 0 ||
         put(dict, "text", text_or_none(field->text)) < 0 ||
         put(dict, "log_scale", PyBool_FromLong(field->log_scale)) < 0 ||

@@ -2,11 +2,11 @@
  * itself refuses one whose offsets or size do not fit, which is an independent check of every descriptor. */
 #include "binding/binding.h"
 
-typedef struct member {
+typedef struct dtype_member {
     const char *name;
     PyArray_Descr *dtype; /* borrowed */
     size_t offset;
-} member;
+} dtype_member;
 
 /* Build a dtype from lists of names, formats and offsets. */
 static PyArray_Descr *dtype_of_lists(PyObject *names, PyObject *formats, PyObject *offsets, size_t size)
@@ -19,7 +19,7 @@ static PyArray_Descr *dtype_of_lists(PyObject *names, PyObject *formats, PyObjec
     return dtype;
 }
 
-static PyArray_Descr *dtype_of_members(const member *members, int count, size_t size)
+static PyArray_Descr *dtype_of_members(const dtype_member *members, int count, size_t size)
 {
     PyArray_Descr *dtype = NULL;
     PyObject *names = PyList_New(count), *formats = PyList_New(count), *offsets = PyList_New(count);
@@ -86,25 +86,25 @@ static PyArray_Descr *bytes_dtype(size_t size)
 
 static int constants_init(dlab_py_state *state, PyArray_Descr *const n[NUMBERS])
 {
-    const member distribution[] = {
+    const dtype_member distribution[] = {
         MEMBER(dlab_distribution, kind, n[I4]),   MEMBER(dlab_distribution, table, n[U4]),
         MEMBER(dlab_distribution, first, n[U4]),  MEMBER(dlab_distribution, count, n[U4]),
         MEMBER(dlab_distribution, p, n[F8_BY_4]), MEMBER(dlab_distribution, shift, n[F8]),
     };
-    const member ref[] = { MEMBER(dlab_ref, table, n[U4]), MEMBER(dlab_ref, first, n[U4]),
-                           MEMBER(dlab_ref, count, n[U4]) };
-    const member ratio[] = { MEMBER(dlab_ratio, num, n[F8]), MEMBER(dlab_ratio, den, n[F8]) };
-    const member estimate[] = { MEMBER(dlab_estimate, mean, n[F8]), MEMBER(dlab_estimate, se, n[F8]),
-                                MEMBER(dlab_estimate, n, n[I8]) };
-    const member histogram[] = {
+    const dtype_member ref[] = { MEMBER(dlab_ref, table, n[U4]), MEMBER(dlab_ref, first, n[U4]),
+                                 MEMBER(dlab_ref, count, n[U4]) };
+    const dtype_member ratio[] = { MEMBER(dlab_ratio, num, n[F8]), MEMBER(dlab_ratio, den, n[F8]) };
+    const dtype_member estimate[] = { MEMBER(dlab_estimate, mean, n[F8]), MEMBER(dlab_estimate, se, n[F8]),
+                                      MEMBER(dlab_estimate, n, n[I8]) };
+    const dtype_member histogram[] = {
         MEMBER(dlab_histogram, count, n[I8]),        MEMBER(dlab_histogram, min, n[I8]),
         MEMBER(dlab_histogram, max, n[I8]),          MEMBER(dlab_histogram, sum, n[U8_BY_2]),
         MEMBER(dlab_histogram, squares, n[U8_BY_3]), MEMBER(dlab_histogram, first, n[U4]),
         MEMBER(dlab_histogram, used, n[U4]),         { "at", n[U8], offsetof(dlab_histogram, cells) },
     };
     if ((state->distribution = BUILD(distribution, dlab_distribution)) == NULL) return -1;
-    const member part[] = { MEMBER(dlab_part, weight, n[F8]),
-                            MEMBER(dlab_part, distribution, state->distribution) };
+    const dtype_member part[] = { MEMBER(dlab_part, weight, n[F8]),
+                                  MEMBER(dlab_part, distribution, state->distribution) };
     if ((state->part = BUILD(part, dlab_part)) == NULL) return -1;
     if ((state->ref = BUILD(ref, dlab_ref)) == NULL) return -1; /* a dlab_list is the same */
     if ((state->name = bytes_dtype(sizeof(dlab_name))) == NULL) return -1;
@@ -163,10 +163,10 @@ PyArray_Descr *dlab_py_dtype_of_field(dlab_py_state *state, const dlab_field *fi
 
 PyArray_Descr *dlab_py_dtype_of_layout(dlab_py_state *state, const dlab_layout *layout, size_t size)
 {
-    member members[DLAB_FIELDS_MAX];
+    dtype_member members[DLAB_FIELDS_MAX];
     for (int i = 0; i < layout->count; i++) {
         const dlab_field *field = &layout->fields[i];
-        members[i] = (member){ field->name, dlab_py_dtype_of_field(state, field), field->offset };
+        members[i] = (dtype_member){ field->name, dlab_py_dtype_of_field(state, field), field->offset };
         if (members[i].dtype == NULL) return NULL;
     }
     return dtype_of_members(members, layout->count, size);
@@ -186,12 +186,12 @@ PyArray_Descr *dlab_py_dtype_of_table(dlab_py_state *state, const dlab_table *ta
 
 PyArray_Descr *dlab_py_dtype_of_columns(const dlab_column *columns, int count)
 {
-    member *members = PyMem_Calloc((size_t)count + 1, sizeof(member));
+    dtype_member *members = PyMem_Calloc((size_t)count + 1, sizeof(dtype_member));
     PyArray_Descr *real = PyArray_DescrFromType(NPY_DOUBLE), *dtype = NULL;
     if (members == NULL) PyErr_NoMemory();
     if (members != NULL && real != NULL) {
         for (int i = 0; i < count; i++)
-            members[i] = (member){ columns[i].name, real, (size_t)i * sizeof(double) };
+            members[i] = (dtype_member){ columns[i].name, real, (size_t)i * sizeof(double) };
         dtype = dtype_of_members(members, count, (size_t)count * sizeof(double));
     }
     Py_XDECREF((PyObject *)real);

@@ -50,7 +50,7 @@ static int enumerate_open(enumerate_call *call, const enumerate_args *a)
 }
 
 /* Move the buffer into an array and store that under `name`; -1 with an exception. */
-static int put(PyObject *dict, const char *name, dlab_buffer *buffer, PyArray_Descr *dtype)
+static int enumerate_put(PyObject *dict, const char *name, dlab_buffer *buffer, PyArray_Descr *dtype)
 {
     PyObject *array = dtype != NULL ? dlab_py_array_of(buffer, dtype) : NULL;
     const int code = array != NULL ? PyDict_SetItemString(dict, name, array) : -1;
@@ -63,11 +63,12 @@ static PyObject *enumerate_result(enumerate_call *call)
     dlab_enumeration *e = &call->walk;
     PyArray_Descr *u64 = PyArray_DescrFromType(NPY_UINT64), *real = PyArray_DescrFromType(NPY_DOUBLE);
     PyObject *dict = PyDict_New();
-    if (dict != NULL &&
-        (put(dict, "metrics", &e->metrics, call->info->metrics.dtype) < 0 ||
-         put(dict, "weights", &e->weights, real) < 0 ||
-         put(dict, "fingerprints", &e->fingerprints, u64) < 0 || put(dict, "buckets", &e->buckets, u64) < 0 ||
-         put(dict, "choices", &e->choices.list, u64) < 0 || put(dict, "offsets", &e->offsets, u64) < 0))
+    if (dict != NULL && (enumerate_put(dict, "metrics", &e->metrics, call->info->metrics.dtype) < 0 ||
+                         enumerate_put(dict, "weights", &e->weights, real) < 0 ||
+                         enumerate_put(dict, "fingerprints", &e->fingerprints, u64) < 0 ||
+                         enumerate_put(dict, "buckets", &e->buckets, u64) < 0 ||
+                         enumerate_put(dict, "choices", &e->choices.list, u64) < 0 ||
+                         enumerate_put(dict, "offsets", &e->offsets, u64) < 0))
         Py_CLEAR(dict);
     Py_XDECREF((PyObject *)u64);
     Py_XDECREF((PyObject *)real);

@@ -64,7 +64,7 @@ static const char *const orders[] = {
 
 enum { NOTATIONS = sizeof notations / sizeof notations[0], ORDERS = sizeof orders / sizeof orders[0] };
 
-static bool poll(void *arg, uint64_t events) { return dlab_py_poll(arg, (size_t)events); }
+static bool history_poll(void *arg, uint64_t events) { return dlab_py_poll(arg, (size_t)events); }
 
 static PyObject *core_history_read(PyObject *module, PyObject *args)
 {
@@ -77,7 +77,7 @@ static PyObject *core_history_read(PyObject *module, PyObject *args)
     if (!PyArg_ParseTuple(args, "y*sis:history_read", &data, &notation, &independent, &order)) return NULL;
     dlab_history_source source = { .text = data.buf, .length = (size_t)data.len, .independent = independent };
     source.notation = dlab_py_choice(state, "notation", notation, notations, NOTATIONS);
-    source.poll = poll;
+    source.poll = history_poll;
     if (source.notation >= 0) source.order = dlab_py_choice(state, "order", order, orders, ORDERS);
     const bool known = source.notation >= 0 && source.order >= 0;
     PyObject *capsule = known ? dlab_py_history_new(state, &h) : NULL;
@@ -179,7 +179,7 @@ static PyObject *copy_of(const dlab_buffer *buffer, PyArray_Descr *descr)
     return (PyObject *)array;
 }
 
-static PyObject *texts_of(const dlab_history *h)
+static PyObject *history_texts_of(const dlab_history *h)
 {
     const size_t count = h->texts.spans.count;
     PyObject *list = PyList_New((Py_ssize_t)count);
@@ -198,7 +198,7 @@ PyObject *dlab_py_history_parts(const dlab_py_history *h)
     PyObject *operations = copy_of(&h->history.operations, operation_descr());
     PyObject *elements = operations != NULL ? copy_of(&h->history.elements, value_descr()) : NULL;
     PyObject *nemesis = elements != NULL ? copy_of(&h->nemesis, event_descr()) : NULL;
-    PyObject *texts = nemesis != NULL ? texts_of(&h->history) : NULL;
+    PyObject *texts = nemesis != NULL ? history_texts_of(&h->history) : NULL;
     PyObject *parts = NULL;
     if (texts != NULL)
         parts = Py_BuildValue("{sOsOsOsOsOsIsOsKsLsL}", "operations", operations, "elements", elements,
@@ -307,27 +307,29 @@ static int take_elements(intake *in)
 }
 
 /* The call or the return of an operation, with its position among the events. */
-typedef struct end {
+typedef struct history_end {
     uint32_t place, operation, is_return;
-} end;
+} history_end;
 
 static int by_place(const void *x, const void *y)
 {
-    const end *a = x, *b = y;
+    const history_end *a = x, *b = y;
     if (a->place != b->place) return a->place < b->place ? -1 : 1;
     return a->is_return < b->is_return ? -1 : a->is_return > b->is_return;
 }
 
 static int add_events(intake *in, const dlab_operation *ops, size_t count)
 {
-    DLAB_TYPED_ROWS(end) ends = { 0 };
+    DLAB_TYPED_ROWS(history_end) ends = { 0 };
     int code = DLAB_OK;
     for (size_t k = 0; k < count && code == DLAB_OK; k++) {
-        code = dlab_rows_push(&ends, &in->h->memory, &in->err, (end){ ops[k].called, (uint32_t)k, 0 });
+        code =
+            dlab_rows_push(&ends, &in->h->memory, &in->err, (history_end){ ops[k].called, (uint32_t)k, 0 });
         if (code == DLAB_OK && ops[k].returned != DLAB_NO_EVENT)
-            code = dlab_rows_push(&ends, &in->h->memory, &in->err, (end){ ops[k].returned, (uint32_t)k, 1 });
+            code = dlab_rows_push(&ends, &in->h->memory, &in->err,
+                                  (history_end){ ops[k].returned, (uint32_t)k, 1 });
     }
-    end *const all = ends.rows;
+    history_end *const all = ends.rows;
     if (ends.count > 1) qsort(all, ends.count, sizeof *all, by_place);
     for (size_t i = 0; i < ends.count && code == DLAB_OK; i++) {
         const dlab_operation *op = &ops[all[i].operation];

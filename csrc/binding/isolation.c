@@ -14,7 +14,7 @@ typedef struct isolation_call {
     bool expired;
 } isolation_call;
 
-static bool poll(void *arg, uint64_t steps)
+static bool isolation_poll(void *arg, uint64_t steps)
 {
     isolation_call *c = arg;
     struct timespec now;
@@ -27,7 +27,7 @@ static bool poll(void *arg, uint64_t steps)
 }
 
 #define X(code, name) name,
-static const char *const failures[] = { DLAB_FAIL_SEMANTICS(X) };
+static const char *const isolation_failures[] = { DLAB_FAIL_SEMANTICS(X) };
 static const char *const dependencies[] = { DLAB_DEPENDENCIES(X) };
 #undef X
 #define COUNT(words) ((int)(sizeof(words) / sizeof(words)[0]))
@@ -77,7 +77,7 @@ static PyObject *witnesses_of(const dlab_history *h, const dlab_isolation_result
     return list;
 }
 
-static PyObject *result_of(const dlab_history *h, const dlab_isolation_result *r)
+static PyObject *isolation_result_of(const dlab_history *h, const dlab_isolation_result *r)
 {
     PyObject *levels = witnesses_of(h, r, true);
     PyObject *anomalies = levels != NULL ? witnesses_of(h, r, false) : NULL;
@@ -95,8 +95,8 @@ static PyObject *result_of(const dlab_history *h, const dlab_isolation_result *r
     return dict;
 }
 
-static PyObject *run(dlab_py_state *state, isolation_call *c, const dlab_history *history,
-                     const dlab_isolation_options *options, size_t budget, bool exhaustive)
+static PyObject *isolation_run(dlab_py_state *state, isolation_call *c, const dlab_history *history,
+                               const dlab_isolation_options *options, size_t budget, bool exhaustive)
 {
     dlab_memory memory = { .budget = budget };
     dlab_error err = { 0 };
@@ -115,7 +115,7 @@ static PyObject *run(dlab_py_state *state, isolation_call *c, const dlab_history
         return dlab_py_raise(state, &err);
     }
     if (exhaustive) return c->gil.raised ? NULL : Py_BuildValue("{sI}", "passed", passed);
-    PyObject *result = c->gil.raised ? NULL : result_of(history, &found);
+    PyObject *result = c->gil.raised ? NULL : isolation_result_of(history, &found);
     dlab_isolation_result_free(&found);
     return result;
 }
@@ -126,7 +126,7 @@ static PyObject *core_history_isolation(PyObject *module, PyObject *args, PyObje
                       "seconds", "memory", "exhaustive", "token",   NULL };
     dlab_py_state *state = dlab_py_state_of(module);
     PyObject *capsule, *initial = NULL, *token = NULL;
-    const char *fail = failures[0];
+    const char *fail = isolation_failures[0];
     unsigned levels = 0, max_cycle = 0;
     unsigned long long steps = 0, memory = 0;
     int exhaustive = 0;
@@ -140,19 +140,20 @@ static PyObject *core_history_isolation(PyObject *module, PyObject *args, PyObje
     dlab_isolation_options options = { .levels = levels & DLAB_ALL_ISOLATION_LEVELS,
                                        .max_cycle = max_cycle,
                                        .steps_max = steps,
-                                       .poll = poll,
+                                       .poll = isolation_poll,
                                        .poll_arg = &c };
-    options.fail_semantics = dlab_py_choice(state, "fail", fail, failures, COUNT(failures));
+    options.fail_semantics =
+        dlab_py_choice(state, "fail", fail, isolation_failures, COUNT(isolation_failures));
     if (options.fail_semantics < 0 || dlab_py_initial(initial, &h->history, &options.initial) < 0)
         return NULL;
-    return run(state, &c, &h->history, &options, (size_t)memory, exhaustive != 0);
+    return isolation_run(state, &c, &h->history, &options, (size_t)memory, exhaustive != 0);
 }
 
 static PyObject *core_history_transactions(PyObject *module, PyObject *args)
 {
     dlab_py_state *state = dlab_py_state_of(module);
     isolation_call c = { .token = NULL };
-    dlab_transaction_generator g = { .poll = poll, .poll_arg = &c };
+    dlab_transaction_generator g = { .poll = isolation_poll, .poll_arg = &c };
     unsigned long long seed;
     long long transactions, clients, keys, min_ops, max_ops, writes_per_key;
     dlab_py_history *h;

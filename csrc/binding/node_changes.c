@@ -39,7 +39,7 @@ static void forget(changes *tracker, Py_ssize_t from)
         Py_XDECREF(tracker->marks.rows[--tracker->marks.count].items);
 }
 
-static void release(PyObject *capsule)
+static void changes_release(PyObject *capsule)
 {
     changes *tracker = PyCapsule_GetPointer(capsule, CHANGES);
     forget(tracker, 0);
@@ -122,7 +122,7 @@ static PyObject *core_change_tracker(PyObject *Py_UNUSED(module), PyObject *Py_U
 {
     changes *tracker = PyMem_Calloc(1, sizeof *tracker);
     if (tracker == NULL) return PyErr_NoMemory();
-    PyObject *capsule = PyCapsule_New(tracker, CHANGES, release);
+    PyObject *capsule = PyCapsule_New(tracker, CHANGES, changes_release);
     if (capsule == NULL) PyMem_Free(tracker);
     else if ((tracker->items = PyList_New(0)) == NULL) Py_CLEAR(capsule);
     return capsule;

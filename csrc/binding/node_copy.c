@@ -2,9 +2,9 @@
  * changed, so that persisting a long log costs a comparison, and memory only for what is new. */
 #include "binding/node.h"
 
-enum { DEPTH_MAX = 200 };
+enum { COPY_DEPTH_MAX = 200 };
 
-static PyObject *copy_of(PyObject *value, PyObject *before, PyObject *other, int depth);
+static PyObject *deep_copy(PyObject *value, PyObject *before, PyObject *other, int depth);
 
 static bool is_sequence(PyObject *value) { return PyList_CheckExact(value) || PyTuple_CheckExact(value); }
 
@@ -13,7 +13,7 @@ static bool is_sequence(PyObject *value) { return PyList_CheckExact(value) || Py
 static bool unchanged(PyObject *value, PyObject *copy, int depth)
 {
     if (value == copy) return true;
-    if (Py_TYPE(value) != Py_TYPE(copy) || depth > DEPTH_MAX) return false;
+    if (Py_TYPE(value) != Py_TYPE(copy) || depth > COPY_DEPTH_MAX) return false;
     if (is_sequence(value)) {
         const Py_ssize_t count = PySequence_Fast_GET_SIZE(value);
         if (count != PySequence_Fast_GET_SIZE(copy)) return false;
@@ -43,7 +43,7 @@ static PyObject *copy_sequence(PyObject *value, PyObject *before, PyObject *othe
         /* `other` is Python code, and so may have shortened the list. */
         PyObject *item = k < PySequence_Fast_GET_SIZE(value) ? PySequence_Fast_GET_ITEM(value, k) : Py_None;
         PyObject *old = k < known ? PySequence_Fast_GET_ITEM(before, k) : NULL;
-        PyObject *made = item == old ? Py_NewRef(item) : copy_of(item, old, other, depth + 1);
+        PyObject *made = item == old ? Py_NewRef(item) : deep_copy(item, old, other, depth + 1);
         shared = shared && made == item;
         if (made == NULL) Py_CLEAR(copy);
         else PySequence_Fast_ITEMS(copy)[k] = made;
@@ -56,7 +56,7 @@ static PyObject *copy_sequence(PyObject *value, PyObject *before, PyObject *othe
 static int check_key(PyObject *key, PyObject *other, int depth)
 {
     if (dlab_py_is_scalar(key)) return 0;
-    PyObject *copy = copy_of(key, NULL, other, depth + 1);
+    PyObject *copy = deep_copy(key, NULL, other, depth + 1);
     Py_XDECREF(copy);
     return copy != NULL ? 0 : -1;
 }
@@ -69,7 +69,7 @@ static PyObject *copy_dict(PyObject *value, PyObject *before, PyObject *other, i
         if (paired && item == old) continue;
         PyObject *made = NULL;
         if (paired || check_key(key, other, depth) == 0)
-            made = copy_of(item, paired ? old : NULL, other, depth + 1);
+            made = deep_copy(item, paired ? old : NULL, other, depth + 1);
         if (made == NULL || (made != item && PyDict_SetItem(copy, key, made) < 0)) Py_CLEAR(copy);
         Py_XDECREF(made);
     }
@@ -87,11 +87,11 @@ static PyObject *copy_set(PyObject *value, PyObject *other, int depth)
     return PyFrozenSet_CheckExact(value) ? Py_NewRef(value) : PySet_New(value);
 }
 
-static PyObject *copy_of(PyObject *value, PyObject *before, PyObject *other, int depth)
+static PyObject *deep_copy(PyObject *value, PyObject *before, PyObject *other, int depth)
 {
     if (dlab_py_is_scalar(value)) return Py_NewRef(value);
-    if (depth > DEPTH_MAX)
-        return PyErr_Format(PyExc_ValueError, "the data has more than %d levels", DEPTH_MAX);
+    if (depth > COPY_DEPTH_MAX)
+        return PyErr_Format(PyExc_ValueError, "the data has more than %d levels", COPY_DEPTH_MAX);
     if (before != NULL && Py_TYPE(before) != Py_TYPE(value)) before = NULL;
     if (before != NULL && unchanged(value, before, depth)) return Py_NewRef(before);
     Py_INCREF(value);
@@ -107,7 +107,7 @@ static PyObject *core_plain_copy(PyObject *Py_UNUSED(module), PyObject *args)
 {
     PyObject *value, *before, *other;
     if (!PyArg_ParseTuple(args, "OOO:plain_copy", &value, &before, &other)) return NULL;
-    return copy_of(value, before, other, 0);
+    return deep_copy(value, before, other, 0);
 }
 
 PyMethodDef dlab_py_copy_methods[] = {

@@ -4,7 +4,7 @@
 #include "binding/history.h"
 #include "engine/protocol/workloads/workload.h"
 
-static dlab_hosted *finished(PyObject *self)
+static dlab_hosted *results_finished(PyObject *self)
 {
     const dlab_py_host *host = (const dlab_py_host *)self;
     if (host->hosted != NULL && host->begun && host->input == NULL) return host->hosted;
@@ -14,7 +14,7 @@ static dlab_hosted *finished(PyObject *self)
 
 PyObject *dlab_py_host_outcome(PyObject *self, PyObject *Py_UNUSED(ignored))
 {
-    const dlab_hosted *h = finished(self);
+    const dlab_hosted *h = results_finished(self);
     if (h == NULL) return NULL;
     const dlab_hosted_outcome *o = dlab_hosted_outcome_of(h);
     return Py_BuildValue("{s:i,s:i,s:N,s:y#,s:n}", "broken", o->broken, "valid", (int)o->valid, "why",
@@ -24,13 +24,13 @@ PyObject *dlab_py_host_outcome(PyObject *self, PyObject *Py_UNUSED(ignored))
 
 PyObject *dlab_py_host_schema(PyObject *self, PyObject *Py_UNUSED(ignored))
 {
-    dlab_hosted *h = finished(self);
+    dlab_hosted *h = results_finished(self);
     return h != NULL ? dlab_py_trace_schema(dlab_hosted_schema(h)) : NULL;
 }
 
 PyObject *dlab_py_host_bytes(PyObject *self, PyObject *key)
 {
-    const dlab_hosted *h = finished(self);
+    const dlab_hosted *h = results_finished(self);
     if (h == NULL) return NULL;
     const uint64_t number = PyLong_AsUnsignedLongLongMask(key);
     if (PyErr_Occurred()) return NULL;
@@ -40,7 +40,7 @@ PyObject *dlab_py_host_bytes(PyObject *self, PyObject *key)
 
 PyObject *dlab_py_host_history(PyObject *self, PyObject *Py_UNUSED(ignored))
 {
-    const dlab_hosted *h = finished(self);
+    const dlab_hosted *h = results_finished(self);
     if (h == NULL) return NULL;
     const dlab_history *history = dlab_hosted_outcome_of(h)->history;
     if (history == NULL) Py_RETURN_NONE;

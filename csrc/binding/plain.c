@@ -10,7 +10,7 @@
 
 #include <math.h>
 
-enum { DEPTH_MAX = 100, BYTES_MAX = 1 << 28, FIRST_CAPACITY = 256 };
+enum { PLAIN_DEPTH_MAX = 100, BYTES_MAX = 1 << 28, FIRST_CAPACITY = 256 };
 
 /* ZERO + n: a positive integer of n bytes; ZERO - n: a negative one. */
 enum {
@@ -21,7 +21,7 @@ enum {
     ZERO = 16,
     HUGE_INT = 32,
     REAL,
-    TEXT,
+    PLAIN_TEXT,
     BYTES,
     TUPLE,
     LIST,
@@ -67,7 +67,7 @@ static unsigned char *extend(writer *w, size_t length)
 }
 
 /* Write a tag and the low `bytes` bytes of a number, big-endian. */
-static int put(writer *w, int tag, uint64_t number, int bytes)
+static int plain_put(writer *w, int tag, uint64_t number, int bytes)
 {
     unsigned char *to = extend(w, 1 + (size_t)bytes);
     if (to == NULL) return -1;
@@ -77,7 +77,7 @@ static int put(writer *w, int tag, uint64_t number, int bytes)
 }
 
 /* Write a text. UTF-8 has no byte 255, so each byte is stored plus one, and 0 ends the text. */
-static int put_text(writer *w, int tag, PyObject *text)
+static int plain_put_text(writer *w, int tag, PyObject *text)
 {
     Py_ssize_t length;
     const char *from = PyUnicode_AsUTF8AndSize(text, &length);
@@ -89,32 +89,32 @@ static int put_text(writer *w, int tag, PyObject *text)
     return 0;
 }
 
-static int put_integer(writer *w, PyObject *value)
+static int plain_put_integer(writer *w, PyObject *value)
 {
     int overflow, bytes = 0;
     const int64_t number = PyLong_AsLongLongAndOverflow(value, &overflow);
     if (overflow) {
         PyObject *digits = PyNumber_ToBase(value, 16);
-        const int result = digits != NULL ? put_text(w, HUGE_INT, digits) : -1;
+        const int result = digits != NULL ? plain_put_text(w, HUGE_INT, digits) : -1;
         Py_XDECREF(digits);
         return result;
     }
     for (uint64_t rest = number < 0 ? 0 - (uint64_t)number : (uint64_t)number; rest != 0; rest >>= 8) bytes++;
-    return put(w, number < 0 ? ZERO - bytes : ZERO + bytes, (uint64_t)number, bytes);
+    return plain_put(w, number < 0 ? ZERO - bytes : ZERO + bytes, (uint64_t)number, bytes);
 }
 
-static int put_real(writer *w, double value)
+static int plain_put_real(writer *w, double value)
 {
     uint64_t bits;
     if (isnan(value)) value = NAN;
     memcpy(&bits, &value, sizeof bits);
-    return put(w, REAL, bits >> 63 ? ~bits : bits | UINT64_C(1) << 63, 8);
+    return plain_put(w, REAL, bits >> 63 ? ~bits : bits | UINT64_C(1) << 63, 8);
 }
 
 static int put_bytes(writer *w, PyObject *value)
 {
     const size_t length = (size_t)PyBytes_GET_SIZE(value);
-    unsigned char *to = put(w, BYTES, length, 4) == 0 ? extend(w, length) : NULL;
+    unsigned char *to = plain_put(w, BYTES, length, 4) == 0 ? extend(w, length) : NULL;
     if (to == NULL) return -1;
     memcpy(to, PyBytes_AS_STRING(value), length);
     return 0;
@@ -153,7 +153,7 @@ static int failed_at(writer *w, PyObject *key, bool attribute)
     return -1;
 }
 
-static int put_value(writer *w, PyObject *value, int depth);
+static int plain_put_value(writer *w, PyObject *value, int depth);
 
 /* The items of a container as a new sequence. A subclass of set is read without calling its methods. */
 static PyObject *items_of(int tag, PyObject *value)
@@ -175,21 +175,21 @@ static int put_items(writer *w, int tag, PyObject *value, int depth)
     const bool sorted = count > 1 && (tag == SET || tag == FROZEN || (tag == DICT && !w->ordered));
     piece *pieces = sorted ? PyMem_Calloc((size_t)count, sizeof *pieces) : NULL;
     if (sorted && pieces == NULL) PyErr_NoMemory();
-    int result = sorted && pieces == NULL ? -1 : put(w, tag, 0, 0);
+    int result = sorted && pieces == NULL ? -1 : plain_put(w, tag, 0, 0);
     const size_t start = w->used;
     for (Py_ssize_t i = 0; result == 0 && i < count; i++) {
         PyObject *item = PySequence_Fast_GET_ITEM(items, i);
         const size_t before = w->used;
-        result = put_value(w, tag == DICT ? PyTuple_GET_ITEM(item, 0) : item, depth + 1);
+        result = plain_put_value(w, tag == DICT ? PyTuple_GET_ITEM(item, 0) : item, depth + 1);
         if (result < 0 && (tag == LIST || tag == TUPLE)) (void)failed_at(w, PyLong_FromSsize_t(i), false);
-        if (result == 0 && tag == DICT && put_value(w, PyTuple_GET_ITEM(item, 1), depth + 1) < 0)
+        if (result == 0 && tag == DICT && plain_put_value(w, PyTuple_GET_ITEM(item, 1), depth + 1) < 0)
             result = failed_at(w, Py_NewRef(PyTuple_GET_ITEM(item, 0)), depth == 0);
         if (sorted) pieces[i].length = w->used - before;
     }
     if (result == 0 && sorted) result = sort_pieces(w, start, pieces, (size_t)count);
     PyMem_Free(pieces);
     Py_DECREF(items);
-    return result < 0 ? -1 : put(w, END, 0, 0);
+    return result < 0 ? -1 : plain_put(w, END, 0, 0);
 }
 
 static int put_other(writer *w, PyObject *value, int depth)
@@ -197,22 +197,22 @@ static int put_other(writer *w, PyObject *value, int depth)
     PyObject *plain = w->other != NULL ? PyObject_CallOneArg(w->other, value) : Py_NewRef(Py_NotImplemented);
     int result = -1;
     if (plain == Py_NotImplemented) w->culprit = Py_NewRef(value);
-    else if (plain != NULL && put(w, OTHER, 0, 0) == 0) result = put_value(w, plain, depth + 1);
+    else if (plain != NULL && plain_put(w, OTHER, 0, 0) == 0) result = plain_put_value(w, plain, depth + 1);
     Py_XDECREF(plain);
     return result;
 }
 
-static int put_value(writer *w, PyObject *value, int depth)
+static int plain_put_value(writer *w, PyObject *value, int depth)
 {
-    if (PyUnicode_CheckExact(value)) return put_text(w, TEXT, value);
-    if (PyLong_CheckExact(value)) return put_integer(w, value);
-    if (value == Py_None) return put(w, NONE, 0, 0);
-    if (PyBool_Check(value)) return put(w, value == Py_True ? YES : NO, 0, 0);
-    if (PyFloat_CheckExact(value)) return put_real(w, PyFloat_AS_DOUBLE(value));
+    if (PyUnicode_CheckExact(value)) return plain_put_text(w, PLAIN_TEXT, value);
+    if (PyLong_CheckExact(value)) return plain_put_integer(w, value);
+    if (value == Py_None) return plain_put(w, NONE, 0, 0);
+    if (PyBool_Check(value)) return plain_put(w, value == Py_True ? YES : NO, 0, 0);
+    if (PyFloat_CheckExact(value)) return plain_put_real(w, PyFloat_AS_DOUBLE(value));
     if (PyBytes_CheckExact(value)) return put_bytes(w, value);
-    if (depth >= DEPTH_MAX) {
+    if (depth >= PLAIN_DEPTH_MAX) {
         PyErr_Format(PyExc_ValueError, "the data contain themselves, or are nested more than %d deep",
-                     DEPTH_MAX);
+                     PLAIN_DEPTH_MAX);
         return -1;
     }
     if (PyDict_CheckExact(value)) return put_items(w, DICT, value, depth);
@@ -227,7 +227,7 @@ static PyObject *encode(PyObject *value, PyObject *other, bool ordered, const ch
 {
     writer w = { .other = other == Py_None ? NULL : other, .ordered = ordered };
     PyObject *result = NULL;
-    if (put_value(&w, value, 0) == 0)
+    if (plain_put_value(&w, value, 0) == 0)
         result = PyBytes_FromStringAndSize((const char *)w.at, (Py_ssize_t)w.used);
     else if (w.culprit != NULL && !PyErr_Occurred())
         PyErr_Format(
@@ -253,7 +253,7 @@ static PyObject *damaged(void)
 }
 
 /* Read `bytes` big-endian bytes into the low end of *number; false if the input is too short. */
-static bool take(reader *r, int bytes, uint64_t *number)
+static bool plain_take(reader *r, int bytes, uint64_t *number)
 {
     if (r->end - r->at < bytes) return false;
     while (bytes-- > 0) *number = *number << 8 | *r->at++;
@@ -277,7 +277,7 @@ static PyObject *take_text(reader *r)
 static PyObject *take_number(reader *r, int tag)
 {
     uint64_t bits = tag < ZERO ? UINT64_MAX : 0;
-    if (!take(r, tag == REAL ? 8 : abs(tag - ZERO), &bits)) return damaged();
+    if (!plain_take(r, tag == REAL ? 8 : abs(tag - ZERO), &bits)) return damaged();
     if (tag != REAL) return PyLong_FromLongLong((int64_t)bits);
     double value;
     bits = bits >> 63 ? bits ^ UINT64_C(1) << 63 : ~bits;
@@ -288,7 +288,7 @@ static PyObject *take_number(reader *r, int tag)
 static PyObject *take_bytes(reader *r)
 {
     uint64_t length = 0;
-    if (!take(r, 4, &length) || length > (uint64_t)(r->end - r->at)) return damaged();
+    if (!plain_take(r, 4, &length) || length > (uint64_t)(r->end - r->at)) return damaged();
     r->at += length;
     return PyBytes_FromStringAndSize((const char *)r->at - length, (Py_ssize_t)length);
 }
@@ -317,9 +317,9 @@ static PyObject *take_items(reader *r, int tag, int depth)
 
 static PyObject *take_value(reader *r, int depth)
 {
-    if (r->at == r->end || depth > DEPTH_MAX) return damaged();
+    if (r->at == r->end || depth > PLAIN_DEPTH_MAX) return damaged();
     const int tag = *r->at++;
-    if (tag == TEXT) return take_text(r);
+    if (tag == PLAIN_TEXT) return take_text(r);
     if (tag == REAL || abs(tag - ZERO) <= 8) return take_number(r, tag);
     if (tag >= NONE && tag <= YES) return Py_NewRef(tag == NONE ? Py_None : tag == YES ? Py_True : Py_False);
     if (tag == BYTES) return take_bytes(r);

@@ -13,7 +13,7 @@ typedef struct session_call {
     dlab_session_result result;
 } session_call;
 
-static bool poll(void *arg, uint64_t operations)
+static bool session_poll(void *arg, uint64_t operations)
 {
     session_call *c = arg;
     if (c->token != NULL && atomic_load(&c->token->cancelled) != 0) return true;
@@ -23,7 +23,7 @@ static bool poll(void *arg, uint64_t operations)
 #define X(code, name, ...) name,
 static const char *const guarantees[] = { DLAB_GUARANTEES(X) };
 static const char *const version_orders[] = { DLAB_VERSION_ORDERS(X) };
-static const char *const failures[] = { DLAB_FAIL_SEMANTICS(X) };
+static const char *const session_failures[] = { DLAB_FAIL_SEMANTICS(X) };
 #undef X
 #define COUNT(words) ((int)(sizeof(words) / sizeof(words)[0]))
 
@@ -61,7 +61,7 @@ static int put_table(PyObject *dict, const char *name, int type, const void *row
     return code;
 }
 
-static PyObject *result_of(const dlab_history *h, const dlab_session_result *r, uint32_t asked)
+static PyObject *session_result_of(const dlab_history *h, const dlab_session_result *r, uint32_t asked)
 {
     PyObject *all = PyDict_New();
     for (int g = 0; all != NULL && g < DLAB_GUARANTEE_COUNT; g++) {
@@ -86,12 +86,12 @@ static PyObject *result_of(const dlab_history *h, const dlab_session_result *r, 
     return dict;
 }
 
-static PyObject *run(dlab_py_state *state, session_call *c, const dlab_history *history)
+static PyObject *session_run(dlab_py_state *state, session_call *c, const dlab_history *history)
 {
     dlab_memory memory = { 0 };
     dlab_error err = { 0 };
     PyObject *result = NULL;
-    c->options.poll = poll;
+    c->options.poll = session_poll;
     c->options.poll_arg = c;
     dlab_py_release_gil(&c->gil);
     const int code = dlab_check_sessions(history, &c->options, &memory, &c->result, &err);
@@ -100,7 +100,7 @@ static PyObject *run(dlab_py_state *state, session_call *c, const dlab_history *
         if (!c->gil.raised) (void)dlab_py_raise(state, &err);
         return NULL;
     }
-    if (!c->gil.raised) result = result_of(history, &c->result, c->options.guarantees);
+    if (!c->gil.raised) result = session_result_of(history, &c->result, c->options.guarantees);
     dlab_session_result_free(&c->result);
     return result;
 }
@@ -112,7 +112,7 @@ static PyObject *core_history_sessions(PyObject *module, PyObject *args, PyObjec
                       NULL };
     dlab_py_state *state = dlab_py_state_of(module);
     PyObject *capsule, *initial = NULL, *token = NULL;
-    const char *order = version_orders[0], *fail = failures[0];
+    const char *order = version_orders[0], *fail = session_failures[0];
     unsigned asked = DLAB_ALL_GUARANTEES;
     int skip = 0;
     long long clients = 0, staleness = 0, versions = 0;
@@ -130,10 +130,10 @@ static PyObject *core_history_sessions(PyObject *module, PyObject *args, PyObjec
     c.options.version_order =
         dlab_py_choice(state, "version_order", order, version_orders, COUNT(version_orders));
     if (c.options.version_order < 0) return NULL;
-    c.options.fail_semantics = dlab_py_choice(state, "fail", fail, failures, COUNT(failures));
+    c.options.fail_semantics = dlab_py_choice(state, "fail", fail, session_failures, COUNT(session_failures));
     if (c.options.fail_semantics < 0 || dlab_py_initial(initial, &h->history, &c.options.initial) < 0)
         return NULL;
-    return run(state, &c, &h->history);
+    return session_run(state, &c, &h->history);
 }
 
 static PyObject *core_guarantees(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(ignored))

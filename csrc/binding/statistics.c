@@ -143,7 +143,7 @@ static PyObject *core_warmup_cut(PyObject *Py_UNUSED(module), PyObject *args)
     return PyLong_FromSize_t(cut);
 }
 
-static void put(double *to, const dlab_interval *v)
+static void statistics_put(double *to, const dlab_interval *v)
 {
     to[0] = v->mean;
     to[1] = v->low;
@@ -164,9 +164,10 @@ static PyObject *answers_of(const dlab_scalability_fit *fit, const dlab_interval
         Py_XDECREF(forecasts);
         return NULL;
     }
-    for (int i = 0; i < 5; i++) put((double *)PyArray_DATA((PyArrayObject *)answers) + 4 * i, all[i]);
+    for (int i = 0; i < 5; i++)
+        statistics_put((double *)PyArray_DATA((PyArrayObject *)answers) + 4 * i, all[i]);
     for (npy_intp i = 0; i < count; i++)
-        put((double *)PyArray_DATA((PyArrayObject *)forecasts) + 4 * i, &forecast[i]);
+        statistics_put((double *)PyArray_DATA((PyArrayObject *)forecasts) + 4 * i, &forecast[i]);
     return Py_BuildValue("(NNd)", answers, forecasts, fit->deviation);
 }
 

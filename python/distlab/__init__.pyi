@@ -456,7 +456,7 @@ def search_quorums(
     latency_max: Any = None,
 ) -> Any: ...
 def search_schedules(
-    target: float,
+    target: str | Model | Cluster,
     /,
     *,
     bug: Any = None,
@@ -477,7 +477,7 @@ def solve(
     vary: str,
     between: tuple[_Real, _Real],
     column: str,
-    target: float,
+    target: _Real,
     reps: int | None = None,
     seed: int | None = 1,
     threads: int | None = None,
