@@ -76,7 +76,8 @@ def library_of_make() -> Path | None:
     library = Path("build/c/release/libdistlab.a")
     if not library.exists() or any(map(os.environ.get, ("CC", "CFLAGS", "ARCHFLAGS", "CIBUILDWHEEL"))):
         return None
-    subprocess.run(["make", "-s", f"-j{os.cpu_count() or 1}", "VARIANT=release", "WERROR=", "lib"], check=True)
+    jobs = f"-j{os.cpu_count() or 1}"
+    subprocess.run(["make", "-s", jobs, "VARIANT=release", "WERROR=", "lib"], check=True)
     return library
 
 
