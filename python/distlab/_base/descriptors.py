@@ -7,6 +7,7 @@ that is what users index, compare, print and write as JSON.
 from __future__ import annotations
 
 import math
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from operator import itemgetter
 from typing import Any, Generic, Protocol, Self, SupportsIndex, TypeVar, overload
@@ -141,8 +142,17 @@ class ModelDescriptor(Descriptor):
     metrics_dtype: np.dtype[Any]
 
 
+def _register_with_yaml() -> None:
+    """PyYAML, unlike json, refuses a subclass of dict unless it is told how to write it."""
+    module = sys.modules.get("yaml.representer")
+    if module is not None:
+        for writer in (module.SafeRepresenter, module.Representer):
+            writer.add_multi_representer(Descriptor, module.SafeRepresenter.represent_dict)
+
+
 def describe(model: str) -> ModelDescriptor:
     """The descriptor of the model with this name."""
+    _register_with_yaml()
     about = _core.describe(model)
     return ModelDescriptor(
         about,

@@ -64,3 +64,9 @@ def test_results_give_descriptors():
 def test_rows_of_older_pickles_are_found_by_name():
     rows = Fields([{"name": "a"}, {"name": "b"}])
     assert rows.names == ["a", "b"] and rows["b"] is rows[1] and rows.get("c") is None
+
+
+def test_yaml_writes_a_field_as_a_plain_dict():
+    yaml = pytest.importorskip("yaml")
+    field = describe("consensus.raft").params[0]
+    assert yaml.safe_dump(field) == yaml.dump(field) == yaml.safe_dump(dict(field))
