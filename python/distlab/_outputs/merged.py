@@ -7,13 +7,16 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import codes
 from distlab._base.checks import real
-from distlab._outputs.protocols import StoredSweep
+
+if TYPE_CHECKING:
+    from distlab._outputs.protocols import StoredSweep
 
 STATS = ("mean", "low", "high", "se", "n")
 AT_ONCE = 1 << 27  # bytes of columns that are merged in one call, and that a sweep remembers

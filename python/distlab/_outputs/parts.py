@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import numpy as np
 
 from distlab._base import grid
 from distlab._base.checks import real
 from distlab._inputs import params as _params
-from distlab._outputs.protocols import StoredSweep
+
+if TYPE_CHECKING:
+    from distlab._outputs.protocols import StoredSweep
 
 Whole = TypeVar("Whole", bound=StoredSweep)
 

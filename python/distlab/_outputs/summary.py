@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import numpy as np
 
 from distlab._base import cells, units
 from distlab._base.checks import text_table
 from distlab._inputs.recipe import maybe
-from distlab._outputs.protocols import StoredSweep
+
+if TYPE_CHECKING:
+    from distlab._outputs.protocols import StoredSweep
 
 
 def summary(sweep: StoredSweep) -> str:

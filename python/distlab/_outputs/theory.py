@@ -10,10 +10,10 @@ from numpy.typing import NDArray
 
 from distlab import _core
 from distlab._base.aliases import Records
-from distlab._outputs.protocols import StoredSweep
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
+    from distlab._outputs.protocols import StoredSweep
 
 NO_REASON = "does not hold for these parameters"  # a model need not say why
 NO_COLUMN = "The model has no closed form for this column."

@@ -11,6 +11,7 @@ import pytest
 
 import distlab as dl
 from distlab import exercises
+from interrupts import heard
 
 STRATEGIES = ["breadth_first", "depth_first", "random", "pct", "delay_bounded", "causal", "guided", "lineage"]
 
@@ -361,7 +362,9 @@ def test_an_exception_in_a_handler_is_a_counterexample():
     assert "self.items[0]" in dl.search_schedules(dl.Cluster(nodes=[Unplain])).script
 
 
+@pytest.mark.interrupt
 @pytest.mark.parametrize("strategy", STRATEGIES)
+@heard()
 def test_ctrl_c_at_any_call_returns_what_is_known(strategy):
     left = [0]
 
