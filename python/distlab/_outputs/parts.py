@@ -14,7 +14,7 @@ from distlab._inputs import params as _params
 if TYPE_CHECKING:
     from distlab._outputs.protocols import StoredSweep
 
-Whole = TypeVar("Whole", bound=StoredSweep)
+Whole = TypeVar("Whole", bound="StoredSweep")
 
 
 def indices(name: str, values: np.ndarray, wanted: Any) -> np.ndarray:
