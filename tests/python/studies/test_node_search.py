@@ -453,9 +453,10 @@ def results():
 def test_results_do_not_depend_on_the_hash_seed():
     found = f"runpy.run_path({str(Path(__file__))!r})['results']()"
     code = f"import runpy; print({found}, list(set('abcdef')), sep='|')"
+    env = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
     outputs = [
         subprocess.run(
-            [sys.executable, "-c", code], env=os.environ | {"PYTHONHASHSEED": seed}, check=True,
+            [sys.executable, "-c", code], env=env | {"PYTHONHASHSEED": seed}, check=True,
             capture_output=True, encoding="utf-8",
         ).stdout.rpartition("|")
         for seed in ("1", "2")
