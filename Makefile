@@ -10,7 +10,7 @@ MODELS := $(shell sed -n 's/^X(dlab_\([a-z0-9]*\)_\(.*\))/\1.\2/p' csrc/app/regi
 
 .DEFAULT_GOAL = run
 .DELETE_ON_ERROR:
-.PHONY: run lab bench bugs soak book playground generate generate-check fingerprints properties format clean
+.PHONY: run lab bench bugs soak book playground generate generate-check fingerprints properties conditions format clean
 
 include tools/make/core.mk tools/make/install.mk tools/make/page.mk tools/make/test.mk
 
@@ -67,6 +67,10 @@ fingerprints: $(VENV)/.test
 # Random settings of every model, more than `make test` tries: PROPERTIES="--seed 7 --settings 1000 consensus.raft".
 properties: $(VENV)/.test
 	$(BIN)/python tests/properties $(PROPERTIES)
+
+# Each parameter changes results only where it applies: CONDITIONS="--seed 7 --random 100 consensus.raft".
+conditions: $(VENV)/.test
+	$(BIN)/python tests/properties/conditions.py $(CONDITIONS)
 
 format: $(VENV)/.test
 	$(BIN)/clang-format -i $(shell find csrc page tests benchmarks examples -name '*.[ch]')

@@ -9,7 +9,7 @@
 
 enum { ROUND_RUNS = 10000, IDLE_ROUNDS = 4, TAIL_RUNS = 1000 }; /* limits for shortening a schedule */
 
-bool dlab_model_can_be_explored(const dlab_model *model) { return model->abi >= 3 && model->target != NULL; }
+bool dlab_model_can_be_explored(const dlab_model *model) { return model->target != NULL; }
 
 static int set_defaults(const dlab_field *fields, void *to, dlab_error *err)
 {

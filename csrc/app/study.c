@@ -218,19 +218,16 @@ int dlab_study_axis(dlab_study *s, const char *name, const char *values)
 
 int dlab_study_keep(dlab_study *s, const char *name)
 {
-    const char *names[DLAB_TABLES_MAX];
-    int n = 0;
     if (plan_before_run(s) == NULL) return s->err.code;
-    for (; s->model->outputs != NULL && s->model->outputs[n].name != NULL && n < DLAB_TABLES_MAX; n++) {
-        names[n] = s->model->outputs[n].name;
-        if (name != NULL && strcmp(name, names[n]) != 0) continue;
-        s->sweep.wanted |= 1u << n;
-        if (name != NULL) return DLAB_OK;
+    if (name != NULL) {
+        const int k = dlab_model_output(s->model, name, &s->err);
+        if (k >= 0) s->sweep.wanted |= 1u << k;
+        return s->err.code;
     }
-    if (name == NULL) return DLAB_OK;
-    const char *near = dlab_nearest_name(name, names, n);
-    return dlab_fail(&s->err, DLAB_ENAME, "%s has no output '%s'%s%s%s", s->model->name, name,
-                     near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
+    const dlab_table *outputs = s->model->outputs;
+    for (int k = 0; outputs != NULL && k < DLAB_TABLES_MAX && outputs[k].name != NULL; k++)
+        s->sweep.wanted |= 1u << k;
+    return DLAB_OK;
 }
 
 /* Write every base row with every combination of axis values. The last axis varies fastest. */

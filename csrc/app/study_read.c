@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "app/study.h"
+#include "engine/frame/condition.h"
 #include "engine/containers/bisect.h"
 #include "engine/containers/rows.h"
 
@@ -161,13 +162,18 @@ const char *dlab_study_why_no_theory(dlab_study *s, size_t point, const char *co
 bool dlab_study_warning(dlab_study *s, size_t point, char *text, size_t size)
 {
     const void *params = dlab_study_params(s, point);
-    if (params == NULL || s->model->warn == NULL) return false;
+    if (params == NULL) return false;
     dlab_memory memory = { .budget = (size_t)1 << 30 };
     dlab_ready ready;
-    const bool warned = dlab_ready_open(&ready, s->model, &s->plan->params, &s->sweep.pool,
-                                        dlab_catalogue_with(s->sweep.models), &memory, NULL) == DLAB_OK &&
-                        dlab_ready_row(&ready, params, NULL, NULL) == DLAB_OK &&
-                        s->model->warn(ready.row, &ready.pool, text, size);
+    dlab_situation situation = { .pool = &ready.pool,
+                                 .wanted = &s->sweep.wanted,
+                                 .metrics = metrics_row(s, point * s->reps),
+                                 .runs = s->reps };
+    bool warned = dlab_ready_open(&ready, s->model, &s->plan->params, &s->sweep.pool,
+                                  dlab_catalogue_with(s->sweep.models), &memory, NULL) == DLAB_OK &&
+                  dlab_ready_row(&ready, params, NULL, NULL) == DLAB_OK;
+    situation.params = ready.row;
+    warned = warned && dlab_model_warn(s->model, &s->plan->params, &situation, text, size);
     dlab_ready_close(&ready);
     return warned;
 }
@@ -175,20 +181,11 @@ bool dlab_study_warning(dlab_study *s, size_t point, char *text, size_t size)
 /* The number of a kept output table, or -1 with the error set. */
 static int find_table(dlab_study *s, const char *name)
 {
-    const char *names[DLAB_TABLES_MAX];
-    int n = 0;
-    for (; s->model->outputs != NULL && s->model->outputs[n].name != NULL && n < DLAB_TABLES_MAX; n++) {
-        names[n] = s->model->outputs[n].name;
-        if (strcmp(name, names[n]) != 0) continue;
-        if ((s->sweep.wanted >> n & 1u) != 0) return n;
-        (void)dlab_fail(&s->err, DLAB_EINVAL,
-                        "%s: the rows of '%s' were not kept: dlab_study_keep before the run", s->model->name,
-                        name);
-        return -1;
-    }
-    const char *near = dlab_nearest_name(name, names, n);
-    (void)dlab_fail(&s->err, DLAB_ENAME, "%s has no output '%s'%s%s%s", s->model->name, name,
-                    near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
+    const int k = dlab_model_output(s->model, name, &s->err);
+    if (k < 0 || (s->sweep.wanted >> k & 1u) != 0) return k;
+    (void)dlab_fail(&s->err, DLAB_EINVAL,
+                    "%s: the rows of '%s' were not kept: dlab_study_keep before the run", s->model->name,
+                    name);
     return -1;
 }
 

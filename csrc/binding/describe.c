@@ -8,6 +8,7 @@
 #include <distlab/trace.h>
 
 #include "app/app.h"
+#include "engine/frame/condition.h"
 
 enum { TABLE_DEPTH_MAX = 4 };
 
@@ -204,6 +205,41 @@ PyObject *dlab_py_describe_table(dlab_py_state *state, const dlab_table *table, 
     return describe_table(state, table, dtype, 0);
 }
 
+/* Add to a parameter's dict when it applies, in words (None: always), and whether only a run can tell. */
+static int put_condition(dlab_py_state *state, const dlab_model *model, const char *name, PyObject *dict)
+{
+    dlab_condition condition;
+    dlab_error err = { 0 };
+    char text[DLAB_CONDITION_TEXT];
+    dlab_appender to = dlab_appender_of(text, sizeof text);
+    if (dlab_condition_open(&condition, model, name, &err))
+        return put(dict, "applies", dlab_py_raise(state, &err));
+    dlab_condition_describe(&condition, NULL, &to);
+    if (put(dict, "applies", text_or_none(to.length > 0 ? text : NULL)) < 0) return -1;
+    return put(dict, "applies_by_result", PyBool_FromLong(condition.needs_results));
+}
+
+static PyObject *describe_params(dlab_py_state *state, const dlab_py_model_info *info)
+{
+    PyObject *list = describe_layout(state, &info->params, false, 0);
+    for (int i = 0; list != NULL && i < info->params.count; i++)
+        if (put_condition(state, info->model, info->params.names[i], PyList_GET_ITEM(list, i)) < 0)
+            Py_CLEAR(list);
+    return list;
+}
+
+/* {"series": name, "events": name}: the tables that these two names select, where the model has them. */
+static PyObject *describe_roles(const dlab_model *model)
+{
+    static const char *const roles[] = { "series", "events" };
+    PyObject *dict = PyDict_New();
+    for (size_t i = 0; dict != NULL && i < sizeof roles / sizeof roles[0]; i++) {
+        const int k = dlab_model_output(model, roles[i], NULL);
+        if (k >= 0 && put(dict, roles[i], text_or_none(model->outputs[k].name)) < 0) Py_CLEAR(dict);
+    }
+    return dict;
+}
+
 static PyObject *describe_bugs(const dlab_model *model)
 {
     PyObject *list = PyList_New(0);
@@ -278,14 +314,16 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
         put(dict, "headline", text_or_none(dlab_model_headline(model))) < 0 ||
         put(dict, "leaves_out", text_or_none(dlab_model_leaves_out(model))) < 0 ||
         put(dict, "exact", PyBool_FromLong(model->exact)) < 0 ||
-        put(dict, "params", describe_layout(state, &info->params, false, 0)) < 0 ||
+        put(dict, "params", describe_params(state, info)) < 0 ||
         put(dict, "metrics", describe_layout(state, &info->metrics.layout, true, 0)) < 0 ||
         put(dict, "outputs", describe_outputs(state, info)) < 0 ||
         put(dict, "bugs", describe_bugs(model)) < 0 ||
         put(dict, "columns", describe_columns(&info->metrics)) < 0 ||
         put(dict, "theory_columns", dlab_py_names(model->theory_columns, UINT32_MAX)) < 0 ||
         put(dict, "params_dtype", Py_NewRef((PyObject *)info->params_dtype)) < 0 ||
-        put(dict, "metrics_dtype", Py_NewRef((PyObject *)info->metrics.dtype)) < 0)
+        put(dict, "metrics_dtype", Py_NewRef((PyObject *)info->metrics.dtype)) < 0 ||
+        put(dict, "essentials", text_or_none(model->essentials)) < 0 ||
+        put(dict, "roles", describe_roles(model)) < 0)
         Py_CLEAR(dict);
     return dict;
 }

@@ -63,17 +63,28 @@ static int view_open(dlab_py_state *state, dlab_py_view *view, const char *name,
 
 int dlab_py_output(dlab_py_state *state, const dlab_py_model_info *info, const char *name)
 {
-    const char *names[DLAB_TABLES_MAX];
-    for (int k = 0; k < info->output_count; k++) {
-        names[k] = info->model->outputs[k].name;
-        if (strcmp(names[k], name) == 0) return k;
-    }
     dlab_error err = { 0 };
-    const char *near = dlab_nearest_name(name, names, info->output_count);
-    (void)dlab_fail(&err, DLAB_ENAME, "%s has no output '%s'%s%s%s", info->model->name, name,
-                    near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
-    (void)dlab_py_raise(state, &err);
-    return -1;
+    const int k = dlab_model_output(info->model, name, &err);
+    if (k < 0) (void)dlab_py_raise(state, &err);
+    return k;
+}
+
+int dlab_py_wanted(dlab_py_state *state, const dlab_py_model_info *info, PyObject *names, uint32_t *wanted)
+{
+    if (PyUnicode_Check(names)) {
+        PyErr_SetString(PyExc_TypeError, "wanted must be a sequence of names, not one text");
+        return -1;
+    }
+    PyObject *items = PySequence_Tuple(names);
+    if (items == NULL) return -1;
+    for (Py_ssize_t i = 0; i < PyTuple_GET_SIZE(items); i++) {
+        const char *name = PyUnicode_AsUTF8(PyTuple_GET_ITEM(items, i));
+        const int k = name != NULL ? dlab_py_output(state, info, name) : -1;
+        if (k < 0) break;
+        *wanted |= UINT32_C(1) << k;
+    }
+    Py_DECREF(items);
+    return PyErr_Occurred() ? -1 : 0;
 }
 
 bool dlab_py_has_histograms(const dlab_table *table)

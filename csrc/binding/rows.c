@@ -1,4 +1,4 @@
-/* Functions that go through rows of parameters: check, warnings, steps, theory.
+/* Functions that go through rows of parameters: check, warnings, conditions, steps, theory.
  *
  * Each row is copied, checked and prepared, so that neither another thread nor invalid references can crash
  * the model's functions. The loop runs without the GIL. */
@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "app/app.h"
+#include "engine/frame/condition.h"
 
 typedef struct rows_call {
     dlab_py_state *state;
@@ -24,6 +25,7 @@ typedef struct rows_call {
     dlab_memory memory;
     dlab_ready ready;
     bool raised;
+    bool skips_invalid; /* rows that fail their check are not visited, and are no error */
 } rows_call;
 
 /* What to do with a row that passed its check; nonzero ends the loop, with err or raised set. */
@@ -68,7 +70,11 @@ static int rows_each(rows_call *call, rows_visit *visit, void *data)
     (void)dlab_ready_open(&call->ready, model, &call->info->params, &call->pool.pool,
                           dlab_catalogue_with(call->pool.models), &call->memory, &call->err);
     for (; call->err.code == DLAB_OK && i < call->count && !dlab_py_poll(&call->gil, i); i++) {
-        if (dlab_ready_row(&call->ready, from + i * model->params_size, &call->watch, &call->err)) break;
+        if (dlab_ready_row(&call->ready, from + i * model->params_size, &call->watch, &call->err)) {
+            if (!call->skips_invalid || call->gil.raised) break;
+            call->err.code = DLAB_OK;
+            continue;
+        }
         if (visit != NULL && visit(call, i, data) != 0) break;
     }
     dlab_py_acquire_gil(&call->gil);
@@ -122,6 +128,93 @@ static PyObject *core_warnings(PyObject *module, PyObject *args)
     warned w = { .first_rows = PyDict_New() }; /* keeps the order of the rows */
     if (w.first_rows != NULL && rows_each(&call, visit_warn, &w) == 0) result = PyDict_Items(w.first_rows);
     Py_XDECREF(w.first_rows);
+    rows_close(&call);
+    return result;
+}
+
+/* The search for a row in which one parameter applies. */
+typedef struct applies_call {
+    const dlab_field *field;
+    dlab_condition condition;
+    uint32_t wanted;
+    dlab_situation situation;
+    const char *metrics; /* situation.runs rows for each row of parameters */
+    bool applies, changed;
+    char unmet[DLAB_CONDITION_TEXT]; /* in the first row that changes the parameter */
+} applies_call;
+
+static int visit_applies(rows_call *call, size_t index, void *data)
+{
+    applies_call *a = data;
+    dlab_situation *s = &a->situation;
+    s->params = call->ready.row;
+    s->pool = &call->ready.pool;
+    if (s->runs > 0) s->metrics = a->metrics + index * s->runs * call->info->model->metrics_size;
+    a->applies = dlab_condition_holds(&a->condition, 0, s);
+    if (a->applies || a->changed) return a->applies;
+    a->changed = !dlab_field_is_default(a->field, s->params);
+    if (a->changed || a->unmet[0] == '\0') {
+        dlab_appender to = dlab_appender_of(a->unmet, sizeof a->unmet);
+        dlab_condition_describe(&a->condition, s, &to);
+    }
+    return 0;
+}
+
+/* Append (name, what fails, whether it is changed) to the list if the parameter applies in no row. */
+static int append_inapplicable(rows_call *call, applies_call *a, PyObject *name, PyObject *list)
+{
+    const dlab_model *model = call->info->model;
+    const char *text = PyUnicode_AsUTF8(name);
+    if (text == NULL) return -1;
+    a->field = dlab_layout_find(&call->info->params, text, model->name, &call->err);
+    if (a->field == NULL || dlab_condition_open(&a->condition, model, text, &call->err)) {
+        (void)dlab_py_raise(call->state, &call->err);
+        return -1;
+    }
+    a->applies = a->changed = false;
+    a->unmet[0] = '\0';
+    dlab_ready_close(&call->ready);
+    if (rows_each(call, visit_applies, a) < 0) return -1;
+    if (a->applies || a->unmet[0] == '\0') return 0;
+    return dlab_py_append(list, Py_BuildValue("(OsO)", name, a->unmet, a->changed ? Py_True : Py_False));
+}
+
+static PyObject *list_inapplicable(rows_call *call, applies_call *a, PyObject *names, PyObject *kept,
+                                   PyArrayObject *metrics)
+{
+    if (kept != Py_None) {
+        if (dlab_py_wanted(call->state, call->info, kept, &a->wanted) < 0) return NULL;
+        a->situation.wanted = &a->wanted;
+    }
+    if (metrics != NULL && call->count > 0) {
+        a->metrics = PyArray_DATA(metrics);
+        a->situation.runs = (size_t)PyArray_SIZE(metrics) / call->count;
+    }
+    call->skips_invalid = true;
+    PyObject *list = PyList_New(0);
+    for (Py_ssize_t i = 0; list != NULL && i < PyTuple_GET_SIZE(names); i++)
+        if (append_inapplicable(call, a, PyTuple_GET_ITEM(names, i), list) < 0) Py_CLEAR(list);
+    return list;
+}
+
+static PyObject *core_inapplicable(PyObject *module, PyObject *args)
+{
+    PyObject *model, *params, *pool, *names, *kept = Py_None, *given = Py_None, *result = NULL;
+    if (!PyArg_ParseTuple(args, "OOOO!|OO:inapplicable", &model, &params, &pool, &PyTuple_Type, &names, &kept,
+                          &given))
+        return NULL;
+    rows_call call;
+    PyObject *first = PyTuple_Pack(3, model, params, pool);
+    const int opened = first != NULL ? rows_open(&call, module, first) : -1;
+    Py_XDECREF(first);
+    if (opened < 0) return NULL;
+    PyArrayObject *metrics =
+        given != Py_None ? dlab_py_structs(given, call.info->metrics.dtype, "metrics") : NULL;
+    applies_call *a = PyErr_Occurred() ? NULL : PyMem_Calloc(1, sizeof *a);
+    if (a != NULL) result = list_inapplicable(&call, a, names, kept, metrics);
+    else if (!PyErr_Occurred()) PyErr_NoMemory();
+    PyMem_Free(a);
+    Py_XDECREF((PyObject *)metrics);
     rows_close(&call);
     return result;
 }
@@ -246,6 +339,10 @@ PyMethodDef dlab_py_rows_methods[] = {
     { "warnings", core_warnings, METH_VARARGS,
       PyDoc_STR("warnings(model, params, pool=(), /)\n--\n\n"
                 "(sentence, first row) for each thing the model warns about.") },
+    { "inapplicable", core_inapplicable, METH_VARARGS,
+      PyDoc_STR("inapplicable(model, params, pool, names, kept=None, metrics=None, /)\n--\n\n"
+                "(name, the condition that fails, whether it differs from its default) for each of these "
+                "parameters that applies in no row.") },
     { "steps", core_steps, METH_VARARGS,
       PyDoc_STR("steps(model, params, pool=(), /)\n--\n\n"
                 "About how many steps each row takes; NaN where the model does not say.") },

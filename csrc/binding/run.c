@@ -151,33 +151,7 @@ static int sweep_parse(sweep_args *a, PyObject *args, PyObject *kwargs)
 /* Names of output tables as a mask. */
 static int wanted_of(sweep_call *call, PyObject *wanted)
 {
-    const dlab_model *model = call->info->model;
-    const char *names[DLAB_TABLES_MAX];
-    if (wanted == NULL) return 0;
-    if (PyUnicode_Check(wanted)) {
-        PyErr_SetString(PyExc_TypeError, "wanted must be a sequence of names, not one text");
-        return -1;
-    }
-    PyObject *items = PySequence_Tuple(wanted);
-    if (items == NULL) return -1;
-    for (int k = 0; k < call->info->output_count; k++) names[k] = model->outputs[k].name;
-    for (Py_ssize_t i = 0; i < PyTuple_GET_SIZE(items) && !PyErr_Occurred(); i++) {
-        const char *name = PyUnicode_AsUTF8(PyTuple_GET_ITEM(items, i));
-        int k = 0;
-        if (name == NULL) break;
-        while (k < call->info->output_count && strcmp(names[k], name) != 0) k++;
-        if (k < call->info->output_count) {
-            call->sweep.wanted |= UINT32_C(1) << k;
-            continue;
-        }
-        dlab_error err = { 0 };
-        const char *near = dlab_nearest_name(name, names, call->info->output_count);
-        (void)dlab_fail(&err, DLAB_ENAME, "%s has no output '%s'%s%s%s", model->name, name,
-                        near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
-        (void)dlab_py_raise(call->state, &err);
-    }
-    Py_DECREF(items);
-    return PyErr_Occurred() ? -1 : 0;
+    return wanted != NULL ? dlab_py_wanted(call->state, call->info, wanted, &call->sweep.wanted) : 0;
 }
 
 static int sweep_limits(sweep_call *call, const sweep_args *a)

@@ -74,6 +74,12 @@ def check(model: str, params: NDArray[Any], pool: Pool = (), /) -> None:
 def warnings(model: str, params: NDArray[Any], pool: Pool = (), /) -> list[tuple[str, int]]:
     """(sentence, first row) for each row the model warns about."""
 
+def inapplicable(
+    model: str, params: NDArray[Any], pool: Pool, names: tuple[str, ...], kept: Sequence[str] | None = None,
+    metrics: NDArray[Any] | None = None, /,
+) -> list[tuple[str, str, bool]]:  # fmt: skip
+    """(name, the condition that fails, whether it is changed) for each parameter that applies in no row."""
+
 def steps(model: str, params: NDArray[Any], pool: Pool = (), /) -> NDArray[np.float64]:
     """About how many steps each row takes; NaN where the model does not say."""
 

@@ -83,7 +83,7 @@ def test_text_that_is_not_a_text():
 @pytest.mark.parametrize(
     "symbol, message",
     [
-        ("probe_old", "ABI 0"),
+        ("probe_old", "built for ABI 4.*compile it again"),
         ("probe_unnamed", "family.name"),
         ("probe_misnamed", "family.name"),
         ("probe_taken", "built-in"),
@@ -155,10 +155,12 @@ def test_describe_has_every_key():
             "theory_columns",
             "params_dtype",
             "metrics_dtype",
+            "essentials",
+            "roles",
         ]
         fields = d["params"] + d["metrics"] + [c for o in d["outputs"] for c in o["columns"]]
         for f in fields:
-            assert set(f) == {
+            assert set(f) - {"applies", "applies_by_result"} == {
                 "name",
                 "unit",
                 "display",

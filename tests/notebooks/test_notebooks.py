@@ -42,6 +42,7 @@ every_notebook = pytest.mark.parametrize("path", NOTEBOOKS, ids=[p.stem for p in
 
 def lesson_of(path):
     return LESSONS[path.relative_to(FOLDER).as_posix()]
+WITHOUT_EFFECT = r"no effect: (it applies|they apply) only if|the axis \S+ changed nothing"
 
 
 def solution_of(path):
@@ -89,7 +90,10 @@ def executed(nursery, path, folder, before, after, **more):
 
 def execute(nursery, path, folder, before=(), after=(), **more):
     """Run a lesson with some more cells around it; returns the reports it printed."""
-    cells = executed(nursery, path, folder, (BEGIN, *before), (REPORT, *after), **more)[-1 - len(after) :]
+    cells = executed(nursery, path, folder, (BEGIN, *before), (REPORT, *after), **more)
+    warned = [o.text for cell in cells for o in cell.get("outputs", ()) if o.get("name") == "stderr"]
+    assert more or not [text for text in warned if re.search(WITHOUT_EFFECT, text)]
+    cells = cells[-1 - len(after) :]
     printed = ["".join(o.text for o in c.outputs if o.output_type == "stream") for c in cells]
     return [json.loads(text) for text in printed if text.startswith("{")]
 

@@ -15,6 +15,9 @@ int dlab_choices_count(const dlab_field *field);
 /* Bytes a field takes in its row. */
 size_t dlab_type_size(dlab_type type);
 
+/* SI units for each integer that a histogram records. */
+double dlab_histogram_scale_of(const dlab_field *field);
+
 /* Store a number in the field without checking it. */
 void dlab_field_store(const dlab_field *field, void *row, double value);
 
@@ -89,13 +92,14 @@ bool dlab_field_is_duration(const dlab_field *field);
 int dlab_duration_check(const dlab_field *field, const void *row, dlab_error *err);
 
 /* The bytes of a row that belong to no value: padding, and the bytes after the end of a text. */
+enum { DLAB_GAPS_MAX = 160 };
 typedef struct dlab_padding {
     int count;
     struct dlab_gap {
         uint32_t offset;
         uint8_t size;
         bool text;
-    } gaps[DLAB_FIELDS_MAX];
+    } gaps[DLAB_GAPS_MAX];
 } dlab_padding;
 
 /* Find the padding of rows with these fields. */

@@ -4,7 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <distlab/field.h>
+#include "engine/frame/frame.h"
+
+double dlab_histogram_scale_of(const dlab_field *field)
+{
+    if (field->scale > 0) return field->scale;
+    return field->unit != NULL && strcmp(field->unit, "s") == 0 ? 1e-9 : 1;
+}
 
 static int splice(dlab_layout *layout, const dlab_field *fields, size_t offset, const char *prefix,
                   const char *group, bool blank, dlab_error *err)
@@ -19,7 +25,9 @@ static int splice(dlab_layout *layout, const dlab_field *fields, size_t offset, 
                 return err->code;
             continue;
         }
-        if (DLAB_CHECK(err, layout->count < DLAB_FIELDS_MAX)) return err->code;
+        if (layout->count == DLAB_FIELDS_MAX)
+            return dlab_fail(err, DLAB_ELIMIT, "%s: a table can have at most %d fields", f->name,
+                             DLAB_FIELDS_MAX);
         char *name = layout->names[layout->count];
         const int n = snprintf(name, DLAB_NAME_MAX, "%s%s", prefix, f->name);
         if (DLAB_CHECK(err, n > 0 && n < DLAB_NAME_MAX)) return err->code;
@@ -37,8 +45,7 @@ static int splice(dlab_layout *layout, const dlab_field *fields, size_t offset, 
             flat->low = flat->min;
             flat->high = flat->max;
         }
-        if (flat->type == DLAB_HISTOGRAM && !(flat->scale > 0))
-            flat->scale = flat->unit != NULL && strcmp(flat->unit, "s") == 0 ? 1e-9 : 1;
+        if (flat->type == DLAB_HISTOGRAM) flat->scale = dlab_histogram_scale_of(f);
     }
     return DLAB_OK;
 }

@@ -2,6 +2,7 @@
  * registered, and a study in C on first use. */
 #include <string.h>
 
+#include "engine/frame/condition.h"
 #include "engine/frame/frame.h"
 
 /* Is the name of the form family.name, in lower-case letters, digits and underscores? */
@@ -33,7 +34,7 @@ static int check_fields(const dlab_model *model, const dlab_field *fields, size_
                              "metrics_size that of the struct?",
                              model->name, f->name, f->offset + dlab_type_size(f->type), size);
     }
-    return DLAB_OK;
+    return fields == model->params ? dlab_conditions_check(model, &layout, err) : DLAB_OK;
 }
 
 int dlab_model_check(const dlab_model *model, dlab_error *err)

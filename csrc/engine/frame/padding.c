@@ -20,7 +20,7 @@ static size_t next_field(const dlab_field *fields, size_t base, size_t from, siz
 
 static int add(dlab_padding *padding, size_t offset, size_t size, bool text, dlab_error *err)
 {
-    if (DLAB_CHECK(err, padding->count < DLAB_FIELDS_MAX)) return DLAB_EBROKEN;
+    if (DLAB_CHECK(err, padding->count < DLAB_GAPS_MAX)) return DLAB_EBROKEN;
     padding->gaps[padding->count++] = (struct dlab_gap){ (uint32_t)offset, (uint8_t)size, text };
     return DLAB_OK;
 }

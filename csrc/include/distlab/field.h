@@ -108,7 +108,44 @@ typedef struct dlab_field {
     double low, high;      /* typical range: sliders and default sweeps; both 0: min..max */
     double off;            /* the number that means off; lies outside min..max */
     double scale;          /* histogram: SI units per recorded integer; 0: 1e-9 for unit "s", else 1 */
+    const char *when;      /* parameter or component: the condition under which it applies; NULL: always */
 } dlab_field;
+
+/* A parameter applies if it can change a result. Its condition, such as "breaker != off and (faults or
+ * loss)", gives the sentence in the help, the warning, and the controls that pages hide. Tests are joined by
+ * `and`, `or` and parentheses, and `not` may stand before a test:
+ *
+ *     loss                    true, not 0, or not empty; for an optional parameter: not None
+ *     policy = lru|lfu        one of these choices, or has one of these flags; also !=
+ *     replicas > 1            also =, !=, <, <=, >=; with a number ("10ms") or another parameter.
+ *                             A distribution is compared by its mean. None passes only !=
+ *     service varies          the distribution is not a constant
+ *     faults.kind = crash     the test holds for a row of this table; after `not`, for no row
+ *     keep = series           this output table is kept
+ *     result.retries          a test of a metric, for what depends on the course of a run
+ *
+ * A test of a parameter also holds if it holds for a table row that has a column of that name. In a
+ * component, names are written without its prefix. */
+typedef struct dlab_when {
+    const char *names; /* parameters with spaces between them; "disk_*" is all that begin so */
+    const char *when;
+    bool
+        instead; /* replaces the conditions of these fields and their groups; otherwise it is added to them */
+} dlab_when;
+
+/* Rows of a model's `conditions`, which end with DLAB_WHEN_END. */
+#define DLAB_WHEN(names_, when_)           \
+    {                                      \
+        .names = (names_), .when = (when_) \
+    }
+#define DLAB_WHEN_INSTEAD(names_, when_)                    \
+    {                                                       \
+        .names = (names_), .when = (when_), .instead = true \
+    }
+#define DLAB_WHEN_END \
+    {                 \
+        .names = NULL \
+    }
 
 #define DLAB_TYPE_OF(S, m)                   \
     _Generic(((S *)0)->m, double             \
@@ -171,12 +208,13 @@ typedef struct dlab_table {
     bool series;        /* first column is `time` (s); the others hold until the next row */
     unsigned char keys; /* output: so many columns (behind `time`) say what a row is about; repetitions merge
                            rows of equal keys */
+    bool events;        /* output: what happened in the run, with a row for each job, message or operation */
 } dlab_table;
 
 #define DLAB_INT_BLANK INT64_MIN
 enum { DLAB_DIST_BLANK = -2 };
 
-enum { DLAB_FIELDS_MAX = 160, DLAB_NAME_MAX = 48, DLAB_TABLES_MAX = 8, DLAB_CHOICES_MAX = 64 };
+enum { DLAB_FIELDS_MAX = 320, DLAB_NAME_MAX = 48, DLAB_TABLES_MAX = 24, DLAB_CHOICES_MAX = 64 };
 
 /* A field table with its components spliced in: absolute offsets, full names, groups filled. */
 typedef struct dlab_layout {

@@ -11,8 +11,8 @@
 #include <distlab/memory.h>
 #include <distlab/random.h>
 
-/* 2: headline, leaves_out; 3: target, small, recipes; 4: the context's reasons */
-enum { DLAB_ABI = 4, DLAB_ABI_OLDEST = 1 };
+/* The version of the structs that a model shares with the library, and the oldest that it accepts. */
+enum { DLAB_ABI = 5, DLAB_ABI_OLDEST = 5 };
 
 /* A planted bug: a choice of the parameter `bug`. Row 0 is none. The registry walk runs each in its scope and
  * demands the violation: "theory.COLUMN" (the simulated column leaves the closed form's) or the name of an
@@ -90,28 +90,30 @@ typedef struct dlab_model {
      * optional. */
     int (*theory)(const void *params, double *values, dlab_ctx *ctx);
     /* What to look at first: an axis, with its range where the typical one will not do, a column, and
-     * parameters that make it interesting: "x=arrival_rate:20:95 y=latency_p99 servers=1". NULL: the first
-     * axis and the main column. Read it by dlab_model_headline. */
+     * parameters that make it interesting: "x=arrival_rate:20:95 y=latency_p99 servers=1". The example can
+     * also have a line for each of some values, "by=discipline:fifo|lifo", and "reps=5". NULL: the first axis
+     * and the main column. */
     const char *headline;
     /* What a reader might expect and does not find, such as "crashes and retries": it completes "Leaves out
-     * ...". NULL: nothing worth saying. Read it by dlab_model_leaves_out. */
+     * ...". NULL: nothing worth saying. */
     const char *leaves_out;
     /* For an explorer (search.h): the system with these parameters, which lives as long as the arena;
      * NULL: it cannot be explored. */
     int (*target)(const void *params, struct dlab_target *out, dlab_arena *arena, dlab_error *err);
-    const char *small;          /* parameters that make the system small enough: "nodes=3 clients=0" */
-    const dlab_recipe *recipes; /* ended by a NULL bug; NULL: none */
+    const char *small;           /* parameters that make the system small enough: "nodes=3 clients=0" */
+    const dlab_recipe *recipes;  /* ended by a NULL bug; NULL: none */
+    const dlab_when *conditions; /* when fields of its components apply in this model; NULL: as they say */
+    /* The six parameters that matter most, with spaces between them. The help shows them first. */
+    const char *essentials;
 } dlab_model;
 
-/* The headline of a model; NULL where it has none, or was built before there were any. */
-static inline const char *dlab_model_headline(const dlab_model *model)
-{
-    return model->abi >= 2 ? model->headline : NULL;
-}
-static inline const char *dlab_model_leaves_out(const dlab_model *model)
-{
-    return model->abi >= 2 ? model->leaves_out : NULL;
-}
+/* The number of an output table, or -1 with the error set. Unless a table has that name, "series" is the
+ * model's first series, and "events" is its first table of events, or else its trace. */
+int dlab_model_output(const dlab_model *model, const char *name, dlab_error *err);
+
+/* The headline of a model; NULL if it has none. */
+static inline const char *dlab_model_headline(const dlab_model *model) { return model->headline; }
+static inline const char *dlab_model_leaves_out(const dlab_model *model) { return model->leaves_out; }
 
 /* Charge work: one unit is at most about 1 us. Nonzero when the run must end (budget, stop). */
 int dlab_step_slow(dlab_ctx *ctx);

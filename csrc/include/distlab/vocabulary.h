@@ -72,6 +72,18 @@ static inline void dlab_break(dlab_violations *v, int32_t invariant)
         .name = #name_, .doc = (doc_), .columns = name_##_columns, .row_size = sizeof(name_##_row) \
     }
 
+/* The same for the table of what happened in a run, which keep="events" selects. */
+#define DLAB_EVENT_ROWS(name_, doc_)                                                                \
+    {                                                                                               \
+        .name = #name_, .doc = (doc_), .columns = name_##_columns, .row_size = sizeof(name_##_row), \
+        .events = true                                                                              \
+    }
+
+/* The parameter `interval` of a model whose series is counted with <distlab/intervals.h>. */
+#define DLAB_INTERVAL                                                                 \
+    .unit = "s", .min = 1e-6, .max = 1e9, .log_scale = true, .when = "keep = series", \
+    .doc = "Length of one interval of the series."
+
 /* What every descriptor says, for a model whose tables and functions have the usual names. */
 #define DLAB_DESCRIPTOR                                                                               \
     .abi = DLAB_ABI, .params = param_fields, .metrics = metric_fields, .params_size = sizeof(params), \

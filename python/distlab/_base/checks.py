@@ -74,17 +74,19 @@ def unknown(what: str, name: object, known: Iterable[str]) -> UnknownNameError:
 
 
 class Named(dict):
-    """A dict that raises UnknownNameError, with a suggestion, for a missing name."""
+    """A dict that raises UnknownNameError, with a suggestion, for a missing name. Keys can have aliases."""
 
-    def __init__(self, what: str, items: dict[str, Any]) -> None:
+    def __init__(self, what: str, items: dict[str, Any], aliases: dict[str, str] | None = None) -> None:
         super().__init__(items)
-        self._what = what
+        self._what, self._aliases = what, aliases or {}
 
     def __missing__(self, name: str) -> Any:
+        if self._aliases.get(name) in self:
+            return self[self._aliases[name]]
         raise unknown(self._what, name, list(self))
 
     def __reduce__(self) -> tuple[object, ...]:
-        return Named, (self._what, dict(self))
+        return Named, (self._what, dict(self), self._aliases)
 
 
 class naming:

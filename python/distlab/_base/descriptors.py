@@ -64,6 +64,8 @@ class Field(Descriptor):
     low: float = math.nan  # the typical range
     high: float = math.nan
     log_scale: bool = False
+    applies: str | None = None  # of a parameter: the condition, in words, under which it can change a result
+    applies_by_result: bool = False  # whether that condition tests a metric
 
     @property
     def table(self) -> TableSchema:
@@ -138,6 +140,8 @@ class ModelDescriptor(Descriptor):
     outputs: list[TableSchema]
     bugs: list[Bug]
     theory_columns: list[str]
+    essentials: str = ""  # the names of the parameters that matter most
+    roles: dict[str, str]  # the output tables that "series" and "events" stand for
     params_dtype: np.dtype[Any]
     metrics_dtype: np.dtype[Any]
 

@@ -7,12 +7,14 @@ from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
+from distlab._engine.unused import Unused
 from distlab._inputs import design
 from distlab._inputs import params as _params
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find
 from distlab._inputs.recipe import WORDS, value_of, words_of
 from distlab._inputs.setup import read as read_setup
+from distlab._outputs.block import parse_keep
 from distlab._outputs.run import Run, run_row
 
 if TYPE_CHECKING:
@@ -67,11 +69,14 @@ def run(model, /, *, seed=1, keep=None, trace=False, budget=None, token=None, re
     plan = design.plan(model, (), given)
     row = plan.rows.reshape(())
     check_warnings(model, row.reshape(1), plan.pool)
+    unused = Unused(plan, parse_keep(model, keep, boolean("trace", trace)))
     key = int(_core.row_keys(seed, 1, 1, True).flat[0])
-    return run_row(
+    result = run_row(
         model, row, plan.pool, key, seed, keep=keep, trace=trace, budget=budget, token=token,
         mutant=plan.mutant, at=(0, 0), decide=decide,
     )  # fmt: skip
+    unused.after(result._metrics)
+    return result
 
 
 def check_one(model, params, call):
@@ -142,6 +147,7 @@ def run_recipe(
     plan = design.plan(model, (), values)
     row = plan.rows.reshape(())
     check_warnings(model, row.reshape(1), plan.pool)
+    unused = Unused(plan)
     place = (("seed", "1"), ("rep", "0"), ("point", "0"))
     seed, rep, point = (_whole(word, how.get(word, default)) for word, default in place)
     shared = how.get("crn", "true")
@@ -152,10 +158,12 @@ def run_recipe(
     decide = {"choices": Choices(how["choices"]) if "choices" in how else None, "record": False}
     budget = {"steps": _whole("budget", how["budget"])} if "budget" in how else None
     options = {"keep": None, "trace": False, "token": None} | more
-    return run_row(
+    result = run_row(
         model, row, plan.pool, key, seed, budget=budget, mutant=plan.mutant, at=(point, rep), decide=decide,
         **options,
     )  # fmt: skip
+    unused.after(result._metrics)
+    return result
 
 
 def run_setup(

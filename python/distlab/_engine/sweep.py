@@ -20,6 +20,7 @@ from distlab._base.checks import (
 from distlab._engine import estimate
 from distlab._engine.progress import Progress
 from distlab._engine.run import check_warnings
+from distlab._engine.unused import Unused
 from distlab._inputs import design as _design
 from distlab._inputs.model import find
 from distlab._inputs.setup import names_own_model
@@ -120,6 +121,7 @@ def _with_workers(job, state, reps, rule, bar, checkpoint):
         job.model.runner.check(job, plan.dims)
     elif not job.mask:
         check_warnings(job.model, job.rows, job.pool, plan.dims)
+    state["unused"] = Unused(plan, job.keep)
     if job.model.written and job.executor == "threads":
         job.threads = 1  # handlers hold the interpreter's lock
     if checkpoint is None and job.executor in (None, "threads"):
@@ -171,7 +173,10 @@ def _execute(job, state, reps, rule, bar):
                 )
                 break
             reps = min(2 * done, rule.most)
-    return _result(job, blocks, state, final=True)
+    result = _result(job, blocks, state, final=True)
+    state["unused"].after(result._metrics)
+    state["unused"].of_axes(result)
+    return result
 
 
 def _keys(state, points, r0, r1):

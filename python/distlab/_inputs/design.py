@@ -287,18 +287,21 @@ class Plan:
     """The parameters of a sweep.
 
     rows (shape of the grid, params_dtype), pool (list of arrays), dims (names), coords, about (description of
-    each dimension), aux (parameter -> (dimension, values) for numeric parameters set by dl.axis or a design).
+    each dimension), given (names of the parameters that the caller set), aux (parameter -> (dimension,
+    values) for numeric parameters set by dl.axis or a design).
     """
 
     def __init__(
-        self, model: Model, dims: Sequence[Dim], rows: np.ndarray, pool: list[np.ndarray], bug: str | None
-    ) -> None:
+        self, model: Model, dims: Sequence[Dim], rows: np.ndarray, pool: list[np.ndarray], bug: str | None,
+        given: Iterable[str] = (),
+    ) -> None:  # fmt: skip
         self.model, self.rows, self.pool, self.mutant = model, rows, pool, bug
         self.dims = tuple(d.name for d in dims)
         self.shape = tuple(len(d) for d in dims)
         self.coords = {d.name: d.coords for d in dims}
         self.about = {d.name: d.about for d in dims}
         self.varied = {name: d.name for d in dims for name in d.columns}
+        self.given = tuple(dict.fromkeys([*given, *self.varied]))
         self.aux = {
             name: (d.name, values)
             for d in dims
@@ -366,7 +369,7 @@ def plan(
         params.plant(model, rows, bug)
     if check:
         _core.check(model.name, np.ascontiguousarray(rows.reshape(-1)), pool.arrays)
-    return Plan(model, dims, rows, pool.arrays, bug)
+    return Plan(model, dims, rows, pool.arrays, bug, given)
 
 
 def _check_name(model: Model, dim: Dim) -> None:

@@ -18,7 +18,7 @@ def _parts(about: ModelDescriptor) -> dict[str, str]:
 
 def headline(about: ModelDescriptor) -> tuple[str | None, str | None, dict[str, str]]:
     """(axis, column, {parameter: text}) of a description."""
-    pairs = _parts(about)
+    pairs = {name: text for name, text in _parts(about).items() if name not in ("by", "reps")}
     return pairs.pop("x", "").partition(":")[0] or None, pairs.pop("y", None), pairs
 
 
@@ -39,10 +39,15 @@ def code(about: ModelDescriptor) -> str:
         return ""
     fields = {field.name: field for field in about.params}
     listed = ", ".join(f"{value:g}" for value in values(fields[x], _parts(about)["x"].partition(":")[2]))
-    more = "".join(f", {name}={_literal(text)}" for name, text in rest.items())
+    by, _, lines = _parts(about).get("by", "").partition(":")
+    more = f", {by}=[{', '.join(map(_literal, lines.split('|')))}]" if by else ""
+    more += "".join(f", {name}={_literal(text)}" for name, text in rest.items() if name != by)
+    more += f", reps={_parts(about)['reps']}" if "reps" in _parts(about) else ""
     shown = f'y="{y}"' if y else ""
     return f'dl.sweep("{about.name}", {x}=[{listed}]{more}, seed=1).plot({shown})'
 
 
 def _literal(text: str) -> str:
+    if text in ("true", "false", "None"):
+        return text.title()
     return text if NUMBER.fullmatch(text) else f'"{text}"'

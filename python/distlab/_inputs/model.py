@@ -59,6 +59,8 @@ _CLASS_DOC = """A model of the C core.
     fields, metrics, columns, outputs, bugs : Fields
         Parameters, metrics, columns of the result, output tables and planted bugs: sequences of dicts, which
         can also be indexed by name.
+    essentials : tuple of str
+        The parameters that matter most.
     theory_columns : tuple of str
         Columns for which a closed form is known.
     params_dtype, metrics_dtype : numpy.dtype
@@ -90,6 +92,9 @@ class Model:
             row["choices"] = self.metrics[row.metric]["choices"]  # None if there are none
             if row.choices:
                 row["instead"] = codes.instead(row.name, self.metrics.names)
+        self.essentials = tuple(about.essentials.split())
+        self._roles = about.roles
+        self._conditional = frozenset(row.name for row in self.fields if row.applies)
         self.theory_columns = tuple(about.theory_columns)
         self.params_dtype, self.metrics_dtype = about.params_dtype, about.metrics_dtype
         self._by_name = {row.name: row for row in self.fields}
@@ -276,6 +281,8 @@ def _field_lines(row: Field, wrap: Callable[[str, str, str], list[str]]) -> list
         text += f" Accepts {accepted(row)}."
     elif row.optional:
         text += " None switches it off."
+    if row.applies:
+        text += f" Applies if {row.applies}."
     if row.type in ("double", "int") and row.low < row.high:
         text += f" Typical: {_show(row.low, row)} to {_show(row.high, row)}."
     return lines + wrap(text, "    ", "    ")

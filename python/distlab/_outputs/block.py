@@ -212,10 +212,11 @@ def parse_keep(model, keep, trace=False):
         )
     times = keep if isinstance(keep, dict) else {}
     out = {}
-    for name in keep:
+    for asked in keep:
+        name = model._roles.get(asked, asked) if isinstance(asked, str) else asked
         if not isinstance(name, str) or name not in model.outputs:
             raise unknown(f"keep: output of {model.name}", name, model.outputs.names)
-        out[name] = _times(name, times.get(name))
+        out[name] = _times(asked, times.get(asked))
         if out[name] is not None and not resampled(model.outputs[name]):
             why = "has rows for each key" if model.outputs[name].series else "is not a series"
             raise ValueError(f"keep: {name} {why}, so times cannot be given for it")

@@ -65,7 +65,7 @@ class Sweep(Stored):
         self.shape = tuple(len(coords[d]) for d in self.dims)
         self.reps, self.seed, self.crn, self.mutant = metrics.shape[1], seed, crn, mutant
         self.confidence, self.picked, self.origin = confidence, picked or {}, origin
-        self.tables = Named("kept table", tables)
+        self.tables = Named("kept table", tables, model._roles)
         self._rows, self._pool, self._keys, self._varied = rows, pool, keys, varied
         self._metrics, self._buckets, self._flat_series, self._failed = metrics, buckets, series, failures
         self._cache = {}
@@ -278,7 +278,7 @@ class Sweep(Stored):
             name: {c: v if c == "time" else v.reshape(*self.shape, self.reps, -1) for c, v in columns.items()}
             for name, columns in self._flat_series.items()
         }
-        return Named("kept series", folded)
+        return Named("kept series", folded, self.model._roles)
 
     # Parts
 

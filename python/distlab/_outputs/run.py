@@ -133,13 +133,13 @@ class Run(OneRow):
         self.point, self.rep = at
         self._row, self._pool, self._key = row, pool, key
         self._metrics, self._buckets, self.origin = metrics, buckets, origin
-        self.tables, self._trace = Named("kept table", outputs), None
+        self.tables, self._trace = Named("kept table", outputs, model._roles), None
         self._read()
 
     def _read(self):
         """Set the attributes that are computed from the struct of metrics and the kept tables."""
         series = {name: rows for name, rows in self.tables.items() if self.model.outputs[name].series}
-        self.series = Named("kept series", series)
+        self.series = Named("kept series", series, self.model._roles)
         self._columns = self._columns_of(self._metrics, self._buckets)
         names = self._columns.dtype.names
         self.metrics = Metrics(self.model, zip(names, self._columns.reshape(-1)[0].tolist(), strict=True))
@@ -260,7 +260,8 @@ class Run(OneRow):
         Ratios are divided, and a histogram becomes columns such as ``latency_mean`` and ``latency_p99``. If
         the table was not kept, the run is repeated.
         """
-        run = self._with_tables(list(_block.parse_keep(self.model, [name])))
+        (name,) = _block.parse_keep(self.model, [name])
+        run = self._with_tables([name])
         rows = run.tables[name]
         if not self.model.outputs[name].expanded:
             return rows

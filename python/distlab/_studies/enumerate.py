@@ -13,6 +13,7 @@ from distlab._base import codes, units
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, need, text_table
 from distlab._engine.run import check_one, check_warnings
+from distlab._engine.unused import Unused
 from distlab._inputs import design
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find
@@ -194,6 +195,7 @@ def enumerate(
     plan = design.plan(model, (), check_one(model, params, "dl.enumerate"))
     row, limits = plan.rows.reshape(()), check_budget(budget)
     check_warnings(model, row.reshape(1), plan.pool)
+    Unused(plan)
     key = int(_core.row_keys(seed, 1, 1, True).flat[0])
     out = _core.enumerate(
         model.name,

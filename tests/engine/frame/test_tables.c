@@ -279,16 +279,17 @@ static void each_allocation_fails_once(void **state)
     dlab_tables_free(&tables);
 }
 
-/* A plug-in that was compiled against the headers of 0.1 reads and makes these structs member by member. */
+/* A compiled model reads and makes these structs member by member. If one moves, DLAB_ABI_OLDEST must
+ * rise. */
 static void released_members_stay_where_they_are(void **state)
 {
     (void)state;
-    assert_int_equal(sizeof(dlab_field), 152);
+    assert_int_equal(DLAB_ABI_OLDEST, 5);
+    assert_int_equal(sizeof(dlab_field), 160);
     assert_int_equal(offsetof(dlab_field, may_be_nan), 94);
     assert_int_equal(offsetof(dlab_field, scale), 144);
     assert_int_equal(sizeof(dlab_table), 40);
-    assert_int_equal(offsetof(dlab_model, headline),
-                     152); /* what came later lies behind, and abi says if it is there */
+    assert_int_equal(offsetof(dlab_model, headline), 152);
     assert_int_equal(offsetof(dlab_ctx, output_full), 496);
     assert_int_equal(offsetof(dlab_ctx, watch), 544);
 }

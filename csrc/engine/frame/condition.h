@@ -1,0 +1,90 @@
+/* The condition under which a parameter applies, parsed from the texts of a descriptor: `when` of the field
+ * and of the groups that it is in, and the model's `conditions`. <distlab/field.h> has the grammar. */
+#ifndef DISTLAB_FRAME_CONDITION_H
+#define DISTLAB_FRAME_CONDITION_H
+#include <distlab/model.h>
+
+#include "engine/containers/text.h"
+
+typedef enum dlab_test_kind {
+    DLAB_TEST_ALL, /* of its children */
+    DLAB_TEST_ANY,
+    DLAB_TEST_ON,
+    DLAB_TEST_VARIES,
+    DLAB_TEST_ONE_OF, /* choices, flags or kept tables in `mask` */
+    DLAB_TEST_NONE_OF,
+    DLAB_TEST_EQUAL,
+    DLAB_TEST_UNEQUAL,
+    DLAB_TEST_BELOW,
+    DLAB_TEST_AT_MOST,
+    DLAB_TEST_ABOVE,
+    DLAB_TEST_AT_LEAST
+} dlab_test_kind;
+
+typedef enum dlab_test_of { DLAB_OF_PARAM, DLAB_OF_COLUMN, DLAB_OF_METRIC, DLAB_OF_KEEP } dlab_test_of;
+
+/* A field as its component declares it, and the offset of that component in the row. */
+typedef struct dlab_member {
+    const dlab_field *field; /* NULL: there is none */
+    size_t base;
+    char name[DLAB_NAME_MAX]; /* with the prefixes of its groups */
+} dlab_member;
+
+typedef struct dlab_test {
+    dlab_test_kind kind;
+    dlab_test_of of;
+    bool negated;
+    int child, next;    /* numbers of tests; 0: none */
+    dlab_member member; /* what is tested */
+    dlab_member other;  /* of a column: its table; of a parameter: the one that it is compared with */
+    uint64_t mask;
+    double number;
+    const char *written; /* the number, in the descriptor's text */
+    int written_length;
+} dlab_test;
+
+enum { DLAB_TESTS_MAX = 128, DLAB_CONDITION_TEXT = 2048 };
+
+/* Test 0 is the conjunction of all that the descriptor says. It has no child if the parameter always
+ * applies. */
+typedef struct dlab_condition {
+    const dlab_model *model;
+    int count;
+    bool needs_results;
+    dlab_test tests[DLAB_TESTS_MAX];
+} dlab_condition;
+
+/* What a condition is tested on. What is not known yet never makes a condition false. */
+typedef struct dlab_situation {
+    const void *params; /* a prepared row */
+    const dlab_pool *pool;
+    const uint32_t *wanted; /* the kept tables; NULL: not known */
+    const void *metrics;    /* `runs` rows, of which one has to meet the condition */
+    size_t runs;            /* 0: not known */
+} dlab_situation;
+
+/* Find a field by its full name in a table of fields. */
+dlab_member dlab_member_find(const dlab_field *fields, const char *name);
+
+/* Parse the condition of the parameter with this full name. */
+int dlab_condition_open(dlab_condition *condition, const dlab_model *model, const char *name,
+                        dlab_error *err);
+
+/* Fail unless every condition of the model can be parsed and is about one of its parameters. */
+int dlab_conditions_check(const dlab_model *model, const dlab_layout *params, dlab_error *err);
+
+/* Does test number `test` hold? Test 0 is the whole condition. */
+bool dlab_condition_holds(const dlab_condition *condition, int test, const dlab_situation *situation);
+
+/* Append the condition in words; with a situation, only the parts that fail there. */
+void dlab_condition_describe(const dlab_condition *condition, const dlab_situation *situation,
+                             dlab_appender *to);
+
+/* Has the parameter its default value in this row? */
+bool dlab_field_is_default(const dlab_field *field, const void *row);
+
+/* The model's own warning; or else one about the first parameter that was changed and does not apply. */
+bool dlab_model_warn(const dlab_model *model, const dlab_layout *params, const dlab_situation *situation,
+                     char *text, size_t size);
+
+#endif

@@ -1,0 +1,294 @@
+/* Parsing the conditions of parameters by recursive descent. Names are resolved to fields at once, so a
+ * condition that parses can be tested on any row. */
+#include <stdio.h>
+#include <string.h>
+
+#include "engine/frame/condition.h"
+#include "engine/frame/frame.h"
+
+enum { WORD_MAX = 512 };
+
+typedef struct parser {
+    dlab_condition *condition;
+    const char *text, *at;
+    const char *prefix; /* of the component whose text this is */
+    const char *owner;  /* the parameter, for errors */
+    dlab_error *err;
+} parser;
+
+/* The rest of a name after a prefix; NULL if it begins otherwise. */
+static const char *after(const char *name, const char *prefix)
+{
+    const size_t length = prefix != NULL ? strlen(prefix) : 0;
+    return length == 0 || strncmp(name, prefix, length) == 0 ? name + length : NULL;
+}
+
+dlab_member dlab_member_find(const dlab_field *fields, const char *name)
+{
+    dlab_member found = { .field = NULL };
+    for (const dlab_field *f = fields; f->name != NULL && found.field == NULL; f++) {
+        if (f->type != DLAB_COMPONENT) {
+            if (strcmp(f->name, name) == 0) found.field = f;
+        } else if (after(name, f->prefix) != NULL) {
+            found = dlab_member_find(f->fields, after(name, f->prefix));
+            found.base = found.field != NULL ? found.base + f->offset : 0;
+        }
+    }
+    if (found.field != NULL) (void)snprintf(found.name, sizeof found.name, "%s", name);
+    return found;
+}
+
+/* Set the error. The result is 0, which is the number of no parsed test. */
+static int refuse(parser *p, const char *what, const char *word)
+{
+    (void)dlab_fail(p->err, DLAB_EINVAL, "model %s: the condition of %s %s '%.48s': \"%.160s\"",
+                    p->condition->model->name, p->owner, what, word, p->text);
+    return 0;
+}
+
+static size_t word_length(parser *p)
+{
+    p->at += strspn(p->at, " ");
+    if (*p->at == '(' || *p->at == ')') return 1;
+    const size_t sign = strspn(p->at, "=!<>");
+    return sign > 0 ? sign : strcspn(p->at, " ()=!<>");
+}
+
+static bool take(parser *p, const char *word)
+{
+    const size_t length = word_length(p);
+    if (length != strlen(word) || strncmp(p->at, word, length) != 0) return false;
+    p->at += length;
+    return true;
+}
+
+static void take_any(parser *p, char word[WORD_MAX])
+{
+    const size_t length = word_length(p);
+    (void)snprintf(word, WORD_MAX, "%.*s", (int)length, p->at);
+    p->at += length;
+}
+
+static int new_test(parser *p, dlab_test_kind kind)
+{
+    dlab_condition *c = p->condition;
+    if (c->count == DLAB_TESTS_MAX) return refuse(p, "has too many tests before", p->at);
+    c->tests[c->count] = (dlab_test){ .kind = kind };
+    return c->count++;
+}
+
+/* Add a test to a conjunction or disjunction. One of the same kind adds its children instead. */
+static void adopt(dlab_test *tests, int parent, int child)
+{
+    int *link = &tests[parent].child;
+    while (*link != 0) link = &tests[*link].next;
+    *link = tests[child].kind == tests[parent].kind ? tests[child].child : child;
+}
+
+/* A name in a component's text means its own field before one of the model. */
+static dlab_member find_param(const parser *p, const char *word)
+{
+    char full[DLAB_NAME_MAX + WORD_MAX];
+    (void)snprintf(full, sizeof full, "%s%s", p->prefix, word);
+    const dlab_member own = dlab_member_find(p->condition->model->params, full);
+    return own.field != NULL ? own : dlab_member_find(p->condition->model->params, word);
+}
+
+static bool read_name(parser *p, dlab_test *t, char *word)
+{
+    char *const dot = strchr(word, '.');
+    if (strcmp(word, "keep") == 0) {
+        t->of = DLAB_OF_KEEP;
+        return true;
+    }
+    if (dot == NULL) {
+        t->member = find_param(p, word);
+    } else if (after(word, "result.") != NULL) {
+        t->of = DLAB_OF_METRIC;
+        t->member = dlab_member_find(p->condition->model->metrics, dot + 1);
+        p->condition->needs_results = true;
+    } else {
+        *dot = '\0';
+        t->of = DLAB_OF_COLUMN;
+        t->other = find_param(p, word);
+        *dot = '.';
+        if (t->other.field != NULL && t->other.field->type == DLAB_TABLE)
+            t->member = dlab_member_find(t->other.field->table->columns, dot + 1);
+    }
+    return t->member.field != NULL;
+}
+
+static int number_of_name(const parser *p, const dlab_test *t, const char *name)
+{
+    if (t->of == DLAB_OF_KEEP) return dlab_model_output(p->condition->model, name, NULL);
+    for (int k = 0; t->member.field->choices[k] != NULL; k++)
+        if (strcmp(t->member.field->choices[k], name) == 0) return k;
+    return -1;
+}
+
+static bool read_names(parser *p, dlab_test *t, char *word)
+{
+    if (t->kind != DLAB_TEST_EQUAL && t->kind != DLAB_TEST_UNEQUAL)
+        return refuse(p, "needs = or != before", word);
+    t->kind = t->kind == DLAB_TEST_EQUAL ? DLAB_TEST_ONE_OF : DLAB_TEST_NONE_OF;
+    for (const char *name; (name = dlab_next_piece(&word, '|')) != NULL;) {
+        const int k = number_of_name(p, t, name);
+        if (k < 0) return refuse(p, "has the unknown choice", name);
+        t->mask |= UINT64_C(1) << k;
+    }
+    return true;
+}
+
+static bool has_number(const dlab_member *m)
+{
+    const dlab_type type = m->field->type;
+    return type <= DLAB_INT || type == DLAB_DISTRIBUTION || (type >= DLAB_RATIO && type <= DLAB_HISTOGRAM);
+}
+
+static bool read_value(parser *p, dlab_test *t)
+{
+    char word[WORD_MAX];
+    t->written_length = (int)word_length(p);
+    t->written = p->at;
+    take_any(p, word);
+    if (t->of == DLAB_OF_KEEP || t->member.field->choices != NULL) return read_names(p, t, word);
+    if (!has_number(&t->member)) return refuse(p, "cannot compare", t->member.name);
+    if (t->of == DLAB_OF_PARAM) {
+        t->other = find_param(p, word);
+        if (t->other.field != NULL) return has_number(&t->other) || refuse(p, "cannot compare", word);
+    }
+    dlab_error why = { .code = DLAB_OK };
+    if (dlab_quantity_parse(word, t->member.field->unit, &t->number, &why) == DLAB_OK) return true;
+    return refuse(p, "needs a number or a parameter instead of", word);
+}
+
+static int parse_test(parser *p)
+{
+    static const char *const signs[] = { "=", "!=", "<", "<=", ">", ">=" }; /* from DLAB_TEST_EQUAL on */
+    char word[WORD_MAX];
+    const int k = new_test(p, DLAB_TEST_ON);
+    if (k == 0) return 0;
+    dlab_test *t = &p->condition->tests[k];
+    t->negated = take(p, "not");
+    take_any(p, word);
+    if (!read_name(p, t, word)) return refuse(p, "has the unknown name", word);
+    for (unsigned sign = 0; sign < sizeof signs / sizeof signs[0]; sign++) {
+        if (!take(p, signs[sign])) continue;
+        t->kind = (dlab_test_kind)(DLAB_TEST_EQUAL + sign);
+        return read_value(p, t) ? k : 0;
+    }
+    if (t->of == DLAB_OF_KEEP || t->member.field->type == DLAB_CHOICE)
+        return refuse(p, "needs = or != after", word);
+    if (!take(p, "varies")) return k;
+    t->kind = DLAB_TEST_VARIES;
+    return t->member.field->type == DLAB_DISTRIBUTION ? k
+                                                      : refuse(p, "needs a distribution instead of", word);
+}
+
+/* Parse tests that are joined by "or" (DLAB_TEST_ANY) or by "and" (DLAB_TEST_ALL). */
+static int parse_list(parser *p, dlab_test_kind kind, int depth)
+{
+    int list = 0;
+    if (depth > DLAB_TESTS_MAX) return refuse(p, "has too many parentheses before", p->at);
+    for (;;) {
+        int k;
+        if (kind == DLAB_TEST_ANY) k = parse_list(p, DLAB_TEST_ALL, depth + 1);
+        else if (!take(p, "(")) k = parse_test(p);
+        else if ((k = parse_list(p, DLAB_TEST_ANY, depth + 1)) != 0 && !take(p, ")"))
+            k = refuse(p, "needs ) before", p->at);
+        if (k == 0) return 0;
+        const bool more = take(p, kind == DLAB_TEST_ANY ? "or" : "and");
+        if (list == 0 && !more) return k;
+        if (list == 0 && (list = new_test(p, kind)) == 0) return 0;
+        adopt(p->condition->tests, list, k);
+        if (!more) return list;
+    }
+}
+
+static void add_text(parser *p, const char *text, const char *prefix)
+{
+    if (text == NULL || *text == '\0' || p->err->code != DLAB_OK) return;
+    p->text = p->at = text;
+    p->prefix = prefix;
+    const int k = parse_list(p, DLAB_TEST_ANY, 0);
+    if (k != 0 && word_length(p) > 0) (void)refuse(p, "needs `and` or `or` before", p->at);
+    else if (k != 0) adopt(p->condition->tests, 0, k);
+}
+
+/* Add the texts of the groups that contain the parameter, outermost first, and then its own. `name` is what
+ * follows the prefixes so far. */
+static void add_fields(parser *p, const dlab_field *fields, const char *name)
+{
+    char prefix[DLAB_NAME_MAX];
+    (void)snprintf(prefix, sizeof prefix, "%.*s", (int)(name - p->owner), p->owner);
+    for (const dlab_field *f = fields; f->name != NULL; f++) {
+        const bool group = f->type == DLAB_COMPONENT;
+        const char *rest = group ? after(name, f->prefix) : NULL;
+        if (group ? rest == NULL || dlab_member_find(f->fields, rest).field == NULL
+                  : strcmp(f->name, name) != 0)
+            continue;
+        add_text(p, f->when, prefix);
+        if (group) add_fields(p, f->fields, rest);
+        return;
+    }
+}
+
+/* Does the first word of `names` stand for this name? A * at its end stands for any text. */
+static bool matches(const char *names, const char *name)
+{
+    const size_t length = strcspn(names, " ");
+    if (length > 0 && names[length - 1] == '*') return strncmp(names, name, length - 1) == 0;
+    return length == strlen(name) && strncmp(names, name, length) == 0;
+}
+
+static const char *next_name(const char *names)
+{
+    names += strcspn(names, " ");
+    return names + strspn(names, " ");
+}
+
+static bool is_about(const dlab_when *row, const char *name)
+{
+    for (const char *names = row->names; *names != '\0'; names = next_name(names))
+        if (matches(names, name)) return true;
+    return false;
+}
+
+int dlab_condition_open(dlab_condition *c, const dlab_model *model, const char *name, dlab_error *err)
+{
+    dlab_error own = { .code = DLAB_OK };
+    parser p = { .condition = c, .owner = name, .err = &own };
+    bool replaced = false;
+    c->model = model;
+    c->count = 1;
+    c->needs_results = false;
+    c->tests[0] = (dlab_test){ .kind = DLAB_TEST_ALL };
+    for (const dlab_when *row = model->conditions; row != NULL && row->names != NULL; row++)
+        replaced |= row->instead && is_about(row, name);
+    if (!replaced) add_fields(&p, model->params, name);
+    for (const dlab_when *row = model->conditions; row != NULL && row->names != NULL; row++)
+        if (is_about(row, name)) add_text(&p, row->when, "");
+    return own.code == DLAB_OK ? DLAB_OK : dlab_fail(err, own.code, "%s", own.text);
+}
+
+static int check_names(const dlab_model *model, const dlab_layout *params, const char *names, dlab_error *err)
+{
+    for (; names != NULL && *names != '\0'; names = next_name(names)) {
+        int k = 0;
+        while (k < params->count && !matches(names, params->names[k])) k++;
+        if (k == params->count)
+            return dlab_fail(err, DLAB_EINVAL, "model %s has no parameter '%.*s', which its descriptor names",
+                             model->name, (int)strcspn(names, " "), names);
+    }
+    return DLAB_OK;
+}
+
+int dlab_conditions_check(const dlab_model *model, const dlab_layout *params, dlab_error *err)
+{
+    dlab_condition condition;
+    for (const dlab_when *row = model->conditions; row != NULL && row->names != NULL; row++)
+        if (check_names(model, params, row->names, err)) return DLAB_EINVAL;
+    for (int k = 0; k < params->count; k++)
+        if (dlab_condition_open(&condition, model, params->names[k], err)) return DLAB_EINVAL;
+    return check_names(model, params, model->essentials, err);
+}

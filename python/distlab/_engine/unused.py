@@ -1,0 +1,81 @@
+"""Warnings about settings without effect: parameters that do not apply, and axes that change no result."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.checks import warn
+
+if TYPE_CHECKING:
+    from distlab._inputs.design import Plan
+    from distlab._outputs.results import Sweep
+
+
+class Unused:
+    """Warns about the parameters of a plan that were changed, but apply at none of its points.
+
+    Most conditions are tested when the object is made, before the run. Those that test a metric need `after`.
+    `kept` are the names of the kept tables; None if they are not known.
+    """
+
+    def __init__(self, plan: Plan, kept: Collection[str] | None = None) -> None:
+        self.plan, self.kept = plan, None if kept is None else list(kept)
+        self.open = tuple(name for name in plan.given if name in plan.model._conditional)
+        self.open = () if plan.model.written else self.open
+        self.named: set[str] = set()
+        self._warn(self.open, None)
+
+    def after(self, metrics: np.ndarray) -> None:
+        """Test the conditions on metrics, which have a row for each point and repetition."""
+        names = (name for name in self.open if name not in self.named)
+        self._warn(tuple(name for name in names if self.plan.model.field(name).applies_by_result), metrics)
+
+    def of_axes(self, sweep: Sweep) -> None:
+        """Warn about each axis along which all results are equal, unless a warning has named the reason."""
+        if self.kept or sweep._failed or sweep.model.written or not (sweep.crn or sweep.model.exact):
+            return
+        for k, dim in enumerate(sweep.dims):
+            setters = {name for name, where in self.plan.varied.items() if where == dim}
+            if sweep.shape[k] > 1 and not setters <= self.named and _is_flat(sweep, k):
+                warn(
+                    f"{sweep.model.name}: the axis {dim} changed nothing: all metrics are the same at its "
+                    f"{sweep.shape[k]} values. Try a wider range, or settings under which it matters"
+                )
+
+    def _warn(self, names: tuple[str, ...], metrics: np.ndarray | None) -> None:
+        if not names:
+            return
+        model, rows = self.plan.model, np.ascontiguousarray(self.plan.rows.reshape(-1))
+        flat = None if metrics is None else np.ascontiguousarray(metrics.reshape(-1))
+        found = _core.inapplicable(model.name, rows, self.plan.pool, names, self.kept, flat)
+        reasons: dict[str, list[str]] = {}
+        for name, condition, changed in found:
+            if changed:
+                reasons.setdefault(condition, []).append(name)
+                self.named.add(name)
+        if reasons:
+            warn(f"{model.name}: " + "; ".join(_sentence(names, why) for why, names in reasons.items()))
+
+
+def _sentence(names: Iterable[str], condition: str) -> str:
+    *first, last = names
+    if first:
+        return f"{', '.join(first)} and {last} have no effect: they apply only if {condition}"
+    return f"{last} has no effect: it applies only if {condition}"
+
+
+def _is_flat(sweep: Sweep, axis: int) -> bool:
+    """Whether all points along an axis have the same results, in every repetition."""
+    metrics = np.moveaxis(sweep._metrics.reshape(*sweep.shape, sweep.reps), axis, 0)
+
+    def columns(rows: np.ndarray) -> bytes:
+        return _core.columns(sweep.model.name, np.ascontiguousarray(rows), sweep._buckets).tobytes()
+
+    corners = metrics[(slice(None), *[slice(1)] * (metrics.ndim - 1))]
+    if columns(corners[-1]) != columns(corners[0]):  # the usual case, which costs two rows
+        return False
+    return columns(metrics) == columns(metrics[0]) * len(metrics)
