@@ -101,6 +101,16 @@ def note_flags(folder: Path, flags: str) -> None:
         stamp.write_text(flags, encoding="utf-8")
 
 
+def write_package_files(lib: Path) -> None:
+    """The files by which CMake and pkg-config find the library."""
+    for folder in ("cmake/distlab", "pkgconfig"):
+        (lib / folder).mkdir(parents=True, exist_ok=True)
+    for path in (ROOT / "tools/install").glob("*.cmake"):
+        shutil.copy(path, lib / "cmake/distlab")
+    template = (ROOT / "tools/install/distlab.pc.in").read_text(encoding="utf-8")
+    (lib / "pkgconfig/distlab.pc").write_text(template.replace("@VERSION@", version()), encoding="utf-8")
+
+
 class Zig:
     """The compiler on Windows, with the methods that the build calls. The core is GNU C, which Visual C++
     does not compile; pip installs zig for the build. The extension needs only libraries of Windows itself."""
@@ -212,9 +222,9 @@ class BuildExtension(build_ext):
         include, lib = package / "include" / "distlab", package / "lib"
         shutil.rmtree(include, ignore_errors=True)
         shutil.copytree(HEADERS, include, ignore=lambda _, names: [n for n in names if n[0] == "."])
+        write_package_files(lib)
         (lib / "libdistlab.a").unlink(missing_ok=True)  # `ar` would keep objects of sources that are gone
         if made:
-            lib.mkdir(parents=True, exist_ok=True)
             shutil.copy(made, lib)
         else:
             self.compiler.create_static_lib(objects, "distlab", output_dir=str(lib))

@@ -1,4 +1,4 @@
-"""docs/reference/c_api.md: every public function of the C library, from the comments of its headers.
+"""docs/reference/c_api.md: every public function and type of the C library, from the comments of its headers.
 
 A header is read as items at its outermost level: comments, preprocessor lines, declarations. A comment
 belongs to the declarations that follow it until the next blank line or comment; one behind a declaration on
@@ -16,7 +16,8 @@ HEAD = """\
 <!-- Generated from the headers by tools/generate.py: do not edit. -->
 # C library
 
-This page lists all public functions by header. See [Plain C](../plain_c.md) for an introduction.
+This page lists all public functions and types by header, beginning with those that most programs need.
+See [Plain C](../plain_c.md) for an introduction.
 
 `#include <distlab/distlab.h>` includes all headers that you need to run models, also the structs of the
 models in `<distlab/models.h>`. Include the headers for writing protocols, such as `<distlab/network.h>`,
@@ -24,6 +25,17 @@ separately.
 
 """
 LEFT_OUT = {"distlab", "models"}
+PARTS = {  # all other headers follow under REST
+    "Run models": "study row sweep error distribution histogram statistics version",
+    "Check histories": "check history history_text isolation session",
+    "Search through schedules": "search explorer machine cluster enumerate chooser",
+    "Write a model": "model field vocabulary random memory scheduler intervals faults workload setup",
+}
+REST = "Protocols, components and mathematics"
+TYPE = re.compile(
+    r"typedef .*?(?:\(\*(dlab_\w+)\)\(.*\)| (dlab_\w+)\(.*\));|struct (dlab_\w+) \{.*", re.DOTALL
+)
+LISTED = re.compile(r"#define X\(.*\) (?:(DLAB_\w+)##)?\w+,\n\s*(DLAB_\w+)\(X\)\n#undef X\n(?: {4}(?= {4}))?")
 ITEM = re.compile(
     r"(?P<comment>/\*.*?\*/)|(?P<macro>#(?:\\\n|[^\n])*)|(?P<blank>\n[ \t]*\n)|\s+", re.DOTALL
 )
@@ -42,20 +54,27 @@ class Group:
 
 def text(include: Path) -> str:
     """The whole page."""
-    headers = [p for p in sorted(include.glob("*.h")) if p.stem not in LEFT_OUT]
-    pages = [(p.stem, *read(p.read_text(encoding="utf-8"))) for p in headers]
-    lines = [f"- [`distlab/{name}.h`](#distlab{name}h): {_first_sentence(story)}" for name, story, _ in pages]
-    return HEAD + "\n".join(lines) + "\n" + "".join(_page(*page) for page in pages)
+    parts = {title: names.split() for title, names in PARTS.items()}
+    placed = LEFT_OUT.union(*parts.values())
+    parts[REST] = sorted(path.stem for path in include.glob("*.h") if path.stem not in placed)
+    contents, pages = [], []
+    for title, names in parts.items():
+        contents.append(f"\n**{title}**\n")
+        for name in names:
+            story, groups = read((include / f"{name}.h").read_text(encoding="utf-8"))
+            contents.append(f"- [`distlab/{name}.h`](#distlab{name}h): {_first_sentence(story)}")
+            pages.append(_page(name, story, groups))
+    return HEAD + "\n".join(contents).lstrip() + "\n" + "".join(pages)
 
 
 def read(source: str) -> tuple[str, list[Group]]:
-    """The story a header begins with, and its groups of functions and macros."""
+    """The story a header begins with, and its groups of functions, types and macros."""
     story, groups, current, at, ended = "", [], Group(""), 0, -1
     while at < len(source):
         found = ITEM.match(source, at)
         if found is None:
             end = _statement_end(source, at)
-            _add(current, source[at:end], groups)
+            _add(current, source[at:end], groups, source)
             at = ended = end
             continue
         if found["comment"] and ended >= 0 and "\n" not in source[ended : found.start()]:
@@ -89,14 +108,41 @@ def _statement_end(source: str, at: int) -> int:
     return i
 
 
-def _add(group: Group, statement: str, groups: list[Group]) -> None:
+def _add(group: Group, statement: str, groups: list[Group], source: str) -> None:
+    if statement.startswith("enum {"):
+        _add_constants(group, statement, groups, source)
+        return
+    named = re.fullmatch(r"typedef (?:struct|enum|union).*\} (dlab_\w+);", statement, re.DOTALL)
+    if found := named or TYPE.fullmatch(statement):
+        _put(group, _expanded(statement, source), next(filter(None, found.groups())), groups)
+        return
     code = re.sub(r"/\*.*?\*/", "", statement, flags=re.DOTALL)
     code = " ".join(code.partition("{")[0].replace("static inline ", "").rstrip("; \n").split())
     code = re.sub(r"__attribute__\(\(.*?\)\)\)? ", "", code)
     found = FUNCTION.fullmatch(code)
     if found is None or code.startswith(NO_FUNCTION):
         return
-    _put(group, code + ";", found[1], groups)
+    _put(group, "\n".join(textwrap.wrap(code + ";", 100, subsequent_indent="    ")), found[1], groups)
+
+
+def _add_constants(group: Group, statement: str, groups: list[Group], source: str) -> None:
+    """An enum without a name is listed under its first constant."""
+    code = _expanded(statement, source)
+    if first := re.search(r"\bDLAB_\w+", code):
+        _put(group, code, first[0] + ("" if code.count("DLAB_") == 1 else ", ..."), groups)
+
+
+def _expanded(statement: str, source: str) -> str:
+    """An enum that is made from a list of X(CODE, "name", ...), with its constants written out."""
+
+    def constants(found: re.Match[str]) -> str:
+        rows = re.search(rf"#define {found[2]}\(X\)((?:\\\n|[^\n])*)", source)
+        assert rows is not None, found[2]
+        prefix = found[1] or ""
+        entries = re.findall(r'\bX\((\w+)(?:, *("[^"]*"))?', rows[1])
+        return "".join(f"    {prefix}{code},{f' /* {name} */' if name else ''}\n" for code, name in entries)
+
+    return LISTED.sub(constants, statement)
 
 
 def _add_macro(group: Group, macro: str, groups: list[Group]) -> None:
@@ -160,7 +206,7 @@ def _page(name: str, story: str, groups: list[Group]) -> str:
     parts = [f"\n## distlab/{name}.h\n\n{_prose(story)}\n"]
     for group in groups:
         names = ", ".join(f"`{n}`" for n in group.names)
-        code = "\n".join("\n".join(textwrap.wrap(s, 100, subsequent_indent="    ")) for s in group.signatures)
+        code = "\n".join(group.signatures)
         parts.append(f"\n### {names}\n\n```c\n{code}\n```\n")
         if group.comment:
             parts.append(f"\n{_prose(group.comment)}\n")

@@ -1,5 +1,5 @@
 #!/bin/sh
-# What pip cannot bring: C headers of Python, cmocka for the C tests, npm for the checks of JavaScript, and in a
+# What pip cannot bring: C headers of Python, cmocka and CMake for the C tests, npm for the checks of JavaScript, and in a
 # strict run (CI) a browser with its driver and clang with its fuzzer.
 # Installs missing Debian packages when it may, otherwise asks for them in one line.
 # Usage: tools/prepare.sh PYTHON [tests]
@@ -20,6 +20,8 @@ if [ "$want" = tests ]; then
     printf '#include <stdarg.h>\n#include <stddef.h>\n#include <setjmp.h>\n#include <stdint.h>\n#include <cmocka.h>\n' |
         "${CC:-cc}" -E -x c - >/dev/null 2>&1 || missing="$missing libcmocka-dev"
     command -v npm >/dev/null 2>&1 || missing="$missing nodejs npm"
+    command -v cmake >/dev/null 2>&1 || missing="$missing cmake"
+    command -v pkg-config >/dev/null 2>&1 || missing="$missing pkg-config"
 fi
 if [ "$want" = tests ] && [ "${DISTLAB_STRICT:-}" = 1 ]; then
     command -v chromium >/dev/null 2>&1 || missing="$missing chromium"

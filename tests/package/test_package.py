@@ -67,6 +67,8 @@ def test_the_wheel_holds_what_users_need(built):
         "distlab/include/distlab/models/queueing.h",
         "distlab/_signatures/queueing.pyi",
         "distlab/lib/libdistlab.a",
+        "distlab/lib/cmake/distlab/distlabConfig.cmake",
+        "distlab/lib/pkgconfig/distlab.pc",
         "distlab/_notebooks/curriculum.toml",
         "distlab/_notebooks/glossary.toml",
     ):

@@ -101,6 +101,7 @@ def programs(request, tmp_path_factory):
 def test_the_examples_are_short_and_listed():
     assert set(EXAMPLES) == {
         "check_isolation",
+        "check_linearizable",
         "run_model",
         "sweep_threads",
         "own_model",
@@ -126,6 +127,16 @@ def test_a_write_skew_is_explained_and_a_file_is_checked(programs):
     assert found.returncode == 1 and verdict.witness.text in found.stdout
     dl.generate_history("txn_list_append", ops=50).to_edn(programs / "history.edn")
     assert "kept: strict_serializable" in run(programs / "check_isolation", programs / "history.edn")
+
+
+def test_a_stale_read_is_not_linearizable(programs):
+    found = subprocess.run([programs / "check_linearizable"], capture_output=True, text=True, check=False)
+    assert found.returncode == 1 and found.stdout.endswith("process 1: read 0, from 20 to 30 ns\n")
+    assert run(programs / "check_linearizable", 1).split("\n")[1:3] == [
+        "  process 0: write 1, from 0 to 10 ns",
+        "  process 1: read 1, from 20 to 30 ns",
+    ]
+    assert "whole number" in run(programs / "check_linearizable", "one", code=2)
 
 
 def test_a_run_by_struct(programs):
@@ -438,9 +449,13 @@ def test_the_page_of_functions_has_every_one():
     exported = {line.split()[2] for line in symbols.split("\n") if re.search(r" T dlab_\w+$", line)}
     declared = {name for name in exported if re.search(rf"^\S.*\b{name}\(", source, re.MULTILINE)}
     declared |= set(re.findall(r"^static inline .*?(dlab_\w+)\(", source, re.MULTILINE))
-    assert len(declared) > 150
+    declared |= set(re.findall(r"^\} (dlab_\w+);", source, re.MULTILINE))
+    assert len(declared) > 300
+    assert re.findall(r"^## (.*)", page, re.MULTILINE)[0] == "distlab/study.h"
+    assert '    DLAB_SPECIFICATION_QUEUE, /* "queue" */' in page and "#define X" not in page
     missing = [name for name in sorted(declared) if not re.search(rf"^### .*`{name}`", page, re.MULTILINE)]
     assert not missing, f"not in docs/reference/c_api.md: {missing}"
     for part in re.split(r"^### ", page, flags=re.MULTILINE)[1:]:
         text = re.sub(r"```c.*?```|^## .*", "", part.split("\n", 1)[1], flags=re.DOTALL | re.MULTILINE)
-        assert text.strip() or "/*" in part, f"no sentence about {part.splitlines()[0]}"
+        is_type = re.search(r"^(typedef|enum|struct) ", part, re.MULTILINE)
+        assert text.strip() or "/*" in part or is_type, f"no sentence about {part.splitlines()[0]}"

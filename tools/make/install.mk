@@ -1,4 +1,4 @@
-# Library, headers and pkg-config file for plain C: needs a C compiler and make, no Python. PREFIX may be
+# Library, headers, and the files for CMake and pkg-config for plain C: needs a C compiler and make, no Python. PREFIX may be
 # relative to here; DESTDIR goes in front of it (packagers).
 PREFIX ?= /usr/local
 VERSION = $(shell sed -n 's/^\#define DLAB_VERSION "\(.*\)".*/\1/p' csrc/include/distlab/version.h)
@@ -19,14 +19,14 @@ endif
 
 .PHONY: install uninstall
 install: $(LIBRARY)
-	install -d '$(TARGET)/include/distlab/models' '$(TARGET)/lib/pkgconfig'
+	install -d '$(TARGET)/include/distlab/models' '$(TARGET)/lib/pkgconfig' '$(TARGET)/lib/cmake/distlab'
 	install -m 644 csrc/include/distlab/*.h '$(TARGET)/include/distlab'
 	install -m 644 csrc/include/distlab/models/*.h '$(TARGET)/include/distlab/models'
 	install -m 644 $(LIBRARY) '$(TARGET)/lib'
-	printf '%s\n' 'prefix=$(ROOTED)' 'includedir=$${prefix}/include' 'libdir=$${prefix}/lib' '' 'Name: distlab' \
-	    'Description: laboratory for distributed systems' 'Version: $(VERSION)' 'Cflags: -I$${includedir}' \
-	    'Libs: -L$${libdir} -ldistlab -lm -pthread' > '$(TARGET)/lib/pkgconfig/distlab.pc'
+	install -m 644 tools/install/*.cmake '$(TARGET)/lib/cmake/distlab'
+	{ printf 'prefix=%s\n' '$(ROOTED)' && sed -e '/^prefix=/d' -e 's/@VERSION@/$(VERSION)/' tools/install/distlab.pc.in; } \
+	    > '$(TARGET)/lib/pkgconfig/distlab.pc'
 
 uninstall:
-	rm -rf '$(TARGET)/include/distlab'
+	rm -rf '$(TARGET)/include/distlab' '$(TARGET)/lib/cmake/distlab'
 	rm -f '$(TARGET)/lib/libdistlab.a' '$(TARGET)/lib/pkgconfig/distlab.pc'

@@ -1,0 +1,14 @@
+# The version is that of the headers. Programs written for a release keep compiling with later ones, so any
+# version from the requested one on will do.
+file(READ "${CMAKE_CURRENT_LIST_DIR}/../../../include/distlab/version.h" _distlab_header)
+string(REGEX MATCH "#define DLAB_VERSION \"([0-9]+\\.[0-9]+\\.[0-9]+)" _distlab_header "${_distlab_header}")
+set(PACKAGE_VERSION "${CMAKE_MATCH_1}")
+
+set(PACKAGE_VERSION_COMPATIBLE TRUE)
+if(PACKAGE_VERSION VERSION_LESS PACKAGE_FIND_VERSION
+   OR (PACKAGE_FIND_VERSION_RANGE_MAX STREQUAL "INCLUDE" AND PACKAGE_VERSION VERSION_GREATER PACKAGE_FIND_VERSION_MAX)
+   OR (PACKAGE_FIND_VERSION_RANGE_MAX STREQUAL "EXCLUDE" AND NOT PACKAGE_VERSION VERSION_LESS PACKAGE_FIND_VERSION_MAX))
+  set(PACKAGE_VERSION_COMPATIBLE FALSE)
+elseif(PACKAGE_VERSION VERSION_EQUAL PACKAGE_FIND_VERSION)
+  set(PACKAGE_VERSION_EXACT TRUE)
+endif()
