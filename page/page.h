@@ -34,10 +34,14 @@ const double *page_table(void);
 int page_rows(void);
 const void *page_rows_at(void);
 
+/* For the request of a sweep: the parameters that apply at none of its points, with a space after each.
+ * Returns the length of the answer, or -1 if no point is valid. */
+int page_unused(void);
+
 /* Check a history. Returns the length of the answer, or -1 after an error. */
 int page_check(void);
 
-/* For page_check.c: get the request, and set the answer's text. */
+/* For the other files: get the request, and set the answer's text. */
 char *page_request(size_t *size);
 int page_answer(const char *text, size_t length);
 

@@ -9,9 +9,10 @@ PAGE_PARTS = $(patsubst %,python/distlab/_live/core-%.wasm.gz,$(patsubst lab,lab
 PAGE_DRILL = lab.incident_drill $(filter $(MODELS),$(shell grep -rhoP '"\K[a-z]+\.[a-z_]+' csrc/models/lab/incident_drill/playbooks))
 page_models = $(if $(filter drill,$1),$(sort $(PAGE_DRILL)),\
                 $(filter-out lab.incident_drill,$(filter $(addsuffix .%,$(subst -, ,$1)),$(MODELS))))
-PAGE_CALLS = open sweep rows rows_at text table
+PAGE_CALLS = open sweep unused rows rows_at text table
 PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
-PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
+PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc \
+             -include page/without_docs.h
 PAGE_LINK  = -mexec-model=reactor -Wl,--gc-sections,-s,-z,stack-size=1048576,--max-memory=402653184 \
              $(PAGE_CALLS:%=-Wl,--export=page_%)
 PAGE_SINGLES = $(patsubst %,build/page/%.o,$(basename $(wildcard page/*.c)) $(filter-out csrc/app/registry,$(SINGLES)))
@@ -22,7 +23,7 @@ PAGE_OBJECTS = $(PAGE_SINGLES) $(PAGE_UNITS)
 page-core: $(PAGE_CORE)
 
 # -O2 makes code a tenth larger and up to a tenth faster; the core of the drills has no space for the last three.
-PAGE_SMALL = page/page.o page/page_check.o \
+PAGE_SMALL = page/% \
              $(addprefix csrc/,app/% $(addprefix engine/,frame/% base/closed_forms% base/distribution% checkers/% explorer/% history/%) \
                components/contrast/% components/generated_histories/% $(addprefix models/,check/% lab/% replication/%))
 $(filter-out $(PAGE_SMALL:%=build/page/%),$(PAGE_OBJECTS)): PAGE_FLAGS += -O2

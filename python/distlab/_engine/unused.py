@@ -2,17 +2,45 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab import _core
-from distlab._base.checks import warn
+from distlab._base.checks import warn as _issue
 
 if TYPE_CHECKING:
     from distlab._inputs.design import Plan
+    from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
+
+_collected: ContextVar[list[str] | None] = ContextVar("collected", default=None)
+
+
+@contextmanager
+def collected() -> Iterator[list[str]]:
+    """Collect the sentences of this thread in a list instead of issuing them as warnings."""
+    sentences: list[str] = []
+    token = _collected.set(sentences)
+    try:
+        yield sentences
+    finally:
+        _collected.reset(token)
+
+
+def warn(text: str) -> None:
+    """Issue a warning, or collect it."""
+    sentences = _collected.get()
+    (_issue if sentences is None else sentences.append)(text)
+
+
+def never_applying(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> list[str]:
+    """The parameters that have their defaults and apply in none of these rows."""
+    found = _core.inapplicable(model.name, rows, pool, tuple(sorted(model._conditional)), ())
+    return [name for name, _, changed in found if not changed]
 
 
 class Unused:

@@ -27,13 +27,14 @@ def _field(model: Model, field: Field) -> JsonObject:
         text = repr(int(default) if kind == "int" else float(default)).removesuffix(".0")
     if kind == "flags":
         text = "|".join(default or ()) or "none"
+    applies = f" Applies if {field.applies}." if field.applies else ""
     about = {
         "name": field.name,
         "kind": kind,
         "label": units.title(field.name),
         "unit": units.field_unit(field),
         "factor": units.field_factor(field),
-        "doc": f"{field.doc} Takes {accepted(field)}.",
+        "doc": f"{field.doc} Takes {accepted(field)}.{applies}",
         "group": units.title(field.group or "Parameters"),
         "text": text,
         "optional": field.optional,

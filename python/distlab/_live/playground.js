@@ -228,6 +228,7 @@ class Playground {
     shell.textContent = shellLine(setting);
     const waiting = setTimeout(() => this.say("simulating ..."), 500);
     try {
+      await this.hideUnused(setting);
       const remark = await this.shows[this.view](setting);
       this.say(this.wrong ?? remark);
       this.wrong = undefined;
@@ -237,6 +238,20 @@ class Playground {
     } finally {
       clearTimeout(waiting);
     }
+  }
+
+  /**
+   * Hide the controls that have no effect in this setting, unless they are changed or belong to the task.
+   * @param {object} setting
+   */
+  async hideUnused(setting) {
+    const { names } = await this.core.ask("unused", "unused", sweepRequest(setting, []));
+    if (!names) return;
+    const needed = new Set([setting.x, ...(this.task?.free.map(({ name }) => name) ?? [])]);
+    for (const [name, control] of this.controls)
+      control.row.hidden = names.includes(name) && control.isDefault && !needed.has(name);
+    for (const fold of this.root.querySelectorAll(".pg-controls > details"))
+      fold.hidden = !fold.querySelector(".dl-control:not([hidden])");
   }
 
   remember() {

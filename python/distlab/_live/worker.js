@@ -31,6 +31,10 @@ const answers = {
     const at = core.page_rows_at();
     return { rows: core.memory.buffer.slice(at, at + 64 * count), count, remark: text() };
   },
+  /** The parameters that have no effect in a sweep; null if the core refuses its setting. */
+  unused() {
+    return { names: core.page_unused() < 0 ? null : text().split(" ") };
+  },
   check() {
     done(core.page_check());
     return { verdict: JSON.parse(text()) };

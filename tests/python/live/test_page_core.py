@@ -10,6 +10,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._engine.unused import never_applying
+from distlab._inputs import design
 from distlab._live import parts, playground, spec
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
@@ -342,6 +344,20 @@ def test_no_digit_is_lost_in_a_link_a_box_or_the_axis(page):
     found = browser.execute_script('return document.getElementById("playground").playground.setting()')
     assert found["set"] == given | {"duration": "1", "linger": "0.00123456789012"}
     assert (found["xs"][0], found["xs"][-1], found["seed"]) == ("123.456789", "234.5678", state["seed"])
+
+
+def test_a_control_is_hidden_until_it_applies(page):
+    browser = page(link=playground.link("services.graph", {"jobs": "200"}, view="numbers", reps=1))
+    wait(browser, 'return document.getElementById("playground").dataset.ready')
+    controls = 'const page = document.getElementById("playground").playground, controls = page.controls;'
+    hidden = controls + "return [...controls].filter(([, one]) => one.row.hidden).map(([name]) => name);"
+    plan = design.plan(dl.services.graph, (), {"jobs": 200})
+    native = never_applying(plan.model, plan.rows.reshape(1), plan.pool)
+    assert sorted(browser.execute_script(hidden)) == native
+    assert "breaker_window" in browser.execute_script(hidden)
+    switch = controls + 'controls.get("breaker").text = "calls"; page.changed();'
+    settled(browser, lambda: browser.execute_script(switch))
+    assert "breaker_window" not in browser.execute_script(hidden)
 
 
 def test_codes_are_names_and_verdicts_are_shares(page):

@@ -11,7 +11,7 @@ from __future__ import annotations
 import itertools
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING, Any, Self, TypedDict
 
 from distlab import _core
@@ -20,6 +20,7 @@ from distlab._base import units
 from distlab._base.aliases import FilePath, FloatArray
 from distlab._base.checks import REPS_MAX, check_seed, integer, need, unknown
 from distlab._base.descriptors import Field
+from distlab._engine import unused
 from distlab._inputs import params as _params
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
@@ -130,6 +131,7 @@ class Explorer:
         self._seen: Run | Sweep | None = None
         self._shown: tuple[object, Sweep] | None = None  # the last sweep, after the key that identifies it
         self._still: DisplayHandle | None = None
+        self._without_effect: list[str] = []  # the warnings of that sweep
         self._png: bytes | None = None
         self._last: views.Still | None = None
         self._lock = threading.RLock()
@@ -242,6 +244,11 @@ class Explorer:
         curve = self.mode.value == "Curve"
         for widget, seen in ((self.x, curve), (self.y, curve), (self.image, curve), (self.table, not curve)):
             widget.layout.display = None if seen else "none"
+
+    def _hide(self, names: Collection[str]) -> None:
+        """Hide the controls of these parameters and show all others."""
+        for name, control in self.controls.items():
+            control.widget.layout.display = "none" if name in names else None
 
     def _changed(self, _change: object = None) -> None:
         """A control has changed: request a run without waiting for it."""
@@ -357,10 +364,11 @@ class Explorer:
         key = self._line(request), [v for v in params.values() if isinstance(v, (Table, Distribution))]
         if self._shown is not None and self._shown[0] == key:
             return self._shown[1]
-        made = sweep(
-            self.model, reps=self.reps, seed=self.seed, threads=self.threads, errors="mask",
-            progress=progress, token=token, **params,
-        )  # fmt: skip
+        with unused.collected() as self._without_effect:
+            made = sweep(
+                self.model, reps=self.reps, seed=self.seed, threads=self.threads, errors="mask",
+                progress=progress, token=token, **params,
+            )  # fmt: skip
         if len({f["point"] for f in made.failures}) == made.points:
             raise ValueError(made.failures[0]["text"])
         self._shown = (key, made)
@@ -369,6 +377,7 @@ class Explorer:
     def _answer(self, request: Request, sweep: Sweep, token: _core.Token) -> None:
         """Show a sweep as a plot or a table, with its warnings."""
         kind, text = self._remarks(sweep)
+        self._hide(set(unused.never_applying(self.model, sweep._rows, sweep._pool)) - self._ranged)
         if request["x"] is None:
             seen = sweep.replay() if self.model.exact else sweep
             self._publish(token, request, seen, table=views.numbers_html(sweep), said=(text, kind))
@@ -383,6 +392,8 @@ class Explorer:
         if failed:
             return "mind", f"{len(failed)} of {sweep.points} points are missing: {sweep.failures[0]['text']}"
         warned = _core.warnings(self.model.name, sweep._rows, sweep._pool)
+        if self._without_effect:
+            return "mind", self._without_effect[0].removeprefix(f"{self.model.name}: ")
         if not warned:
             return "", ""
         where = f" ({len(warned)} of {sweep.points} points)" if sweep.dims else ""

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from distlab import _core
 from distlab._base import units
 from distlab._base.checks import REPS_MAX, DistlabWarning, check_seed, integer
+from distlab._engine import unused
 from distlab._engine.sweep import sweep as run_sweep
 from distlab._inputs.design import Axis, axis
 from distlab._inputs.model import Model, find
@@ -66,7 +67,8 @@ class Live:
         for slider, place in zip(self.spec["sliders"], places, strict=True):
             given |= slider["positions"][place]["set"]
         reps = self.spec["reps"]
-        return run_sweep(self.model, self._along(), reps=reps, seed=self.seed, token=token, **given)
+        with unused.collected():  # a lesson's slider may well reach settings in which another has no effect
+            return run_sweep(self.model, self._along(), reps=reps, seed=self.seed, token=token, **given)
 
     def _along(self) -> Axis:
         """The axis, which sets its parameter to the same texts as the page does."""

@@ -225,7 +225,8 @@ def label(field: Field) -> str:
 def tooltip(field: Field) -> str:
     """The sentence of the descriptor, what is accepted, and the name to use in code."""
     default = units.value_text(field.default, field)
-    return f"{field.doc} Takes {accepted(field)}. Default: {default}. In code: {field.name}"
+    applies = f" Applies if {field.applies}." if field.applies else ""
+    return f"{field.doc} Takes {accepted(field)}.{applies} Default: {default}. In code: {field.name}"
 
 
 def middle(span: Range) -> float:

@@ -1,0 +1,85 @@
+/* Which parameters apply at no point of a request, so that a page can hide their controls. Nothing is run. */
+#include "page.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "app/app.h"
+#include "engine/frame/condition.h"
+
+typedef struct survey {
+    const dlab_model *model;
+    void *row;
+    dlab_layout params;
+    dlab_tables tables;
+    dlab_condition condition;
+    bool applies[DLAB_FIELDS_MAX];
+    size_t valid; /* points so far */
+    dlab_error err;
+} survey;
+
+static void visit_point(survey *s)
+{
+    static const uint32_t nothing_kept = 0;
+    const dlab_pool pool = dlab_tables_pool(&s->tables);
+    dlab_memory memory = { .budget = DLAB_PAGE_MEMORY / 2 };
+    dlab_error why = { .code = DLAB_OK };
+    dlab_ready ready;
+    if (dlab_ready_open(&ready, s->model, &s->params, &pool, dlab_catalogue_with(NULL), &memory, &why) ==
+            DLAB_OK &&
+        dlab_ready_row(&ready, s->row, NULL, &why) == DLAB_OK) {
+        const dlab_situation situation = { .params = ready.row,
+                                           .pool = &ready.pool,
+                                           .wanted = &nothing_kept };
+        s->valid++;
+        for (int k = 0; k < s->params.count; k++)
+            s->applies[k] = s->applies[k] ||
+                            dlab_condition_open(&s->condition, s->model, s->params.names[k], NULL) ||
+                            dlab_condition_holds(&s->condition, 0, &situation);
+    }
+    dlab_ready_close(&ready);
+}
+
+static int open_model(survey *s, const char *name)
+{
+    s->model = dlab_model_find(name, &s->err);
+    if (s->model == NULL) return s->err.code;
+    s->row = calloc(1, s->model->params_size);
+    if (s->row == NULL) return dlab_fail(&s->err, DLAB_ENOMEM, "no memory");
+    return dlab_layout_init(&s->params, s->model->params, &s->err) ||
+           dlab_params_default(s->model, s->row, &s->err);
+}
+
+static void read_request(survey *s, char *at)
+{
+    bool has_axis = false;
+    char *line = page_line(&at);
+    (void)page_word(&line);
+    if (open_model(s, line)) return;
+    while (*at != '\0' && s->err.code == DLAB_OK) {
+        line = page_line(&at);
+        const char *what = page_word(&line), *name = page_word(&line);
+        const bool adds = strcmp(what, "add") == 0;
+        if (!adds && strcmp(what, "set") != 0) continue;
+        if (dlab_set(s->model, s->row, name, line, &s->tables, &s->err) == DLAB_OK && adds) visit_point(s);
+        has_axis |= adds;
+    }
+    if (!has_axis && s->err.code == DLAB_OK) visit_point(s);
+}
+
+int page_unused(void)
+{
+    size_t size;
+    char *request = page_request(&size), names[DLAB_FIELDS_MAX * DLAB_NAME_MAX];
+    dlab_appender to = dlab_appender_of(names, sizeof names);
+    survey *s = calloc(1, sizeof *s);
+    if (s == NULL) return -1;
+    read_request(s, request);
+    const bool known = s->err.code == DLAB_OK && s->valid > 0;
+    for (int k = 0; known && k < s->params.count; k++)
+        if (!s->applies[k]) dlab_append(&to, "%s ", s->params.names[k]);
+    dlab_tables_free(&s->tables);
+    free(s->row);
+    free(s);
+    return known ? page_answer(names, to.length) : -1;
+}

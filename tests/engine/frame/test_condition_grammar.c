@@ -1,0 +1,213 @@
+/* Conditions of parameters: the grammar, their words, groups with prefixes, tables, and mistakes in them. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include <distlab/distlab.h>
+
+#include "engine/frame/condition.h"
+
+typedef struct fuse {
+    bool on;
+    double limit;
+} fuse;
+
+typedef struct part {
+    int64_t size;
+    int32_t mode;
+} part;
+
+typedef struct params {
+    double x, timeout;
+    int64_t size, spare;
+    int32_t mode;
+    uint32_t options;
+    dlab_distribution service;
+    dlab_ref parts;
+    fuse first, second;
+} params;
+
+typedef struct metrics {
+    int64_t spares;
+} metrics;
+
+static const char *const modes[] = { "off", "fast", "safe", NULL };
+static const char *const options[] = { "a", "b", NULL };
+static const dlab_field fuse_fields[] = {
+    DLAB_FIELD(fuse, on, .doc = "On."),
+    DLAB_FIELD(fuse, limit, .max = 9, .when = "on", .doc = "Limit."),
+    DLAB_END,
+};
+static const dlab_field part_columns[] = {
+    DLAB_FIELD(part, size, .max = 9, .dflt = 1, .doc = "Size."),
+    DLAB_FIELD(part, mode, .choices = modes, .doc = "Mode."),
+    DLAB_END,
+};
+static const dlab_table part_table = { .name = "parts", .columns = part_columns, .row_size = sizeof(part) };
+static const dlab_field param_fields[] = {
+    DLAB_FIELD(params, x, .max = 9, .doc = "The parameter whose condition the tests set."),
+    DLAB_FIELD(params, timeout, DLAB_TIMER, DLAB_OFF(0), .doc = "Timeout."),
+    DLAB_FIELD(params, size, .max = 9, .dflt = 1, .doc = "Size."),
+    DLAB_FIELD(params, spare, .max = 9, .doc = "Spare."),
+    DLAB_FIELD(params, mode, .choices = modes, .doc = "Mode."),
+    DLAB_FIELD(params, options, .choices = options, .doc = "Options."),
+    DLAB_FIELD(params, service, DLAB_TIME, .text = "constant(10ms)", .doc = "Service."),
+    DLAB_FIELD(params, parts, .table = &part_table, .doc = "Parts."),
+    DLAB_GROUP(params, first, fuse_fields, .prefix = "first_"),
+    DLAB_GROUP(params, second, fuse_fields, .prefix = "second_", .when = "first_on"),
+    DLAB_END,
+};
+static const dlab_field metric_fields[] = { DLAB_FIELD(metrics, spares, .max = 9, .doc = "Spares."),
+                                            DLAB_END };
+static const dlab_table outputs[] = {
+    { .name = "log", .columns = part_columns, .row_size = sizeof(part), .events = true }, { .name = NULL }
+};
+
+static int run(const void *p, void *m, dlab_ctx *ctx)
+{
+    (void)ctx;
+    ((metrics *)m)->spares = ((const params *)p)->spare;
+    return DLAB_OK;
+}
+
+static const dlab_model toy = { DLAB_DESCRIPTOR, .name = "test.toy", .outputs = outputs };
+
+/* The warning or the error of a study, or "". */
+static const char *said(dlab_when condition, const char *settings, const char *parts, const char *keep)
+{
+    static char text[DLAB_ERROR_TEXT];
+    const dlab_when conditions[] = { condition, DLAB_WHEN_END };
+    dlab_model model = toy;
+    model.conditions = conditions;
+    dlab_study study = { .model = &model };
+    dlab_study_set_all(&study, settings);
+    if (parts != NULL) dlab_study_set(&study, "parts", parts);
+    if (keep != NULL) dlab_study_keep(&study, keep);
+    if (dlab_study_run(&study) != DLAB_OK) memcpy(text, study.err.text, sizeof text);
+    else if (!dlab_study_warning(&study, 0, text, sizeof text)) text[0] = '\0';
+    dlab_study_close(&study);
+    return text;
+}
+
+static const char *of_x(const char *when, const char *settings, const char *parts, const char *keep)
+{
+    static const char head[] = "x has no effect: it applies only if ";
+    char all[200];
+    (void)snprintf(all, sizeof all, "x=1%s%s", *settings != '\0' ? ", " : "", settings);
+    const char *text = said((dlab_when)DLAB_WHEN("x", when), all, parts, keep);
+    return strncmp(text, head, strlen(head)) == 0 ? text + strlen(head) : text;
+}
+
+static void each_test_fails_with_its_words_and_holds_otherwise(void **state)
+{
+    static const struct {
+        const char *when, *fails, *words, *holds;
+    } cases[] = {
+        { "spare", "", "spare is above 0", "spare=2" },
+        { "not size", "", "size is 0", "size=0" },
+        { "timeout", "", "timeout is set", "timeout=1s" },
+        { "timeout < 1s", "", "timeout is below 1s", "timeout=999ms" },
+        { "timeout>=1s", "timeout=999ms", "timeout is at least 1s", "timeout=1s" },
+        { "spare > size", "spare=1", "spare is above size", "spare=2" },
+        { "mode != off", "", "mode is fast or safe", "mode=safe" },
+        { "not mode = off|fast", "mode=fast", "mode is safe", "mode=safe" },
+        { "options = b", "options=a", "options includes b", "options=a|b" },
+        { "service varies", "", "service is not constant", "service=exponential(1ms)" },
+        { "service <= 5ms", "", "service is at most 5ms", "service=uniform(0, 9ms)" },
+        { "result.spares", "", "the measured spares is above 0", "spare=1" },
+        { "size and spare and first_on", "spare=1", "first_on is True", "spare=1, first_on=true" },
+        { "timeout or size > 1 and spare", "size=2",
+          "timeout is set or (size is above 1 and spare is above 0)", "timeout=1" },
+        { "(timeout or size > 1) and spare", "timeout=1", "spare is above 0", "size=2, spare=1" },
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_string_equal(of_x(cases[i].when, cases[i].fails, NULL, NULL), cases[i].words);
+        assert_string_equal(of_x(cases[i].when, cases[i].holds, NULL, NULL), "");
+    }
+}
+
+static void rows_and_kept_tables_count(void **state)
+{
+    (void)state;
+    assert_string_equal(of_x("mode = safe", "", "mode=fast; mode=safe", NULL), "");
+    assert_string_equal(of_x("mode = safe", "", "mode=fast", NULL), "mode is safe");
+    assert_string_equal(of_x("parts.size > 1", "size=2", NULL, NULL),
+                        "parts has a row whose size is above 1");
+    assert_string_equal(of_x("parts.size > 1", "size=2", "size=1; size=", NULL), "");
+    assert_string_equal(of_x("not parts.size > 1", "", "size=1; size=2", NULL),
+                        "parts has no row whose size is above 1");
+    assert_string_equal(of_x("keep = events", "", NULL, NULL), "keep includes log");
+    assert_string_equal(of_x("keep = events", "", NULL, "log"), "");
+}
+
+static void groups_and_the_model_add_to_a_condition(void **state)
+{
+    const dlab_when none = DLAB_WHEN("x", ""), more = DLAB_WHEN("second_l*", "spare"),
+                    instead = DLAB_WHEN_INSTEAD("first_limit second_limit", "spare");
+    (void)state;
+    assert_string_equal(said(none, "first_limit=0", NULL, NULL), ""); /* the default */
+    assert_string_equal(
+        said(none, "second_limit=1", NULL, NULL),
+        "second_limit has no effect: it applies only if first_on is True and second_on is True");
+    assert_string_equal(said(more, "second_limit=1, first_on=true, second_on=true", NULL, NULL),
+                        "second_limit has no effect: it applies only if spare is above 0");
+    assert_string_equal(said(instead, "second_limit=1, spare=1", NULL, NULL), "");
+}
+
+static void a_mistake_is_refused_with_its_place(void **state)
+{
+    static const char *const cases[][2] = {
+        { "sparse", "unknown name 'sparse'" },     { "mode = slow", "unknown choice 'slow'" },
+        { "mode", "needs = or != after 'mode'" },  { "mode > off", "needs = or != before 'off'" },
+        { "(spare", "needs ) before ''" },         { "spare size", "needs `and` or `or` before 'size'" },
+        { "spare and", "unknown name ''" },        { "size > big", "instead of 'big'" },
+        { "size varies", "needs a distribution" }, { "keep = series", "unknown choice 'series'" },
+        { "parts > 1", "cannot compare 'parts'" }, { "size.x", "unknown name 'size.x'" },
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        if (strstr(of_x(cases[i][0], "", NULL, NULL), cases[i][1]) == NULL)
+            fail_msg("%s: %s", cases[i][0], of_x(cases[i][0], "", NULL, NULL));
+    assert_non_null(
+        strstr(said((dlab_when)DLAB_WHEN("x y", "spare"), "", NULL, NULL), "has no parameter 'y'"));
+}
+
+/* Any sequence of words is refused, or else can be tested and described. */
+static void random_texts_do_no_harm(void **state)
+{
+    static const char *const words[] = {
+        "size",    "mode", "parts",  "parts.mode", "service", "options", "keep", "log", "result.spares",
+        "timeout", "not",  "and",    "or",         "and",     "or",      "(",    ")",   "=",
+        "!=",      ">",    "varies", "1",          "a|b",     "off",     "|",    ".",   "first_on",
+        "spare"
+    };
+    dlab_rng rng;
+    int accepted = 0;
+    (void)state;
+    dlab_rng_open(&rng, 1, dlab_purpose_of("conditions"), 0);
+    for (int round = 0; round < 1500; round++) {
+        char text[400];
+        dlab_appender to = dlab_appender_of(text, sizeof text);
+        for (uint64_t n = 1 + dlab_rng_below(&rng, 7); n > 0; n--)
+            dlab_append(&to, "%s ", words[dlab_rng_below(&rng, sizeof words / sizeof words[0])]);
+        accepted += strncmp(of_x(text, "", "size=2", NULL), "model test.toy", 14) != 0;
+    }
+    assert_in_range(accepted, 30, 600);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_test_fails_with_its_words_and_holds_otherwise),
+        cmocka_unit_test(rows_and_kept_tables_count),
+        cmocka_unit_test(groups_and_the_model_add_to_a_condition),
+        cmocka_unit_test(a_mistake_is_refused_with_its_place),
+        cmocka_unit_test(random_texts_do_no_harm),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

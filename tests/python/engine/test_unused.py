@@ -1,0 +1,59 @@
+"""Warnings about parameters that do not apply, and the controls that are hidden for the same reason."""
+
+import warnings
+
+import pytest
+
+import distlab as dl
+
+GRAPH, SHORT = "services.graph", {"jobs": 200}
+
+
+def said(call, *args, **params):
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        call(*args, **params)
+    return [str(one.message) for one in caught]
+
+
+def test_the_warning_names_the_switch_and_the_help_has_the_same_condition():
+    (text,) = said(dl.run, GRAPH, breaker_window=20, **SHORT)
+    assert text.startswith("services.graph: breaker_window has no effect: it applies only if ")
+    assert "breaker is calls" in text
+    assert "breaker is calls" in dl.services.graph.field("breaker_window").applies
+    assert "Applies if" in dl.services.graph.__doc__
+
+
+def test_a_default_value_gets_no_warning():
+    assert not said(dl.run, GRAPH, breaker_window=dl.services.graph.field("breaker_window").default, **SHORT)
+
+
+def test_a_sweep_warns_once_and_only_if_the_parameter_applies_at_no_point():
+    failing = {"faults": "kind=gray, node=0, amount=0.9, time=0", "reps": 2, **SHORT}
+    assert not said(dl.sweep, GRAPH, breaker=["off", "calls"], breaker_window=20, **failing)
+    assert len(said(dl.sweep, GRAPH, breaker_window=[20, 30], **failing)) == 1
+    assert len(said(dl.sweep, GRAPH, breaker_window=[20, 30], errors="mask", **failing)) == 1
+
+
+def test_explore_hides_a_control_until_it_applies_or_is_changed():
+    explorer = dl.explore(GRAPH, x="arrival_rate", points=2, reps=1, **SHORT)
+
+    def shown():
+        assert explorer.result is not None
+        return explorer.controls["breaker_window"].widget.layout.display != "none"
+
+    try:
+        assert not shown()
+        explorer.set(breaker="calls", breaker_window=20)
+        assert shown()
+        explorer.set(breaker="off")
+        assert shown() and "breaker_window has no effect" in explorer.status.value
+        explorer.set(breaker_window=explorer.model.field("breaker_window").default)
+        assert not shown()
+    finally:
+        explorer.close()
+
+
+def test_an_unknown_table_is_refused_by_its_name():
+    with pytest.raises(dl.UnknownNameError, match="series"):
+        dl.run("queueing.scalability_law", keep="series")
