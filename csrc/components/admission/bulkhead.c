@@ -19,16 +19,16 @@ const dlab_field dlab_bulkhead_fields[] = {
                .doc = "Limit on concurrent calls from one caller to one service. aimd: adapts to failures; "
                       "gradient2 (Netflix) and gradient (Envoy): adapt to latency."),
     DLAB_FIELD(dlab_bulkhead, bulkhead_limit, CALLS, .dflt = 20,
-               .doc = "Concurrent calls allowed (fixed), or allowed at the start (aimd, gradient2)."),
+               .when = "bulkhead = fixed|aimd|gradient2", .doc = "Concurrent calls allowed (fixed), or allowed at the start (aimd, gradient2)."),
     DLAB_FIELD(dlab_bulkhead, bulkhead_min, CALLS, .dflt = 3,
-               .doc = "Lowest adaptive limit. Envoy uses 3, Netflix 20."),
+               .when = "bulkhead != none|fixed", .doc = "Lowest adaptive limit. Envoy uses 3, Netflix 20."),
     DLAB_FIELD(dlab_bulkhead, bulkhead_max, CALLS, .dflt = 1000,
-               .doc = "Highest adaptive limit. Envoy uses 1000, Netflix 200."),
+               .when = "bulkhead != none|fixed", .doc = "Highest adaptive limit. Envoy uses 1000, Netflix 200."),
     DLAB_FIELD(dlab_bulkhead, bulkhead_interval, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,
-               .doc = "Time between updates of the limit (gradient)."),
+               .when = "bulkhead = gradient", .doc = "Time between updates of the limit."),
     DLAB_FIELD(dlab_bulkhead, bulkhead_probe, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 1,
                .high = 600, .log_scale = true,
-               .doc = "Time between measurements of the unloaded latency (gradient)."),
+               .when = "bulkhead = gradient", .doc = "Time between measurements of the unloaded latency."),
     DLAB_END,
 };
 

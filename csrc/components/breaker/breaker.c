@@ -18,17 +18,17 @@ const dlab_field dlab_breaker_fields[] = {
                    "Circuit breaker from one caller to one service, by what it looks at: the last calls, or "
                    "the calls of the last seconds."),
     DLAB_FIELD(dlab_breaker, breaker_window, CALLS, .dflt = 100, .low = 10, .high = 1000,
-               .doc = "Number of calls it looks at (breaker=calls)."),
+               .when = "breaker = calls", .doc = "Number of calls it looks at."),
     DLAB_FIELD(dlab_breaker, breaker_period, SECONDS, .dflt = 30, .low = 1, .high = 60,
-               .doc = "Time it looks back (breaker=time)."),
+               .when = "breaker = time", .doc = "Time it looks back."),
     DLAB_FIELD(dlab_breaker, breaker_min_calls, CALLS, .dflt = 100, .low = 1, .high = 100,
-               .doc = "It never opens before this many calls have ended; at most breaker_window."),
+               .when = "breaker != none", .doc = "It never opens before this many calls have ended; at most breaker_window."),
     DLAB_FIELD(dlab_breaker, breaker_threshold, .dflt = 0.5, .min = 1e-6, .max = 1, .low = 0.1, .high = 1,
-               .doc = "Share of failed calls at which it opens."),
+               .when = "breaker != none", .doc = "Share of failed calls at which it opens."),
     DLAB_FIELD(dlab_breaker, breaker_wait, SECONDS, .dflt = 60, .low = 1, .high = 120,
-               .doc = "How long it refuses all calls once open."),
+               .when = "breaker != none", .doc = "How long it refuses all calls once open."),
     DLAB_FIELD(dlab_breaker, breaker_trials, CALLS, .dflt = 10, .low = 1, .high = 20,
-               .doc = "Number of trial calls that then decide whether it closes."),
+               .when = "breaker != none", .doc = "Number of trial calls that then decide whether it closes."),
     DLAB_END,
 };
 
@@ -37,7 +37,7 @@ const dlab_field dlab_slow_call_fields[] = {
                .low = 0.01, .high = 60,
                .doc = "Calls that take longer count as slow. None: only failures open the breaker."),
     DLAB_FIELD(dlab_slow_calls, breaker_slow_threshold, .dflt = 1, .min = 1e-6, .max = 1, .low = 0.1,
-               .high = 1, .doc = "Share of slow calls at which it opens."),
+               .high = 1, .when = "breaker_slow_call", .doc = "Share of slow calls at which it opens."),
     DLAB_END,
 };
 

@@ -5,44 +5,46 @@
 
 #define PERIOD .unit = "s", .min = 1e-3, .max = 1e6, .log_scale = true
 #define IN_A_ROW .min = 1, .max = 1000, .low = 1, .high = 10
+#define HAS_PROBES "health_check != none"
+#define HAS_OUTLIERS "outlier_detection != none"
 
 const dlab_field dlab_health_fields[] = {
     DLAB_FIELD(dlab_health_rule, health_check, .choices = DLAB_NAMES(DLAB_HEALTH_CHECKS),
                .group = "Health checks",
                .doc = "What a probe tests. shallow: the host replies; deep: its dependencies work too."),
     DLAB_FIELD(dlab_health_rule, health_interval, PERIOD, .dflt = 5, .low = 1, .high = 30,
-               .doc = "Time between probes of one host."),
+               .when = HAS_PROBES, .doc = "Time between probes of one host."),
     DLAB_FIELD(dlab_health_rule, health_timeout, PERIOD, .dflt = 1, .low = 0.05, .high = 5,
-               .doc = "Time after which a probe without a reply has failed; at most `health_interval`."),
+               .when = HAS_PROBES, .doc = "Time after which a probe without a reply has failed; at most `health_interval`."),
     DLAB_FIELD(dlab_health_rule, health_failures, IN_A_ROW, .dflt = 3,
-               .doc = "Number of failed probes in a row that make a host unhealthy."),
+               .when = HAS_PROBES, .doc = "Number of failed probes in a row that make a host unhealthy."),
     DLAB_FIELD(dlab_health_rule, health_successes, IN_A_ROW, .dflt = 1,
-               .doc = "Number of passed probes in a row that make it healthy again."),
+               .when = HAS_PROBES, .doc = "Number of passed probes in a row that make it healthy again."),
     DLAB_FIELD(dlab_health_rule, panic_threshold, DLAB_SHARE, .dflt = 0.5,
-               .doc = "Share of available hosts below which all hosts get traffic, as in Envoy; 0: never, as "
+               .when = HAS_PROBES " or " HAS_OUTLIERS, .doc = "Share of available hosts below which all hosts get traffic, as in Envoy; 0: never, as "
                       "in a Kubernetes Service."),
     DLAB_FIELD(dlab_health_rule, outlier_detection, .choices = DLAB_NAMES(DLAB_OUTLIER_DETECTIONS),
                .group = "Outlier detection",
                .doc = "Which results of real requests eject a host. consecutive: failures in a row; "
                       "success_rate: a rate far below that of the others; both: either, as in Envoy."),
     DLAB_FIELD(dlab_health_rule, outlier_failures, IN_A_ROW, .dflt = 5,
-               .doc = "Number of failed requests in a row that eject a host (consecutive)."),
+               .when = "outlier_detection = consecutive|both", .doc = "Number of failed requests in a row that eject a host."),
     DLAB_FIELD(dlab_health_rule, outlier_interval, PERIOD, .dflt = 10, .low = 1, .high = 60,
-               .doc = "Time between sweeps, which compare success rates and let ejected hosts return."),
+               .when = HAS_OUTLIERS, .doc = "Time between sweeps, which compare success rates and let ejected hosts return."),
     DLAB_FIELD(dlab_health_rule, outlier_deviations, .dflt = 1.9, .min = 0, .max = 100, .low = 1, .high = 4,
-               .doc = "Standard deviations below the mean success rate at which a host is ejected."),
+               .when = "outlier_detection = success_rate|both", .doc = "Standard deviations below the mean success rate at which a host is ejected."),
     DLAB_FIELD(dlab_health_rule, outlier_requests, .dflt = 100, .min = 1, .max = 1e9, .low = 10, .high = 1000,
                .log_scale = true,
-               .doc = "Requests per sweep that a host needs for its success rate to count."),
+               .when = "outlier_detection = success_rate|both", .doc = "Requests per sweep that a host needs for its success rate to count."),
     DLAB_FIELD(dlab_health_rule, ejection_time, PERIOD, .dflt = 30, .low = 1, .high = 300,
-               .doc = "Length of a first ejection. Each repetition adds as much, up to 300 s."),
+               .when = HAS_OUTLIERS, .doc = "Length of a first ejection. Each repetition adds as much, up to 300 s."),
     DLAB_FIELD(dlab_health_rule, ejection_share, DLAB_SHARE, .dflt = 0.1,
-               .doc = "Largest share of the hosts that may be ejected as outliers; at 0.1, none of 9 hosts."),
+               .when = HAS_OUTLIERS, .doc = "Largest share of the hosts that may be ejected as outliers; at 0.1, none of 9 hosts."),
     DLAB_FIELD(dlab_health_rule, health_ends_ejection,
-               .doc =
+               .when = HAS_PROBES " and " HAS_OUTLIERS, .doc =
                    "Whether a passed probe brings an ejected outlier back, as it does by default in Envoy."),
     DLAB_FIELD(dlab_health_rule, always_eject_one_host,
-               .doc = "Whether one outlier may be ejected even if that exceeds `ejection_share`."),
+               .when = HAS_OUTLIERS, .doc = "Whether one outlier may be ejected even if that exceeds `ejection_share`."),
     DLAB_END,
 };
 

@@ -22,13 +22,13 @@ const dlab_field dlab_quota_fields[] = {
                       "equal part; central: each request asks a store; gossip: nodes exchange their counts; "
                       "leased: nodes take batches of tokens from a store."),
     DLAB_FIELD(dlab_quota_params, gossip_interval, DLAB_TIMER, .dflt = 0.1, .low = 1e-3, .high = 10,
-               .doc = "Interval at which each node reads the counts of all others (gossip)."),
+               .when = "coordination = gossip", .doc = "Interval at which each node reads the counts of all others."),
     DLAB_FIELD(dlab_quota_params, central_rtt, DLAB_TIME, .dflt = 0.002, .low = 1e-4, .high = 0.1,
-               .doc = "Round-trip time to the store (central, leased)."),
+               .when = "coordination = central|leased", .doc = "Round-trip time to the store."),
     DLAB_FIELD(dlab_quota_params, lease_tokens, .dflt = 10, .min = 1, .max = 1e5, .low = 1, .high = 100,
-               .log_scale = true, .doc = "Number of tokens that a node asks for at once (leased)."),
+               .log_scale = true, .when = "coordination = leased", .doc = "Number of tokens that a node asks for at once."),
     DLAB_FIELD(dlab_quota_params, lease, DLAB_TIMER, .dflt = 1, .low = 0.01, .high = 10,
-               .doc = "Time after which a node's unused tokens are lost (leased)."),
+               .when = "coordination = leased", .doc = "Time after which a node's unused tokens are lost."),
     DLAB_END,
 };
 

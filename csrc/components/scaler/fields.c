@@ -5,49 +5,51 @@
 
 enum { PERIODS_MAX = 100000 }; /* that an autoscaler looks back */
 
+#define AUTOSCALED "autoscaler != none"
+
 static const dlab_field settings[] = {
     DLAB_FIELD(
         dlab_scaler, scale_signal, .choices = DLAB_NAMES(DLAB_SCALE_SIGNALS), .dflt = 1u << DLAB_SCALE_CPU,
-        .doc = "Signals that the autoscaler reads; the largest result wins. cpu: share of busy workers, "
+        .when = AUTOSCALED, .doc = "Signals that the autoscaler reads; the largest result wins. cpu: share of busy workers, "
                "at most 100 %; queue: waiting requests; concurrency: mean requests waiting or in service."),
     DLAB_FIELD(dlab_scaler, target_utilisation, .dflt = 0.6, .min = 0.01, .max = 1, .low = 0.3, .high = 0.9,
                .doc = "Share of busy workers that the autoscaler aims for (cpu, predictive)."),
     DLAB_FIELD(dlab_scaler, target_queue, .dflt = 5, .min = 0.01, .max = 1e9, .low = 1, .high = 10000,
                .log_scale = true,
-               .doc = "Waiting requests per replica that the autoscaler aims for (queue)."),
+               .when = AUTOSCALED " and scale_signal = queue", .doc = "Waiting requests per replica that the autoscaler aims for."),
     DLAB_FIELD(dlab_scaler, target_concurrency, .dflt = 2, .min = 0.01, .max = 1e9, .low = 0.5, .high = 100,
                .log_scale = true,
-               .doc = "Requests in progress per replica that the autoscaler aims for (concurrency)."),
+               .when = AUTOSCALED " and scale_signal = concurrency", .doc = "Requests in progress per replica that the autoscaler aims for."),
     DLAB_FIELD(dlab_scaler, min_replicas, .dflt = 2, .min = 0, .max = 1e6, .low = 0, .high = 20,
-               .doc = "Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA."),
+               .when = AUTOSCALED, .doc = "Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA."),
     DLAB_FIELD(dlab_scaler, max_replicas, .dflt = 100, .min = 1, .max = 1e6, .low = 20, .high = 200,
-               .doc = "Most replicas that the autoscaler asks for."),
+               .when = AUTOSCALED, .doc = "Most replicas that the autoscaler asks for."),
     DLAB_FIELD(dlab_scaler, startup_time, DLAB_SIMULATED, .dflt = 120, .low = 10, .high = 600,
-               .doc = "Time from the decision to add a replica until it serves requests."),
+               .when = AUTOSCALED, .doc = "Time from the decision to add a replica until it serves requests."),
     DLAB_FIELD(dlab_scaler, scale_period, .unit = "s", .dflt = 15, .min = 0.01, .max = 1e6, .low = 1,
-               .high = 300, .log_scale = true, .doc = "Time between two decisions of the autoscaler."),
+               .high = 300, .log_scale = true, .when = AUTOSCALED, .doc = "Time between two decisions of the autoscaler."),
     DLAB_FIELD(dlab_scaler, metric_window, DLAB_SIMULATED, .dflt = 15, .low = 15, .high = 300,
-               .doc = "Time over which signals are averaged, rounded up to whole periods, at least one."),
+               .when = AUTOSCALED, .doc = "Time over which signals are averaged, rounded up to whole periods, at least one."),
     DLAB_FIELD(dlab_scaler, metric_delay, DLAB_SIMULATED, .low = 0, .high = 300,
-               .doc = "Age of a reading when the autoscaler gets it, rounded up to whole periods."),
+               .when = AUTOSCALED, .doc = "Age of a reading when the autoscaler gets it, rounded up to whole periods."),
     DLAB_FIELD(dlab_scaler, scale_tolerance, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 0.3,
-               .doc = "Relative distance from the target within which the autoscaler changes nothing."),
+               .when = AUTOSCALED, .doc = "Relative distance from the target within which the autoscaler changes nothing."),
     DLAB_FIELD(dlab_scaler, scale_down_tolerance, DLAB_SHARE, DLAB_OFF(-1), .dflt = -1, .low = 0, .high = 0.5,
-               .doc = "Tolerance below the target. None: `scale_tolerance`."),
+               .when = AUTOSCALED, .doc = "Tolerance below the target. None: `scale_tolerance`."),
     DLAB_FIELD(dlab_scaler, scale_up_window, DLAB_SIMULATED, .low = 0, .high = 300,
-               .doc = "The fleet grows only to the lowest recommendation of this time."),
+               .when = AUTOSCALED, .doc = "The fleet grows only to the lowest recommendation of this time."),
     DLAB_FIELD(dlab_scaler, scale_down_window, DLAB_SIMULATED, .dflt = 300, .low = 0, .high = 900,
-               .doc = "The fleet shrinks only to the highest recommendation of this time (the cooldown)."),
+               .when = AUTOSCALED, .doc = "The fleet shrinks only to the highest recommendation of this time (the cooldown)."),
     DLAB_FIELD(
         dlab_scaler, scale_growth, DLAB_OFF(-1), .dflt = 1, .min = 0, .max = 1000, .low = 0, .high = 4,
-        .doc = "Largest growth in 15 s, or in one longer period, as a share of the fleet. None: no limit."),
+        .when = AUTOSCALED, .doc = "Largest growth in 15 s, or in one longer period, as a share of the fleet. None: no limit."),
     DLAB_FIELD(dlab_scaler, scale_step, .dflt = 4, .min = 1, .max = 1e6, .low = 1, .high = 10,
-               .doc = "Replicas that the growth limit always allows, and the size of a step (step)."),
+               .when = AUTOSCALED " and (autoscaler = step or scale_growth)", .doc = "Replicas that the growth limit always allows, and the size of a step (step)."),
     DLAB_FIELD(dlab_scaler, scale_gain, .dflt = 0.2, .min = 0, .max = 10, .low = 0.05, .high = 1,
-               .doc = "Share of the shortfall of replicas that is added each period (integral)."),
+               .when = "autoscaler = integral", .doc = "Share of the shortfall of replicas that is added each period."),
     DLAB_FIELD(dlab_scaler, scale_season, .unit = "s", DLAB_OFF(0), .min = 1, .max = 1e6, .low = 600,
                .high = 86400, .log_scale = true,
-               .doc = "Time after which the forecast expects demand to repeat (predictive). None: it "
+               .when = "autoscaler = predictive", .doc = "Time after which the forecast expects demand to repeat. None: it "
                       "extends the recent trend."),
     DLAB_END,
 };
