@@ -170,6 +170,7 @@ typedef struct dlab_call_metrics {
     double replica_time;
     int64_t duplicates, breaker_openings, ejections;
     dlab_violations invariants;
+    int64_t failed_attempts, queued_attempts;
 } dlab_call_metrics;
 
 extern const dlab_field dlab_call_metric_fields[];

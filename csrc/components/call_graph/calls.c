@@ -107,6 +107,7 @@ static inline int stop_waiting(graph *g, job *j, int status, bool beaten)
     *place = j->next;
     list_remove(&j->timer);
     j->is.awaited = false;
+    if (status != DLAB_CALL_OK && status != DLAB_CALL_CANCELLED) g->out->failed_attempts++;
     check_invariant(g, now_of(g) - j->sent <= s->stated_timeout, DLAB_GRAPH_IN_TIME);
     if (RARELY(j->is.routed)) dlab_call_graph_update_guards(g, j, status);
     if (RARELY(g->observed)) dlab_call_graph_note_ended(g, j, status);

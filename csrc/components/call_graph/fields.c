@@ -28,8 +28,8 @@ const dlab_field dlab_service_fields[] = {
 const dlab_field dlab_service_option_fields[] = {
     DLAB_FIELD(dlab_service_options, breaker_scope, .choices = DLAB_NAMES(DLAB_SCOPES),
                .group = "Circuit breaker",
-               .doc = "Whether a caller has one breaker for the whole service, or one for each replica."),
-    DLAB_GROUP(dlab_service_options, slow_calls, dlab_slow_call_fields),
+               .when = "breaker != none", .doc = "Whether a caller has one breaker for the whole service, or one for each replica."),
+    DLAB_GROUP(dlab_service_options, slow_calls, dlab_slow_call_fields, .when = "breaker != none"),
     DLAB_FIELD(dlab_service_options, deadline, NO_TIMER, .low = 0.01, .high = 15,
                .group = "Deadlines and retry rules",
                .doc = "Time after which a caller gives up on a call with all its attempts and back-offs. "
@@ -48,27 +48,27 @@ const dlab_field dlab_service_option_fields[] = {
                .doc = "What a service tells the callers it rejects. delay: retry after exactly "
                       "pushback_delay; stop: do not retry."),
     DLAB_FIELD(dlab_service_options, pushback_delay, DLAB_TIME, .dflt = 1, .low = 0.01, .high = 10,
-               .doc = "Wait that replaces the back-off after a rejection (pushback=delay)."),
+               .when = "pushback = delay", .doc = "Wait that replaces the back-off after a rejection."),
     DLAB_FIELD(dlab_service_options, idempotent, .dflt = 1,
                .doc = "Whether a call may run twice. If not, it is never hedged, and is retried only after a "
                       "rejection or refusal. A retry of its caller still makes the call again."),
     DLAB_FIELD(dlab_service_options, hedge_after, DLAB_TIME, .dflt = INFINITY, DLAB_OFF(INFINITY),
                .low = 0.001, .high = 1, .group = "Hedging",
-               .doc = "Send a copy to another replica if an attempt has no reply after this time, or fails "
+               .when = "idempotent", .doc = "Send a copy to another replica if an attempt has no reply after this time, or fails "
                       "earlier. None: no copies."),
     DLAB_FIELD(dlab_service_options, hedge_copies, .dflt = 1, .min = 1, .max = 10, .low = 1, .high = 4,
-               .doc = "Largest number of copies of one attempt, sent hedge_after apart. Each avoids only the "
+               .when = "hedge_after and idempotent", .doc = "Largest number of copies of one attempt, sent hedge_after apart. Each avoids only the "
                       "replica of the previous one."),
     DLAB_FIELD(dlab_service_options, hedge_budget, DLAB_SHARE, .dflt = INFINITY, DLAB_OFF(INFINITY),
                .low = 0.01, .high = 1,
-               .doc = "Largest number of copies, as a share of the calls. The budget starts full and holds "
+               .when = "hedge_after and idempotent", .doc = "Largest number of copies, as a share of the calls. The budget starts full and holds "
                       "the share of 1000 calls. None: no limit."),
     DLAB_FIELD(dlab_service_options, hedge_cancel, .dflt = 1,
-               .doc = "Whether the first reply stops the work on the other copies."),
+               .when = "hedge_after and idempotent", .doc = "Whether the first reply stops the work on the other copies."),
     DLAB_FIELD(dlab_service_options, call_order, .choices = DLAB_NAMES(DLAB_CALL_ORDERS), .group = "Calls",
                .doc = "Whether a service makes its calls one after the other or all at once."),
     DLAB_FIELD(dlab_service_options, wait_for, DLAB_OFF(0), .min = 1, .max = 1e5, .low = 1, .high = 100,
-               .doc = "Number of replies that a service waits for (call_order=parallel). None: all."),
+               .when = "call_order = parallel", .doc = "Number of replies that a service waits for. None: all."),
     DLAB_FIELD(dlab_service_options, blocking, .dflt = 1,
                .doc = "Whether a call keeps its worker while it waits for other services."),
     DLAB_FIELD(dlab_service_options, fanout, .dflt = 1, .min = 1, .max = 1e4, .low = 1, .high = 100,
@@ -98,12 +98,12 @@ const dlab_field dlab_service_option_fields[] = {
     DLAB_FIELD(dlab_service_options, slow_replicas, .max = DLAB_REPLICAS_MAX, .high = 3,
                .doc = "Number of replicas, the first ones, that are always slow. They pass health checks."),
     DLAB_FIELD(dlab_service_options, slow_factor, .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1, .high = 100,
-               .log_scale = true, .doc = "Service time of a slow replica, as a multiple of the others'."),
+               .log_scale = true, .when = "slow_replicas", .doc = "Service time of a slow replica, as a multiple of the others'."),
     DLAB_FIELD(
         dlab_service_options, failing_replicas, .max = DLAB_REPLICAS_MAX, .high = 3,
         .doc = "Number of replicas, the first ones, that have additional errors. They pass health checks."),
     DLAB_FIELD(dlab_service_options, failing_probability, DLAB_SHARE, .dflt = 1,
-               .doc = "Probability of such an error."),
+               .when = "failing_replicas", .doc = "Probability of such an error."),
     DLAB_FIELD(dlab_service_options, leak_probability, DLAB_SHARE, .high = 0.01,
                .doc = "Probability that a call never gives its worker back. A crash frees these workers."),
     DLAB_FIELD(dlab_service_options, fault_scope, .choices = DLAB_NAMES(DLAB_SCOPES),
@@ -137,7 +137,7 @@ const dlab_field dlab_request_option_fields[] = {
                .doc = "Number of the `jobs` that arrive together at crowd_time. The usual load ends when the "
                       "other jobs have arrived."),
     DLAB_FIELD(dlab_request_options, crowd_time, DLAB_SIMULATED, .high = 60,
-               .doc = "Time at which the crowd arrives."),
+               .when = "crowd", .doc = "Time at which the crowd arrives."),
     DLAB_END,
 };
 

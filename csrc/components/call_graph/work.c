@@ -129,6 +129,7 @@ static inline int begin_work(graph *g, service *s, job *j)
 static __attribute__((noinline)) int enqueue(graph *g, job *j)
 {
     replica *r = j->replica;
+    g->out->queued_attempts++;
     if (!dlab_shedder_admits(&r->shedder, r->waiting, (j->traits & LOW_PRIORITY) != 0))
         return dlab_call_graph_reply(g, j, DLAB_CALL_REJECTED);
     j->is.state = JOB_WAITING;

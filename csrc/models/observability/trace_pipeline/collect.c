@@ -64,13 +64,24 @@ static int sort(dlab_ctx *ctx, span *spans, size_t count, span *aside)
     return dlab_step(ctx, count / 8);
 }
 
+/* Add the time that the spans in a host's queue have waited up to now. */
+static void count_waiting(tracing *t, trace_pipeline_host *h, double now)
+{
+    t->m->export_delay.num += (double)h->waiting * (now - h->counted);
+    h->counted = now;
+}
+
 /* Export the batches of a host that begin by `now`. Only a tail sampler needs the arrival times of spans;
  * without one, the queue is just a counter. */
-static void export_until(const dlab_trace_pipeline_params *p, trace_pipeline_host *h, span *spans, double now)
+static void export_until(tracing *t, trace_pipeline_host *h, span *spans, double now)
 {
+    const dlab_trace_pipeline_params *p = t->p;
     while (h->waiting > 0) {
         const double start = fmax(h->free_at, h->waiting >= p->export_batch ? h->pushed : h->timer);
         if (start > now) return;
+        count_waiting(t, h, start);
+        dlab_ratio_add(&t->m->export_delay, p->export_time, (double)(h->waiting < p->export_batch ? h->waiting : p->export_batch));
+        dlab_ratio_add(&t->m->full_batches, h->waiting >= p->export_batch, 1);
         h->free_at = start + p->export_time;
         h->timer = h->free_at + p->export_interval;
         for (int64_t k = 0; k < p->export_batch && h->waiting > 0; k++, h->waiting--) {
@@ -88,7 +99,7 @@ static void export_all(tracing *t, span *spans, size_t count)
         if (dlab_step(t->ctx, i % 8 == 0)) return;
         trace_pipeline_host *h = &t->hosts[spans[i].host];
         const double now = spans[i].time;
-        export_until(p, h, spans, now);
+        export_until(t, h, spans, now);
         const bool full = p->export_queue > 0 && h->waiting >= p->export_queue;
         dlab_ratio_add(&t->m->dropped_spans, full, 1);
         spans[i].call->kept[spans[i].side] = !full;
@@ -96,6 +107,7 @@ static void export_all(tracing *t, span *spans, size_t count)
         if (h->waiting == 0 && h->timer < now)
             h->timer += ceil((now - h->timer) / p->export_interval) * p->export_interval;
         if (p->sampling == TRACE_PIPELINE_TAIL) *(h->waiting == 0 ? &h->first : &spans[h->last].next) = i;
+        count_waiting(t, h, now);
         h->waiting++;
         h->last = i;
         h->pushed = now;
@@ -161,7 +173,6 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, trace_entry *en
 static int collect_tail(tracing *t, span *spans, size_t count, span *aside)
 {
     size_t n = 0, used = 0;
-    for (size_t h = 0; h < t->host_count; h++) export_until(t->p, &t->hosts[h], spans, INFINITY);
     for (span *s = spans; s < spans + count; s++) {
         const bool by_host = t->p->collector_routing == TRACE_PIPELINE_BY_HOST;
         if (t->p->collectors > 1)
@@ -230,6 +241,8 @@ int dlab_trace_pipeline_collect(tracing *t, double until)
     span *aside = spans + most;
     const size_t count = t->calls.count > 0 ? gather(t, until, spans) : 0;
     if (!t->ctx->err.code && !sort(t->ctx, spans, count, aside)) export_all(t, spans, count);
+    for (size_t h = 0; until == INFINITY && h < t->host_count && !t->ctx->err.code; h++)
+        export_until(t, &t->hosts[h], spans, INFINITY);
     if (!t->ctx->err.code && t->p->sampling == TRACE_PIPELINE_TAIL)
         (void)collect_tail(t, spans, count, aside);
     t->exported_until = until;

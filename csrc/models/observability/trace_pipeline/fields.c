@@ -6,6 +6,8 @@
 #define CLOCK_TIME .unit = "s", .min = -INFINITY, .max = INFINITY, .may_be_nan = true
 #define SAME_SHARE DLAB_SHARE, .dflt = INFINITY, DLAB_OFF(INFINITY)
 #define PERIOD .unit = "s", .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60, .log_scale = true
+#define SYNTHETIC "not topology"
+#define TAIL_SAMPLED "sampling = tail"
 
 DLAB_DEFINE_VIOLATION_FIELDS(TRACE_PIPELINE_INVARIANTS);
 
@@ -28,17 +30,17 @@ const dlab_table dlab_traced_topology = {
 const dlab_field dlab_traced_system_fields[] = {
     DLAB_GROUP(dlab_traced_system, workload, dlab_workload_fields),
     DLAB_FIELD(dlab_traced_system, topology, .table = &dlab_traced_topology, .group = "Services",
-               .doc = "Services and whom they call, simulated as in services.graph. None: synthetic trees."),
+               .doc = "Services and whom they call, simulated as in services.graph; their service, delay, fanout and call_order are columns. None: synthetic trees."),
     DLAB_FIELD(dlab_traced_system, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(dlab_traced_system, fanout, .dflt = 1, .min = 1, .max = 1e4, .low = 1, .high = 3,
                .group = "Synthetic trees",
-               .doc = "Number of calls that each caller makes, without a topology."),
+               .when = SYNTHETIC, .doc = "Number of calls that each caller makes."),
     DLAB_FIELD(dlab_traced_system, call_order, .choices = DLAB_NAMES(DLAB_CALL_ORDERS),
-               .doc = "Whether it makes these calls one after the other or all at once."),
+               .when = SYNTHETIC " and fanout > 1", .doc = "Whether it makes these calls one after the other or all at once."),
     DLAB_FIELD(dlab_traced_system, service, DLAB_TIME, .text = "exponential(10ms)", .low = 1e-3, .high = 0.1,
-               .doc = "Time that a service works before it makes its calls, without a topology."),
+               .when = SYNTHETIC, .doc = "Time that a service works before it makes its calls."),
     DLAB_FIELD(dlab_traced_system, delay, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1,
-               .doc = "One-way delay of a message, without a topology. None: messages take no time."),
+               .when = SYNTHETIC, .doc = "One-way delay of a message. None: messages take no time."),
     DLAB_END,
 };
 
@@ -46,43 +48,43 @@ const dlab_field dlab_trace_pipeline_fields[] = {
     DLAB_FIELD(dlab_trace_pipeline_params, jobs, .dflt = 20000, .min = 1, .max = 1e8, .low = 100, .high = 1e5,
                .log_scale = true, .group = "Requests", .doc = "Number of requests."),
     DLAB_FIELD(dlab_trace_pipeline_params, depth, .dflt = 6, .min = 1, .max = 64, .low = 1, .high = 20,
-               .doc = "Number of hops from the client to the innermost service, without a topology. Each "
+               .when = SYNTHETIC, .doc = "Number of hops from the client to the innermost service. Each "
                       "service above the last level calls `fanout` others."),
     DLAB_FIELD(dlab_trace_pipeline_params, error_share, DLAB_SHARE, .dflt = 1e-4, .high = 0.1,
-               .doc = "Share of requests in which one service fails, without a topology."),
+               .when = SYNTHETIC, .doc = "Share of requests in which one service fails."),
     DLAB_FIELD(dlab_trace_pipeline_params, async_share, DLAB_SHARE,
                .doc = "Share of hops that go through a message queue. Their callers do not wait for the "
                       "work; with a topology they do, and only the propagation differs."),
     DLAB_FIELD(dlab_trace_pipeline_params, async_delay, DLAB_TIME, .text = "exponential(100ms)", .low = 0.01,
-               .high = 60, .doc = "Time that a message waits in such a queue, without a topology."),
+               .high = 60, .when = SYNTHETIC " and async_share", .doc = "Time that a message waits in such a queue."),
     DLAB_FIELD(dlab_trace_pipeline_params, propagate, DLAB_SHARE, .dflt = 0.98, .low = 0.9, .high = 1,
                .group = "Propagation", .doc = "Probability that a hop passes the trace headers on."),
     DLAB_FIELD(dlab_trace_pipeline_params, async_propagate, SAME_SHARE,
-               .doc = "The same probability for a hop through a message queue. None: as `propagate`."),
+               .when = "async_share", .doc = "The same probability for a hop through a message queue. None: as `propagate`."),
     DLAB_FIELD(dlab_trace_pipeline_params, flag_loss, DLAB_SHARE, .high = 0.1,
-               .doc = "Probability that a hop clears the sampled flag."),
+               .when = "sampling = head|adaptive|tail", .doc = "Probability that a hop clears the sampled flag."),
     DLAB_FIELD(dlab_trace_pipeline_params, old_services, .max = TRACE_PIPELINE_CALLS_MAX, .high = 5,
                .doc = "Number of services with an old tracing library, from old_first on."),
     DLAB_FIELD(dlab_trace_pipeline_params, old_first, .dflt = 1, .max = TRACE_PIPELINE_CALLS_MAX, .high = 5,
-               .doc = "Number of the first such service, from 0: its row in the topology, or its place in a"
+               .when = "old_services", .doc = "Number of the first such service, from 0: its row in the topology, or its place in a"
                       " synthetic tree, counted level by level."),
     DLAB_FIELD(dlab_trace_pipeline_params, old_library, .choices = DLAB_NAMES(TRACE_PIPELINE_LIBRARIES),
-               .doc = "What such a service does. restart: it ignores the header and starts a new trace; "
+               .when = "old_services", .doc = "What such a service does. restart: it ignores the header and starts a new trace; "
                       "silent: it records and sends nothing; zero_id: it records nothing and sends an id of"
                       " zeros; clear_flag: it sends the sampled flag as 0."),
     DLAB_FIELD(dlab_trace_pipeline_params, restart_policy, .choices = DLAB_NAMES(TRACE_PIPELINE_RESTARTS),
-               .doc = "Whether a service records a trace that it has to start itself. sample: its sampler "
+               .when = "propagate < 1 or async_propagate or old_services", .doc = "Whether a service records a trace that it has to start itself. sample: its sampler "
                       "decides."),
     DLAB_FIELD(dlab_trace_pipeline_params, id_bits, .dflt = 128, .min = 8, .max = 128, .low = 16, .high = 128,
                .doc = "Number of random bits in a trace id."),
     DLAB_FIELD(dlab_trace_pipeline_params, baggage, .unit = "byte", .max = 1e9, .high = 8192,
                .doc = "Size of the baggage that the client adds."),
     DLAB_FIELD(dlab_trace_pipeline_params, baggage_limit, DLAB_BYTES, .dflt = 8192, .low = 1024,
-               .high = 65536, .doc = "Size above which baggage is not sent."),
+               .high = 65536, .when = "baggage", .doc = "Size above which baggage is not sent."),
     DLAB_FIELD(dlab_trace_pipeline_params, traceparent, .optional = true,
                .doc = "A traceparent header that comes with the first request. None: no header."),
     DLAB_FIELD(dlab_trace_pipeline_params, tracestate, .optional = true,
-               .doc = "A tracestate header that comes with it. None: no header."),
+               .when = "traceparent", .doc = "A tracestate header that comes with it. None: no header."),
     DLAB_FIELD(dlab_trace_pipeline_params, sampling, .choices = DLAB_NAMES(TRACE_PIPELINE_SAMPLERS),
                .group = "Sampling",
                .doc = "Who decides. head: the start of the trace, and services follow its flag; consistent:"
@@ -94,28 +96,28 @@ const dlab_field dlab_trace_pipeline_fields[] = {
                .doc = "Probability that a trace is sampled. With adaptive sampling it is the first rate; "
                       "with tail sampling it applies to traces that are neither failed nor slow."),
     DLAB_FIELD(dlab_trace_pipeline_params, inner_sample_rate, SAME_SHARE,
-               .doc = "The rate of the services behind the client, where they decide. None: the client's "
+               .when = "sampling != tail", .doc = "The rate of the services behind the client, where they decide. None: the client's "
                       "rate."),
     DLAB_FIELD(dlab_trace_pipeline_params, target_traces, DLAB_RATE, .dflt = 1, .low = 0.1, .high = 100,
-               .log_scale = true, .doc = "Traces per second that adaptive sampling aims at."),
+               .log_scale = true, .when = "sampling = adaptive", .doc = "Traces per second that adaptive sampling aims at."),
     DLAB_FIELD(dlab_trace_pipeline_params, adapt_interval, PERIOD, .dflt = 60,
-               .doc = "Time between changes of the adaptive rate."),
+               .when = "sampling = adaptive", .doc = "Time between changes of the adaptive rate."),
     DLAB_FIELD(dlab_trace_pipeline_params, decision_wait, PERIOD, .dflt = 30,
-               .doc = "Time from the first span of a trace to the decision of the tail sampler."),
+               .when = TAIL_SAMPLED, .doc = "Time from the first span of a trace to the decision of the tail sampler."),
     DLAB_FIELD(dlab_trace_pipeline_params, buffer_traces, .dflt = 50000, DLAB_OFF(0), .min = 1, .max = 1e9,
                .low = 100, .high = 1e5, .log_scale = true,
-               .doc = "Number of traces that a tail sampler holds; a new one evicts the oldest. None: no "
+               .when = TAIL_SAMPLED, .doc = "Number of traces that a tail sampler holds; a new one evicts the oldest. None: no "
                       "limit."),
     DLAB_FIELD(dlab_trace_pipeline_params, slow_trace, DLAB_TIMER, .dflt = INFINITY, DLAB_OFF(INFINITY),
                .low = 0.01, .high = 10,
-               .doc = "Duration from which the tail sampler keeps a trace. None: duration does not count."),
+               .when = TAIL_SAMPLED, .doc = "Duration from which the tail sampler keeps a trace. None: duration does not count."),
     DLAB_FIELD(dlab_trace_pipeline_params, collectors, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 10,
-               .doc = "Number of tail samplers."),
+               .when = TAIL_SAMPLED, .doc = "Number of tail samplers."),
     DLAB_FIELD(dlab_trace_pipeline_params, collector_routing, .choices = DLAB_NAMES(TRACE_PIPELINE_ROUTES),
-               .doc = "What selects the tail sampler of a span: its trace id, or the host that exports it."),
+               .when = TAIL_SAMPLED " and collectors > 1", .doc = "What selects the tail sampler of a span: its trace id, or the host that exports it."),
     DLAB_FIELD(dlab_trace_pipeline_params, export_queue, .dflt = 2048, DLAB_OFF(0), .min = 1, .max = 1e9,
                .low = 512, .high = 1e4, .log_scale = true, .group = "Export",
-               .doc = "Number of spans that can wait at a host; further ones are dropped. None: no limit."),
+               .when = "result.full_batches", .doc = "Number of spans that can wait at a host; further ones are dropped. None: no limit."),
     DLAB_FIELD(dlab_trace_pipeline_params, export_batch, .dflt = 512, .min = 1, .max = 1e6, .low = 16,
                .high = 2048, .log_scale = true,
                .doc = "Largest number of spans in one export. A full batch is sent without waiting."),
@@ -203,6 +205,10 @@ const dlab_field dlab_trace_pipeline_metric_fields[] = {
     DLAB_FIELD(dlab_trace_pipeline_metrics, completion_time, DLAB_MEASURED_TIME,
                .doc = "True time from a request to the end of its last span, including asynchronous work."),
     DLAB_GROUP(dlab_trace_pipeline_metrics, invariants, violation_fields),
+    DLAB_FIELD(dlab_trace_pipeline_metrics, export_delay, DLAB_MEASURED_TIME,
+               .doc = "Mean time from the end of a span to the end of its export."),
+    DLAB_FIELD(dlab_trace_pipeline_metrics, full_batches, DLAB_MEASURED_SHARE,
+               .doc = "Share of exports that carry export_batch spans. Only a host with a full batch can drop spans."),
     DLAB_END,
 };
 
@@ -257,6 +263,7 @@ const dlab_table dlab_trace_pipeline_outputs[] = {
     { .name = "spans",
       .doc = "The stored spans, with the times of their hosts' clocks: one row per call and trace.",
       .columns = span_columns,
-      .row_size = sizeof(dlab_stored_call) },
+      .row_size = sizeof(dlab_stored_call),
+.events = true },
     { .name = NULL },
 };

@@ -9,9 +9,6 @@
  * chain, and draws two numbers. Here a call is a whole span, in a tree of any shape or from a graph of
  * services, for any sampler and library. It draws four numbers, two of them for events of probability 0, so
  * that runs which differ in these probabilities share all other draws. */
-#include <stdio.h>
-#include <string.h>
-
 #include <distlab/real.h>
 
 #include "engine/base/distribution_internal.h"
@@ -97,53 +94,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_workload_check(&s->workload, pool, err);
 }
 
-/* The first number or choice among the names in `list` that differs from its default. */
-static const char *changed(const dlab_field *f, const void *row, const char *list)
-{
-    for (; f->name != NULL; f++) {
-        const void *at = (const char *)row + f->offset;
-        const double value = f->type == DLAB_DOUBLE   ? *(const double *)at
-                             : f->type == DLAB_INT    ? (double)*(const int64_t *)at
-                             : f->type == DLAB_CHOICE ? *(const int32_t *)at
-                                                      : f->dflt;
-        char word[64];
-        (void)snprintf(word, sizeof word, " %s ", f->name);
-        if (value != f->dflt && strstr(list, word) != NULL) return f->name;
-    }
-    return NULL;
-}
-
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
-{
-    const dlab_trace_pipeline_params *p = &((const params *)params_)->tracing;
-    const dlab_traced_system *s = &((const params *)params_)->system;
-    const struct {
-        bool holds;
-        const char *names, *condition;
-    } unused[] = {
-        { s->topology.count > 0, " depth error_share ", "with a topology" },
-        { p->sampling != TRACE_PIPELINE_TAIL,
-          " decision_wait buffer_traces slow_trace collectors collector_routing ", "unless sampling = tail" },
-        { p->sampling == TRACE_PIPELINE_TAIL, " inner_sample_rate ", "with sampling = tail" },
-        { p->sampling != TRACE_PIPELINE_ADAPTIVE, " target_traces adapt_interval ",
-          "unless sampling = adaptive" },
-    };
-    const char *name;
-    for (size_t k = 0; k < sizeof unused / sizeof unused[0]; k++)
-        if (unused[k].holds && (name = changed(dlab_trace_pipeline_fields, p, unused[k].names)) != NULL)
-            return snprintf(text, size, "%s has no effect %s", name, unused[k].condition) > 0;
-    if (p->tracestate.count > 0 && p->traceparent.count == 0)
-        return snprintf(text, size, "tracestate has no effect without traceparent") > 0;
-    if (s->topology.count > 0 && fabs(dlab_distribution_mean(&p->async_delay, pool) - 0.1) > 1e-12)
-        return snprintf(text, size, "async_delay has no effect with a topology") > 0;
-    name = s->topology.count > 0 ? changed(dlab_traced_system_fields, s, " fanout call_order ") : NULL;
-    if (s->topology.count > 0 && s->delay.kind >= 0) name = "delay";
-    if (s->topology.count > 0 && fabs(dlab_distribution_mean(&s->service, pool) - 0.01) > 1e-12)
-        name = "service";
-    return name != NULL &&
-           snprintf(text, size, "%s has no effect with a topology: make it a column", name) > 0;
-}
-
 static double steps(const void *params_, const dlab_pool *pool)
 {
     (void)pool;
@@ -202,7 +152,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_observability_trace_pipeline = {
     DLAB_DESCRIPTOR,
     .name = "observability.trace_pipeline",
-    .headline = "x=propagate y=intact_ratio jobs=5000",
+    .headline = "x=propagate:0.9:1 y=intact_ratio by=depth:2|6|20 jobs=3000 reps=3",
+    .essentials = "propagate sampling sample_rate depth fanout topology",
     .title = "Distributed tracing: propagation, sampling and the critical path",
     .doc =
         "Requests cause trees of calls, synthetic ones or those of a simulated graph of services. A W3C "
@@ -218,7 +169,6 @@ const dlab_model dlab_observability_trace_pipeline = {
     .outputs = dlab_trace_pipeline_outputs,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
     .steps = steps,
     DLAB_THEORY,
 };

@@ -74,6 +74,7 @@ typedef struct dlab_trace_pipeline_metrics {
     dlab_ratio header_accepted, tracestate_entries;
     dlab_histogram latency, completion_time;
     dlab_violations invariants;
+    dlab_ratio export_delay, full_batches;
 } dlab_trace_pipeline_metrics;
 
 /* A row of the output: what is stored of one call in one trace. */
@@ -105,6 +106,7 @@ typedef struct trace_pipeline_call {
 typedef struct trace_pipeline_host {
     double offset;                 /* of its clock */
     double timer, free_at, pushed; /* of its exporter */
+    double counted;                /* time up to which its waiting spans count in export_delay */
     size_t first, last;
     int64_t waiting;
 } trace_pipeline_host;

@@ -16,6 +16,7 @@
 #include "engine/base/empty_start.h"
 #include "components/call_graph/call_graph.h"
 #include "engine/sim/think.h"
+#include "models/services/graph/internal.h"
 
 #define BUGS(X)                                                                                           \
     X(NONE, "none", "The services as they should be.", NULL, NULL)                                        \
@@ -244,7 +245,12 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 const dlab_model dlab_services_graph = {
     .name = "services.graph",
-    .headline = "x=arrival_rate:20:95 y=latency_p99 workers=1",
+    .headline = "x=arrival_rate:100:450 y=success_ratio by=retry_budget:none|throttle reps=5 "
+                "topology=name=web,calls=api,workers=2000,timeout=1s,service=1ms;"
+                "name=api,calls=db,workers=2000,timeout=500ms,service=1ms;name=db,workers=5,timeout=100ms "
+                "faults=kind=slow,node=2,amount=4,time=4s,duration=1s jobs=10000",
+    .essentials = "topology arrival_rate workers timeout max_attempts faults",
+    .conditions = dlab_services_graph_conditions,
     .title = "Services that call each other, with timeouts, retries and circuit breakers",
     .doc =
         "Requests go through services with workers, queues and service times. Callers give up after a "

@@ -59,17 +59,16 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_load_balancer_check(&((const params *)params_)->setup, pool, err);
 }
 
-/* A warning about a setting that has no effect on the run; NULL if there is none. */
-static const char *without_effect(const dlab_load_balancer *p)
+static const dlab_when conditions[] = {
+    DLAB_WHEN("health_check", "faults or probe_loss or probe_queued or dependency_outage or added_servers or "
+                              "rollout_at or health_ends_ejection"),
+    DLAB_WHEN_END,
+};
+
+/* A warning about a change that is due after the run; NULL if there is none. A condition would hide the
+ * parameter that has to be corrected. */
+static const char *too_late(const dlab_load_balancer *p)
 {
-    const int32_t policy = p->balancing.balancer;
-    if (p->info_delay > 0 && (policy == DLAB_BALANCE_LEAST_CONNECTIONS ||
-                              policy == DLAB_BALANCE_LEAST_REQUEST || policy == DLAB_BALANCE_PEAK_EWMA))
-        return "info_delay has no effect on a balancer that counts its own requests; use shortest_queue or "
-               "power_of_d";
-    if (p->zipf > 0 && p->keys == 0 && p->layer == DLAB_LOAD_BALANCER_L7 &&
-        dlab_balancing_hashes(&p->balancing))
-        return "zipf has no effect while each request has its own key; set keys";
     if (isfinite(p->rollout_at) && p->rollout_at >= p->duration)
         return "rollout_at has no effect because the run ends first; raise duration";
     if (p->added_servers > 0 && p->added_at >= p->duration)
@@ -98,7 +97,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const dlab_load_balancer *p = &((const params *)params_)->setup;
     const bool random = p->balancing.balancer == DLAB_BALANCE_RANDOM;
     const double load = highest_load(p);
-    if (without_effect(p) != NULL) return snprintf(text, size, "%s", without_effect(p)) > 0;
+    if (too_late(p) != NULL) return snprintf(text, size, "%s", too_late(p)) > 0;
     if (p->queue > 0 || !isinf(p->timeout)) return false;
     if (load >= 1)
         return snprintf(text, size,
@@ -144,7 +143,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 const dlab_model dlab_services_load_balancer = {
     .name = "services.load_balancer",
-    .headline = "x=balancer_choices y=latency_mean balancer=power_of_d",
+    .headline = "x=offered_load:0.5:0.95 y=latency_p99 by=balancer:random|round_robin|power_of_d|shortest_queue reps=5",
+    .essentials = "balancer offered_load servers service health_check faults",
+    .conditions = conditions,
     .title = "Load balancing, health checks and rolling updates",
     .doc = "Balancers pick a server for each request or connection: at random, in turn, by load, by latency "
            "or by key. Probes and outlier detection take servers out, and a rolling update replaces them. "

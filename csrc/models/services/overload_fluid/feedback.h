@@ -40,9 +40,6 @@ typedef struct dlab_overload_fluid_curve {
     double collapse_load, recovery_load;
 } dlab_overload_fluid_curve;
 
-/* Whether workers, queue or timeout are set although overload_law does not use them. */
-bool dlab_overload_fluid_ignores_queue(const dlab_overload_fluid *f);
-
 /* Attempts per second that the nodes which have not failed can serve. */
 double dlab_overload_fluid_capacity(const dlab_overload_fluid *f);
 

@@ -8,7 +8,6 @@
  * left after failed_nodes, and are computed separately: the cascade counts no retries. See
  * feedback.h. */
 #include <math.h>
-#include <stdio.h>
 
 #include "models/services/overload_fluid/internal.h"
 
@@ -26,13 +25,13 @@ static const dlab_field param_fields[] = {
                .doc = "Largest relative deviation of a node's limit from node_limit; limits are uniformly "
                       "distributed."),
     DLAB_FIELD(params, peak_factor, .dflt = 2, .min = 1, .max = 1000, .low = 1, .high = 10,
-               .group = "Response to a peak", .doc = "Highest arrival rate divided by the usual one."),
+               .group = "Response to a peak", .when = "keep = response", .doc = "Highest arrival rate divided by the usual one."),
     DLAB_FIELD(params, peak_time, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 10,
-               .doc = "Length of the peak, which begins at time 0."),
+               .when = "keep = response", .doc = "Length of the peak, which begins at time 0."),
     DLAB_FIELD(params, retry_delay, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
-               .doc = "Mean time from a request to its retries, including timeouts and back-off."),
+               .when = "keep = response", .doc = "Mean time from a request to its retries, including timeouts and back-off."),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 20, .min = 1e-6, .max = 1e6, .low = 5, .high = 100,
-               .doc = "Time that the output table `response` covers."),
+               .when = "keep = response", .doc = "Time that the output table `response` covers."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -126,13 +125,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return DLAB_OK;
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
-{
-    (void)pool;
-    return dlab_overload_fluid_ignores_queue(&((const params *)params_)->feedback) &&
-           snprintf(text, size, "workers, queue and timeout have no effect unless overload_law=queue") > 0;
-}
-
 static const char *const theory_columns[] = { "recovery_load", "collapse_load", NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
@@ -144,7 +136,8 @@ const dlab_model dlab_services_overload_fluid = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "services.overload_fluid",
-    .headline = "x=max_attempts y=recovery_load",
+    .headline = "x=offered:0.1:1 y=success_after by=max_attempts:1|2|4",
+    .essentials = "offered max_attempts overload_goodput retry_budget layers failed_nodes",
     .title = "Loads at which retries or a cascade keep a pool down",
     .doc = "A mean-field model of a pool whose callers retry: its steady states, the load at which it "
            "collapses and the lower load at which it recovers. Separately, it computes how many nodes fail "
@@ -158,5 +151,4 @@ const dlab_model dlab_services_overload_fluid = {
     .outputs = outputs,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
 };

@@ -1,0 +1,46 @@
+/* When the parameters of a graph apply, beyond what its components say. An intervention can allow retries or
+ * add replicas later. Whether an attempt fails or has to wait depends on the load, so only the run tells. */
+#include "models/services/graph/internal.h"
+
+#define RETRIES_LATER "interventions.setting = max_attempts"
+#define RETRIES "(max_attempts > 1 or " RETRIES_LATER ")"
+#define REPEATS "(max_attempts > 1 or hedge_after or " RETRIES_LATER ")"
+#define SEVERAL_REPLICAS "replicas > 1 or autoscaler != none or interventions.setting = replicas"
+#define DISTURBED "faults or crowd or profile = pulse"
+#define FAILURES "result.failed_attempts"
+
+const dlab_when dlab_services_graph_conditions[] = {
+    DLAB_WHEN("queue shed discipline reject_cost", "result.queued_attempts"),
+    DLAB_WHEN("shed_threshold", "low_priority_share"),
+
+    DLAB_WHEN_INSTEAD("backoff", RETRIES),
+    DLAB_WHEN_INSTEAD("backoff_factor", "(max_attempts > 2 or " RETRIES_LATER ") and backoff"),
+    DLAB_WHEN_INSTEAD("backoff_max jitter", RETRIES " and backoff"),
+    DLAB_WHEN_INSTEAD("retry_budget retry_on pushback", REPEATS),
+    DLAB_WHEN_INSTEAD("retry_tokens retry_cost retry_credit", "retry_budget = throttle|quota and " REPEATS),
+    DLAB_WHEN_INSTEAD("retry_share", "retry_budget = concurrency|rate and " RETRIES),
+    DLAB_WHEN_INSTEAD("retry_rate", "retry_budget = rate and " RETRIES),
+    DLAB_WHEN_INSTEAD("retry_floor", "retry_budget = concurrency and " RETRIES),
+    DLAB_WHEN("retry_other_replica pushback_delay", RETRIES),
+    DLAB_WHEN("max_attempts backoff* jitter retry_budget retry_on pushback", FAILURES),
+    DLAB_WHEN("idempotent", "hedge_after or (" RETRIES " and " FAILURES ")"),
+
+    DLAB_WHEN("breaker", "breaker_slow_call or " FAILURES),
+    DLAB_WHEN("deadline_propagation", "hedge_after or wait_for or " FAILURES),
+    DLAB_WHEN("optional", "dimmer != none or " FAILURES),
+    DLAB_WHEN("fallback throttle outlier_detection", FAILURES),
+
+    DLAB_WHEN("call_order wait_for", "topology or fanout > 1"),
+    DLAB_WHEN("blocking", "topology"),
+    DLAB_WHEN("balancer* breaker_scope retry_other_replica", SEVERAL_REPLICAS),
+    DLAB_WHEN("fault_scope", "faults"),
+    DLAB_WHEN("health_check", "faults or error_probability or failing_replicas or loss or delay or "
+                              "outlier_detection != none or autoscaler != none"),
+    DLAB_WHEN("target_utilisation", "autoscaler != none and (scale_signal = cpu or autoscaler = predictive)"),
+
+    DLAB_WHEN("interval", "keep = load|service_load|replica_load or " DISTURBED),
+    DLAB_WHEN("recovery_threshold", DISTURBED),
+    DLAB_WHEN("degraded_utility", "optional or fallback or wait_for or dimmer != none"),
+    DLAB_WHEN("span_sampling spans_max", "keep = spans"),
+    DLAB_WHEN_END,
+};
