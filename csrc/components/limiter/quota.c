@@ -1,6 +1,8 @@
 /* See quota.h. */
 #include "components/limiter/quota.h"
 
+#include <string.h>
+
 #include <distlab/closed_forms.h>
 #include <distlab/numerics.h>
 #include <distlab/vocabulary.h>
@@ -39,11 +41,6 @@ static double depth(const dlab_rate_limit *rule)
     return quota > 0 ? (double)quota : rule->rate_burst;
 }
 
-static bool has_store(const dlab_quota_params *p)
-{
-    return p->coordination == DLAB_QUOTA_CENTRAL || p->coordination == DLAB_QUOTA_LEASED;
-}
-
 int dlab_quota_check(const dlab_quota_params *p, dlab_error *err)
 {
     const int32_t limiter = p->limit.limiter;
@@ -79,7 +76,7 @@ int dlab_quota_open(dlab_quota *q, const dlab_quota_params *p, double phase, dla
     if (dlab_step(ctx, 1 + (uint64_t)p->nodes / 16) || dlab_limiter_open(&q->whole, &p->limit, ctx))
         return ctx->err.code;
     if (p->coordination == DLAB_QUOTA_LEASED) q->leases = dlab_alloc(ctx, (size_t)p->nodes, sizeof(lease));
-    if (has_store(p)) return ctx->err.code;
+    if (dlab_quota_has_store(p)) return ctx->err.code;
     q->nodes = dlab_alloc(ctx, (size_t)p->nodes, sizeof(dlab_limiter));
     for (int64_t i = 0; i < p->nodes && !ctx->err.code; i++)
         (void)dlab_limiter_open(&q->nodes[i], &q->node_rule, ctx);
@@ -93,25 +90,42 @@ static int64_t ask(const dlab_quota *q, dlab_limiter *l, int64_t now)
     return wait;
 }
 
-/* Decide on a request under gossip. No count has changed since the previous request, so the exchanges that
- * were due in between can be done now, and only the last one of each node matters. */
-static dlab_quota_decision by_gossip(dlab_quota *q, int64_t node, int64_t now)
+static bool is_cut_off(const dlab_quota *q, int64_t node) { return q->cut_off != NULL && q->cut_off[node]; }
+
+/* No count has changed since the previous request, so the exchanges that were due in between can be done now,
+ * and only the last one of each node matters. */
+uint64_t dlab_quota_exchange(dlab_quota *q, int64_t now)
 {
+    if (q->p->coordination != DLAB_QUOTA_GOSSIP) return 0;
     const int64_t n = q->p->nodes;
     const int64_t due = (int64_t)(dlab_seconds(now) / q->p->gossip_interval * (double)n + q->phase);
     const int64_t first = due - q->turns > n ? due - n : q->turns;
-    for (q->turns = first; q->turns < due; q->turns++) q->nodes[q->turns % n] = q->whole;
-    const int64_t wait = ask(q, &q->nodes[node], now);
-    if (wait >= 0) dlab_limiter_charge(&q->whole, now);
-    return (dlab_quota_decision){ .wait = wait, .work = (uint64_t)(due - first) };
+    for (q->turns = first; q->turns < due; q->turns++)
+        if (!is_cut_off(q, q->turns % n)) q->nodes[q->turns % n] = q->whole;
+    return (uint64_t)(due - first);
 }
 
-static dlab_quota_decision by_lease(dlab_quota *q, lease *l, int64_t now)
+static dlab_quota_decision by_gossip(dlab_quota *q, int64_t node, int64_t now)
 {
+    const uint64_t exchanges = dlab_quota_exchange(q, now);
+    const int64_t wait = ask(q, &q->nodes[node], now);
+    if (wait >= 0 && !is_cut_off(q, node)) dlab_limiter_charge(&q->whole, now);
+    return (dlab_quota_decision){ .wait = wait, .work = exchanges };
+}
+
+static dlab_quota_decision without_store(const dlab_quota *q)
+{
+    return (dlab_quota_decision){ .wait = q->fail_open ? 0 : -1, .unchecked = q->fail_open };
+}
+
+static dlab_quota_decision by_lease(dlab_quota *q, int64_t node, int64_t now)
+{
+    lease *l = &q->leases[node];
     const dlab_quota_params *p = q->p;
     dlab_quota_decision d = { .wait = -1 };
     if (now >= l->expires) l->tokens = 0;
     if (l->tokens == 0 && now >= l->ask_again) {
+        if (is_cut_off(q, node)) return without_store(q);
         while (l->tokens < p->lease_tokens && ask(q, &q->whole, now) >= 0) l->tokens++;
         l->arrives = now + dlab_ns(p->central_rtt);
         l->expires = l->arrives + dlab_ns(p->lease);
@@ -130,8 +144,9 @@ dlab_quota_decision dlab_quota_admit(dlab_quota *q, int64_t node, int64_t now)
 {
     switch (q->p->coordination) {
     case DLAB_QUOTA_GOSSIP: return by_gossip(q, node, now);
-    case DLAB_QUOTA_LEASED: return by_lease(q, &q->leases[node], now);
+    case DLAB_QUOTA_LEASED: return by_lease(q, node, now);
     case DLAB_QUOTA_CENTRAL: {
+        if (is_cut_off(q, node)) return without_store(q);
         const int64_t wait = ask(q, &q->whole, now);
         return (dlab_quota_decision){ .wait = wait < 0 ? -1 : wait + dlab_ns(q->p->central_rtt),
                                       .asked = true };
@@ -140,10 +155,20 @@ dlab_quota_decision dlab_quota_admit(dlab_quota *q, int64_t node, int64_t now)
     }
 }
 
+void dlab_quota_forget(dlab_quota *q, int64_t node)
+{
+    dlab_limiter *l = node == q->p->nodes ? &q->whole : q->nodes != NULL ? &q->nodes[node] : NULL;
+    if (q->leases != NULL && node < q->p->nodes) q->leases[node] = (lease){ 0 };
+    if (l == NULL) return;
+    l->since = l->oldest = 0;
+    l->used = l->previous = 0;
+    if (l->log != NULL) memset(l->log, 0, (size_t)l->quota * sizeof *l->log);
+}
+
 dlab_envelope dlab_quota_envelope(const dlab_quota_params *p)
 {
     const dlab_rate_limit rule = dlab_quota_node_rule(p);
-    const double limiters = has_store(p) ? 1 : (double)p->nodes;
+    const double limiters = dlab_quota_has_store(p) ? 1 : (double)p->nodes;
     dlab_envelope e = { limiters * depth(&rule), limiters * rule.rate_limit };
     if (dlab_rate_limit_quota(&rule) > 0) e.rate = e.burst / dlab_seconds(dlab_ns(rule.rate_window));
     if (rule.limiter == DLAB_LIMITER_NONE) e.burst = INFINITY;

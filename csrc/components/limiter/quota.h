@@ -10,7 +10,10 @@
  *     have accumulated.
  *
  * All round trips are equally long, so the store sees requests in their order of arrival. Each is therefore
- * decided when it arrives, and no scheduler is needed. */
+ * decided when it arrives, and no scheduler is needed.
+ *
+ * A node that is cut off neither reads counts nor reports its own, not even later. It uses the tokens that it
+ * has leased, and decides by `fail_open` where it would have to ask the store. */
 #ifndef DISTLAB_LIMITER_QUOTA_H
 #define DISTLAB_LIMITER_QUOTA_H
 #include <distlab/limiter.h>
@@ -42,11 +45,14 @@ typedef struct dlab_quota {
     double phase;          /* gossip: fraction of a turn that has passed at time 0 */
     int64_t turns;         /* gossip: turns taken so far */
     bool refill_on_reject; /* planted bug */
+    bool fail_open;        /* a node that cannot reach the store admits requests */
+    const bool *cut_off;   /* for each node: it reaches neither the store nor other nodes; NULL: none is */
 } dlab_quota;
 
 typedef struct dlab_quota_decision {
     int64_t wait; /* ns; -1: rejected */
     bool asked;   /* it took a round trip to the store */
+    bool unchecked; /* it was admitted because the store could not be reached */
     uint64_t work;
 } dlab_quota_decision;
 
@@ -55,11 +61,22 @@ typedef struct dlab_envelope {
     double burst, rate;
 } dlab_envelope;
 
+static inline bool dlab_quota_has_store(const dlab_quota_params *p)
+{
+    return p->coordination == DLAB_QUOTA_CENTRAL || p->coordination == DLAB_QUOTA_LEASED;
+}
+
 int dlab_quota_check(const dlab_quota_params *p, dlab_error *err);
 int dlab_quota_open(dlab_quota *q, const dlab_quota_params *p, double phase, dlab_ctx *ctx);
 
 /* Decide on a request that arrives at this node at time `now`, in ns. */
 dlab_quota_decision dlab_quota_admit(dlab_quota *q, int64_t node, int64_t now);
+
+/* Do the exchanges of gossip that are due by now, and return their number. Call it before `cut_off` changes. */
+uint64_t dlab_quota_exchange(dlab_quota *q, int64_t now);
+
+/* A node loses its counts and its leased tokens. The number `nodes` stands for the store. */
+void dlab_quota_forget(dlab_quota *q, int64_t node);
 
 /* The limit that one node applies. */
 dlab_rate_limit dlab_quota_node_rule(const dlab_quota_params *p);

@@ -102,6 +102,8 @@ static void export_all(tracing *t, span *spans, size_t count)
         export_until(t, h, spans, now);
         const bool full = p->export_queue > 0 && h->waiting >= p->export_queue;
         dlab_ratio_add(&t->m->dropped_spans, full, 1);
+        trace_pipeline_interval *row = trace_pipeline_row_at(t, now);
+        if (row != NULL) dlab_ratio_add(&row->dropped_spans, full, 1);
         spans[i].call->kept[spans[i].side] = !full;
         if (full) continue;
         if (h->waiting == 0 && h->timer < now)

@@ -1,4 +1,4 @@
-/* The parameters, metrics and output table of a tracing pipeline. The defaults of export and tail sampling
+/* The parameters, metrics and output tables of a tracing pipeline. The defaults of export and tail sampling
  * are those of OpenTelemetry's SDK and collector. */
 #include "models/observability/trace_pipeline/trace_pipeline.h"
 
@@ -259,11 +259,29 @@ static const dlab_field span_columns[] = {
     DLAB_END,
 };
 
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(trace_pipeline_interval, time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
+    DLAB_FIELD(trace_pipeline_interval, offered, DLAB_MEASURED_RATE, .doc = "Requests per second that begin."),
+    DLAB_FIELD(trace_pipeline_interval, throughput, DLAB_MEASURED_RATE, .doc = "Stored spans of these requests, per second."),
+    DLAB_FIELD(trace_pipeline_interval, intact_ratio, DLAB_MEASURED_SHARE, .doc = "Share of these requests whose trace id reaches every service."),
+    DLAB_FIELD(trace_pipeline_interval, kept_ratio, DLAB_MEASURED_SHARE, .doc = "Share of these requests of which any span is stored."),
+    DLAB_FIELD(trace_pipeline_interval, complete_ratio, DLAB_MEASURED_SHARE, .doc = "Share of these requests whose spans are all stored, in one trace."),
+    DLAB_FIELD(trace_pipeline_interval, success_ratio, DLAB_MEASURED_SHARE, .doc = "Share of these requests that succeed."),
+    DLAB_FIELD(trace_pipeline_interval, latency_mean, DLAB_MEASURED_TIME, .doc = "True mean latency of the successful ones."),
+    DLAB_FIELD(trace_pipeline_interval, dropped_spans, DLAB_MEASURED_SHARE, .doc = "Share of the recorded spans that end in the interval and find the export queue full."),
+    DLAB_END,
+};
+
 const dlab_table dlab_trace_pipeline_outputs[] = {
     { .name = "spans",
       .doc = "The stored spans, with the times of their hosts' clocks: one row per call and trace.",
       .columns = span_columns,
       .row_size = sizeof(dlab_stored_call),
 .events = true },
+    { .name = "series",
+      .doc = "Requests and what is stored of them, one row per interval.",
+      .columns = series_columns,
+      .row_size = sizeof(trace_pipeline_interval),
+      .series = true },
     { .name = NULL },
 };

@@ -138,6 +138,15 @@ static void record(dlab_histogram *h, double seconds)
     dlab_histogram_record(h, dlab_ns(seconds < 1e9 ? seconds : 1e9));
 }
 
+static void count_in_series(trace_pipeline_interval *row, const dlab_graph_span *root, bool intact)
+{
+    const bool success = root->status == DLAB_CALL_OK;
+    row->offered.num++;
+    dlab_ratio_add(&row->intact_ratio, intact, 1);
+    dlab_ratio_add(&row->success_ratio, success, 1);
+    if (success) dlab_ratio_add(&row->latency_mean, root->end - root->start, 1);
+}
+
 /* Count the true properties of a request. score.c later adds what was stored of it to the same ratios. */
 static void count_request(tracing *t, const trace_pipeline_call *calls, size_t count)
 {
@@ -165,6 +174,8 @@ static void count_request(tracing *t, const trace_pipeline_call *calls, size_t c
     dlab_ratio_add(&m->hops, (double)hops, 1);
     dlab_ratio_add(&m->tracing_overhead, (double)recorded * t->p->span_cost, 1);
     m->errors_kept.den += failed;
+    trace_pipeline_interval *row = trace_pipeline_row_at(t, calls[0].truth.start);
+    if (row != NULL) count_in_series(row, &calls[0].truth, intact);
     record(&m->completion_time, last - calls[0].truth.start);
     if (t->system->topology.count == 0 && calls[0].truth.status == DLAB_CALL_OK)
         record(&m->latency, calls[0].truth.end - calls[0].truth.start);

@@ -27,6 +27,7 @@ DLAB_DEFINE_BUGS(BUGS);
 typedef struct params {
     dlab_trace_pipeline_params tracing;
     dlab_traced_system system;
+    double interval;
     int32_t bug;
 } params;
 
@@ -37,6 +38,7 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, tracing, dlab_trace_pipeline_fields),
     DLAB_GROUP(params, system, dlab_traced_system_fields),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 5, .low = 0.1, .high = 60, .group = "Measurement"),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -51,12 +53,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                   .p = &p->tracing,
                   .m = &((metrics *)metrics_)->tracing,
                   .ctx = ctx,
+.interval = p->interval,
                   .bugs = { .new_id_per_hop = p->bug == BUG_NEW_TRACE_ID_PER_HOP,
                             .zero_id_accepted = p->bug == BUG_ZERO_ID_ACCEPTED } };
     dlab_trace_pipeline_open(&t);
     if (!dlab_trace_pipeline_trees(&t)) (void)dlab_trace_pipeline_finish(&t);
     dlab_rows_free(&t.calls, ctx->arena.memory);
     dlab_rows_free(&t.ids, ctx->arena.memory);
+    dlab_rows_free(&t.series, ctx->arena.memory);
     return ctx->err.code;
 }
 
@@ -159,7 +163,8 @@ const dlab_model dlab_observability_trace_pipeline = {
         "Requests cause trees of calls, synthetic ones or those of a simulated graph of services. A W3C "
         "trace "
         "context travels with them and can get lost. Spans are sampled at the head or the tail, wait in "
-        "export queues and carry the times of skewed clocks. The stored traces are scored against the truth.",
+        "export queues and carry the times of skewed clocks. The stored traces are scored against the truth. "
+"Faults need a topology, whose services are the nodes, as in services.graph.",
     .leaves_out =
         "span links, retries of exports, the delay that tracing adds to requests, and the merging of "
         "traces whose ids collide",

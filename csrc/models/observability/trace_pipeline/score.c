@@ -137,7 +137,8 @@ static bool is_orphan(const scored_request *r, const trace_pipeline_call *c, int
 static void score_spans(scored_request *r)
 {
     dlab_trace_pipeline_metrics *m = r->t->m;
-    double fragments = 0;
+    trace_pipeline_interval *row = trace_pipeline_row_at(r->t, r->calls[0].truth.start);
+    double fragments = 0, spans = 0;
     bool complete = true, error_kept = false;
     memset(r->stored, 0, r->count * sizeof *r->stored);
     for (const trace_pipeline_call *c = r->calls; c < r->calls + r->count; c++) {
@@ -146,6 +147,7 @@ static void score_spans(scored_request *r)
             complete &= c->kept[side] && c->trace[side] == r->calls[0].trace[TRACE_PIPELINE_SERVER];
             if (!c->kept[side]) continue;
             fragments += r->stored[c->trace[side] - r->calls[0].trace[TRACE_PIPELINE_SERVER]]++ == 0;
+            spans++;
             error_kept |= trace_pipeline_failed(c, side);
             m->stored_bytes.num += r->t->p->span_size;
             dlab_ratio_add(&m->orphan_ratio, is_orphan(r, c, side), 1);
@@ -159,6 +161,10 @@ static void score_spans(scored_request *r)
     m->errors_kept.num += error_kept;
     dlab_ratio_add(&m->whole_ratio, complete, r->calls[0].kept[TRACE_PIPELINE_SERVER]);
     dlab_ratio_add(&m->fragments, fragments, fragments > 0);
+    if (row == NULL) return;
+    row->throughput.num += spans;
+    row->kept_ratio.num += fragments > 0;
+    row->complete_ratio.num += complete;
 }
 
 /* A row with the times of the hosts' clocks. The trace of the request has the number of the request. */
@@ -186,7 +192,7 @@ static int emit(const scored_request *r, size_t k, int32_t side)
     if (side == TRACE_PIPELINE_SERVER && !c->continued) row.call.parent = 0;
     if (side == TRACE_PIPELINE_CLIENT) row.critical_time = row.critical_seen = 0;
     if (k == 0) row.call.arrived = row.call.began = row.call.finished = NAN;
-    return dlab_emit(r->t->ctx, 0, &row);
+    return dlab_emit(r->t->ctx, TRACE_PIPELINE_SPANS, &row);
 }
 
 static int score_request(scored_request *r)
@@ -195,7 +201,7 @@ static int score_request(scored_request *r)
     score_spans(r);
     if (r->t->m->kept_ratio.num == before) return DLAB_OK;
     score_path(r);
-    for (size_t k = 0; k < r->count && dlab_wants(r->t->ctx, 0); k++) {
+    for (size_t k = 0; k < r->count && dlab_wants(r->t->ctx, TRACE_PIPELINE_SPANS); k++) {
         const bool joined = is_joined(&r->calls[k]);
         for (int32_t side = 0; side < 2 - joined; side++)
             if (r->calls[k].kept[side] && emit(r, k, joined ? TRACE_PIPELINE_BOTH : side))
@@ -261,5 +267,5 @@ int dlab_trace_pipeline_finish(tracing *t)
     m->complete_ratio.den = m->kept_ratio.den = m->stored_bytes.den = m->exported_bytes.den =
         m->header_bytes.den = m->baggage_bytes.den = m->hops.den;
     dlab_ratio_add(&m->any_error_kept, m->errors_kept.num > 0, 1);
-    return score_ids(t);
+    return score_ids(t) ? t->ctx->err.code : dlab_trace_pipeline_emit_series(t);
 }

@@ -4,6 +4,7 @@
  *   hops.c     the context travels down a tree, and each service decides whether to record
  *   collect.c  recorded spans pass the export queue of their host, and a tail sampler
  *   score.c    what was stored is compared with the truth
+ *   series.c   the course over time, to which each stage adds
  *
  * A long run of synthetic trees passes these stages in batches, so that it holds only the requests that are
  * under way. Tail sampling needs all spans at once.
@@ -85,6 +86,14 @@ typedef struct dlab_stored_call {
     double critical_time, critical_seen;
 } dlab_stored_call;
 
+/* A row of the series. */
+typedef struct trace_pipeline_interval {
+    double time;
+    dlab_ratio offered, throughput, intact_ratio, kept_ratio, complete_ratio, dropped_spans, success_ratio, latency_mean;
+} trace_pipeline_interval;
+
+enum { TRACE_PIPELINE_SPANS, TRACE_PIPELINE_SERIES }; /* output tables */
+
 extern const dlab_field dlab_traced_system_fields[], dlab_trace_pipeline_fields[],
     dlab_trace_pipeline_metric_fields[];
 extern const dlab_table dlab_trace_pipeline_outputs[], dlab_traced_topology;
@@ -125,6 +134,8 @@ typedef struct tracing {
     uint32_t traces;
     double exported_until; /* spans that ended before this time have passed their export queue */
     double rate, window_end, window_count; /* of the sampler at the root */
+    double interval, series_end;           /* series_end: the latest time that was counted */
+    DLAB_TYPED_ROWS(trace_pipeline_interval) series;
 } tracing;
 
 static inline bool trace_pipeline_is_error(int32_t status)
@@ -165,5 +176,15 @@ int dlab_trace_pipeline_score(tracing *t);
 
 /* Collect and score the rest, and complete the metrics. */
 int dlab_trace_pipeline_finish(tracing *t);
+
+/* The row of the series for this time; NULL after an error, and from the second if nobody keeps the series. */
+trace_pipeline_interval *dlab_trace_pipeline_row(tracing *t, double time);
+static inline trace_pipeline_interval *trace_pipeline_row_at(tracing *t, double time)
+{
+    return dlab_wants(t->ctx, TRACE_PIPELINE_SERIES) ? dlab_trace_pipeline_row(t, time) : NULL;
+}
+
+/* Emit the series, once all requests are scored. */
+int dlab_trace_pipeline_emit_series(tracing *t);
 
 #endif

@@ -106,6 +106,12 @@ typedef struct server_load_row {
     int64_t healthy;
 } server_load_row;
 
+typedef struct events_row {
+    double time, latency;
+    int64_t balancer, server, attempts;
+    bool success;
+} events_row;
+
 typedef struct simulation {
     const dlab_load_balancer *p;
     dlab_load_balancer_bugs bugs;

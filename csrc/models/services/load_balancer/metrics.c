@@ -97,6 +97,16 @@ static const dlab_field server_load_columns[] = {
     DLAB_END,
 };
 
+static const dlab_field events_columns[] = {
+    DLAB_FIELD(events_row, time, .unit = "s", .max = INFINITY, .doc = "Arrival of the request."),
+    DLAB_FIELD(events_row, latency, DLAB_MEASURED_TIME, .doc = "Time until it succeeded or finally failed."),
+    DLAB_FIELD(events_row, balancer, DLAB_COUNTED, .doc = "Balancer that received it."),
+    DLAB_FIELD(events_row, server, .min = -1, SERVERS, .doc = "Server of its last attempt; -1: the balancer had none."),
+    DLAB_FIELD(events_row, attempts, DLAB_COUNTED, .doc = "Number of its attempts."),
+    DLAB_FIELD(events_row, success, .max = 1, .doc = "Whether it succeeded."),
+    DLAB_END,
+};
+
 const dlab_table dlab_load_balancer_outputs[] = {
     { .name = "servers",
       .doc = "Each server over the measured time.",
@@ -114,5 +124,6 @@ const dlab_table dlab_load_balancer_outputs[] = {
       .row_size = sizeof(server_load_row),
       .series = true,
       .keys = 1 },
+    DLAB_EVENT_ROWS(events, "Every request, including those of the warm-up, in the order in which they end."),
     { .name = NULL },
 };

@@ -70,10 +70,18 @@ static int32_t route(simulation *sim, const request *r)
     return i;
 }
 
+static void emit_request(simulation *sim, const request *r, bool success)
+{
+    const events_row row = { .time = dlab_seconds(r->arrival), .latency = dlab_seconds(sim->scheduler.now - r->arrival),
+                             .balancer = r->balancer, .server = r->server, .attempts = r->tries, .success = success };
+    (void)dlab_emit(sim->ctx, DLAB_LOAD_BALANCER_EVENTS, &row);
+}
+
 static void finish(simulation *sim, const request *r, bool success)
 {
     const int64_t now = sim->scheduler.now;
     sim->unanswered--;
+    if (dlab_wants(sim->ctx, DLAB_LOAD_BALANCER_EVENTS)) emit_request(sim, r, success);
     sim->load.goodput.num += success;
     sim->out->goodput.num += success && now == measured_now(sim);
     dlab_ratio_add(&sim->load.errors, !success, 1);

@@ -1,10 +1,14 @@
 /* What the descriptor, the simulation and the closed forms of the rate limiter share. See model.c. */
 #ifndef DISTLAB_SERVICES_RATE_LIMITER_INTERNAL_H
 #define DISTLAB_SERVICES_RATE_LIMITER_INTERNAL_H
+#include <distlab/faults.h>
+#include <distlab/intervals.h>
+#include <distlab/keys.h>
 #include <distlab/vocabulary.h>
 #include <distlab/workload.h>
 
 #include "components/limiter/quota.h"
+#include "engine/containers/ring.h"
 #include "engine/sim/open_workload.h"
 
 #define RATE_LIMITER_INVARIANTS(X) X(WITHIN_ENVELOPE, "within_envelope")
@@ -20,6 +24,8 @@ typedef struct params {
     double tenant_zipf;
     bool per_tenant;
     double duration, warmup, interval;
+    dlab_ref faults;
+    bool fail_open;
     int32_t bug;
 } params;
 
@@ -53,6 +59,37 @@ typedef struct dlab_rate_limiter_bugs {
     bool refill_on_reject, window_edge;
 } dlab_rate_limiter_bugs;
 
+/* One limit, and what is observed of the requests admitted under it. */
+typedef struct limit {
+    dlab_quota quota;
+    dlab_limiter single;
+    double admitted, single_admitted;
+    double over_rate;     /* backlog of a queue that drains at rate_limit */
+    double over_envelope; /* the same at the envelope's rate */
+    int64_t last;
+    DLAB_RING(int64_t) recent; /* times of the admissions within the last rate_window */
+} limit;
+
+typedef struct simulation {
+    const params *p;
+    dlab_rate_limiter_bugs bugs;
+    metrics *m;
+    dlab_ctx *ctx;
+    dlab_quota_params applied; /* with the planted bug */
+    dlab_envelope envelope;
+    limit *limits;
+    total *nodes, *tenants;
+    dlab_zipf node_distribution, tenant_distribution;
+    dlab_rng node_rng, tenant_rng;
+    dlab_intervals intervals;
+    load_row load;
+    struct outages *outages; /* NULL: there are no faults */
+    double pair_time; /* with faults: ordered pairs of nodes that can gossip, integrated over the measured time */
+} simulation;
+
+/* The nodes of a fault plan. A store comes last. */
+static inline uint32_t fault_nodes(const params *p) { return (uint32_t)p->quota.nodes + dlab_quota_has_store(&p->quota); }
+
 static inline int64_t limit_count(const params *p) { return p->per_tenant ? p->tenants : 1; }
 
 static inline dlab_workload workload_of(const params *p)
@@ -62,6 +99,16 @@ static inline dlab_workload workload_of(const params *p)
 
 /* Simulate one run. */
 int dlab_rate_limiter_run(const params *p, dlab_rate_limiter_bugs bugs, metrics *m, dlab_ctx *ctx);
+
+/* Read the fault plan and set s->outages, which has to be closed even after an error. */
+int dlab_rate_limiter_open_faults(simulation *s);
+void dlab_rate_limiter_close_faults(simulation *s);
+
+/* Begin and end the faults that are due by this time. */
+int dlab_rate_limiter_advance_faults(simulation *s, int64_t now);
+
+/* The node that gets a request which is meant for `node`; -1: all nodes are down. */
+int64_t dlab_rate_limiter_receiver(simulation *s, int64_t node);
 
 /* Set values[0] to the admitted rate and values[1] to the rejected share; NaN where no closed form holds. */
 int dlab_rate_limiter_expect(const params *p, double *values, dlab_ctx *ctx);

@@ -3,8 +3,8 @@
  * and the differences from it are the overshoot and the false rejections.
  *
  * Assumptions: rejected requests do not come back; each request picks its node and its tenant independently;
- * clocks agree, and nothing fails. The algorithms are in <distlab/limiter.h> and
- * components/limiter/quota.h. */
+ * clocks agree; the single limiter never fails. The algorithms are in <distlab/limiter.h> and
+ * components/limiter/quota.h, and the effects of faults in faults.c. */
 #include <stdio.h>
 
 #include "models/services/rate_limiter/internal.h"
@@ -44,6 +44,9 @@ static const dlab_field param_fields[] = {
                .doc = "Time at the start that is simulated but not measured."),
     DLAB_FIELD(params, interval, .unit = "s", .dflt = 0.1, .min = 1e-3, .max = 1e6, .low = 0.01, .high = 1,
                .log_scale = true, .when = "keep = load", .doc = "Length of the intervals in the output table of load."),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, fail_open, .max = 1, .when = "faults and coordination = central|leased",
+               .doc = "Whether a node that cannot reach the store admits requests instead of rejecting them."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -137,7 +140,9 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->warmup >= p->duration)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be shorter than duration = %g s", p->warmup,
                          p->duration);
-    return dlab_quota_check(&p->quota, err) ? err->code : dlab_workload_check(&workload, pool, err);
+    if (dlab_quota_check(&p->quota, err) || dlab_faults_check_plan(p->faults, fault_nodes(p), pool, err))
+        return err->code;
+    return dlab_workload_check(&workload, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -176,9 +181,10 @@ const dlab_model dlab_services_rate_limiter = {
     .title = "One rate limit, enforced by several nodes",
     .doc = "Requests of several tenants arrive at several nodes, which limit them with buckets or windows. "
            "The nodes decide alone, ask a central store, exchange counts or lease tokens. Shows how far the "
-           "admitted rate is from the limit, and what accuracy costs in latency and messages.",
+           "admitted rate is from the limit, and what accuracy costs in latency and messages. "
+ "Faults (crash, isolate) affect the nodes, numbered from 0, and the store, which comes after them.",
     .leaves_out =
-        "retries of rejected requests, failures of nodes or of the store, and the delay of gossip messages",
+        "retries of rejected requests, the time to detect a failure, and the delay of gossip messages",
     .source = "Turner, New Directions in Communications (1986); ITU-T I.371; Raghavan et al., Cloud Control "
               "with Distributed Rate Limiting (SIGCOMM 2007); Jain, Chiu and Hawe, DEC-TR-301 (1984)",
     .outputs = outputs,

@@ -1,39 +1,9 @@
 /* The simulation: each arrival goes through the nodes' limiters, and through a single one for comparison. */
 #include <stdlib.h>
 
-#include <distlab/intervals.h>
-#include <distlab/keys.h>
-
-#include "engine/containers/ring.h"
 #include "models/services/rate_limiter/internal.h"
 
 enum { BLOCK = 64 };
-
-/* One limit, and what is observed of the requests admitted under it. */
-typedef struct limit {
-    dlab_quota quota;
-    dlab_limiter single;
-    double admitted, single_admitted;
-    double over_rate;     /* backlog of a queue that drains at rate_limit */
-    double over_envelope; /* the same at the envelope's rate */
-    int64_t last;
-    DLAB_RING(int64_t) recent; /* times of the admissions within the last rate_window */
-} limit;
-
-typedef struct simulation {
-    const params *p;
-    dlab_rate_limiter_bugs bugs;
-    metrics *m;
-    dlab_ctx *ctx;
-    dlab_quota_params applied; /* with the planted bug */
-    dlab_envelope envelope;
-    limit *limits;
-    total *nodes, *tenants;
-    dlab_zipf node_distribution, tenant_distribution;
-    dlab_rng node_rng, tenant_rng;
-    dlab_intervals intervals;
-    load_row load;
-} simulation;
 
 static int begin(simulation *s)
 {
@@ -55,7 +25,9 @@ static int begin(simulation *s)
             dlab_limiter_open(&l->single, &p->quota.limit, ctx))
             return ctx->err.code;
         l->quota.refill_on_reject = s->bugs.refill_on_reject;
+        l->quota.fail_open = p->fail_open;
     }
+    if (p->faults.count > 0 && dlab_rate_limiter_open_faults(s)) return ctx->err.code;
     return dlab_intervals_open(&s->intervals, ctx, LOAD, p->interval, &s->load, 1);
 }
 
@@ -70,11 +42,11 @@ static int remember(limit *l, int64_t now, dlab_ctx *ctx)
 
 /* Check an admission against the envelope, and update the peaks. The largest excess over rate * t of any span
  * that ends now equals the backlog of a queue that drains at that rate. */
-static int observe_admission(simulation *s, limit *l, int64_t now, bool measured)
+static int observe_admission(simulation *s, limit *l, int64_t now, bool measured, bool unchecked)
 {
     const double gap = dlab_seconds(now - l->last);
     l->last = now;
-    l->over_envelope = 1 + fmax(0, l->over_envelope - gap * s->envelope.rate);
+    l->over_envelope = !unchecked + fmax(0, l->over_envelope - gap * s->envelope.rate);
     if (l->over_envelope > s->envelope.burst + 0.01) dlab_break(&s->m->invariants, WITHIN_ENVELOPE);
     if (!measured) return DLAB_OK;
     l->admitted++;
@@ -93,6 +65,7 @@ static int64_t draw(const dlab_zipf *distribution, dlab_rng *rng)
 
 static int advance(simulation *s, int64_t now)
 {
+    if (s->outages != NULL && dlab_rate_limiter_advance_faults(s, now)) return s->ctx->err.code;
     while (now >= s->intervals.end)
         if (dlab_intervals_next(&s->intervals)) return s->ctx->err.code;
     return DLAB_OK;
@@ -102,9 +75,11 @@ static int request(simulation *s, int64_t now)
 {
     const int64_t drawn = draw(&s->node_distribution, &s->node_rng),
                   tenant = draw(&s->tenant_distribution, &s->tenant_rng);
-    const int64_t node = dlab_rng_unit(&s->node_rng) < s->p->pinned_share ? 0 : drawn;
+    const int64_t meant = dlab_rng_unit(&s->node_rng) < s->p->pinned_share ? 0 : drawn;
+    const int64_t up = s->outages != NULL ? dlab_rate_limiter_receiver(s, meant) : meant;
+    const int64_t node = up >= 0 ? up : meant;
     limit *l = &s->limits[s->p->per_tenant ? tenant : 0];
-    const dlab_quota_decision d = dlab_quota_admit(&l->quota, node, now);
+    const dlab_quota_decision d = up >= 0 ? dlab_quota_admit(&l->quota, node, now) : (dlab_quota_decision){ .wait = -1 };
     const bool admitted = d.wait >= 0, by_single = dlab_limiter_admit(&l->single, now) >= 0;
     const bool measured = now >= dlab_ns(s->p->warmup);
     s->load.offered.num++;
@@ -119,7 +94,7 @@ static int request(simulation *s, int64_t now)
         dlab_ratio_add(&s->m->rejected, !admitted, 1);
         if (admitted) dlab_histogram_record(&s->m->added_latency, d.wait);
     }
-    if (admitted && observe_admission(s, l, now, measured)) return s->ctx->err.code;
+    if (admitted && observe_admission(s, l, now, measured, d.unchecked)) return s->ctx->err.code;
     const decisions_row row = { dlab_seconds(now), node, tenant, admitted ? dlab_seconds(d.wait) : NAN };
     if (dlab_wants(s->ctx, DECISIONS) && dlab_emit(s->ctx, DECISIONS, &row)) return s->ctx->err.code;
     return dlab_step(s->ctx, 1 + d.work / 32);
@@ -165,19 +140,20 @@ static int finish(simulation *s, int64_t end)
     const params *p = s->p;
     metrics *m = s->m;
     const double time = p->duration - p->warmup, n = (double)p->quota.nodes;
+    if (advance(s, end)) return s->ctx->err.code;
     m->offered = (dlab_ratio){ m->rejected.den, time };
     m->admitted = (dlab_ratio){ m->rejected.den - m->rejected.num, time };
     m->message_rate.den = time;
     /* One request and one reply per pair of nodes carry the counts of all tenants. */
     if (p->quota.coordination == DLAB_QUOTA_GOSSIP)
-        m->message_rate.num = 2 * n * (n - 1) * time / p->quota.gossip_interval;
+        m->message_rate.num = 2 * (s->outages != NULL ? s->pair_time : n * (n - 1) * time) / p->quota.gossip_interval;
     for (const limit *l = s->limits; l < s->limits + limit_count(p); l++) {
         m->overshoot.num += fmax(0, l->admitted - l->single_admitted);
         m->false_rejects.num += fmax(0, l->single_admitted - l->admitted);
         m->overshoot.den += l->single_admitted;
     }
     m->false_rejects.den = m->overshoot.den;
-    if (advance(s, end) || dlab_intervals_close(&s->intervals, end) ||
+    if (dlab_intervals_close(&s->intervals, end) ||
         emit_totals(s->ctx, NODES, s->nodes, p->quota.nodes, time) ||
         emit_totals(s->ctx, TENANTS, s->tenants, p->tenants, time))
         return s->ctx->err.code;
@@ -185,23 +161,31 @@ static int finish(simulation *s, int64_t end)
     return DLAB_OK;
 }
 
+static int simulate(simulation *s)
+{
+    const dlab_workload workload = workload_of(s->p);
+    const int64_t end = dlab_ns(s->p->duration);
+    dlab_ctx *ctx = s->ctx;
+    dlab_arrivals arrivals;
+    if (begin(s) || dlab_arrivals_open(&arrivals, &workload, ctx)) return ctx->err.code;
+    for (int64_t now = 0, gaps[BLOCK]; !dlab_arrivals_fill(&arrivals, ctx, gaps, BLOCK);)
+        for (int i = 0; i < BLOCK; i++) {
+            if (gaps[i] >= end - now) return finish(s, end);
+            now += gaps[i];
+            if (advance(s, now) || request(s, now)) return ctx->err.code;
+        }
+    return ctx->err.code;
+}
+
 int dlab_rate_limiter_run(const params *p, dlab_rate_limiter_bugs bugs, metrics *m, dlab_ctx *ctx)
 {
-    const dlab_workload workload = workload_of(p);
-    const int64_t end = dlab_ns(p->duration);
     simulation s = { .p = p,
                      .bugs = bugs,
                      .m = m,
                      .ctx = ctx,
                      .applied = p->quota,
                      .envelope = dlab_quota_envelope(&p->quota) };
-    dlab_arrivals arrivals;
-    if (begin(&s) || dlab_arrivals_open(&arrivals, &workload, ctx)) return ctx->err.code;
-    for (int64_t now = 0, gaps[BLOCK]; !dlab_arrivals_fill(&arrivals, ctx, gaps, BLOCK);)
-        for (int i = 0; i < BLOCK; i++) {
-            if (gaps[i] >= end - now) return finish(&s, end);
-            now += gaps[i];
-            if (advance(&s, now) || request(&s, now)) return ctx->err.code;
-        }
+    (void)simulate(&s);
+    if (s.outages != NULL) dlab_rate_limiter_close_faults(&s);
     return ctx->err.code;
 }

@@ -29,6 +29,7 @@ int dlab_rate_limiter_expect(const params *p, double *values, dlab_ctx *ctx)
                          w->interarrival.kind == DLAB_DIST_EXPONENTIAL && w->interarrival.shift == 0;
     if (!dlab_assume(ctx, how != DLAB_QUOTA_GOSSIP && how != DLAB_QUOTA_LEASED, NULL,
                      "limiters that neither gossip nor lease") ||
+        !dlab_assume(ctx, p->faults.count == 0, NULL, "no faults") ||
         !dlab_assume(ctx, poisson, NULL, "steady Poisson arrivals"))
         return DLAB_OK;
     dlab_explain_nan(ctx, NULL, assumption_of(rule.limiter));
