@@ -15,11 +15,12 @@ const dlab_field dlab_throttle_fields[] = {
                .doc = "Rule by which callers refuse calls at random while too few succeed: Google's client "
                       "throttle or Envoy's admission control."),
     DLAB_FIELD(dlab_throttle, throttle_target, DLAB_OFF(0), .min = 0.01, .max = 1, .low = 0.3, .high = 1,
-               .when = "throttle != none", .doc = "Share of successful calls below which throttling begins. None: 0.5 (google) or 0.95 "
+               .when = "throttle != none",
+               .doc = "Share of successful calls below which throttling begins. None: 0.5 (google) or 0.95 "
                       "(envoy)."),
     DLAB_FIELD(dlab_throttle, throttle_period, DLAB_OFF(0), .unit = "s", .min = 1e-3, .max = 1e6, .low = 1,
-               .high = 300, .log_scale = true,
-               .when = "throttle != none", .doc = "Time over which the throttle counts calls. None: 120 s (google) or 30 s (envoy)."),
+               .high = 300, .log_scale = true, .when = "throttle != none",
+               .doc = "Time over which the throttle counts calls. None: 120 s (google) or 30 s (envoy)."),
     DLAB_END,
 };
 

@@ -27,8 +27,8 @@ const dlab_field dlab_service_fields[] = {
 
 const dlab_field dlab_service_option_fields[] = {
     DLAB_FIELD(dlab_service_options, breaker_scope, .choices = DLAB_NAMES(DLAB_SCOPES),
-               .group = "Circuit breaker",
-               .when = "breaker != none", .doc = "Whether a caller has one breaker for the whole service, or one for each replica."),
+               .group = "Circuit breaker", .when = "breaker != none",
+               .doc = "Whether a caller has one breaker for the whole service, or one for each replica."),
     DLAB_GROUP(dlab_service_options, slow_calls, dlab_slow_call_fields, .when = "breaker != none"),
     DLAB_FIELD(dlab_service_options, deadline, NO_TIMER, .low = 0.01, .high = 15,
                .group = "Deadlines and retry rules",
@@ -53,22 +53,24 @@ const dlab_field dlab_service_option_fields[] = {
                .doc = "Whether a call may run twice. If not, it is never hedged, and is retried only after a "
                       "rejection or refusal. A retry of its caller still makes the call again."),
     DLAB_FIELD(dlab_service_options, hedge_after, DLAB_TIME, .dflt = INFINITY, DLAB_OFF(INFINITY),
-               .low = 0.001, .high = 1, .group = "Hedging",
-               .when = "idempotent", .doc = "Send a copy to another replica if an attempt has no reply after this time, or fails "
+               .low = 0.001, .high = 1, .group = "Hedging", .when = "idempotent",
+               .doc = "Send a copy to another replica if an attempt has no reply after this time, or fails "
                       "earlier. None: no copies."),
     DLAB_FIELD(dlab_service_options, hedge_copies, .dflt = 1, .min = 1, .max = 10, .low = 1, .high = 4,
-               .when = "hedge_after and idempotent", .doc = "Largest number of copies of one attempt, sent hedge_after apart. Each avoids only the "
+               .when = "hedge_after and idempotent",
+               .doc = "Largest number of copies of one attempt, sent hedge_after apart. Each avoids only the "
                       "replica of the previous one."),
     DLAB_FIELD(dlab_service_options, hedge_budget, DLAB_SHARE, .dflt = INFINITY, DLAB_OFF(INFINITY),
-               .low = 0.01, .high = 1,
-               .when = "hedge_after and idempotent", .doc = "Largest number of copies, as a share of the calls. The budget starts full and holds "
+               .low = 0.01, .high = 1, .when = "hedge_after and idempotent",
+               .doc = "Largest number of copies, as a share of the calls. The budget starts full and holds "
                       "the share of 1000 calls. None: no limit."),
-    DLAB_FIELD(dlab_service_options, hedge_cancel, .dflt = 1,
-               .when = "hedge_after and idempotent", .doc = "Whether the first reply stops the work on the other copies."),
+    DLAB_FIELD(dlab_service_options, hedge_cancel, .dflt = 1, .when = "hedge_after and idempotent",
+               .doc = "Whether the first reply stops the work on the other copies."),
     DLAB_FIELD(dlab_service_options, call_order, .choices = DLAB_NAMES(DLAB_CALL_ORDERS), .group = "Calls",
                .doc = "Whether a service makes its calls one after the other or all at once."),
     DLAB_FIELD(dlab_service_options, wait_for, DLAB_OFF(0), .min = 1, .max = 1e5, .low = 1, .high = 100,
-               .when = "call_order = parallel", .doc = "Number of replies that a service waits for. None: all."),
+               .when = "call_order = parallel",
+               .doc = "Number of replies that a service waits for. None: all."),
     DLAB_FIELD(dlab_service_options, blocking, .dflt = 1,
                .doc = "Whether a call keeps its worker while it waits for other services."),
     DLAB_FIELD(dlab_service_options, fanout, .dflt = 1, .min = 1, .max = 1e4, .low = 1, .high = 100,
@@ -98,12 +100,13 @@ const dlab_field dlab_service_option_fields[] = {
     DLAB_FIELD(dlab_service_options, slow_replicas, .max = DLAB_REPLICAS_MAX, .high = 3,
                .doc = "Number of replicas, the first ones, that are always slow. They pass health checks."),
     DLAB_FIELD(dlab_service_options, slow_factor, .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1, .high = 100,
-               .log_scale = true, .when = "slow_replicas", .doc = "Service time of a slow replica, as a multiple of the others'."),
+               .log_scale = true, .when = "slow_replicas",
+               .doc = "Service time of a slow replica, as a multiple of the others'."),
     DLAB_FIELD(
         dlab_service_options, failing_replicas, .max = DLAB_REPLICAS_MAX, .high = 3,
         .doc = "Number of replicas, the first ones, that have additional errors. They pass health checks."),
-    DLAB_FIELD(dlab_service_options, failing_probability, DLAB_SHARE, .dflt = 1,
-               .when = "failing_replicas", .doc = "Probability of such an error."),
+    DLAB_FIELD(dlab_service_options, failing_probability, DLAB_SHARE, .dflt = 1, .when = "failing_replicas",
+               .doc = "Probability of such an error."),
     DLAB_FIELD(dlab_service_options, leak_probability, DLAB_SHARE, .high = 0.01,
                .doc = "Probability that a call never gives its worker back. A crash frees these workers."),
     DLAB_FIELD(dlab_service_options, fault_scope, .choices = DLAB_NAMES(DLAB_SCOPES),
@@ -136,8 +139,8 @@ const dlab_field dlab_request_option_fields[] = {
     DLAB_FIELD(dlab_request_options, crowd, .max = 1e6, .high = 10000,
                .doc = "Number of the `jobs` that arrive together at crowd_time. The usual load ends when the "
                       "other jobs have arrived."),
-    DLAB_FIELD(dlab_request_options, crowd_time, DLAB_SIMULATED, .high = 60,
-               .when = "crowd", .doc = "Time at which the crowd arrives."),
+    DLAB_FIELD(dlab_request_options, crowd_time, DLAB_SIMULATED, .high = 60, .when = "crowd",
+               .doc = "Time at which the crowd arrives."),
     DLAB_END,
 };
 

@@ -71,7 +71,8 @@ const dlab_field dlab_call_metric_fields[] = {
             "Number of times that a replica was ejected by health checks or as an outlier in the whole run."),
     DLAB_GROUP(dlab_call_metrics, invariants, violation_fields),
     DLAB_FIELD(dlab_call_metrics, failed_attempts, DLAB_COUNTED,
-               .doc = "Number of attempts in the whole run, to any service, that timed out, were rejected or refused, or got an error."),
+               .doc = "Number of attempts in the whole run, to any service, that timed out, were rejected or "
+                      "refused, or got an error."),
     DLAB_FIELD(dlab_call_metrics, queued_attempts, DLAB_COUNTED,
                .doc = "Number of attempts in the whole run that found all workers of their replica busy."),
     DLAB_END,
@@ -260,6 +261,6 @@ const dlab_table dlab_call_outputs[] = {
              "are NaN.",
       .columns = span_columns,
       .row_size = sizeof(dlab_graph_span),
- .events = true },
+      .events = true },
     { .name = NULL },
 };

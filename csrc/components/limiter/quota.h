@@ -50,8 +50,8 @@ typedef struct dlab_quota {
 } dlab_quota;
 
 typedef struct dlab_quota_decision {
-    int64_t wait; /* ns; -1: rejected */
-    bool asked;   /* it took a round trip to the store */
+    int64_t wait;   /* ns; -1: rejected */
+    bool asked;     /* it took a round trip to the store */
     bool unchecked; /* it was admitted because the store could not be reached */
     uint64_t work;
 } dlab_quota_decision;
@@ -72,7 +72,8 @@ int dlab_quota_open(dlab_quota *q, const dlab_quota_params *p, double phase, dla
 /* Decide on a request that arrives at this node at time `now`, in ns. */
 dlab_quota_decision dlab_quota_admit(dlab_quota *q, int64_t node, int64_t now);
 
-/* Do the exchanges of gossip that are due by now, and return their number. Call it before `cut_off` changes. */
+/* Do the exchanges of gossip that are due by now, and return their number. Call it before `cut_off`
+ * changes. */
 uint64_t dlab_quota_exchange(dlab_quota *q, int64_t now);
 
 /* A node loses its counts and its leased tokens. The number `nodes` stands for the store. */

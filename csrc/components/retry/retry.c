@@ -26,27 +26,34 @@ const dlab_field dlab_retry_fields[] = {
     DLAB_FIELD(dlab_retry, backoff_factor, .dflt = 2, .min = 1, .max = 10, .low = 1, .high = 4,
                .when = "max_attempts > 2 and backoff", .doc = "Factor by which each further wait is longer."),
     DLAB_FIELD(dlab_retry, backoff_max, .unit = "s", .dflt = 10, .min = 0, .max = 1e6, .log_scale = true,
-               .low = 0.1, .high = 60, .when = MAY_RETRY " and backoff", .doc = "Longest wait, before jitter."),
-    DLAB_FIELD(dlab_retry, jitter, .choices = jitters, .dflt = DLAB_JITTER_FULL,
-               .when = MAY_RETRY " and backoff", .doc =
-                   "Random factor on each wait. full: 0 to 1, as in AWS SDKs and Envoy; narrow: 0.8 to 1.2, "
-                   "as in gRPC."),
-    DLAB_FIELD(dlab_retry, retry_budget, .choices = budgets,
-               .when = MAY_RETRY, .doc = "Limit on retries from one caller to one service. throttle: a token bucket drained by "
+               .low = 0.1, .high = 60, .when = MAY_RETRY " and backoff",
+               .doc = "Longest wait, before jitter."),
+    DLAB_FIELD(
+        dlab_retry, jitter, .choices = jitters, .dflt = DLAB_JITTER_FULL, .when = MAY_RETRY " and backoff",
+        .doc = "Random factor on each wait. full: 0 to 1, as in AWS SDKs and Envoy; narrow: 0.8 to 1.2, "
+               "as in gRPC."),
+    DLAB_FIELD(dlab_retry, retry_budget, .choices = budgets, .when = MAY_RETRY,
+               .doc = "Limit on retries from one caller to one service. throttle: a token bucket drained by "
                       "failures (gRPC); quota: a token bucket drained by retries (AWS SDKs); concurrency: a "
                       "share of the calls in progress (Envoy); rate: a share of the calls made (Finagle)."),
     DLAB_FIELD(dlab_retry, retry_tokens, .dflt = 10, .min = 1, .max = 1e6, .low = 5, .high = 500,
-               .log_scale = true, .when = MAY_RETRY " and retry_budget = throttle|quota", .doc = "Size of the token bucket."),
+               .log_scale = true, .when = MAY_RETRY " and retry_budget = throttle|quota",
+               .doc = "Size of the token bucket."),
     DLAB_FIELD(dlab_retry, retry_cost, .dflt = 1, .min = 0, .max = 1e6, .low = 1, .high = 14,
-               .when = MAY_RETRY " and retry_budget = throttle|quota", .doc = "Tokens that a failure (throttle) or a retry (quota) takes."),
+               .when = MAY_RETRY " and retry_budget = throttle|quota",
+               .doc = "Tokens that a failure (throttle) or a retry (quota) takes."),
     DLAB_FIELD(dlab_retry, retry_credit, .dflt = 0.1, .min = 0, .max = 1e6, .low = 0, .high = 1,
-               .when = MAY_RETRY " and retry_budget = throttle|quota", .doc = "Tokens that a success gives back."),
+               .when = MAY_RETRY " and retry_budget = throttle|quota",
+               .doc = "Tokens that a success gives back."),
     DLAB_FIELD(dlab_retry, retry_share, DLAB_SHARE, .dflt = 0.2,
-               .when = MAY_RETRY " and retry_budget = concurrency|rate", .doc = "Retries allowed as a share of calls."),
+               .when = MAY_RETRY " and retry_budget = concurrency|rate",
+               .doc = "Retries allowed as a share of calls."),
     DLAB_FIELD(dlab_retry, retry_rate, DLAB_RATE, .dflt = 10, .low = 0, .high = 100,
-               .when = MAY_RETRY " and retry_budget = rate", .doc = "Retries per second that are always allowed."),
+               .when = MAY_RETRY " and retry_budget = rate",
+               .doc = "Retries per second that are always allowed."),
     DLAB_FIELD(dlab_retry, retry_floor, .dflt = 3, .min = 0, .max = 1e6, .low = 0, .high = 10,
-               .when = MAY_RETRY " and retry_budget = concurrency", .doc = "Concurrent retries that are always allowed."),
+               .when = MAY_RETRY " and retry_budget = concurrency",
+               .doc = "Concurrent retries that are always allowed."),
     DLAB_END,
 };
 

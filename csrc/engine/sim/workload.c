@@ -30,8 +30,8 @@ const dlab_table dlab_recorded_arrivals = { .name = "arrival_times",
 
 const dlab_field dlab_open_workload_fields[] = {
     DLAB_FIELD(dlab_workload, interarrival, .unit = "s", .text = "exponential(1)", .min = 1e-9, .max = 1e9,
-               .low = 0.1, .high = 10, .log_scale = true,
-               .when = "not arrival_times", .doc = "Distribution of the time between arrivals. Only its shape matters: it is scaled to "
+               .low = 0.1, .high = 10, .log_scale = true, .when = "not arrival_times",
+               .doc = "Distribution of the time between arrivals. Only its shape matters: it is scaled to "
                       "1/arrival_rate."),
     DLAB_FIELD(
         dlab_workload, arrival_times, .table = &dlab_recorded_arrivals,
@@ -44,14 +44,16 @@ const dlab_field dlab_open_workload_fields[] = {
                    "period; diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst "
                    "at the end of the first period."),
     DLAB_FIELD(dlab_workload, peak_factor, .dflt = 2, .min = 1, .max = 1000, .low = 1, .high = 10,
-               .when = "profile != steady", .doc = "Highest arrival rate divided by arrival_rate. With diurnal and bursts, arrival_rate "
+               .when = "profile != steady",
+               .doc = "Highest arrival rate divided by arrival_rate. With diurnal and bursts, arrival_rate "
                       "remains the mean."),
     DLAB_FIELD(dlab_workload, period, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e7, .low = 1,
-               .high = 3600, .log_scale = true,
-               .when = "profile != steady", .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
+               .high = 3600, .log_scale = true, .when = "profile != steady",
+               .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
                       "time at which the pulse ends."),
     DLAB_FIELD(dlab_workload, burst_share, .dflt = 0.1, .min = 1e-6, .max = 0.999, .low = 0.01, .high = 0.5,
-               .when = "profile = bursts|pulse", .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
+               .when = "profile = bursts|pulse",
+               .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
     DLAB_END,
 };
 
@@ -62,18 +64,18 @@ const dlab_field dlab_workload_fields[] = {
                    "thinks and sends its next job; partly_open: sessions arrive, and each sends its jobs one "
                    "after the other; paced: each client sends on a schedule, and late if it still waits for "
                    "a reply."),
-    DLAB_FIELD(
-        dlab_workload, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6, .max = 1e7, .low = 5, .high = 99,
-        .when = "load != closed", .doc = "Mean number of jobs that arrive per second (partly_open: sessions)."),
+    DLAB_FIELD(dlab_workload, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6, .max = 1e7, .low = 5,
+               .high = 99, .when = "load != closed",
+               .doc = "Mean number of jobs that arrive per second (partly_open: sessions)."),
     { .name = "open", .type = DLAB_COMPONENT, .fields = dlab_open_workload_fields, .when = "load != closed" },
     DLAB_FIELD(dlab_workload, clients, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 500,
                .log_scale = true, .when = "load = closed|paced", .doc = "Number of clients."),
     DLAB_FIELD(dlab_workload, think_time, .unit = "s", .display = "ms", .text = "exponential(1s)", .min = 0,
-               .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
-               .when = "load = closed|partly_open", .doc = "Time between a reply and the next job of the same client."),
+               .max = 1e6, .low = 0.01, .high = 10, .log_scale = true, .when = "load = closed|partly_open",
+               .doc = "Time between a reply and the next job of the same client."),
     DLAB_FIELD(dlab_workload, session_jobs, .dflt = 3, .min = 1, .max = 1e6, .low = 1, .high = 20,
-               .log_scale = true,
-               .when = "load = partly_open", .doc = "Mean number of jobs in a session, geometrically distributed."),
+               .log_scale = true, .when = "load = partly_open",
+               .doc = "Mean number of jobs in a session, geometrically distributed."),
     DLAB_END,
 };
 

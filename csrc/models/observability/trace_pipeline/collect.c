@@ -80,7 +80,8 @@ static void export_until(tracing *t, trace_pipeline_host *h, span *spans, double
         const double start = fmax(h->free_at, h->waiting >= p->export_batch ? h->pushed : h->timer);
         if (start > now) return;
         count_waiting(t, h, start);
-        dlab_ratio_add(&t->m->export_delay, p->export_time, (double)(h->waiting < p->export_batch ? h->waiting : p->export_batch));
+        dlab_ratio_add(&t->m->export_delay, p->export_time,
+                       (double)(h->waiting < p->export_batch ? h->waiting : p->export_batch));
         dlab_ratio_add(&t->m->full_batches, h->waiting >= p->export_batch, 1);
         h->free_at = start + p->export_time;
         h->timer = h->free_at + p->export_interval;

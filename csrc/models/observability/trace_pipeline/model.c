@@ -53,7 +53,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                   .p = &p->tracing,
                   .m = &((metrics *)metrics_)->tracing,
                   .ctx = ctx,
-.interval = p->interval,
+                  .interval = p->interval,
                   .bugs = { .new_id_per_hop = p->bug == BUG_NEW_TRACE_ID_PER_HOP,
                             .zero_id_accepted = p->bug == BUG_ZERO_ID_ACCEPTED } };
     dlab_trace_pipeline_open(&t);
@@ -164,7 +164,7 @@ const dlab_model dlab_observability_trace_pipeline = {
         "trace "
         "context travels with them and can get lost. Spans are sampled at the head or the tail, wait in "
         "export queues and carry the times of skewed clocks. The stored traces are scored against the truth. "
-"Faults need a topology, whose services are the nodes, as in services.graph.",
+        "Faults need a topology, whose services are the nodes, as in services.graph.",
     .leaves_out =
         "span links, retries of exports, the delay that tracing adds to requests, and the merging of "
         "traces whose ids collide",

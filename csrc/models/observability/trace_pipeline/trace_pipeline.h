@@ -89,7 +89,8 @@ typedef struct dlab_stored_call {
 /* A row of the series. */
 typedef struct trace_pipeline_interval {
     double time;
-    dlab_ratio offered, throughput, intact_ratio, kept_ratio, complete_ratio, dropped_spans, success_ratio, latency_mean;
+    dlab_ratio offered, throughput, intact_ratio, kept_ratio, complete_ratio, dropped_spans, success_ratio,
+        latency_mean;
 } trace_pipeline_interval;
 
 enum { TRACE_PIPELINE_SPANS, TRACE_PIPELINE_SERIES }; /* output tables */
@@ -177,7 +178,8 @@ int dlab_trace_pipeline_score(tracing *t);
 /* Collect and score the rest, and complete the metrics. */
 int dlab_trace_pipeline_finish(tracing *t);
 
-/* The row of the series for this time; NULL after an error, and from the second if nobody keeps the series. */
+/* The row of the series for this time; NULL after an error, and from the second if nobody keeps the
+ * series. */
 trace_pipeline_interval *dlab_trace_pipeline_row(tracing *t, double time);
 static inline trace_pipeline_interval *trace_pipeline_row_at(tracing *t, double time)
 {

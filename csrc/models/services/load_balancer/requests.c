@@ -72,8 +72,12 @@ static int32_t route(simulation *sim, const request *r)
 
 static void emit_request(simulation *sim, const request *r, bool success)
 {
-    const events_row row = { .time = dlab_seconds(r->arrival), .latency = dlab_seconds(sim->scheduler.now - r->arrival),
-                             .balancer = r->balancer, .server = r->server, .attempts = r->tries, .success = success };
+    const events_row row = { .time = dlab_seconds(r->arrival),
+                             .latency = dlab_seconds(sim->scheduler.now - r->arrival),
+                             .balancer = r->balancer,
+                             .server = r->server,
+                             .attempts = r->tries,
+                             .success = success };
     (void)dlab_emit(sim->ctx, DLAB_LOAD_BALANCER_EVENTS, &row);
 }
 

@@ -23,38 +23,43 @@ const dlab_field dlab_overload_fluid_fields[] = {
     DLAB_FIELD(dlab_overload_fluid, overload_law, .choices = DLAB_NAMES(DLAB_OVERLOAD_LAWS),
                .doc = "How load makes attempts fail. cliff: only above the capacity, by overload_goodput; "
                       "queue: by rejections and timeouts in one M/M/c/K queue, as in services.graph."),
-    DLAB_FIELD(dlab_overload_fluid, overload_goodput, DLAB_SHARE, .dflt = 0.5,
-               .when = "overload_law = cliff", .doc = "Share of the capacity that is still useful during an overload."),
+    DLAB_FIELD(dlab_overload_fluid, overload_goodput, DLAB_SHARE, .dflt = 0.5, .when = "overload_law = cliff",
+               .doc = "Share of the capacity that is still useful during an overload."),
     DLAB_FIELD(dlab_overload_fluid, workers, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 64,
-               .log_scale = true, .when = "overload_law = queue", .doc = "Number of calls that a node works on at once."),
-    DLAB_FIELD(
-        dlab_overload_fluid, queue, .dflt = 128, DLAB_OFF(0), .min = 1, .max = 1e5, .low = 1, .high = 1000,
-        .log_scale = true,
-        .when = "overload_law = queue", .doc = "Number of calls that can wait in the queue that all nodes share. None: no limit."),
+               .log_scale = true, .when = "overload_law = queue",
+               .doc = "Number of calls that a node works on at once."),
+    DLAB_FIELD(dlab_overload_fluid, queue, .dflt = 128, DLAB_OFF(0), .min = 1, .max = 1e5, .low = 1,
+               .high = 1000, .log_scale = true, .when = "overload_law = queue",
+               .doc = "Number of calls that can wait in the queue that all nodes share. None: no limit."),
     DLAB_FIELD(dlab_overload_fluid, timeout, .unit = "s", .dflt = 60, DLAB_OFF(INFINITY), .min = 1e-6,
-               .max = 1e6, .low = 10, .high = 300, .log_scale = true,
-               .when = "overload_law = queue", .doc = "Time after which a caller gives up, while the pool finishes the work. None: "
+               .max = 1e6, .low = 10, .high = 300, .log_scale = true, .when = "overload_law = queue",
+               .doc = "Time after which a caller gives up, while the pool finishes the work. None: "
                       "callers wait."),
     DLAB_FIELD(dlab_overload_fluid, error_probability, DLAB_SHARE,
                .doc = "Probability that an attempt fails regardless of the load."),
     DLAB_FIELD(dlab_overload_fluid, max_attempts, .dflt = 4, .min = 1, .max = 100, .low = 1, .high = 6,
                .group = "Retries", .doc = "Attempts per call, including the first; 1: no retries."),
     DLAB_FIELD(dlab_overload_fluid, layers, .dflt = 1, .min = 1, .max = 8, .low = 1, .high = 4,
-               .when = "max_attempts > 1", .doc = "Number of callers in a chain above the pool, each of which retries."),
-    DLAB_FIELD(dlab_overload_fluid, repeated_failure, .max = 1,
-               .when = "max_attempts > 1", .doc = "Whether all retries of a failed attempt fail too, instead of failing independently."),
+               .when = "max_attempts > 1",
+               .doc = "Number of callers in a chain above the pool, each of which retries."),
+    DLAB_FIELD(dlab_overload_fluid, repeated_failure, .max = 1, .when = "max_attempts > 1",
+               .doc = "Whether all retries of a failed attempt fail too, instead of failing independently."),
     DLAB_FIELD(
         dlab_overload_fluid, retry_budget, .choices = DLAB_NAMES(DLAB_RETRY_BUDGETS),
-        .when = "max_attempts > 1", .doc = "Limit on the retries of each layer, as in services.graph but without the retries that are "
+        .when = "max_attempts > 1",
+        .doc = "Limit on the retries of each layer, as in services.graph but without the retries that are "
                "always allowed. concurrency assumes that all attempts take equally long, without back-off. "
                "rate assumes that credit is spent evenly, which is the worst case: saved credit causes a "
                "burst of retries and then a pause in which the pool can recover."),
     DLAB_FIELD(dlab_overload_fluid, retry_share, DLAB_SHARE, .dflt = 0.2,
-               .when = "max_attempts > 1 and retry_budget = concurrency|rate", .doc = "Retries allowed as a share of calls."),
+               .when = "max_attempts > 1 and retry_budget = concurrency|rate",
+               .doc = "Retries allowed as a share of calls."),
     DLAB_FIELD(dlab_overload_fluid, retry_cost, .dflt = 1, .max = 1e6, .low = 1, .high = 14,
-               .when = "max_attempts > 1 and retry_budget = throttle|quota", .doc = "Tokens that a failure (throttle) or a retry (quota) takes."),
+               .when = "max_attempts > 1 and retry_budget = throttle|quota",
+               .doc = "Tokens that a failure (throttle) or a retry (quota) takes."),
     DLAB_FIELD(dlab_overload_fluid, retry_credit, .dflt = 0.1, .max = 1e6, .low = 0, .high = 1,
-               .when = "max_attempts > 1 and retry_budget = throttle|quota", .doc = "Tokens that a success gives back."),
+               .when = "max_attempts > 1 and retry_budget = throttle|quota",
+               .doc = "Tokens that a success gives back."),
     DLAB_END,
 };
 

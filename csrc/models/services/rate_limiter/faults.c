@@ -74,7 +74,9 @@ static int64_t fault_time(void *self) { return ((simulation *)self)->outages->sc
 static int schedule_fault(void *self, int64_t time, bool ends, uint32_t node, size_t process)
 {
     simulation *s = self;
-    const dlab_event event = { .time = time, .kind = ends ? FAULT_ENDS : FAULT_BEGINS, .node = node, .a = process };
+    const dlab_event event = {
+        .time = time, .kind = ends ? FAULT_ENDS : FAULT_BEGINS, .node = node, .a = process
+    };
     (void)dlab_schedule(&s->outages->scheduler, &event, 0);
     return s->ctx->err.code;
 }

@@ -84,11 +84,15 @@ typedef struct simulation {
     dlab_intervals intervals;
     load_row load;
     struct outages *outages; /* NULL: there are no faults */
-    double pair_time; /* with faults: ordered pairs of nodes that can gossip, integrated over the measured time */
+    double
+        pair_time; /* with faults: measured time that ordered pairs of nodes can gossip */
 } simulation;
 
 /* The nodes of a fault plan. A store comes last. */
-static inline uint32_t fault_nodes(const params *p) { return (uint32_t)p->quota.nodes + dlab_quota_has_store(&p->quota); }
+static inline uint32_t fault_nodes(const params *p)
+{
+    return (uint32_t)p->quota.nodes + dlab_quota_has_store(&p->quota);
+}
 
 static inline int64_t limit_count(const params *p) { return p->per_tenant ? p->tenants : 1; }
 

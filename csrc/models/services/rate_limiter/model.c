@@ -28,25 +28,27 @@ static const dlab_field param_fields[] = {
                .high = 1e4, .log_scale = true, .group = "Load",
                .doc = "Requests per second, at all nodes together."),
     DLAB_GROUP(params, workload, dlab_open_workload_fields),
-    DLAB_FIELD(params, node_zipf, DLAB_ZIPF,
-               .when = "nodes > 1", .doc = "Zipf exponent of the nodes' shares of the requests; 0: equal shares."),
-    DLAB_FIELD(params, pinned_share, DLAB_SHARE,
-               .when = "nodes > 1", .doc = "Share of requests that always go to the first node; the rest follow node_zipf."),
+    DLAB_FIELD(params, node_zipf, DLAB_ZIPF, .when = "nodes > 1",
+               .doc = "Zipf exponent of the nodes' shares of the requests; 0: equal shares."),
+    DLAB_FIELD(params, pinned_share, DLAB_SHARE, .when = "nodes > 1",
+               .doc = "Share of requests that always go to the first node; the rest follow node_zipf."),
     DLAB_FIELD(params, tenants, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 100, .log_scale = true,
                .group = "Tenants", .doc = "Number of tenants that send requests."),
-    DLAB_FIELD(params, tenant_zipf, DLAB_ZIPF,
-               .when = "tenants > 1", .doc = "Zipf exponent of the tenants' shares of the requests; 0: equal shares."),
-    DLAB_FIELD(params, per_tenant, .max = 1,
-               .when = "tenants > 1", .doc = "Whether each tenant has its own limit of rate_limit, instead of one limit for all."),
+    DLAB_FIELD(params, tenant_zipf, DLAB_ZIPF, .when = "tenants > 1",
+               .doc = "Zipf exponent of the tenants' shares of the requests; 0: equal shares."),
+    DLAB_FIELD(params, per_tenant, .max = 1, .when = "tenants > 1",
+               .doc = "Whether each tenant has its own limit of rate_limit, instead of one limit for all."),
     DLAB_FIELD(params, duration, DLAB_SIMULATED, .dflt = 10, .low = 5, .high = 60, .group = "Measurement",
                .doc = "Simulated time, including the warm-up."),
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 4,
                .doc = "Time at the start that is simulated but not measured."),
     DLAB_FIELD(params, interval, .unit = "s", .dflt = 0.1, .min = 1e-3, .max = 1e6, .low = 0.01, .high = 1,
-               .log_scale = true, .when = "keep = load", .doc = "Length of the intervals in the output table of load."),
+               .log_scale = true, .when = "keep = load",
+               .doc = "Length of the intervals in the output table of load."),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, fail_open, .max = 1, .when = "faults and coordination = central|leased",
-               .doc = "Whether a node that cannot reach the store admits requests instead of rejecting them."),
+               .doc =
+                   "Whether a node that cannot reach the store admits requests instead of rejecting them."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -175,14 +177,16 @@ const dlab_model dlab_services_rate_limiter = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "services.rate_limiter",
-    .headline = "x=arrival_rate:300:5000 y=admitted by=coordination:local|split|central pinned_share=0.5 reps=3",
+    .headline =
+        "x=arrival_rate:300:5000 y=admitted by=coordination:local|split|central pinned_share=0.5 reps=3",
     .essentials = "arrival_rate rate_limit coordination nodes limiter rate_burst",
     .conditions = conditions,
     .title = "One rate limit, enforced by several nodes",
-    .doc = "Requests of several tenants arrive at several nodes, which limit them with buckets or windows. "
-           "The nodes decide alone, ask a central store, exchange counts or lease tokens. Shows how far the "
-           "admitted rate is from the limit, and what accuracy costs in latency and messages. "
- "Faults (crash, isolate) affect the nodes, numbered from 0, and the store, which comes after them.",
+    .doc =
+        "Requests of several tenants arrive at several nodes, which limit them with buckets or windows. "
+        "The nodes decide alone, ask a central store, exchange counts or lease tokens. Shows how far the "
+        "admitted rate is from the limit, and what accuracy costs in latency and messages. "
+        "Faults (crash, isolate) affect the nodes, numbered from 0, and the store, which comes after them.",
     .leaves_out =
         "retries of rejected requests, the time to detect a failure, and the delay of gossip messages",
     .source = "Turner, New Directions in Communications (1986); ITU-T I.371; Raghavan et al., Cloud Control "

@@ -79,7 +79,8 @@ static int request(simulation *s, int64_t now)
     const int64_t up = s->outages != NULL ? dlab_rate_limiter_receiver(s, meant) : meant;
     const int64_t node = up >= 0 ? up : meant;
     limit *l = &s->limits[s->p->per_tenant ? tenant : 0];
-    const dlab_quota_decision d = up >= 0 ? dlab_quota_admit(&l->quota, node, now) : (dlab_quota_decision){ .wait = -1 };
+    const dlab_quota_decision d =
+        up >= 0 ? dlab_quota_admit(&l->quota, node, now) : (dlab_quota_decision){ .wait = -1 };
     const bool admitted = d.wait >= 0, by_single = dlab_limiter_admit(&l->single, now) >= 0;
     const bool measured = now >= dlab_ns(s->p->warmup);
     s->load.offered.num++;
@@ -146,7 +147,8 @@ static int finish(simulation *s, int64_t end)
     m->message_rate.den = time;
     /* One request and one reply per pair of nodes carry the counts of all tenants. */
     if (p->quota.coordination == DLAB_QUOTA_GOSSIP)
-        m->message_rate.num = 2 * (s->outages != NULL ? s->pair_time : n * (n - 1) * time) / p->quota.gossip_interval;
+        m->message_rate.num =
+            2 * (s->outages != NULL ? s->pair_time : n * (n - 1) * time) / p->quota.gossip_interval;
     for (const limit *l = s->limits; l < s->limits + limit_count(p); l++) {
         m->overshoot.num += fmax(0, l->admitted - l->single_admitted);
         m->false_rejects.num += fmax(0, l->single_admitted - l->admitted);

@@ -281,3 +281,32 @@ def test_settings_that_do_not_fit():
         run(decision_wait=1)
     with pytest.warns(Warning, match="async_delay has no effect"):
         run(jobs=1, topology=SHOP, async_share=1, async_delay="5s")
+
+
+@pytest.mark.parametrize("system", [{"jobs": 25_000}, {"topology": SHOP}])  # the first has several batches
+def test_the_series_adds_up_to_the_metrics(system):
+    made = run(keep="series", interval=2, sample_rate=0.9, **system)
+    rows, jobs = made.table("series"), made.params["jobs"]
+    requests = np.round(2 * rows["offered"])
+    requests[-1] = jobs - requests[:-1].sum()  # the last interval is shorter
+    assert 0 <= requests[-1] <= 2 * np.nan_to_num(rows["offered"][-1])
+    for name in ("intact_ratio", "kept_ratio", "complete_ratio"):
+        assert np.nansum(requests * rows[name]) / jobs == pytest.approx(made[name])
+    good = requests * rows["success_ratio"]
+    assert np.nansum(good * rows["latency_mean"]) / np.nansum(good) == pytest.approx(made.latency_mean)
+    spans = np.nansum(requests * rows["throughput"] / rows["offered"])
+    assert 500 * spans / jobs == pytest.approx(made.stored_bytes)
+
+
+def test_the_series_shows_when_spans_are_dropped():
+    pulse = {"profile": "pulse", "period": 20, "burst_share": 0.25, "peak_factor": 10, "jobs": 8000}
+    rows = run(keep="series", export_time=1, **ALL | pulse).table("series")
+    assert list(rows["time"][rows["dropped_spans"] > 0.1]) == [15]
+
+
+def test_spans_wait_for_the_timer_or_for_a_full_batch():
+    by_timer = run(depth=1, jobs=20_000, export_interval=1, export_time=0.1, **ALL)
+    assert by_timer.full_batches == 0 and by_timer.export_delay == pytest.approx(1.1 / 2 + 0.1, rel=0.02)
+    alone = run(depth=1, delay="1ms", export_batch=1, export_time="1us", **ALL)
+    # The two spans of the client end together, so that one of the three spans waits for another export.
+    assert alone.full_batches == 1 and alone.export_delay == pytest.approx(4e-6 / 3, rel=0.01)

@@ -2,6 +2,7 @@
 
 import math
 import random
+import warnings
 from typing import Any
 
 import numpy as np
@@ -366,3 +367,24 @@ def check_mixture(seed: int) -> None:
 def test_mixed_features_keep_the_invariants_and_spans_tell_the_same_run() -> None:
     for seed in range(60):
         check_mixture(seed)
+
+
+def test_failed_and_queued_attempts_are_those_of_the_spans() -> None:
+    load = {"workers": 2, "queue": 3, "service": "exponential(10ms)", "interarrival": "exponential(1)"}
+    made = run(topology=PAIR, timeout="40ms", max_attempts=2, keep="events", span_sampling=1, **load)
+    spans = made.table("events")
+    attempts = spans[spans["parent"] > 0]
+    failed = ~np.isin(attempts["status"], ["ok", "cancelled", "unfinished"])
+    assert made.failed_attempts == failed.sum() > 0
+    assert made.queued_attempts == (attempts["began"] != attempts["arrived"]).sum() > 0
+
+
+def test_retry_settings_are_named_only_if_nothing_can_use_them() -> None:
+    with pytest.warns(dl.DistlabWarning, match="only if the measured failed_attempts is above 0"):
+        run(max_attempts=5)
+    with pytest.warns(dl.DistlabWarning, match="only if max_attempts is above 1"):
+        run(error_probability=0.5)
+    with warnings.catch_warnings(action="error"):
+        failing = {"error_probability": 0.5, "max_attempts": 1, "backoff": "5ms", "jobs": 500}
+        dl.run("services.graph", interventions="time=1s, setting=max_attempts, value=2", **failing)
+        dl.run("services.graph", topology="name=a, calls=b; name=b, max_attempts=2", **failing)

@@ -288,7 +288,7 @@ def test_what_does_not_fit_is_refused(params: dict[str, Any], text: str) -> None
         ({"balancer": "pick_first"}, "18 times the work"),
         ({"offered_load": 0.99}, "raise warmup"),
         ({"balancer": "least_request", "info_delay": 1}, "info_delay has no effect"),
-        ({"balancer": "ring", "zipf": 1}, "set keys"),
+        ({"balancer": "ring", "zipf": 1}, "only if keys is set"),
         ({"rollout_at": 30}, "rollout_at has no effect"),
         ({"added_servers": 1, "added_at": 30}, "before added_at"),
         ({"dependency_outage": 5, "dependency_fails_at": 30}, "before dependency_fails_at"),
@@ -297,3 +297,15 @@ def test_what_does_not_fit_is_refused(params: dict[str, Any], text: str) -> None
 def test_misleading_runs_are_warned_of(params: dict[str, Any], text: str) -> None:
     with pytest.warns(dl.DistlabWarning, match=text):
         run(params)
+
+
+def test_the_events_give_the_metrics() -> None:
+    made = run(failing_servers=4, max_attempts=2, balancers=3, balancer="round_robin", offered_load=0.2,
+               keep="events")  # fmt: skip
+    rows = made.table("events")
+    rows = rows[rows["time"] >= 10]
+    good = rows[rows["success"]]
+    assert len(good) / len(rows) == pytest.approx(made.success_ratio) and made.success_ratio < 1
+    assert rows["attempts"].mean() == pytest.approx(made.attempts_per_request)
+    assert good["latency"].mean() == pytest.approx(made.latency_mean)
+    assert set(good["server"]) == set(range(16)) and set(rows["balancer"]) == {0, 1, 2}

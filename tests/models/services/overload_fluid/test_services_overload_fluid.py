@@ -179,5 +179,5 @@ def test_what_is_refused(how: dict[str, Any], text: str) -> None:
 
 @pytest.mark.parametrize("name", SERVICE)
 def test_a_queue_that_the_cliff_ignores_is_warned_about(name: str) -> None:
-    with pytest.warns(dl.DistlabWarning, match="unless overload_law=queue"):
+    with pytest.warns(dl.DistlabWarning, match="only if overload_law is queue"):
         dl.run(MODEL, **{name: SERVICE[name]})
