@@ -38,11 +38,12 @@ static uint32_t version_of(dlab_raft_versions *v, uint64_t value)
 
 void dlab_raft_versions_apply(dlab_raft_versions *v, const void *server, const dlab_message *applied)
 {
-    const uint32_t index = dlab_raft_applied_index(applied), client = dlab_raft_applied_client(applied);
+    const uint32_t index = dlab_raft_applied_index(applied);
+    const uint32_t client = dlab_raft_applied_client(applied) - v->raft->servers;
     if (index <= v->applied) return;
     v->applied = index;
     const dlab_raft_entry *e = dlab_raft_entry_at(v->raft, server, index);
-    if (e == NULL || e->kind == DLAB_RAFT_OP_READ) return;
+    if (e == NULL || (e->kind != DLAB_RAFT_OP_WRITE && e->kind != DLAB_RAFT_OP_CAS)) return;
     const dlab_raft_session *s = dlab_raft_session_of(v->raft, server, client);
     const bool refused =
         s->sequence == dlab_raft_applied_sequence(applied) && s->result != DLAB_RAFT_RESULT_OK;

@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 
-NO = 1  # the second verdict
+YES, NO = 0, 1  # the codes of verdicts
 CALM = {"heal_time": 0, "warmup": 0.5, "duration": 3, "check_history": False}
 
 
@@ -78,6 +78,12 @@ def certainly_stale(history):
         own = [end for v, _, end in writes.get(key, ()) if v == value] or [-1.0]
         stale += any(start > own[0] and end < invoked for _, start, end in writes.get(key, ()))
     return stale
+
+
+def test_no_read_of_a_linearizable_history_is_stale_beside_failed_swaps():
+    mixed = {"clients": 8, "keys": 1, "cas_fraction": 0.4, "read_fraction": 0.4, "duration": 2}
+    found = dl.sweep("consensus.raft", **mixed, reps=10, seed=1, progress=False)
+    assert (found.array["linearizable"] == YES).all() and not found.array["stale_reads"].any()
 
 
 def test_stale_reads_are_those_of_the_history():
