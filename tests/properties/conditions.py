@@ -41,6 +41,7 @@ from distlab._outputs.block import parse_keep
 
 MODELS = Path(__file__).resolve().parents[1] / "models"
 BUDGET = {"steps": 30_000_000}
+NEVER = "never the case in this model"  # the words for a condition "never: ..."
 DRAWS, SWITCHED = 150, 4  # tries to meet a condition from one setting, and how many of those that do are run
 
 
@@ -174,6 +175,8 @@ class Walk:
             return
         if field["type"] != "table" and self.is_silent(field):
             yield f"silent: {name} (applies if {field['applies'] or 'anything'})"
+        elif NEVER in (field["applies"] or ""):
+            return  # no_effect checks this claim
         elif (changed := self.witness(field)) is None:
             yield f"no witness: {name} (applies if {field['applies'] or 'anything'})"
         else:

@@ -7,6 +7,7 @@
 #include "engine/frame/frame.h"
 
 enum { WORD_MAX = 512 };
+static const char NEVER[] = "never: ";
 
 typedef struct parser {
     dlab_condition *condition;
@@ -205,11 +206,25 @@ static int parse_list(parser *p, dlab_test_kind kind, int depth)
     }
 }
 
+/* "never: a node reads its wall clock" is for a field of a component that the model has no use for. It
+ * becomes a disjunction of nothing, which is false, and keeps the words for the user. */
+static void add_never(parser *p, const char *words)
+{
+    const int k = new_test(p, DLAB_TEST_ANY);
+    if (k == 0) return;
+    p->condition->tests[k].written = words;
+    adopt(p->condition->tests, 0, k);
+}
+
 static void add_text(parser *p, const char *text, const char *prefix)
 {
     if (text == NULL || *text == '\0' || p->err->code != DLAB_OK) return;
     p->text = p->at = text;
     p->prefix = prefix;
+    if (after(text, NEVER) != NULL) {
+        add_never(p, after(text, NEVER));
+        return;
+    }
     const int k = parse_list(p, DLAB_TEST_ANY, 0);
     if (k != 0 && word_length(p) > 0) (void)refuse(p, "needs `and` or `or` before", p->at);
     else if (k != 0) adopt(p->condition->tests, 0, k);

@@ -27,7 +27,7 @@ const dlab_field dlab_clock_fields[] = {
         dlab_clocks, skew, .unit = "s", .display = "ms", .dflt = 0, .min = -1e3, .max = 1e3, .low = 0,
         .high = 1,
         .doc = "Largest error of a wall clock at the start. Its sign only matters with clock_spread=worst."),
-    DLAB_FIELD(dlab_clocks, clock_spread, .choices = spreads,
+    DLAB_FIELD(dlab_clocks, clock_spread, .choices = spreads, .when = "drift or skew or sync_interval",
                .doc =
                    "random: each clock's drift and skew uniform within both bounds; worst: half of the "
                    "clocks at one end (of servers, a bare majority), the others at the other. That is the "
@@ -39,7 +39,7 @@ const dlab_field dlab_clock_fields[] = {
                .doc = "Time between synchronisations of the wall clocks with true time. None: never, and no "
                       "error bound is claimed."),
     DLAB_FIELD(dlab_clocks, clock_error, .unit = "s", .display = "ms", .dflt = 1e-3, .min = 0, .max = 1e3,
-               .low = 1e-5, .high = 0.1, .log_scale = true,
+               .low = 1e-5, .high = 0.1, .log_scale = true, .when = "sync_interval",
                .doc = "Largest error of a wall clock after a synchronisation, and the error bound that it "
                       "then claims."),
     DLAB_END,

@@ -61,12 +61,12 @@ const dlab_table dlab_links_table = {
                        "Probability that a message takes a second delay, so that later ones overtake it."), \
         DLAB_FIELD(dlab_network, corrupt, CHANCE,                                                           \
                    .doc = "Probability that bits of a message flip on the way."),                           \
-        DLAB_FIELD(dlab_network, checksum, .dflt = 1,                                                       \
+        DLAB_FIELD(dlab_network, checksum, .dflt = 1, .when = "corrupt",                                    \
                    .doc = "Corrupted messages are noticed and dropped; without, they arrive as they are."), \
         DLAB_FIELD(dlab_network, bandwidth, BANDWIDTH, .dflt = INFINITY,                                    \
                    .doc = "Bandwidth of each directed link; messages wait for the wire. None: no limit."),  \
         DLAB_FIELD(                                                                                         \
-            dlab_network, link_queue, QUEUE, .dflt = INFINITY,                                              \
+            dlab_network, link_queue, QUEUE, .dflt = INFINITY, .when = "bandwidth",                         \
             .doc = "A message that finds more bytes than this ahead of it at the wire is lost. None: no "   \
                    "limit."),
 #define LINKS                                                   \

@@ -15,11 +15,11 @@ const dlab_field dlab_scope_fields[] = {
                .doc = "Number of times that one server is cut off, or hears nobody, until this heals."),
     DLAB_FIELD(dlab_scope, in_flight, .dflt = 16, .min = 1, .max = 200, .low = 4, .high = 32,
                .doc = "Number of messages that can be on their way. What a step sends beyond it is lost."),
-    DLAB_FIELD(dlab_scope, torn_writes,
+    DLAB_FIELD(dlab_scope, torn_writes, .when = "crashes",
                .doc = "Crashes may leave half of an asynchronous write on the disk."),
     DLAB_FIELD(dlab_scope, tick, .unit = "s", .dflt = 0, .min = 0, .max = 10, .low = 0, .high = 0.1,
                .doc = "Step of the clocks. With 0 they stand still, and any timer that runs may fire."),
-    DLAB_FIELD(dlab_scope, ticks_apart, .dflt = 0, .min = 0, .max = 100, .low = 0, .high = 3,
+    DLAB_FIELD(dlab_scope, ticks_apart, .dflt = 0, .min = 0, .max = 100, .low = 0, .high = 3, .when = "tick",
                .doc = "Ticks that one clock may be ahead of another. With 0 all clocks agree."),
     DLAB_END,
 };
