@@ -141,6 +141,7 @@ static PyObject *describe_field(dlab_py_state *state, const dlab_field *field, b
         put(dict, "optional", PyBool_FromLong(field->optional)) < 0 ||
         put(dict, "may_be_nan", PyBool_FromLong(field->may_be_nan)) < 0 ||
         put(dict, "default", metric ? Py_NewRef(Py_None) : default_of(state, field)) < 0 ||
+        (field->alias != NULL && put(dict, "alias", text_or_none(field->alias)) < 0) ||
         put_numbers(dict, field) < 0)
         Py_CLEAR(dict);
     return dict;

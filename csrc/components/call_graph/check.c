@@ -1,4 +1,8 @@
 /* What a graph of services must satisfy: no cycles, parameters that fit together, and requests that end. */
+#include <string.h>
+
+#include <distlab/setup.h>
+
 #include "components/call_graph/call_graph.h"
 
 enum { UNSEEN, UNDER_WAY, DONE };
@@ -52,8 +56,20 @@ static int check_service(const dlab_service_row *s, const dlab_service_row *firs
     return dlab_scaler_check(&o->scaler, err);
 }
 
+/* Whether a fault can strike this service, whose nodes are first .. end - 1. "db.2" is a replica of db. */
+static bool can_strike(const dlab_fault_row *f, const dlab_service_row *s, int64_t first, int64_t end,
+                       const dlab_pool *pool)
+{
+    if (f->node_name.count == 0) return f->node < 0 || (first <= f->node && f->node < end);
+    const char *wanted = dlab_phrase_text(pool, f->node_name);
+    const size_t length = strlen(s->name.text);
+    if (wanted[strspn(wanted, "0123456789")] == '\0') return true;
+    return strncmp(wanted, s->name.text, length) == 0 && (wanted[length] == '\0' || wanted[length] == '.');
+}
+
 /* Whether this fault can leave a client waiting forever. */
-static bool hangs(const dlab_fault_row *f, const dlab_service_row *services, size_t count)
+static bool hangs(const dlab_fault_row *f, const dlab_service_row *services, size_t count,
+                  const dlab_pool *pool)
 {
     const bool silences = f->kind == DLAB_FAULT_DEGRADE || f->kind == DLAB_FAULT_ISOLATE ||
                           (f->kind == DLAB_FAULT_PAUSE && f->duration.kind < 0);
@@ -62,7 +78,7 @@ static bool hangs(const dlab_fault_row *f, const dlab_service_row *services, siz
     for (size_t i = 0; i < count; i++) {
         const int64_t first = end;
         end += dlab_fault_nodes(&services[i].has);
-        if (!gives_up(&services[i]) && (f->node < 0 || (first <= f->node && f->node < end))) return true;
+        if (!gives_up(&services[i]) && can_strike(f, &services[i], first, end, pool)) return true;
     }
     return false;
 }
@@ -79,12 +95,12 @@ static int check_faults(const dlab_service_row *services, size_t count, dlab_ref
     if (dlab_faults_check_plan(plan, nodes, pool, err)) return err->code;
     const dlab_fault_row *rows = (const dlab_fault_row *)pool->tables[plan.table].rows + plan.first;
     for (uint32_t k = 0; k < plan.count; k++) {
-        if (rows[k].peer >= 0 || rows[k].message >= 0)
+        if (rows[k].peer >= 0 || rows[k].peer_name.count > 0 || rows[k].message >= 0)
             return dlab_fail(err, DLAB_EINVAL,
                              "row %u of table 'faults': leave peer and message blank; a fault affects all "
                              "calls to its node",
                              k);
-        if (hangs(&rows[k], services, count))
+        if (hangs(&rows[k], services, count, pool))
             return dlab_fail(
                 err, DLAB_EINVAL,
                 "row %u of table 'faults' leaves calls without a reply: set a timeout or a deadline", k);

@@ -112,12 +112,24 @@ static int thaw(graph *g, job *j)
     return dlab_call_graph_after(g, left, EVENT_WORKED, j, 0, &j->event);
 }
 
+static service *service_of_node(graph *g, uint32_t node)
+{
+    service *s = &g->services[g->what.count - 1];
+    while (s->first_node > node) s--;
+    return s;
+}
+
+static const char *node_name(void *self, uint32_t node)
+{
+    graph *g = self;
+    return g->what.services[service_of_node(g, node) - g->services].name.text;
+}
+
 static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     graph *g = self;
     const uint32_t node = fault->blow.victim;
-    service *s = &g->services[g->what.count - 1];
-    while (s->first_node > node) s--;
+    service *s = service_of_node(g, node);
     const bool one = s->has->fault_scope == DLAB_PER_REPLICA;
     const int32_t first = (int32_t)(node - s->first_node);
     const victims v = { s, first, one ? first + 1 : s->capacity };
@@ -150,7 +162,8 @@ int dlab_call_graph_open_faults(graph *g)
                              .kinds = NODE_FAULTS | LINK_FAULTS,
                              .now = now,
                              .at = at_time,
-                             .strike = inject };
+                             .strike = inject,
+                             .node_name = node_name };
     const bool links_fail = dlab_faults_has(g->what.faults, g->ctx->pool, LINK_FAULTS);
     for (service *s = g->services; s < g->services + g->what.count; s++) {
         s->first_node = host.nodes;

@@ -39,6 +39,11 @@ int dlab_set_field(const dlab_field *field, void *row, const char *text, dlab_ta
 int dlab_get_field(const dlab_field *field, const void *row, const dlab_tables *tables, char *text,
                    size_t size, dlab_error *err);
 
+/* The column for a cell that is written as name=value: see `alias` in <distlab/field.h>. NULL with the error
+ * set; owner is for its text. */
+const dlab_field *dlab_column_for(const dlab_layout *columns, const char *name, const char *value,
+                                  const char *owner, dlab_error *err);
+
 /* Add a table of `count` rows to the pool and return its rows; NULL with an error that mentions `name`. */
 void *dlab_tables_add(dlab_tables *tables, size_t count, size_t row_size, const char *name, dlab_ref *ref,
                       dlab_error *err);

@@ -201,15 +201,48 @@ static int set_value(const dlab_field *f, void *row, const char *text, dlab_tabl
     return dlab_fail(err, code, "%s", why.text);
 }
 
+/* Does the value look like one of this column? The default of a choice does not count. */
+static bool fits(const dlab_field *column, const char *value)
+{
+    if (column->type == DLAB_CHOICE) {
+        for (int k = 0; column->choices[k] != NULL; k++)
+            if (k != (int)column->dflt && strcmp(column->choices[k], value) == 0) return true;
+        return false;
+    }
+    double number;
+    dlab_error ignored = { .code = DLAB_OK };
+    return column->type != DLAB_INT || says_none(value) || strcmp(value, "off") == 0 ||
+           dlab_quantity_parse(value, column->unit, &number, &ignored) == DLAB_OK;
+}
+
+const dlab_field *dlab_column_for(const dlab_layout *columns, const char *name, const char *value,
+                                  const char *owner, dlab_error *err)
+{
+    const dlab_field *own = NULL, *other = NULL;
+    for (const dlab_field *c = columns->fields; c < columns->fields + columns->count; c++) {
+        if (strcmp(c->name, name) == 0) own = c;
+        else if (other == NULL && c->alias != NULL && strcmp(c->alias, name) == 0 && fits(c, value))
+            other = c;
+    }
+    if (other != NULL && (own == NULL || !fits(own, value))) return other;
+    return own != NULL ? own : dlab_layout_find(columns, name, owner, err);
+}
+
 /* Parse one row of a table: "share=0.9, service=2ms". */
 static int read_cells(const dlab_layout *columns, const dlab_table *table, void *row, char *text,
                       dlab_tables *tables, dlab_error *err)
 {
     char *piece, *name, *value;
+    const char *written[DLAB_FIELDS_MAX]; /* for each column, the name under which it was given */
+    for (int i = 0; i < columns->count; i++) written[i] = NULL;
     while ((piece = dlab_next_piece(&text, ',')) != NULL) {
         if (dlab_split_pair(piece, &name, &value, err)) return err->code;
-        const dlab_field *f = dlab_layout_find(columns, name, table->name, err);
+        const dlab_field *f = dlab_column_for(columns, name, value, table->name, err);
         if (f == NULL) return err->code;
+        const char **earlier = &written[f - columns->fields];
+        if (*earlier != NULL && strcmp(*earlier, name) != 0)
+            return dlab_fail(err, DLAB_EINVAL, "give either %s or %s, not both", *earlier, name);
+        *earlier = name;
         if (*value == '\0' ? dlab_field_set_blank(f, row, err) : set_value(f, row, value, tables, err))
             return err->code;
     }

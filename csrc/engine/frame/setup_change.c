@@ -85,7 +85,7 @@ static int change_cell(dlab_setup *s, const dlab_field *f, char *place, char how
         dlab_names_find(&names, &wanted, &number, err))
         return err->code;
     dlab_arena_reset(&s->arena);
-    const dlab_field *column = dlab_layout_find(&columns, dot + 1, f->name, err);
+    const dlab_field *column = dlab_column_for(&columns, dot + 1, value, f->name, err);
     char *copy = column != NULL ? own_rows(s, f, err) : NULL;
     if (copy == NULL) return err->code;
     char *row = copy + number * rows.row_size;

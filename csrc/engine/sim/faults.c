@@ -41,9 +41,8 @@ static int plan_next(dlab_faults *f, size_t k)
     return schedule_after(f, first ? row->time : dlab_rng_exponential(&rng) / row->rate, false, k);
 }
 
-/* Fail if the host does not support the row's kind of fault or its target. */
-static int check_host_supports(const dlab_fault_row *row, size_t number, const dlab_fault_host *host,
-                               dlab_error *err)
+/* Fail if the host does not support the row's kind of fault. */
+static int check_kind(const dlab_fault_row *row, size_t number, const dlab_fault_host *host, dlab_error *err)
 {
     const uint32_t kind = 1u << row->kind;
     const char *name = dlab_fault_names[row->kind];
@@ -59,9 +58,14 @@ static int check_host_supports(const dlab_fault_row *row, size_t number, const d
         return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': %s knows no %s, only %s", number,
                          host->name, name, known);
     }
-    if (row->target == DLAB_TARGET_LEADER && host->leader == NULL)
-        return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': target = leader, but %s has none",
-                         number, host->name);
+    return DLAB_OK;
+}
+
+static int check_role(const dlab_fault_row *row, size_t number, const dlab_fault_host *host, dlab_error *err)
+{
+    if (row->target >= DLAB_TARGET_LEADER && host->leader == NULL)
+        return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': target = %s, but %s has none", number,
+                         dlab_fault_targets[row->target], host->name);
     return DLAB_OK;
 }
 
@@ -96,11 +100,14 @@ static int read_rows(dlab_faults *f)
     const dlab_fault_host *host = &f->host;
     dlab_ctx *ctx = host->ctx;
     if (dlab_faults_check(f->rows, f->row_count, host->nodes, &ctx->err)) return ctx->err.code;
+    for (size_t i = 0; i < f->row_count; i++)
+        if (check_kind(&f->rows[i], i, host, &ctx->err)) return ctx->err.code;
+    if (dlab_faults_resolve_names(f)) return ctx->err.code;
     f->durations = dlab_alloc(ctx, f->row_count, sizeof *f->durations);
     if (f->durations == NULL) return ctx->err.code;
     for (size_t i = 0; i < f->row_count; i++) {
         const dlab_fault_row *row = &f->rows[i];
-        if (check_host_supports(row, i, host, &ctx->err) ||
+        if (check_role(row, i, host, &ctx->err) ||
             (row->duration.kind >= 0 &&
              dlab_sampler_init(&f->durations[i], &row->duration, ctx->pool, 0, &ctx->arena, &ctx->err)))
             return ctx->err.code;
@@ -131,10 +138,36 @@ int dlab_faults_open(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, 
     return DLAB_OK;
 }
 
-/* Choose the victim of a fault that begins now; false if no node is eligible. */
-static bool find_victim(const dlab_faults *f, const dlab_fault *p, dlab_rng *rng, uint32_t *victim)
+/* The node as a set that holds only it; an empty set for a blank cell. */
+static dlab_blow set_of(int64_t node)
 {
-    const dlab_fault_row *row = &f->rows[p->row];
+    dlab_blow set = { .nodes = 0 };
+    if (node >= 0) dlab_blow_add_member(&set, (uint32_t)node);
+    return set;
+}
+
+/* Draw a node that is up, does not lead and is no member of `spared`; DLAB_NO_NODE if there is none. */
+static uint32_t draw_follower(const dlab_faults *f, dlab_blow spared, dlab_rng *rng)
+{
+    const dlab_fault_host *host = &f->host;
+    const uint32_t leader = host->leader(host->self);
+    uint16_t eligible[DLAB_NODES_MAX];
+    uint32_t count = 0;
+    for (const dlab_fault *q = f->processes; host->follows == NULL && q < f->processes + f->count; q++)
+        if (q->active && (q->blow.kind == DLAB_FAULT_CRASH || q->blow.kind == DLAB_FAULT_PAUSE))
+            dlab_blow_add_member(&spared, q->blow.victim);
+    for (uint32_t node = 0; node < host->nodes && node < DLAB_NODES_MAX; node++)
+        if (node != leader && !dlab_blow_has_member(&spared, node) &&
+            (host->follows == NULL || host->follows(host->self, node)))
+            eligible[count++] = (uint16_t)node;
+    (void)dlab_step(host->ctx, (f->count + host->nodes) / 64);
+    return count > 0 ? eligible[dlab_rng_below(rng, count)] : DLAB_NO_NODE;
+}
+
+/* Choose the victim of a fault that begins now; false if no node is eligible. */
+static bool find_victim(const dlab_faults *f, const dlab_fault *p, const dlab_fault_row *row, dlab_rng *rng,
+                        uint32_t *victim)
+{
     const bool spared = row->peer >= 0; /* the row's peer cannot be the victim */
     *victim = p->node;
     if (row->target == DLAB_TARGET_RANDOM) {
@@ -142,9 +175,38 @@ static bool find_victim(const dlab_faults *f, const dlab_fault *p, dlab_rng *rng
         if (spared && *victim >= (uint64_t)row->peer) ++*victim;
     } else if (row->target == DLAB_TARGET_LEADER) {
         *victim = f->host.leader(f->host.self);
-        return *victim != DLAB_NO_NODE && *victim != (uint64_t)row->peer;
+    } else if (row->target == DLAB_TARGET_FOLLOWER) {
+        *victim = draw_follower(f, set_of(row->peer), rng);
+    }
+    if (row->target >= DLAB_TARGET_LEADER && *victim == DLAB_NO_NODE) return false;
+    return *victim != (uint64_t)row->peer;
+}
+
+/* Add the leader and the followers that a row names to its side; false if a role has no node now. */
+static bool add_roles(const dlab_faults *f, const dlab_fault_roles *roles, dlab_blow *b, dlab_rng *rng)
+{
+    for (uint32_t k = roles->leader_is_member ? 0 : 1; k <= roles->followers; k++) {
+        const uint32_t node = k == 0 ? f->host.leader(f->host.self) : draw_follower(f, *b, rng);
+        if (node == DLAB_NO_NODE) return false;
+        dlab_blow_add_member(b, node);
     }
     return true;
+}
+
+/* Decide what the fault that begins now strikes; false if a role has no node, so that it does not happen. */
+static bool aim(const dlab_faults *f, dlab_fault *p, dlab_rng *rng)
+{
+    static const dlab_fault_roles none = { .peer = DLAB_TARGET_NODE };
+    const dlab_fault_roles *roles = f->roles != NULL ? &f->roles[p->row] : &none;
+    dlab_fault_row row = f->rows[p->row];
+    uint32_t victim;
+    if (roles->peer == DLAB_TARGET_LEADER) row.peer = f->host.leader(f->host.self);
+    if (row.peer == DLAB_NO_NODE || !find_victim(f, p, &row, rng, &victim)) return false;
+    if (roles->peer == DLAB_TARGET_FOLLOWER) row.peer = draw_follower(f, set_of(victim), rng);
+    if (row.peer == DLAB_NO_NODE) return false;
+    if (row.member_names.count > 0) row.members = (int64_t)roles->members;
+    dlab_fault_aim(&p->blow, &row, f->host.nodes, victim, rng);
+    return add_roles(f, roles, &p->blow, rng);
 }
 
 /* Tell the host that a fault begins or ends, unless it is in that state already. */
@@ -181,11 +243,9 @@ int dlab_faults_begin(dlab_faults *f, size_t k)
     dlab_fault *p = &f->processes[k];
     const dlab_fault_row *row = &f->rows[p->row];
     dlab_rng whom = stream_of(p, WHOM), how_long = stream_of(p, HOW_LONG);
-    uint32_t victim;
     if (f->healed || p->active) return DLAB_OK;
     p->order = ++f->begun;
-    if (!find_victim(f, p, &whom, &victim)) return plan_next(f, k);
-    dlab_fault_aim(&p->blow, row, f->host.nodes, victim, &whom);
+    if (!aim(f, p, &whom)) return plan_next(f, k);
     p->active = true;
     if (inject(f, p, true)) return err->code;
     if (is_instant(row->kind)) {

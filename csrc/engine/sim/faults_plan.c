@@ -14,7 +14,7 @@ const char *const dlab_fault_names[] = {
 #undef X
         NULL
 };
-static const char *const targets[] = {
+const char *const dlab_fault_targets[] = {
 #define X(code, name) name,
     DLAB_TARGETS(X)
 #undef X
@@ -29,14 +29,14 @@ static const char *const keeps[] = {
 
 #define BLANK .dflt = -1, DLAB_OFF(-1)
 static const dlab_field columns[] = {
-    DLAB_FIELD(dlab_fault_row, time, .unit = "s", BLANK, .min = 0, .max = 1e9,
+    DLAB_FIELD(dlab_fault_row, time, .unit = "s", BLANK, .min = 0, .max = 1e9, .alias = "at",
                .doc = "When the (first) fault begins; blank: drawn with rate."),
     DLAB_FIELD(dlab_fault_row, rate, .unit = "1/s", BLANK, .min = 1e-12, .max = 1e6,
                .doc = "Faults per second of the time without it; blank: one fault, at time."),
     DLAB_FIELD(dlab_fault_row, kind, .choices = dlab_fault_names, .dflt = -1, .doc = "What goes wrong."),
-    DLAB_FIELD(dlab_fault_row, target, .choices = targets,
+    DLAB_FIELD(dlab_fault_row, target, .choices = dlab_fault_targets, .alias = "node",
                .doc = "Whom: the node of the row, one drawn for each fault, each node by a process of its "
-                      "own, or whoever leads at that moment."),
+                      "own, whoever leads at that moment, or one that is up and does not lead."),
     DLAB_FIELD(dlab_fault_row, node, BLANK, .min = 0, .max = DLAB_NODES_MAX - 1,
                .doc = "The node; blank: the target says."),
     DLAB_FIELD(dlab_fault_row, peer, BLANK, .min = 0, .max = DLAB_NODES_MAX - 1,
@@ -45,7 +45,7 @@ static const dlab_field columns[] = {
                .doc = "One side of a partition or bridge: bit i is node i; blank: a random minority (bridge: "
                       "half of the others)."),
     DLAB_FIELD(dlab_fault_row, duration, .unit = "s", .optional = true, .min = 0, .max = 1e9,
-               .doc = "How long it lasts; blank: until the run ends."),
+               .alias = "lasts", .doc = "How long it lasts; blank: until the run ends."),
     DLAB_FIELD(dlab_fault_row, amount, .dflt = INFINITY, DLAB_OFF(INFINITY), .min = -1e9, .max = 1e9,
                .doc = "How much: a factor (slow, slow_link, disk_slow), a share (degrade, gray), seconds "
                       "(flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot)."),
@@ -55,6 +55,12 @@ static const dlab_field columns[] = {
                .doc =
                    "What a crash leaves: exactly what was synced, nothing, also a random part of the rest, "
                    "or everything written."),
+    DLAB_FIELD(dlab_fault_row, node_name, .optional = true, .alias = "node",
+               .doc = "The node by its name, such as that of a service; db.2 is the third replica of db."),
+    DLAB_FIELD(dlab_fault_row, peer_name, .optional = true, .alias = "peer",
+               .doc = "The peer by its name, or leader or follower."),
+    DLAB_FIELD(dlab_fault_row, member_names, .optional = true, .alias = "members",
+               .doc = "The members by names, numbers or roles, such as leader|follower."),
     DLAB_END,
 };
 #undef BLANK
@@ -117,8 +123,9 @@ static int check_node(const char *column, int64_t node, uint32_t nodes, dlab_err
 static int check_members(const dlab_fault_row *r, uint32_t nodes, dlab_error *err)
 {
     const char *kind = dlab_fault_names[r->kind];
-    if (r->members < 0) return DLAB_OK;
+    if (r->members < 0 && r->member_names.count == 0) return DLAB_OK;
     if (!rules[r->kind].members) return wrong(kind, "takes no members", err);
+    if (r->members < 0) return DLAB_OK;
     const uint64_t all = nodes < 62 ? (UINT64_C(1) << nodes) - 1 : (UINT64_C(1) << 62) - 1;
     const uint64_t side = (uint64_t)r->members;
     if ((side & ~all) != 0)
@@ -152,13 +159,17 @@ static int check_target(const dlab_fault_row *r, uint32_t nodes, dlab_error *err
         return dlab_fail(err, DLAB_EINVAL, "%s needs %u nodes, not %u", kind, k->nodes, nodes);
     if (check_node("node", r->node, nodes, err) || check_node("peer", r->peer, nodes, err))
         return DLAB_ERANGE;
-    if (r->target > DLAB_TARGET_NODE && r->node >= 0)
+    if ((r->node >= 0 && r->node_name.count > 0) || (r->peer >= 0 && r->peer_name.count > 0) ||
+        (r->members >= 0 && r->member_names.count > 0))
+        return wrong(kind, "has both a number and a name for its node, peer or members", err);
+    const bool has_node = r->node >= 0 || r->node_name.count > 0;
+    if (r->target > DLAB_TARGET_NODE && has_node)
         return wrong(kind, "has a node and another target: leave one of them blank", err);
-    if (k->victim && r->target <= DLAB_TARGET_NODE && r->node < 0)
-        return wrong(kind, "needs a node, or a target: random, each, leader", err);
+    if (k->victim && r->target <= DLAB_TARGET_NODE && !has_node)
+        return wrong(kind, "needs a node, or a target: random, each, leader, follower", err);
     if (!k->victim && r->target == DLAB_TARGET_EACH)
         return wrong(kind, "affects all nodes at once: its target cannot be each", err);
-    if (!k->peer && r->peer >= 0) return wrong(kind, "takes no peer", err);
+    if (!k->peer && (r->peer >= 0 || r->peer_name.count > 0)) return wrong(kind, "takes no peer", err);
     if (r->peer >= 0 && r->peer == r->node) return wrong(kind, "has its node as peer", err);
     return check_members(r, nodes, err);
 }
@@ -215,12 +226,6 @@ bool dlab_faults_lose_disks(dlab_ref plan, const dlab_pool *pool)
 
 /* Which nodes and links a fault affects. */
 
-static void add_member(dlab_blow *b, uint32_t node) { b->side[node / 64] |= UINT64_C(1) << node % 64; }
-static bool is_member(const dlab_blow *b, uint32_t node)
-{
-    return (b->side[node / 64] >> node % 64 & 1) != 0;
-}
-
 /* Draw a minority of 1 .. (n - 1) / 2 nodes that includes the victim. Every size is equally likely. */
 static void draw_minority(dlab_blow *b, dlab_rng *rng)
 {
@@ -234,7 +239,7 @@ static void draw_minority(dlab_blow *b, dlab_rng *rng)
         const uint16_t id = ids[pick];
         ids[pick] = ids[i];
         ids[i] = id;
-        add_member(b, id);
+        dlab_blow_add_member(b, id);
     }
 }
 
@@ -247,7 +252,7 @@ void dlab_fault_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uin
     else if (row->kind == DLAB_FAULT_BRIDGE)
         for (uint32_t i = 0, joined = 0; joined < nodes / 2; i++)
             if (i != victim) {
-                add_member(b, i);
+                dlab_blow_add_member(b, i);
                 joined++;
             }
     if (row->kind == DLAB_FAULT_PARTIAL && b->peer == DLAB_NO_NODE) {
@@ -267,11 +272,12 @@ bool dlab_fault_affects(const dlab_blow *b, uint32_t from, uint32_t to)
     const uint32_t n = b->nodes, v = b->victim, majority = n / 2 + 1;
     if (from == to) return false;
     switch (b->kind) {
-    case DLAB_FAULT_PARTITION: return is_member(b, from) != is_member(b, to);
+    case DLAB_FAULT_PARTITION: return dlab_blow_has_member(b, from) != dlab_blow_has_member(b, to);
     case DLAB_FAULT_ISOLATE:
     case DLAB_FAULT_FLAPPING: return from == v || to == v;
     case DLAB_FAULT_PARTIAL: return (from == v && to == b->peer) || (from == b->peer && to == v);
-    case DLAB_FAULT_BRIDGE: return from != v && to != v && is_member(b, from) != is_member(b, to);
+    case DLAB_FAULT_BRIDGE:
+        return from != v && to != v && dlab_blow_has_member(b, from) != dlab_blow_has_member(b, to);
     case DLAB_FAULT_MAJORITY_RING: return (from + n - to + majority / 2) % n >= majority;
     case DLAB_FAULT_ONE_WAY:
     case DLAB_FAULT_CLOG:

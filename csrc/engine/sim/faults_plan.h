@@ -5,7 +5,28 @@
 #include <distlab/core.h>
 #include <distlab/faults.h>
 
-extern const char *const dlab_fault_names[];
+extern const char *const dlab_fault_names[], *const dlab_fault_targets[];
+
+/* The peer and the members of a row, as far as roles decide them when a fault begins. */
+typedef struct dlab_fault_roles {
+    int32_t peer; /* DLAB_TARGET_LEADER or DLAB_TARGET_FOLLOWER; DLAB_TARGET_NODE: as the row says */
+    bool leader_is_member;
+    uint32_t followers; /* so many different ones are members */
+    uint64_t members;   /* those that are named beside the roles */
+} dlab_fault_roles;
+
+/* Replace the names in f->rows by numbers, and set f->roles. The rows must have been checked. */
+int dlab_faults_resolve_names(dlab_faults *f);
+
+static inline void dlab_blow_add_member(dlab_blow *b, uint32_t node)
+{
+    b->side[node / 64] |= UINT64_C(1) << node % 64;
+}
+
+static inline bool dlab_blow_has_member(const dlab_blow *b, uint32_t node)
+{
+    return (b->side[node / 64] >> node % 64 & 1) != 0;
+}
 
 /* Decide what a fault of this row affects, given its victim (or DLAB_NO_NODE). Values that the row leaves
  * blank are drawn from rng. */

@@ -133,11 +133,9 @@ static int inject(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by)
     case DLAB_FAULT_SLOW_LINK:
     case DLAB_FAULT_DEGRADE: return each_link(f, w, p, by, update_link);
     case DLAB_FAULT_GRAY:
-        return dlab_net_gray(&w->net, node,
-                             (dlab_gray){ .kind = (int32_t)row->message,
-                                          .peer = row->peer < 0 ? DLAB_NO_NODE : (uint32_t)row->peer,
-                                          .share = row->amount },
-                             by);
+        return dlab_net_gray(
+            &w->net, node,
+            (dlab_gray){ .kind = (int32_t)row->message, .peer = p->blow.peer, .share = row->amount }, by);
     case DLAB_FAULT_CLOCK_JUMP:
         dlab_clock_jump(&w->nodes[node].clock, dlab_world_now(w), (int64_t)nearbyint(row->amount * 1e9));
         return DLAB_OK;
@@ -173,6 +171,18 @@ static uint32_t leader(void *self)
     return w->core->leader(w->core, &view);
 }
 
+static bool is_up(void *self, uint32_t node)
+{
+    const dlab_world *w = self;
+    return w->nodes[node].status == DLAB_NODE_UP;
+}
+
+static const char *node_name(void *self, uint32_t node)
+{
+    const dlab_world *w = self;
+    return w->core->node_name(w->core, node);
+}
+
 int dlab_world_open_faults(dlab_world *w)
 {
     const dlab_world_setup *setup = w->setup;
@@ -184,6 +194,8 @@ int dlab_world_open_faults(dlab_world *w)
                                    .now = now,
                                    .at = at,
                                    .strike = inject_and_trace,
-                                   .leader = w->core->leader != NULL ? leader : NULL };
+                                   .leader = w->core->leader != NULL ? leader : NULL,
+                                   .follows = is_up,
+                                   .node_name = w->core->node_name != NULL ? node_name : NULL };
     return dlab_faults_open(&w->faults, setup->faults, setup->more_faults, setup->more_fault_count, &host);
 }

@@ -139,6 +139,8 @@ struct dlab_core {
      * PERSIST, so a world gives them no more than that. small_bytes 0: all nodes are alike. */
     uint32_t first_small;
     size_t small_bytes;
+    /* The name by which a fault can strike a node, such as that of its region; NULL: nodes have none. */
+    const char *(*node_name)(const dlab_core *core, uint32_t node);
 };
 
 /* The next output of the list, to be filled in. */

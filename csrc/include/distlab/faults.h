@@ -58,9 +58,11 @@ enum {
 #undef X
 };
 
-/* Whom a row strikes: the node it names, one drawn for each fault, each node by a process of its own, or
- * whoever leads at that moment (nobody when nobody does). */
-#define DLAB_TARGETS(X) X(NODE, "node") X(RANDOM, "random") X(EACH, "each") X(LEADER, "leader")
+/* Whom a row strikes: the node it names, one drawn for each fault, each node by a process of its own,
+ * whoever leads at that moment (nobody when nobody does), or one drawn from those that are up and do not
+ * lead. */
+#define DLAB_TARGETS(X) \
+    X(NODE, "node") X(RANDOM, "random") X(EACH, "each") X(LEADER, "leader") X(FOLLOWER, "follower")
 enum {
 #define X(code, name) DLAB_TARGET_##code,
     DLAB_TARGETS(X)
@@ -69,7 +71,11 @@ enum {
 
 enum { DLAB_FAULT_ROWS_MAX = 10000 };
 
-/* One row of the table `faults`; blank cells: -1, amount INFINITY (a table not yet read: NaN, INT64_MIN). */
+/* One row of the table `faults`; blank cells: -1, amount INFINITY (a table not yet read: NaN, INT64_MIN).
+ *
+ * As text, `at` stands for time and `lasts` for duration. `node`, `peer` and `members` also take names and
+ * the roles leader and follower: "kind=crash, node=db, at=5s, lasts=2s", "kind=partition,
+ * members=leader|follower, at=1s". */
 typedef struct dlab_fault_row {
     double time; /* s; blank: drawn with `rate` */
     double rate; /* 1/s, in the time without the fault; blank: once, at `time` */
@@ -81,6 +87,8 @@ typedef struct dlab_fault_row {
     double amount;
     int64_t message; /* kind of message that a gray node loses; blank: all */
     int32_t disk;    /* what a crash leaves: DLAB_KEEPS */
+    /* Instead of node, peer and members. In the rows of an open plan, only roles remain here. */
+    dlab_phrase node_name, peer_name, member_names;
 } dlab_fault_row;
 
 extern const dlab_table dlab_faults_table;
@@ -142,6 +150,12 @@ typedef struct dlab_fault_host {
     /* The effects of a fault begin or end: fault->blow says what it strikes, its row how hard. */
     int (*strike)(void *self, struct dlab_faults *faults, const dlab_fault *fault, bool begins);
     uint32_t (*leader)(void *self); /* DLAB_NO_NODE: nobody leads now; NULL: there are no leaders */
+    /* Can a fault of a follower strike this node, unless it leads? NULL: if the plan has neither crashed nor
+     * paused it. */
+    bool (*follows)(void *self, uint32_t node);
+    /* The name of a node, or NULL. Neighbours may share one, as the replicas of a service do. A row with that
+     * name becomes a row for each of them, and "name.2" is the third. NULL: nodes have no names. */
+    const char *(*node_name)(void *self, uint32_t node);
 } dlab_fault_host;
 
 typedef struct dlab_faults {
@@ -154,6 +168,7 @@ typedef struct dlab_faults {
     uint64_t begun;     /* faults so far */
     int64_t *rates;     /* per node: the clock's ppb before a clock_drift; NULL: there never was one */
     bool healed;
+    const struct dlab_fault_roles *roles; /* for each row; NULL: no row has names */
 } dlab_faults;
 
 /* Rules for one row, and for the rows of a plan, against a world of `nodes` nodes (node and peer exist,

@@ -109,6 +109,8 @@ typedef struct dlab_field {
     double off;            /* the number that means off; lies outside min..max */
     double scale;          /* histogram: SI units per recorded integer; 0: 1e-9 for unit "s", else 1 */
     const char *when;      /* parameter or component: the condition under which it applies; NULL: always */
+    const char *alias;     /* input column: another name for its cells in text. Where several columns answer
+                              to a name, the value decides: a number, one of the choices, or other text */
 } dlab_field;
 
 /* A parameter applies if it can change a result. Its condition, such as "breaker != off and (faults or

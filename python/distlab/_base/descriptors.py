@@ -56,6 +56,7 @@ class Field(Descriptor):
     group: str | None = None
     choices: Sequence[str] = ()
     rows_of: str | None = None  # the table whose rows a list or a number names
+    alias: str | None = None  # of a column of an input table: another name for its cells
     default: Any  # a number, a bool, text (choice, distribution), a list (flags) or None (off, no table)
     optional: bool = False
     off: float  # the stored number that stands for None; only of optional numbers and choices

@@ -22,7 +22,7 @@ from distlab._base.descriptors import Field, schema_of
 from distlab._inputs import params
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.named_distributions import lognormal
-from distlab._inputs.table import Table, table
+from distlab._inputs.table import Table, table, without_aliases
 
 if TYPE_CHECKING:
     from numpy.typing import ArrayLike
@@ -212,9 +212,11 @@ def fault(
     kind : str
         crash, pause, slow, partition, isolate, one_way, partial, bridge, majority_ring, flapping, clog,
         slow_link, degrade, gray, clock_jump, clock_drift, disk_full, disk_error, disk_slow or disk_rot.
-    node : int, "random", "each" or "leader", optional
+    node : int, name, "random", "each", "leader" or "follower", optional
         The affected node: a certain node, one chosen at random for each fault, every node with its own
-        independent faults, or the current leader. Here and below, "n2" means node 2, as in a Cluster.
+        independent faults, the current leader, or a random one of those that are up and do not lead when the
+        fault begins. A name is that of a service or region, such as "db"; where replicas fail separately, it
+        means all of them, and "db.2" the third. Here and below, "n2" means node 2, as in a Cluster.
     at : float or text such as "30s", optional
         Time at which the fault begins, or the first one if it repeats.
     every : float or text such as "10min", optional
@@ -224,10 +226,10 @@ def fault(
         many real seconds. The argument ``budget`` of a run limits it.
     lasts : float, text or Distribution, optional
         Duration of the fault. None: until the run ends.
-    peer : int, optional
+    peer : int, name, "leader" or "follower", optional
         The other end of the link (one_way, partial, clog, slow_link, degrade, gray). None: all other nodes.
-    members : list of int, optional
-        The nodes of one group (partition, bridge).
+    members : list of int or str, optional
+        The nodes of one group (partition, bridge), written like ``peer``. Each "follower" is another node.
     amount : float, optional
         Strength of the fault: a factor (slow, slow_link, disk_slow), a probability (degrade, gray), seconds
         (flapping, clock_jump), ppm (clock_drift) or a number of sectors (disk_rot).
@@ -240,14 +242,14 @@ def fault(
     Returns a dict, a row for ``dl.faults``.
     """
     row = {"kind": one_of("kind", kind, KINDS), **_when(kind, at, every, rate)}
-    if isinstance(node := _by_id(node), str):
-        row["target"] = one_of("node", node, TARGETS[1:])
+    if isinstance(node, str) and node in TARGETS[1:]:
+        row["target"] = node
     elif node is not None:
-        row["node"] = _number("node", "node", node)
+        row |= _node("node", node)
     if peer is not None:
-        row["peer"] = _number("peer", "peer", _by_id(peer))
+        row |= _node("peer", peer)
     if members is not None:
-        row["members"] = _side(members)
+        row |= _side(members)
     if lasts is not None:
         with naming("lasts"):
             params.read_cell(_NOBODY, COLUMNS["duration"] | {"name": "lasts"}, lasts)
@@ -265,6 +267,19 @@ def fault(
 def _by_id(node: object) -> Any:
     """The number of a node of a Cluster for its id, such as "n0"; anything else as it is."""
     return int(node[1:]) if isinstance(node, str) and re.fullmatch(r"n[0-9]{1,4}", node) else node
+
+
+def _node(argument: str, node: object) -> dict[str, Any]:
+    """The cell for a node or a peer: its number, or its name."""
+    if isinstance(node := _by_id(node), str):
+        return {f"{argument}_name": _name(argument, node)}
+    return {argument: _number(argument, argument, node)}
+
+
+def _name(argument: str, name: str) -> str:
+    if not re.fullmatch(r"[^,;|=()\0\r\n\t]+", name) or re.fullmatch(r"[-+.0-9 ]+|none", name):
+        raise ValueError(f"{argument} must be the number or the name of a node, not {short(name)}")
+    return name.strip()
 
 
 def _when(kind: str, at: Duration | None, every: Duration | None, rate: Quantity | None) -> dict[str, float]:
@@ -306,16 +321,19 @@ def _check(row: dict[str, Any]) -> None:
     _core.fault_check(cells, {"duration": "lasts"}, pool.arrays)
 
 
-def _side(members: object) -> int:
-    """The nodes of a group as the bits of a number."""
+def _side(members: object) -> dict[str, Any]:
+    """The cell for the nodes of a group: the bits of a number, or text if some have names."""
     if isinstance(members, (str, bytes)) or not hasattr(members, "__iter__"):
         raise TypeError(f"members must be a list of nodes, not {short(members)}")
-    side = 0
-    for node in members:
-        side |= 1 << integer("members", _by_id(node), 0, MEMBERS_MAX - 1)
-    if side == 0:
+    nodes = [
+        _name("members", node) if isinstance(node, str) else integer("members", node, 0, MEMBERS_MAX - 1)
+        for node in map(_by_id, members)
+    ]
+    if not nodes:
         raise ValueError("members must name at least one node")
-    return side
+    if any(isinstance(node, str) for node in nodes):
+        return {"member_names": "|".join(map(str, nodes))}
+    return {"members": sum({1 << int(node) for node in nodes})}
 
 
 def faults(*rows: Mapping[str, object] | Table, label: str | None = None) -> Table:
@@ -343,7 +361,7 @@ def faults(*rows: Mapping[str, object] | Table, label: str | None = None) -> Tab
             raise TypeError(f"dl.faults takes rows from dl.fault(...), not {short(row)}")
     if not out:
         raise ValueError("a fault plan needs at least one fault; use None for no faults")
-    for row in out:
-        for name in row:
-            one_of("a column of a fault", name, tuple(COLUMNS))
-    return table(out, label=label)
+    made = without_aliases(table(out, label=label), _FAULTS.columns)
+    for name in made.columns:
+        one_of("a column of a fault", name, tuple(COLUMNS))
+    return made

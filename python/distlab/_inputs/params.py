@@ -25,7 +25,7 @@ from distlab._inputs import distribution, phrase
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import Model, accepted
 from distlab._inputs.named_distributions import constant
-from distlab._inputs.table import BLANK, FileTable, Table, check_columns, table_of_text
+from distlab._inputs.table import BLANK, FileTable, Table, check_columns, table_of_text, without_aliases
 
 BLANKS = {"int": -(2**63), "choice": -1, "bool": -1, "flags": 2**32 - 1, "name": b""}  # other types: is_blank
 _NUMBERS = (int, float, np.integer, np.floating)
@@ -221,11 +221,12 @@ def _table_from_text(model: Model, field: Field, text: str) -> Table | None:
 
 
 def _known_columns(model: Model, field: Field, made: Table) -> Table:
-    known = [column.name for column in field.table.columns]
+    made, known = without_aliases(made, field.table.columns), [c.name for c in field.table.columns]
     others = [name for name in made.columns if name not in known]
-    if isinstance(made, FileTable) and others and all(name in made.columns for name in known):
+    needed = (c.name for c in field.table.columns if not (c.alias and c.type == "phrase"))
+    if isinstance(made, FileTable) and others and all(name in made.columns for name in needed):
         warn(f"{field.name}: these columns of the file are ignored: {', '.join(others)}")
-        return Table({name: made.columns[name] for name in known}, made.count, made.label)
+        return Table({n: made.columns[n] for n in known if n in made.columns}, made.count, made.label)
     check_columns(f"{model.name}: {field.name}", made.columns, known)
     return made
 

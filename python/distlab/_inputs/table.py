@@ -8,12 +8,14 @@ there is such a parameter or the column can be off; otherwise it is an error.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base.checks import pieces, short, unknown
+from distlab import _core
+from distlab._base.checks import is_nan, pieces, short, unknown
+from distlab._base.descriptors import Field
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -179,6 +181,41 @@ def _plain(cell: object) -> object:
 
 def _blank(cell: object) -> object:
     return BLANK if isinstance(cell, str) and not cell.strip() else cell
+
+
+def _fits(column: Field, cell: object) -> bool:
+    """Whether a cell looks like one of this column. The default of a choice does not count."""
+    if column.type == "choice":
+        return isinstance(cell, str) and cell.strip() in column.choices and cell.strip() != column.default
+    if column.type != "int" or not isinstance(cell, str) or cell.strip() in ("none", "None", "off"):
+        return True
+    try:
+        _core.quantity(cell.strip(), column.unit)
+    except (TypeError, ValueError, KeyError):
+        return False
+    return True
+
+
+def without_aliases(made: Table, columns: Sequence[Field]) -> Table:
+    """The table with each cell under the name of its column, as the C library reads it: in a fault plan,
+    at=5s is a `time`, and node=leader is a `target`."""
+    out: dict[str, list[Any]] = {}
+    written: dict[tuple[str, int], str] = {}
+    if not any(column.alias in made.columns for column in columns):
+        return made
+    for name, cells in made.columns.items():
+        takers = [c for c in columns if c.name == name] + [c for c in columns if c.alias == name]
+        if not takers or takers[0].name == name:
+            out.setdefault(name, [BLANK] * len(made))
+        for k, cell in enumerate(cells):
+            if cell is BLANK or (isinstance(cell, float) and is_nan(cell) and name not in out):
+                continue
+            goal = next((c.name for c in takers if _fits(c, cell)), name)
+            if written.setdefault((goal, k), name) != name:
+                raise ValueError(f"row {k}: give either {written[goal, k]} or {name}, not both")
+            out.setdefault(goal, [BLANK] * len(made))[k] = cell
+    same = out.keys() == made.columns.keys() and all(goal == name for (goal, _), name in written.items())
+    return made if same else type(made)(out, made.count, made.label)
 
 
 def check_columns(owner: str, columns: Mapping[str, object], known: Iterable[str]) -> None:

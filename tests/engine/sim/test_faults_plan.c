@@ -214,7 +214,7 @@ static void rows_are_checked(void **state)
     row.node = 5;
     assert_refused(row, "node = 5, but nodes are 0 .. 4");
     row.node = -1;
-    assert_refused(row, "crash needs a node, or a target: random, each, leader");
+    assert_refused(row, "crash needs a node, or a target: random, each, leader, follower");
     row.target = DLAB_TARGET_EACH;
     assert_refused(row, NULL);
     row.node = 1;

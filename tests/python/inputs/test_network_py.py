@@ -226,7 +226,7 @@ def test_names_are_those_of_the_core():
         ("crash", {"every": 1, "rate": 1}, ValueError, "crash: give either every or rate, not both"),
         ("crash", {"at": "5MB"}, TypeError, "at: '5MB'"),
         ("crash", {"at": -1}, ValueError, "at = -1 is outside"),
-        ("crash", {"at": 1, "node": "leadr"}, ValueError, "did you mean 'leader'"),
+        ("crash", {"at": 1, "node": "a, b"}, ValueError, "node must be the number or the name of a node"),
         ("crash", {"at": 1, "node": -1}, ValueError, "node = -1 is outside"),
         ("crash", {"at": 1, "node": 1.5}, TypeError, "node must be an integer"),
         ("crash", {"at": 1, "disk": "broken"}, ValueError, "disk must be one of kept, lost"),

@@ -230,6 +230,12 @@ static void lay_out(dlab_multi_region *c)
     c->chunk = keys < MULTI_REGION_CHUNK_MAX ? (uint32_t)keys : MULTI_REGION_CHUNK_MAX;
 }
 
+static const char *node_name(const dlab_core *core, uint32_t node)
+{
+    const dlab_multi_region *c = core->config;
+    return c->geography != NULL && node < c->regions ? c->geography[node].name.text : NULL;
+}
+
 dlab_core dlab_multi_region_core(dlab_multi_region *c)
 {
     c->clients.timers = DLAB_MULTI_REGION_TIMER_THINK;
@@ -261,6 +267,7 @@ dlab_core dlab_multi_region_core(dlab_multi_region *c)
         .role = role,
         .lane = lane,
         .first_small = c->first_client,
-        .small_bytes = user
+        .small_bytes = user,
+        .node_name = node_name
     };
 }

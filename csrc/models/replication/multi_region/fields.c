@@ -188,6 +188,7 @@ int dlab_multi_region_open(dlab_multi_region *c, const dlab_multi_region_place *
     if (c->p.home >= regions)
         return dlab_fail(err, DLAB_EINVAL, "home = %lld must be below regions = %lld", (long long)c->p.home,
                          (long long)regions);
+    c->geography = count > 0 ? rows : NULL;
     c->regions = c->control = (uint32_t)regions;
     c->first_client = c->regions + 1;
     c->clients.servers = c->first_client;

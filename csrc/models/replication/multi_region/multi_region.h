@@ -198,7 +198,8 @@ typedef struct dlab_multi_region {
     dlab_client_rules clients;
     dlab_multi_region_bugs bugs;
     /* Derived from the members above by dlab_multi_region_open and dlab_multi_region_core. */
-    uint32_t regions, control, first_client; /* nodes: regions, the controller, clients */
+    const dlab_multi_region_place *geography; /* NULL: the built-in one */
+    uint32_t regions, control, first_client;  /* nodes: regions, the controller, clients */
     double rtt[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX]; /* s */
     /* By region: all regions in order of round trip, itself first. */
     uint8_t nearest[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX];

@@ -23,7 +23,7 @@ from distlab._base.aliases import JsonObject
 from distlab._base.checks import naming, short, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._inputs import params
-from distlab._inputs.table import BLANK, Table, table, table_of_text
+from distlab._inputs.table import BLANK, Table, table, table_of_text, without_aliases
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -213,7 +213,14 @@ def named_faults(model: Model, services: Mapping[str, JsonObject], shared: Mappi
     for name, mine in Graph(model, list(services))._nodes(services, shared).items():
         replicas = [{}] if isinstance(mine, int) else [{"replica": k} for k in range(len(mine))]
         victims += [{"service": name} | replica for replica in replicas]
-    return table([victims[int(fault.pop("node"))] | fault for fault in rows_of(shared["faults"])])
+    faults = _faults_of(model, shared["faults"])
+    return table([(victims[int(f.pop("node"))] if "node" in f else {}) | f for f in faults])
+
+
+def _faults_of(model: Model, given: str | Table) -> list[dict[str, Any]]:
+    """The rows of a fault plan, under the names of its columns."""
+    made = table_of_text(given) if isinstance(given, str) else given
+    return rows_of(without_aliases(made, model.field("faults").table.columns))
 
 
 def unmeasured_faults(model: Model, point: Mapping[str, Any], offered: float) -> Iterator[str]:
@@ -223,7 +230,7 @@ def unmeasured_faults(model: Model, point: Mapping[str, Any], offered: float) ->
     fields = model.field("jobs"), model.field("warmup_fraction")
     jobs, share = (params.convert(model, f, point.get(f.name, f.default)) for f in fields)
     end = jobs / offered
-    for fault in rows_of(point["faults"]):
+    for fault in _faults_of(model, point["faults"]):
         given = {key: value for key, value in fault.items() if str(value).lower() not in ("none", "off")}
         if "time" not in given:
             continue
@@ -242,7 +249,7 @@ def _aimed(fault: dict[str, Any], nodes: Mapping[str, int | range]) -> list[dict
     service, replica = str(fault.pop("service")), fault.pop("replica", None)
     if service not in nodes:
         raise Misplaced(unknown("faults: service", service, nodes).args[0], "faults")
-    if fault.keys() & {"node", "target"}:
+    if fault.keys() & {"node", "target", "node_name"}:
         raise Misplaced("faults: give either a service or a node", "faults")
     mine = nodes[service]
     if replica is None:

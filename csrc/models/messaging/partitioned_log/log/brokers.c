@@ -208,6 +208,16 @@ static uint32_t host_leader(void *self)
     return leader == NULL ? DLAB_NO_NODE : leader->broker;
 }
 
+/* The followers of a plan are those of partition 0, like its leader. */
+static bool host_follows(void *self, uint32_t node)
+{
+    const cluster *c = self;
+    const broker *b = &c->brokers[node];
+    for (const replica *r = c->partitions->replicas; r < c->partitions->replicas + c->rules.replicas; r++)
+        if (r->broker == node) return b->faults.crashes == 0 && b->faults.pauses == 0 && !b->restarting;
+    return false;
+}
+
 int dlab_log_brokers_open(cluster *c)
 {
     const dlab_fault_host host = { .self = c,
@@ -221,7 +231,8 @@ int dlab_log_brokers_open(cluster *c)
                                    .now = host_now,
                                    .at = host_at,
                                    .strike = inject,
-                                   .leader = host_leader };
+                                   .leader = host_leader,
+                                   .follows = host_follows };
     const dlab_fault_rates rates = { .crash_rate = c->p.crash_rate, .restart = c->p.restart };
     dlab_fault_row rows[DLAB_FAULT_RATES];
     for (uint32_t n = 0; n < c->broker_count; n++) {
