@@ -301,7 +301,7 @@ def test_the_series_adds_up_to_the_metrics(system):
 def test_the_series_shows_when_spans_are_dropped():
     pulse = {"profile": "pulse", "period": 20, "burst_share": 0.25, "peak_factor": 10, "jobs": 8000}
     rows = run(keep="series", export_time=1, **ALL | pulse).table("series")
-    assert list(rows["time"][rows["dropped_spans"] > 0.1]) == [15]
+    assert list(rows["time"][rows["dropped_spans"] > 0]) == [15, 20]  # the queues are still full at 20 s
 
 
 def test_spans_wait_for_the_timer_or_for_a_full_batch():

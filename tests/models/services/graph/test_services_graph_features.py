@@ -374,7 +374,8 @@ def test_failed_and_queued_attempts_are_those_of_the_spans() -> None:
     made = run(topology=PAIR, timeout="40ms", max_attempts=2, keep="events", span_sampling=1, **load)
     spans = made.table("events")
     attempts = spans[spans["parent"] > 0]
-    failed = ~np.isin(attempts["status"], ["ok", "cancelled", "unfinished"])
+    names = next(c for c in made.model.outputs["spans"].columns if c.name == "status").choices
+    failed = ~np.isin(np.array(names)[attempts["status"]], ["ok", "cancelled", "unfinished"])
     assert made.failed_attempts == failed.sum() > 0
     assert made.queued_attempts == (attempts["began"] != attempts["arrived"]).sum() > 0
 
