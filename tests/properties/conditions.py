@@ -43,6 +43,11 @@ MODELS = Path(__file__).resolve().parents[1] / "models"
 BUDGET = {"steps": 30_000_000}
 NEVER = "never the case in this model"  # the words for a condition "never: ..."
 DRAWS, SWITCHED = 150, 4  # tries to meet a condition from one setting, and how many of those that do are run
+# Parameters that apply at the defaults without moving a metric there, and for which no condition can tell.
+SILENT = {
+    ("lab.incident_drill", "noise"),  # it changes the telemetry, but the default triage is right at any noise
+    ("services.container_pod", "quota_burst"),  # it can act in the run without proxies, which has no metrics
+}
 
 
 def call(model: dl.Model, setting: Setting) -> str:
@@ -115,7 +120,7 @@ class Walk:
         return None
 
     def is_silent(self, field: Field) -> bool:
-        """For a parameter that changes nothing at the defaults: is some value accepted, and none with a word?"""
+        """Of a parameter without effect at the defaults: is some value accepted, and none with a warning?"""
         moved = [{field["name"]: value} for value in self.moves(field) if value != field["default"]]
         accepted = [setting for setting in moved if self.run(setting) is not None]
         for setting in accepted:
@@ -173,7 +178,7 @@ class Walk:
             if not self.applies({}, name) and not self.applies(changed, name):
                 yield f"applies after all: {name}: {call(self.model, changed)}"
             return
-        if field["type"] != "table" and self.is_silent(field):
+        if field["type"] != "table" and (self.model.name, name) not in SILENT and self.is_silent(field):
             yield f"silent: {name} (applies if {field['applies'] or 'anything'})"
         elif NEVER in (field["applies"] or ""):
             return  # no_effect checks this claim
@@ -183,7 +188,7 @@ class Walk:
             self.witnesses.append(changed)
 
     def harmless(self, base: Setting, kept: Setting, more: Setting, metrics: np.ndarray) -> Setting:
-        """`kept` with as many of the further changes as are accepted, and leave all of them without effect."""
+        """`kept` with those further changes that are accepted and leave all of them without effect."""
         both = kept | more
         if not more or self.unused(base | both, list(both), metrics) == list(both):
             return both

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/frame/condition.h"
 #include "engine/frame/setup_internal.h"
 
 enum { NEAR_MAX = 256, RUN_STEPS = 20 }; /* names for "did you mean"; the steps that a start costs */
@@ -161,7 +162,8 @@ double dlab_setup_steps(const dlab_setup *s)
 
 bool dlab_setup_warn(const dlab_setup *s, char *text, size_t size)
 {
-    return s->model->warn != NULL && s->model->warn(s->ready.row, &s->ready.pool, text, size);
+    const dlab_situation situation = { .params = s->ready.row, .pool = &s->ready.pool };
+    return dlab_model_warn(s->model, &s->params, &situation, text, size);
 }
 
 /* Metric i if it is a histogram, otherwise NULL. */

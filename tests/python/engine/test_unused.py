@@ -30,7 +30,7 @@ def test_a_default_value_gets_no_warning():
 
 def test_a_sweep_warns_once_and_only_if_the_parameter_applies_at_no_point():
     failing = {"faults": "kind=gray, node=0, amount=0.9, time=0", "reps": 2, **SHORT}
-    assert not said(dl.sweep, GRAPH, breaker=["off", "calls"], breaker_window=20, **failing)
+    assert not said(dl.sweep, GRAPH, breaker=["none", "calls"], breaker_window=20, **failing)
     assert len(said(dl.sweep, GRAPH, breaker_window=[20, 30], **failing)) == 1
     assert len(said(dl.sweep, GRAPH, breaker_window=[20, 30], errors="mask", **failing)) == 1
 
@@ -46,7 +46,7 @@ def test_explore_hides_a_control_until_it_applies_or_is_changed():
         assert not shown()
         explorer.set(breaker="calls", breaker_window=20)
         assert shown()
-        explorer.set(breaker="off")
+        explorer.set(breaker="none")
         assert shown() and "breaker_window has no effect" in explorer.status.value
         explorer.set(breaker_window=explorer.model.field("breaker_window").default)
         assert not shown()

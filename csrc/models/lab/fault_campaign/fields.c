@@ -4,6 +4,7 @@
 #include "models/lab/fault_campaign/fault_campaign.h"
 
 #define OFF DLAB_OFF(INFINITY), .dflt = INFINITY
+#define DIFFERS "(fault or experiments or gate != none or control != twin)" /* the two groups can differ */
 #define ANY .min = -INFINITY, .max = INFINITY, .may_be_nan = true
 #define AMOUNT .max = INFINITY, .may_be_nan = true
 
@@ -13,32 +14,32 @@ const dlab_field dlab_hypothesis_fields[] = {
                       "plan. None: both groups are the same (an A/A test)."),
     DLAB_FIELD(dlab_hypothesis, metric, .optional = true,
                .doc = "Column of the subject that defines its steady state. None: `success_ratio`."),
-    DLAB_FIELD(dlab_hypothesis, worse, .choices = DLAB_NAMES(DLAB_WORSE),
+    DLAB_FIELD(dlab_hypothesis, worse, .choices = DLAB_NAMES(DLAB_WORSE), .when = DIFFERS " or bound",
                .doc = "Direction in which a change of the metric is harmful."),
-    DLAB_FIELD(dlab_hypothesis, tolerance, .max = 1e15, .high = 0.1,
+    DLAB_FIELD(dlab_hypothesis, tolerance, .max = 1e15, .high = 0.1, .when = DIFFERS " and not bound",
                .doc = "Largest harmful change of the metric that is acceptable, in its SI unit."),
-    DLAB_FIELD(dlab_hypothesis, relative,
+    DLAB_FIELD(dlab_hypothesis, relative, .when = DIFFERS " and (tolerance or abort_effect)",
                .doc = "Whether `tolerance` and `abort_effect` are shares of the control group's value."),
     DLAB_FIELD(dlab_hypothesis, bound, OFF, .min = -1e15, .max = 1e15, .high = 1,
                .doc = "Worst acceptable value of the metric in the treated group; replaces `tolerance`."),
     DLAB_FIELD(dlab_hypothesis, test, .choices = DLAB_NAMES(DLAB_TESTS),
                .doc =
                    "What is taken to be independent: runs (t test), or requests (test of two proportions)."),
-    DLAB_FIELD(dlab_hypothesis, abort_effect, OFF, .max = 1e15, .low = 0.01, .high = 0.5,
+    DLAB_FIELD(dlab_hypothesis, abort_effect, OFF, .max = 1e15, .low = 0.01, .high = 0.5, .when = DIFFERS,
                .doc =
                    "Measured harmful change above which the experiment is aborted; checked after each run."),
     DLAB_FIELD(dlab_hypothesis, outage_rate, DLAB_RATE, OFF, .low = 1e-8, .high = 1e-4, .log_scale = true,
                .group = "What to test first", .doc = "Rate at which this fault happens in production."),
     DLAB_FIELD(dlab_hypothesis, outage_time, DLAB_SIMULATED, .dflt = 1800, .low = 60, .high = 14400,
-               .doc = "Time that the fault lasts in production."),
-    DLAB_FIELD(dlab_hypothesis, effort, DLAB_SIMULATED, .dflt = 3600, .high = 28800,
+               .when = "outage_rate", .doc = "Time that the fault lasts in production."),
+    DLAB_FIELD(dlab_hypothesis, effort, DLAB_SIMULATED, .dflt = 3600, .high = 28800, .when = "outage_rate",
                .doc = "Time to prepare the experiment."),
     DLAB_END,
 };
 
 const dlab_field dlab_procedure_fields[] = {
     DLAB_FIELD(dlab_procedure, runs, .dflt = 30, .min = 2, .max = DLAB_EXPERIMENT_RUNS_MAX, .low = 4,
-               .high = 100, .log_scale = true, .group = "Procedure",
+               .high = 100, .log_scale = true, .group = "Procedure", .when = "not duration",
                .doc = "Number of runs of the subject in the treated group."),
     DLAB_FIELD(dlab_procedure, duration, .unit = "s", OFF, .min = 1e-3, .max = 1e7, .low = 10, .high = 600,
                .log_scale = true,
@@ -51,23 +52,25 @@ const dlab_field dlab_procedure_fields[] = {
     DLAB_FIELD(dlab_procedure, traffic, .unit = "1/s", .dflt = 1000, .min = 1e-6, .max = 1e7, .low = 10,
                .high = 1e4, .log_scale = true,
                .doc = "Request rate of the whole system; converts requests into time."),
-    DLAB_FIELD(dlab_procedure, leakage, DLAB_SHARE,
+    DLAB_FIELD(dlab_procedure, leakage, DLAB_SHARE, .when = "fault or experiments or gate != none",
                .doc = "Probability that the fault also reaches a run of the control group."),
     DLAB_FIELD(dlab_procedure, alpha, .dflt = 0.05, .min = 1e-6, .max = 0.5, .low = 0.001, .high = 0.2,
                .log_scale = true,
                .doc = "Accepted probability of a false alarm in one experiment (two-sided)."),
     DLAB_FIELD(
         dlab_procedure, looks, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 10,
+        .when = DIFFERS " or bound",
         .doc = "Number of evenly spaced tests; the first that refutes the hypothesis ends the experiment."),
-    DLAB_FIELD(dlab_procedure, bonferroni, .dflt = 1,
+    DLAB_FIELD(dlab_procedure, bonferroni, .dflt = 1, .when = "looks > 1",
                .doc = "Whether each look uses `alpha` divided by `looks`."),
     DLAB_FIELD(dlab_procedure, power, .dflt = 0.8, .min = 0.5, .max = 0.9999, .group = "Planning",
+               .when = DIFFERS " or planned_effect",
                .doc = "Probability of detection for which the needed size is computed."),
     DLAB_FIELD(
         dlab_procedure, planned_effect, OFF, .min = -1e15, .max = 1e15, .low = -0.1, .high = 0.1,
         .doc = "Change of the metric that the needed size and the power formula assume. None: as measured."),
-    DLAB_FIELD(dlab_procedure, planned_baseline, DLAB_SHARE, OFF,
-               .doc = "Value of the metric without the fault that they assume; used when `test=requests`."),
+    DLAB_FIELD(dlab_procedure, planned_baseline, DLAB_SHARE, OFF, .when = "test = requests",
+               .doc = "Value of the metric without the fault that they assume."),
     DLAB_END,
 };
 

@@ -29,7 +29,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, gate, .choices = DLAB_NAMES(DLAB_GATES),
                .doc =
                    "Standard experiments that are added to yours: for services, or for replicated clusters."),
-    DLAB_FIELD(params, pass_score, DLAB_SHARE, .dflt = 1,
+    DLAB_FIELD(params, pass_score, DLAB_SHARE, .dflt = 1, .when = "result.gate_score < 1",
                .doc = "Score that a design needs to pass the gate."),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -143,6 +143,7 @@ const dlab_model dlab_lab_fault_campaign = {
     DLAB_DESCRIPTOR,
     .name = "lab.fault_campaign",
     .headline = "x=runs y=significant control=equal fault=arrival_rate*=1.2",
+    .essentials = "subject fault metric tolerance runs control",
     .title = "Chaos experiments and readiness gates on any other model",
     .doc = "Runs another model with and without a fault, and tests whether a metric stays within its "
            "tolerance. Shows how long an experiment must run, how many requests it harms, and which designs "

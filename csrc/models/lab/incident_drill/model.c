@@ -73,9 +73,9 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, policy, .choices = DLAB_NAMES(DLAB_DRILL_POLICIES),
                .doc = "Who plays. reference: the playbook's triage, from telemetry only; given: `moves`, "
                       "`cause` and `place`; random: guesses; none: nobody; oracle: reads the full trace."),
-    DLAB_FIELD(params, moves, .table = &moves_table, .doc = "The moves, if policy = given."),
-    DLAB_FIELD(params, cause, .optional = true, .doc = "The diagnosed cause, if policy = given."),
-    DLAB_FIELD(params, place, .optional = true, .doc = "The diagnosed place, if policy = given."),
+    DLAB_FIELD(params, moves, .table = &moves_table, .when = "policy = given", .doc = "The moves."),
+    DLAB_FIELD(params, cause, .optional = true, .when = "policy = given", .doc = "The diagnosed cause."),
+    DLAB_FIELD(params, place, .optional = true, .when = "policy = given", .doc = "The diagnosed place."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -294,6 +294,7 @@ const dlab_model dlab_lab_incident_drill = {
     DLAB_DESCRIPTOR,
     .name = "lab.incident_drill",
     .headline = "x=actions y=score difficulty=2",
+    .essentials = "playbook difficulty noise actions policy moves",
     .title = "A blind incident, played and graded",
     .doc = "The seed draws a hidden fault and an architecture, and another model simulates the incident. A "
            "policy sees only metrics, logs, probes and traces, makes a few moves that each take time, and "

@@ -122,8 +122,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
         return snprintf(text, size,
                         "the alert can never fire: with slo = %g, a total outage has a burn rate of %g",
                         p->rule.slo, 1 / (1 - p->rule.slo)) > 0;
-    const char *unused = dlab_alert_rule_unused(&p->rule);
-    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+    return false;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -159,7 +158,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_observability_alert_policy = {
     DLAB_DESCRIPTOR,
     .name = "observability.alert_policy",
-    .headline = "x=base_rate:0.001:0.1 y=check_precision policy=classifier",
+    .headline =
+        "x=base_rate:0.001:0.1 y=check_precision by=specificity:0.9|0.99|0.999 policy=classifier reps=10",
+    .essentials = "policy slo traffic incident_severity threshold for_duration",
     .title = "Alert rules: what they catch, how late, and how often they are wrong",
     .doc = "Thresholds, quantiles, EWMA, CUSUM and burn rates read a generated metric with incidents, or a "
            "series of your own. Alerts are grouped and inhibited before they page. Gives precision, recall, "

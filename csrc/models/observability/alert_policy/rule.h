@@ -43,9 +43,6 @@ extern const dlab_field dlab_alert_rule_fields[];
 
 int dlab_alert_rule_check(const dlab_alert_rule *rule, dlab_error *err);
 
-/* A warning if settings of another policy are given with the default one; otherwise NULL. */
-const char *dlab_alert_rule_unused(const dlab_alert_rule *rule);
-
 /* The number of checks that cover a time. */
 static inline int64_t dlab_alert_checks(double seconds, double interval)
 {

@@ -94,7 +94,7 @@ const dlab_table dlab_alert_policy_outputs[] = {
       .row_size = sizeof(timeline_row),
       .series = true,
       .keys = 1 },
-    DLAB_ROWS(alert_log, "The alerts, in the order in which they cleared."),
+    DLAB_EVENT_ROWS(alert_log, "The alerts, in the order in which they cleared."),
     DLAB_ROWS(incident_log, "The incidents, in the order in which their outcome was known."),
     { .name = "page_log",
       .doc = "The pages.",

@@ -2,8 +2,6 @@
  * things have improved?
  *
  * The steps and assumptions are in incident_process.h, the closed forms in theory.c. */
-#include <stdio.h>
-
 #include "models/observability/incident_process/incident_process.h"
 
 static const double INCIDENT_PROCESS_MAX = 1e8, OVERLAP_MAX = 1e4;
@@ -62,17 +60,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return DLAB_OK;
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
-{
-    const dlab_incident_process_params *p = &((const params *)params_)->incidents;
-    (void)pool;
-    if (p->runbooks == 0 && !p->writes_runbooks && p->runbook_factor != 0.25)
-        return snprintf(text, size, "runbook_factor has no effect without runbooks or writes_runbooks") > 0;
-    if ((p->action_items == 0 || p->close_rate == 0) && p->action_order != INCIDENT_PROCESS_OLDEST)
-        return snprintf(text, size, "action_order has no effect while action_items or close_rate is 0") > 0;
-    return false;
-}
-
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const dlab_incident_process_params *p = &((const params *)params_)->incidents;
@@ -90,7 +77,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_observability_incident_process = {
     DLAB_DESCRIPTOR,
     .name = "observability.incident_process",
-    .headline = "x=improvement y=test_power fix_efficacy=0",
+    .headline = "x=improvement y=test_power by=incident_rate:1e-06|4e-06|1.6e-05 fix_efficacy=0 reps=400",
+    .essentials = "incident_rate duration time_to_diagnose close_rate fix_efficacy improvement",
     .title = "Incidents, action items, and evidence of improvement",
     .doc = "Incidents with frequent and rare causes are detected, acknowledged, diagnosed and mitigated. "
            "Runbooks shorten the diagnosis, and a queue of action items makes causes rarer. Gives the parts "
@@ -104,7 +92,6 @@ const dlab_model dlab_observability_incident_process = {
     .outputs = dlab_incident_process_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
     .steps = steps,
     .theory_columns = dlab_incident_process_theory_columns,
     .theory = theory,

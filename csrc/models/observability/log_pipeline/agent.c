@@ -5,6 +5,7 @@ static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
 
 static int64_t free_lines(const dlab_log_agent *a)
 {
+    if (a->nodes[LOG_PIPELINE_AGENT].crashes > 0) return 0;
     return (int64_t)(a->p->agent_buffer / a->p->line_size) - a->buffered;
 }
 
@@ -46,7 +47,8 @@ static dlab_log_batch *first_buffered(dlab_log_batch *b)
 
 static void send_for(dlab_log_agent *a, double time)
 {
-    const double possible = a->progress + time * a->p->agent_bandwidth / a->p->line_size;
+    const double slow = fmax(a->nodes[LOG_PIPELINE_AGENT].slow, a->nodes[LOG_PIPELINE_STORE].slow);
+    const double possible = a->progress + time * a->p->agent_bandwidth / slow / a->p->line_size;
     const int64_t waiting = a->buffered + a->unread;
     int64_t left = possible < (double)waiting ? (int64_t)possible : waiting;
     a->progress = left < waiting ? possible - (double)left : 0;
@@ -65,7 +67,11 @@ static void send_for(dlab_log_agent *a, double time)
 /* When the last retry for a batch fails, if the back end stays down. */
 static double last_retry(const dlab_log_agent *a, const dlab_log_batch *b)
 {
-    const double first_try = fmax(floor(b->read_at) + 1, a->p->backend_down_at);
+    const bool planned =
+        a->now >= a->p->backend_down_at && a->now < a->p->backend_down_at + a->p->backend_down_for;
+    const double down_since = fmin(planned ? a->p->backend_down_at : INFINITY,
+                                   a->nodes[LOG_PIPELINE_STORE].crashes > 0 ? a->store_crashed_at : INFINITY);
+    const double first_try = fmax(floor(b->read_at) + 1, down_since);
     return first_try + (double)a->p->flush_retries * a->p->flush_retry_wait;
 }
 
@@ -83,7 +89,9 @@ void dlab_log_agent_advance(dlab_log_agent *a, double time)
     const double down_at = a->p->backend_down_at, up_at = down_at + a->p->backend_down_for;
     dlab_log_batch *oldest = a->head;
     for (;;) {
-        const bool down = a->now >= down_at && a->now < up_at, impatient = down && a->p->flush_retries >= 0;
+        const bool planned = a->now >= down_at && a->now < up_at;
+        const bool down = planned || a->nodes[LOG_PIPELINE_STORE].crashes > 0;
+        const bool impatient = down && a->p->flush_retries >= 0;
         if (impatient && a->buffered > 0) oldest = first_buffered(oldest);
         const double gives_up = impatient && a->buffered > 0 ? last_retry(a, oldest) : INFINITY;
         const double expires = a->reading != NULL ? a->reading->expires : INFINITY;
@@ -93,14 +101,30 @@ void dlab_log_agent_advance(dlab_log_agent *a, double time)
             lose(a, a->reading, a->reading->unread, &a->m->lines_rotated);
             consume(a, a->reading->unread);
         } else if (a->now < time) {
-            const double change = down ? up_at : a->now < down_at ? down_at : INFINITY;
+            const double change = planned ? up_at : a->now < down_at ? down_at : INFINITY;
             const double before = a->now;
             a->now = fmin(fmin(time, change), fmin(gives_up, expires));
-            if (!down) send_for(a, a->now - before);
+            if (!down && a->nodes[LOG_PIPELINE_AGENT].crashes == 0) send_for(a, a->now - before);
         } else {
             return;
         }
     }
+}
+
+void dlab_log_agent_strike(dlab_log_agent *a, const dlab_faults *faults, const dlab_fault *fault, bool begins)
+{
+    const bool changed = dlab_node_faults_apply(&a->nodes[fault->blow.victim], faults, fault, begins);
+    if (!changed || !begins) return;
+    if (fault->blow.victim == LOG_PIPELINE_STORE) {
+        a->store_crashed_at = a->now;
+        return;
+    }
+    for (dlab_log_batch *b = a->head; a->buffered > 0; b = b->next) {
+        lose(a, b, b->buffered, &a->m->lines_dropped);
+        a->buffered -= b->buffered;
+        b->buffered = 0;
+    }
+    a->progress = 0;
 }
 
 void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *b)

@@ -6,6 +6,7 @@
  * follow from the rates (theory.c). */
 #ifndef DISTLAB_OBSERVABILITY_LOG_PIPELINE_LOG_PIPELINE_H
 #define DISTLAB_OBSERVABILITY_LOG_PIPELINE_LOG_PIPELINE_H
+#include <distlab/faults.h>
 #include <distlab/vocabulary.h>
 
 #define LOG_PIPELINE_SAMPLERS(X)          \
@@ -20,6 +21,7 @@ enum { LOG_PIPELINE_SOURCES(DLAB_CODE) };
 enum { LOG_PIPELINE_LAYOUTS(DLAB_CODE) };
 enum { LOG_PIPELINE_SOUND, LOG_PIPELINE_INVARIANTS(DLAB_CODE) };
 enum { LOG_PIPELINE_TIMELINE, LOG_PIPELINE_REQUEST_LOG };
+enum { LOG_PIPELINE_AGENT, LOG_PIPELINE_STORE, LOG_PIPELINE_NODES }; /* in a fault plan */
 
 typedef struct dlab_log_pipeline_params {
     double traffic, line_size, error_ratio, incident_start, incident_length, incident_error_ratio, duration;
@@ -33,6 +35,7 @@ typedef struct dlab_log_pipeline_params {
     bool schema_enforced;
     double retention, queries_per_day, query_span, scan_rate, match_share, index_overhead, index_penalty;
     double column_share, column_compression, storage_price, scan_price, index_price, column_price;
+    dlab_ref faults;
 } dlab_log_pipeline_params;
 
 typedef struct dlab_log_pipeline_bill {

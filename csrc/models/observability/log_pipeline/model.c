@@ -51,31 +51,16 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_log_pipeline_check(&((const params *)params_)->logs, pool, err);
 }
 
-static const char *unused_setting(const dlab_log_pipeline_params *p, double length)
-{
-    if (p->sample_by != LOG_PIPELINE_BY_REQUEST && p->keep_share == 1)
-        return "sample_by has no effect while keep_share = 1";
-    if (p->sample_by != LOG_PIPELINE_BY_KEY && p->key_quota != 1)
-        return "key_quota has no effect unless sample_by = key";
-    if (isfinite(p->backend_down_at) && p->backend_down_at >= length)
-        return "backend_down_at has no effect: the run ends before it";
-    if (!isfinite(p->backend_down_at) &&
-        (p->backend_down_for != 30 || p->flush_retries != 1 || p->flush_retry_wait != 10))
-        return "backend_down_for, flush_retries and flush_retry_wait have no effect without backend_down_at";
-    if (p->log_source == LOG_PIPELINE_SOCKET && (p->rotate_size != 10485760 || p->rotate_wait != 5))
-        return "rotate_size and rotate_wait have no effect unless log_source = file";
-    if (p->feed.count > 0 && (p->traffic != 20000 || p->duration != 90))
-        return "traffic and duration have no effect: feed replaces them";
-    if (p->feed.count == 0 && isfinite(p->incident_start) && p->incident_start >= length)
-        return "the run ends before the incident: raise duration, or set incident_start=None";
-    return NULL;
-}
-
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_log_pipeline_params *p = &((const params *)params_)->logs;
-    const char *unused = unused_setting(p, dlab_log_pipeline_length(p, pool));
-    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+    const double length = dlab_log_pipeline_length(p, pool);
+    const char *why = NULL;
+    if (isfinite(p->backend_down_at) && p->backend_down_at >= length)
+        why = "the run ends before backend_down_at";
+    else if (p->feed.count == 0 && isfinite(p->incident_start) && p->incident_start >= length)
+        why = "the run ends before the incident: raise duration, or set incident_start=None";
+    return why != NULL && snprintf(text, size, "%s", why) > 0;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -92,7 +77,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_observability_log_pipeline = {
     DLAB_DESCRIPTOR,
     .name = "observability.log_pipeline",
-    .headline = "x=incident_error_ratio y=incident_loss",
+    .headline = "x=incident_error_ratio y=incident_loss by=keep_share:1|0.6|0.3 reps=5",
+    .essentials = "traffic keep_share incident_error_ratio agent_buffer agent_bandwidth store_layout",
     .title = "Logs: what they cost and which lines go missing",
     .doc = "Requests write lines, which are sampled by line, request, key or outcome. An agent buffers them "
            "through an incident, and drops them or loses them with rotated files. The traffic is generated "

@@ -143,7 +143,7 @@ static double steady_loss(const dlab_log_pipeline_params *p, const expected *e)
     const bool poisson = p->feed.count == 0 &&
                          (p->sample_by == LOG_PIPELINE_BY_REQUEST || p->sample_by == LOG_PIPELINE_BY_LINE);
     if (p->log_source != LOG_PIPELINE_SOCKET || !single || !poisson || isfinite(p->backend_down_at) ||
-        e->kept < 200 * places * places)
+        p->faults.count > 0 || e->kept < 200 * places * places)
         return NAN;
     return dlab_md1k(e->kept / p->duration, p->line_size / p->agent_bandwidth, (int64_t)places).loss;
 }
@@ -171,7 +171,7 @@ int dlab_log_pipeline_theory(const dlab_log_pipeline_params *p, double *values, 
     dlab_explain_nan(ctx, "error_captured", "no quotas by key");
     dlab_explain_nan(ctx, "lost_line_share",
                      "an M/D/1/K queue: single lines on a socket, sampled at random, a backend that stays "
-                     "up, and a run that is long against the buffer");
+                     "up, no faults, and a run that is long against the buffer");
     dlab_explain_nan(ctx, "detector_precision", "that the detector reports something");
     const double hits = p->pii_share * p->detector_recall;
     const double theory[] = { known ? e.kept / e.written : NAN,

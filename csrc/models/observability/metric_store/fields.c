@@ -7,6 +7,8 @@
 #define PARAM(member, ...) DLAB_FIELD(dlab_metric_store, member, __VA_ARGS__)
 #define METRIC(member, ...) DLAB_FIELD(dlab_metric_store_metrics, member, __VA_ARGS__)
 #define AMOUNT .max = INFINITY, .may_be_nan = true
+#define SCRAPED "not counter_samples"
+#define DRAWN "not request_latencies"
 #define SIGNED .min = -INFINITY, AMOUNT
 #define INPUT(name_, type, doc_)                                                          \
     {                                                                                     \
@@ -51,7 +53,8 @@ const dlab_field dlab_metric_store_fields[] = {
                  "target labels region (10) and service (50), endpoint (20) and status (6)."),
     PARAM(users, DLAB_OFF(0), .min = 1, .max = 1e12, .low = 100, .high = 1e7, .log_scale = true,
           .doc = "Number of values of one more label, such as a user id. None: no such label."),
-    PARAM(zipf, DLAB_ZIPF, .doc = "Skew of the requests over the users; 0: all are equally active."),
+    PARAM(zipf, DLAB_ZIPF, .when = "users",
+          .doc = "Skew of the requests over the users; 0: all are equally active."),
     PARAM(pods, DLAB_OFF(0), .min = 1, .max = 1e7, .low = 500, .high = 5000, .log_scale = true,
           .doc =
               "Number of pods, each with its own series. None: one for each combination of target labels."),
@@ -73,7 +76,7 @@ const dlab_field dlab_metric_store_fields[] = {
           .log_scale = true,
           .doc = "Largest number of series in memory, dead ones included; more are dropped. None: no limit."),
     PARAM(memory_limit, .unit = "byte", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1, .max = 1e15,
-          .low = 1e9, .high = 1e11, .log_scale = true,
+          .low = 1e8, .high = 1e11, .log_scale = true,
           .doc = "Memory of the store, for time_to_full. None: no limit."),
     PARAM(bytes_per_series, DLAB_BYTES, .dflt = 4096, .low = 1024, .high = 8192,
           .doc = "Memory of one series. A native histogram takes 8 bytes more for each bucket in use."),
@@ -86,8 +89,8 @@ const dlab_field dlab_metric_store_fields[] = {
     PARAM(rollup, .unit = "s", DLAB_OFF(0), .min = 1, .max = 1e6, .low = 60, .high = 3600, .log_scale = true,
           .doc = "Interval of roll-ups, which keep one sample of each series, corrected for resets. None: no "
                  "roll-ups."),
-    PARAM(rollup_retention, .unit = "s", .dflt = DLAB_METRIC_STORE_ROLLUP_RETENTION, .min = 1, .max = 1e9,
-          .low = 86400, .high = 1e8, .log_scale = true, .doc = "Time for which roll-ups are kept."),
+    PARAM(rollup_retention, .unit = "s", .dflt = 365 * 86400.0, .min = 1, .max = 1e9, .low = 86400,
+          .high = 1e8, .log_scale = true, .when = "rollup", .doc = "Time for which roll-ups are kept."),
     PARAM(query_range, .unit = "s", .dflt = 3600, .min = 1, .max = 1e9, .low = 300, .high = 1e6,
           .log_scale = true, .group = "Cost",
           .doc = "Time that a query over all series covers; it finds nothing beyond the retention."),
@@ -105,38 +108,42 @@ const dlab_field dlab_metric_store_fields[] = {
     PARAM(hll_precision, .dflt = 14, .min = 4, .max = 18, .low = 6, .high = 16,
           .doc = "HyperLogLog has m = 2^hll_precision registers, and a standard error of 1.04 / sqrt(m)."),
     PARAM(top_k, DLAB_OFF(0), .min = 1, .max = 1e7, .low = 10, .high = 1000, .log_scale = true,
+          .when = "users",
           .doc = "Number of the most active users who keep their own label value; the others share one. Also "
                  "the number of counters of Space-Saving. None: all keep theirs."),
     PARAM(scrape_interval, .unit = "s", .dflt = 15, .min = 0.01, .max = 1e6, .low = 5, .high = 60,
           .log_scale = true, .group = "Scrapes", .doc = "Time between two scrapes of a series."),
     PARAM(scrapes, .dflt = 480, .min = 2, .max = 1e7, .low = 120, .high = 5760, .log_scale = true,
-          .doc = "Number of simulated scrapes of one counter on each server."),
-    PARAM(scrape_jitter, .unit = "s", .display = "ms", .max = 1e6, .low = 0, .high = 0.1,
+          .when = SCRAPED, .doc = "Number of simulated scrapes of one counter on each server."),
+    PARAM(scrape_jitter, .unit = "s", .display = "ms", .max = 1e6, .low = 0, .high = 0.1, .when = SCRAPED,
           .doc = "Largest delay of a scrape; delays are uniform."),
-    PARAM(scrape_loss, DLAB_SHARE, .low = 0, .high = 0.5, .doc = "Probability that a scrape fails."),
-    PARAM(counter_rate, DLAB_RATE, .dflt = 1, .low = 0.01, .high = 1000, .log_scale = true,
+    PARAM(scrape_loss, DLAB_SHARE, .low = 0, .high = 0.5, .when = SCRAPED,
+          .doc = "Probability that a scrape fails."),
+    PARAM(counter_rate, DLAB_RATE, .dflt = 1, .low = 0.01, .high = 1000, .log_scale = true, .when = SCRAPED,
           .doc = "Rate at which each of these counters grows."),
-    PARAM(reset_rate, .unit = "1/s", .max = 1, .low = 0, .high = 0.01,
+    PARAM(reset_rate, .unit = "1/s", .max = 1, .low = 0, .high = 0.01, .when = SCRAPED,
           .doc = "Rate at which a server restarts and its counter returns to 0."),
     PARAM(burst_factor, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 100, .log_scale = true,
+          .when = SCRAPED,
           .doc = "Growth of the counters in one burst, half-way through the scrapes, as a multiple of "
                  "counter_rate."),
     PARAM(burst_duration, .unit = "s", .dflt = 30, .max = 1e6, .low = 5, .high = 600,
-          .doc = "Length of that burst."),
+          .when = SCRAPED " and burst_factor > 1", .doc = "Length of that burst."),
     PARAM(rate_window, .unit = "s", .dflt = 60, .min = 0.01, .max = 1e6, .low = 30, .high = 600,
           .log_scale = true, .doc = "Range of rate(), as in rate(requests_total[1m])."),
     PARAM(counter_samples, .table = &samples_table,
           .doc = "Scrapes of a counter of your own. None: they are simulated."),
     PARAM(service, .unit = "s", .display = "ms", .text = "exponential(10ms)", .min = 1e-8, .max = 1e6,
-          .low = 1e-3, .high = 0.1, .log_scale = true, .group = "Latencies",
+          .low = 1e-3, .high = 0.1, .log_scale = true, .group = "Latencies", .when = DRAWN,
           .doc = "Time that a server takes for a request."),
     PARAM(servers, .dflt = 10, .min = 1, .max = 10000, .low = 1, .high = 100, .log_scale = true,
           .doc = "Number of servers whose counters and latencies are simulated."),
-    PARAM(slow_servers, .dflt = 1, .max = 10000, .low = 0, .high = 5,
+    PARAM(slow_servers, .dflt = 1, .max = 10000, .low = 0, .high = 5, .when = DRAWN,
           .doc = "Number of these servers that are slower."),
     PARAM(slow_factor, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 20, .log_scale = true,
+          .when = DRAWN " and slow_servers",
           .doc = "Service time of a slower server, as a multiple of the others'."),
-    PARAM(load_zipf, DLAB_ZIPF,
+    PARAM(load_zipf, DLAB_ZIPF, .when = DRAWN " and servers > 1",
           .doc = "Skew of the requests over the servers, of which the slow ones get the most; 0: in turn."),
     PARAM(request_latencies, .table = &latencies,
           .doc = "Latencies of your own, or from the spans of services.graph. None: they are drawn."),
@@ -146,7 +153,7 @@ const dlab_field dlab_metric_store_fields[] = {
           .doc = "Upper bounds of a classic histogram. None: the 11 of Prometheus' Go client, 5 ms to 10 s."),
     PARAM(drifted_servers, .max = 10000, .low = 0, .high = 5,
           .doc = "Number of servers, from the first on, whose classic histograms have other bounds."),
-    PARAM(drift_factor, .dflt = 1.5, .min = 1, .max = 1000, .low = 1, .high = 4,
+    PARAM(drift_factor, .dflt = 1.5, .min = 1, .max = 1000, .low = 1, .high = 4, .when = "drifted_servers",
           .doc = "Their bounds, as a multiple of the others'."),
     DLAB_END,
 };
@@ -227,7 +234,8 @@ const dlab_table dlab_metric_store_outputs[] = {
     { .name = "scraped",
       .doc = "Every sample of the counters.",
       .columns = scraped_columns,
-      .row_size = sizeof(dlab_metric_store_scrape_row) },
+      .row_size = sizeof(dlab_metric_store_scrape_row),
+      .events = true },
     { .name = NULL },
 };
 

@@ -13,7 +13,6 @@
     X(DLAB_METRIC_STORE_CLASSIC, "classic") X(DLAB_METRIC_STORE_NATIVE, "native")
 enum { DLAB_METRIC_STORE_TYPES(DLAB_CODE) };
 enum { DLAB_METRIC_STORE_HEAD_TABLE, DLAB_METRIC_STORE_SCRAPES_TABLE };
-#define DLAB_METRIC_STORE_ROLLUP_RETENTION (365 * 86400.0) /* the default */
 
 typedef struct dlab_metric_store_label {
     dlab_name name;

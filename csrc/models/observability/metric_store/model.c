@@ -85,20 +85,11 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const dlab_metric_store *p = &((const params *)params_)->store;
     const char *why = NULL;
     (void)pool;
-    if (p->users == 0 && (p->top_k > 0 || p->zipf > 0))
-        why = "top_k and zipf have no effect without a user label: set users";
-    else if (p->request_latencies.count > 0 && p->load_zipf > 0)
-        why = "load_zipf has no effect: request_latencies says which server answers";
-    else if (p->counter_samples.count > 0 &&
-             (p->reset_rate > 0 || p->scrape_loss > 0 || p->scrape_jitter > 0 || p->burst_factor > 1))
-        why = "reset_rate, scrape_loss, scrape_jitter and burst_factor have no effect on counter_samples";
-    else if (p->rollup > 0 && p->rollup <= p->scrape_interval)
+    if (p->rollup > 0 && p->rollup <= p->scrape_interval)
         why = "roll-ups save nothing unless rollup is longer than scrape_interval";
     else if (p->counter_samples.count == 0 && p->scrapes > 2 && /* 2: the counters are not of interest */
              p->rate_window > (double)p->scrapes * p->scrape_interval)
         why = "rate() has no result: rate_window is longer than all scrapes together; raise scrapes";
-    else if (p->rollup == 0 && p->rollup_retention != DLAB_METRIC_STORE_ROLLUP_RETENTION)
-        why = "rollup_retention has no effect without roll-ups: set rollup";
     if (why != NULL) (void)snprintf(text, size, "%s", why);
     return why != NULL;
 }
@@ -146,7 +137,8 @@ const dlab_model dlab_observability_metric_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "observability.metric_store",
-    .headline = "x=users:1:10000 y=memory",
+    .headline = "x=users:1:10000 y=memory by=metric_type:counter|classic jobs=100 scrapes=10 reps=2",
+    .essentials = "users labels metric_type rollout_rate scrape_interval retention",
     .title = "A store of metrics: cardinality, cost, rates and quantiles",
     .doc = "Labels multiply into series, roll-outs leave dead series in memory, and a limit drops new ones. "
            "Counters are scraped, compressed and read by rate() as in Prometheus. Histograms are merged and "

@@ -8,6 +8,7 @@
  * The parameters and metrics are described in fields.c, the closed forms in theory.c. */
 #ifndef DISTLAB_SERVICES_CONTAINER_POD_CONTAINER_POD_H
 #define DISTLAB_SERVICES_CONTAINER_POD_CONTAINER_POD_H
+#include <distlab/faults.h>
 #include <distlab/vocabulary.h>
 #include <distlab/workload.h>
 
@@ -28,8 +29,8 @@
 enum { POD_PATTERNS(DLAB_CODE) };
 enum { POD_CONTAINERS(DLAB_CODE) POD_WHOLE, POD_GROUPS }; /* the control groups of a pod */
 enum { POD_SCOPES(DLAB_CODE) };
-enum { POD_LATENCIES, POD_PERIODS, POD_FAILURES }; /* output tables */
-enum { POD_WITHIN_QUOTA = 1 };                     /* the invariant */
+enum { POD_LATENCIES, POD_PERIODS, POD_FAILURES, POD_SERIES }; /* output tables */
+enum { POD_WITHIN_QUOTA = 1 };                                 /* the invariant */
 
 typedef struct dlab_container_pod_params {
     int32_t pattern;
@@ -53,6 +54,8 @@ typedef struct dlab_container_pod_params {
     double carryover, error_probability, new_error_probability, affected_share, test_duration, alpha, power;
     int64_t trials, services, monitors;
     double scrape_interval, scrape_cpu;
+    dlab_ref faults;
+    double interval;
 } dlab_container_pod_params;
 
 typedef struct dlab_container_pod_metrics {
@@ -92,6 +95,12 @@ typedef struct dlab_container_pod_restart_row {
     bool out_of_memory;
     double wait;
 } dlab_container_pod_restart_row;
+typedef struct dlab_container_pod_series_row {
+    double time;
+    dlab_ratio offered, throughput, success_ratio;
+    dlab_histogram latency;
+    int64_t in_system;
+} dlab_container_pod_series_row;
 
 extern const dlab_field dlab_container_pod_fields[], dlab_container_pod_metric_fields[];
 extern const dlab_table dlab_container_pod_tables[];

@@ -86,23 +86,9 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->pattern == POD_AMBASSADOR && dlab_container_pod_sessions(p) < 2)
         return dlab_fail(err, DLAB_EINVAL, "a test needs at least 2 sessions, got %g: raise test_duration",
                          dlab_container_pod_sessions(p));
+    if (dlab_faults_check_plan(p->faults, (uint32_t)p->hops, pool, err)) return err->code;
     return dlab_workload_check(&workload, pool, err);
 }
-
-static bool changed(const dlab_container_pod_params *p, const dlab_field *f)
-{
-    return dlab_field_number(f, p) != f->dflt;
-}
-
-/* The name of the first parameter between two offsets that differs from its default; NULL if none does. */
-static const char *first_changed(const dlab_container_pod_params *p, size_t first, size_t last)
-{
-    for (const dlab_field *f = dlab_container_pod_fields; f->name != NULL; f++)
-        if (f->offset >= first && f->offset <= last && changed(p, f)) return f->name;
-    return NULL;
-}
-#define CHANGED(first, last) \
-    first_changed(p, offsetof(dlab_container_pod_params, first), offsetof(dlab_container_pod_params, last))
 
 /* Warn if the busier container is far from the steady state that the closed form (an M/M/c queue) describes.
  * The run has no warm-up. */
@@ -129,28 +115,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                             "with jobs",
                             demand, quota_names[i], most) > 0;
     }
-    if (p->pattern != POD_AMBASSADOR && CHANGED(shards, trials) != NULL)
-        return snprintf(text, size, "%s has no effect unless pattern = ambassador", CHANGED(shards, trials)) >
-               0;
-    if (p->pattern != POD_ADAPTER && CHANGED(scrape_interval, scrape_cpu) != NULL)
-        return snprintf(text, size, "%s has no effect unless pattern = adapter",
-                        CHANGED(scrape_interval, scrape_cpu)) > 0;
-    if (isinf(fmin(p->cpu_quota, fmin(p->proxy_quota, p->pod_quota))) &&
-        CHANGED(quota_period, quota_slice) != NULL)
-        return snprintf(text, size, "%s has no effect without a CPU limit",
-                        CHANGED(quota_period, quota_slice)) > 0;
-    if (p->pattern == POD_LIBRARY &&
-        (isfinite(p->proxy_quota) || isfinite(p->proxy_memory_limit) || p->leaking == POD_PROXY))
-        return snprintf(text, size,
-                        "the limits and the leak of the proxy have no effect with pattern = library") > 0;
-    if (p->pattern == POD_LIBRARY && CHANGED(proxy_threads, proxy_threads) != NULL)
-        return snprintf(text, size, "proxy_threads has no effect with pattern = library") > 0;
-    if (p->leak_rate == 0 && CHANGED(leaking, leaking) != NULL)
-        return snprintf(text, size, "leaking has no effect without a leak_rate") > 0;
-    const bool stops = isfinite(p->container_mttf) || p->leak_rate > 0 || p->request_memory > 0;
-    if (!stops && CHANGED(restart_scope, backoff_reset) != NULL)
-        return snprintf(text, size, "%s has no effect without container_mttf, leak_rate or request_memory",
-                        CHANGED(restart_scope, backoff_reset)) > 0;
     return warn_of_start(p, pool, text, size);
 }
 
@@ -172,8 +136,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         dlab_container_pod_expect(&((const params *)params_)->pod, ctx->pool);
     dlab_explain_nan(ctx, "latency",
                      "stable M/M/c containers: Poisson arrivals, exponential CPU times, no limits on CPU or "
-                     "memory that act, and no ambassador");
-    dlab_explain_nan(ctx, "proxy_share", "a pattern other than adapter, and memory for all requests");
+                     "memory that act, no faults, and no ambassador");
+    dlab_explain_nan(ctx, "proxy_share",
+                     "a pattern other than adapter, no faults, and memory for all requests");
     dlab_explain_nan(ctx, "availability pod_availability", "leak_rate = 0");
     dlab_explain_nan(ctx, "measured_effect crossed_fraction", "pattern = ambassador");
     dlab_explain_nan(
@@ -189,14 +154,15 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_services_container_pod = {
     DLAB_DESCRIPTOR,
     .name = "services.container_pod",
-    .headline = "x=arrival_rate y=latency_p99",
+    .headline = "x=arrival_rate:20:180 y=latency_p99 by=cpu_quota:1|2 reps=10",
+    .essentials = "pattern arrival_rate app_cpu cpu_quota hops memory_limit",
     .title = "Pods with a sidecar, an ambassador or an adapter",
     .doc = "Requests pass a chain of pods whose containers have CPU quotas, enforced as by Linux, and memory "
            "limits. Over a longer time, the containers crash, leak memory and restart with a back-off. An "
            "ambassador also splits the traffic between two versions for a test; an adapter answers scrapes.",
     .leaves_out = "competition for the cores of a node, threads that move between CPUs, threads that overrun "
                   "their slice until the next scheduler tick, network delays, "
-                  "replicas of a pod, and the effect of crashes and leaks on the latency",
+                  "replicas of a pod, and the effect of random crashes and leaks on the latency",
     .source =
         "Burns and Oppenheimer, Design Patterns for Container-based Distributed Systems (HotCloud 2016); "
         "documentation of Linux (CFS Bandwidth Control) and Kubernetes (Pod Lifecycle)",

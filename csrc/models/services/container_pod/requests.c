@@ -3,70 +3,12 @@
  * while it has runtime from both its container and its pod. A request holds a thread and memory only in the
  * container where it is. Too many waiting requests get a container killed, and its requests fail.
  *
- * The same requests first pass the pods without their proxies; the difference is the added latency. */
-#include <distlab/scheduler.h>
-
+ * The same requests first pass the pods without their proxies; the difference is the added latency.
+ *
+ * A crash of the plan takes a whole pod away for its duration; a slow pod needs more CPU time for each
+ * visit. */
 #include "engine/containers/pool.h"
-#include "models/services/container_pod/container_pod.h"
-#include "models/services/container_pod/quota.h"
-
-enum { INBOUND, INSIDE, OUTBOUND, STAGES };             /* of a request in one pod */
-enum { ARRIVE, CONNECTED, RAN, REFILL, SLACK, SCRAPE }; /* events; their node is the hop */
-
-static inline int32_t event_request(const dlab_event *e) { return (int32_t)e->a; } /* ARRIVE, CONNECTED */
-static inline int event_cgroup(const dlab_event *e) { return (int)e->a; }          /* REFILL, SLACK */
-static inline int event_container(const dlab_event *e) { return (int)e->a; }       /* RAN */
-static inline size_t event_thread(const dlab_event *e) { return (size_t)e->b; }    /* RAN */
-
-enum { NOBODY = -1, A_SCRAPE = -2 };
-enum { OWN, SHARED, LEVELS }; /* the limits above a thread: its container's and its pod's */
-
-typedef struct request {
-    int64_t arrival, alone; /* alone: its latency without proxies; -1: it failed there */
-    int32_t next, stage;
-} request;
-
-typedef struct thread {
-    struct thread *next; /* among the idle or the throttled ones */
-    int32_t request, hop, container;
-    int64_t left, running, since, local[LEVELS];
-    dlab_handle ran;
-} thread;
-
-typedef struct cgroup {
-    dlab_cfs cfs;
-    thread *first, *last; /* throttled */
-    int64_t used, threads;
-    bool slack_due;
-} cgroup;
-
-typedef struct container {
-    thread *threads, *idle;
-    int32_t first, last; /* of the queue */
-    int64_t held, scrapes, ready_at;
-    double backoff;
-} container;
-
-typedef struct pod_state {
-    cgroup groups[POD_GROUPS];
-    container containers[POD_WHOLE];
-    int64_t *closes_at; /* ambassador: when the connection to each shard closes */
-} pod_state;
-
-typedef struct chain {
-    const dlab_container_pod_params *p;
-    dlab_container_pod_metrics *m; /* NULL: the run without proxies */
-    dlab_ctx *ctx;
-    dlab_scheduler events;
-    dlab_arrivals arrivals;
-    dlab_sampler work[POD_WHOLE];
-    dlab_purpose work_purpose;
-    dlab_rng shard_rng;
-    request *requests;
-    pod_state *pods;
-    int64_t ended;
-    double cpu[POD_WHOLE], stopped;
-} chain;
+#include "models/services/container_pod/internal.h"
 
 /* Schedule an event. The payload is what the accessors above read for this kind. */
 static dlab_handle after(chain *c, int64_t delay, uint32_t kind, int32_t hop, int64_t a, int64_t b)
@@ -161,6 +103,8 @@ static void serve(chain *c, container *k, thread *t)
         dlab_stream(c->ctx, &rng, c->work_purpose, (uint64_t)k->first << 32 | (uint64_t)r->stage);
         t->request = k->first;
         t->left = dlab_sample_wait(&c->work[t->container], &rng);
+        if (c->pods[t->hop].faults.slow != 1)
+            t->left = dlab_ns(fmin(1e9, dlab_seconds(t->left) * c->pods[t->hop].faults.slow));
         k->first = r->next;
     } else {
         make_idle(c, t);
@@ -186,6 +130,12 @@ static void end(chain *c, int32_t id, bool served)
         return;
     }
     dlab_ratio_add(&c->m->success_ratio, served, 1);
+    if (dlab_wants(c->ctx, POD_SERIES)) {
+        c->current.in_system--;
+        c->current.throughput.num += served;
+        dlab_ratio_add(&c->current.success_ratio, served, 1);
+        if (served) dlab_histogram_record(&c->current.latency, latency);
+    }
     dlab_emit(
         c->ctx, POD_LATENCIES,
         &(dlab_container_pod_latency_row){ dlab_seconds(r->arrival), served ? dlab_seconds(latency) : NAN });
@@ -206,8 +156,8 @@ static void drop_throttled(chain *c, cgroup *g, int which)
     }
 }
 
-/* Kill a container: its requests fail, and it is ready again after the back-off and its start-up. */
-static void stop(chain *c, pod_state *at, int which, double backoff)
+/* Let all requests of a container fail. */
+static void drop_requests(chain *c, pod_state *at, int which)
 {
     container *k = &at->containers[which];
     drop_throttled(c, &at->groups[which], which);
@@ -220,9 +170,48 @@ static void stop(chain *c, pod_state *at, int which, double backoff)
         make_idle(c, t);
     }
     k->held = k->scrapes = 0;
-    k->backoff = backoff;
-    k->ready_at = dlab_later(c->events.now, dlab_ns(backoff + dlab_container_pod_startup(c->p)));
     c->ctx->steps += (uint64_t)at->groups[POD_WHOLE].threads;
+}
+
+/* Kill a container: it is ready again after the back-off and its start-up. */
+static void stop(chain *c, pod_state *at, int which, double backoff)
+{
+    drop_requests(c, at, which);
+    at->containers[which].backoff = backoff;
+    at->containers[which].ready_at =
+        dlab_later(c->events.now, dlab_ns(backoff + dlab_container_pod_startup(c->p)));
+}
+
+static int64_t current_time(void *self) { return ((chain *)self)->events.now; }
+
+static int schedule_fault(void *self, int64_t time, bool ends, uint32_t node, size_t process)
+{
+    chain *c = self;
+    (void)node;
+    after(c, time - c->events.now, ends ? FAULT_ENDS : FAULT_BEGINS, 0, (int64_t)process, 0);
+    return c->ctx->err.code;
+}
+
+static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+{
+    chain *c = self;
+    pod_state *at = &c->pods[fault->blow.victim];
+    if (dlab_node_faults_apply(&at->faults, faults, fault, begins) && begins)
+        for (int i = 0; i < dlab_container_pod_containers(c->p); i++) drop_requests(c, at, i);
+    return c->ctx->err.code;
+}
+
+static int open_faults(chain *c)
+{
+    const dlab_fault_host host = { .self = c,
+                                   .ctx = c->ctx,
+                                   .name = c->ctx->model->name,
+                                   .nodes = (uint32_t)c->p->hops,
+                                   .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_SLOW,
+                                   .now = current_time,
+                                   .at = schedule_fault,
+                                   .strike = strike };
+    return dlab_faults_open(&c->faults, c->p->faults, NULL, 0, &host);
 }
 
 /* A container above its limit is killed; in a pod above its limit, the larger container is. */
@@ -260,7 +249,7 @@ static void enter(chain *c, int32_t id)
     pod_state *at = &c->pods[r->stage / STAGES];
     const int which = r->stage % STAGES == INSIDE ? POD_APP : POD_PROXY;
     container *k = &at->containers[which];
-    if (k->ready_at > c->events.now) {
+    if (k->ready_at > c->events.now || at->faults.crashes > 0) {
         end(c, id, false);
         return;
     }
@@ -330,8 +319,14 @@ static void schedule_arrival(chain *c, int64_t id)
 static void handle(chain *c, const dlab_event *e)
 {
     pod_state *at = &c->pods[e->node];
+    while (e->time >= c->intervals.end)
+        if (dlab_intervals_next(&c->intervals)) return;
     switch (e->kind) {
+    case FAULT_BEGINS: (void)dlab_faults_begin(&c->faults, event_process(e)); break;
+    case FAULT_ENDS: (void)dlab_faults_end(&c->faults, event_process(e)); break;
     case ARRIVE:
+        c->current.offered.num++;
+        c->current.in_system++;
         c->requests[event_request(e)].arrival = e->time;
         c->requests[event_request(e)].stage = 0;
         schedule_arrival(c, (int64_t)event_request(e) + 1);
@@ -351,7 +346,8 @@ static void handle(chain *c, const dlab_event *e)
         break;
     }
     default:
-        at->containers[POD_PROXY].scrapes += at->containers[POD_PROXY].ready_at <= e->time;
+        at->containers[POD_PROXY].scrapes +=
+            at->containers[POD_PROXY].ready_at <= e->time && at->faults.crashes == 0;
         wake(c, &at->containers[POD_PROXY]);
         after(c, dlab_ns(c->p->scrape_interval), SCRAPE, (int32_t)e->node, 0, 0);
     }
@@ -362,6 +358,7 @@ static int open_pod(chain *c, int32_t hop, bool accumulates)
     const dlab_container_pod_params *p = c->p;
     pod_state *at = &c->pods[hop];
     dlab_rng phases;
+    at->faults = DLAB_NO_FAULTS;
     dlab_stream(c->ctx, &phases, dlab_purpose_of("services.pod.phases"), (uint64_t)hop);
     for (int i = 0; i < POD_GROUPS; i++) {
         dlab_cfs *g = &at->groups[i].cfs;
@@ -419,7 +416,7 @@ static int simulate(const dlab_container_pod_params *p, bool accumulates, reques
                     dlab_container_pod_metrics *m, dlab_ctx *ctx)
 {
     const dlab_workload workload = dlab_container_pod_workload(p);
-    chain c = { .p = p, .m = m, .ctx = ctx, .requests = requests };
+    chain c = { .p = p, .m = m, .ctx = ctx, .requests = requests, .intervals.end = INT64_MAX };
     c.work_purpose = dlab_purpose_of("services.pod.work");
     dlab_stream(ctx, &c.shard_rng, dlab_purpose_of("services.pod.shards"), 0);
     c.pods = dlab_alloc(ctx, (size_t)p->hops, sizeof(pod_state));
@@ -429,12 +426,15 @@ static int simulate(const dlab_container_pod_params *p, bool accumulates, reques
         return ctx->err.code;
     dlab_scheduler_open(&c.events, ctx->arena.memory, &ctx->err);
     for (int32_t hop = 0; hop < p->hops && !ctx->err.code; hop++) open_pod(&c, hop, accumulates);
+    if (!ctx->err.code && p->faults.count > 0) (void)open_faults(&c);
+    if (!ctx->err.code && m != NULL)
+        (void)dlab_intervals_open(&c.intervals, ctx, POD_SERIES, p->interval, &c.current, 1);
     if (!ctx->err.code) schedule_arrival(&c, 0);
     for (dlab_event e; c.ended < p->jobs && !ctx->err.code && !dlab_step(ctx, 1);) {
         if (dlab_next(&c.events, DLAB_TIME_MAX - 1, &e)) handle(&c, &e);
         else dlab_fail(&ctx->err, DLAB_ELIMIT, "the requests take more than 146 years: lower jobs");
     }
-    if (m != NULL && !ctx->err.code) measure(&c);
+    if (m != NULL && !ctx->err.code && !dlab_intervals_close(&c.intervals, c.events.now)) measure(&c);
     dlab_scheduler_close(&c.events);
     return ctx->err.code;
 }

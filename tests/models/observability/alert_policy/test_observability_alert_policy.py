@@ -320,9 +320,9 @@ def test_doubtful_input_is_warned_about() -> None:
         judge([0] * 10, interval=60)
     with pytest.warns(dl.DistlabWarning, match="their spacing"):
         judge([1] * 30, interval=0.75, for_duration=5)
-    with pytest.warns(dl.DistlabWarning, match="set policy=threshold"):
+    with pytest.warns(dl.DistlabWarning, match="only if policy is threshold"):
         dl.run(MODEL, **CLEAN, threshold=0.05)
-    with pytest.warns(dl.DistlabWarning, match="set policy=classifier"):
+    with pytest.warns(dl.DistlabWarning, match="only if policy is classifier"):
         dl.run(MODEL, **CLEAN, specificity=0.9)
 
 

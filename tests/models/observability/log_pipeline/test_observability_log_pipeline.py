@@ -135,7 +135,7 @@ def line_by_line(requests: Any, rotate_lines: float | None) -> list[int]:
 
 
 @pytest.mark.parametrize("source", ["socket", "file"])
-@pytest.mark.filterwarnings("ignore:.*have no effect")
+@pytest.mark.filterwarnings("ignore:.* no effect")
 def test_the_agent_loses_the_same_lines_as_an_event_simulation(source: str) -> None:
     run = dl.run(MODEL, **BURST, log_source=source, rotate_size=50_000, rotate_wait=2, keep=True, seed=2)
     requests, seconds = run.tables["request_log"], run.tables["timeline"]
@@ -172,7 +172,7 @@ def test_with_endless_retries_rotation_takes_one_block_of_lines() -> None:
     assert run.lines_abandoned == run.lines_dropped == 0
 
 
-@pytest.mark.filterwarnings("ignore:.*have no effect")
+@pytest.mark.filterwarnings("ignore:.* no effect")
 def test_every_line_is_accounted_for() -> None:
     axes = {
         "log_source": ["file", "socket"],
@@ -204,7 +204,7 @@ def test_drift_and_personal_data_are_counted(enforced: bool) -> None:
     assert run.pii_planted > run.pii_leaked == run.tables["request_log"]["leaked"].sum() > 0
 
 
-@pytest.mark.filterwarnings("ignore:.*have no effect")
+@pytest.mark.filterwarnings("ignore:.* no effect")
 def test_the_load_of_a_service_graph_is_a_feed() -> None:
     crash = dl.faults(dl.fault("crash", node=0, at="20s", lasts="10s"))
     load = dl.run("services.graph", arrival_rate=50, jobs=2500, faults=crash, keep="load", seed=1).table(
@@ -235,7 +235,7 @@ def test_bad_input() -> None:
         dl.run(MODEL, feed=dl.table({"time": [0, 1]}))
     with pytest.warns(dl.DistlabWarning, match="keep_share"):
         dl.run(MODEL, **BURST, sample_by="line")
-    with pytest.warns(dl.DistlabWarning, match="without backend_down_at"):
+    with pytest.warns(dl.DistlabWarning, match="only if backend_down_at is set"):
         dl.run(MODEL, **BURST, backend_down_for=60)
     with pytest.warns(dl.DistlabWarning, match="unless log_source"):
         dl.run(MODEL, log_source="socket", rotate_wait=60, duration=11)

@@ -1,0 +1,86 @@
+/* The state of the chain of pods in requests.c, and its events. */
+#ifndef DISTLAB_SERVICES_CONTAINER_POD_INTERNAL_H
+#define DISTLAB_SERVICES_CONTAINER_POD_INTERNAL_H
+#include <distlab/intervals.h>
+#include <distlab/scheduler.h>
+
+#include "engine/sim/node_faults.h"
+#include "models/services/container_pod/container_pod.h"
+#include "models/services/container_pod/quota.h"
+
+enum { INBOUND, INSIDE, OUTBOUND, STAGES }; /* of a request in one pod */
+enum {
+    ARRIVE,
+    CONNECTED,
+    RAN,
+    REFILL,
+    SLACK,
+    SCRAPE,
+    FAULT_BEGINS,
+    FAULT_ENDS
+}; /* events; their node is the hop */
+
+static inline int32_t event_request(const dlab_event *e) { return (int32_t)e->a; } /* ARRIVE, CONNECTED */
+static inline int event_cgroup(const dlab_event *e) { return (int)e->a; }          /* REFILL, SLACK */
+static inline int event_container(const dlab_event *e) { return (int)e->a; }       /* RAN */
+static inline size_t event_thread(const dlab_event *e) { return (size_t)e->b; }    /* RAN */
+static inline size_t event_process(const dlab_event *e)
+{
+    return (size_t)e->a;
+} /* FAULT_BEGINS, FAULT_ENDS */
+
+enum { NOBODY = -1, A_SCRAPE = -2 };
+enum { OWN, SHARED, LEVELS }; /* the limits above a thread: its container's and its pod's */
+
+typedef struct request {
+    int64_t arrival, alone; /* alone: its latency without proxies; -1: it failed there */
+    int32_t next, stage;
+} request;
+
+typedef struct thread {
+    struct thread *next; /* among the idle or the throttled ones */
+    int32_t request, hop, container;
+    int64_t left, running, since, local[LEVELS];
+    dlab_handle ran;
+} thread;
+
+typedef struct cgroup {
+    dlab_cfs cfs;
+    thread *first, *last; /* throttled */
+    int64_t used, threads;
+    bool slack_due;
+} cgroup;
+
+typedef struct container {
+    thread *threads, *idle;
+    int32_t first, last; /* of the queue */
+    int64_t held, scrapes, ready_at;
+    double backoff;
+} container;
+
+typedef struct pod_state {
+    cgroup groups[POD_GROUPS];
+    container containers[POD_WHOLE];
+    int64_t *closes_at; /* ambassador: when the connection to each shard closes */
+    dlab_node_faults faults;
+} pod_state;
+
+typedef struct chain {
+    const dlab_container_pod_params *p;
+    dlab_container_pod_metrics *m; /* NULL: the run without proxies */
+    dlab_ctx *ctx;
+    dlab_scheduler events;
+    dlab_arrivals arrivals;
+    dlab_sampler work[POD_WHOLE];
+    dlab_purpose work_purpose;
+    dlab_rng shard_rng;
+    request *requests;
+    pod_state *pods;
+    int64_t ended;
+    double cpu[POD_WHOLE], stopped;
+    dlab_faults faults;
+    dlab_intervals intervals;
+    dlab_container_pod_series_row current;
+} chain;
+
+#endif
