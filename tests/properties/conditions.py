@@ -72,7 +72,7 @@ class Walk:
                 run = dl.run(self.model, budget=BUDGET, **setting)
                 results = b"".join(part.tobytes() for part in (run.array, *run.tables.values()))
                 self.runs[key] = results, run._metrics.reshape(1)
-            except (ValueError, dl.BudgetError):
+            except (ValueError, dl.UnknownNameError, dl.BudgetError):
                 self.runs[key] = None
         return self.runs[key]
 
@@ -83,7 +83,7 @@ class Walk:
         params = {name: value for name, value in setting.items() if name != "keep"}
         try:
             plan = design.plan(self.model, (), params)
-        except ValueError:
+        except (ValueError, dl.UnknownNameError):
             return None
         kept = list(parse_keep(self.model, setting.get("keep")))
         found = _core.inapplicable(

@@ -53,6 +53,7 @@ static int advance_agent(host *h, double time)
         /* A fault ends just before a retry at the same time, which therefore succeeds. */
         const double at = fmin(time, dlab_seconds(e.time));
         dlab_log_agent_advance(&h->agent, e.kind == FAULT_ENDS ? nextafter(at, 0) : at);
+        h->agent.now = fmax(h->agent.now, at);
         if ((e.kind == FAULT_ENDS ? dlab_faults_end : dlab_faults_begin)(&h->faults, event_process(&e)) ||
             dlab_step(h->ctx, 1))
             return h->ctx->err.code;

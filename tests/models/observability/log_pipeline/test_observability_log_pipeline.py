@@ -237,7 +237,7 @@ def test_bad_input() -> None:
         dl.run(MODEL, **BURST, sample_by="line")
     with pytest.warns(dl.DistlabWarning, match="only if backend_down_at is set"):
         dl.run(MODEL, **BURST, backend_down_for=60)
-    with pytest.warns(dl.DistlabWarning, match="unless log_source"):
+    with pytest.warns(dl.DistlabWarning, match="only if log_source"):
         dl.run(MODEL, log_source="socket", rotate_wait=60, duration=11)
     with pytest.warns(dl.DistlabWarning, match="feed replaces"):
         dl.run(MODEL, feed=dl.table({"time": [0, 1], "offered": [1, 1]}), duration=600)
