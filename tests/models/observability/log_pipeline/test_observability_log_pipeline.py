@@ -239,5 +239,5 @@ def test_bad_input() -> None:
         dl.run(MODEL, **BURST, backend_down_for=60)
     with pytest.warns(dl.DistlabWarning, match="only if log_source"):
         dl.run(MODEL, log_source="socket", rotate_wait=60, duration=11)
-    with pytest.warns(dl.DistlabWarning, match="feed replaces"):
+    with pytest.warns(dl.DistlabWarning, match="only if feed is empty"):
         dl.run(MODEL, feed=dl.table({"time": [0, 1], "offered": [1, 1]}), duration=600)
