@@ -36,11 +36,12 @@ def version() -> str:
 
 
 def optimisation(level: str) -> list[str]:
-    """The level of a unit, no debugging information and no warnings, unless CFLAGS asks for something else."""
-    asked = {flag[:2].replace("W", "w") for flag in os.environ.get("CFLAGS", "").split()}
-    # These processors reorder instructions themselves, so the compiler can save that time.
-    unscheduled = ["-fno-schedule-insns2"] if sysconfig.get_platform() == "linux-x86_64" and not asked else []
-    return [flag for flag in (level, "-g0", "-w") if flag[:2] not in asked] + unscheduled
+    """The level of a unit and no debugging information, unless the environment asks for something else."""
+    asked = {flag[:2] for flag in os.environ.get("CFLAGS", "").split()}
+    flags = [flag for flag in (level, "-g0") if flag[:2] not in asked]
+    # pip shows no warnings, and these processors reorder instructions themselves: both only cost time.
+    quick = not asked and sysconfig.get_platform() == "linux-x86_64"
+    return [*flags, "-w", "-fno-schedule-insns2"] if quick else flags
 
 
 def sources() -> list[str]:
