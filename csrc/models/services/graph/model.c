@@ -245,10 +245,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 const dlab_model dlab_services_graph = {
     .name = "services.graph",
-    .headline = "x=arrival_rate:100:450 y=success_ratio by=retry_budget:none|throttle reps=5 "
-                "topology=name=web,calls=api,workers=2000,timeout=1s,service=1ms;"
-                "name=api,calls=db,workers=2000,timeout=500ms,service=1ms;name=db,workers=5,timeout=100ms "
-                "faults=kind=slow,node=2,amount=4,time=4s,duration=1s jobs=10000",
+    /* A database stalls for 2 s. From half its capacity on, the retries of three layers keep it down. */
+    .headline = "x=arrival_rate:10:60 y=goodput by=retry_budget:none|throttle reps=40 "
+                "topology=name=web,calls=api,service=1ms;name=api,calls=db,service=1ms;"
+                "name=db,workers=1,timeout=200ms faults=kind=pause,node=2,time=1s,duration=2s jobs=3000",
     .essentials = "topology arrival_rate workers timeout max_attempts faults",
     .conditions = dlab_services_graph_conditions,
     .title = "Services that call each other, with timeouts, retries and circuit breakers",

@@ -143,8 +143,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 const dlab_model dlab_services_load_balancer = {
     .name = "services.load_balancer",
-    .headline = "x=offered_load:0.5:0.95 y=latency_p99 "
-                "by=balancer:random|round_robin|power_of_d|shortest_queue reps=5",
+    .headline = "x=offered_load:0.5:0.9 y=latency_p99 "
+                "by=balancer:random|round_robin|power_of_d|shortest_queue reps=6",
     .essentials = "balancer offered_load servers service health_check faults",
     .conditions = conditions,
     .title = "Load balancing, health checks and rolling updates",

@@ -178,7 +178,7 @@ const dlab_model dlab_services_rate_limiter = {
     DLAB_THEORY,
     .name = "services.rate_limiter",
     .headline =
-        "x=arrival_rate:300:5000 y=admitted by=coordination:local|split|central pinned_share=0.5 reps=3",
+        "x=arrival_rate:300:3000 y=admitted by=coordination:local|split|central pinned_share=0.5 reps=3",
     .essentials = "arrival_rate rate_limit coordination nodes limiter rate_burst",
     .conditions = conditions,
     .title = "One rate limit, enforced by several nodes",

@@ -7,6 +7,9 @@ import pytest
 
 import distlab as dl
 
+# The cases share base settings, and most of them use only a part.
+pytestmark = pytest.mark.filterwarnings("ignore:.* no effect. (it applies|they apply) only if")
+
 GRAPH = "services.graph"
 PLAIN: dict[str, Any] = {"workers": 1, "queue": None, "timeout": None, "max_attempts": 1, "jobs": 20_000}
 

@@ -10,6 +10,9 @@ import pytest
 
 import distlab as dl
 
+# The cases share base settings, and most of them use only a part.
+pytestmark = pytest.mark.filterwarnings("ignore:.* no effect. (it applies|they apply) only if")
+
 # No queues, timeouts or retries, unless a case asks for them.
 IDLE = {"workers": 10_000, "queue": None, "timeout": None, "max_attempts": 1, "arrival_rate": 100}
 PAIR = "name=a, calls=b, service=0; name=b"

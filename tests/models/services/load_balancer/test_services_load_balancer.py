@@ -11,6 +11,9 @@ import pytest
 
 import distlab as dl
 
+# The cases share base settings, and most of them use only a part.
+pytestmark = pytest.mark.filterwarnings("ignore:.* no effect. (it applies|they apply) only if")
+
 MODEL = "services.load_balancer"
 LIGHT = {"offered_load": 0.02, "warmup": 0, "duration": 100}
 ROLLOUT = LIGHT | {"servers": 4, "offered_load": 0.1, "duration": 200, "rollout_at": 10, "startup_time": 30}

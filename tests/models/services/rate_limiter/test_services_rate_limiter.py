@@ -9,6 +9,9 @@ import pytest
 
 import distlab as dl
 
+# The cases share base settings, and most of them use only a part.
+pytestmark = pytest.mark.filterwarnings("ignore:.* no effect. (it applies|they apply) only if")
+
 MODEL = "services.rate_limiter"
 LIMITERS = ["token_bucket", "leaky_bucket", "gcra", "fixed_window", "sliding_window", "sliding_log"]
 COORDINATIONS = ["local", "split", "central", "gossip", "leased"]
