@@ -22,6 +22,15 @@ file: dl.Distribution = dl.empirical.from_csv("a.csv", 0, unit="ms", tail="paret
 what: dl.WhatIf = dl.whatif("base.toml", {"servers": 2}, asserts=["latency_p99 < 200ms"])
 samples: dl.Distribution = dl.empirical([1.0, 2.0])
 comparison: dl.Comparison = dl.compare(sweep, over="servers")
+mine = dl.arrivals([0.0, 1.5, 2.0], unit="ms")
+dl.queueing.station(arrival_times=dl.arrivals("log.csv", 0)["arrival_times"])
+dl.sweep("queueing.station", servers=[4, 5, 6], service=law.with_mean(["5ms", "8ms"]), **mine)
+dl.miss_ratios(["a", "b", "a"] * 50)
+dl.miss_ratios(dl.read_requests(["a", "b", "a"]))
+whole: dl.Sweep = dl.join(sweep, dl.grow(sweep, arrival_rate=[95]))
+subject: str = dl.setup("queueing.station", dl.changes(servers=2), arrival_rate=90, service=2 * law)
+dl.fault("partial", node="follower", peer="leader", at="1s")
+dl.search_quorums(5)
 """
 WRONG = {
     "dl.queueing.station(arival_rate=90)": "arival_rate",

@@ -106,12 +106,15 @@ def _plan(saved: Sweep, name: str, values: object) -> design.Plan:
         raise ValueError(
             f"grow: {name} sets {wanted}: give dl.axis({name!r}, values, fn) with the same function"
         )
+    if others := saved.about[name].get("changed_by"):
+        raise ValueError(
+            f"grow: {', '.join(others)} changed the values of {name}; sweep the new values and use dl.join"
+        )
     k = saved.dims.index(name)
     old = saved._rows.reshape(saved.shape)
     rows = np.repeat(np.take(old, [0], axis=k), len(dim), axis=k)
-    for field, column in dim.columns.items():
-        rows[field] = column.reshape((-1,) + (1,) * (len(saved.dims) - k - 1))
     dims = [dim if d == name else _same(saved, d) for d in saved.dims]
+    design.place(model, rows, dims, {}, pool)
     made = design.Plan(model, dims, rows, pool.arrays, saved.mutant)
     made.about, made.varied = saved.about, saved._varied
     made.aux |= {other: place for other, place in saved.aux.items() if place[0] != name}

@@ -56,6 +56,7 @@ def run(model, /, *, seed=1, keep=None, trace=False, budget=None, token=None, re
         Parameters of the model: numbers in SI units, text with a unit ("10ms"), None to switch off, names of
         choices, sets of flags, distributions (text, ``dl.lognormal(...)`` or a number for a constant), and
         tables (``dl.table(...)`` or text such as "kind=crash, node=1, time=5s; kind=pause, ...").
+        ``**{"db.workers": 2}`` sets a cell in the row called db; ``"service.mean"`` scales a distribution.
 
     Returns a Run. Raises UnknownNameError (a KeyError), TypeError or ValueError for a wrong argument,
     BudgetError if the budget is exhausted, and Cancelled if the token was cancelled.
@@ -88,7 +89,13 @@ def check_one(model, params, call):
                 f"{name} must be a single value in {call}, not {short(value)}; use dl.sweep for several "
                 "values, dl.empirical(...) for samples and dl.table(...) for a table"
             )
-    return {k: frozenset(v) if _is_set(model.field(k), v) else v for k, v in params.items()}
+    return {name: _as_one(model.field(name), value) for name, value in params.items()}
+
+
+def _as_one(field, value):
+    if not _is_set(field, value):
+        return value
+    return frozenset(value) if field.type == "flags" else "|".join(value) or None
 
 
 def check_decide(choices, record, ask):
@@ -104,10 +111,9 @@ def check_decide(choices, record, ask):
 
 
 def _is_set(field, value):
-    """Whether a list is a set of flags: a single value, not an axis."""
-    return (
-        field.type == "flags" and isinstance(value, (list, tuple)) and all(isinstance(v, str) for v in value)
-    )
+    """Whether a list is a set of flags or names rows: a single value, not an axis."""
+    names = isinstance(value, (list, tuple)) and all(isinstance(v, str) for v in value)
+    return names and field.type in ("flags", "list")
 
 
 def check_warnings(model, rows, pool, dims=()):
@@ -140,7 +146,7 @@ def run_recipe(
     model = find(name)
     how = {word: given.pop(word) for word in WORDS if word in given and word not in model.fields}
     for word in given:
-        if word not in model.fields:
+        if word not in model.fields and "." not in word:
             raise unknown(f"recipe: {model.name}: parameter", word, [*model.fields.names, *WORDS])
     given, values = read(model, given) if read else (given, {})
     values |= {word: value_of(model, word, text) for word, text in given.items()}

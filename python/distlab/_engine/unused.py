@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -10,6 +11,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab import _core
+from distlab._base import dotted
 from distlab._base.checks import warn as _issue
 
 if TYPE_CHECKING:
@@ -52,7 +54,8 @@ class Unused:
 
     def __init__(self, plan: Plan, kept: Collection[str] | None = None) -> None:
         self.plan, self.kept = plan, None if kept is None else list(kept)
-        self.open = tuple(name for name in plan.given if name in plan.model._conditional)
+        self.like = {name: _like(plan.model, name) for name in plan.given}
+        self.open = tuple(name for name in plan.given if self.like[name] in plan.model._conditional)
         self.open = () if plan.model.written else self.open
         self.named: set[str] = set()
         self._warn(self.open, None)
@@ -60,7 +63,7 @@ class Unused:
     def after(self, metrics: np.ndarray) -> None:
         """Test the conditions on metrics, which have a row for each point and repetition."""
         names = (name for name in self.open if name not in self.named)
-        self._warn(tuple(name for name in names if self.plan.model.field(name).applies_by_result), metrics)
+        self._warn(tuple(n for n in names if self.plan.model.field(self.like[n]).applies_by_result), metrics)
 
     def of_axes(self, sweep: Sweep) -> None:
         """Warn about each axis along which all results are equal, unless a warning has named the reason."""
@@ -79,14 +82,30 @@ class Unused:
             return
         model, rows = self.plan.model, np.ascontiguousarray(self.plan.rows.reshape(-1))
         flat = None if metrics is None else np.ascontiguousarray(metrics.reshape(-1))
-        found = _core.inapplicable(model.name, rows, self.plan.pool, names, self.kept, flat)
+        asked = tuple(dict.fromkeys(self.like[name] for name in names))
+        found = _core.inapplicable(model.name, rows, self.plan.pool, asked, self.kept, flat)
         reasons: dict[str, list[str]] = {}
-        for name, condition, changed in found:
-            if changed:
+        for parameter, condition, changed in found:
+            for name in (n for n in names if self.like[n] == parameter and (changed or n != parameter)):
                 reasons.setdefault(condition, []).append(name)
                 self.named.add(name)
         if reasons:
             warn(f"{model.name}: " + "; ".join(_sentence(names, why) for why, names in reasons.items()))
+
+
+def _like(model: Model, name: str) -> str:
+    """The parameter under whose condition a setting applies; the name itself if there is none.
+
+    A condition holds if it holds for any row, so it is also that of a cell which the parameter would fill,
+    unless it asks about the table itself.
+    """
+    if not dotted.is_dotted(name):
+        return name
+    one = dotted.setting(model, name)
+    same = model.fields.get(one.field.name)
+    if same is None or same.type != one.field.type:
+        return name
+    return name if set(one.tables) & set(re.findall(r"\w+", same.applies or "")) else same.name
 
 
 def _sentence(names: Iterable[str], condition: str) -> str:

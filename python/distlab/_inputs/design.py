@@ -2,24 +2,27 @@
 
 An axis is a list of values of one parameter (a dict adds labels), or ``dl.axis(name, values, fn)``, where fn
 converts each value to one or several parameters. ``design=`` adds the axis `point` with a list of points, for
-example from a sampler.
+example from a sampler. Names with dots, such as ``db.workers``, are applied last; see the module `cells`.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 import numpy as np
 
 from distlab import _core
+from distlab._base import dotted
 from distlab._base.checks import RESERVED, naming, short
-from distlab._inputs import params
+from distlab._inputs import axis_values, cells, params
 from distlab._inputs.model import Model
 
 POINTS_MAX = 100_000_000
 ROWS_AT_ONCE = 100_000
 _TAKEN = ("rep", "time", "row")
+_DOTTED = re.compile(r"[^\W\d][\w -]*(\.[\w -]+)+")
 
 
 class Axis:
@@ -77,7 +80,7 @@ def axis(
     --------
     >>> dl.sweep("queueing.station", dl.axis("load", [0.5, 0.9], lambda rho: {"arrival_rate": 100 * rho}))
     """
-    if not isinstance(name, str) or not name.isidentifier():
+    if not isinstance(name, str) or not (name.isidentifier() or _DOTTED.fullmatch(name)):
         raise TypeError(f"the name of an axis must be an identifier such as 'load', not {short(name)}")
     if name in _TAKEN or name in RESERVED:
         raise ValueError(f"an axis cannot be called {name!r}, because distlab uses this name itself")
@@ -111,7 +114,10 @@ def _sequence(name: str, values: Any) -> Any:
 
 
 class Dim:
-    """A dimension of the plan: its coordinates and the values of each parameter that it sets."""
+    """A dimension of the plan: its coordinates and the values of each parameter that it sets.
+
+    Of a design, `labels` has the same values as they are shown.
+    """
 
     def __init__(
         self,
@@ -122,8 +128,9 @@ class Dim:
         display: str | None = None,
         doc: str | None = None,
         log_scale: bool = False,
+        labels: dict[str, np.ndarray] | None = None,
     ) -> None:
-        self.name, self.coords, self.columns = name, coords, columns
+        self.name, self.coords, self.columns, self.labels = name, coords, columns, labels or {}
         self.about = {
             "name": name,
             "unit": unit,
@@ -149,7 +156,7 @@ def _param_dim(
     labels = None
     if isinstance(values, dict):
         labels, values = np.array(list(values), str), list(values.values())
-    column, coords = params.column(model, field, values, pool)
+    column, coords = axis_values.column(model, field, values, pool)
     labels = coords if labels is None else labels
     about: dict[str, Any] = {k: field.get(k) for k in ("unit", "display", "doc", "log_scale")} | (meta or {})
     if labels.dtype.kind in "Ub":
@@ -157,10 +164,10 @@ def _param_dim(
     return Dim(rename or name, _distinct(rename or name, labels, column), {name: column}, **about)
 
 
-def _distinct(name: str, coords: np.ndarray, cells: Collection[object] = ()) -> np.ndarray:
+def _distinct(name: str, coords: np.ndarray, stored: Collection[object] = ()) -> np.ndarray:
     """The coordinates, if each value is there once. Equal texts of different cells are numbered."""
-    if coords.dtype.kind == "U" and len(cells) == len(coords):
-        coords = _numbered(coords, [_identity(cell) for cell in cells])
+    if coords.dtype.kind == "U" and len(stored) == len(coords):
+        coords = _numbered(coords, [_identity(cell) for cell in stored])
     ordered = np.sort(coords)  # NaN, which stands for None, comes last
     again = np.flatnonzero(ordered[1:] == ordered[:-1])
     if again.size:
@@ -175,20 +182,24 @@ def _identity(cell: object) -> bytes | str:
     return cell.tobytes() if isinstance(cell, (np.ndarray, np.generic)) else repr(cell)
 
 
-def _numbered(texts: np.ndarray, cells: list[bytes | str]) -> np.ndarray:
+def _numbered(texts: np.ndarray, stored: list[bytes | str]) -> np.ndarray:
     """The texts; the second and later ones of equal texts get a number if their cells differ."""
     seen: dict[str, list[bytes | str]] = {}
     out = []
-    for text, cell in zip(texts.tolist(), cells, strict=True):
+    for text, cell in zip(texts.tolist(), stored, strict=True):
         others = seen.setdefault(text, [])
         out.append(text if not others or cell in others else f"{text} #{len(others) + 1}")
         others.append(cell)
     return np.array(out, str)
 
 
+def _is_setting(model: Model, keyword: str) -> bool:
+    return dotted.is_dotted(keyword) or keyword in model.fields
+
+
 def _axis_dim(model: Model, keyword: str | None, given: Axis, pool: params.Pool) -> Dim:
     meta = {k: v for k in ("unit", "display", "doc") if (v := getattr(given, k)) is not None}
-    target = keyword if keyword is not None and keyword in model.fields else given.name
+    target = keyword if keyword is not None and _is_setting(model, keyword) else given.name
     if given.fn is None:
         return _param_dim(model, target, given.values, pool, given.name, meta)
     with naming(given.name):
@@ -214,12 +225,14 @@ def _mapped_dim(
             text = f"{type(error).__name__}: {error}"
             raise ValueError(f"axis {given.name}: fn failed for {short(value)}: {text}") from error
         if not isinstance(out, dict):
-            if keyword is None or keyword not in model.fields:
+            if keyword is None or not _is_setting(model, keyword):
                 raise TypeError(f"axis {given.name}: fn must return a dict of parameters, not {short(out)}")
             out = {keyword: out}
         points.append(out)
     coords = _coordinate(given.name, labels)
-    return Dim(given.name, coords, _point_columns(model, given.name, points, pool), **meta)
+    values = _by_name(given.name, points)
+    columns = {name: axis_values.column(model, model.field(name), values[name], pool)[0] for name in values}
+    return Dim(given.name, coords, columns, **meta)
 
 
 def _coordinate(name: str, values: Sequence[object]) -> np.ndarray:
@@ -234,21 +247,16 @@ def _coordinate(name: str, values: Sequence[object]) -> np.ndarray:
     return _distinct(name, out)
 
 
-def _point_columns(
-    model: Model, name: str, points: Sequence[Mapping[str, object]], pool: params.Pool
-) -> dict[str, np.ndarray]:
-    """One column for each parameter, from a list of dicts that set the same parameters."""
+def _by_name(name: str, points: Sequence[Mapping[str, object]]) -> dict[str, Any]:
+    """The values of each parameter, from a list of dicts that set the same parameters."""
     names = list(points[0])
-    columns = {}
     for k, point in enumerate(points):
         if set(point) != set(names):
             odd = sorted(map(str, set(point) ^ set(names)))
             raise ValueError(
                 f"{name}: all points must set the same parameters; point {k} differs in {', '.join(odd)}"
             )
-    for word in names:
-        columns[word] = params.column(model, model.field(word), [p[word] for p in points], pool)[0]
-    return columns
+    return {word: [point[word] for point in points] for word in names}
 
 
 def _design_dim(model: Model, design: Any, pool: params.Pool) -> Dim:
@@ -266,8 +274,7 @@ def _design_dim(model: Model, design: Any, pool: params.Pool) -> Dim:
     elif hasattr(design, "columns") and hasattr(design, "to_dict"):
         columns = {name: design[name].to_numpy() for name in design.columns}
     elif isinstance(design, (list, tuple)) and design and all(isinstance(p, dict) for p in design):
-        made = _point_columns(model, "design", design, pool)
-        return Dim("point", np.arange(len(design)), made, doc="Point of the design.")
+        return _points(model, len(design), _by_name("design", design), pool)
     else:
         raise TypeError(
             "design must be a list of dicts, a structured array, a DataFrame or (names, array), "
@@ -275,12 +282,18 @@ def _design_dim(model: Model, design: Any, pool: params.Pool) -> Dim:
         )
     if not columns or not 1 <= len(next(iter(columns.values()))) <= POINTS_MAX:
         raise ValueError("design must have at least one parameter and one point")
-    made = {}
-    for name, values in columns.items():
-        values = np.asarray(values)
-        values = values if values.dtype.kind in "fiu" else values.tolist()
-        made[name] = params.column(model, model.field(name), values, pool)[0]
-    return Dim("point", np.arange(len(values)), made, doc="Point of the design.")
+    columns = {name: np.asarray(values) for name, values in columns.items()}
+    plain = {name: v if v.dtype.kind in "fiu" else v.tolist() for name, v in columns.items()}
+    return _points(model, len(next(iter(plain.values()))), plain, pool)
+
+
+def _points(model: Model, count: int, values: Mapping[str, Any], pool: params.Pool) -> Dim:
+    columns, labels = {}, {}
+    for name in values:
+        field = model.field(name)
+        exact = axis_values.without_noise(field, values[name])
+        columns[name], labels[name] = axis_values.column(model, field, exact, pool)
+    return Dim("point", np.arange(count), columns, doc="Point of the design.", labels=labels)
 
 
 class Plan:
@@ -288,7 +301,7 @@ class Plan:
 
     rows (shape of the grid, params_dtype), pool (list of arrays), dims (names), coords, about (description of
     each dimension), given (names of the parameters that the caller set), aux (parameter -> (dimension,
-    values) for numeric parameters set by dl.axis or a design).
+    values) for the parameters of a design, and the numbers that dl.axis sets).
     """
 
     def __init__(
@@ -311,6 +324,11 @@ class Plan:
             and not _same(values, d.coords)
             and model.field(name).type in ("double", "int", "bool")
         }
+        for d in dims:
+            self.aux |= {name: self.aux.pop(name, (d.name, labels)) for name, labels in d.labels.items()}
+        for name in filter(dotted.is_dotted, self.given):  # dl.grow cannot add values to what they change
+            for changed in self.varied.keys() & dotted.parameters(model, [name]):
+                self.about[self.varied[changed]].setdefault("changed_by", []).append(name)
 
     @property
     def points(self) -> int:
@@ -331,7 +349,7 @@ def plan(
 ) -> Plan:
     """The Plan of these axes and parameters; the core checks every row unless check is False."""
     pool = params.Pool()
-    base, dims = params.base_row(model, pool), []
+    base, dims, fixed = params.base_row(model, pool), [], {}
     for one in axes:
         if not isinstance(one, Axis):
             raise TypeError(f"only dl.axis(...) can be passed without a keyword, not {short(one)}")
@@ -347,6 +365,8 @@ def plan(
         elif params.is_axis(value):
             with naming(name):
                 dims.append(_param_dim(model, name, value, pool))
+        elif dotted.is_dotted(name):
+            fixed[name] = axis_values.column(model, model.field(name), [value], pool)[0].reshape(())
         else:
             field = model.field(name)
             params.put(model, base, field, params.convert(model, field, value), pool)
@@ -359,9 +379,7 @@ def plan(
         raise ValueError(f"the grid of shape {shape} has {points} points; at most {POINTS_MAX} are allowed")
     rows = np.zeros(shape, model.params_dtype)
     _fill(rows, base)
-    for k, dim in enumerate(dims):
-        for name, column in dim.columns.items():
-            rows[name] = column.reshape((-1,) + (1,) * (len(dims) - k - 1))
+    place(model, rows, dims, fixed, pool)
     bug = params.mutant(model)
     if "bug" in given or any("bug" in dim.columns for dim in dims):
         bug = None
@@ -370,6 +388,18 @@ def plan(
     if check:
         _core.check(model.name, np.ascontiguousarray(rows.reshape(-1)), pool.arrays)
     return Plan(model, dims, rows, pool.arrays, bug, given)
+
+
+def place(
+    model: Model, rows: np.ndarray, dims: Sequence[Dim], fixed: Mapping[str, np.ndarray], pool: params.Pool
+) -> None:
+    """Put the values of the dimensions into the grid of rows; fixed: further settings with dots."""
+    later = dict(fixed)
+    for k, dim in enumerate(dims):
+        for name, column in dim.columns.items():
+            (later if dotted.is_dotted(name) else rows)[name] = column.reshape(-1, *[1] * (len(dims) - k - 1))
+    if later:
+        cells.apply(model, rows, later, pool)
 
 
 def _check_name(model: Model, dim: Dim) -> None:

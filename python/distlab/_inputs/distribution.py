@@ -28,10 +28,19 @@ TEXT_MAX = 16384
 _EMPIRICAL = _core.DISTRIBUTION_NAMES.index("empirical")
 _MIXTURE = _core.DISTRIBUTION_NAMES.index("mixture")
 _UNITS = ("s", "byte", "1/s", "byte/s", "ppm")
+_SCALES = {  # the places in `p` of the parameters that have the unit of the draws
+    "constant": (0,), "uniform": (0, 1), "exponential": (0,), "hyperexponential": (1, 2), "gamma": (1,),
+    "erlang": (1,), "normal": (0, 1, 2, 3), "lognormal": (0,), "weibull": (1,), "pareto": (1, 2),
+    "bimodal": (0, 1), "empirical": (), "mixture": (),
+}  # fmt: skip
+_IS_SCALE = np.array([[k in _SCALES[name] for k in range(4)] for name in _core.DISTRIBUTION_NAMES])
 
 
 class Distribution:
     """An immutable probability distribution.
+
+    ``d + "1ms"`` shifts it. ``d * 2``, ``d / 2`` and ``d.with_mean("5ms")`` scale it and keep its shape. A
+    list of such multiples is an axis of numbers, their means.
 
     Attributes
     ----------
@@ -51,7 +60,8 @@ class Distribution:
         from, and the assumption about the tail.
     """
 
-    __slots__ = ("_pool", "record", "source", "text", "unit")
+    __slots__ = ("_pool", "_unscaled", "record", "source", "text", "unit")
+    _unscaled: Distribution | None  # the distribution of which this one is a multiple
     record: np.ndarray
     _pool: tuple[np.ndarray, ...]
     text: str
@@ -65,11 +75,12 @@ class Distribution:
         text: str | None = None,
         unit: str | None = None,
         source: Source | None = None,
+        unscaled: Distribution | None = None,
     ) -> None:
         record = own(record)
         record.setflags(write=False)
         given = (("record", record), ("_pool", tuple(pool)), ("unit", unit), ("source", source))
-        for name, value in given:
+        for name, value in (*given, ("_unscaled", unscaled)):
             object.__setattr__(self, name, value)
         if text is None:
             text = self._describe()
@@ -79,7 +90,8 @@ class Distribution:
         raise AttributeError(f"a Distribution is immutable: cannot set {name!r}")
 
     def __reduce__(self) -> tuple[object, ...]:
-        return Distribution, (np.asarray(self.record), self._pool, self.text, self.unit, self.source)
+        scaled = () if self._unscaled is None else (self._unscaled,)
+        return Distribution, (np.asarray(self.record), self._pool, self.text, self.unit, self.source, *scaled)
 
     def _describe(self) -> str:
         if self.samples is not None:
@@ -186,6 +198,54 @@ class Distribution:
         source = None if self.source is None else self.source.moved(1.0, float(shift))
         return Distribution(record, self._pool, text, self.unit, source)
 
+    @overload
+    def __mul__(self, factor: float) -> Distribution: ...
+    @overload
+    def __mul__(self, factor: Sequence[float] | FloatArray) -> list[Distribution]: ...
+    def __mul__(self, factor: float | Sequence[float] | FloatArray) -> Distribution | list[Distribution]:
+        """The distribution with every draw multiplied by a positive factor; a list for several factors."""
+        if isinstance(factor, (list, tuple, range)) or np.ndim(factor) == 1:
+            return [self * one for one in _numbers("factor", factor).reshape(-1).tolist()]
+        if isinstance(factor, bool) or not isinstance(factor, (int, float, np.integer, np.floating)):
+            return NotImplemented
+        if not 0 < factor < 1e300:
+            raise ValueError(f"a distribution's factor must be positive and finite, not {short(factor)}")
+        pool = [_scaled_table(rows, float(factor)) for rows in self._pool]
+        record = scaled_records(self.record, np.float64(factor))
+        _core.distribution_moments(record, pool)  # the core's own rules, which a product can break
+        if self.source is None:
+            return Distribution(record, pool, None, self.unit, None, self._unscaled or self)
+        from distlab._inputs.source import text_of
+
+        source = self.source.moved(float(factor), 0.0)
+        text = text_of(source, self.mean * float(factor))
+        return Distribution(record, pool, text, self.unit, source, self._unscaled or self)
+
+    __rmul__ = __mul__
+
+    def __truediv__(self, divisor: float) -> Distribution:
+        """The distribution with every draw divided by a positive number."""
+        if isinstance(divisor, bool) or not isinstance(divisor, (int, float, np.integer, np.floating)):
+            return NotImplemented
+        if not 0 < divisor < 1e300:
+            raise ValueError(f"a distribution's divisor must be positive and finite, not {short(divisor)}")
+        return self * (1 / float(divisor))
+
+    @overload
+    def with_mean(self, mean: float | str) -> Distribution: ...  # type: ignore[overload-overlap]
+    @overload
+    def with_mean(self, mean: Sequence[float | str] | FloatArray) -> list[Distribution]: ...
+    def with_mean(self, mean: Any) -> Distribution | list[Distribution]:
+        """The distribution scaled to a mean (a number, or text such as "5ms"); a list for several means.
+
+        Its shape stays: all quantiles and the shift change by the same factor.
+        """
+        if isinstance(mean, (list, tuple, range)) or np.ndim(mean) == 1:
+            return [self.with_mean(one) for one in mean]
+        with naming("mean"):
+            number = _core.quantity(mean, self.unit or "s") if isinstance(mean, str) else mean
+        return self * float(factors_for(self, _numbers("mean", number), "mean"))
+
     def key(self) -> tuple[object, ...]:
         """A hashable value that is equal for equal distributions only."""
         record = self.record
@@ -228,6 +288,46 @@ def own(record: Array | np.void) -> np.ndarray:
     out = np.zeros((), _core.DISTRIBUTION_DTYPE)
     out[...] = record
     return out
+
+
+def scaled_records(records: Array, factors: Array | np.floating) -> np.ndarray:
+    """A copy of records with all draws multiplied; samples and parts, which lie in tables, stay."""
+    out = records.copy()
+    out["p"] *= np.where(_IS_SCALE[out["kind"]], np.asarray(factors)[..., None], 1.0)
+    out["shift"] *= factors
+    return out
+
+
+def _scaled_table(rows: np.ndarray, factor: float) -> np.ndarray:
+    """The samples or parts of a distribution, multiplied."""
+    if rows.dtype.names is None:
+        out = rows * factor
+    else:
+        out = rows.copy()
+        out["distribution"] = scaled_records(rows["distribution"], np.float64(factor))
+    out.setflags(write=False)
+    return out
+
+
+def factors_for(given: Distribution, means: np.ndarray, name: str) -> np.ndarray:
+    """The factors that scale a distribution to these means; name is that of the argument."""
+    mean = given.mean
+    if not 0 < mean < np.inf:
+        raise ValueError(f"{name}: {short(given.text)} cannot be scaled to a mean: its own is {mean:g}")
+    wrong = ~((means > 0) & (means < 1e300))
+    if wrong.any():
+        raise ValueError(f"{name} must be positive and finite, not {means[wrong].flat[0]:g}")
+    return means / mean
+
+
+def means_of_multiples(values: Sequence[object]) -> np.ndarray | None:
+    """The means of distributions that were scaled from the same one; None for any other values."""
+    given = [value for value in values if isinstance(value, Distribution)]
+    origins = {id(origin := value._unscaled or value): origin for value in given}
+    if len(given) < len(values) or all(value._unscaled is None for value in given):
+        return None
+    means = np.array([float(f"{value.mean:.12g}") for value in given])
+    return means if len(set(origins.values())) == 1 and (np.isfinite(means) & (means > 0)).all() else None
 
 
 def from_row(record: Array | np.void, pool: Sequence[np.ndarray]) -> Any:

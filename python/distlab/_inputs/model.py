@@ -14,7 +14,7 @@ from typing import Any, SupportsIndex, overload
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, intervals, units
+from distlab._base import codes, dotted, intervals, units
 from distlab._base.aliases import Records
 from distlab._base.checks import RESERVED, integer, short, text_table, unknown, warn
 from distlab._base.descriptors import Column, Field, Fields, describe
@@ -143,6 +143,8 @@ class Model:
         name = name if isinstance(name, str) else short(name)
         found = self._by_name.get(name)
         if found is None:
+            if "." in name:
+                return dotted.field(self, name)
             if name in RESERVED:
                 call = "dl.run or dl.sweep" if name in RUN_WORDS else "dl.sweep"
                 call = "dl.run" if name in ONE_RUN_WORDS else "dl.enumerate" if name == "runs_max" else call
@@ -157,6 +159,8 @@ class Model:
 
         The name of a histogram or estimate means its mean.
         """
+        if dotted.is_dotted(name):
+            return dotted.column(self, name)
         if isinstance(name, str):
             for wanted in (name, f"{name}_mean"):
                 if wanted in self._columns:
@@ -166,7 +170,8 @@ class Model:
     def _range(self, name: str) -> intervals.Range:
         """The values that a column can have."""
         column = self.column(name)
-        found = intervals.range_of(self.metrics[column.metric], column.part)
+        metric = dotted.metric(self, name) if dotted.is_dotted(name) else self.metrics[column.metric]
+        found = intervals.range_of(metric, column.part)
         return found._replace(outcome=True) if column.name in codes.VERDICTS else found
 
     def histogram(self, name: str) -> str:

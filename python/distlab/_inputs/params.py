@@ -17,7 +17,6 @@ from typing import Any, SupportsInt
 import numpy as np
 
 from distlab import _core
-from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import is_nan, naming, short, unknown, warn
 from distlab._base.descriptors import Field
@@ -114,6 +113,8 @@ def _convert(model: Model, field: Field, value: object) -> Any:
     kind = field.type
     if kind in phrase.TYPES:
         return phrase.convert(field, value)
+    if kind == "list":
+        return value  # `_lists` reads it, because its names go into a pool
     if value is None:
         return _none(field)
     if isinstance(value, str):
@@ -198,6 +199,8 @@ def _from_text(model: Model, field: Field, text: str) -> object:
         )
     if field.type == "table":
         return _table_from_text(model, field, text)
+    if "." in field.name:  # a cell, or the mean of a distribution
+        return read_cell(model, field, text)
     record, parts = _core.parse(model.name, field.name, text)
     if field.type == "distribution":
         if record["kind"] < 0:
@@ -231,66 +234,14 @@ def _known_columns(model: Model, field: Field, made: Table) -> Table:
     return made
 
 
-def column(model: Model, field: Field, values: Iterable[object], pool: Pool) -> tuple[np.ndarray, np.ndarray]:
-    """Values of one parameter along an axis: (array of the field's dtype, labels for the coordinate)."""
-    dtype = model.params_dtype[field.name]
-    array = np.asarray(values) if isinstance(values, (np.ndarray, range)) else None
-    if array is not None and array.dtype.kind in "fiu" and field.type in ("double", "int"):
-        return _fast_column(field, array, dtype)
-    stored = [convert(model, field, value) for value in values]
-    out = np.zeros(len(stored), dtype)
-    for k, value in enumerate(stored):
-        out[k] = _cell(model, field, value, pool)
-    return out, _labels(field, values, stored)
-
-
-def _fast_column(field: Field, array: np.ndarray, dtype: np.dtype) -> tuple[np.ndarray, np.ndarray]:
-    if field.type == "int":
-        bad = (array != np.floor(array)) | ~np.isfinite(array) | (np.abs(array.astype(np.float64)) >= 2.0**63)
-        if bad.any():
-            _number(field, array[bad.argmax()].item())
-            raise ValueError(f"{field.name} must be {accepted(field)}, not {array[bad.argmax()]}")
-    out = array.astype(dtype)
-    return out, out
-
-
 def _cell(model: Model, field: Field, value: Any, pool: Pool) -> Any:
     if field.type == "distribution":
         return pool.record(value)
     if field.type == "table":
         return pool.reference(model, field, value)
+    if field.type == "list":
+        return _lists(field, [value], pool)[0]
     return pool.text(value) if field.type in phrase.TYPES else value
-
-
-def _labels(field: Field, values: Iterable[object], stored: Sequence[object]) -> np.ndarray:
-    """The coordinate: numbers if all values are numbers, otherwise text. None is NaN among numbers."""
-    kind = field.type
-    if kind in ("double", "int"):
-        off = [v is None or s == field.off for v, s in zip(values, stored, strict=True)]
-        if not any(off):
-            return np.array(stored, np.int64 if kind == "int" else np.float64)
-        if not all(off):
-            return np.where(off, np.nan, np.array(stored, np.float64))
-    if kind == "bool":
-        return np.array(stored, bool)
-    if kind == "distribution" and all(isinstance(v, _NUMBERS) for v in values):
-        return np.array(values, np.float64)
-    return np.array([label(field, v, s, k) for k, (v, s) in enumerate(zip(values, stored, strict=True))], str)
-
-
-def label(field: Field, value: object, stored: Any, position: int) -> str:
-    """Text for one value on an axis."""
-    if isinstance(stored, Table):
-        return stored.label or f"table {position}"
-    if stored is None or (field.optional and isinstance(stored, (int, float)) and stored == field.off):
-        return "off"
-    if field.type in phrase.TYPES:
-        return getattr(value, "label", None) or units.value_text(stored, field)
-    if field.type == "choice":
-        return field.choices[stored]
-    if field.type == "flags":
-        return "|".join(flag_names(field, stored)) or "none"
-    return str(value).strip() if isinstance(value, str) else str(stored)
 
 
 def flag_names(field: Field, word: SupportsInt) -> list[str]:

@@ -12,10 +12,11 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
-from distlab._inputs import design, params, phrase, recipe
+from distlab._inputs import axis_values, design, params, phrase, recipe
 from distlab._inputs.model import Model, find
 from distlab._inputs.table import Table
 
@@ -68,8 +69,17 @@ def setup(model: Model | str, /, *texts: str | Table | None, **values: Any) -> s
     for word, value in values.items():
         if isinstance(value, design.Axis):
             raise TypeError(f"{word} must be a single value, not {short(value)}; sweep a list of setups")
-        params.put(found, row, found.field(word), params.convert(found, found.field(word), value), pool)
-    every = changes(bracket + rest, _listed(found, row, pool.arrays, list(values)), *texts)
+        if not dotted.is_dotted(word):
+            params.put(found, row, found.field(word), params.convert(found, found.field(word), value), pool)
+    later = {word: values.pop(word) for word in list(values) if dotted.is_dotted(word)}
+    every = changes(bracket + rest, _listed(found, row, pool.arrays, list(values)))
+    if later:
+        _, row, arrays = read(f"{found.name}({every})")
+        row, pool = row.copy(), params.Pool(arrays)
+        cells = {w: axis_values.column(found, found.field(w), [v], pool)[0][0] for w, v in later.items()}
+        design.place(found, row, (), cells, pool)
+        every = _listed(found, row, pool.arrays, list(params.changed(found, row, pool.arrays)))
+    every = changes(every, *texts)
     found, row, arrays = read(f"{found.name}({every})")
     return f"{found.name}({_listed(found, row, arrays, list(params.changed(found, row, arrays)))})"
 

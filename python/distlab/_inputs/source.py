@@ -105,6 +105,11 @@ class Source:
         return replace(self, beyond=self.beyond * factor + shift, notes=(*done, *self.notes))
 
 
+def text_of(source: Source, mean: float) -> str:
+    """The text of a measured distribution."""
+    return f"empirical({source.origin}: {source.values}, mean {pretty(mean, source.unit)})"
+
+
 def _percent(share: float) -> str:
     return f"{units.number(100 * share, 3)} %"
 

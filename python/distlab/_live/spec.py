@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, units
+from distlab._base import codes, dotted, units
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Field
@@ -63,6 +63,11 @@ class Figure:
         self.sliders = [name for name in dims if name != self.x]
         self.column = model.column(model.main_column if y is None else y)
         codes.warn_of_mean(self.column)
+        if dotted.is_dotted(self.column.name):
+            raise ValueError(f"a live figure shows a column of the whole model, not {self.column.name}")
+        sets = [name for dim in dims for name in self._changed_by(dim)]
+        for name in (name for name in sets if sets.count(name) > 1):
+            raise ValueError(f"only one axis or slider of a live figure can change {name}")
         self.at = {name: self._place(name, (start or {}).get(name)) for name in self.sliders}
         for name in start or {}:
             if name not in self.sliders:
@@ -80,18 +85,22 @@ class Figure:
             raise ValueError(f"start: {name} = {value} is not among its values {coords}")
         return coords.index(value)
 
+    def _changed_by(self, name: str) -> list[str]:
+        """The parameters that a dimension changes."""
+        return dotted.parameters(self.model, (p for p, dim in self.plan.varied.items() if dim == name))
+
     def _sets(self, name: str) -> list[dict[str, str]]:
         """For each value of a dimension, the parameters that it sets, as texts."""
         k = self.plan.dims.index(name)
-        changed = [p for p, dim in self.plan.varied.items() if dim == name]
         rows = np.moveaxis(self.plan.rows, k, 0).reshape(self.plan.shape[k], -1)[:, 0]
-        fields = [self.model.field(p) for p in changed]
+        fields = [self.model.field(p) for p in self._changed_by(name)]
         return [{f.name: text_of(self.model, f, row, self.plan.pool) for f in fields} for row in rows]
 
     def fixed(self) -> dict[str, str]:
         """The parameters that no dimension sets and that are not at their defaults."""
         row = self.plan.rows.reshape(-1)[0]
-        names = params.changed(self.model, row, self.plan.pool, but=self.plan.varied)
+        varied = dotted.parameters(self.model, self.plan.varied)
+        names = params.changed(self.model, row, self.plan.pool, but=varied)
         return {name: text_of(self.model, self.model.field(name), row, self.plan.pool) for name in names}
 
     def _shown(self, name: str) -> list[str]:

@@ -11,7 +11,7 @@ The module `_base.intervals` has the methods, also those for outcomes that are 0
 
 import numpy as np
 
-from distlab._base import codes, grid, intervals, units
+from distlab._base import codes, dotted, grid, intervals, units
 from distlab._base.checks import boolean, need, real, short, text_table, unknown
 from distlab._base.descriptors import Field
 from distlab._outputs.layout import Origin, Stored, fitted
@@ -43,6 +43,7 @@ class Comparison(Stored):
     """
 
     _trials: frozenset[str] = frozenset()  # ratios that count at most one case in each run
+    _sweeps: tuple = ()  # those that were compared, for the columns of single services; not in pickles
 
     def __init__(self, model, over, baseline, labels, dims, coords, about, a, b, points, paired, confidence,
                  origin=None, trials=frozenset()):  # fmt: skip
@@ -53,6 +54,9 @@ class Comparison(Stored):
         self.reps = a.shape[-1] if a.shape[-1] == b.shape[-1] else (a.shape[-1], b.shape[-1])
         self._a, self._b, self._points, self._cache, self.origin = a, b, points, {}, origin
         self._trials = trials
+
+    def __getstate__(self):
+        return {name: value for name, value in super().__getstate__().items() if name != "_sweeps"}
 
     def __setstate__(self, state):
         """What a pickle holds; columns that the model has gained since are NaN."""
@@ -103,8 +107,23 @@ class Comparison(Stored):
         column."""
         name = self.column(column).name
         codes.warn_of_mean(self.column(name))
-        base, value = self._points
-        return base[name].copy(), value[name].copy()
+        base, value = self._sides(name, Sweep.mean) if "." in name else (p[name] for p in self._points)
+        return base.copy(), value.copy()
+
+    def _sides(self, name, read):
+        """What ``read(sweep, name)`` gives for the baseline and for the variants."""
+        if not self._sweeps:
+            raise ValueError(f"a stored comparison has no column {name}; compare the sweeps again")
+        a, *b = (np.asarray(read(sweep, name)) for sweep in self._sweeps)
+        if b:
+            return a, b[0][None]
+        a = np.moveaxis(a, self._sweeps[0].dims.index(self.over), 0)
+        base = grid.locate(self.over, self._sweeps[0].coords[self.over], self.baseline)
+        return a[base, ...], np.delete(a, base, axis=0)
+
+    def _of(self, *sweeps):
+        self._sweeps = sweeps if any(map(dotted.has_parts, self.model.outputs)) else ()
+        return self
 
     def differs(self, column):
         """Whether the interval of the difference excludes 0: a bool array of shape ``shape``.
@@ -132,7 +151,7 @@ class Comparison(Stored):
 
     def _intervals(self, what, name, point):
         """Mean, low, high, se and n over single repetitions: shape (*shape, 5)."""
-        a, b = self._a[name], self._b[name]
+        a, b = self._sides(name, Sweep._singles) if "." in name else (self._a[name], self._b[name])
         a = np.broadcast_to(a, (*self.shape, a.shape[-1])).reshape(-1, a.shape[-1])
         b = b.reshape(-1, b.shape[-1])
         within = self.model._range(name)
@@ -266,7 +285,7 @@ def compare(a, b=None, /, *, over=None, baseline=None, confidence=None, paired=N
         confidence,
         a.origin,
         _trials(a),
-    )
+    )._of(a)
 
 
 def _pairs(asked, possible, why):
@@ -302,4 +321,4 @@ def _two(a, b, confidence, paired):
         confidence,
         a.origin or b.origin,
         _trials(a, b),
-    )
+    )._of(a, b)

@@ -5,7 +5,7 @@ import os
 import numpy as np
 
 from distlab._base import cells
-from distlab._base.checks import need, one_of
+from distlab._base.checks import need, one_of, short
 from distlab._outputs import block, merged
 
 OF_ONE_PART = ("params_sha256", "points")  # differ between parts of a sweep; xarray joins equal attributes
@@ -37,7 +37,8 @@ def sweep_dataset(sweep):
     coords["rep"] = ("rep", np.arange(sweep.reps), {"long_name": "Repetition."})
     for name, (dim, values) in sweep.aux.items():
         if name not in coords:
-            coords[name] = (dim, values, _attrs(sweep.model.field(name)))
+            texts = {"unit": None, "display": None} if values.dtype.kind == "U" else {}
+            coords[_apart(sweep, name)] = (dim, values, _attrs(sweep.model.field(name) | texts))
     for name, value in sweep.picked.items():
         coords[name] = (
             (),
@@ -50,6 +51,11 @@ def sweep_dataset(sweep):
     _add_series(sweep, dims, data, coords)
     attrs = {name: value for name, value in _plain(sweep.provenance).items() if name not in OF_ONE_PART}
     return xarray.Dataset(data, coords, attrs)
+
+
+def _apart(sweep, name):
+    """The name of a parameter in an export: a column can have the same one."""
+    return f"{name}_given" if name in sweep.model.columns else name
 
 
 def _add_series(sweep, dims, data, coords):
@@ -65,20 +71,26 @@ def _add_series(sweep, dims, data, coords):
             data[label] = ((*dims, time), columns[column.name], _attrs(column))
 
 
-def sweep_frame(sweep, per):
+def sweep_frame(sweep, per, columns=None):
     """The DataFrame of a sweep; see Sweep.frame."""
     pandas = need("pandas", "sweep")
     kept = [*sweep.tables, *sweep._flat_series]
     if one_of("per", per, ("rep", "point", *kept)) in kept:
+        if columns is not None:
+            raise ValueError(f"columns are those of the metrics; select from frame({per!r}) with pandas")
         return _output_frame(sweep, per)
+    if columns is not None and not isinstance(columns, (str, list, tuple)):
+        raise TypeError(f"columns must be the name of a column or a list of names, not {short(columns)}")
+    asked = [columns] if isinstance(columns, str) else columns
+    names = sweep.model.columns.names if asked is None else [sweep.column(name).name for name in asked]
     reps = sweep.reps if per == "rep" else 1
     out = {dim: np.repeat(values, reps) for dim, values in _places(sweep).items()}
     if per == "rep":
         out["rep"] = np.tile(np.arange(reps), sweep.points)
-        array = sweep.array
-        out |= {name: array[name].reshape(-1) for name in array.dtype.names}
+        out |= {name: merged.singles(sweep, name).reshape(-1) for name in names}
     else:
-        for name, five in merged.columns(sweep, None):
+        some = ((name, merged.column(sweep, name, None, asked=False)) for name in names)
+        for name, five in merged.columns(sweep, None) if asked is None else some:
             mean, low, high = (five[..., k].flatten() for k in range(3))
             out[name] = mean
             if not sweep.model.exact:
@@ -94,12 +106,24 @@ def sweep_frame(sweep, per):
 
 
 def _places(sweep):
-    """The coordinates of every point: {dimension: array}."""
+    """The coordinates of every point, and the parameters of a design: {name: array}."""
     out = {}
     for k, dim in enumerate(sweep.dims):
         shape = [1] * len(sweep.dims)
         shape[k] = -1
-        out[dim] = np.broadcast_to(sweep.coords[dim].reshape(shape), sweep.shape).reshape(-1)
+        along = {dim: sweep.coords[dim]} | (_of_design(sweep) if dim == "point" else {})
+        out |= {name: np.broadcast_to(v.reshape(shape), sweep.shape).reshape(-1) for name, v in along.items()}
+    return out
+
+
+def _of_design(sweep):
+    """The parameters at the points of a design. As on an axis, None is NaN among numbers."""
+    out = {}
+    for name, (dim, values) in sweep.aux.items():
+        field = sweep.model.field(name)
+        if dim == "point":
+            off = field.optional and field.type in ("double", "int") and values == field.off
+            out[_apart(sweep, name)] = np.where(off, np.nan, values) if np.any(off) else values
     return out
 
 
@@ -137,6 +161,8 @@ def _output_frame(sweep, output):
             known = np.array([*about[name].choices, ""])
             codes = np.asarray(values, float)
             columns[name] = known[np.where(codes >= 0, codes, -1).astype(int)]
+    taken = (columns.keys() & sweep.aux.keys()) - set(sweep.dims)
+    places = {f"{name}_given" if name in taken else name: values for name, values in places.items()}
     return pandas.DataFrame({dim: values[point] for dim, values in places.items()} | columns)
 
 

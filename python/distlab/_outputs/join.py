@@ -7,9 +7,10 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import units
+from distlab._base import dotted, units
 from distlab._base.checks import short
-from distlab._inputs import params
+from distlab._base.descriptors import Field
+from distlab._inputs import cells, params
 from distlab._inputs.written import WrittenModel
 from distlab._outputs import block
 from distlab._outputs.results import Sweep
@@ -80,12 +81,28 @@ def _check_alike(parts: tuple[Sweep, ...]) -> None:
         for field in first.model.fields:
             if field.name in first._varied and field.name in part._varied:
                 continue
-            texts = [params.written(p.model, field, p._rows[0], p._pool) for p in (first, part)]
+            texts = [_fixed_text(p, field) for p in (first, part)]
             if texts[0] != texts[1]:
                 raise ValueError(
                     f"join: the parts have different values of {field.name}, which is not a dimension of "
                     "both; select with a list, such as sel(servers=[1]), to keep a dimension"
                 )
+
+
+def _fixed_text(sweep: Sweep, field: Field) -> str:
+    """A parameter as text, without the cells or the mean that dimensions set."""
+    model, row, pool = sweep.model, sweep._rows[:1].copy(), params.Pool(sweep._pool)
+    same = {}
+    for name in filter(dotted.is_dotted, sweep._varied):
+        one = dotted.setting(model, name)
+        if one.mean and not one.tables and one.field.name == field.name:
+            given = params.decode(model, field, row[0], pool.arrays)
+            return f"{given.kind} {[f'{x:.9g}' for x in given.quantile([0.1, 0.5, 0.9, 0.99]) / given.mean]}"
+        if field.name in one.tables:
+            same[name.removesuffix(dotted.MEAN)] = model.field(one.tables[0]).table.empty[one.field.name]
+    if same:
+        cells.apply(model, row, same, pool)
+    return params.written(model, field, row[0], pool.arrays)
 
 
 def _kept(sweep: Sweep) -> str:
@@ -215,8 +232,9 @@ class _Joined:
     def _aux(self) -> dict[str, tuple[str, np.ndarray]]:
         """The parameters that an axis sets beside its own, along its joined values."""
         out = {}
-        for name, (dim, values) in self.parts[0].aux.items():
-            joined = np.zeros(len(self.coords[dim]), values.dtype)
+        for name, (dim, _) in self.parts[0].aux.items():
+            kinds = [part.aux[name][1].dtype for part in self.parts if name in part.aux]
+            joined = np.zeros(len(self.coords[dim]), np.result_type(*kinds))
             for part in self.parts:
                 if name in part.aux:
                     here = np.isin(self.coords[dim], part.coords[dim])

@@ -6,14 +6,16 @@ A merged column takes 40 bytes a point, so all columns of a million points would
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes
+from distlab._base import codes, dotted
+from distlab._base.aliases import Array
 from distlab._base.checks import real
+from distlab._outputs import named
 
 if TYPE_CHECKING:
     from distlab._outputs.protocols import StoredSweep
@@ -30,6 +32,9 @@ def column(sweep: StoredSweep, name: str, confidence: float | None, *, asked: bo
     """
     names = sweep.model.columns.names
     about = sweep.model.column(name)
+    if dotted.is_dotted(name):
+        part, key = named.of_sweep(sweep, about.name)
+        return part.merged(key, _level(sweep, confidence)).reshape(*sweep.shape, len(STATS))
     if asked and (sweep.reps > 1 or about.instead):
         codes.warn_of_mean(about)
     k = names.index(about.name)
@@ -44,6 +49,39 @@ def columns(sweep: StoredSweep, confidence: float | None) -> Iterator[tuple[str,
         yield name, _remembered(sweep, k, k, min(k + _most(sweep), len(names)), confidence)
 
 
+def singles(sweep: StoredSweep, name: str) -> np.ndarray:
+    """A column in each repetition, shape (*shape, reps)."""
+    name = sweep.model.column(name).name
+    if not dotted.is_dotted(name):
+        return sweep.array[name]
+    part, key = named.of_sweep(sweep, name)
+    return part.singles()[key].reshape(*sweep.shape, sweep.reps)
+
+
+def growing(sweep: StoredSweep, name: str, point: int, counts: Sequence[int]) -> np.ndarray:
+    """The STATS of a column at one point over its first n repetitions, for each n in counts."""
+    if dotted.is_dotted(name):
+        part, key = named.of_sweep(sweep, name)
+        return part.growing(key, point, counts, sweep.confidence)
+    good = point * sweep.reps + np.flatnonzero(~sweep._mask[point])
+    firsts = [good[:n] for n in counts]
+    index, offsets = np.concatenate(firsts), np.cumsum([0, *map(len, firsts)])
+    rows, k = sweep._metrics.reshape(-1), sweep.model.columns.names.index(name)
+    return _core.merge(sweep.model.name, rows, sweep._buckets, index, offsets, sweep.confidence)[:, k]
+
+
+def histograms(sweep: StoredSweep, metric: str) -> tuple[Array, Array, str, Array, Array, str | None]:
+    """Where a histogram lies: rows, cells, its name there, (index, offsets) of the points, output table."""
+    if dotted.is_dotted(metric):
+        part, _ = named.of_sweep(sweep, named.histogram_column(sweep.model, metric))
+        return part.histograms(metric)
+    return sweep._metrics.reshape(-1), sweep._buckets, sweep.model.histogram(metric), *sweep._groups(), None
+
+
+def _level(sweep: StoredSweep, confidence: float | None) -> float:
+    return real("confidence", sweep.confidence if confidence is None else confidence, 0, 1, closed=False)
+
+
 def _most(sweep: StoredSweep) -> int:
     """The number of columns in AT_ONCE."""
     return max(1, AT_ONCE // (8 * len(STATS) * sweep.points))
@@ -51,7 +89,7 @@ def _most(sweep: StoredSweep) -> int:
 
 def _remembered(sweep: StoredSweep, k: int, first: int, end: int, confidence: float | None) -> np.ndarray:
     """Column k; if it is not known, the columns first..end are merged, and the oldest ones forgotten."""
-    level = real("confidence", sweep.confidence if confidence is None else confidence, 0, 1, closed=False)
+    level = _level(sweep, confidence)
     known = sweep._cache.get("merged", {})
     if (level, k) not in known:
         surplus = max(0, len(known) + end - first - _most(sweep))

@@ -15,6 +15,7 @@ class StoredSweep(SweepLike, Protocol):
 
     model: Model
     _cache: dict[str, Any]
+    _cells: dict[str, Array] | None
 
     @property
     def seed(self) -> int: ...

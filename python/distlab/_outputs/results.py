@@ -6,7 +6,7 @@ Points are stored as a flat list in the order of the grid; dims, coords and shap
 import numpy as np
 
 from distlab import _core
-from distlab._base import grid
+from distlab._base import dotted, grid
 from distlab._base.checks import Named, is_nan, short, unknown
 from distlab._base.descriptors import Field
 from distlab._base.late import public
@@ -82,7 +82,8 @@ class Sweep(Stored):
     def field(self, name):
         """The description of a dimension or parameter: a dict with name, unit, display, doc and others."""
         if isinstance(name, str) and name in self.about:
-            return Field(self.model.fields.get(name) or {}, **self.about[name])
+            known = self.model.field(name) if name in self._varied else self.model.fields.get(name)
+            return Field(known or {}, **self.about[name])
         return self.model.field(name)
 
     def column(self, name):
@@ -92,17 +93,19 @@ class Sweep(Stored):
     @property
     def params(self):
         """All parameters that do not vary (SI units; None: off)."""
-        row = self._rows[0]
-        return {
-            f.name: _params.decode(self.model, f, row, self._pool)
-            for f in self.model.fields
-            if f.name not in self._varied
-        }
+        row, varying = self._rows[0], self._varying
+        fixed = (f for f in self.model.fields if f.name not in varying)
+        return {f.name: _params.decode(self.model, f, row, self._pool) for f in fixed}
+
+    @property
+    def _varying(self):
+        """The names of the parameters that vary, also through a cell or a mean."""
+        return dotted.parameters(self.model, self._varied)
 
     @property
     def changed(self):
         """The parameters that do not vary and differ from their defaults (dict)."""
-        return _params.changed(self.model, self._rows[0], self._pool, self._varied)
+        return _params.changed(self.model, self._rows[0], self._pool, self._varying)
 
     @property
     def points(self):
@@ -185,7 +188,8 @@ class Sweep(Stored):
         Parameters
         ----------
         column : str
-            Name of the column. The name of a histogram or estimate means its mean.
+            Name of the column. The name of a histogram or estimate means its mean. A name such as
+            "db.utilisation" is a result of one service; unless its table was kept, the runs are repeated.
         confidence : float, optional
             Confidence level, by default that of the sweep.
 
@@ -237,16 +241,15 @@ class Sweep(Stored):
 
     def quantile(self, metric, q):
         """Quantiles of a histogram metric, merged over repetitions: shape (*shape, *shape of q), SI units."""
-        index, offsets = self._groups()
-        rows, name = self._metrics.reshape(-1), self.model.histogram(metric)
-        return quantiles(self.model, rows, self._buckets, name, q, index, offsets, self.shape)
+        return quantiles(self.model, merged.histograms(self, metric), q, self.shape)
 
     def histogram(self, metric, point=0):
         """The n + 1 edges (SI units) and n counts of a histogram metric at one point."""
         p = grid.find_point(self.dims, self.coords, self.shape, point)
-        index = p * self.reps + np.flatnonzero(~self._mask[p])
-        name = self.model.histogram(metric)
-        return _core.buckets(self.model.name, self._metrics.reshape(-1), self._buckets, name, index)
+        rows, cells, name, index, offsets, output = merged.histograms(self, metric)
+        return _core.buckets(self.model.name, rows, cells, name, index[offsets[p] : offsets[p + 1]], output)
+
+    _singles, _growing = merged.singles, merged.growing
 
     def theory(self, column):
         """The closed form of a column in the shape ``shape``: NaN where it does not hold.
@@ -364,18 +367,19 @@ class Sweep(Stored):
 
         return sweep_dataset(self)
 
-    def frame(self, per="rep"):
+    def frame(self, per="rep", columns=None):
         """A pandas DataFrame with one row for each point and repetition (needs the sweep extra).
 
         With per="point" it has one row for each point, with means and intervals over the repetitions. With
-        the name of a kept output, such as per="jobs", it has the rows of this output.
+        the name of a kept output, such as per="jobs", it has the rows of this output. ``columns`` are those
+        to include instead of all, such as ``["latency_p99", "db.utilisation"]``.
 
         A column such as ``linearizable``, whose numbers stand for choices, has ``linearizable_name`` beside
         it. Read that, or ``is_linearizable``: the mean of a code is not a measurement.
         """
         from distlab._outputs.export import sweep_frame
 
-        return sweep_frame(self, per)
+        return sweep_frame(self, per, columns)
 
     def save(self, path):
         """Write the result to an .npz file. ``dl.load`` reads it back bit for bit.

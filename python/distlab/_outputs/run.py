@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, units
+from distlab._base import codes, dotted, units
 from distlab._base.aliases import Array
 from distlab._base.checks import (
     Named,
@@ -22,7 +22,7 @@ from distlab._base.checks import (
 from distlab._inputs import params as _params
 from distlab._inputs.choices import Choices
 from distlab._inputs.distribution import _numbers
-from distlab._outputs import bits
+from distlab._outputs import bits, named
 from distlab._outputs import block as _block
 from distlab._outputs import theory as _theory
 from distlab._outputs.job import Job, check_token
@@ -31,6 +31,8 @@ from distlab._outputs.layout import Stored
 if TYPE_CHECKING:
     from distlab._core import Token
     from distlab._inputs.model import Model
+
+ALONE = np.array([0]), np.array([0, 1])  # (index, offsets) of a group with one row
 
 
 class Metrics(dict):
@@ -97,6 +99,7 @@ class Run(OneRow):
     metrics : dict
         The columns by name, as floats in SI units. ``run["latency_mean"]`` and ``run.latency_mean`` also
         work. A code such as ``linearizable`` also equals its name; its truth test warns.
+        ``run["db.utilisation"]`` is a result of one service.
     trace : Trace
         All events in order, if the run was made with ``trace=True``.
     history : History
@@ -160,7 +163,8 @@ class Run(OneRow):
         )
 
     def __getitem__(self, name):
-        return self.metrics[self.model.column(name).name]
+        name = self.model.column(name).name
+        return self.stats(name)["mean"] if dotted.is_dotted(name) else self.metrics[name]
 
     def __dir__(self):
         return [*super().__dir__(), *self.metrics]
@@ -200,37 +204,28 @@ class Run(OneRow):
         """
         name = self.model.column(column).name
         codes.warn_of_mean(self.model.column(name))
-        every = _core.merge(
-            self.model.name,
-            self._metrics.reshape(-1),
-            self._buckets,
-            np.array([0]),
-            np.array([0, 1]),
-            confidence,
-        )
-        five = every[0, self.model.columns.names.index(name)].tolist()
+        if dotted.is_dotted(name):
+            part, key = named.of_run(self, name)
+            five = part.merged(key, confidence)[0].tolist()
+        else:
+            every = _core.merge(self.model.name, self._metrics.reshape(-1), self._buckets, *ALONE, confidence)
+            five = every[0, self.model.columns.names.index(name)].tolist()
         five = [np.nan, np.nan, np.nan, np.nan, 0.0] if name in self.unrecorded else five
         return dict(zip(("mean", "low", "high", "se", "n"), five, strict=True))
 
     def histogram(self, metric):
         """The n + 1 edges (SI units) and n counts of a histogram metric."""
-        rows = self._metrics.reshape(-1)
-        return _core.buckets(
-            self.model.name, rows, self._buckets, self.model.histogram(metric), np.array([0])
-        )
+        rows, cells, name, index, _, output = self._histograms(metric)
+        return _core.buckets(self.model.name, rows, cells, name, index, output)
+
+    def _histograms(self, metric):
+        if dotted.is_dotted(metric):
+            return named.of_run(self, named.histogram_column(self.model, metric))[0].histograms(metric)
+        return self._metrics.reshape(-1), self._buckets, self.model.histogram(metric), *ALONE, None
 
     def quantile(self, metric, q):
         """The q-quantile of a histogram metric in SI units, in the shape of q."""
-        return quantiles(
-            self.model,
-            self._metrics.reshape(-1),
-            self._buckets,
-            self.model.histogram(metric),
-            q,
-            np.array([0]),
-            np.array([0, 1]),
-            (),
-        )
+        return quantiles(self.model, self._histograms(metric), q, ())
 
     @property
     def trace(self):
@@ -469,11 +464,11 @@ def run_of_block(
     return result
 
 
-def quantiles(model, metrics, buckets, metric, q, index, offsets, shape):
-    """Quantiles of merged histograms, shape (*shape, *shape of q)."""
+def quantiles(model, histograms, q, shape):
+    """Quantiles of merged histograms, shape (*shape, *shape of q); see `merged.histograms`."""
     array = _numbers("q", q)
     if not np.all((array >= 0) & (array <= 1)):
         raise ValueError(f"q = {short(q)} is outside 0 to 1")
-    out = np.asarray(_core.quantiles(model.name, metrics, buckets, metric, array.reshape(-1), index, offsets))
+    out = np.asarray(_core.quantiles(model.name, *histograms[:3], array.reshape(-1), *histograms[3:]))
     out = out.reshape((*shape, *array.shape))
     return out if out.ndim else float(out)

@@ -93,7 +93,7 @@ def write(result, file, compress=False):
     arrays |= {f"pool_{k}": rows for k, rows in enumerate(result._pool)}
     arrays |= {f"table_{k}": rows for k, rows in enumerate(result.tables.values())}
     arrays["metrics"], arrays["buckets"] = block.compact(result.model, arrays["metrics"], result._buckets)
-    changed = [*header.get("varied", ()), *result.changed]
+    changed = [*getattr(result, "_varying", ()), *result.changed]
     changed += layout.filled(result.model, arrays["rows"], result._pool)
     if result.origin:  # fields that the original file did not have are left out again
         arrays["rows"] = layout.packed(arrays["rows"], without=result.origin.parameters)

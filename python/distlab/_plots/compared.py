@@ -231,7 +231,7 @@ def runs(
     sweep, column, _ = _split(value)
     plan = make_plan(sweep, None, column, None, None)
     name, scale = plan.columns[0].name, units.field_factor(plan.columns[0])
-    rows = np.asarray(sweep.array[name], dtype=float).reshape(len(plan.at), -1) * scale
+    rows = np.asarray(sweep._singles(name), dtype=float).reshape(len(plan.at), -1) * scale
     truth = sweep.theory(name)
     known = None if truth is None else np.asarray(truth, dtype=float).reshape(-1) * scale
     if relative:

@@ -40,7 +40,7 @@ def plot_convergence(
     place = _point(sweep, name, point)
     counts = np.unique(np.geomspace(2, sweep.reps, CONVERGENCE_POINTS).round().astype(int))
     scale = units.field_factor(about)
-    mean, low, high = (_growing(sweep, name, place, counts) * scale).T
+    mean, low, high = (sweep._growing(name, place, counts.tolist())[:, :3] * scale).T
     figure, ax = style.canvas(ax)
     colour = style.COLOURS[0]
     ax.fill_between(counts, low, high, color=colour, alpha=0.2, linewidth=0, label="interval")
@@ -83,20 +83,6 @@ def _point(sweep: SweepLike, name: str, point: object) -> int:
     if not finite.any():
         raise ValueError(f"no point of this sweep has an interval for {name}")
     return int(np.argmax(np.where(finite, width, -np.inf)))
-
-
-def _growing(sweep: SweepLike, name: str, place: int, counts: np.ndarray) -> np.ndarray:
-    """Mean, low and high over the first n repetitions, for each n in counts: shape (len(counts), 3)."""
-    from distlab import _core
-
-    rows = sweep.array.dtype.names.index(name)
-    good = place * sweep.reps + np.flatnonzero(~sweep._mask[place])
-    index = np.concatenate([good[:n] for n in counts])
-    offsets = np.concatenate([[0], np.cumsum([len(good[:n]) for n in counts])])
-    merged = _core.merge(
-        sweep.model.name, sweep._metrics.reshape(-1), sweep._buckets, index, offsets, sweep.confidence
-    )
-    return np.asarray(merged)[:, rows, :3]
 
 
 def _clip_first(ax: Axes, low: np.ndarray, high: np.ndarray, expected: float) -> None:

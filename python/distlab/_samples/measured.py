@@ -25,9 +25,9 @@ from numpy.typing import ArrayLike
 from distlab import _core
 from distlab._base import units
 from distlab._base.checks import integer, short, warn
-from distlab._inputs.distribution import _EMPIRICAL, SAMPLES_MAX, Distribution, own
+from distlab._inputs.distribution import _EMPIRICAL, SAMPLES_MAX, Distribution
 from distlab._inputs.named_distributions import mixture, pareto
-from distlab._inputs.source import ENOUGH, OFF_MUCH, Source, pretty
+from distlab._inputs.source import ENOUGH, OFF_MUCH, Source, pretty, text_of
 
 POINTS = 100_000
 TAILS = 'tail must be "last", "pareto(alpha)" such as "pareto(1.5)", or "refuse"'
@@ -165,29 +165,11 @@ def _filled(values: np.ndarray, source: Source, alpha: float | None) -> Distribu
 
 def named(dist: Distribution, source: Source) -> Distribution:
     """The distribution with its source, and a text that names it."""
-    mean = pretty(dist.mean, source.unit)
-    text = f"empirical({source.origin}: {source.values}, mean {mean})"
-    return Distribution(dist.record, dist._pool, text, source.unit, source)
+    return Distribution(dist.record, dist._pool, text_of(source, dist.mean), source.unit, source)
 
 
 def scaled(dist: Distribution, factor: float) -> Distribution:
     """The measured distribution with every draw multiplied by a positive factor."""
     if dist.source is None:
         raise ValueError(f"only a distribution from measured data can be multiplied, not {short(dist)}")
-    pool = [rows.copy() for rows in dist._pool]
-    record = own(dist.record)
-    record["shift"] *= factor
-    if dist.samples is not None:
-        pool[int(record["table"])] *= factor
-    else:
-        for row in pool[0]:
-            part = row["distribution"]
-            if part["kind"] == _EMPIRICAL:
-                pool[int(part["table"])] *= factor
-            else:
-                part["p"][1:3] *= factor  # pareto: alpha, low, high
-            part["shift"] *= factor
-    for rows in pool:
-        rows.setflags(write=False)
-    source = dist.source.moved(factor, 0.0)
-    return named(Distribution(record, pool, "", dist.unit), source)
+    return dist * factor

@@ -12,13 +12,14 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import cells, codes
+from distlab._base import cells, codes, dotted
 from distlab._base import units as _units
 from distlab._base.checks import is_nan, pieces
 from distlab._base.descriptors import Field
+from distlab._inputs import design, presets
 from distlab._inputs import model as _model
-from distlab._inputs import presets
 from distlab._inputs.recipe import value_of
+from distlab._outputs import named
 from distlab._outputs.save import OTHERS, check_extras
 from distlab.cli import from_file
 from distlab.cli.terminal import (
@@ -54,7 +55,7 @@ def command(name: str, argv: list[str]) -> int:
         raise Mistake(f"{name} needs the model first, for example: {PROG} {name} queueing.station {argv[0]}")
     model = _model.find(argv[0])
     parser = _parser(name, model)
-    args, unknown = parser.parse_known_intermixed_args(argv[1:])
+    args, unknown = parser.parse_known_intermixed_args(_with_pairs(argv[1:]))
     if unknown:
         known = [s for a in parser._actions for s in a.option_strings]
         word = unknown[0].partition("=")[0]
@@ -102,7 +103,7 @@ def _parser(name: str, model: Model | None) -> Parser:
         usage="%(prog)s [name=value ...] [options]",
     )
     parser.add_argument(
-        "pairs", nargs="*", metavar="name=value", help="parameters, as an alternative to flags"
+        "pairs", nargs="*", metavar="name=value", help="parameters instead of flags, also db.workers=2"
     )
     call = parser.add_argument_group("the call")
     call.add_argument("--seed", default="1", metavar="N", help="root of all randomness (default 1)")
@@ -165,12 +166,28 @@ def _model_options(parser: Parser, model: Model, name: str) -> None:
             continue  # the flag is taken; name=value still sets it
 
 
+def _name(text: str) -> str:
+    """The name of a parameter or column, in which - stands for _. The name of a row stays as it is."""
+    row, dot, key = text.strip().rpartition(".")
+    return row + dot + key.replace("-", "_")
+
+
+def _with_pairs(argv: list[str]) -> list[str]:
+    """The arguments, with flags such as --db.workers 2 as pairs: the parser cannot know their names."""
+    out, words = [], iter(argv)
+    for word in words:
+        name, equals, value = word.partition("=")
+        is_cell = name.startswith("--") and "." in name
+        out.append(f"{name[2:]}={value if equals else next(words, '')}" if is_cell else word)
+    return out
+
+
 def _given(model: Model, args: argparse.Namespace) -> dict[str, str]:
     """Parameters as texts, from flags, pairs and a preset."""
     given = {k[6:]: v for k, v in vars(args).items() if k.startswith("param ") and v is not None}
     for pair in args.pairs:
         name, equals, value = pair.partition("=")
-        name = name.strip().replace("-", "_")
+        name = _name(name)
         if not equals:
             raise Mistake(f"{pair!r} is not name=value{_near(name, model.fields.names)}")
         if name in given:
@@ -253,8 +270,8 @@ def _run(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
     call: dict[str, Any] = {**values, "seed": _integer("seed", args.seed)}
     if getattr(args, "table", None):
         return _print_table(model, call, args)
-    run = model(**call)
     names = _wanted(model, args, [c.name for c in model.columns])
+    run = model(**call, keep=dotted.outputs(model, names))
     theory = dict(run.theory or {})
     if args.plot:
         from distlab._plots import pictures
@@ -268,7 +285,7 @@ def _run(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
                 "model": model.name,
                 "seed": run.seed,
                 "params": _texts(model, run.params),
-                "metrics": {n: float(run.metrics[n]) for n in names},
+                "metrics": {n: float(run[n]) for n in names},
                 "theory": {n: float(v) for n, v in theory.items() if n in names},
             }
             | ({"names": said} if said else {})
@@ -308,7 +325,7 @@ def print_run(run: Run, names: list[str], form: str) -> None:
     """One row for each column: value, unit, closed form."""
     model, theory = run.model, dict(run.theory or {})
     rows = [
-        [n, float(run.metrics[n]), model.column(n).unit or "", float(theory.get(n, math.nan))] for n in names
+        [n, float(run[n]), model.column(n).unit or "", float(theory.get(n, math.nan))] for n in names
     ]
     if form == "table":
         rows = [_display(model, row) for row in rows]
@@ -346,6 +363,11 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
     main = main_columns(model, COLUMNS_SHOWN)
     verdicts = [c.instead for c in map(model.column, main) if codes.is_repeated(c) and c.instead]
     names = _wanted(model, args, main + verdicts)
+    y = [n.strip() for n in args.y.split(",")] if args.y else None
+    if parts := list(filter(dotted.is_dotted, [*names, *(y or ())])):
+        plan = design.plan(model, (), values, check=False)
+        keep = {named.locate(model, name, plan.rows, plan.pool)[0] for name in parts}
+        call["keep"] = None if args.checkpoint else keep  # a checkpoint does not depend on what is printed
     sweep = model.sweep(**call, **values)
     if args.format == "table" and not args.columns:
         names = shown_columns(sweep, COLUMNS_SHOWN)
@@ -354,7 +376,6 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
     if args.plot:
         from distlab._plots import pictures
 
-        y = [n.strip() for n in args.y.split(",")] if args.y else None
         pictures.plot_sweep(sweep, x=args.x, y=y, hue=args.hue).save(args.plot)
     _print_sweep(sweep, names, args.format, bool(args.columns))
     return EXIT_DONE

@@ -10,7 +10,7 @@ from distlab._inputs import model as _model
 from distlab._inputs.recipe import value_of
 from distlab._studies.solve.solution import solve
 from distlab.cli import from_file
-from distlab.cli.run import _given, _integer, _model_options
+from distlab.cli.run import _given, _integer, _model_options, _name, _with_pairs
 from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, _near, write_json
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ def command(argv: list[str]) -> int:
         raise Mistake(f"solve needs a model first, for example: {EXAMPLE}")
     model = _model.find(argv[0])
     parser = _parser(model)
-    args, strange = parser.parse_known_intermixed_args(argv[1:])
+    args, strange = parser.parse_known_intermixed_args(_with_pairs(argv[1:]))
     if strange:
         known = [s for a in parser._actions for s in a.option_strings]
         raise Mistake(f"solve has no option {strange[0]}{_near(strange[0].partition('=')[0], known)}")
@@ -46,7 +46,7 @@ def command(argv: list[str]) -> int:
     if args.format == "json":
         about: dict[str, object] = {
             "model": model.name,
-            "vary": vary,
+            "vary": found.vary,
             "value": found.value,
             "column": found.column,
         }
@@ -96,7 +96,7 @@ def _pair(option: str, text: str | None, example: str) -> tuple[str, str]:
     name, equals, value = (text or "").partition("=")
     if not equals or not name or not value:
         raise Mistake(f"solve needs --{option}, for example --{option} {example}")
-    return name.strip().replace("-", "_"), value.strip()
+    return _name(name), value.strip()
 
 
 def _span(text: str | None) -> tuple[str, tuple[float | str, float | str]]:

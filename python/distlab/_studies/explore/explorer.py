@@ -154,8 +154,11 @@ class Explorer:
 
     def _take(self, params: dict[str, Any]) -> None:
         """Sort what was given into fixed values and ranges, and find the ranges of the rest."""
-        for name in params:
-            self.model.field(name)
+        for name, value in params.items():
+            if self.model.field(name).name not in self.model.fields:  # such as db.workers
+                if _params.is_axis(value):
+                    raise ValueError(f"explore has no slider for {name}; give one value, or use dl.sweep")
+                self.fixed[name] = value
         self._ranged = {name for name, value in params.items() if _params.is_axis(value)}
         for field in self.model.fields:
             name = field.name

@@ -4,20 +4,23 @@ random ones see `stochastic`."""
 from __future__ import annotations
 
 import math
+import warnings
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, units
+from distlab._base import codes, dotted, units
 from distlab._base.aliases import Array, Quantity
 from distlab._base.checks import check_budget, naming, real, short
 from distlab._base.descriptors import Field
 from distlab._engine.run import run
+from distlab._engine.sweep import sweep
 from distlab._inputs import design
 from distlab._inputs import params as _params
 from distlab._inputs.model import Model, find
 from distlab._outputs import block as _block
+from distlab._outputs import named
 from distlab._outputs.job import Job
 
 if TYPE_CHECKING:
@@ -55,7 +58,7 @@ class Solution:
     ) -> None:
         self.model, self.vary, self.column, self.target, self.run = model, vary, column, target, run
         self.value: Any = value  # an int or a float, as the parameter is
-        self.reached, self.sweep = run.metrics[column], sweep
+        self.reached, self.sweep = run[column], sweep
         if sweep is not None:
             self.reached = float(sweep[column][-1] if isinstance(value, int) else sweep[column].mean())
 
@@ -89,12 +92,13 @@ def solve(
     Parameters
     ----------
     vary : str
-        A number parameter of the model.
+        A number parameter of the model, or a cell such as "db.workers". Of a distribution the mean is varied:
+        the given or default one is scaled, and keeps its shape.
     between : (low, high)
         Where to look, SI units or text with units. The column must be below the target at one end and above
         it at the other. Of several crossings the one nearest to low is found; a random model should have one.
     column : str
-        A column of the model.
+        A column of the model, or of one service, such as "db.utilisation".
     target : float or str
         SI units, or text with a unit such as "50ms".
     reps, seed, threads, executor
@@ -113,9 +117,14 @@ def solve(
     """
     model = find(model)
     fixed = {name: value for name, value in params.items() if not _params.is_axis(value)}
-    model = model.for_rows(design.plan(model, (), fixed, check=False).rows)
+    plan = design.plan(model, (), fixed, check=False)
+    model = model.for_rows(plan.rows)
+    if model.field(vary).type == "distribution":
+        vary += dotted.MEAN
     field, name = model.field(vary), model.column(column).name
     codes.warn_of_mean(model.column(name))
+    if dotted.is_dotted(name):
+        named.locate(model, name, plan.rows, plan.pool)
     if field.type not in ("double", "int"):
         raise ValueError(f"solve can vary numbers only, and {vary} is a {field.type}")
     if vary in params:
@@ -159,7 +168,13 @@ class _Column:
         self.model, self.field, self.column, self.params = model, field, column, params
 
     def __call__(self, values: Array) -> Array:
-        plan = design.plan(self.model, (), {**self.params, self.field.name: values})
+        given = {**self.params, self.field.name: values}
+        if dotted.is_dotted(self.column):
+            with warnings.catch_warnings():  # the run of the answer gives those that matter
+                warnings.simplefilter("ignore")
+                keep = dotted.outputs(self.model, [self.column])
+                return sweep(self.model, keep=keep, threads=1, progress=False, **given)[self.column]
+        plan = design.plan(self.model, (), given)
         rows = np.ascontiguousarray(plan.rows)
         keys = np.asarray(_core.row_keys(1, len(rows), 1, True)).reshape(-1, 1)
         job = Job(self.model, rows, plan.pool, keys, {}, check_budget(None), threads=1)

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import units
+from distlab._base import dotted, units
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
 from distlab._engine.sweep import sweep
@@ -43,6 +43,7 @@ class Search:
                 self.model,
                 reps=self.reps,
                 progress=False,
+                keep=dotted.outputs(self.model, [self.column]),
                 **self.call,
                 **self.params,
                 **{self.field.name: values},

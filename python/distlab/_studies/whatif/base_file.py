@@ -223,6 +223,8 @@ class Base:
 
     def field(self, name: str) -> Field:
         """The description of a parameter, or of the setting of a service."""
+        if "." in name and not self.graph:
+            raise unknown(f"{self.model.name}: parameter", name, self.model.fields.names)
         return self.graph.field(name) if self.graph and "." in name else self.model.field(name)
 
     def setting(self, name: str) -> Any:

@@ -19,6 +19,7 @@ from graphlib import CycleError, TopologicalSorter
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
+from distlab._base import dotted
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import naming, short, unknown, warn
 from distlab._base.descriptors import Field
@@ -31,14 +32,6 @@ if TYPE_CHECKING:
 MODEL, PREFIX = "services.graph", "services."
 NAME = re.compile(r"[^\W\d][\w-]*")
 ROW = re.compile(r"row (\d+) of table 'topology': ")
-USUAL = {  # what other tools call a setting
-    **dict.fromkeys(("latency", "service_time", "duration"), "service, the time of its own work"),
-    **dict.fromkeys(("depends_on", "dependencies", "upstreams"), "calls"),
-    **dict.fromkeys(("retries", "max_retries"), "max_attempts, which counts the first attempt too"),
-    **dict.fromkeys(("threads", "pool_size"), "workers"),
-    **dict.fromkeys(("instances", "pods"), "replicas"),
-    "error_rate": "error_probability",
-}
 
 
 class Misplaced(ValueError):
@@ -98,19 +91,11 @@ class Graph:
     @property
     def columns(self) -> dict[str, Field]:
         """The settings that a service can have, by name."""
-        columns = self.model.field("topology").table.columns
-        return {column.name: column for column in columns if column.name != "name"}
+        return dotted.settings_of(self.model.field("topology"))
 
     def field(self, name: str) -> Field:
         """The description of a setting such as "db.workers"."""
-        key = name.partition(".")[2]
-        if key in self.columns:
-            return self.columns[key]
-        if key in USUAL:
-            raise ValueError(f"a service has no setting {key}; use {USUAL[key]}")
-        if key in self.model.fields:
-            raise ValueError(f"{key} is a parameter of the whole graph, not of one service")
-        raise unknown("setting", key, self.columns)
+        return dotted.column_of(self.model, [self.model.field("topology")], name.partition(".")[2])[1]
 
     def cell(self, name: str, value: Any) -> Any:
         """The value of a setting, with its type checked."""

@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab import _core
 from distlab._base import intervals
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Column
+from distlab._outputs import named
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -45,25 +45,17 @@ class Services:
         service, _, key = name.removeprefix("services.").partition(".")
         if service not in self.every:
             raise unknown("service", service, self.every)
-        found = self.columns.get(key) or self.columns.get(f"{key}_mean")
-        if found is None or key == "service":
-            raise unknown(f"{service}: column", key, [c for c in self.columns if c != "service"])
-        return found | {"name": f"{service}.{found.name}", "choices": None}
+        return self.model.column(f"{service}.{key}")
 
     def read(self, swept: Sweep) -> None:
         """Take the values of single repetitions and the merged ones from a sweep that kept the table."""
-        assert swept._cells is not None
-        kept, cells, model = swept.tables[TABLE], swept._cells[TABLE], self.model.name
-        rows = np.zeros(len(kept), self.model.outputs[TABLE].dtype)
-        for name in rows.dtype.names or ():
-            rows[name] = kept[name]
         self.confidence = swept.confidence
-        index = np.lexsort((kept["rep"], kept["service"], kept["point"]))
-        offsets = np.arange(0, len(index) + 1, swept.reps)
-        merged = _core.merge(model, rows, cells, index, offsets, self.confidence, TABLE)
-        single = _core.columns(model, rows, cells, TABLE)[index].reshape(-1, swept.reps)
-        keys = [(point, name) for point, names in enumerate(self.names) for name in names]
-        self._found = dict(zip(keys, zip(merged, single, strict=True), strict=True))
+        for service in self.every:
+            part, _ = named.of_sweep(swept, f"{service}.latency_mean")
+            merged = np.stack([part.merged(key, self.confidence) for key in self.columns], axis=1)
+            for point, both in enumerate(zip(merged, part.singles(), strict=True)):
+                if service in self.names[point]:
+                    self._found[point, service] = both
 
     def value(self, name: str, point: int) -> tuple[float, ...]:
         """(mean, low, high) of a column in one variant."""
@@ -81,7 +73,5 @@ class Services:
         with np.errstate(divide="ignore", invalid="ignore"):
             found = float(changed / base if what == "ratio" else changed - base)
         before, after = (self._found[k, service][1][key] for k in (0, point))
-        about = self.columns[key]
-        metric = next(c for c in self.model.outputs[TABLE].columns if c.name == about.metric)
-        within = intervals.range_of(metric, about.part)
+        within = self.model._range(f"{service}.{key}")
         return intervals.contrast(what, before, after, within, self.confidence, point=found)[:3]

@@ -157,8 +157,7 @@ class WhatIf(Judged):
         labels = [BASE, *self.labels]
         if label not in labels:
             raise unknown("variant", label, labels)
-        if "." in self.column(column).name:
-            assert self._services is not None
+        if self._services and "." in self.column(column).name:
             return self._services.value(column, labels.index(label))
         k, s = labels.index(label), self.sweep.stats(column)
         mean, low, high = (float(s[key].reshape(-1)[k]) for key in ("mean", "low", "high"))
@@ -178,8 +177,7 @@ class WhatIf(Judged):
         label = self.labels[0] if label is None else label
         if label not in self.labels:
             raise unknown("variant", label, self.labels)
-        if "." in self.column(column).name:
-            assert self._services is not None
+        if self._services and "." in self.column(column).name:
             return self._services.paired(what, column, 1 + self.labels.index(label))
         k, d = self.labels.index(label), getattr(self.comparison, what)(column)
         return tuple(float(d[key][k]) for key in ("mean", "low", "high"))

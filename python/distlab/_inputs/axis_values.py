@@ -1,0 +1,95 @@
+"""The values of one parameter along an axis: as they are stored, and as coordinates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+import numpy as np
+
+from distlab._base import dotted, units
+from distlab._base.descriptors import Field
+from distlab._inputs import distribution, params, phrase
+from distlab._inputs.model import Model, accepted
+from distlab._inputs.table import Table
+
+NOISE = 1e-12  # relative; a sampler that computes in floats misses a whole number by less
+
+
+def column(
+    model: Model, field: Field, values: Iterable[object], pool: params.Pool
+) -> tuple[np.ndarray, np.ndarray]:
+    """Values of one parameter along an axis: (array of the field's dtype, labels for the coordinate)."""
+    dtype = _dtype(model, field)
+    array = np.asarray(values) if isinstance(values, (np.ndarray, range)) else None
+    if array is not None and array.dtype.kind in "fiu" and field.type in ("double", "int"):
+        return _fast_column(field, array, dtype)
+    stored = [params.convert(model, field, value) for value in values]
+    out = np.zeros(len(stored), dtype)
+    for k, value in enumerate(stored):
+        out[k] = params._cell(model, field, value, pool)
+    return out, _labels(field, values, stored)
+
+
+def _dtype(model: Model, field: Field) -> np.dtype:
+    if not dotted.is_dotted(field.name):
+        return model.params_dtype[field.name]
+    one = dotted.setting(model, field.name)
+    return np.dtype(float) if one.mean else model.field(one.tables[0]).table.dtype[one.field.name]
+
+
+def without_noise(field: Field, values: Any) -> Any:
+    """The values of a design, in which 22.000000000000004 stands for the integer 22."""
+    if field.type != "int":
+        return values
+    if not isinstance(values, np.ndarray):
+        return [without_noise(field, np.array([v]))[0] if isinstance(v, float) else v for v in values]
+    if values.dtype.kind != "f":
+        return values
+    whole = np.round(values)
+    return np.where(np.isclose(values, whole, rtol=NOISE, atol=NOISE), whole, values)
+
+
+def _fast_column(field: Field, array: np.ndarray, dtype: np.dtype) -> tuple[np.ndarray, np.ndarray]:
+    if field.type == "int":
+        bad = (array != np.floor(array)) | ~np.isfinite(array) | (np.abs(array.astype(np.float64)) >= 2.0**63)
+        if bad.any():
+            params._number(field, array[bad.argmax()].item())
+            raise ValueError(f"{field.name} must be {accepted(field)}, not {array[bad.argmax()]}")
+    out = array.astype(dtype)
+    return out, out
+
+
+def _labels(field: Field, values: Iterable[object], stored: Sequence[object]) -> np.ndarray:
+    """The coordinate: numbers if all values are numbers, otherwise text. None is NaN among numbers."""
+    kind = field.type
+    if kind in ("double", "int"):
+        off = [v is None or s == field.off for v, s in zip(values, stored, strict=True)]
+        if not any(off):
+            return np.array(stored, np.int64 if kind == "int" else np.float64)
+        if not all(off):
+            return np.where(off, np.nan, np.array(stored, np.float64))
+    if kind == "bool":
+        return np.array(stored, bool)
+    if kind == "distribution" and all(isinstance(v, params._NUMBERS) for v in values):
+        return np.array(values, np.float64)
+    if kind == "distribution" and (means := distribution.means_of_multiples(stored)) is not None:
+        return means
+    return np.array([label(field, v, s, k) for k, (v, s) in enumerate(zip(values, stored, strict=True))], str)
+
+
+def label(field: Field, value: object, stored: Any, position: int) -> str:
+    """Text for one value on an axis."""
+    if isinstance(stored, Table):
+        return stored.label or f"table {position}"
+    if stored is None or (field.optional and isinstance(stored, (int, float)) and stored == field.off):
+        return "off"
+    if field.type in phrase.TYPES:
+        return getattr(value, "label", None) or units.value_text(stored, field)
+    if field.type == "choice":
+        return field.choices[stored]
+    if field.type == "flags":
+        return "|".join(params.flag_names(field, stored)) or "none"
+    if field.type == "list" and isinstance(stored, (list, tuple)):
+        return "|".join(map(str, stored)) or "none"
+    return str(value).strip() if isinstance(value, str) else str(stored)

@@ -1,0 +1,172 @@
+"""Results of one service, station or the like: columns such as "db.utilisation".
+
+They come from an output table with a row for each of them, and the core merges them as it merges metrics. A
+result that has not kept this table, or has lost the cells of its histograms, is repeated once to get it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base import dotted
+from distlab._base.aliases import Array
+from distlab._base.checks import check_budget, warn
+from distlab._inputs import cells
+from distlab._inputs.model import Model
+from distlab._outputs import block
+from distlab._outputs.job import Job
+
+if TYPE_CHECKING:
+    from distlab._outputs.protocols import StoredSweep
+
+
+class Part:
+    """The rows of one service in all runs, sorted by run. A run has the number point * reps + rep."""
+
+    def __init__(
+        self, model: Model, output: str, rows: Array, buckets: Array, runs: Array, shape: tuple[int, int]
+    ) -> None:
+        self.model, self.output, self.shape = model, output, shape
+        self.rows, self.buckets, self.runs = np.ascontiguousarray(rows), buckets, runs
+        self.index = np.arange(len(runs))
+        self.offsets = np.searchsorted(runs, np.arange(shape[0] + 1) * shape[1])
+
+    def singles(self) -> np.ndarray:
+        """All columns of each run, shape (points, reps); NaN where a run has no such row."""
+        found = _core.columns(self.model.name, self.rows, self.buckets, self.output)
+        out = np.full(self.shape[0] * self.shape[1], np.nan, found.dtype)
+        out[self.runs] = found
+        return out.reshape(self.shape)
+
+    def merged(self, column: str, confidence: float, groups: tuple[Array, Array] | None = None) -> np.ndarray:
+        """Mean, low, high, se and n of a column at each point, or for the groups (index, offsets) of rows."""
+        index, offsets = groups or (self.index, self.offsets)
+        names = _core.columns(self.model.name, self.rows[:0], self.buckets, self.output).dtype.names or ()
+        how = (confidence, self.output, names.index(column), 1)
+        out = _core.merge(self.model.name, self.rows, self.buckets, index, offsets, *how)[:, 0]
+        out[np.diff(offsets) == 0, :4] = np.nan
+        if self.model.exact:
+            out[:, 1:4] = np.nan
+        return out
+
+    def growing(self, column: str, point: int, counts: Sequence[int], confidence: float) -> np.ndarray:
+        """The same over the first n repetitions of one point, for each n in counts."""
+        firsts = [self.index[self.offsets[point] : self.offsets[point + 1]][:n] for n in counts]
+        return self.merged(column, confidence, (np.concatenate(firsts), np.cumsum([0, *map(len, firsts)])))
+
+    def histograms(self, metric: str) -> tuple[Array, Array, str, Array, Array, str]:
+        """Where a histogram lies: rows, cells, its name there, (index, offsets) of the points, the table."""
+        return self.rows, self.buckets, metric.rpartition(".")[2], self.index, self.offsets, self.output
+
+
+def histogram_column(model: Model, metric: str) -> str:
+    """Check the name of a histogram such as "db.latency", and return a column that is computed from it."""
+    field = dotted.metric(model, metric)
+    if field.type != "histogram" or field.name != metric.rpartition(".")[2]:
+        raise ValueError(f"{model.name}: {metric} is not a histogram")
+    return model.column(metric).name
+
+
+def locate(model: Model, name: str, rows: Array, pool: Sequence[np.ndarray]) -> tuple[str, np.ndarray]:
+    """The output table of a column, and the key of its row at each point; -1 where a point has none."""
+    wanted, flat = dotted.result(model, name), rows.reshape(-1)
+    found: dict[str, np.ndarray] = {}
+    tables: list[str] = []
+    known: list[str] = []
+    for output in (model.outputs[output] for output in wanted.outputs):
+        table, choices = dotted.named_by(model, output), list(output.columns[0].choices)
+        if wanted.row.isdecimal():
+            found[output.name] = np.full(len(flat), min(int(wanted.row), 2**62))
+        elif wanted.row in choices:
+            found[output.name] = np.full(len(flat), choices.index(wanted.row))
+        elif table is not None and (keys := cells.row_numbers(table, wanted.row, flat, pool)).max() >= 0:
+            found[output.name] = keys
+        elif table is not None:
+            refs = flat[table.name]
+            known += [text for k in cells.distinct(refs)[0] for text in cells.names_of(table, refs[k], pool)]
+        known += choices
+        tables.append(output.name if table is None else table.name)
+    if len(found) > 1:
+        raise ValueError(f"{name}: {' and '.join(found)} both have this row; write {min(found)}.{name}")
+    if not found:
+        raise dotted.unknown_row(f"{model.name}: {name}", tables, wanted.row, known)
+    return next(iter(found.items()))
+
+
+def _part(
+    model: Model, name: str, output: str, keys: Array, table: tuple[Array, Array, Array], reps: int
+) -> Part:
+    rows, buckets, runs = table
+    there = rows[model.outputs[output].columns[0].name]
+    mine = np.flatnonzero(there == keys[runs // reps])
+    if not mine.size and there.size and dotted.result(model, name).row.isdecimal():
+        raise ValueError(f"{name}: the rows of {output} have the numbers {there.min()} to {there.max()}")
+    return Part(model, output, rows[mine], buckets, runs[mine], (len(keys), reps))
+
+
+def _usable(
+    model: Model, name: str, output: str, tables: Mapping[str, Array], buckets: Mapping[str, Array] | None
+) -> tuple[Array, Array] | None:
+    """The kept rows in the layout of the core with the cells of their histograms, if they give a column."""
+    about, metric = model.outputs[output], dotted.metric(model, name)
+    if output not in tables or metric.name not in (tables[output].dtype.names or ()):
+        return None
+    own = (buckets or {}).get(output)
+    if own is None and metric.type == "histogram":
+        return None
+    rows, there = np.zeros(len(tables[output]), about.dtype), tables[output].dtype.names or ()
+    for column in about.columns:
+        if column.name in there and (own is not None or column.type != "histogram"):
+            rows[column.name] = tables[output][column.name]
+    return rows, np.zeros(0, np.uint64) if own is None else own
+
+
+def of_sweep(sweep: StoredSweep, name: str) -> tuple[Part, str]:
+    """The part that a column is about, and the name of the column in its table."""
+    model, known = sweep.model, sweep._cache.setdefault("parts", {})
+    if name not in known:
+        output, keys = locate(model, name, sweep._rows, sweep._pool)
+        kept = _usable(model, name, output, sweep.tables, sweep._cells)
+        if kept is None and output not in known:
+            known[output] = _repeated(sweep, output)
+        table = known[output] if kept is None else (*kept, sweep.tables[output]["row"])
+        known[name] = _part(model, name, output, keys, table, sweep.reps)
+    return known[name], dotted.result(model, name).column.name
+
+
+def _repeated(sweep: StoredSweep, output: str) -> tuple[Array, Array, Array]:
+    """The rows of an output table, their cells and their runs, from repeating the runs that did not fail."""
+    if sweep.model.written:
+        raise ValueError(f"repeat the sweep with keep={output!r} and executor='threads' to get this column")
+    runs, _ = sweep._groups()
+    rows, keys = sweep._rows, sweep._keys
+    if not runs.size:
+        return np.zeros(0, sweep.model.outputs[output].dtype), np.zeros(0, np.uint64), runs
+    if sweep._failed:
+        rows, keys = rows[runs // sweep.reps], keys.reshape(-1, 1)[runs]
+    job = Job(sweep.model, np.ascontiguousarray(rows), sweep._pool, keys, {output: None}, check_budget(None))
+    again = block.run_block(job, (0, keys.shape[0], 0, keys.shape[1]))
+    then = sweep._fingerprints.reshape(-1)[runs]
+    if ((then != 0) & (then != again.fingerprints.reshape(-1))).any():
+        warn(f"the table {output} comes from repeated runs, which differ from the saved ones")
+    table, offsets = again.outputs[output]
+    counts = np.diff(np.asarray(offsets).astype(np.int64))
+    return table, again.cells.get(output, np.zeros(0, np.uint64)), np.repeat(runs, counts)
+
+
+def of_run(run: Any, name: str) -> tuple[Part, str]:
+    """The same for a Run."""
+    output, keys = locate(run.model, name, run._row, run._pool)
+    kept = _usable(run.model, name, output, run.tables, run._cells)
+    if kept is None:
+        again = vars(run).setdefault("_repeated", {})
+        if output not in again:
+            one = run._with_tables([output])
+            again[output] = one.tables[output], (one._cells or {}).get(output, np.zeros(0, np.uint64))
+        kept = again[output]
+    table = (*kept, np.zeros(len(kept[0]), np.int64))
+    return _part(run.model, name, output, keys, table, 1), dotted.result(run.model, name).column.name
