@@ -86,6 +86,11 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("generator store transaction_count clients keys max_ops read_fraction predicate_fraction fail_fraction crash_fraction planted", "not history"),
+    DLAB_WHEN_END,
+};
+
 #define FOUND .max = INFINITY, .may_be_nan = true
 #define FOUND_FIELD(code, name_, label, meaning)                                 \
     { .name = name_,                                                             \
@@ -177,7 +182,9 @@ const dlab_model dlab_check_isolation = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "check.isolation",
-    .headline = "x=clients y=g2_item",
+    .headline = "x=clients:1:30 y=g2_item by=store:read_committed|snapshot_isolation|serializable reps=10",
+    .essentials = "store level transaction_count clients keys planted",
+    .conditions = conditions,
     .title = "Which anomalies an isolation level lets through",
     .doc =
         "Clients run transactions on a store that keeps one isolation level. Their history, or one that was "

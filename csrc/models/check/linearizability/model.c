@@ -46,7 +46,7 @@ static const dlab_field param_fields[] = {
         params, fail_semantics, .choices = DLAB_NAMES(DLAB_FAIL_SEMANTICS), .dflt = DLAB_FAIL_MISMATCH,
         .doc = "What a failed operation tells. never: it had no effect; mismatch: it also saw the reason, "
                "such as another value or a held lock; maybe: nothing, it may have had an effect."),
-    DLAB_FIELD(params, states_max, .dflt = 1e6, .min = 1, .max = 1e12, .low = 1e3, .high = 1e7,
+    DLAB_FIELD(params, states_max, .dflt = 1e6, .min = 1, .max = 1e12, .low = 10, .high = 1e7,
                .log_scale = true, .doc = "Number of states after which the verdict is unknown."),
     DLAB_FIELD(params, explain, .dflt = 1,
                .doc = "Whether to find and shrink the shortest failing window of a wrong history."),
@@ -54,6 +54,14 @@ static const dlab_field param_fields[] = {
                .doc = "Search shortcuts that are switched off; the verdict stays the same, the work grows."),
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("values", "generator != key_value|mutex"),
+    DLAB_WHEN("read_fraction", "generator != mutex"),
+    DLAB_WHEN("fail_semantics", "generator = cas_register|mutex|queue|stack"),
+    DLAB_WHEN("explain", "result.linearizable != 1"),
+    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -130,7 +138,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_check_linearizability = {
     DLAB_DESCRIPTOR,
     .name = "check.linearizability",
-    .headline = "x=bug_rate y=states",
+    .headline = "x=bug_rate:0:0.02 y=linearizable by=ops:100|300|1000 explain=false reps=60",
+    .essentials = "generator ops clients bug_rate crash_fraction criterion",
+    .conditions = conditions,
     .title = "A linearizability checker on generated histories",
     .doc = "Clients use registers, stores, sets, queues, stacks, counters or locks. Their history, with "
            "operations "

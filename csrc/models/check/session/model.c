@@ -71,6 +71,13 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("sites clients keys ops read_fraction think_time delay loss routing delivery crash_fraction", "not history"),
+    DLAB_WHEN("delay loss routing delivery", "sites > 1"),
+    DLAB_WHEN("versions_bound", "guarantees = bounded_staleness"),
+    DLAB_WHEN_END,
+};
+
 #define BROKEN_SHARE(code, name_, guarantee)                                            \
     { .name = name_,                                                                    \
       .offset = offsetof(metrics, broken) + DLAB_GUARANTEE_##code * sizeof(dlab_ratio), \
@@ -159,7 +166,9 @@ const dlab_model dlab_check_session = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "check.session",
-    .headline = "x=think_time y=read_your_writes routing=any",
+    .headline = "x=think_time:0.001:1 y=read_your_writes by=routing:sticky|any",
+    .essentials = "routing delivery sites delay think_time guarantees",
+    .conditions = conditions,
     .title = "What users of a replicated store see: session guarantees and causal consistency",
     .doc = "Clients read and write at a few sites that copy each other's writes. The history of what they "
            "saw, or one "

@@ -35,6 +35,20 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_END,
 };
+/* A quorum of all replicas meets every other, but the table has smaller quorums too. */
+#define PARTIAL "r < n and w < n"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("read_from_all", "r < n or keep = settings"),
+    DLAB_WHEN("t", "(" PARTIAL ") or keep = settings"),
+    DLAB_WHEN("k", PARTIAL),
+    DLAB_WHEN("write_delay ack_delay", "latencies = given and not write_round_trip"),
+    DLAB_WHEN("read_delay response_delay", "latencies = given and not read_round_trip"),
+    DLAB_WHEN("outbound_share", "write_round_trip or read_round_trip"),
+    DLAB_WHEN("region_delay", "n > 1"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, quorum, dlab_probabilistic_staleness_metric_fields), DLAB_END
 };
@@ -84,7 +98,9 @@ const dlab_model dlab_quorum_probabilistic_staleness = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "quorum.probabilistic_staleness",
-    .headline = "x=t y=consistent",
+    .headline = "x=t:0:0.025 y=stale_fraction by=w:1|2|3 n=5",
+    .essentials = "n r w t latencies write_delay",
+    .conditions = conditions,
     .title = "How stale are reads from some of the replicas?",
     .doc =
         "A write waits for w of n replicas and a read for r. From the delays between servers, which can be "

@@ -57,11 +57,11 @@ const dlab_field dlab_quorum_fields[] = {
     DLAB_FIELD(dlab_quorum_params, nodes, .dflt = 5, .min = 1, .max = DLAB_QUORUM_NODES_MAX, .low = 1,
                .high = 9, .doc = "Number of nodes."),
     DLAB_FIELD(dlab_quorum_params, read_quorum, VOTES,
-               .doc = "Votes that a read needs (majority). None: more than half."),
+               .doc = "Votes that a read needs. None: more than half."),
     DLAB_FIELD(dlab_quorum_params, write_quorum, VOTES,
-               .doc = "Votes that a write needs (majority). None: more than half."),
+               .doc = "Votes that a write needs. None: more than half."),
     DLAB_FIELD(dlab_quorum_params, first_votes, .dflt = 1, .min = 0, .max = DLAB_QUORUM_VOTES_MAX, .low = 1,
-               .high = 3, .doc = "Votes of the first node, where the others have 1 (majority)."),
+               .high = 3, .doc = "Votes of the first node, where the others have 1."),
     DLAB_FIELD(dlab_quorum_params, witnesses, .dflt = 0, .min = 0, .max = DLAB_QUORUM_NODES_MAX - 1, .low = 0,
                .high = 3,
                .doc =
@@ -70,7 +70,7 @@ const dlab_field dlab_quorum_fields[] = {
     DLAB_FIELD(dlab_quorum_params, rows, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_QUORUM_NODES_MAX,
                .low = 1, .high = 5,
                .doc =
-                   "Nodes in a column (grid). The last column may have fewer. None: the grid is as square as "
+                   "Nodes in a column of the grid. The last column may have fewer. None: the grid is as square as "
                    "possible."),
     DLAB_FIELD(dlab_quorum_params, quorums, .table = &dlab_quorums_table,
                .doc = "Quorums of your own, such as `dl.quorums(\"a*b + c*d\")`, instead of `system`."),

@@ -36,6 +36,17 @@ typedef struct params {
 static const dlab_field param_fields[] = { DLAB_GROUP(params, quorum, dlab_quorum_fields), DLAB_BUG_FIELD,
                                            DLAB_END };
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("system read_quorum write_quorum first_votes rows", "not quorums"),
+    DLAB_WHEN("read_quorum write_quorum first_votes", "system = majority"),
+    DLAB_WHEN("rows", "system = grid"),
+    DLAB_WHEN("read_fraction", "read_capacity != write_capacity or read_quorum or write_quorum or system = grid or quorums"),
+    DLAB_WHEN("read_capacity", "read_fraction"),
+    DLAB_WHEN("write_capacity", "read_fraction < 1"),
+    DLAB_WHEN("witness_price", "witnesses"),
+    DLAB_WHEN_END,
+};
+
 typedef struct metrics {
     double availability, read_availability, write_availability, downtime_per_year;
     double read_availability_min;
@@ -231,7 +242,9 @@ const dlab_model dlab_quorum_system = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "quorum.system",
-    .headline = "x=nodes:1:9 y=downtime_per_year",
+    .headline = "x=nodes:1:11 y=downtime_per_year by=node_availability:0.9|0.95|0.99",
+    .essentials = "system nodes node_availability read_quorum write_quorum zones",
+    .conditions = conditions,
     .title = "Quorum systems: availability, load and latency",
     .doc = "Majorities, weighted votes, grids, trees, majorities of zones, witnesses, or quorums of your "
            "own: which "

@@ -84,6 +84,18 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("dependency", "mode != eventual"),
+    DLAB_WHEN("op_timeout", "partial_factor < 1 or next_writer = traveller or faults or crash_rate or pause_rate or keep = trace"),
+    DLAB_WHEN("next_writer reads read_gap", "replies"),
+    DLAB_WHEN("think_time", "replies or page = passing"),
+    DLAB_WHEN("reads", "next_writer = reader"),
+    DLAB_WHEN("read_gap", "mode != transactions"),
+    DLAB_WHEN("ordering", "delay varies or faults"),
+    DLAB_WHEN("crash_disk", "keep = trace"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, conversation, dlab_causal_store_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
@@ -290,7 +302,9 @@ const dlab_model dlab_replication_causal_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.causal_store",
-    .headline = "x=think_time:0.001:0.5 y=overtaken mode=eventual",
+    .headline = "x=think_time:0.001:0.5 y=overtaken by=mode:eventual|causal check_history=false",
+    .essentials = "mode dependency sites delay think_time arrival_rate",
+    .conditions = conditions,
     .title = "A causal store: replies and what they answer",
     .doc =
         "Users in several sites post messages and answer them. Each site takes writes at once and sends them "

@@ -19,8 +19,8 @@ const dlab_field dlab_crdt_fields[] = {
                    "What replicas send each other. state: all they have; delta: what has changed since the "
                    "last confirmed message; operation: the operations of their own users."),
     DLAB_FIELD(dlab_crdt_params, gc, .dflt = 0,
-               .doc = "Garbage collection of an or_set or rga: forget what was removed once all replicas are "
-                      "known to have seen the removal. Other types keep what they need."),
+               .doc = "Garbage collection: forget what was removed once all replicas are "
+                      "known to have seen the removal."),
     DLAB_FIELD(dlab_crdt_params, replicas, .dflt = 3, .min = 1, .max = DLAB_CRDT_REPLICAS_MAX, .low = 2,
                .high = 10, .doc = "Number of replicas. Each has users of its own."),
     DLAB_FIELD(dlab_crdt_params, propagation_interval, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,
@@ -29,14 +29,14 @@ const dlab_field dlab_crdt_fields[] = {
                .dflt = 8, .low = 1, .high = 1000, .doc = "Size of an element, a value or a character."),
     DLAB_FIELD(dlab_crdt_params, stock, .dflt = 1000, .min = 0, .max = 1000000000, .low = 10, .high = 1000,
                .log_scale = true,
-               .doc = "First value of a pn_counter or bounded_counter. Users decrement it only if they see "
+               .doc = "First value of the counter. Users decrement it only if they see "
                       "more than 0."),
     DLAB_FIELD(dlab_crdt_params, refill, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
-               .doc = "The rights to decrement a bounded_counter are split evenly at first. A replica shares "
+               .doc = "The rights to decrement the counter are split evenly at first. A replica shares "
                       "its rights with one that has less than this fraction of them. 0: never."),
     DLAB_FIELD(dlab_crdt_params, timestamps, .choices = DLAB_NAMES(TIMESTAMPS),
                .doc =
-                   "Timestamps of an lww_register. clock: the wall clock of the replica; hybrid: the same, "
+                   "Where timestamps come from. clock: the wall clock of the replica; hybrid: the same, "
                    "but always above the timestamp of the value that is replaced."),
     DLAB_FIELD(dlab_crdt_params, timestamp_step, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 1e-6, .min = 1e-9, .max = 3600, .low = 1e-6, .high = 1,

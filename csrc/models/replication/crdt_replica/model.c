@@ -66,6 +66,21 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("gc", "type = or_set|rga"),
+    DLAB_WHEN("propagation_interval delay ordering loss duplicate reorder corrupt bandwidth refill", "replicas > 1"),
+    DLAB_WHEN("write_size", "type != g_counter|pn_counter|bounded_counter"),
+    DLAB_WHEN("stock", "type = pn_counter|bounded_counter"),
+    DLAB_WHEN("refill", "type = bounded_counter"),
+    DLAB_WHEN("timestamp* skew sync_interval clock_error", "type = lww_register"),
+    DLAB_WHEN("remove_fraction", "type != lww_register|mv_register or keep = trace"),
+    DLAB_WHEN("keys zipf", "type = g_set|two_phase_set|or_set or keep = content|trace"),
+    DLAB_WHEN("ordering", "delay varies or reorder or duplicate or links or faults"),
+    DLAB_WHEN("crash_disk", "keep = trace"),
+    DLAB_WHEN("stop_on_violation", "result.violations"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, seen, dlab_crdt_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
@@ -247,7 +262,9 @@ const dlab_model dlab_replication_crdt_replica = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.crdt_replica",
-    .headline = "x=ops:10:1000 y=metadata_bytes",
+    .headline = "x=ops:10:1000 y=metadata_bytes by=type:pn_counter|or_set|rga",
+    .essentials = "type propagation replicas ops remove_fraction gc",
+    .conditions = conditions,
     .title = "Data types that merge: their cost, and lost operations",
     .doc =
         "Each replica of a counter, register, set or text takes the operations of its users at once, and "

@@ -26,7 +26,7 @@ const dlab_field dlab_leader_follower_store_fields[] = {
                       "chain: all that are connected, and each passes the log on to the next."),
     DLAB_FIELD(dlab_leader_follower_store_params, ack_count, .dflt = 1, .min = 1,
                .max = DLAB_LEADER_FOLLOWER_STORE_FOLLOWERS_MAX, .low = 1, .high = 3,
-               .doc = "Number of followers that must confirm a write if ack is first or any."),
+               .doc = "Number of followers that must confirm a write."),
     DLAB_FIELD(dlab_leader_follower_store_params, ack_level,
                .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_LEVELS),
                .dflt = DLAB_LEADER_FOLLOWER_STORE_FLUSHED,
@@ -41,7 +41,7 @@ const dlab_field dlab_leader_follower_store_fields[] = {
                .doc = "The leader shows a write to readers when it has it on disk, and not only when it is "
                       "acknowledged."),
     DLAB_FIELD(dlab_leader_follower_store_params, flush_interval, DLAB_TIMER, .dflt = 0.2, .low = 0.01,
-               .high = 1, .doc = "Time between writes of the log to disk if ack_level is memory."),
+               .high = 1, .doc = "Time between writes of the log to disk."),
 
     DLAB_FIELD(dlab_leader_follower_store_params, apply_workers, .dflt = 1, .min = 1,
                .max = DLAB_LEADER_FOLLOWER_STORE_WORKERS_MAX, .low = 1, .high = 16, .group = "Replay",
@@ -76,11 +76,10 @@ const dlab_field dlab_leader_follower_store_fields[] = {
                       "write, then any; bounded: any whose data is at most max_staleness old, else the "
                       "leader."),
     DLAB_FIELD(dlab_leader_follower_store_params, pin_time, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 10,
-               .doc = "Time after a write in which the session reads from the leader if read_routing is "
-                      "pinned."),
+               .doc = "Time after a write in which the session reads from the leader."),
     DLAB_FIELD(dlab_leader_follower_store_params, max_staleness, DLAB_TIMER, .dflt = 0.1, .low = 0.01,
                .high = 10,
-               .doc = "Age of the data above which a follower refuses a read if read_routing is bounded."),
+               .doc = "Age of the data above which a follower refuses a read."),
     DLAB_FIELD(dlab_leader_follower_store_params, read_time, DLAB_TIME, .text = NULL, .optional = true,
                .low = 1e-5, .high = 0.01,
                .doc = "Time a worker takes for a read. Reads and replay then share the workers of a server. "
@@ -92,7 +91,7 @@ const dlab_field dlab_leader_follower_store_fields[] = {
     DLAB_FIELD(dlab_leader_follower_store_params, read_gap, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 1,
                .doc = "Time from the reply to a session's read to its next read."),
     DLAB_FIELD(dlab_leader_follower_store_params, op_timeout, .unit = "s", .display = "ms", .log_scale = true,
-               .dflt = 2, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
+               .dflt = 2, .min = 1e-3, .max = 1e6, .low = 1e-3, .high = 60,
                .doc = "Time after which a session gives up an operation. Its outcome is then unknown."),
 
     DLAB_FIELD(dlab_leader_follower_store_params, failover,

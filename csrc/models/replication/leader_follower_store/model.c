@@ -90,6 +90,36 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+#define WAITS "ack != async and ack_level = received|flushed|applied"
+#define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
+/* A leader can also seem lost if its heartbeats are slow, or the timeout is tight. */
+#define SUSPECTED FAILS " or bandwidth or delay > 10ms or slow_follower > 10 or heartbeat_interval > 1s or failover_timeout < 2s"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("write_size replay_lock", "followers"),
+    DLAB_WHEN("ack", "ack_level = received|flushed|applied or ack = chain"),
+    DLAB_WHEN("ack_count", "ack = first|any and ack_level = received|flushed|applied"),
+    DLAB_WHEN("ack_level", "ack != async or fsync or " FAILS " or keep = trace"),
+    DLAB_WHEN("ack_timeout early_reads", WAITS),
+    DLAB_WHEN("flush_interval", "ack_level = memory"),
+    DLAB_WHEN("apply_time slow_follower delay", "followers or witnesses"),
+    DLAB_WHEN("apply_conflicts", "apply_workers > 1 or read_time or " FAILS),
+    DLAB_WHEN("stall_start", "long_txn or replay_lock"),
+    DLAB_WHEN("read_routing read_time", "reads or read_rate"),
+    DLAB_WHEN("pin_time", "read_routing = pinned and reads"),
+    DLAB_WHEN("max_staleness", "read_routing = bounded"),
+    DLAB_WHEN("think_time", "reads and write_rate"),
+    DLAB_WHEN("read_gap", "reads > 1"),
+    DLAB_WHEN("failover failover_timeout fencing", SUSPECTED " or keep = trace"),
+    DLAB_WHEN("failover_timeout", "failover != none or ack = first|chain"),
+    DLAB_WHEN("peak_factor period", "profile != steady"),
+    DLAB_WHEN("burst_share", "profile = bursts|pulse"),
+    DLAB_WHEN("applications", FAILS " or bandwidth or client_delay varies or keep = trace|history"),
+    DLAB_WHEN("beside_servers", "faults or partition_rate"),
+    DLAB_WHEN("skew sync_interval clock_error", "read_routing = bounded"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, store, dlab_leader_follower_store_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
@@ -314,9 +344,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "followers replay at most %.4g writes per second and get %.4g: the lag grows without a "
             "limit",
             p->driver.write_rate * (double)s->apply_workers / load, p->driver.write_rate);
-    else if (s->ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC && s->ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED)
-        (void)snprintf(text, size, "ack has no effect: with ack_level = %s the leader waits for no follower",
-                       s->ack_level == DLAB_LEADER_FOLLOWER_STORE_LOCAL ? "local" : "memory");
     else if (faults && s->failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE && p->heal_time > 0 &&
              p->heal_time < failover)
         (void)snprintf(text, size,
@@ -408,7 +435,9 @@ const dlab_model dlab_replication_leader_follower_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.leader_follower_store",
-    .headline = "x=write_rate:500:1050 y=lag_p99 reads=0",
+    .headline = "x=write_rate:500:1000 y=lag_p99 by=apply_workers:1|2 reads=0",
+    .essentials = "followers ack read_routing write_rate apply_time crash_rate",
+    .conditions = conditions,
     .title = "One leader and its followers: lag, failover and lost writes",
     .doc =
         "A leader takes all writes and ships its log to followers, which replay it in order and answer "

@@ -66,6 +66,22 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+#define UNANSWERED "faults or crash_rate or partition_rate or pause_rate or loss or result.hints"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("read_repair", "n > 1"),
+    DLAB_WHEN("timestamps", "conflict = lww or r > w"),
+    DLAB_WHEN("read_from_all", "r < n"),
+    DLAB_WHEN("write_to_all", "w < n"),
+    DLAB_WHEN("sloppy", "nodes > n and (" UNANSWERED ")"),
+    DLAB_WHEN("hint_ttl handoff_interval", "(replica_timeout and (" UNANSWERED " or hint_ttl = 0)) or keep = trace"),
+    DLAB_WHEN("siblings_policy context sibling_limit", "conflict = siblings"),
+    DLAB_WHEN("gc_grace", "delete_fraction"),
+    DLAB_WHEN("fsync_lie", "faults or crash_rate or keep = trace"),
+    DLAB_WHEN("skew sync_interval clock_error", "(conflict = lww and timestamps = clock) or delete_fraction"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_FIELD(metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
@@ -190,10 +206,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "replica_timeout = %g s is not above a mean round trip of %g s: replicas that work are "
             "taken for unavailable",
             s->replica_timeout, trip);
-    else if (s->sloppy && s->n == p->nodes)
-        (void)snprintf(text, size,
-                       "sloppy has no effect: all %lld servers store each key, so none is left to stand in",
-                       (long long)p->nodes);
     else if (s->delete_fraction > 0 && s->gc_grace < fmin(s->anti_entropy, p->trial.duration))
         (void)snprintf(
             text, size,
@@ -324,7 +336,9 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.leaderless_quorum_kv",
-    .headline = "x=loss y=stale_fraction r=1 w=1",
+    .headline = "x=loss:0:0.2 y=stale_fraction by=w:1|2|3 r=1 op_timeout=0.02 client_rate=500 heal_time=0 check_history=false reps=3",
+    .essentials = "n r w read_repair loss crash_rate",
+    .conditions = conditions,
     .title = "A leaderless store: what n, r and w guarantee",
     .doc = "Servers store n replicas of each key; a write waits for w of them and a read for r. Of "
            "concurrent writes "

@@ -16,7 +16,7 @@ const dlab_field dlab_leaderless_quorum_kv_metric_fields[] = {
     METRIC(
         lost, DLAB_COUNTED,
         .doc =
-            "Acknowledged writes that no read can return: an older write has the newer version, or crashes "
+            "Number of acknowledged writes that no read can return: an older write has the newer version, or crashes "
             "took them from all servers that had them."),
     METRIC(staleness, .unit = "s", .display = "ms", .max = INFINITY,
            .doc = "How long the value that a read returned had been out of date when the read began: since "

@@ -65,6 +65,22 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+#define HASHES "method = merkle|bloom|iblt"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("keys", "method != log or differences > log_length"),
+    DLAB_WHEN("differences", "method != full_copy or differences = 0"),
+    DLAB_WHEN("new_keys", "method = bloom|iblt and differences"),
+    DLAB_WHEN("leaves* fanout hash_bytes whole_tree compare_leaves", "method = merkle"),
+    DLAB_WHEN("leaves_by compare_leaves", "differences"),
+    DLAB_WHEN("bits_per_key bloom_hashes", "method = bloom"),
+    DLAB_WHEN("cells iblt_hashes", "method = iblt"),
+    DLAB_WHEN("log_length writers", "method = log"),
+    DLAB_WHEN("hash_rate", HASHES " and not hashes_kept"),
+    DLAB_WHEN("hashes_kept", HASHES " and hash_rate"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, bytes, .unit = "byte", .max = INFINITY,
                .doc = "Bytes sent in both directions: hashes, filters, versions and values."),
@@ -203,7 +219,9 @@ const dlab_model dlab_replication_merkle_sync = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.merkle_sync",
-    .headline = "x=differences:1:100000 y=bytes",
+    .headline = "x=differences:1:100000 y=bytes by=method:full_copy|merkle|bloom|iblt|log",
+    .essentials = "method keys differences value_bytes leaves bandwidth",
+    .conditions = conditions,
     .title = "Finding and sending what a replica has missed",
     .doc =
         "A replica was away and has missed writes. The model makes it equal to another one by a full copy, a "

@@ -74,7 +74,7 @@ static const dlab_field param_fields[] = {
                    "Number of clients, spread over the sites. Each has at most one operation in progress and "
                    "asks less often while it waits for another site."),
     DLAB_FIELD(params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3,
-               .max = 1e6, .low = 0.1, .high = 60,
+               .max = 1e6, .low = 1e-3, .high = 60,
                .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
 
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "80ms", .low = 1e-3, .high = 0.5, .group = "Network",
@@ -97,7 +97,7 @@ static const dlab_field param_fields[] = {
                    "What a partition cuts. sites: the last cut_sites sites from the others; link: only the "
                    "link between sites 0 and 1."),
     DLAB_FIELD(params, cut_sites, .dflt = 1, .min = 1, .max = DLAB_MULTI_LEADER_STORE_SITES_MAX - 1, .low = 1,
-               .high = 4, .doc = "Number of sites that a partition cuts off, if cut is sites."),
+               .high = 4, .doc = "Number of sites that a partition cuts off."),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
 
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
@@ -120,6 +120,20 @@ static const dlab_field param_fields[] = {
                       "its sessions got."),
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("site_topology home_* read_from site_timeout delay partition* cut*", "sites > 1"),
+    DLAB_WHEN("timestamps", "skew or drift or sync_interval or timestamp_step > 1us or faults"),
+    DLAB_WHEN("home_keys read_from", "home_fraction"),
+    DLAB_WHEN("home_keys", "home_fraction < 1"),
+    DLAB_WHEN("read_from", "read_rate"),
+    DLAB_WHEN("ordering", "delay varies or client_delay varies or reorder or duplicate or links or faults"),
+    DLAB_WHEN("partition_* cut*", "partition"),
+    DLAB_WHEN("cut_sites", "cut = sites"),
+    DLAB_WHEN("stop_on_violation", "result.violations"),
+    DLAB_WHEN("check_history", "resolution != counter"),
+    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -409,7 +423,9 @@ const dlab_model dlab_replication_multi_leader_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.multi_leader_store",
-    .headline = "x=partition:0:30 y=conflict_keys",
+    .headline = "x=partition:0:30 y=conflict_keys by=write_rate:10|30|100 read_rate=0 duration=40",
+    .essentials = "sites resolution partition write_rate keys home_fraction",
+    .conditions = conditions,
     .title = "A leader in every site: conflicts and lost writes",
     .doc =
         "Each site takes reads and writes at once and tells the others later, directly, around a ring or "

@@ -47,7 +47,7 @@ const dlab_field dlab_multi_region_fields[] = {
                "later write wins; quorum: a majority of regions."),
     DLAB_FIELD(dlab_multi_region_params, home, .dflt = 0, .min = 0, .max = DLAB_MULTI_REGION_REGIONS_MAX - 1,
                .low = 0, .high = 2,
-               .doc = "Number of the region that takes writes with single_home and read_local, from 0."),
+               .doc = "Number of the region that takes writes, from 0."),
     DLAB_FIELD(dlab_multi_region_params, locality, DLAB_SHARE, .dflt = 0.9, .low = 0, .high = 1,
                .doc =
                    "Fraction of operations on keys that belong to the user's own region. The others are on "
@@ -64,7 +64,7 @@ const dlab_field dlab_multi_region_fields[] = {
     DLAB_FIELD(dlab_multi_region_params, detect, .unit = "s", .dflt = 60, .min = 0.1, .max = 1e5, .low = 5,
                .high = 300, .log_scale = true, .group = "Failover",
                .doc = "Time without a heartbeat after which a region counts as lost."),
-    DLAB_FIELD(dlab_multi_region_params, failover_success, DLAB_SHARE, .dflt = 0.95, .low = 0.5, .high = 1,
+    DLAB_FIELD(dlab_multi_region_params, failover_success, DLAB_SHARE, .dflt = 0.95, .low = 0, .high = 1,
                .doc = "Probability that an automatic failover of the data works. Else operators do it."),
     DLAB_FIELD(dlab_multi_region_params, manual_failover, .unit = "s", .dflt = 1800, .min = 0, .max = 1e6,
                .low = 60, .high = 7200, .log_scale = true,

@@ -59,6 +59,7 @@ typedef struct metrics {
     dlab_multi_region_metrics seen;
     dlab_trial_metrics trial;
     dlab_violations invariants;
+    int64_t failed_failovers;
 } metrics;
 
 static const dlab_field param_fields[] = {
@@ -116,7 +117,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 60,
                .doc = "Simulated time before measurements start."),
     DLAB_FIELD(params, interval, .unit = "s", .dflt = 5, .min = 1e-3, .max = 1e6, .low = 1, .high = 60,
-               .log_scale = true, .doc = "Length of the intervals in the output table timeline."),
+               .log_scale = true, .doc = "Length of one interval of the series, the output table timeline."),
     DLAB_FIELD(params, stop_on_violation, .dflt = 1,
                .doc = "End the run at the first violation of an invariant."),
     DLAB_FIELD(params, check_history, .dflt = 0,
@@ -125,10 +126,32 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+#define HAS_HOMES "pattern = single_home|read_local|home_per_key"
+#define GOES_SILENT "outage or faults or loss or corrupt or bandwidth or links"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("rtt_scale sync_copies async_lag", "regions != 1"),
+    DLAB_WHEN("home", "pattern = single_home|read_local"),
+    DLAB_WHEN("sync_copies failover_success", HAS_HOMES),
+    DLAB_WHEN("sync_copies async_lag", "write_fraction"),
+    DLAB_WHEN("async_lag", "pattern = active_active or (pattern != quorum and sync_copies = 0)"),
+    DLAB_WHEN("failover_success failback_delay dns_ttl ttl_ignored reroute", GOES_SILENT),
+    DLAB_WHEN("manual_failover", "result.failed_failovers"),
+    DLAB_WHEN("dns_ttl reroute", "ttl_ignored < 1"),
+    DLAB_WHEN("reroute", "regions != 1 and regions != 2"),
+    DLAB_WHEN("skew sync_interval clock_error", "pattern = active_active|quorum"),
+    DLAB_WHEN("outage_* lost_region gray_loss region_mttf", "outage"),
+    DLAB_WHEN("gray_loss", "outage_kind = gray"),
+    DLAB_WHEN("interval", "keep = timeline"),
+    DLAB_WHEN("stop_on_violation", "result.violations"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, seen, dlab_multi_region_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_FIELD(metrics, failed_failovers, DLAB_COUNTED, .doc = "Number of automatic failovers that failed and were left to operators."),
     DLAB_END,
 };
 
@@ -283,6 +306,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_multi_region_monitor_end(&x->monitor, &trial.world);
     m->seen.stale_fraction = stale.stale_fraction;
+    m->failed_failovers = x->monitor.failed_failovers;
     return dlab_trial_close(&trial, code);
 }
 
@@ -397,7 +421,9 @@ const dlab_model dlab_replication_multi_region = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.multi_region",
-    .headline = "x=rtt_scale:0.5:2 y=write_latency_mean outage=0 duration=60 pattern=quorum",
+    .headline = "x=write_fraction:0:1 y=latency_mean by=pattern:single_home|read_local|home_per_key|active_active|quorum outage=0 duration=30",
+    .essentials = "pattern regions write_fraction outage detect dns_ttl",
+    .conditions = conditions,
     .title = "Data in several regions: latency by place, and the loss of a region",
     .doc =
         "Users in several regions read and write data that has one home, a home for each key, a home in "

@@ -12,7 +12,7 @@ const dlab_field dlab_multi_region_metric_fields[] = {
     METRIC(
         lost, DLAB_COUNTED,
         .doc =
-            "Acknowledged writes that were gone after a failover (the recovery point). With active_active: "
+            "Number of acknowledged writes that were gone after a failover (the recovery point). With active_active: "
             "those that only the lost region had."),
     METRIC(conflicts, DLAB_COUNTED,
            .doc =
@@ -174,6 +174,7 @@ int dlab_multi_region_monitor_output(void *monitor, dlab_world *w, uint32_t node
 {
     dlab_multi_region_monitor *x = monitor;
     if (o->kind == DLAB_NOTE && node >= x->store->first_client) return take_note(x, w, node, o->message.kind);
+    x->failed_failovers += o->kind == DLAB_NOTE && o->message.kind == DLAB_MULTI_REGION_NOTE_STUCK;
     if (o->kind != DLAB_APPLY) return DLAB_OK;
     if (o->message.kind == DLAB_MULTI_REGION_CONFLICTS) x->m->conflicts += conflicting_writes(&o->message);
     if (o->message.kind == DLAB_MULTI_REGION_OVERLOADED) {

@@ -54,6 +54,7 @@ typedef struct dlab_multi_region_monitor {
     dlab_multi_region_users_row rows[DLAB_MULTI_REGION_REGIONS_MAX];
     dlab_multi_region_timeline_row now[DLAB_MULTI_REGION_REGIONS_MAX];
     dlab_intervals intervals;
+    int64_t failed_failovers;
 } dlab_multi_region_monitor;
 
 int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx);
