@@ -87,7 +87,9 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_when conditions[] = {
-    DLAB_WHEN("generator store transaction_count clients keys max_ops read_fraction predicate_fraction fail_fraction crash_fraction planted", "not history"),
+    DLAB_WHEN("generator store transaction_count clients keys max_ops read_fraction predicate_fraction "
+              "fail_fraction crash_fraction planted",
+              "not history"),
     DLAB_WHEN_END,
 };
 

@@ -59,7 +59,7 @@ static const dlab_field param_fields[] = {
 static const dlab_when conditions[] = {
     DLAB_WHEN("values", "generator != key_value|mutex"),
     DLAB_WHEN("read_fraction", "generator != mutex"),
-    DLAB_WHEN("fail_semantics", "generator = cas_register|mutex|queue|stack"),
+    DLAB_WHEN("fail_semantics", "generator = cas_register|mutex"),
     DLAB_WHEN("explain", "result.linearizable != 1"),
     DLAB_WHEN_END,
 };

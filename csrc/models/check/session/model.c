@@ -72,7 +72,8 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_when conditions[] = {
-    DLAB_WHEN("sites clients keys ops read_fraction think_time delay loss routing delivery crash_fraction", "not history"),
+    DLAB_WHEN("sites clients keys ops read_fraction think_time delay loss routing delivery crash_fraction",
+              "not history"),
     DLAB_WHEN("delay loss routing delivery", "sites > 1"),
     DLAB_WHEN("versions_bound", "guarantees = bounded_staleness"),
     DLAB_WHEN_END,

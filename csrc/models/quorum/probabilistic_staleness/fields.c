@@ -52,6 +52,8 @@ const dlab_field dlab_probabilistic_staleness_fields[] = {
     DLAB_FIELD(dlab_probabilistic_staleness_params, trials, .dflt = 100000, .min = 1, .max = 1e10,
                .low = 1000, .high = 1e6, .log_scale = true, .group = "Measurement",
                .doc = "Number of simulated writes, each followed by one read."),
+    DLAB_FIELD(dlab_probabilistic_staleness_params, interval, DLAB_INTERVAL, .display = "ms", .dflt = 1e-3,
+               .low = 1e-4, .high = 0.1),
     DLAB_END,
 };
 
@@ -95,11 +97,42 @@ static const dlab_field setting_columns[] = {
     DLAB_END,
 };
 
+#define MOMENT(m, ...) DLAB_FIELD(dlab_probabilistic_staleness_moment, m, __VA_ARGS__)
+static const dlab_field moment_columns[] = {
+    MOMENT(time, MEASURED_LATENCY, .doc = "Time from the acknowledgement of a write to the start of a read."),
+    MOMENT(consistent, .max = 1, .doc = "Probability that such a read returns the write."),
+    MOMENT(stale_fraction, .max = 1, .doc = "Probability that it returns an older version."),
+    DLAB_END,
+};
+
+#define TRIAL(m, ...) DLAB_FIELD(dlab_probabilistic_staleness_trial, m, __VA_ARGS__)
+static const dlab_field trial_columns[] = {
+    TRIAL(trial, .max = INFINITY, .doc = "Number of the trial, from 0."),
+    TRIAL(write_latency, MEASURED_LATENCY, .doc = "Time until the write is acknowledged."),
+    TRIAL(read_latency, MEASURED_LATENCY, .doc = "Time until the read has r replies."),
+    TRIAL(visible_after, MEASURED_LATENCY,
+          .doc = "Shortest time after the acknowledgement at which the read can start and return the write."),
+    TRIAL(consistent, .max = 1,
+          .doc = "Whether the read returns the write if it starts t after the acknowledgement."),
+    DLAB_END,
+};
+
 const dlab_table dlab_probabilistic_staleness_outputs[] = {
     { .name = "settings",
       .doc = "Every pair of r and w up to n, or up to 16, from the same delays.",
       .columns = setting_columns,
       .row_size = sizeof(dlab_probabilistic_staleness_setting) },
+    { .name = "series",
+      .doc = "How a write becomes visible after its acknowledgement, until no read is stale or for 1000 "
+             "intervals.",
+      .columns = moment_columns,
+      .row_size = sizeof(dlab_probabilistic_staleness_moment),
+      .series = true },
+    { .name = "events",
+      .doc = "Each write and the read that follows it.",
+      .columns = trial_columns,
+      .row_size = sizeof(dlab_probabilistic_staleness_trial),
+      .events = true },
     { .name = NULL },
 };
 

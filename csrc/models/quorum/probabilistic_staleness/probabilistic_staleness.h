@@ -37,6 +37,7 @@ typedef struct dlab_probabilistic_staleness_params {
     dlab_distribution write_delay, ack_delay, read_delay, response_delay, write_round_trip, read_round_trip;
     double outbound_share, region_delay;
     int64_t trials;
+    double interval;
 } dlab_probabilistic_staleness_params;
 extern const dlab_field dlab_probabilistic_staleness_fields[];
 
@@ -53,7 +54,26 @@ typedef struct dlab_probabilistic_staleness_setting {
     double read_latency_p50, read_latency_p99, read_latency_p999;
     double write_latency_p50, write_latency_p99, write_latency_p999;
 } dlab_probabilistic_staleness_setting;
-enum { DLAB_PROBABILISTIC_STALENESS_SETTINGS };
+
+/* Reads that start `time` after the acknowledgement. */
+typedef struct dlab_probabilistic_staleness_moment {
+    double time;
+    dlab_ratio consistent, stale_fraction;
+} dlab_probabilistic_staleness_moment;
+enum { DLAB_PROBABILISTIC_STALENESS_MOMENTS_MAX = 1000 };
+
+/* One write and the read that follows it. */
+typedef struct dlab_probabilistic_staleness_trial {
+    int64_t trial;
+    double write_latency, read_latency, visible_after;
+    bool consistent;
+} dlab_probabilistic_staleness_trial;
+
+enum {
+    DLAB_PROBABILISTIC_STALENESS_SETTINGS,
+    DLAB_PROBABILISTIC_STALENESS_SERIES,
+    DLAB_PROBABILISTIC_STALENESS_EVENTS
+};
 extern const dlab_table dlab_probabilistic_staleness_outputs[];
 
 /* The delays to a replica and back: two distributions, or one round trip of which `share` is outbound. */

@@ -39,6 +39,8 @@ typedef struct simulation {
     size_t tally_count, asked, listed;
     dlab_rng homes, picks;
     bool with_replacement;
+    /* By row of the series: the trials that are consistent from that row on. NULL: nobody keeps it. */
+    int64_t *become_visible;
 } simulation;
 
 static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -191,6 +193,27 @@ static void count_block(simulation *s, size_t count)
     }
 }
 
+/* Count the trials of a block for the series, and emit them as events. `first` is the number of the first. */
+static int record_trials(simulation *s, int64_t first, size_t count)
+{
+    const size_t r = (size_t)s->p->r - 1, w = (size_t)s->p->w - 1;
+    const int64_t interval = dlab_ns(s->p->interval);
+    if (s->become_visible == NULL && !dlab_wants(s->ctx, DLAB_PROBABILISTIC_STALENESS_EVENTS)) return DLAB_OK;
+    for (size_t b = 0; b < count; b++) {
+        const int64_t after = most(s->latest[r][b] - s->stored[w][b], 0),
+                      moment = (after + interval - 1) / interval;
+        const dlab_probabilistic_staleness_trial row = { .trial = first + (int64_t)b,
+                                                         .write_latency = dlab_seconds(s->stored[w][b]),
+                                                         .read_latency = dlab_seconds(s->seen[r][b]),
+                                                         .visible_after = dlab_seconds(after),
+                                                         .consistent = after <= s->t };
+        if (s->become_visible != NULL && moment < DLAB_PROBABILISTIC_STALENESS_MOMENTS_MAX)
+            s->become_visible[moment]++;
+        if (dlab_emit(s->ctx, DLAB_PROBABILISTIC_STALENESS_EVENTS, &row)) return s->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
 /* Draw w replicas without replacement for a write. Does it miss all r replicas that are read? */
 static bool misses(simulation *s)
 {
@@ -299,6 +322,21 @@ static int emit_settings(const simulation *s)
     return DLAB_OK;
 }
 
+static int emit_series(const simulation *s)
+{
+    const double all = (double)s->p->trials;
+    double consistent = 0;
+    if (s->become_visible == NULL) return DLAB_OK;
+    for (int k = 0; k < DLAB_PROBABILISTIC_STALENESS_MOMENTS_MAX && consistent < all; k++) {
+        consistent += (double)s->become_visible[k];
+        const dlab_probabilistic_staleness_moment row = { .time = k * s->p->interval,
+                                                          .consistent = { consistent, all },
+                                                          .stale_fraction = { all - consistent, all } };
+        if (dlab_emit(s->ctx, DLAB_PROBABILISTIC_STALENESS_SERIES, &row)) return s->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
 /* The estimated time of a block of trials, in microseconds. */
 static double cost(const dlab_probabilistic_staleness_params *p, size_t tallies)
 {
@@ -328,6 +366,9 @@ int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *
     s->stored = dlab_alloc(ctx, s->n, sizeof(block));
     s->seen = dlab_alloc(ctx, s->n, sizeof(block));
     s->latest = dlab_alloc(ctx, s->n, sizeof(block));
+    if (dlab_wants(ctx, DLAB_PROBABILISTIC_STALENESS_SERIES))
+        s->become_visible =
+            dlab_alloc(ctx, DLAB_PROBABILISTIC_STALENESS_MOMENTS_MAX, sizeof *s->become_visible);
     dlab_stream(ctx, &s->homes, dlab_purpose_of("quorum.partial.homes"), 0);
     dlab_stream(ctx, &s->picks, dlab_purpose_of("quorum.partial.picks"), 0);
     if (ctx->err.code || open_tallies(s, m) ||
@@ -346,10 +387,10 @@ int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *
         accumulate(s, count);
         count_block(s, count);
         count_versions(s, count, &m->within_k);
-        if (dlab_step(ctx, units)) return ctx->err.code;
+        if (record_trials(s, done, count) || dlab_step(ctx, units)) return ctx->err.code;
     }
     const double all = (double)p->trials, consistent = (double)s->tallies[s->asked].consistent;
     m->consistent = (dlab_ratio){ consistent, all };
     m->stale_fraction = (dlab_ratio){ all - consistent, all };
-    return emit_settings(s);
+    return emit_series(s) ? ctx->err.code : emit_settings(s);
 }

@@ -67,11 +67,12 @@ const dlab_field dlab_quorum_fields[] = {
                .doc =
                    "Number of witnesses: nodes that vote and store version numbers, but no data. Each quorum "
                    "also needs a full replica. In a system of a, b and c, one witness is c."),
-    DLAB_FIELD(dlab_quorum_params, rows, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_QUORUM_NODES_MAX,
-               .low = 1, .high = 5,
-               .doc =
-                   "Nodes in a column of the grid. The last column may have fewer. None: the grid is as square as "
-                   "possible."),
+    DLAB_FIELD(
+        dlab_quorum_params, rows, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_QUORUM_NODES_MAX, .low = 1,
+        .high = 5,
+        .doc =
+            "Nodes in a column of the grid. The last column may have fewer. None: the grid is as square as "
+            "possible."),
     DLAB_FIELD(dlab_quorum_params, quorums, .table = &dlab_quorums_table,
                .doc = "Quorums of your own, such as `dl.quorums(\"a*b + c*d\")`, instead of `system`."),
     DLAB_FIELD(dlab_quorum_params, members, .table = &dlab_members_table,

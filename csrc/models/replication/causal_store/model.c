@@ -47,6 +47,7 @@ typedef struct params {
     dlab_ref faults;
     double duration, warmup, heal_time;
     bool check_history;
+    double interval;
     int32_t bug;
 } params;
 
@@ -80,13 +81,15 @@ static const dlab_field param_fields[] = {
                .doc = "Check what users saw: session guarantees, causality, and whether it is linearizable. "
                       "Checking a read takes longer the more clients have used its key, so in long runs the "
                       "check takes most of the time."),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.5, .low = 0.1, .high = 10),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("dependency", "mode != eventual"),
-    DLAB_WHEN("op_timeout", "partial_factor < 1 or next_writer = traveller or faults or crash_rate or pause_rate or keep = trace"),
+    DLAB_WHEN("op_timeout", "partial_factor < 1 or next_writer = traveller or faults or crash_rate or "
+                            "pause_rate or keep = trace"),
     DLAB_WHEN("next_writer reads read_gap", "replies"),
     DLAB_WHEN("think_time", "replies or page = passing"),
     DLAB_WHEN("reads", "next_writer = reader"),
@@ -135,6 +138,15 @@ static bool keeps_order(const params *p)
                                           : writer != DLAB_CAUSAL_STORE_BY_TRAVELLER);
 }
 
+static int open_series(const params *p, dlab_causal_store_driver *driver, dlab_ctx *ctx)
+{
+    if (!dlab_wants(ctx, DLAB_CAUSAL_STORE_SERIES_TABLE)) return DLAB_OK;
+    driver->series = dlab_alloc(ctx, 1, sizeof *driver->series);
+    if (driver->series == NULL) return ctx->err.code;
+    return dlab_causal_store_series_open(driver->series, p->interval,
+                                         dlab_ns(p->duration) + dlab_ns(p->heal_time), ctx);
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -159,7 +171,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                         .until = dlab_ns(p->duration),
                                         .conversations_max = (uint32_t)conversations,
                                         .guarantees = keeps_order(p) };
-    if (dlab_causal_store_driver_open(&driver, ctx)) return ctx->err.code;
+    if (dlab_causal_store_driver_open(&driver, ctx) || open_series(p, &driver, ctx)) return ctx->err.code;
     dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = c.sites,
@@ -178,10 +190,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .begin = dlab_causal_store_driver_begin,
                          .on_output = dlab_causal_store_driver_output,
                          .on_event = dlab_causal_store_driver_event,
+                         .after = driver.series != NULL ? dlab_causal_store_driver_after : NULL,
                          .done = dlab_causal_store_driver_recovered,
                          .parks_timers = true };
     driver.monitor = &trial.watch;
-    const int code = dlab_trial_run(&trial, ctx);
+    int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK && driver.series != NULL)
+        code = dlab_causal_store_series_close(driver.series, &trial.world);
     if (code == DLAB_OK) dlab_causal_store_driver_end(&driver, &trial.world);
     if (code == DLAB_OK && c.guarantees && m->seen.causal.num > 0)
         dlab_world_break(&trial.world, DLAB_CAUSAL_STORE_CAUSAL_ORDER);
@@ -296,8 +311,6 @@ static const dlab_recipe recipes[] = {
     { NULL, NULL },
 };
 
-static const dlab_table outputs[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE, { .name = NULL } };
-
 const dlab_model dlab_replication_causal_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
@@ -316,7 +329,7 @@ const dlab_model dlab_replication_causal_store = {
         "Lloyd, Freedman, Kaminsky and Andersen, Don't Settle for Eventual: Scalable Causal Consistency "
         "for Wide-Area Storage with COPS (SOSP 2011); Bailis et al., The Potential Dangers of Causal "
         "Consistency and an Explicit Solution (SoCC 2012)",
-    .outputs = outputs,
+    .outputs = dlab_causal_store_tables,
     .bugs = bugs,
     .trace = &dlab_causal_store_schema,
     .check = check,

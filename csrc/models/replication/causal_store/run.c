@@ -15,6 +15,12 @@ static inline uint32_t event_key(const dlab_event *e) { return (uint32_t)e->b; }
 
 static dlab_purpose purpose(void) { return dlab_purpose_of("replication.causal.conversations"); }
 
+/* The row of the series that counts what happens now; NULL if there is none. */
+static inline dlab_causal_store_series_row *row_now(const dlab_causal_store_driver *d, const dlab_world *w)
+{
+    return d->series != NULL ? dlab_causal_store_series_now(d->series, w) : NULL;
+}
+
 /* --- Capacities */
 
 bool dlab_causal_store_driver_size(const dlab_causal_store_conversation_params *p,
@@ -261,7 +267,10 @@ static void count_order(dlab_causal_store_driver *d, dlab_world *w, const dlab_c
         violated = violated || k >= m->first;
     }
     if (violated && d->guarantees) dlab_world_break(w, DLAB_CAUSAL_STORE_CAUSAL_ORDER);
-    if (m->place == 0 || (m->wrote >> site & 1) != 0 || m->at < d->from) return;
+    if (m->place == 0 || (m->wrote >> site & 1) != 0) return;
+    dlab_causal_store_series_row *row = row_now(d, w);
+    if (row != NULL) dlab_ratio_add(&row->overtaken, early, 1);
+    if (m->at < d->from) return;
     dlab_ratio_add(&d->m->overtaken, early, 1);
     dlab_ratio_add(&d->m->held_back, m->held >> site & 1, 1);
 }
@@ -280,6 +289,8 @@ static int record_shown(dlab_causal_store_driver *d, dlab_world *w, uint32_t sit
         dlab_histogram_record(&d->m->visibility, dlab_world_now(w) - m->at);
         dlab_histogram_record(&d->m->buffering, d->released);
     }
+    dlab_causal_store_series_row *row = row_now(d, w);
+    if (row != NULL && !is_new) dlab_histogram_record(&row->visibility, dlab_world_now(w) - m->at);
     d->released = 0;
     count_order(d, w, m, site);
     if (is_new && m->place == 0 && d->p->page == DLAB_CAUSAL_STORE_PASSING && plan_pages(d, w, number))
@@ -305,6 +316,11 @@ static int end_operation(dlab_causal_store_driver *d, dlab_world *w, uint32_t us
     dlab_causal_store_user_state *person = &d->people[user];
     const uint32_t due = person->due;
     const bool read = person->reads_page;
+    dlab_causal_store_series_row *row = row_now(d, w);
+    if (row != NULL) { /* a transaction counts once for each key, as in the metrics */
+        row->throughput.num += answered ? u->count : 0;
+        dlab_ratio_add(&row->success_ratio, answered, answered ? u->count : 1);
+    }
     if (person->answers != 0) { /* the key to be answered may hold another message by now */
         dlab_causal_store_conversation *conversation = &d->conversations[person->answers - 1];
         conversation->lost =
@@ -355,6 +371,13 @@ int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, con
                                d->store->context);
     default: return DLAB_OK;
     }
+}
+
+bool dlab_causal_store_driver_after(void *arg, dlab_world *w)
+{
+    dlab_causal_store_driver *d = arg;
+    dlab_causal_store_series_sample(d->series, d->store, w);
+    return d->ctx->err.code != DLAB_OK;
 }
 
 uint64_t dlab_causal_store_driver_recovered(void *arg, const dlab_world *w)

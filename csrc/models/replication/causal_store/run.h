@@ -4,7 +4,7 @@
 #define DISTLAB_REPLICATION_CAUSAL_STORE_RUN_H
 #include <distlab/trial.h>
 
-#include "models/replication/causal_store/causal_store.h"
+#include "models/replication/causal_store/series.h"
 
 #define DLAB_CAUSAL_STORE_WRITERS(X)         \
     X(DLAB_CAUSAL_STORE_BY_READER, "reader") \
@@ -81,6 +81,7 @@ typedef struct dlab_causal_store_driver {
     bool guarantees;  /* with these settings, no site may show a reply before the message that it answers */
     bool fails_late;  /* an operation that began after `until` timed out */
     dlab_client *current_client;
+    dlab_causal_store_series *series; /* NULL: nobody keeps it */
 } dlab_causal_store_driver;
 
 /* Compute the capacities for all conversations of a run. Returns false if there would be too many writes. */
@@ -94,6 +95,7 @@ int dlab_causal_store_driver_open(dlab_causal_store_driver *d, dlab_ctx *ctx);
 int dlab_causal_store_driver_begin(void *arg, dlab_world *w);
 int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *event);
+bool dlab_causal_store_driver_after(void *arg, dlab_world *w); /* only with a series */
 const dlab_client *dlab_causal_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
                                                     const dlab_output *note, uint32_t *client);
 

@@ -35,9 +35,8 @@ const dlab_field dlab_crdt_fields[] = {
                .doc = "The rights to decrement the counter are split evenly at first. A replica shares "
                       "its rights with one that has less than this fraction of them. 0: never."),
     DLAB_FIELD(dlab_crdt_params, timestamps, .choices = DLAB_NAMES(TIMESTAMPS),
-               .doc =
-                   "Where timestamps come from. clock: the wall clock of the replica; hybrid: the same, "
-                   "but always above the timestamp of the value that is replaced."),
+               .doc = "Where timestamps come from. clock: the wall clock of the replica; hybrid: the same, "
+                      "but always above the timestamp of the value that is replaced."),
     DLAB_FIELD(dlab_crdt_params, timestamp_step, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 1e-6, .min = 1e-9, .max = 3600, .low = 1e-6, .high = 1,
                .doc = "Resolution of timestamps. Of equal ones that of the replica with the higher number "

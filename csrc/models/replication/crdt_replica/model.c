@@ -68,7 +68,8 @@ static const dlab_field param_fields[] = {
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("gc", "type = or_set|rga"),
-    DLAB_WHEN("propagation_interval delay ordering loss duplicate reorder corrupt bandwidth refill", "replicas > 1"),
+    DLAB_WHEN("propagation_interval delay ordering loss duplicate reorder corrupt bandwidth refill",
+              "replicas > 1"),
     DLAB_WHEN("write_size", "type != g_counter|pn_counter|bounded_counter"),
     DLAB_WHEN("stock", "type = pn_counter|bounded_counter"),
     DLAB_WHEN("refill", "type = bounded_counter"),

@@ -78,8 +78,7 @@ const dlab_field dlab_leader_follower_store_fields[] = {
     DLAB_FIELD(dlab_leader_follower_store_params, pin_time, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 10,
                .doc = "Time after a write in which the session reads from the leader."),
     DLAB_FIELD(dlab_leader_follower_store_params, max_staleness, DLAB_TIMER, .dflt = 0.1, .low = 0.01,
-               .high = 10,
-               .doc = "Age of the data above which a follower refuses a read."),
+               .high = 10, .doc = "Age of the data above which a follower refuses a read."),
     DLAB_FIELD(dlab_leader_follower_store_params, read_time, DLAB_TIME, .text = NULL, .optional = true,
                .low = 1e-5, .high = 0.01,
                .doc = "Time a worker takes for a read. Reads and replay then share the workers of a server. "

@@ -93,7 +93,9 @@ static const dlab_field param_fields[] = {
 #define WAITS "ack != async and ack_level = received|flushed|applied"
 #define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
 /* A leader can also seem lost if its heartbeats are slow, or the timeout is tight. */
-#define SUSPECTED FAILS " or bandwidth or delay > 10ms or slow_follower > 10 or heartbeat_interval > 1s or failover_timeout < 2s"
+#define SUSPECTED                                                                              \
+    FAILS " or bandwidth or delay > 10ms or slow_follower > 10 or heartbeat_interval > 1s or " \
+          "failover_timeout < 2s"
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("write_size replay_lock", "followers"),

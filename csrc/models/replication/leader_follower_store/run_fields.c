@@ -61,9 +61,10 @@ const dlab_field dlab_leader_follower_store_metric_fields[] = {
                       "First reads do not count."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, leader_reads, DLAB_MEASURED_SHARE,
                .doc = "Fraction of reads that the leader answered."),
-    DLAB_FIELD(dlab_leader_follower_store_metrics, lost, DLAB_COUNTED,
-               .doc = "Number of acknowledged writes that the log of the last leader does not hold. If the run ends "
-                      "before a failover does: those that no server holds, and the failover may lose more."),
+    DLAB_FIELD(
+        dlab_leader_follower_store_metrics, lost, DLAB_COUNTED,
+        .doc = "Number of acknowledged writes that the log of the last leader does not hold. If the run ends "
+               "before a failover does: those that no server holds, and the failover may lose more."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, conflicting, DLAB_COUNTED,
                .doc = "Lost writes whose key a later leader has written as well: to replay them would undo "
                       "newer data."),

@@ -42,7 +42,8 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
                    "always with siblings; client: the client itself, which saves a round trip."),
 
     DLAB_FIELD(
-        dlab_leaderless_quorum_kv_params, replica_timeout, DLAB_TIMER, .dflt = 0.5, DLAB_OFF(INFINITY), .low = 1e-3, .high = 5, .group = "Replicas that do not answer",
+        dlab_leaderless_quorum_kv_params, replica_timeout, DLAB_TIMER, .dflt = 0.5, DLAB_OFF(INFINITY),
+        .low = 1e-3, .high = 5, .group = "Replicas that do not answer",
         .doc =
             "Time after which a coordinator takes a replica that does not answer for unavailable. Operations "
             "for which too few are left are refused at once. None: it waits."),

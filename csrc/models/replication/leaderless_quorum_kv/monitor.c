@@ -13,11 +13,10 @@ const dlab_field dlab_leaderless_quorum_kv_metric_fields[] = {
     METRIC(stale_fraction, DLAB_MEASURED_SHARE,
            .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
                   "they began. Reads without such a write do not count."),
-    METRIC(
-        lost, DLAB_COUNTED,
-        .doc =
-            "Number of acknowledged writes that no read can return: an older write has the newer version, or crashes "
-            "took them from all servers that had them."),
+    METRIC(lost, DLAB_COUNTED,
+           .doc = "Number of acknowledged writes that no read can return: an older write has the newer "
+                  "version, or crashes "
+                  "took them from all servers that had them."),
     METRIC(staleness, .unit = "s", .display = "ms", .max = INFINITY,
            .doc = "How long the value that a read returned had been out of date when the read began: since "
                   "the first newer write was acknowledged. 0 if it was up to date."),

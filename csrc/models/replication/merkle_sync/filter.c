@@ -77,6 +77,7 @@ int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_merkle_sync_co
         missed += contains(&f, dlab_merkle_sync_entry(dlab_merkle_sync_key(&hash, key), 0));
         if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
+    dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_FILTER, (double)((f.bits + 7) / 8), 1);
     out->missed = (double)missed;
     out->keys_sent = (double)(p->differences - missed);
     out->bytes = (double)((f.bits + 7) / 8) + out->keys_sent * p->value_bytes;
@@ -197,10 +198,12 @@ int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_merkle_sync_cos
         const double bytes = (double)t.part * t.hashes * DLAB_MERKLE_SYNC_CELL;
         if (out->tables > 0 && bytes >= (double)p->keys * p->value_bytes) {
             dlab_merkle_sync_copy(p, out); /* cheaper than another table */
+            dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_REQUEST, 0, 1);
             out->round_trips++;
             return DLAB_OK;
         }
         if (try_table(p, &hash, &t, entries, &fresh, &decoded, ctx)) return ctx->err.code;
+        dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_TABLE, bytes, 1);
         out->tables++;
         out->round_trips++;
         out->bytes += bytes;
@@ -242,6 +245,7 @@ int dlab_merkle_sync_log(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost
     }
     out->bytes = (double)p->writers * DLAB_MERKLE_SYNC_VERSION;
     out->round_trips = 1;
+    dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_VERSIONS, out->bytes, 1);
     if (truncated) {
         dlab_merkle_sync_copy(p, out);
         return DLAB_OK;

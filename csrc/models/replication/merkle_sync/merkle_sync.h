@@ -29,6 +29,16 @@
     X(DLAB_MERKLE_SYNC_LEAF_BY_HASH, "hash") \
     X(DLAB_MERKLE_SYNC_LEAF_BY_ORDER, "order")
 
+#define DLAB_MERKLE_SYNC_STEPS(X)            \
+    X(DLAB_MERKLE_SYNC_HASHING, "hashing")   \
+    X(DLAB_MERKLE_SYNC_HASHES, "hashes")     \
+    X(DLAB_MERKLE_SYNC_VERSIONS, "versions") \
+    X(DLAB_MERKLE_SYNC_FILTER, "filter")     \
+    X(DLAB_MERKLE_SYNC_TABLE, "table")       \
+    X(DLAB_MERKLE_SYNC_REQUEST, "request")   \
+    X(DLAB_MERKLE_SYNC_VALUES, "values")
+
+enum { DLAB_MERKLE_SYNC_STEPS(DLAB_CODE) };
 enum { DLAB_MERKLE_SYNC_METHODS(DLAB_CODE) };
 enum { DLAB_MERKLE_SYNC_PARTITIONS(DLAB_CODE) };
 
@@ -56,13 +66,45 @@ typedef struct dlab_merkle_sync_params {
 extern const dlab_field dlab_merkle_sync_fields[];
 int dlab_merkle_sync_check(const dlab_merkle_sync_params *p, dlab_error *err);
 
+/* One step of a synchronisation. Each lookup table has twice as many cells, so there are fewer than 64. */
+typedef struct dlab_merkle_sync_step_cost {
+    int32_t kind, round_trips;
+    double bytes;
+} dlab_merkle_sync_step_cost;
+enum { DLAB_MERKLE_SYNC_STEPS_MAX = 64 + 3 };
+
 /* The cost of one synchronisation. The theory fills in the same members, with NaN where it has no closed
  * form. */
 typedef struct dlab_merkle_sync_cost {
     double bytes, round_trips, keys_sent, hashes_sent, differing_nodes;
     double missed;          /* differing keys that still differ */
     double tables, decoded; /* iblt: tables sent, and how many of them could be decoded */
+    int step_count;         /* the theory has no steps */
+    dlab_merkle_sync_step_cost steps[DLAB_MERKLE_SYNC_STEPS_MAX];
 } dlab_merkle_sync_cost;
+
+/* Append a step to the course of a synchronisation. */
+static inline void dlab_merkle_sync_note(dlab_merkle_sync_cost *out, int32_t kind, double bytes,
+                                         int32_t round_trips)
+{
+    if (out->step_count < DLAB_MERKLE_SYNC_STEPS_MAX)
+        out->steps[out->step_count++] = (dlab_merkle_sync_step_cost){ kind, round_trips, bytes };
+}
+
+/* The output tables, and a row of `levels`. */
+enum { DLAB_MERKLE_SYNC_LEVELS_TABLE, DLAB_MERKLE_SYNC_SERIES_TABLE, DLAB_MERKLE_SYNC_EVENTS_TABLE };
+extern const dlab_table dlab_merkle_sync_tables[];
+typedef struct dlab_merkle_sync_level_row {
+    int64_t level, nodes;
+    double differing;
+} dlab_merkle_sync_level_row;
+
+/* Emit the steps of a synchronisation, and its progress after each. */
+typedef struct dlab_merkle_sync_timing {
+    double hash_time, rtt, bandwidth; /* s, s, byte/s */
+} dlab_merkle_sync_timing;
+int dlab_merkle_sync_emit_course(const dlab_merkle_sync_params *p, const dlab_merkle_sync_cost *cost,
+                                 dlab_merkle_sync_timing timing, dlab_ctx *ctx);
 
 /* One level of the tree, the leaves first: how many nodes it has, and how many were found to differ. */
 typedef struct dlab_merkle_sync_level {
@@ -80,7 +122,8 @@ typedef struct dlab_merkle_sync_bugs {
 int dlab_merkle_sync_shape(const dlab_merkle_sync_params *p,
                            dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX]);
 
-/* Synchronise by one method each. *out must be zero, and receives the cost. */
+/* Synchronise by one method each. The sums in *out must be zero, and receive the cost. The caller
+ * notes the last step, in which the values are sent. */
 int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_bugs planted,
                           dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX],
                           dlab_merkle_sync_cost *out, dlab_ctx *ctx);

@@ -42,11 +42,6 @@ typedef struct metrics {
     dlab_violations invariants;
 } metrics;
 
-typedef struct levels_row {
-    int64_t level, nodes;
-    double differing;
-} levels_row;
-
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, sync, dlab_merkle_sync_fields),
     DLAB_FIELD(params, rtt, .unit = "s", .display = "ms", .dflt = 0.05, .min = 0, .max = 10, .low = 1e-3,
@@ -102,22 +97,6 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-static const dlab_field levels_columns[] = {
-    DLAB_FIELD(levels_row, level, .max = INFINITY,
-               .doc = "Steps from the root; the last level has the leaves."),
-    DLAB_FIELD(levels_row, nodes, .max = INFINITY, .doc = "Nodes of this level."),
-    DLAB_FIELD(levels_row, differing, .max = INFINITY, .doc = "Nodes found to differ."),
-    DLAB_END,
-};
-static const dlab_table output_tables[] = {
-    { .name = "levels",
-      .doc = "The levels of the Merkle tree (method=merkle).",
-      .columns = levels_columns,
-      .row_size = sizeof(levels_row),
-      .keys = 1 },
-    { .name = NULL },
-};
-
 static double hash_time(const params *p)
 {
     const bool none = p->hashes_kept || p->sync.method == DLAB_MERKLE_SYNC_FULL_COPY ||
@@ -138,9 +117,10 @@ static int sync_by_tree(const params *p, dlab_merkle_sync_cost *r, dlab_ctx *ctx
     if (dlab_merkle_sync_tree(&p->sync, planted, levels, r, ctx)) return ctx->err.code;
     int count = 0;
     while (count < DLAB_MERKLE_SYNC_LEVELS_MAX && levels[count].nodes > 0) count++;
-    for (int k = count - 1; dlab_wants(ctx, 0) && k >= 0; k--) {
-        const levels_row row = { count - 1 - k, levels[k].nodes, (double)levels[k].differing };
-        if (dlab_emit(ctx, 0, &row)) return ctx->err.code;
+    for (int k = count - 1; dlab_wants(ctx, DLAB_MERKLE_SYNC_LEVELS_TABLE) && k >= 0; k--) {
+        const dlab_merkle_sync_level_row row = { count - 1 - k, levels[k].nodes,
+                                                 (double)levels[k].differing };
+        if (dlab_emit(ctx, DLAB_MERKLE_SYNC_LEVELS_TABLE, &row)) return ctx->err.code;
     }
     return DLAB_OK;
 }
@@ -150,14 +130,20 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     metrics *m = metrics_;
     dlab_merkle_sync_cost r = { 0 };
+    if (hash_time(p) > 0) dlab_merkle_sync_note(&r, DLAB_MERKLE_SYNC_HASHING, 0, 0);
     switch (p->sync.method) {
     case DLAB_MERKLE_SYNC_MERKLE: (void)sync_by_tree(p, &r, ctx); break;
     case DLAB_MERKLE_SYNC_BLOOM: (void)dlab_merkle_sync_bloom(&p->sync, &r, ctx); break;
     case DLAB_MERKLE_SYNC_IBLT: (void)dlab_merkle_sync_iblt(&p->sync, &r, ctx); break;
     case DLAB_MERKLE_SYNC_LOG: (void)dlab_merkle_sync_log(&p->sync, &r, ctx); break;
-    default: dlab_merkle_sync_copy(&p->sync, &r); r.round_trips = 1;
+    default:
+        dlab_merkle_sync_copy(&p->sync, &r);
+        dlab_merkle_sync_note(&r, DLAB_MERKLE_SYNC_REQUEST, 0, 1);
+        r.round_trips = 1;
     }
     if (ctx->err.code) return ctx->err.code;
+    if (r.keys_sent > 0)
+        dlab_merkle_sync_note(&r, DLAB_MERKLE_SYNC_VALUES, r.keys_sent * p->sync.value_bytes, 0);
     m->bytes = r.bytes;
     m->round_trips = r.round_trips;
     m->keys_sent = r.keys_sent;
@@ -169,7 +155,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (r.tables > 0) m->decoded = (dlab_ratio){ r.decoded, r.tables };
     if (r.missed > 0 && p->sync.method != DLAB_MERKLE_SYNC_BLOOM)
         dlab_break(&m->invariants, INVARIANT_REPLICAS_EQUAL);
-    return DLAB_OK;
+    return dlab_merkle_sync_emit_course(&p->sync, &r,
+                                        (dlab_merkle_sync_timing){ m->hash_time, p->rtt, p->bandwidth }, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -231,7 +218,7 @@ const dlab_model dlab_replication_merkle_sync = {
     .source =
         "Merkle (CRYPTO 1987); DeCandia et al., Dynamo (SOSP 2007); Bloom (CACM 13(7), 1970); Goodrich and "
         "Mitzenmacher (Allerton 2011); Eppstein et al. (SIGCOMM 2011)",
-    .outputs = output_tables,
+    .outputs = dlab_merkle_sync_tables,
     .bugs = bugs,
     .check = check,
     .steps = steps,

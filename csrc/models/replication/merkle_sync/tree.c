@@ -206,11 +206,16 @@ static int compare_trees(const tree *t, bool first_only, dlab_merkle_sync_level 
         if (build_parents(&levels[k - 1], fanout, &levels[k], ctx)) return ctx->err.code;
     const level *root = &levels[count - 1];
     out->hashes_sent = out->round_trips = 1;
+    dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_HASHES,
+                          (t->p->whole_tree ? (double)t->p->leaves : 1) * t->p->hash_bytes, 1);
     if (root->count > 0 && root->nodes->fresh != root->nodes->stale) {
         root->nodes->differs = true;
         shape[count - 1].differing = 1;
         for (int k = count - 2; k >= 0; k--) {
-            out->hashes_sent += (double)count_children(&levels[k + 1], fanout, shape[k].nodes);
+            const double hashes = (double)count_children(&levels[k + 1], fanout, shape[k].nodes);
+            out->hashes_sent += hashes;
+            if (!t->p->whole_tree)
+                dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_HASHES, hashes * t->p->hash_bytes, 1);
             shape[k].differing = compare_children(&levels[k + 1], &levels[k], fanout, first_only);
         }
         out->round_trips = count;
@@ -241,6 +246,10 @@ int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_bug
     if (p->compare_leaves) out->bytes += (double)in_leaves * DLAB_MERKLE_SYNC_VERSION;
     out->bytes += out->keys_sent * p->value_bytes;
     if (in_leaves > 0) out->round_trips += 1 + p->compare_leaves;
+    if (in_leaves > 0 && p->compare_leaves)
+        dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_VERSIONS, (double)in_leaves * DLAB_MERKLE_SYNC_VERSION,
+                              1);
+    if (in_leaves > 0) dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_REQUEST, 0, 1);
     out->missed = (double)(p->differences - repaired);
     return DLAB_OK;
 }

@@ -14,7 +14,8 @@ const dlab_field dlab_multi_leader_store_metric_fields[] = {
                   "Each counts once."),
     METRIC(conflict_keys, DLAB_COUNTED, .doc = "Number of keys with at least one conflict."),
     METRIC(lost, DLAB_COUNTED,
-           .doc = "Number of accepted writes on which the values at the end do not build. A counter that each client "
+           .doc = "Number of accepted writes on which the values at the end do not build. A counter that "
+                  "each client "
                   "reads, raises by 1 and writes back would be too low by this number."),
     METRIC(writes, DLAB_COUNTED, .doc = "Number of accepted writes."),
     METRIC(stale_fraction, DLAB_MEASURED_SHARE,

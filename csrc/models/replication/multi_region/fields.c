@@ -46,8 +46,7 @@ const dlab_field dlab_multi_region_fields[] = {
                "reads; home_per_key: the region to which a key belongs; active_active: each region, the "
                "later write wins; quorum: a majority of regions."),
     DLAB_FIELD(dlab_multi_region_params, home, .dflt = 0, .min = 0, .max = DLAB_MULTI_REGION_REGIONS_MAX - 1,
-               .low = 0, .high = 2,
-               .doc = "Number of the region that takes writes, from 0."),
+               .low = 0, .high = 2, .doc = "Number of the region that takes writes, from 0."),
     DLAB_FIELD(dlab_multi_region_params, locality, DLAB_SHARE, .dflt = 0.9, .low = 0, .high = 1,
                .doc =
                    "Fraction of operations on keys that belong to the user's own region. The others are on "

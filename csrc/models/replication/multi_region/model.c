@@ -151,7 +151,8 @@ static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, seen, dlab_multi_region_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
-    DLAB_FIELD(metrics, failed_failovers, DLAB_COUNTED, .doc = "Number of automatic failovers that failed and were left to operators."),
+    DLAB_FIELD(metrics, failed_failovers, DLAB_COUNTED,
+               .doc = "Number of automatic failovers that failed and were left to operators."),
     DLAB_END,
 };
 
@@ -421,7 +422,8 @@ const dlab_model dlab_replication_multi_region = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.multi_region",
-    .headline = "x=write_fraction:0:1 y=latency_mean by=pattern:single_home|read_local|home_per_key|active_active|quorum outage=0 duration=30",
+    .headline = "x=write_fraction:0:1 y=latency_mean "
+                "by=pattern:single_home|read_local|home_per_key|active_active|quorum outage=0 duration=30",
     .essentials = "pattern regions write_fraction outage detect dns_ttl",
     .conditions = conditions,
     .title = "Data in several regions: latency by place, and the loss of a region",

@@ -9,11 +9,10 @@ const dlab_field dlab_multi_region_metric_fields[] = {
     METRIC(stale_fraction, DLAB_MEASURED_SHARE,
            .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
                   "they began. Reads without such a write do not count."),
-    METRIC(
-        lost, DLAB_COUNTED,
-        .doc =
-            "Number of acknowledged writes that were gone after a failover (the recovery point). With active_active: "
-            "those that only the lost region had."),
+    METRIC(lost, DLAB_COUNTED,
+           .doc = "Number of acknowledged writes that were gone after a failover (the recovery point). With "
+                  "active_active: "
+                  "those that only the lost region had."),
     METRIC(conflicts, DLAB_COUNTED,
            .doc =
                "Writes that met a write of another region to the same key, where neither knew of the other. "

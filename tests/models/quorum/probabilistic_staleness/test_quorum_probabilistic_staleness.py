@@ -248,3 +248,20 @@ def test_the_planted_bug_shows(column: str) -> None:
 def test_what_is_refused(params: dict[str, Any], why: str) -> None:
     with pytest.raises(ValueError, match=why):
         dl.run(MODEL, **params)
+
+
+def test_the_series_is_what_runs_with_each_t_give() -> None:
+    scope = {"n": 5, "r": 2, "trials": 2000, "seed": 1}
+    series = dl.run(MODEL, **scope, interval=0.002, keep="series").tables["series"]
+    consistent = series["consistent"]["num"] / series["consistent"]["den"]
+    assert list(consistent[:4]) == [dl.run(MODEL, **scope, t=t).consistent for t in series["time"][:4]]
+    assert consistent[-2] < consistent[-1] == 1
+
+
+def test_the_events_give_the_metrics() -> None:
+    one = dl.run(MODEL, n=5, r=2, w=2, t=0.001, read_from_all=True, trials=1000, keep="events", seed=1)
+    events = one.tables["events"]
+    assert list(events["trial"]) == list(range(1000))
+    assert events["consistent"].mean() == one.consistent < 1
+    for column in ("write_latency", "read_latency", "visible_after"):
+        assert events[column].mean() == pytest.approx(one[f"{column}_mean"])

@@ -223,3 +223,28 @@ def test_an_explicit_dependency_on_a_reused_key_ends_the_chain():
     reused = {"dependency": "explicit", "keys": 10, "replies": 5, "arrival_rate": 15, "duration": 6}
     found = dl.sweep(MODEL, next_writer="author", **reused, reps=20, seed=1).array
     assert found["overtaken"].max() > 0 and not found["violations"].any()
+
+
+# --- The series
+
+
+@pytest.mark.parametrize("mode", ["eventual", "transactions"])
+def test_the_series_adds_up_to_the_metrics(mode: str) -> None:
+    one = dl.run(MODEL, mode=mode, duration=5, warmup=0, check_history=False, keep="series", seed=1)
+    series = one.tables["series"]
+    assert len(series) == 10
+    assert series["throughput"]["num"].sum() / 5 == pytest.approx(one.throughput, rel=2e-3)
+    assert series["overtaken"]["num"].sum() / series["overtaken"]["den"].sum() == one.overtaken
+    assert series["visibility"]["sum"].sum() / series["visibility"]["count"].sum() == pytest.approx(
+        one.visibility_mean * 1e9
+    )
+    assert (series["writes_held"].max() > 0) == (mode != "eventual")
+
+
+def test_the_series_shows_a_crash_and_the_backlog_behind_a_cut_link() -> None:
+    plan = "kind=crash, node=2, time=0.5s, duration=1s; kind=partial, node=0, peer=2, time=5.5s, duration=2s"
+    one = dl.run(MODEL, faults=plan, duration=8, heal_time=6, interval=1, keep="series", seed=1)
+    series = one.tables["series"]
+    assert list(series["nodes_up"]) == [2] + [3] * 13
+    assert series["writes_held"][6] > series["writes_held"][4] + 10
+    assert series["writes_held"][-1] == 0

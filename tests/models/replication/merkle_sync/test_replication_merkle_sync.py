@@ -157,3 +157,30 @@ def test_planted_bugs_show() -> None:
 def test_more_differences_than_keys_are_refused() -> None:
     with pytest.raises(ValueError, match="differences = 11 is above keys = 10"):
         dl.run(MODEL, keys=10, differences=11)
+
+
+@pytest.mark.parametrize(
+    ("scope", "steps"),
+    [
+        ({"method": "full_copy"}, "request values"),
+        ({"leaves": 4}, "hashing hashes hashes hashes request values"),
+        ({"whole_tree": True, "compare_leaves": True}, "hashing hashes versions request values"),
+        ({"differences": 0, "hashes_kept": True}, "hashes"),
+        ({"method": "bloom", "bits_per_key": 2}, "hashing filter values"),
+        ({"method": "iblt", "cells": 48}, "hashing table table table values"),
+        ({"method": "iblt", "value_bytes": 1}, "hashing table request values"),
+        ({"method": "log"}, "versions values"),
+        ({"method": "log", "log_length": 5}, "versions values"),
+    ],
+)
+def test_the_steps_add_up_to_the_metrics(scope: dict[str, Any], steps: str) -> None:
+    scope = {"keys": 1000, "differences": 50} | scope
+    one = dl.run(MODEL, **scope, keep=["series", "events"], seed=1)
+    events, series = one.table("events"), one.tables["series"]
+    assert list(events["step"]) == steps.split()
+    for column, metric in (("bytes", "bytes"), ("round_trips", "round_trips"), ("duration", "sync_time")):
+        assert sum(events[column]) == pytest.approx(one[metric])
+    assert (series["time"][-1], series["bytes"][-1]) == pytest.approx((one.sync_time, one.bytes))
+    assert series["divergent_keys"][0] == scope["differences"]
+    left = np.nan_to_num(one.still_different) * scope["differences"]
+    assert series["divergent_keys"][-1] == pytest.approx(left)

@@ -222,3 +222,12 @@ def test_writes_in_flight_stop_waiting_for_a_region_that_counts_as_lost(copies: 
     run = dl.run(MODEL, **store, **users, **outage, warmup=0, duration=30, seed=1)
     assert (run.success_ratio, run.lost, run.violations) == (1, 0, 0)
     assert 4 < run.write_latency_max < 6
+
+
+def test_manual_failover_matters_only_after_a_failed_failover() -> None:
+    scope = CRASH | {"manual_failover": 50, "seed": 1}
+    with pytest.warns(dl.DistlabWarning, match="manual_failover has no effect"):
+        works = dl.run(MODEL, **scope)
+    fails = dl.run(MODEL, **scope | {"failover_success": 0})
+    assert (works.failed_failovers, fails.failed_failovers) == (0, 1)
+    assert fails.downtime > works.downtime + 10

@@ -1,0 +1,64 @@
+/* See series.h. */
+#include "models/replication/causal_store/series.h"
+
+#include "models/replication/causal_store/internal.h"
+
+#define SERIES(m, ...) DLAB_FIELD(dlab_causal_store_series_row, m, __VA_ARGS__)
+static const dlab_field series_columns[] = {
+    SERIES(time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
+    SERIES(throughput, DLAB_MEASURED_RATE, .doc = "Operations completed per second."),
+    SERIES(success_ratio, DLAB_MEASURED_SHARE, .doc = "Fraction of operations that were completed."),
+    SERIES(overtaken, DLAB_MEASURED_SHARE,
+           .doc = "Fraction of replies that a site showed before a message that they answer."),
+    SERIES(visibility, DLAB_MEASURED_TIME, .doc = "Age of the writes of other sites when a site shows them."),
+    SERIES(writes_held, DLAB_COUNTED,
+           .doc = "Number of writes that all sites hold back at the end of the interval."),
+    SERIES(nodes_up, DLAB_COUNTED, .doc = "Number of sites that are neither crashed nor paused at its end."),
+    DLAB_END,
+};
+
+const dlab_table dlab_causal_store_tables[] = {
+    DLAB_TRACE_TABLE,
+    DLAB_HISTORY_TABLE,
+    { .name = "series",
+      .doc = "The store over time, including warmup and heal_time.",
+      .columns = series_columns,
+      .row_size = sizeof(dlab_causal_store_series_row),
+      .series = true },
+    { .name = NULL },
+};
+
+int dlab_causal_store_series_open(dlab_causal_store_series *s, double interval, int64_t until, dlab_ctx *ctx)
+{
+    s->until = until;
+    return dlab_intervals_open(&s->intervals, ctx, DLAB_CAUSAL_STORE_SERIES_TABLE, interval, &s->row, 1);
+}
+
+dlab_causal_store_series_row *dlab_causal_store_series_now(dlab_causal_store_series *s, const dlab_world *w)
+{
+    const int64_t now = dlab_world_now(w);
+    if (now >= s->until) return NULL;
+    while (now >= s->intervals.end)
+        if (dlab_intervals_next(&s->intervals)) return NULL;
+    return &s->row;
+}
+
+void dlab_causal_store_series_sample(dlab_causal_store_series *s, const dlab_causal_store *c,
+                                     const dlab_world *w)
+{
+    dlab_causal_store_series_row *row = dlab_causal_store_series_now(s, w);
+    if (row == NULL) return;
+    row->writes_held = row->nodes_up = 0;
+    for (uint32_t i = 0; i < c->sites; i++) {
+        if (w->nodes[i].status == DLAB_NODE_DOWN) continue;
+        const unsigned char *state = dlab_world_state(w, i);
+        row->writes_held += ((const causal_volatile *)(const void *)(state + c->live))->holding;
+        row->nodes_up += w->nodes[i].status == DLAB_NODE_UP;
+    }
+}
+
+int dlab_causal_store_series_close(dlab_causal_store_series *s, const dlab_world *w)
+{
+    const bool stopped = w->broken >= 0 && dlab_world_now(w) < s->until;
+    return dlab_intervals_close(&s->intervals, stopped ? dlab_world_now(w) + 1 : s->until);
+}

@@ -1,0 +1,39 @@
+/* The course of a run over time: what users get, and how many writes the sites hold back. */
+#ifndef DISTLAB_REPLICATION_CAUSAL_STORE_SERIES_H
+#define DISTLAB_REPLICATION_CAUSAL_STORE_SERIES_H
+#include <distlab/intervals.h>
+#include <distlab/trial.h>
+
+#include "models/replication/causal_store/causal_store.h"
+
+/* Output tables of the model: those of the trial, then the series. */
+enum { DLAB_CAUSAL_STORE_SERIES_TABLE = 2 };
+extern const dlab_table dlab_causal_store_tables[];
+
+typedef struct dlab_causal_store_series_row {
+    double time;
+    dlab_ratio throughput, success_ratio, overtaken;
+    dlab_histogram visibility;
+    int64_t writes_held, nodes_up;
+} dlab_causal_store_series_row;
+
+typedef struct dlab_causal_store_series {
+    dlab_intervals intervals;
+    dlab_causal_store_series_row row;
+    int64_t until; /* ns: the end of heal_time; a trial may run beyond it to check progress */
+} dlab_causal_store_series;
+
+/* Begin a series that lasts up to `until` ns. */
+int dlab_causal_store_series_open(dlab_causal_store_series *s, double interval, int64_t until, dlab_ctx *ctx);
+
+/* The row that counts what happens now; NULL if the series is over, or after an error. */
+dlab_causal_store_series_row *dlab_causal_store_series_now(dlab_causal_store_series *s, const dlab_world *w);
+
+/* Update the levels of the row after an event. */
+void dlab_causal_store_series_sample(dlab_causal_store_series *s, const dlab_causal_store *c,
+                                     const dlab_world *w);
+
+/* Emit the remaining intervals. */
+int dlab_causal_store_series_close(dlab_causal_store_series *s, const dlab_world *w);
+
+#endif
