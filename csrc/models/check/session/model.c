@@ -167,7 +167,7 @@ const dlab_model dlab_check_session = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "check.session",
-    .headline = "x=think_time:0.001:1 y=read_your_writes by=routing:sticky|any",
+    .headline = "x=think_time:0.001:1 y=read_your_writes by=routing:sticky|any reps=3",
     .essentials = "routing delivery sites delay think_time guarantees",
     .conditions = conditions,
     .title = "What users of a replicated store see: session guarantees and causal consistency",

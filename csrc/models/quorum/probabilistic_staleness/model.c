@@ -98,7 +98,7 @@ const dlab_model dlab_quorum_probabilistic_staleness = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "quorum.probabilistic_staleness",
-    .headline = "x=t:0:0.025 y=stale_fraction by=w:1|2|3 n=5",
+    .headline = "x=t:0:0.025 y=stale_fraction by=w:1|2|3 n=5 trials=20000 reps=3",
     .essentials = "n r w t latencies write_delay",
     .conditions = conditions,
     .title = "How stale are reads from some of the replicas?",

@@ -116,9 +116,10 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("failover_timeout", "failover != none or ack = first|chain"),
     DLAB_WHEN("peak_factor period", "profile != steady"),
     DLAB_WHEN("burst_share", "profile = bursts|pulse"),
-    DLAB_WHEN("applications", FAILS " or bandwidth or client_delay varies or keep = trace|history"),
     DLAB_WHEN("beside_servers", "faults or partition_rate"),
     DLAB_WHEN("skew sync_interval clock_error", "read_routing = bounded"),
+    DLAB_WHEN("heal_time", FAILS " or check_history or warmup >= duration or result.failovers or "
+                                 "result.success_ratio < 1 or keep = trace|history|lag"),
     DLAB_WHEN_END,
 };
 
@@ -437,7 +438,7 @@ const dlab_model dlab_replication_leader_follower_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.leader_follower_store",
-    .headline = "x=write_rate:500:1000 y=lag_p99 by=apply_workers:1|2 reads=0",
+    .headline = "x=write_rate:500:1000 y=lag_p99 by=apply_workers:1|2 reads=0 reps=3",
     .essentials = "followers ack read_routing write_rate apply_time crash_rate",
     .conditions = conditions,
     .title = "One leader and its followers: lag, failover and lost writes",

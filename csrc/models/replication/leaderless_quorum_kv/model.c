@@ -66,7 +66,8 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
-#define UNANSWERED "faults or crash_rate or partition_rate or pause_rate or loss or result.hints"
+#define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
+#define UNANSWERED FAILS " or result.hints"
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("read_repair", "n > 1"),
@@ -78,8 +79,11 @@ static const dlab_when conditions[] = {
               "(replica_timeout and (" UNANSWERED " or hint_ttl = 0)) or keep = trace"),
     DLAB_WHEN("siblings_policy context sibling_limit", "conflict = siblings"),
     DLAB_WHEN("gc_grace", "delete_fraction"),
-    DLAB_WHEN("fsync_lie", "faults or crash_rate or keep = trace"),
+    DLAB_WHEN("fsync_lie", "faults or crash_rate or bug != none or keep = trace"),
+    DLAB_WHEN("flush_interval", "faults or crash_rate or fsync or keep = trace"),
     DLAB_WHEN("skew sync_interval clock_error", "(conflict = lww and timestamps = clock) or delete_fraction"),
+    DLAB_WHEN("op_timeout",
+              FAILS " or corrupt or bandwidth or fsync or delay > 1ms or op_timeout < 100ms or keep = trace"),
     DLAB_WHEN_END,
 };
 
@@ -191,6 +195,26 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_trial_check(&p->trial, p->nodes, p->nodes + p->clients.clients, pool, err);
 }
 
+/* Settings that change a result only by chance, so that no condition can rule them out. */
+static bool warn_of_little_effect(const params *p, char *text, size_t size)
+{
+    const dlab_trial_params *t = &p->trial;
+    const dlab_clocks *c = &t->clocks;
+    if (!dlab_trial_is_quiet(t) || c->drift != 0 || c->skew != 0) return false;
+    if (isfinite(c->sync_interval) && c->clock_error <= 1e-3)
+        (void)snprintf(text, size,
+                       "sync_interval has nothing to correct, and adds errors of only %g s: set drift, skew "
+                       "or a larger clock_error",
+                       c->clock_error);
+    else if (t->heal_time > 5 && t->warmup < t->duration && p->store.write_to_all)
+        (void)snprintf(text, size,
+                       "heal_time = %g s has nothing to heal: without faults or loss it only lengthens the "
+                       "history that is checked",
+                       t->heal_time);
+    else return false;
+    return true;
+}
+
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
@@ -225,7 +249,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             (long long)s->sibling_limit, bytes * 1e-9);
     else
         return dlab_trial_warn(&p->trial, text, size) ||
-               dlab_clients_warn(&p->clients, p->trial.warmup, p->trial.duration, text, size);
+               dlab_clients_warn(&p->clients, p->trial.warmup, p->trial.duration, text, size) ||
+               warn_of_little_effect(p, text, size);
     return true;
 }
 

@@ -206,7 +206,8 @@ const dlab_model dlab_replication_merkle_sync = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.merkle_sync",
-    .headline = "x=differences:1:100000 y=bytes by=method:full_copy|merkle|bloom|iblt|log",
+    .headline = "x=differences:1:10000 y=bytes by=method:full_copy|merkle|bloom|iblt|log keys=100000 "
+                "leaves=4096 reps=3",
     .essentials = "method keys differences value_bytes leaves bandwidth",
     .conditions = conditions,
     .title = "Finding and sending what a replica has missed",

@@ -423,7 +423,7 @@ const dlab_model dlab_replication_multi_leader_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.multi_leader_store",
-    .headline = "x=partition:0:30 y=conflict_keys by=write_rate:10|30|100 read_rate=0 duration=40",
+    .headline = "x=partition:0:30 y=conflict_keys by=write_rate:10|30|100 read_rate=0 duration=45 reps=3",
     .essentials = "sites resolution partition write_rate keys home_fraction",
     .conditions = conditions,
     .title = "A leader in every site: conflicts and lost writes",
