@@ -138,7 +138,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_check_linearizability = {
     DLAB_DESCRIPTOR,
     .name = "check.linearizability",
-    .headline = "x=bug_rate:0:0.02 y=linearizable by=ops:100|300|1000 explain=false reps=60",
+    .headline = "x=bug_rate:0:0.02 y=linearizable by=ops:100|300|1000 explain=false reps=200",
     .essentials = "generator ops clients bug_rate crash_fraction criterion",
     .conditions = conditions,
     .title = "A linearizability checker on generated histories",

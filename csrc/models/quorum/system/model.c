@@ -40,8 +40,8 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("system read_quorum write_quorum first_votes rows", "not quorums"),
     DLAB_WHEN("read_quorum write_quorum first_votes", "system = majority"),
     DLAB_WHEN("rows", "system = grid"),
-    DLAB_WHEN("read_fraction",
-              "read_capacity != write_capacity or read_quorum or write_quorum or system = grid or quorums"),
+    DLAB_WHEN("read_fraction", "read_capacity != write_capacity or read_quorum or write_quorum or system = "
+                               "grid or quorums or keep = quorums"),
     DLAB_WHEN("read_capacity", "read_fraction"),
     DLAB_WHEN("write_capacity", "read_fraction < 1"),
     DLAB_WHEN("witness_price", "witnesses"),
@@ -149,11 +149,20 @@ static int solve(dlab_capacity *c, dlab_ctx *ctx)
     return dlab_step(ctx, 1 + c->looked_at / 500);
 }
 
+/* Do reads and writes have the same quorums and cost the same? Then their mix does not matter. */
+static bool is_symmetric(const dlab_quorum *q)
+{
+    for (int32_t i = 0; i < q->nodes; i++)
+        if (q->member[i].read_capacity != q->member[i].write_capacity) return false;
+    return memcmp(q->reads.bits, q->writes.bits, q->reads.words * sizeof *q->reads.bits) == 0;
+}
+
 /* Solve two linear programs: for the load, in which every operation costs the same, and for the capacity,
- * which uses each node's service times. */
+ * which uses each node's service times. A mix that does not matter is fixed, so that it does not show in the
+ * rounding. */
 static int share_load(const dlab_quorum *q, metrics *m, dlab_ctx *ctx)
 {
-    dlab_capacity c = { .places = q->nodes, .read_fraction = q->p->read_fraction };
+    dlab_capacity c = { .places = q->nodes, .read_fraction = is_symmetric(q) ? 0.5 : q->p->read_fraction };
     c.reads = dlab_sets_minimal(&q->reads, &c.read_count, &ctx->arena, &ctx->err);
     if (c.reads != NULL) c.writes = dlab_sets_minimal(&q->writes, &c.write_count, &ctx->arena, &ctx->err);
     if (c.writes == NULL || dlab_step(ctx, 1 + q->reads.words / 64)) return ctx->err.code;
@@ -171,6 +180,10 @@ static int share_load(const dlab_quorum *q, metrics *m, dlab_ctx *ctx)
     if (solve(&c, ctx)) return ctx->err.code;
     m->capacity = c.rate;
     if (!dlab_wants(ctx, 0)) return DLAB_OK;
+    if (c.read_fraction != q->p->read_fraction) {
+        c.read_fraction = q->p->read_fraction;
+        if (solve(&c, ctx)) return ctx->err.code;
+    }
     return list_quorums(q, &c, true, ctx) ? ctx->err.code : list_quorums(q, &c, false, ctx);
 }
 

@@ -315,7 +315,7 @@ const dlab_model dlab_replication_causal_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.causal_store",
-    .headline = "x=think_time:0.001:0.5 y=overtaken by=mode:eventual|causal check_history=false reps=3",
+    .headline = "x=think_time:0.001:0.5 y=overtaken by=mode:eventual|causal check_history=false reps=6",
     .essentials = "mode dependency sites delay think_time arrival_rate",
     .conditions = conditions,
     .title = "A causal store: replies and what they answer",

@@ -84,6 +84,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("skew sync_interval clock_error", "(conflict = lww and timestamps = clock) or delete_fraction"),
     DLAB_WHEN("op_timeout",
               FAILS " or corrupt or bandwidth or fsync or delay > 1ms or op_timeout < 100ms or keep = trace"),
+    DLAB_WHEN("stop_on_violation", "result.violations"),
     DLAB_WHEN_END,
 };
 
@@ -362,8 +363,8 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.leaderless_quorum_kv",
-    .headline = "x=loss:0:0.2 y=stale_fraction by=w:1|2|3 r=1 op_timeout=0.02 client_rate=500 heal_time=0 "
-                "check_history=false reps=3",
+    .headline = "x=loss:0:0.2 y=stale_fraction by=w:1|2|3 r=1 replica_timeout=None op_timeout=0.02 "
+                "client_rate=500 heal_time=0 check_history=false reps=10",
     .essentials = "n r w read_repair loss crash_rate",
     .conditions = conditions,
     .title = "A leaderless store: what n, r and w guarantee",

@@ -64,7 +64,7 @@ static const dlab_field param_fields[] = {
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("keys", "method != log or differences > log_length"),
-    DLAB_WHEN("differences", "method != full_copy or differences = 0"),
+    DLAB_WHEN("differences", "method != full_copy or differences = 0 or keep = series"),
     DLAB_WHEN("new_keys", "method = bloom|iblt and differences"),
     DLAB_WHEN("leaves* fanout hash_bytes whole_tree compare_leaves", "method = merkle"),
     DLAB_WHEN("leaves_by compare_leaves", "differences"),

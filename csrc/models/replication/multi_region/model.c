@@ -422,9 +422,9 @@ const dlab_model dlab_replication_multi_region = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.multi_region",
-    .headline =
-        "x=write_fraction:0:1 y=latency_mean "
-        "by=pattern:single_home|read_local|home_per_key|active_active|quorum outage=0 duration=30 reps=2",
+    .headline = "x=rtt_scale:0.5:2 y=latency_mean "
+                "by=pattern:single_home|read_local|home_per_key|active_active|quorum write_fraction=0.4 "
+                "outage=0 duration=30 reps=5",
     .essentials = "pattern regions write_fraction outage detect dns_ttl",
     .conditions = conditions,
     .title = "Data in several regions: latency by place, and the loss of a region",

@@ -177,7 +177,8 @@ def test_the_steps_add_up_to_the_metrics(scope: dict[str, Any], steps: str) -> N
     scope = {"keys": 1000, "differences": 50} | scope
     one = dl.run(MODEL, **scope, keep=["series", "events"], seed=1)
     events, series = one.table("events"), one.tables["series"]
-    assert list(events["step"]) == steps.split()
+    names = next(c for c in dl.models()[MODEL].outputs["events"].columns if c.name == "step").choices
+    assert [names[code] for code in events["step"]] == steps.split()
     for column, metric in (("bytes", "bytes"), ("round_trips", "round_trips"), ("duration", "sync_time")):
         assert sum(events[column]) == pytest.approx(one[metric])
     assert (series["time"][-1], series["bytes"][-1]) == pytest.approx((one.sync_time, one.bytes))
