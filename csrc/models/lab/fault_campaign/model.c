@@ -6,6 +6,7 @@
  * period starts afresh. The blast radius is the share of the cells that are treated: it sets how fast
  * evidence and harm add up, and not the load of a cell. The experiment itself is in experiment.c. */
 #include <math.h>
+#include <string.h>
 
 #include "models/lab/fault_campaign/internal.h"
 
@@ -125,11 +126,33 @@ static double steps(const void *params_, const dlab_pool *pool)
                : total;
 }
 
-/* A fault may overload the subject on purpose, so only the subject's own warnings count. */
+/* A warning that a parameter of the subject has no effect. */
+typedef struct unused_setting {
+    const char *text;
+    size_t name_length;
+    bool everywhere; /* all experiments so far have it too */
+} unused_setting;
+
+static void confirm_unused(dlab_experiment *x, void *arg)
+{
+    unused_setting *unused = arg;
+    char text[DLAB_NAME_MAX + 2];
+    unused->everywhere &= dlab_setup_warn(x->faulty, text, sizeof text) &&
+                          strncmp(text, unused->text, unused->name_length + 1) == 0;
+}
+
+/* A fault may overload the subject on purpose, so only the subject's own warnings count. A parameter has an
+ * effect if any design or fault gives it one. */
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_setup *subject = dlab_setup_of(pool, ((const params *)params_)->subject);
-    return subject != NULL && dlab_setup_warn(subject, text, size);
+    if (subject == NULL || !dlab_setup_warn(subject, text, size)) return false;
+    const char *rest = strstr(text, " has no effect: it applies");
+    if (rest == NULL) return true;
+    unused_setting unused = { text, (size_t)(rest - text), true };
+    dlab_error err = { .code = DLAB_OK };
+    return !dlab_lab_fault_campaign_each_cell(params_, pool, confirm_unused, &unused, &err) &&
+           unused.everywhere;
 }
 
 static const char *const theory_columns[] = { "effect", "significant", NULL };

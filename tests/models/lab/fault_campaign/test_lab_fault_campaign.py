@@ -240,3 +240,11 @@ def test_the_fingerprint_covers_the_inner_runs():
 def test_contradictions_are_errors(given, message):
     with pytest.raises((ValueError, KeyError), match=message):
         dl.run(CAMPAIGN, **given)
+
+
+@pytest.mark.filterwarnings("error::distlab.DistlabWarning")
+def test_a_setting_of_the_subject_has_an_effect_if_a_fault_needs_it():
+    probed = {"subject": f"{GRAPH}(jobs=100, health_check=shallow)", "runs": 2}
+    dl.run(CAMPAIGN, fault="faults+=(kind=crash, node=0, time=0.5s)", **probed)
+    with pytest.warns(dl.DistlabWarning, match="health_check has no effect"):
+        dl.run(CAMPAIGN, fault="workers=1", **probed)
