@@ -175,7 +175,7 @@ def test_controls_of_every_model(name, explore):
     assert [*e.controls] == [f for f in model.fields.names if f not in tables]
     for field in model.fields:
         if field["name"] in tables:
-            assert e.value[field["name"]] is None
+            assert e.value[field["name"]] == model.headline[2].get(field["name"])
             continue
         control = e.controls[field["name"]]
         for part in control.parts:
@@ -493,3 +493,11 @@ def test_no_pyplot_and_no_ipywidgets():
         out.stdout.strip()
         == 'this needs ipywidgets, which is not installed: pip install "distlab[notebooks]"'
     )
+
+
+def test_the_graph_opens_at_its_example_unless_a_table_is_given(explore):
+    storm = explore("services.graph", points=3, reps=2)
+    low, _, high = storm.result.mean("goodput")
+    assert "name=db" in storm.code() and low > 4 > high
+    assert storm.set(retry_budget="throttle").result.mean("goodput")[-1] > 40
+    assert explore("services.graph", topology="name=one", points=3, reps=1).value["faults"] is None

@@ -140,7 +140,7 @@ class Explorer:
         if x is None and y is None:
             first, y, self._better = self.model.headline
             x = None if first in params and not _params.is_axis(params[first]) else first
-        self._take(params)
+        self._take(self._with_tables(params))
         axes = [name for name, span in self._spans.items() if isinstance(span, parameter_controls.Range)]
         if given is None and x not in axes:
             x = None  # the headline is about a distribution, which has no slider
@@ -151,6 +151,14 @@ class Explorer:
         self._build(axes, x, column)
 
     # Controls
+
+    def _with_tables(self, params: dict[str, Any]) -> dict[str, Any]:
+        """Add the headline's tables, which have no controls. They belong together, so any table of the
+        caller replaces all of them."""
+        tables = {field.name for field in self.model.fields if field.type == "table"}
+        if tables & params.keys():
+            return params
+        return {name: text for name, text in self._better.items() if name in tables} | params
 
     def _take(self, params: dict[str, Any]) -> None:
         """Sort what was given into fixed values and ranges, and find the ranges of the rest."""
