@@ -493,11 +493,3 @@ def test_no_pyplot_and_no_ipywidgets():
         out.stdout.strip()
         == 'this needs ipywidgets, which is not installed: pip install "distlab[notebooks]"'
     )
-
-
-def test_the_graph_opens_at_its_example_unless_a_table_is_given(explore):
-    storm = explore("services.graph", points=3, reps=2)
-    low, _, high = storm.result.mean("goodput")
-    assert "name=db" in storm.code() and low > 4 > high
-    assert storm.set(retry_budget="throttle").result.mean("goodput")[-1] > 40
-    assert explore("services.graph", topology="name=one", points=3, reps=1).value["faults"] is None

@@ -158,3 +158,17 @@ def test_recovery_time_is_what_the_series_shows() -> None:
     unhealthy = load["time"][load["success_ratio"]["num"] < 0.9 * load["success_ratio"]["den"]]
     assert run.recovered == 1
     assert run.recovery_time == pytest.approx(unhealthy.max() + 1 - 18) and run.recovery_time > 5
+
+
+def test_explore_opens_at_the_retry_storm_unless_a_table_is_given() -> None:
+    storm = dl.explore("services.graph", points=5, reps=4)
+    own = dl.explore("services.graph", topology="name=one", points=3, reps=1)
+    try:
+        assert "name=db" in storm.code() and own.value["faults"] is None
+        busy = 3  # of the five arrival rates from 5 to 99
+        assert storm.result.mean("goodput")[busy] < 5
+        assert storm.set(retry_budget="throttle").result.mean("goodput")[busy] > 50
+    finally:
+        for explorer in (storm, own):
+            explorer.close()
+            assert explorer.wait(20)
