@@ -221,6 +221,10 @@ static void add_text(parser *p, const char *text, const char *prefix)
     if (text == NULL || *text == '\0' || p->err->code != DLAB_OK) return;
     p->text = p->at = text;
     p->prefix = prefix;
+    if (strcmp(text, "search") == 0) { /* a field that only a search of schedules reads */
+        add_never(p, "");
+        return;
+    }
     if (after(text, NEVER) != NULL) {
         add_never(p, after(text, NEVER));
         return;

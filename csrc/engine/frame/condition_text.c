@@ -103,7 +103,9 @@ static int children_of(const dlab_condition *c, int list, const dlab_situation *
 static void append_list(dlab_appender *to, const dlab_condition *c, int list, const dlab_situation *s)
 {
     int children[DLAB_TESTS_MAX];
-    if (c->tests[list].written != NULL)
+    if (c->tests[list].written != NULL && c->tests[list].written[0] == '\0')
+        dlab_append(to, "schedules are searched instead of simulated");
+    else if (c->tests[list].written != NULL)
         dlab_append(to, "%s, which is never the case in this model", c->tests[list].written);
     int count = children_of(c, list, s, children);
     if (count == 0) count = children_of(c, list, NULL, children); /* each part holds in another run */
