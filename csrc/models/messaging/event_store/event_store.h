@@ -7,11 +7,15 @@
  * takes effect when it ends. Snapshots are written in the background. The events that exist before the run
  * leave a balance of 0; they cost time and space, but are not held in memory.
  *
- * Crashes are hours apart and commands milliseconds, so recovery is simulated on a clock of its own: see
- * recovery.c. */
+ * A fault plan stops or slows the store and the projections, which keep their data.
+ *
+ * The crashes of a process with checkpoints are hours apart and commands milliseconds, so its recovery is
+ * simulated on a clock of its own: see recovery.c. */
 #ifndef DISTLAB_MESSAGING_EVENT_STORE_EVENT_STORE_H
 #define DISTLAB_MESSAGING_EVENT_STORE_EVENT_STORE_H
 #include <distlab/vocabulary.h>
+
+#include "components/outages/outages.h"
 
 #define EVENT_STORE_ORDERS(X)                \
     X(EVENT_STORE_BY_AGGREGATE, "aggregate") \
@@ -30,12 +34,8 @@
 enum { EVENT_STORE_ORDERS(DLAB_CODE) };
 enum { EVENT_STORE_READS(DLAB_CODE) };
 enum { EVENT_STORE_NONE_BROKEN, EVENT_STORE_INVARIANTS(DLAB_CODE) };
-enum { EVENT_STORE_EVENTS_TABLE, EVENT_STORE_HISTORY_TABLE };
+enum { EVENT_STORE_EVENTS_TABLE, EVENT_STORE_HISTORY_TABLE, EVENT_STORE_SERIES_TABLE };
 enum { EVENT_STORE_PROJECTIONS_MAX = 32 };
-
-/* Defaults, in seconds. */
-#define EVENT_STORE_TIMEOUT 0.1
-#define EVENT_STORE_UPCAST_TIME 1e-5
 
 typedef struct dlab_event_store_params {
     int64_t commands;
@@ -65,6 +65,8 @@ typedef struct dlab_event_store_params {
 
     double crash_mttf, checkpoint_interval, checkpoint_cost, restart_time;
     int64_t crashes;
+    dlab_ref faults;
+    double interval;
 } dlab_event_store_params;
 
 typedef struct dlab_event_store_metrics {
@@ -89,6 +91,12 @@ typedef struct dlab_event_store_row {
     bool snapshot;
 } dlab_event_store_row;
 
+typedef struct dlab_event_store_sample {
+    double time;
+    dlab_ratio offered, throughput, latency, conflict_fraction, stale_fraction;
+    int64_t queue_length, nodes_up;
+} dlab_event_store_sample;
+
 typedef struct dlab_event_store_bugs {
     bool appends_unchecked, waits_for_loaded_version;
 } dlab_event_store_bugs;
@@ -112,6 +120,12 @@ int dlab_event_store_theory(const dlab_event_store_params *p, double *values, dl
 static inline double dlab_event_store_old_cost(const dlab_event_store_params *p)
 {
     return 1 / p->replay_rate + (double)p->upcasters * p->upcast_time;
+}
+
+/* The expected time in seconds during which commands arrive. */
+static inline double dlab_event_store_span(const dlab_event_store_params *p)
+{
+    return (double)p->commands / p->command_rate;
 }
 
 /* Convert seconds to nanoseconds, capped at DLAB_TIME_MAX. */

@@ -25,7 +25,7 @@ const dlab_field dlab_event_store_fields[] = {
                .doc = "Number of times that a command loads its aggregate again after a conflict."),
     DLAB_FIELD(fields_params, reply_loss, .min = 0, .max = 0.9, .high = 0.2,
                .doc = "Probability that the reply to an append is lost."),
-    DLAB_FIELD(fields_params, timeout, DLAB_TIMER, .dflt = EVENT_STORE_TIMEOUT, .low = 0.01, .high = 10,
+    DLAB_FIELD(fields_params, timeout, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,
                .doc = "Time until an append whose reply was lost is sent again."),
     DLAB_FIELD(fields_params, deduplicate, .dflt = 1, .max = 1,
                .doc = "Whether the store recognises a repeated append by its event id. Otherwise the append "
@@ -43,8 +43,8 @@ const dlab_field dlab_event_store_fields[] = {
                .high = 1e6, .log_scale = true, .doc = "Events per second that one load or rebuild applies."),
     DLAB_FIELD(fields_params, upcasters, .max = 100, .high = 5,
                .doc = "Number of conversions that bring each initial event to the present schema."),
-    DLAB_FIELD(fields_params, upcast_time, DLAB_TIME, .dflt = EVENT_STORE_UPCAST_TIME, .low = 1e-6,
-               .high = 1e-3, .doc = "Time of one conversion of one event, if there are upcasters."),
+    DLAB_FIELD(fields_params, upcast_time, DLAB_TIME, .dflt = 1e-5, .low = 1e-6, .high = 1e-3,
+               .doc = "Time of one conversion of one event."),
     DLAB_FIELD(fields_params, event_bytes, DLAB_BYTES, .dflt = 200, .low = 50, .high = 1e4,
                .doc = "Size of an event."),
     DLAB_FIELD(fields_params, snapshot_bytes, DLAB_BYTES, .dflt = 4000, .low = 100, .high = 1e6,
@@ -85,7 +85,14 @@ const dlab_field dlab_event_store_fields[] = {
     DLAB_FIELD(fields_params, restart_time, .unit = "s", .min = 0, .max = 1e6, .high = 600,
                .doc = "Time to restart and load the last checkpoint. It can crash again meanwhile."),
     DLAB_FIELD(fields_params, crashes, .dflt = 1000, .min = 0, .max = 1e7, .low = 100, .high = 10000,
-               .doc = "Number of crashes that are simulated."),
+               .doc = "Number of crashes of this process that are simulated."),
+    DLAB_FIELD(fields_params, faults,
+               DLAB_OUTAGES_FIELD(
+                   "Crashes, pauses and slowness of the nodes `store` (0) and `projection` (from 1). Calls "
+                   "wait for a node that is down, and a crash makes them begin again. Faults end after "
+                   "commands / command_rate seconds.")),
+    DLAB_FIELD(fields_params, interval, DLAB_INTERVAL, .dflt = 0.25, .low = 0.01, .high = 10,
+               .group = "Series"),
     DLAB_END,
 };
 
@@ -151,11 +158,30 @@ static const dlab_field event_columns[] = {
     DLAB_END,
 };
 
+#define SAMPLE(...) DLAB_FIELD(dlab_event_store_sample, __VA_ARGS__)
+static const dlab_field series_columns[] = {
+    SAMPLE(time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    SAMPLE(offered, DLAB_MEASURED_RATE, .doc = "New commands per second."),
+    SAMPLE(throughput, DLAB_MEASURED_RATE, .doc = "Events appended per second."),
+    SAMPLE(latency, DLAB_MEASURED_TIME, .doc = "Mean latency of the commands that succeed."),
+    SAMPLE(conflict_fraction, DLAB_MEASURED_SHARE, .doc = "Share of attempts that end in a conflict."),
+    SAMPLE(stale_fraction, DLAB_MEASURED_SHARE, .doc = "Share of reads that miss an earlier event."),
+    SAMPLE(queue_length, DLAB_COUNTED, .doc = "Commands in progress at the end of the interval."),
+    SAMPLE(nodes_up, DLAB_COUNTED, .doc = "Running nodes, store and projections, at its end."),
+    DLAB_END,
+};
+
 const dlab_table dlab_event_store_tables[] = {
     { .name = "events",
       .doc = "Every event that the run appends, in order.",
       .columns = event_columns,
-      .row_size = sizeof(dlab_event_store_row) },
+      .row_size = sizeof(dlab_event_store_row),
+      .events = true },
     DLAB_HISTORY_TABLE,
+    { .name = "series",
+      .doc = "Commands and reads over time.",
+      .columns = series_columns,
+      .row_size = sizeof(dlab_event_store_sample),
+      .series = true },
     { .name = NULL },
 };

@@ -50,28 +50,20 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     return dlab_event_store_recover(&p->store, m, ctx);
 }
 
-static const char *unused_setting(const params *all)
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    const dlab_event_store_params *p = &all->store;
-    if (all->bug == BUG_WAIT_FOR_LOADED_VERSION && p->read_source != EVENT_STORE_WAIT_FOR_VERSION)
-        return "bug = wait_for_loaded_version has no effect unless read_source = wait_for_version";
-    if (p->wait_limit > 0 && p->read_source != EVENT_STORE_WAIT_FOR_VERSION)
-        return "wait_limit has no effect unless read_source = wait_for_version";
-    if (p->discard_snapshots && p->snapshot_every == 0)
-        return "discard_snapshots has no effect without snapshots: set snapshot_every";
-    if (!p->deduplicate && p->reply_loss == 0) return "deduplicate has no effect unless reply_loss > 0";
-    if (p->timeout != EVENT_STORE_TIMEOUT && p->reply_loss == 0)
-        return "timeout has no effect unless reply_loss > 0";
-    if (p->upcast_time != EVENT_STORE_UPCAST_TIME && p->upcasters == 0)
-        return "upcast_time has no effect unless upcasters > 0";
-    return NULL;
+    const dlab_event_store_params *p = &((const params *)params_)->store;
+    return dlab_outages_check(p->faults, 1 + p->projections, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const char *unused = unused_setting(params_);
-    (void)pool;
-    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+    const params *p = params_;
+    if (p->bug == BUG_WAIT_FOR_LOADED_VERSION && p->store.read_source != EVENT_STORE_WAIT_FOR_VERSION)
+        return snprintf(text, size,
+                        "bug = wait_for_loaded_version has no effect unless read_source = wait_for_version") >
+               0;
+    return dlab_outages_warn(p->store.faults, pool, dlab_event_store_span(&p->store), text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -89,22 +81,37 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return dlab_event_store_theory(&((const params *)params_)->store, values, ctx);
 }
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("zipf", "aggregates > 1"),
+    DLAB_WHEN("timeout deduplicate", "reply_loss"),
+    DLAB_WHEN("discard_snapshots snapshot_bytes", "snapshot_every"),
+    DLAB_WHEN("upcast_time", "upcasters"),
+    DLAB_WHEN("projection_order", "aggregates > 1 and (projection_lag varies or faults)"),
+    DLAB_WHEN("wait_limit", "read_source = wait_for_version"),
+    DLAB_WHEN("checkpoint_interval restart_time", "crashes"),
+    DLAB_WHEN_END,
+};
+
 const dlab_model dlab_messaging_event_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "messaging.event_store",
-    .headline = "x=snapshot_every y=load_latency_mean",
+    .headline = "x=snapshot_every:10:3000 y=load_latency_mean by=upcasters:0|2|5 "
+                "initial_events=uniform(0,30000) commands=2000 aggregates=2000 zipf=0 crashes=0 reps=3",
+    .essentials = "snapshot_every command_rate aggregates projection_lag read_source initial_events",
+    .conditions = conditions,
     .title = "Event sourcing, projections and checkpoints",
     .doc = "Commands load an aggregate from its snapshot and events, and append with an expected version. "
            "Projections apply the events later, and each user reads what they wrote. Shows load times, "
            "conflicts, storage, missed writes and the time of a rebuild. Beside this, a process takes "
            "checkpoints and crashes, which shows the work that is lost.",
-    .leaves_out = "queueing for workers and disks, caches of aggregates, the effect of crashes on commands "
-                  "and reads, and the contents of old schemas (upcasting only takes time)",
+    .leaves_out = "queueing for workers and disks, caches of aggregates, the effect of faults on a rebuild, "
+                  "and the contents of old schemas (upcasting only takes time)",
     .source = "Fowler, Event Sourcing (2005); Young, CACM 17(9) (1974); Daly, Future Generation Computer "
               "Systems 22(3) (2006); documentation of KurrentDB",
     .outputs = dlab_event_store_tables,
     .bugs = bugs,
+    .check = check,
     .warn = warn,
     .steps = steps,
 };

@@ -1,4 +1,5 @@
 /* Commands, projections and reads of the event store, and the audit of its streams. See event_store.h. */
+#include <distlab/intervals.h>
 #include <distlab/client_watch.h>
 #include <distlab/keys.h>
 #include <distlab/scheduler.h>
@@ -10,6 +11,7 @@ enum { SERVICE, STORE, LAG, THINK, LENGTH, DISTRIBUTIONS };
 enum { AMOUNT, LOSS, SKIP, CHOICE, AGGREGATE, COINS };
 enum { READ, WRITE }; /* as in the history */
 enum { AMOUNT_MAX = 100 };
+enum { STORE_NODE, FIRST_PROJECTION };
 static const double LENGTH_MAX = 1e15;
 
 /* Events and commands are numbered from 1. Event 0 stands for everything before the run. */
@@ -54,6 +56,9 @@ typedef struct simulation {
     command *commands;
     double rebuilt, last_append; /* s: when a new projection will have applied all events so far */
     bool caught_up;
+    dlab_outages outages;
+    dlab_intervals intervals;
+    dlab_event_store_sample sample;
 } simulation;
 
 static event *event_at(const simulation *s, uint32_t number)
@@ -80,6 +85,13 @@ static void schedule(simulation *s, uint32_t kind, uint32_t id, int64_t delay_ns
 {
     const dlab_event e = { .time = dlab_later(s->scheduler.now, delay_ns), .kind = kind, .node = id };
     (void)dlab_schedule(&s->scheduler, &e, 0);
+}
+
+/* Call a node after a wait, and schedule the end of the call. */
+static void call(simulation *s, uint32_t node, uint32_t kind, uint32_t id, int64_t wait_ns, int64_t work_ns)
+{
+    const int64_t now = s->scheduler.now;
+    schedule(s, kind, id, dlab_outages_done(&s->outages, node, dlab_later(now, wait_ns), work_ns) - now);
 }
 
 /* Add an event to the history. Each command is a session of its own. It writes its number, and reads the
@@ -114,8 +126,10 @@ static void arrive(simulation *s, uint32_t id)
     command *c = &s->commands[id];
     c->began_ns = s->scheduler.now;
     c->aggregate = (uint32_t)dlab_zipf_draw(&s->zipf, &s->coins[AGGREGATE]);
+    s->sample.offered.num++;
+    s->sample.queue_length++;
     record_history(s, id, DLAB_HISTORY_INVOKE, WRITE, id);
-    schedule(s, LOAD, id, draw(s, STORE));
+    call(s, STORE_NODE, LOAD, id, 0, draw(s, STORE));
     if (id < s->p->commands) schedule_arrival(s, id + 1);
 }
 
@@ -135,7 +149,7 @@ static void load(simulation *s, uint32_t id)
     c->amount = a->balance >= amount ? -amount : amount;
     c->balance = a->balance + c->amount;
     const int64_t decided = dlab_later(replay, draw(s, SERVICE));
-    schedule(s, APPEND, id, dlab_later(decided, draw(s, STORE)));
+    call(s, STORE_NODE, APPEND, id, decided, draw(s, STORE));
 }
 
 /* Decide when each projection shows a new event. That is never earlier than it shows the event `before`. */
@@ -146,7 +160,7 @@ static void project(simulation *s, uint32_t key, event *e, const event *before)
     s->caught_up = s->caught_up || s->rebuilt <= s->last_append;
     if (!s->caught_up) s->rebuilt += 1 / s->p->replay_rate;
     for (uint32_t k = 0; k < s->p->projections; k++) {
-        int64_t visible = dlab_later(now, draw(s, LAG));
+        int64_t visible = dlab_outages_done(&s->outages, FIRST_PROJECTION + k, now, draw(s, LAG));
         if (before->visible_ns[k] > visible) visible = before->visible_ns[k];
         if (k == 0 && s->p->rebuild_in_place && dlab_event_store_ns(s->rebuilt) > visible)
             visible = dlab_event_store_ns(s->rebuilt);
@@ -173,6 +187,7 @@ static void store(simulation *s, uint32_t id)
     if (a->last != 0) event_at(s, a->last)->next = number;
     else a->first = number;
     s->m->committed++;
+    s->sample.throughput.num++;
     s->m->duplicates += c->stored != 0;
     a->last = c->stored = number;
     a->version++;
@@ -195,17 +210,19 @@ static void append(simulation *s, uint32_t id)
     const bool fits = s->bugs.appends_unchecked || s->aggregates[c->aggregate].version == c->expected;
     if (fits && !known) store(s, id);
     if (happens(s, LOSS, s->p->reply_loss)) {
-        schedule(s, APPEND, id, dlab_later(dlab_ns(s->p->timeout), draw(s, STORE)));
+        call(s, STORE_NODE, APPEND, id, dlab_ns(s->p->timeout), draw(s, STORE));
         return;
     }
     const bool accepted = known || fits;
     dlab_ratio_add(&s->m->conflict_fraction, !accepted, 1);
+    dlab_ratio_add(&s->sample.conflict_fraction, !accepted, 1);
     s->m->conflicts += !accepted;
     if (!accepted && c->attempts <= s->p->retries) {
-        schedule(s, LOAD, id, draw(s, STORE));
+        call(s, STORE_NODE, LOAD, id, 0, draw(s, STORE));
         return;
     }
     dlab_ratio_add(&s->m->success_ratio, accepted, 1);
+    s->sample.queue_length--;
     record_history(s, id,
                    accepted    ? DLAB_HISTORY_OK
                    : c->stored ? DLAB_HISTORY_INFO
@@ -213,6 +230,7 @@ static void append(simulation *s, uint32_t id)
                    WRITE, id);
     if (!accepted) return;
     dlab_histogram_record(&s->m->latency, s->scheduler.now - c->began_ns);
+    dlab_ratio_add(&s->sample.latency, dlab_seconds(s->scheduler.now - c->began_ns), 1);
     schedule(s, BEGIN_READ, id, draw(s, THINK));
 }
 
@@ -223,7 +241,9 @@ static void begin_read(simulation *s, uint32_t id)
     c->latest = s->aggregates[c->aggregate].last;
     c->projection = (uint32_t)dlab_rng_below(&s->coins[CHOICE], (uint64_t)s->p->projections);
     record_history(s, id, DLAB_HISTORY_INVOKE, READ, -1);
-    schedule(s, QUERY, id, draw(s, STORE));
+    const uint32_t node =
+        s->p->read_source == EVENT_STORE_STREAM ? STORE_NODE : FIRST_PROJECTION + c->projection;
+    call(s, node, QUERY, id, 0, draw(s, STORE));
 }
 
 static void answer(simulation *s, uint32_t id)
@@ -233,6 +253,7 @@ static void answer(simulation *s, uint32_t id)
     dlab_histogram_record(&s->m->read_latency, s->scheduler.now - c->began_ns);
     dlab_ratio_add(&s->m->read_your_writes, c->seen < c->stored, 1);
     dlab_ratio_add(&s->m->stale_fraction, c->seen < c->latest, 1);
+    dlab_ratio_add(&s->sample.stale_fraction, c->seen < c->latest, 1);
     if (guaranteed && c->seen < c->stored) dlab_break(&s->m->invariants, EVENT_STORE_READ_YOUR_WRITES);
     record_history(s, id, DLAB_HISTORY_OK, READ, event_at(s, c->seen)->command);
 }
@@ -261,7 +282,7 @@ static void query(simulation *s, uint32_t id)
     const int64_t wait = event_at(s, wanted)->visible_ns[c->projection] - s->scheduler.now;
     const int64_t limit = s->p->wait_limit > 0 ? dlab_ns(s->p->wait_limit) : DLAB_TIME_MAX;
     if (s->p->read_source == EVENT_STORE_PROJECTION || wait <= 0) read_projection(s, id);
-    else schedule(s, QUERY_AGAIN, id, wait < limit ? wait : limit);
+    else call(s, FIRST_PROJECTION + c->projection, QUERY_AGAIN, id, wait < limit ? wait : limit, 0);
 }
 
 static int begin(simulation *s)
@@ -279,7 +300,9 @@ static int begin(simulation *s)
     for (unsigned k = 0; k < COINS; k++)
         dlab_stream(ctx, &s->coins[k], dlab_purpose_of("messaging.sourcing.coins"), k);
     dlab_stream(ctx, &s->arrivals, DLAB_PURPOSE_ARRIVAL, 0);
-    if (dlab_zipf_init(&s->zipf, p->aggregates, p->zipf, &ctx->err)) return ctx->err.code;
+    if (dlab_zipf_init(&s->zipf, p->aggregates, p->zipf, &ctx->err) ||
+        dlab_intervals_open(&s->intervals, ctx, EVENT_STORE_SERIES_TABLE, p->interval, &s->sample, 1))
+        return ctx->err.code;
     s->commands = dlab_alloc(ctx, (size_t)p->commands + 1, sizeof *s->commands);
     s->aggregates = dlab_alloc(ctx, (size_t)p->aggregates, sizeof *s->aggregates);
     s->views = dlab_alloc(ctx, (size_t)(p->aggregates * p->projections), sizeof *s->views);
@@ -326,6 +349,15 @@ static double rebuild_time(const simulation *s)
     return busy < 1 ? s->last_append + (s->rebuilt - s->last_append) / (1 - busy) : NAN;
 }
 
+/* End the intervals of the series up to now. */
+static void advance_series(simulation *s)
+{
+    while (s->scheduler.now >= s->intervals.end) {
+        s->sample.nodes_up = dlab_outages_up(&s->outages, s->intervals.end - 1);
+        if (dlab_intervals_next(&s->intervals)) return;
+    }
+}
+
 int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs bugs,
                          dlab_event_store_metrics *m, dlab_ctx *ctx)
 {
@@ -336,16 +368,26 @@ int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs
     };
     simulation s = { .p = p, .bugs = bugs, .m = m, .ctx = ctx };
     if (begin(&s)) return ctx->err.code;
-    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err)) schedule_arrival(&s, 1);
-    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);)
+    const dlab_node_group nodes[] = { { "store", 1 }, { "projection", p->projections }, { NULL, 0 } };
+    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) &&
+        !dlab_outages_open(&s.outages, p->faults, nodes, DLAB_OUTAGES_ALL, dlab_event_store_span(p), ctx))
+        schedule_arrival(&s, 1);
+    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);) {
+        advance_series(&s);
         handlers[e.kind](&s, e.node);
+    }
     if (s.scheduler.now == DLAB_TIME_MAX)
         (void)dlab_fail(&ctx->err, DLAB_ELIMIT,
                         "the run needs more than 146 years of simulated time: use fewer commands or events");
+    if (!ctx->err.code) {
+        s.sample.nodes_up = dlab_outages_up(&s.outages, s.scheduler.now);
+        (void)dlab_intervals_close(&s.intervals, s.scheduler.now);
+    }
     for (uint32_t key = 0; !ctx->err.code && key < p->aggregates; key++) audit_stream(&s, key);
     m->rebuild_time = rebuild_time(&s);
     ctx->fingerprint = s.scheduler.fingerprint;
     dlab_scheduler_close(&s.scheduler);
+    dlab_outages_close(&s.outages);
     dlab_buffer_free(&s.log, ctx->arena.memory);
     return ctx->err.code;
 }

@@ -82,7 +82,9 @@ int dlab_event_store_theory(const dlab_event_store_params *p, double *values, dl
     }
 
     const double duration = (double)p->commands / p->command_rate;
-    if (!dlab_assume(ctx, p->reply_loss == 0, NULL, "reply_loss = 0")) return DLAB_OK;
+    if (!dlab_assume(ctx, p->reply_loss == 0, NULL, "reply_loss = 0") ||
+        !dlab_assume(ctx, p->faults.count == 0, NULL, "no faults"))
+        return DLAB_OK;
     dlab_explain_nan(ctx, "replayed",
                      "rare conflicts, snapshots that are kept, and initial_events uniform over a multiple of "
                      "snapshot_every");

@@ -17,10 +17,9 @@ const dlab_field dlab_idempotent_consumer_fields[] = {
                "before the effect, or after the effect under a lease."),
     DLAB_FIELD(fields_params, external_effect, .max = 1,
                .doc = "Whether the effect is outside the database, so that a transaction cannot undo it."),
-    DLAB_FIELD(
-        fields_params, lease, .unit = "s", .dflt = 30, .min = 1e-6, .max = 1e6, .low = 0.001, .high = 60,
-        .log_scale = true,
-        .doc = "Time until a claim expires if guard = lease; a duplicate that meets it waits until then."),
+    DLAB_FIELD(fields_params, lease, .unit = "s", .dflt = 30, .min = 1e-6, .max = 1e6, .low = 0.001,
+               .high = 60, .log_scale = true,
+               .doc = "Time until a claim expires; a duplicate that meets it waits until then."),
     DLAB_FIELD(fields_params, compare_payload, .max = 1,
                .doc = "Whether a 16-byte digest is stored with each key, so that a reused key is an error."),
     DLAB_FIELD(fields_params, service, DLAB_TIME, .text = "10ms", .doc = "Time to apply a command."),
@@ -30,10 +29,9 @@ const dlab_field dlab_idempotent_consumer_fields[] = {
                .dflt = CONSUMER_TABLE, .group = "Store of keys",
                .doc =
                    "Where keys are kept: nowhere, in a table, in a table for dedup_window, or in filters."),
-    DLAB_FIELD(fields_params, dedup_window, .unit = "s", .dflt = CONSUMER_DEFAULT_WINDOW, .min = 1e-3,
-               .max = 1e8, .low = 60, .high = 604800, .log_scale = true,
-               .doc =
-                   "Time until a key expires if store = window; for filters, time until a new one is begun."),
+    DLAB_FIELD(fields_params, dedup_window, .unit = "s", .dflt = 86400, .min = 1e-3, .max = 1e8, .low = 60,
+               .high = 604800, .log_scale = true,
+               .doc = "Time until a key expires; for filters, time until a new one is begun."),
     DLAB_FIELD(fields_params, key_bytes, DLAB_BYTES, .dflt = 16, .low = 8, .high = 128,
                .doc = "Size of a key in a table, including any overhead."),
     DLAB_FIELD(fields_params, filter_error, .dflt = 0.01, .min = 1e-12, .max = 0.5, .low = 1e-4, .high = 0.1,
@@ -68,7 +66,14 @@ const dlab_field dlab_idempotent_consumer_fields[] = {
     DLAB_FIELD(fields_params, crash_probability, DLAB_SHARE, .low = 0, .high = 0.1,
                .doc = "Probability that a worker crashes before a step, including the acknowledgement."),
     DLAB_FIELD(fields_params, crashes_max, .dflt = 3, .max = 100, .low = 0, .high = 5,
-               .doc = "Largest number of crashes for one command."),
+               .doc = "Largest number of crashes for one command; further crashes in faults only delay it."),
+    DLAB_FIELD(fields_params, faults,
+               DLAB_OUTAGES_FIELD(
+                   "Crashes, pauses and slowness of the two instances of the consumer, nodes 0 and 1. They "
+                   "take turns with the commands, and a duplicate goes to the other one. A crash interrupts "
+                   "all deliveries of its instance. Faults end when all commands have been sent.")),
+    DLAB_FIELD(fields_params, interval, DLAB_INTERVAL, .dflt = 0.2, .low = 0.01, .high = 60,
+               .group = "Series"),
     DLAB_END,
 };
 
@@ -81,9 +86,9 @@ const dlab_field dlab_idempotent_consumer_metric_fields[] = {
                .doc = "Share of new commands that the store mistakes for duplicates."),
     DLAB_FIELD(fields_metrics, double_effects, DLAB_COUNTED,
                .doc = "Changes of a balance by a command that had already changed it."),
-    DLAB_FIELD(
-        fields_metrics, lost, DLAB_COUNTED,
-        .doc = "Commands acknowledged without an effect, an error or a later balance that includes them."),
+    DLAB_FIELD(fields_metrics, lost, DLAB_COUNTED,
+               .doc = "Number of commands acknowledged without an effect, an error or a later balance that "
+                      "includes them."),
     DLAB_FIELD(fields_metrics, mismatches, DLAB_COUNTED,
                .doc = "Commands rejected because their key was stored with another payload."),
     DLAB_FIELD(fields_metrics, balance, DLAB_COUNTED,
@@ -115,5 +120,19 @@ const dlab_field dlab_idempotent_consumer_columns[] = {
                .doc = "What the worker did."),
     DLAB_FIELD(dlab_idempotent_consumer_row, balance, DLAB_COUNTED,
                .doc = "Balance of the account afterwards."),
+    DLAB_END,
+};
+
+#define SAMPLE(...) DLAB_FIELD(dlab_idempotent_consumer_sample, __VA_ARGS__)
+const dlab_field dlab_idempotent_consumer_sample_columns[] = {
+    SAMPLE(time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    SAMPLE(offered, DLAB_MEASURED_RATE, .doc = "Commands sent per second."),
+    SAMPLE(throughput, DLAB_MEASURED_RATE, .doc = "Deliveries acknowledged per second."),
+    SAMPLE(skip_rate, DLAB_MEASURED_RATE,
+           .doc = "Deliveries per second that find their key and are skipped."),
+    SAMPLE(queue_length, DLAB_COUNTED,
+           .doc = "Deliveries that are on their way or in progress at the end of the interval."),
+    SAMPLE(double_effects, DLAB_COUNTED, .doc = "Repeated changes of a balance so far."),
+    SAMPLE(nodes_up, DLAB_COUNTED, .doc = "Running instances at the end of the interval."),
     DLAB_END,
 };

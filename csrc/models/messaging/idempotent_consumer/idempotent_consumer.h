@@ -17,6 +17,8 @@
 #define DISTLAB_MESSAGING_IDEMPOTENT_CONSUMER_IDEMPOTENT_CONSUMER_H
 #include <distlab/vocabulary.h>
 
+#include "components/outages/outages.h"
+
 #define DLAB_IDEMPOTENT_CONSUMER_OPERATIONS(X) \
     X(CONSUMER_ADD, "add")                     \
     X(CONSUMER_SET, "set")                     \
@@ -53,11 +55,13 @@ enum { DLAB_IDEMPOTENT_CONSUMER_STORES(DLAB_CODE) };
 enum { DLAB_IDEMPOTENT_CONSUMER_GUARDS(DLAB_CODE) };
 enum { DLAB_IDEMPOTENT_CONSUMER_RESULTS(DLAB_CODE) };
 enum { CONSUMER_UNBROKEN, DLAB_IDEMPOTENT_CONSUMER_INVARIANTS(DLAB_CODE) };
+enum { CONSUMER_STEPS_TABLE, CONSUMER_SERIES_TABLE };
+
 /* The parts of a step. */
 enum { CONSUMER_READ = 1, CONSUMER_CHECK = 2, CONSUMER_CLAIM = 4, CONSUMER_APPLY = 8, CONSUMER_RECORD = 16 };
 /* The states of a key. */
 enum { CONSUMER_FREE, CONSUMER_HELD, CONSUMER_DONE };
-enum { CONSUMER_DIGEST_BYTES = 16, CONSUMER_GENERATIONS_MAX = 16, CONSUMER_DEFAULT_WINDOW = 86400 };
+enum { CONSUMER_DIGEST_BYTES = 16, CONSUMER_GENERATIONS_MAX = 16, CONSUMER_NODES = 2 };
 
 typedef struct dlab_idempotent_consumer_params {
     int32_t operation, store, guard;
@@ -66,6 +70,8 @@ typedef struct dlab_idempotent_consumer_params {
     int64_t filter_keys, generations, commands, accounts, crashes_max;
     double arrival_rate, duplicate, concurrent_share, reorder, key_reuse, crash_probability;
     dlab_distribution delay, duplicate_delay, reorder_delay, service, store_delay;
+    dlab_ref faults;
+    double interval;
 } dlab_idempotent_consumer_params;
 
 typedef struct dlab_idempotent_consumer_metrics {
@@ -83,8 +89,14 @@ typedef struct dlab_idempotent_consumer_row {
     int64_t balance;
 } dlab_idempotent_consumer_row;
 
+typedef struct dlab_idempotent_consumer_sample {
+    double time;
+    dlab_ratio offered, throughput, skip_rate;
+    int64_t queue_length, double_effects, nodes_up;
+} dlab_idempotent_consumer_sample;
+
 extern const dlab_field dlab_idempotent_consumer_fields[], dlab_idempotent_consumer_metric_fields[],
-    dlab_idempotent_consumer_columns[];
+    dlab_idempotent_consumer_columns[], dlab_idempotent_consumer_sample_columns[];
 
 typedef struct dlab_idempotent_consumer_key {
     uint32_t state, payload;
@@ -123,8 +135,7 @@ bool dlab_idempotent_consumer_lost(const dlab_idempotent_consumer_params *p,
                                    const dlab_idempotent_consumer_command *c,
                                    const dlab_idempotent_consumer_account *a);
 
-/* Simulate the design `p`, and check the invariants that the design `intended` guarantees. Output table 0
- * gets a row for each step. */
+/* Simulate the design `p`, and check the invariants that the design `intended` guarantees. */
 int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
                                  const dlab_idempotent_consumer_params *intended,
                                  dlab_idempotent_consumer_metrics *m, dlab_ctx *ctx);

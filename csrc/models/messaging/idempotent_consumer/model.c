@@ -44,7 +44,13 @@ static const dlab_table outputs[] = {
     { .name = "steps",
       .doc = "Every step of every delivery, in order.",
       .columns = dlab_idempotent_consumer_columns,
-      .row_size = sizeof(dlab_idempotent_consumer_row) },
+      .row_size = sizeof(dlab_idempotent_consumer_row),
+      .events = true },
+    { .name = "series",
+      .doc = "Deliveries over the time in which commands are sent.",
+      .columns = dlab_idempotent_consumer_sample_columns,
+      .row_size = sizeof(dlab_idempotent_consumer_sample),
+      .series = true },
     { .name = NULL },
 };
 
@@ -67,19 +73,19 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_idempotent_consumer_params *p = &((const params *)params_)->consumer;
-    (void)pool;
     if (p->compare_payload && p->store != CONSUMER_TABLE && p->store != CONSUMER_WINDOW)
         return dlab_fail(err, DLAB_EINVAL,
                          "compare_payload needs a store that can hold payloads: use store = table or window");
-    return DLAB_OK;
+    return dlab_outages_check(p->faults, CONSUMER_NODES, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_idempotent_consumer_params design = with_bug(params_);
-    (void)pool;
-    return design.store == CONSUMER_TABLE && design.dedup_window != CONSUMER_DEFAULT_WINDOW &&
-           snprintf(text, size, "dedup_window has no effect if store = table: set store = window") > 0;
+    const dlab_idempotent_consumer_params *p = &((const params *)params_)->consumer;
+    if (((const params *)params_)->bug == BUG_WINDOW_TOO_SHORT && p->store <= CONSUMER_TABLE)
+        return snprintf(text, size,
+                        "bug = window_too_short has no effect without a window: set store = window") > 0;
+    return dlab_outages_warn(p->faults, pool, (double)p->commands / p->arrival_rate, text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -109,11 +115,39 @@ static const dlab_recipe recipes[] = {
     { NULL, NULL },
 };
 
+/* Additions commute. If nothing fails, expires or shares a key, they can take place at any time. */
+#define TIMES_MATTER                                                                                  \
+    "operation != add or store = window|bloom|cuckoo or key_reuse or crash_probability or faults or " \
+    "service varies or store_delay varies or keep = steps|series"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("guard external_effect lease", "store != none"),
+    DLAB_WHEN("external_effect", "guard = transaction"),
+    DLAB_WHEN("lease", "guard = lease"),
+    DLAB_WHEN("store_delay", "store != none or operation = fetch"),
+    DLAB_WHEN("compare_payload key_bytes", "store = table|window"),
+    DLAB_WHEN("dedup_window", "store = window|bloom|cuckoo"),
+    DLAB_WHEN("filter_error filter_keys generations", "store = bloom|cuckoo"),
+    DLAB_WHEN("concurrent_share", "duplicate"),
+    DLAB_WHEN("duplicate_delay", "duplicate or crash_probability or faults.kind = crash"),
+    DLAB_WHEN("reorder_delay", "reorder"),
+    DLAB_WHEN("crash_probability", "crashes_max"),
+    DLAB_WHEN("crashes_max", "crash_probability or faults.kind = crash"),
+    DLAB_WHEN("external_effect arrival_rate delay reorder reorder_delay", TIMES_MATTER),
+    DLAB_WHEN(
+        "accounts",
+        "operation != add or result.double_effects or result.lost or result.mismatches or keep = steps"),
+    DLAB_WHEN_END,
+};
+
 const dlab_model dlab_messaging_idempotent_consumer = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "messaging.idempotent_consumer",
-    .headline = "x=dedup_window:1:3600 y=missed_duplicates store=window duplicate=0.1",
+    .headline = "x=dedup_window:1:3600 y=missed_duplicates by=guard:transaction|check_then_act store=window "
+                "duplicate=0.5 concurrent_share=0.2 reps=5",
+    .essentials = "store guard operation duplicate crash_probability dedup_window",
+    .conditions = conditions,
     .title = "A consumer that must apply each command once",
     .doc = "Deposits arrive twice, late or at two workers at once, and workers crash between their steps. "
            "The consumer relies on idempotent operations, on versions, or on keys in a table, a Bloom "

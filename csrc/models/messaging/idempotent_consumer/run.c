@@ -3,12 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <distlab/intervals.h>
 #include <distlab/scheduler.h>
 
 #include "models/messaging/idempotent_consumer/idempotent_consumer.h"
 #include "models/messaging/idempotent_consumer/key_filter.h"
 
-enum { SEND, STEP, LOOKUP, FORGET }; /* events, in their order at equal times */
+/* Events, in their order at equal times. INTERRUPT is a crash of the fault plan, and ranks as a STEP. */
+enum { SEND, STEP, LOOKUP, FORGET, INTERRUPT };
 enum { COIN_CONCURRENT = DLAB_COIN_OWN, COIN_REUSE, COIN_CRASH };
 enum { EVICTION_STEPS = 20, WORDS_PER_STEP = 512 };
 
@@ -47,6 +49,9 @@ typedef struct simulation {
     int64_t generation, stored, stored_max;
     random_time delay, redelivery, reorder, service, store;
     dlab_rng account_rng, coins[COIN_CRASH + 1];
+    dlab_outages outages;
+    dlab_intervals intervals;
+    dlab_idempotent_consumer_sample sample;
 } simulation;
 
 static int64_t draw(random_time *t) { return dlab_sample_wait(&t->sampler, &t->rng); }
@@ -60,7 +65,8 @@ static bool coin(simulation *s, unsigned decides, uint64_t about, double p)
 static void schedule(simulation *s, uint32_t kind, int64_t time, delivery d)
 {
     const uint64_t packed = (uint64_t)d.worker.fetched << 32 | d.worker.position << 16 | d.number;
-    dlab_schedule(&s->scheduler, &(dlab_event){ time, kind, d.command, packed, (uint64_t)d.added_ns }, kind);
+    dlab_schedule(&s->scheduler, &(dlab_event){ time, kind, d.command, packed, (uint64_t)d.added_ns },
+                  kind == INTERRUPT ? STEP : kind);
 }
 
 static inline delivery delivery_of(const dlab_event *e)
@@ -70,19 +76,38 @@ static inline delivery delivery_of(const dlab_event *e)
     };
 }
 
+/* Schedule the end of a worker's work, or the crash of its instance that comes first, and return that time. A
+ * new delivery waits until its instance runs. */
+static int64_t schedule_work(simulation *s, uint32_t kind, delivery d, int64_t from, int64_t work_ns)
+{
+    const uint32_t node = (d.command + d.number) % CONSUMER_NODES;
+    int64_t end = dlab_outages_done(&s->outages, node, from, work_ns);
+    if (dlab_outages_any(&s->outages) && s->commands[d.command].crashes < s->p->crashes_max) {
+        const int64_t start = d.worker.position == 0 ? dlab_outages_done(&s->outages, node, from, 0) : from;
+        const int64_t crash = dlab_outages_crash(&s->outages, node, start, end);
+        if (crash <= end) {
+            s->commands[d.command].crashes++;
+            kind = INTERRUPT;
+            end = crash;
+        }
+    }
+    schedule(s, kind, end, d);
+    return end;
+}
+
 /* Begin the next step, and return when it ends. */
 static int64_t proceed(simulation *s, delivery d, int64_t from)
 {
     const unsigned parts = dlab_idempotent_consumer_next(s->p, &d.worker);
     const int64_t added = parts != 0 && parts != CONSUMER_APPLY ? draw(&s->store) : 0;
-    const int64_t end = dlab_later(dlab_later(from, added), parts & CONSUMER_APPLY ? draw(&s->service) : 0);
+    const int64_t length = dlab_later(added, parts & CONSUMER_APPLY ? draw(&s->service) : 0);
     d.added_ns = dlab_later(d.added_ns, added);
-    schedule(s, parts & CONSUMER_CHECK ? LOOKUP : STEP, end, d);
-    return end;
+    return schedule_work(s, parts & CONSUMER_CHECK ? LOOKUP : STEP, d, from, length);
 }
 
 static void deliver(simulation *s, uint32_t i, int64_t time)
 {
+    s->sample.queue_length++;
     proceed(s, (delivery){ .command = i, .number = s->commands[i].core.deliveries++ }, time);
 }
 
@@ -90,6 +115,7 @@ static void send(simulation *s, uint32_t i, int64_t now)
 {
     const dlab_idempotent_consumer_params *p = s->p;
     sent_command *c = &s->commands[i];
+    s->sample.offered.num++;
     c->account = (uint32_t)dlab_rng_below(&s->account_rng, (uint64_t)p->accounts);
     c->core = (dlab_idempotent_consumer_command){ .payload = i, .version = ++s->accounts[c->account].source };
     c->key = i > 0 && c[-1].key == i - 1 && coin(s, COIN_REUSE, i, p->key_reuse) ? i - 1 : i;
@@ -168,7 +194,10 @@ static void observe(simulation *s, const delivery *d, unsigned parts, int result
     const dlab_idempotent_consumer_row row = {
         dlab_seconds(now), d->command, d->number, c->account, result, s->accounts[c->account].balance
     };
-    if (dlab_wants(s->ctx, 0) && dlab_emit(s->ctx, 0, &row)) return;
+    if (dlab_wants(s->ctx, CONSUMER_STEPS_TABLE) && dlab_emit(s->ctx, CONSUMER_STEPS_TABLE, &row)) return;
+    s->sample.throughput.num += result == CONSUMER_ACKNOWLEDGED;
+    s->sample.skip_rate.num += result == CONSUMER_SKIPPED;
+    s->sample.queue_length -= result == CONSUMER_ACKNOWLEDGED || result == CONSUMER_CRASHED;
     if (result == CONSUMER_CRASHED || result == CONSUMER_BLOCKED) return;
     if (!c->looked_up) {
         dlab_ratio_add(&s->m->false_drops, result == CONSUMER_SKIPPED, 1);
@@ -182,7 +211,7 @@ static void observe(simulation *s, const delivery *d, unsigned parts, int result
     if (result == CONSUMER_ACKNOWLEDGED) dlab_histogram_record(&s->m->added_latency, d->added_ns);
 }
 
-static void step(simulation *s, delivery d, int64_t now)
+static void step(simulation *s, delivery d, int64_t now, bool interrupted)
 {
     const dlab_idempotent_consumer_params *p = s->p;
     sent_command *c = &s->commands[d.command];
@@ -192,19 +221,21 @@ static void step(simulation *s, delivery d, int64_t now)
     const bool known = e->key.state == CONSUMER_DONE,
                waits = (parts & CONSUMER_CHECK) && e->key.state == CONSUMER_HELD;
     const bool crashes =
-        !waits && c->crashes < p->crashes_max &&
+        !interrupted && !waits && c->crashes < p->crashes_max &&
         coin(s, COIN_CRASH, (uint64_t)d.command << 16 | d.number << 8 | parts, p->crash_probability);
+    const int effects = c->core.effects;
     const int result = dlab_idempotent_consumer_step(
         p, (dlab_idempotent_consumer_step_context){ &d.worker, &c->core, &e->key, &s->accounts[c->account] },
-        crashes);
+        crashes || interrupted);
+    s->sample.double_effects += effects > 0 && c->core.effects > effects;
     if (!known && e->key.state == CONSUMER_DONE) remember(s, c->key, now);
     observe(s, &d, parts, result, now);
     if (result == CONSUMER_CRASHED) {
-        c->crashes++;
+        c->crashes += crashes;
         deliver(s, d.command, dlab_later(now, draw(&s->redelivery)));
     } else if (result == CONSUMER_BLOCKED) {
         d.added_ns = dlab_later(d.added_ns, e->held_until - now);
-        schedule(s, LOOKUP, e->held_until, d);
+        schedule_work(s, LOOKUP, d, e->held_until, 0);
     } else if (result != CONSUMER_ACKNOWLEDGED) {
         const int64_t end = proceed(s, d, now);
         if (p->guard == CONSUMER_TRANSACTION) e->held_until = end;
@@ -240,6 +271,20 @@ static int begin(simulation *s)
     return ctx->err.code;
 }
 
+/* End the intervals of the series up to now. It stops where the next command after the last would be sent. */
+static void advance_series(simulation *s, int64_t now)
+{
+    const int64_t last = s->p->commands * dlab_ns(1 / s->p->arrival_rate);
+    while (s->intervals.end <= now && s->intervals.end <= last) {
+        s->sample.nodes_up = dlab_outages_up(&s->outages, s->intervals.end - 1);
+        if (dlab_intervals_next(&s->intervals)) return;
+    }
+    if (now < last) return;
+    s->sample.nodes_up = dlab_outages_up(&s->outages, last - 1);
+    (void)dlab_intervals_close(&s->intervals, last);
+    s->intervals.end = INT64_MAX;
+}
+
 static void audit(const simulation *s)
 {
     const dlab_idempotent_consumer_params *p = s->p;
@@ -269,19 +314,27 @@ int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
 {
     simulation s = { .p = p, .intended = intended, .m = m, .ctx = ctx };
     if (begin(&s)) return ctx->err.code;
-    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err)) send(&s, 0, 0);
+    const double span = (double)p->commands / p->arrival_rate;
+    const dlab_node_group nodes[] = { { "consumer", CONSUMER_NODES }, { NULL, 0 } };
+    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) &&
+        !dlab_intervals_open(&s.intervals, ctx, CONSUMER_SERIES_TABLE, p->interval, &s.sample, 1) &&
+        !dlab_outages_open(&s.outages, p->faults, nodes, DLAB_OUTAGES_ALL, span, ctx))
+        send(&s, 0, 0);
     for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);) {
+        if (s.intervals.end < INT64_MAX) advance_series(&s, e.time);
         if (e.kind == SEND) {
             send(&s, e.node, e.time);
         } else if (e.kind == FORGET) {
             s.entries[e.node].key.state = CONSUMER_FREE;
             s.stored--;
         } else {
-            step(&s, delivery_of(&e), e.time);
+            step(&s, delivery_of(&e), e.time, e.kind == INTERRUPT);
         }
     }
+    if (!ctx->err.code) advance_series(&s, DLAB_TIME_MAX);
     ctx->fingerprint = s.scheduler.fingerprint;
     dlab_scheduler_close(&s.scheduler);
+    dlab_outages_close(&s.outages);
     if (!ctx->err.code) audit(&s);
     return ctx->err.code;
 }

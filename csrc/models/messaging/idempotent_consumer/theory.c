@@ -85,7 +85,8 @@ int dlab_idempotent_consumer_theory(const dlab_idempotent_consumer_params *p, do
 {
     values[MISSED] = values[FALSE_DROPS] = values[BALANCE] = values[NEWER_READS] = NAN;
     if (!dlab_assume(ctx, p->crash_probability == 0 && p->key_reuse == 0, NULL,
-                     "crash_probability = 0 and key_reuse = 0"))
+                     "crash_probability = 0 and key_reuse = 0") ||
+        !dlab_assume(ctx, p->faults.count == 0, NULL, "no faults"))
         return DLAB_OK;
     dlab_explain_nan(ctx, "missed_duplicates",
                      "duplicates, constant processing times, and neither a filter nor a lease");

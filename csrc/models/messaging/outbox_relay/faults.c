@@ -1,5 +1,7 @@
 /* Faults. Every fault at a step is a coin of the chooser, and none is tossed once `fault_limit` is reached.
- * That keeps an enumeration finite, although a process repeats its steps after each crash. */
+ * That keeps an enumeration finite, although a process repeats its steps after each crash.
+ *
+ * The fault plan does not depend on the run. A step waits until the nodes that it needs are running. */
 #include "models/messaging/outbox_relay/internal.h"
 
 static bool toss(pipeline *s, unsigned coin, double probability)
@@ -31,14 +33,56 @@ void dlab_outbox_crashed(pipeline *s, uint32_t node, uint32_t step)
     dlab_outbox_trace(s, (dlab_trace_row){ .type = DLAB_TRACE_CRASH, .node = node, .peer = -1 });
 }
 
-int64_t dlab_outbox_delay(pipeline *s, const dlab_sampler *time)
+double dlab_outbox_slowness(const pipeline *s, uint32_t node)
 {
-    const int64_t usual = draw(s, time);
+    return dlab_outages_any(&s->outages) ? fmin(dlab_outages_at(&s->outages, node, now(s)).slow, 1e12) : 1;
+}
+
+int64_t dlab_outbox_delay(pipeline *s, uint32_t node, const dlab_sampler *time)
+{
+    const uint32_t store = time == &s->broker_delay ? s->broker_node : DATABASE_NODE;
+    const double slow = fmax(dlab_outbox_slowness(s, node), dlab_outbox_slowness(s, store));
+    const int64_t drawn = draw(s, time), usual = slow == 1 ? drawn : bounded_ns(dlab_seconds(drawn) * slow);
     return toss(s, COIN_STALL, s->p->step_stall) ? dlab_later(usual, dlab_ns(s->p->stall_time)) : usual;
 }
 
 attempt dlab_outbox_attempt(pipeline *s)
 {
-    if (toss(s, COIN_REFUSE, s->p->broker_error)) return (attempt){ false, false };
-    return (attempt){ true, !toss(s, COIN_LOSE_REPLY, s->p->reply_loss) };
+    const bool stored = !dlab_outages_at(&s->outages, s->broker_node, now(s)).crashed &&
+                        !toss(s, COIN_REFUSE, s->p->broker_error);
+    const attempt a = { stored, stored && !toss(s, COIN_LOSE_REPLY, s->p->reply_loss) };
+    s->m->failed_requests += !a.acknowledged;
+    return a;
+}
+
+/* The time for which a step waits for a node. With `fails`, it does not wait for one that has crashed. */
+static int64_t wait_for(const pipeline *s, uint32_t node, bool fails)
+{
+    if (fails && dlab_outages_at(&s->outages, node, now(s)).crashed) return 0;
+    return dlab_outages_done(&s->outages, node, now(s), 0) - now(s);
+}
+
+static int64_t wait_for_stores(const pipeline *s, uint32_t step)
+{
+    const bool publishes = step == STEP_PUBLISH || step == STEP_FORWARD || step == STEP_COPY;
+    const bool queries = step == STEP_UPDATE || step == STEP_COMMIT || step == STEP_FETCH ||
+                         step == STEP_MARK || step == STEP_COPY;
+    const int64_t database = queries ? wait_for(s, DATABASE_NODE, false) : 0;
+    if (database > 0) return database;
+    const bool broker = publishes || (step >= STEP_RELAY_OFFSET && step < STEP_COUNT);
+    return broker ? wait_for(s, s->broker_node, publishes) : 0;
+}
+
+bool dlab_outbox_postpones(pipeline *s, const dlab_event *e)
+{
+    if (e->kind == EVENT_ARRIVAL || e->kind == EVENT_CRASH || e->kind == EVENT_OUTAGE) return false;
+    reader *r = e->kind == EVENT_BEGIN || e->kind <= STEP_REPLY ? NULL : &s->readers[e->node];
+    int64_t wait_ns =
+        wait_for(s, r != NULL ? r->node : writer_node(s, (int32_t)e->node), e->kind <= STEP_REPLY);
+    if (wait_ns == 0) wait_ns = wait_for_stores(s, e->kind);
+    if (wait_ns == 0) return false;
+    const dlab_handle later = schedule(s, wait_ns, e->kind, e->node, event_message_id(e));
+    if (r != NULL)
+        *(e->kind == STEP_RELAY_OFFSET || e->kind == STEP_SINK_OFFSET ? &r->flush : &r->work) = later;
+    return true;
 }

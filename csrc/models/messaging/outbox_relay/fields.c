@@ -91,7 +91,7 @@ const dlab_field dlab_outbox_fields[] = {
     DLAB_FIELD(fields_params, tombstones, .dflt = 1,
                .doc = "A delete comes with a tombstone, which removes the row from the sink."),
     DLAB_FIELD(fields_params, crashing, .choices = DLAB_NAMES(OUTBOX_PROCESSES), .dflt = 7, .group = "Faults",
-               .doc = "Which processes can crash. A connector is a relay."),
+               .doc = "Which processes crash_rate and step_crash apply to. A connector is a relay."),
     DLAB_FIELD(fields_params, crash_rate, DLAB_RATE, .dflt = 1.0 / 3600, .low = 1e-5, .high = 0.1,
                .log_scale = true, .doc = "Crashes of each process per second of running time."),
     DLAB_FIELD(fields_params, restart, LONG_TIMER, .optional = true, .text = "10s", .low = 1, .high = 300,
@@ -110,10 +110,17 @@ const dlab_field dlab_outbox_fields[] = {
     DLAB_FIELD(fields_params, fault_limit, DLAB_OFF(-1), .dflt = -1, .max = 1e9, .high = 4,
                .doc = "Largest total of crashes at steps, stalls, refusals and lost replies in a run: the "
                       "scope of an enumeration. It does not limit crash_rate."),
-    DLAB_FIELD(fields_params, drain_limit, LONG_TIMER, .dflt = 86400, .low = 60, .high = 1e6, .group = "Run",
+    DLAB_FIELD(fields_params, drain_limit, LONG_TIMER, .dflt = 86400, .low = 1, .high = 1e6, .group = "Run",
                .doc = "Longest time that a run continues after its last writer has started."),
     DLAB_FIELD(fields_params, progress_interval, LONG_TIMER, .dflt = 1, .low = 0.1, .high = 60,
                .doc = "The table `progress` gets a row at the first step in each interval of this length."),
+    DLAB_FIELD(
+        fields_params, faults,
+        DLAB_OUTAGES_FIELD(
+            "Crashes, pauses and slowness of the nodes `database`, `writer`, `relay`, `broker` and `sink`, "
+            "numbered from 0 in this order. A crashed broker refuses requests; "
+            "otherwise they wait for a store that is down. Faults end after events / event_rate "
+            "seconds, or the time that a snapshot needs if that is longer.")),
     DLAB_END,
 };
 
@@ -161,13 +168,16 @@ const dlab_field dlab_outbox_metric_fields[] = {
                .doc = "Age of the oldest log entry that the connector asked for."),
     DLAB_FIELD(fields_metrics, purges, DLAB_COUNTED,
                .doc = "Number of times that the connector found its position purged."),
-    DLAB_FIELD(fields_metrics, crashes, DLAB_COUNTED, .doc = "Number of crashes."),
+    DLAB_FIELD(fields_metrics, crashes, DLAB_COUNTED,
+               .doc = "Number of crashes of relays and tasks, and of requests whose writer crashed."),
     DLAB_FIELD(fields_metrics, crash_point, .choices = DLAB_NAMES(OUTBOX_STEPS),
                .doc =
                    "First step that a crash prevented. Crashes of relays and tasks by crash_rate have none."),
     DLAB_FIELD(fields_metrics, settled, DLAB_MEASURED_SHARE,
                .doc = "Share of runs that ended with all work done and all processes up."),
     DLAB_GROUP(fields_metrics, invariants, violation_fields),
+    DLAB_FIELD(fields_metrics, failed_requests, DLAB_COUNTED,
+               .doc = "Number of requests that the broker refused, or whose reply was lost."),
     DLAB_END,
 };
 
@@ -199,7 +209,7 @@ const dlab_table dlab_outbox_tables[] = {
       .columns = progress_columns,
       .row_size = sizeof(progress_row),
       .series = true },
-    DLAB_ROWS(changes, "What became of each change."),
+    DLAB_EVENT_ROWS(changes, "What became of each change."),
     { .name = NULL },
 };
 

@@ -9,7 +9,7 @@
 
 /* The value of a row is the number of the change that wrote it, from 1, or one of these. */
 enum { VALUE_ORIGINAL = 0, VALUE_ABSENT = -1, VALUE_GARBLED = -2 };
-enum { EVENT_ARRIVAL = STEP_COUNT, EVENT_BEGIN, EVENT_CRASH, EVENT_RESTART };
+enum { EVENT_ARRIVAL = STEP_COUNT, EVENT_BEGIN, EVENT_CRASH, EVENT_RESTART, EVENT_OUTAGE };
 enum { COIN_CRASH = DLAB_COIN_OWN, COIN_STALL, COIN_REFUSE, COIN_LOSE_REPLY };
 enum { DATABASE_NODE = 0 };
 
@@ -77,6 +77,7 @@ typedef struct pipeline {
     int64_t arrived, faults, deadline_ns;
     uint64_t tosses;
     double queries;
+    dlab_outages outages;
 } pipeline;
 
 typedef struct attempt {
@@ -84,6 +85,10 @@ typedef struct attempt {
 } attempt;
 
 static inline int64_t now(const pipeline *s) { return s->scheduler.now; }
+static inline uint32_t writer_node(const pipeline *s, int32_t number)
+{
+    return 1 + (uint32_t)((number - 1) % s->p->writers);
+}
 static inline int32_t *entries(const reader *relay) { return relay->queue.rows; }
 static inline int64_t draw(pipeline *s, const dlab_sampler *time)
 {
@@ -125,8 +130,14 @@ bool dlab_outbox_crashes(pipeline *s, uint32_t role);
 int64_t dlab_outbox_lifetime(const pipeline *s, uint32_t role, dlab_rng *rng);
 /* Count and trace a crash before a step. */
 void dlab_outbox_crashed(pipeline *s, uint32_t node, uint32_t step);
-/* Draw the time of a step, including a stall if there is one. */
-int64_t dlab_outbox_delay(pipeline *s, const dlab_sampler *time);
+/* Draw the time of a node's step, including a stall if there is one. */
+int64_t dlab_outbox_delay(pipeline *s, uint32_t node, const dlab_sampler *time);
+
+/* How many times as long the work of a node takes now. */
+double dlab_outbox_slowness(const pipeline *s, uint32_t node);
+
+/* If an event needs a node that the fault plan has stopped, schedule it again and return true. */
+bool dlab_outbox_postpones(pipeline *s, const dlab_event *e);
 /* Decide whether the broker stores a request, and whether its reply arrives. */
 attempt dlab_outbox_attempt(pipeline *s);
 

@@ -58,17 +58,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    (void)pool;
-    return dlab_outbox_check(&((const params *)params_)->outbox, err);
-}
-
-static const char *unused_setting(const dlab_outbox_params *p)
-{
-    if (p->pattern != OUTBOX_POLLING && p->relay_workers > 1)
-        return "relay_workers has no effect unless pattern = polling";
-    if (p->pattern != OUTBOX_LOG_TAILING && (isfinite(p->log_retention) || p->schema_every > 0))
-        return "log_retention and schema_every have no effect unless pattern = log_tailing";
-    return NULL;
+    const dlab_outbox_params *p = &((const params *)params_)->outbox;
+    return dlab_outbox_check(p, err) ? err->code
+                                     : dlab_outages_check(p->faults, dlab_outbox_nodes(p), pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -77,7 +69,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const double length = (double)p->snapshot_rows / p->snapshot_rate;
     const double end = (double)p->events / p->event_rate + p->drain_limit;
     const bool restarts = p->snapshot_mode == OUTBOX_INITIAL && (p->crashing >> OUTBOX_RELAY & 1u) != 0;
-    (void)pool;
     if (p->snapshot_mode != OUTBOX_NEVER && length >= end)
         return snprintf(text, size,
                         "the snapshot takes at least %.4g s, so the run ends before it: raise drain_limit",
@@ -88,7 +79,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
         return snprintf(text, size,
                         "each crash restarts the snapshot, so runs may end before it is "
                         "complete: raise drain_limit") > 0;
-    return unused_setting(p) != NULL && snprintf(text, size, "%s", unused_setting(p)) > 0;
+    return dlab_outages_warn(p->faults, pool, dlab_outbox_span(p), text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -106,6 +97,8 @@ static const char *const theory_columns[] = { "divergent_fraction", "publish_lat
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_outbox_theory exact = dlab_outbox_expect(&((const params *)params_)->outbox, ctx->pool);
+    const bool calm =
+        dlab_assume(ctx, ((const params *)params_)->outbox.faults.count == 0, NULL, "no faults");
     dlab_explain_nan(ctx, "divergent_fraction",
                      "dual writes by two writers to a new key each time, with exponential delays, that "
                      "finish in time without errors, crashes, deletions or versions");
@@ -120,14 +113,57 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         "one initial snapshot that ends well within drain_limit, disturbed only by a crash_rate");
     const double known[] = { exact.divergent_fraction, exact.publish_latency, exact.lost_events,
                              exact.ghost_events, exact.snapshot_time };
-    for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = known[k];
+    for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = calm ? known[k] : NAN;
     return DLAB_OK;
 }
+
+#define DUAL_WRITE "pattern != polling|log_tailing"
+
+/* The default crash_rate and broker_error are so low that most runs have no fault. What acts only on a fault
+ * therefore tests the metrics. Settings that prevent faults also apply wherever faults are frequent. */
+#define HAD_FAULT "result.crashes or result.failed_requests"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("writer_gap", "writers > 1"),
+    DLAB_WHEN("delete_fraction", DUAL_WRITE
+              " or not tombstones or snapshot_mode != never or result.divergent_keys or keep = progress"),
+    DLAB_WHEN("retries",
+              "(" DUAL_WRITE
+              " or bug = publish_then_commit) and (broker_error or reply_loss or faults.kind = crash)"),
+    DLAB_WHEN("retry_delay", "result.failed_requests or (client_retry and result.crashes)"),
+    DLAB_WHEN("client_retry", HAD_FAULT),
+    DLAB_WHEN("poll_interval relay_workers", "pattern = polling"),
+    DLAB_WHEN("batch", "pattern = polling|log_tailing"),
+    DLAB_WHEN("cdc_* snapshot_* chunk_rows log_retention on_purge schema_*", "pattern = log_tailing"),
+    DLAB_WHEN("snapshot_rows snapshot_rate chunk_rows", "snapshot_mode != never"),
+    DLAB_WHEN("on_purge", "log_retention"),
+    DLAB_WHEN("schema_every", "not schema_history"),
+    DLAB_WHEN("schema_history", "schema_every"),
+    DLAB_WHEN("offset_interval",
+              "step_crash or faults or result.crashes or result.settled < 1 or keep = trace|progress"),
+    DLAB_WHEN("sink", DUAL_WRITE
+              " or snapshot_mode != never or result.duplicates or result.order_inversions or result.crashes"),
+    DLAB_WHEN(
+        "tasks",
+        "sink_time or step_crash or faults or result.crashes or result.settled < 1 or keep = trace|progress"),
+    DLAB_WHEN("tombstones", "delete_fraction"),
+    DLAB_WHEN("crashing",
+              "step_crash or (crash_rate and (crash_rate > 0.001 or step_stall or " HAD_FAULT "))"),
+    DLAB_WHEN("crash_rate step_crash", "crashing"),
+    DLAB_WHEN("restart", "result.crashes"),
+    DLAB_WHEN("stall_time", "step_stall"),
+    DLAB_WHEN("fault_limit", "step_crash or step_stall or reply_loss or broker_error > 0.0001 or " HAD_FAULT),
+    DLAB_WHEN("progress_interval", "keep = progress"),
+    DLAB_WHEN_END,
+};
 
 const dlab_model dlab_messaging_outbox_relay = {
     DLAB_DESCRIPTOR,
     .name = "messaging.outbox_relay",
-    .headline = "x=poll_interval y=publish_latency_mean",
+    .headline = "x=step_crash:0:0.05 y=divergent_fraction by=pattern:database_first|broker_first|polling "
+                "crashing=writer reps=10",
+    .essentials = "pattern broker_error step_crash poll_interval sink event_rate",
+    .conditions = conditions,
     .title = "Dual writes, the outbox and change data capture",
     .doc = "Changes go to a database, and their events through a broker to a sink. Writers publish the "
            "events themselves, or a relay polls an outbox table, or a connector copies the table and tails "

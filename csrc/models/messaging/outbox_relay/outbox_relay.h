@@ -15,6 +15,8 @@
 #include <distlab/trace.h>
 #include <distlab/vocabulary.h>
 
+#include "components/outages/outages.h"
+
 #define OUTBOX_PATTERNS(X)                     \
     X(OUTBOX_DATABASE_FIRST, "database_first") \
     X(OUTBOX_BROKER_FIRST, "broker_first")     \
@@ -70,6 +72,7 @@ typedef struct dlab_outbox_params {
     double drain_limit, progress_interval;
     uint32_t crashing;
     bool client_retry, schema_history, tombstones;
+    dlab_ref faults;
 } dlab_outbox_params;
 
 typedef struct dlab_outbox_bugs {
@@ -84,6 +87,7 @@ typedef struct dlab_outbox_metrics {
     double query_rate, snapshot_time, retention_needed;
     int32_t crash_point;
     dlab_violations invariants;
+    int64_t failed_requests;
 } dlab_outbox_metrics;
 
 typedef struct dlab_outbox_progress {
@@ -110,6 +114,26 @@ extern const dlab_trace_schema dlab_outbox_schema;
 static inline int64_t dlab_outbox_keys(const dlab_outbox_params *p)
 {
     return p->keys > 0 ? p->keys : (p->events + p->writers - 1) / p->writers;
+}
+
+/* The number of relays; a connector is one. */
+static inline int64_t dlab_outbox_relays(const dlab_outbox_params *p)
+{
+    return p->pattern == OUTBOX_POLLING ? p->relay_workers : p->pattern == OUTBOX_LOG_TAILING;
+}
+
+/* The nodes are the database, the writers, the relays, the broker and the tasks. */
+static inline int64_t dlab_outbox_nodes(const dlab_outbox_params *p)
+{
+    return 2 + p->writers + dlab_outbox_relays(p) + p->tasks;
+}
+
+/* The expected length of the input in seconds: the changes, or an undisturbed snapshot if that is longer. */
+static inline double dlab_outbox_span(const dlab_outbox_params *p)
+{
+    const double snapshot =
+        p->snapshot_mode == OUTBOX_NEVER ? 0 : (double)p->snapshot_rows / p->snapshot_rate;
+    return fmax((double)p->events / p->event_rate, snapshot);
 }
 
 /* Check that the parameters fit together. */

@@ -70,7 +70,8 @@ static void copy_or_wait(pipeline *s, reader *r)
     const uint32_t chunk = s->snapshot.next;
     if (chunk < s->snapshot.chunks) {
         const double rows = (double)(first_row(s, chunk + 1) - first_row(s, chunk));
-        schedule_work(s, r, bounded_ns(rows / s->p->snapshot_rate), STEP_COPY, 0);
+        schedule_work(s, r, bounded_ns(rows / s->p->snapshot_rate * dlab_outbox_slowness(s, r->node)),
+                      STEP_COPY, 0);
         return;
     }
     r->idle = true;
@@ -180,7 +181,8 @@ static uint32_t trace(pipeline *s, const reader *r, uint32_t step, uint32_t mess
 
 static void request(pipeline *s, reader *r, uint32_t step, int64_t wait_ns)
 {
-    const int64_t delay = dlab_outbox_delay(s, step == STEP_FORWARD ? &s->broker_delay : &s->database_delay);
+    const int64_t delay =
+        dlab_outbox_delay(s, r->node, step == STEP_FORWARD ? &s->broker_delay : &s->database_delay);
     schedule_work(s, r, dlab_later(wait_ns, delay), step, trace(s, r, step, 0));
 }
 

@@ -46,8 +46,7 @@ static void schedule_crash(pipeline *s, reader *r, int64_t from_ns)
     schedule(s, wait_ns, EVENT_CRASH, (uint32_t)(r - s->readers), 0);
 }
 
-/* Crash a relay or a task, and return the time until its restart. */
-static int64_t crash(pipeline *s, reader *r, uint32_t step)
+static void stop(pipeline *s, reader *r, uint32_t step)
 {
     dlab_outbox_crashed(s, r->node, step);
     if (r->role == OUTBOX_RELAY) dlab_outbox_relay_wake(s, r);
@@ -56,10 +55,33 @@ static int64_t crash(pipeline *s, reader *r, uint32_t step)
     r->work = r->flush = (dlab_handle){ 0 };
     r->next = r->end = r->stored;
     r->down = true;
+}
+
+/* Crash a relay or a task, and return the time until its restart. */
+static int64_t crash(pipeline *s, reader *r, uint32_t step)
+{
+    stop(s, r, step);
     if (s->p->restart.kind < 0) return DLAB_TIME_MAX;
     const int64_t wait_ns = dlab_sample_wait(&s->restart, &r->crashes);
     schedule_work(s, r, wait_ns, EVENT_RESTART, 0);
     return wait_ns;
+}
+
+/* Schedule the next crash of the fault plan from this time on. */
+static void schedule_outage(pipeline *s, reader *r, int64_t from)
+{
+    const int64_t at = dlab_outages_crash(&s->outages, r->node, from, DLAB_TIME_MAX);
+    if (at < INT64_MAX) schedule(s, at - now(s), EVENT_OUTAGE, (uint32_t)(r - s->readers), 0);
+}
+
+/* The restart is due at once, and is postponed like every step of a node that is down. */
+static void begin_outage(pipeline *s, reader *r)
+{
+    if (!r->down) {
+        stop(s, r, STEP_NONE);
+        schedule_work(s, r, 0, EVENT_RESTART, 0);
+    }
+    schedule_outage(s, r, dlab_outages_done(&s->outages, r->node, now(s), 0));
 }
 
 static void trace_node(pipeline *s, int32_t type, uint32_t role, uint32_t node)
@@ -104,7 +126,9 @@ static void simulate(pipeline *s)
             report_ns = next_tick(now(s), 0, dlab_ns(s->p->progress_interval));
         }
         if (!dlab_next(&s->scheduler, s->deadline_ns, &e)) return;
+        if (dlab_outages_any(&s->outages) && dlab_outbox_postpones(s, &e)) continue;
         if (e.kind == EVENT_ARRIVAL) arrive(s);
+        else if (e.kind == EVENT_OUTAGE) begin_outage(s, &s->readers[e.node]);
         else if (e.kind == EVENT_BEGIN) dlab_outbox_writer_begin(s, (int32_t)e.node);
         else if (e.kind <= STEP_REPLY)
             dlab_outbox_writer_step(s, (int32_t)e.node, e.kind, event_message_id(&e));
@@ -130,6 +154,7 @@ static void start_nodes(pipeline *s)
         r->poll_phase_ns = dlab_ns(poll * dlab_rng_unit(&r->crashes));
         r->offset_phase_ns = dlab_ns(p->offset_interval * dlab_rng_unit(&r->crashes));
         schedule_crash(s, r, 0);
+        schedule_outage(s, r, 0);
         start(s, r, DLAB_TRACE_START);
     }
 }
@@ -144,7 +169,7 @@ static int open_stores(pipeline *s)
     const dlab_outbox_params *p = s->p;
     dlab_ctx *ctx = s->ctx;
     const bool filled = p->snapshot_mode != OUTBOX_NEVER;
-    s->relays = p->pattern == OUTBOX_POLLING ? (uint32_t)p->relay_workers : p->pattern == OUTBOX_LOG_TAILING;
+    s->relays = (uint32_t)dlab_outbox_relays(p);
     s->reader_count = s->relays + (uint32_t)p->tasks;
     s->keys = (uint32_t)dlab_outbox_keys(p);
     if (dlab_step(ctx, (uint64_t)(p->events + s->keys) / 8)) return ctx->err.code;
@@ -171,7 +196,11 @@ int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_out
     dlab_stream(ctx, &s.arrivals, dlab_purpose_of("messaging.outbox.arrivals"), 0);
     dlab_stream(ctx, &s.delays, dlab_purpose_of("messaging.outbox.delays"), 0);
     dlab_stream(ctx, &s.coins, dlab_purpose_of("messaging.outbox.coins"), 0);
-    if (dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK) {
+    const dlab_node_group nodes[] = { { "database", 1 }, { "writer", p->writers }, { "relay", s.relays },
+                                      { "broker", 1 },   { "sink", p->tasks },     { NULL, 0 } };
+    if (dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
+        dlab_outages_open(&s.outages, p->faults, nodes, DLAB_OUTAGES_ALL, dlab_outbox_span(p), ctx) ==
+            DLAB_OK) {
         start_nodes(&s);
         schedule_arrival(&s);
         simulate(&s);
@@ -183,5 +212,6 @@ int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_out
         dlab_rows_free(&s.readers[k].records, ctx->arena.memory);
     }
     dlab_scheduler_close(&s.scheduler);
+    dlab_outages_close(&s.outages);
     return ctx->err.code;
 }

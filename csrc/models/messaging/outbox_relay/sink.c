@@ -14,7 +14,9 @@ void dlab_outbox_sink_continue(pipeline *s, reader *r)
 {
     if (r->down || r->work.word != 0 || r->next == r->records.count) return;
     const uint32_t bulk = r->records.rows[r->next].bulk;
-    schedule_work(s, r, bounded_ns(s->p->sink_time * (bulk > 0 ? bulk : 1)), STEP_APPLY, 0);
+    schedule_work(s, r,
+                  bounded_ns(s->p->sink_time * (bulk > 0 ? bulk : 1) * dlab_outbox_slowness(s, r->node)),
+                  STEP_APPLY, 0);
 }
 
 void dlab_outbox_append(pipeline *s, int64_t task, record item)

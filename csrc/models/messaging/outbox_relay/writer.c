@@ -12,15 +12,11 @@ static const uint8_t programs[][4] = {
     [OUTBOX_LOG_TAILING] = { STEP_UPDATE, STEP_COMMIT, STEP_REPLY },
 };
 
-static uint32_t node_of(const pipeline *s, int32_t number)
-{
-    return 1 + (uint32_t)((number - 1) % s->p->writers);
-}
-
 /* Trace the request of a step: its sending if `message` is 0, and otherwise its arrival. */
 static uint32_t writer_trace(pipeline *s, int32_t number, uint32_t step, uint32_t message)
 {
-    const uint32_t writer = node_of(s, number), store = step == STEP_PUBLISH ? s->broker_node : DATABASE_NODE;
+    const uint32_t writer = writer_node(s, number),
+                   store = step == STEP_PUBLISH ? s->broker_node : DATABASE_NODE;
     return dlab_outbox_trace(s, (dlab_trace_row){ 0, message ? DLAB_TRACE_DELIVER : DLAB_TRACE_SEND, step,
                                                   message ? store : writer, message ? writer : store, message,
                                                   s->changes[number].key, number });
@@ -35,7 +31,7 @@ static void writer_request(pipeline *s, int32_t number, int64_t wait_ns)
         const dlab_sampler *time = step == STEP_UPDATE   ? &s->database_delay
                                    : step == STEP_COMMIT ? &s->transaction_time
                                                          : &s->broker_delay;
-        wait_ns = dlab_later(wait_ns, dlab_outbox_delay(s, time));
+        wait_ns = dlab_later(wait_ns, dlab_outbox_delay(s, writer_node(s, number), time));
         message = writer_trace(s, number, step, 0);
     }
     schedule(s, wait_ns, step, (uint32_t)number, message);
@@ -111,13 +107,15 @@ void dlab_outbox_writer_begin(pipeline *s, int32_t number)
     c->done = c->failures = 0;
     c->ahead = s->relays == 0;
     c->dies_ns = dlab_later(now(s), dlab_outbox_lifetime(s, OUTBOX_WRITER, &s->coins));
+    const int64_t planned = dlab_outages_crash(&s->outages, writer_node(s, number), now(s), c->dies_ns);
+    if (planned <= c->dies_ns) c->dies_ns = planned - 1;
     writer_request(s, number, 0);
 }
 
 void dlab_outbox_writer_step(pipeline *s, int32_t number, uint32_t step, uint32_t message)
 {
     if (now(s) > s->changes[number].dies_ns || dlab_outbox_crashes(s, OUTBOX_WRITER)) {
-        const uint32_t node = node_of(s, number);
+        const uint32_t node = writer_node(s, number);
         dlab_outbox_crashed(s, node, step);
         dlab_outbox_trace(
             s,

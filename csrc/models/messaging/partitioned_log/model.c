@@ -6,6 +6,7 @@
  * with unlimited buffers. The rules of replication and their sources are in log/rules.h, and log/log.h
  * says how the other parts build on them. */
 #include <math.h>
+#include <stdio.h>
 
 #include <distlab/cluster.h>
 
@@ -44,18 +45,21 @@ typedef struct metrics {
     dlab_violations invariants;
 } metrics;
 
+#define CLUSTER "scenario = cluster"
+#define PROCESSOR "scenario = processor"
+
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, log, dlab_log_fields),
-    DLAB_GROUP(params, group, dlab_consumers_fields),
-    DLAB_GROUP(params, txn, dlab_txn_fields),
-    DLAB_GROUP(params, storage, dlab_retention_fields),
+    DLAB_GROUP(params, log, dlab_log_fields, .when = CLUSTER),
+    DLAB_GROUP(params, group, dlab_consumers_fields, .when = CLUSTER),
+    DLAB_GROUP(params, txn, dlab_txn_fields, .when = CLUSTER),
+    DLAB_GROUP(params, storage, dlab_retention_fields, .when = CLUSTER),
     DLAB_FIELD(
         params, scenario, .choices = DLAB_NAMES(SCENARIOS), .group = "Processor",
         .doc =
             "What is run or searched: the cluster, or one read-process-write loop. Of the parameters above, "
             "the loop uses only commit, poll_records, service, consumer_crash_rate, consumer_restart, "
             "isolation, transaction_timeout, transaction_scan, hang_for, delay and duration."),
-    DLAB_GROUP(params, processor, dlab_processor_fields),
+    DLAB_GROUP(params, processor, dlab_processor_fields, .when = PROCESSOR),
     DLAB_FIELD(params, explored, .choices = DLAB_NAMES(EXPLORED), .group = "Search",
                .doc = "The protocol that a search of schedules looks at. In replication, operations are "
                       "batches, and timeouts end sessions or remove followers from the ISR."),
@@ -77,7 +81,7 @@ static const dlab_table output_tables[] = {
     DLAB_TRACE_TABLE,
     DLAB_LOG_TABLE(series, .series = true, .doc = "Writes and in-sync replicas over time."),
     DLAB_LOG_TABLE(replicas, .series = true, .keys = 1, .doc = "The replicas of partition 0 over time."),
-    DLAB_LOG_TABLE(records, .doc = "The history of every record, batch by batch."),
+    DLAB_LOG_TABLE(records, .events = true, .doc = "The history of every record, batch by batch."),
     DLAB_CONSUMERS_SERIES,
     DLAB_CONSUMERS_OWNERSHIP,
     DLAB_TXN_TABLE,
@@ -142,6 +146,13 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const params *p = params_;
     (void)pool;
+    if (p->scenario == SCENARIO_CLUSTER && p->log.max_in_flight < DLAB_LOG_REMEMBERED &&
+        p->txn.transaction_interval == 0 && p->group.group_plan.count == 0 &&
+        dlab_log_sends_one_by_one(&p->log))
+        return snprintf(
+                   text, size,
+                   "max_in_flight hardly matters while replies arrive within linger and batches do not fill: "
+                   "raise delay or arrival_rate") > 0;
     return dlab_log_warn(&p->log, text, size);
 }
 
@@ -210,11 +221,84 @@ static const dlab_recipe recipes[] = {
     { NULL, NULL },
 };
 
+#define BROKERS_FAIL "faults or crash_rate or power_loss_at"
+#define SENDS_FAIL                                                                                        \
+    BROKERS_FAIL " or produce_errors or disconnects or producer_crash_rate or result.batches_retried or " \
+                 "result.success_ratio < 1"
+#define MEMBERS_CHANGE "consumer_crash_rate or change_at or group_plan"
+#define TRANSACTIONS "(" CLUSTER " and transaction_interval) or (" PROCESSOR " and commit = txn)"
+
+/* The cleaner can also run during heal_time, which only the metrics show. */
+#define CLEANER_RUNS "cleanup_interval <= duration or result.records_expired or result.records_compacted"
+
+static const dlab_when conditions[] = {
+    /* Brokers and producers. */
+    DLAB_WHEN_INSTEAD("delay duration", ""),
+    DLAB_WHEN("min_insync unclean replica_lag_max replica_fetch_wait", "replication_factor > 1"),
+    DLAB_WHEN("replica_delay", "replication_factor > 1 or transaction_interval"),
+    DLAB_WHEN("min_insync replica_lag_max", BROKERS_FAIL " or result.isr_shrinks"),
+    DLAB_WHEN("unclean elr broker_session", BROKERS_FAIL),
+    DLAB_WHEN("flush_messages fsync", "flush = messages"),
+    DLAB_WHEN("flush_interval", "flush = interval and (" BROKERS_FAIL " or keep = series|replicas)"),
+    DLAB_WHEN("writeback", BROKERS_FAIL " or flush = messages or keep = series|replicas"),
+    DLAB_WHEN("partitions_added_at", "partitions_added"),
+    DLAB_WHEN("idempotence", "acks = all and producer_retries and (max_in_flight > 5 or " SENDS_FAIL ")"),
+    DLAB_WHEN("producer_retries producer_backoff*", "acks != none and (" SENDS_FAIL ")"),
+    DLAB_WHEN("restart", "crash_rate or power_loss_at"),
+    DLAB_WHEN("crash_kind", "crash_rate or faults.kind = crash"),
+    DLAB_WHEN("power_loss_share", "power_loss_at"),
+    DLAB_WHEN("interval", "keep = series|replicas|group_series|stability|storage"),
+
+    /* The consumer group. */
+    DLAB_WHEN_INSTEAD("poll_records service commit consumer_crash_rate", "consumers or " PROCESSOR),
+    DLAB_WHEN_INSTEAD("consumer_restart", PROCESSOR " or (consumers and (" MEMBERS_CHANGE "))"),
+    DLAB_WHEN_INSTEAD("explored group_partitions group_records", "search"),
+    DLAB_WHEN("group_protocol assignor static_members session_timeout heartbeat_interval "
+              "initial_rebalance_delay assign_cost poll_interval poll_cost commit_interval offset_reset "
+              "poison error_probability dependency_* max_deliveries redelivery_* retry_blocks dead_letter "
+              "redrive_at change_at group_change changed_consumer roll_interval group_plan",
+              "consumers"),
+    DLAB_WHEN("group_protocol static_members session_timeout heartbeat_interval initial_rebalance_delay "
+              "assign_cost",
+              MEMBERS_CHANGE " or result.late_polls"),
+    DLAB_WHEN("initial_rebalance_delay", "group_protocol = classic"),
+    DLAB_WHEN("commit_interval", "commit = auto"),
+    DLAB_WHEN("offset_reset", "result.records_expired"),
+    DLAB_WHEN("dependency_fails_at", "dependency_outage"),
+    DLAB_WHEN("max_deliveries redelivery_* retry_blocks dead_letter redrive_at",
+              "poison or error_probability or dependency_outage or group_plan.change = poison"),
+    DLAB_WHEN("redrive_at", "dead_letter"),
+    DLAB_WHEN("group_change changed_consumer roll_interval", "change_at"),
+    DLAB_WHEN("changed_consumer", "group_change = leave|crash|restart"),
+    DLAB_WHEN("roll_interval", "group_change = rolling_restart"),
+
+    /* Transactions and the processor. */
+    DLAB_WHEN("transaction_records transactional_producers transaction_aborts hang_at replace_after",
+              "transaction_interval"),
+    DLAB_WHEN_INSTEAD("transaction_timeout transaction_scan isolation", TRANSACTIONS),
+    DLAB_WHEN_INSTEAD("hang_for", "(" CLUSTER " and hang_at) or zombie"),
+    DLAB_WHEN("replace_after", "hang_at"),
+    DLAB_WHEN("crash_record", "crash_point != none"),
+
+    /* Retention. */
+    DLAB_WHEN("retention retention_bytes", "cleanup != compact"),
+    DLAB_WHEN("dirty_ratio tombstone_retention", "cleanup != delete"),
+    DLAB_WHEN("retention retention_bytes segment_* dirty_ratio tombstone_retention", CLEANER_RUNS),
+    DLAB_WHEN("cleanup_interval", "cleanup != delete or retention_bytes or retention <= duration or "
+                                  "result.records_expired or result.records_retracted"),
+    DLAB_WHEN("tombstone_share", "cleanup != delete or replay_at"),
+    DLAB_WHEN("tombstone_retention", "tombstone_share"),
+    DLAB_WHEN("replay_rate", "replay_at"),
+    DLAB_WHEN_END,
+};
+
 const dlab_model dlab_messaging_partitioned_log = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "messaging.partitioned_log",
-    .headline = "x=linger y=latency_mean",
+    .headline = "x=replica_delay:0.0005:0.01 y=latency_mean by=acks:leader|all consumers=0 reps=8",
+    .essentials = "arrival_rate partitions acks replication_factor consumers linger",
+    .conditions = conditions,
     .title = "A partitioned log like Kafka",
     .doc = "Producers write batches to the partitions of a topic, with the semantics of Apache Kafka 4.1. "
            "Each partition has a leader, in-sync replicas and a high watermark. Brokers crash, lag and lose "

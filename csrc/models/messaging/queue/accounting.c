@@ -100,6 +100,7 @@ static void audit_copies(queue_run *q)
     };
     for (const copy *c = q->copies; c != NULL && !dlab_step(q->ctx, 1); c = c->older) {
         ++*accounts[c->state];
+        out->overdue_locks += c->state == LOCKED && is_overdue(q, c);
         fate_of(c)->kept |= c->state <= DEAD;
         fate_of(c)->acked |= c->state == ACKED;
         if (q->p->ack == QUEUE_BEFORE && c->receipt > 1) dlab_break(&out->invariants, QUEUE_AT_MOST_ONCE);

@@ -27,6 +27,7 @@ static void lock(queue_run *q, copy *c, uint32_t node)
 {
     connection *to = &q->connections[node];
     dlab_queue_move(q, c, LOCKED);
+    c->locked_at = now(q);
     c->link = &to->locks;
     c->next = to->locks;
     if (c->next != NULL) c->next->link = &c->next;

@@ -55,9 +55,9 @@ const dlab_field dlab_queue_fields[] = {
                .doc = "Time for which a consumer keeps renewing the lock of the message that it works on."
                       " Renewals arrive at once."),
     DLAB_FIELD(dlab_queue_settings, subscriptions, .dflt = 3, .min = 1, .max = QUEUE_CONSUMERS_MAX, .low = 1,
-               .high = 10, .group = "Broker", .doc = "Number of subscriptions of the topic (pubsub)."),
+               .high = 10, .group = "Broker", .doc = "Number of subscriptions of the topic."),
     DLAB_FIELD(dlab_queue_settings, match_share, DLAB_SHARE, .dflt = 1,
-               .doc = "Probability that a message passes the filter of a subscription (pubsub)."),
+               .doc = "Probability that a message passes the filter of a subscription."),
     DLAB_FIELD(dlab_queue_settings, visibility_timeout, LIMIT, .dflt = 30, .low = 0.3, .high = 60,
                .doc = "Time from a delivery until its lock expires and the message can be delivered "
                       "again. None: until the connection closes, as in RabbitMQ."),
@@ -87,7 +87,7 @@ const dlab_field dlab_queue_fields[] = {
                .doc = "Time until a message that a consumer has returned is delivered again."),
     DLAB_FIELD(dlab_queue_settings, redelivery_growth, .dflt = 1, .min = 1, .max = 10, .low = 1, .high = 3,
                .doc = "Factor by which each further redelivery delay is longer."),
-    DLAB_FIELD(dlab_queue_settings, redelivery_delay_max, SPAN, .dflt = 43200, .low = 1, .high = 43200,
+    DLAB_FIELD(dlab_queue_settings, redelivery_delay_max, SPAN, .dflt = 43200, .low = 0.1, .high = 43200,
                .doc = "Longest redelivery delay."),
     DLAB_FIELD(dlab_queue_settings, dead_letter, .dflt = 1,
                .doc = "Whether a message is kept as a dead letter after max_deliveries. Otherwise it is "
@@ -117,7 +117,10 @@ const dlab_field dlab_queue_fields[] = {
                .doc = "Probability that the answer of a consumer is lost."),
     DLAB_FIELD(dlab_queue_settings, confirm_loss, CHANCE,
                .doc = "Probability that the answer to a producer is lost."),
-    DLAB_FIELD(dlab_queue_settings, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(dlab_queue_settings, faults, .table = &dlab_faults_table, .group = "Faults",
+               .doc =
+                   "Crashes, pauses and slowness of the consumers, numbered from 0, one subscription after "
+                   "the other. The broker has broker_crash_at and broker_crash_rate."),
     DLAB_FIELD(dlab_queue_settings, poison, DLAB_SHARE, .dflt = 0.001, .low = 0, .high = 0.05,
                .doc = "Share of the messages for which every attempt fails."),
     DLAB_FIELD(dlab_queue_settings, error_probability, CHANCE,

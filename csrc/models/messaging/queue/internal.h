@@ -79,7 +79,7 @@ typedef struct copy {
     struct copy *behind;       /* in its session */
     struct copy *next, **link; /* the list of a consumer's locks; `next` also links the dead letters */
     dlab_handle timer, expiry;
-    int64_t since;
+    int64_t since, locked_at;
     uint32_t sequence, subscription;
     uint32_t receipt, failures; /* deliveries so far, and those that count towards the limit */
     uint32_t attempt, state;    /* attempt: of the producer */
@@ -161,7 +161,7 @@ typedef struct queue_run {
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
     uint32_t broker, subscription_count; /* nodes: the consumers, the broker, the producers */
-    int64_t prefetch, from, until;
+    int64_t prefetch, from, until, lock_time;
     bool deletes_on_delivery, ended, was_stuck, redriving;
 
     producer *producers;
@@ -369,6 +369,12 @@ static inline bool trace_arrival(queue_run *q, const dlab_event *e, uint32_t fro
 static inline bool holds_lock(const delivery *d)
 {
     return d->copy->state == LOCKED && d->copy->receipt == d->receipt;
+}
+
+/* Has this locked copy had its lock for visibility_timeout? */
+static inline bool is_overdue(const queue_run *q, const copy *c)
+{
+    return now(q) - c->locked_at >= q->lock_time;
 }
 
 /* Count and trace a node's crash (`begins`), or trace its restart. */

@@ -84,6 +84,9 @@ const dlab_field dlab_queue_metric_fields[] = {
                .doc = "Copies destroyed by a crash, or after their last delivery without a dead letter "
                       "queue."),
     DLAB_GROUP(dlab_queue_metrics, invariants, violation_fields),
+    DLAB_FIELD(dlab_queue_metrics, overdue_locks, DLAB_COUNTED,
+               .doc = "Number of locks in the whole run that lasted for visibility_timeout, and so expired "
+                      "unless they were renewed."),
     DLAB_END,
 };
 
@@ -132,7 +135,7 @@ const dlab_table dlab_queue_outputs[] = {
       .columns = consumers_columns,
       .row_size = sizeof(consumers_row),
       .keys = 1 },
-    DLAB_ROWS(attempts, "Each attempt of a consumer, in the order in which they end."),
+    DLAB_EVENT_ROWS(attempts, "Each attempt of a consumer, in the order in which they end."),
     DLAB_TRACE_TABLE,
     { .name = NULL },
 };

@@ -46,17 +46,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_queue_check(&((const params *)params_)->queue, pool, err);
 }
 
-/* The warning about a parameter that is set although another one switches it off, or NULL. */
-static const char *without_effect(const dlab_queue_settings *p)
-{
-    if (p->match_share < 1 && p->mode != QUEUE_PUBSUB) return "match_share has no effect without mode=pubsub";
-    if (isfinite(p->redrive_rate) && isinf(p->redrive_at))
-        return "redrive_rate has no effect without redrive_at";
-    if (isfinite(p->redrive_at) && (!p->dead_letter || p->max_deliveries == 0))
-        return "redrive_at has no effect without dead_letter and max_deliveries";
-    return NULL;
-}
-
 /* Can a message stay locked by a running consumer that will never answer? */
 static bool strands_messages(const dlab_queue_settings *p)
 {
@@ -85,8 +74,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                     { "dependency_fails_at", p->dependency_outage > 0 ? p->dependency_fails_at : 0 } };
     const double work = (double)p->initial_messages * dlab_distribution_mean(&p->service, pool) *
                         (p->mode == QUEUE_PUBSUB ? p->match_share : 1) / (double)p->consumers;
-    const char *unused = without_effect(p);
-    if (unused != NULL) return snprintf(text, size, "%s", unused) > 0;
     if (strands_messages(p))
         return snprintf(text, size, "unanswered messages stay locked until a crash; set visibility_timeout") >
                0;
@@ -110,9 +97,52 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return dlab_queue_theory(&((const params *)params_)->queue, values, ctx);
 }
 
+#define ATTEMPTS_FAIL "(poison or error_probability or dependency_outage)"
+#define BROKER_CRASHES "broker_crash_rate or broker_crash_at or crash_probability"
+
+/* Otherwise the broker answers every producer at once. */
+#define ANSWERS_WAIT "mode = rpc or delay or fsync or confirm_loss or " BROKER_CRASHES
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("interarrival arrival_times profile peak_factor period burst_share", "arrival_rate"),
+    DLAB_WHEN("subscriptions match_share", "mode = pubsub"),
+    DLAB_WHEN("sessions dispatch prefetch idle_wait ack durable fsync delivery_delay duplicate_window "
+              "broker_crash_*",
+              "mode != rpc"),
+    DLAB_WHEN("idle_wait", "dispatch = pull"),
+    DLAB_WHEN("lock_renewal visibility_timeout late_ack max_deliveries redelivery_* dead_letter* redrive_*",
+              "mode != rpc and ack = after"),
+    DLAB_WHEN("on_failure ack_loss", "ack = after"),
+    DLAB_WHEN("on_failure redelivery_*", ATTEMPTS_FAIL),
+    DLAB_WHEN("lock_renewal", "visibility_timeout and result.overdue_locks"),
+    DLAB_WHEN("late_ack", "result.overdue_locks or " BROKER_CRASHES),
+    DLAB_WHEN("durable", "fsync or " BROKER_CRASHES),
+    DLAB_WHEN("fsync", "durable"),
+    DLAB_WHEN("redelivery_*", "on_failure != silent"),
+    DLAB_WHEN("redelivery_growth redelivery_delay_max", "redelivery_delay"),
+    DLAB_WHEN("dead_letter* redrive_*", "max_deliveries"),
+    DLAB_WHEN("dead_letter_retention redrive_*", "dead_letter"),
+    DLAB_WHEN("redrive_rate", "redrive_at"),
+    DLAB_WHEN("timeout duplicate_window", ANSWERS_WAIT),
+    DLAB_WHEN("duplicate_window", "max_attempts > 1"),
+    DLAB_WHEN("max_attempts backoff* jitter retry_*", "queue or " ANSWERS_WAIT),
+    DLAB_WHEN("stuck_at", "stuck_time"),
+    DLAB_WHEN("dependency_fails_at", "dependency_outage"),
+    DLAB_WHEN("crash_visible", "(crash_rate or crash_probability or faults.kind = crash) and "
+                               "(mode = rpc or (ack = after and visibility_timeout))"),
+    DLAB_WHEN("crash_probability", "crashes"),
+    DLAB_WHEN("crashes", "crash_probability"),
+    DLAB_WHEN("restart", "crash_rate or " BROKER_CRASHES),
+    DLAB_WHEN("interval", "keep = load"),
+    DLAB_WHEN_END,
+};
+
 const dlab_model dlab_messaging_queue = {
     .name = "messaging.queue",
-    .headline = "x=visibility_timeout:0.2:1 y=duplicated prefetch=1 poison=0",
+    .headline = "x=visibility_timeout:0.2:2 y=duplicated by=prefetch:1|3|10 arrival_rate=0 "
+                "initial_messages=500 poison=0 reps=5",
+    .essentials = "arrival_rate consumers service visibility_timeout ack prefetch",
+    .conditions = conditions,
     .title = "Message queues, topics and dead letters",
     .doc = "A broker hands each message to one of several consumers and delivers it again unless it is "
            "acknowledged in time. The model counts how often each message took effect. Faults (crash, pause, "

@@ -82,6 +82,7 @@ typedef struct dlab_queue_metrics {
     double drain_time;
     int32_t crash_point;
     dlab_violations invariants;
+    int64_t overdue_locks;
 } dlab_queue_metrics;
 
 /* Planted bugs. */

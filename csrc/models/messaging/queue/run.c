@@ -137,6 +137,8 @@ int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_bugs bugs, dlab_queu
     q->broker = q->subscription_count * (uint32_t)p->consumers;
     q->prefetch = p->mode == QUEUE_RPC ? 1 : p->prefetch > 0 ? p->prefetch : INT64_MAX;
     q->deletes_on_delivery = p->mode != QUEUE_RPC && (p->ack == QUEUE_BEFORE || bugs.ack_on_receive);
+    q->lock_time =
+        p->mode == QUEUE_RPC || isinf(p->visibility_timeout) ? INT64_MAX : dlab_ns(p->visibility_timeout);
     q->from = dlab_ns(p->warmup);
     q->until = dlab_ns(p->duration);
     if (!dlab_scheduler_open(&q->scheduler, ctx->arena.memory, &ctx->err) && !open_random_streams(q) &&

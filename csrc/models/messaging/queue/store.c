@@ -43,6 +43,7 @@ void dlab_queue_move(queue_run *q, copy *c, uint32_t state)
     const uint32_t before = c->state;
     cancel(q, &c->timer);
     if (before == LOCKED) {
+        q->out->overdue_locks += is_overdue(q, c);
         *c->link = c->next;
         if (c->next != NULL) c->next->link = c->link;
         c->next = NULL;

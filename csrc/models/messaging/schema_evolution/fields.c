@@ -38,7 +38,7 @@ const dlab_field dlab_schema_evolution_fields[] = {
           .doc =
               "A series of changes, in place of schema_change. A rejected one stays in the later versions."),
     PARAM(versions, .dflt = 6, .min = 2, .max = SCHEMA_VERSIONS_MAX, .low = 2, .high = 12,
-          .doc = "Number of versions with schema_change = random. Each changes the latest accepted one."),
+          .doc = "Number of random versions. Each changes the latest accepted one."),
     PARAM(changes_per_version, .dflt = 1, .min = 1, .max = 12, .low = 1, .high = 4,
           .doc = "Number of random changes in each version."),
     PARAM(decoder, .choices = DLAB_NAMES(SCHEMA_DECODERS),
@@ -50,7 +50,7 @@ const dlab_field dlab_schema_evolution_fields[] = {
           .doc = "Number of consumers; each reads every record."),
     PARAM(upgrade_order, .choices = DLAB_NAMES(SCHEMA_ORDERS),
           .doc = "The group that begins, or a random time within the rollout for every instance."),
-    PARAM(rollout, SPAN, .dflt = HOUR, .low = 600, .high = 6 * HOUR,
+    PARAM(rollout, SPAN, .dflt = HOUR, .low = 1, .log_scale = true, .high = 6 * HOUR,
           .doc = "Time in which the instances of one group are upgraded, at even intervals."),
     PARAM(upgrade_lead, SPAN, .dflt = -1, DLAB_OFF(-1), .high = 2 * HOUR,
           .doc = "Time from the start of the first group's rollout to that of the second; off: one rollout."),
@@ -59,7 +59,7 @@ const dlab_field dlab_schema_evolution_fields[] = {
           .doc = "Time between versions, and from the last one to the replay that ends the run."),
     PARAM(arrival_rate, .unit = "1/s", .dflt = 0.02, .min = 1e-6, .max = 1e7, .low = 0.005, .high = 1,
           .log_scale = true, .group = "Records", .doc = "Records per second of all producers (Poisson)."),
-    PARAM(consumer_delay, SPAN, .high = 2 * HOUR,
+    PARAM(consumer_delay, SPAN, .low = 30, .high = 30 * HOUR, .log_scale = true,
           .doc =
               "Age of a record when the slowest consumer reads it. That consumer is the first of a rollout; "
               "the delays of the others fall evenly."),
@@ -69,6 +69,11 @@ const dlab_field dlab_schema_evolution_fields[] = {
           .doc = "Whether an instance keeps the schemas that it has looked up, until its next upgrade."),
     PARAM(registry_outage, SPAN, .high = 2 * HOUR, .doc = "Time for which the registry does not answer."),
     PARAM(registry_outage_at, SPAN, .dflt = DAY, .high = 2 * DAY, .doc = "Start of the registry's outage."),
+    PARAM(
+        faults,
+        DLAB_OUTAGES_FIELD(
+            "Crashes and pauses of the nodes `registry` (0), `producer` (from 1) and then `consumer`. "
+            "A producer that is down sends nothing, and a consumer reads later. A crash empties the cache.")),
     DLAB_END,
 };
 
@@ -173,6 +178,18 @@ static const dlab_field sample_columns[] = {
     DLAB_END,
 };
 
+typedef dlab_schema_evolution_event_row events_row;
+static const dlab_field events_columns[] = {
+    DLAB_FIELD(events_row, time, .unit = "s", .max = INFINITY, .doc = "Time at which the record was sent."),
+    DLAB_FIELD(events_row, producer, DLAB_COUNTED, .doc = "Its producer, from 0."),
+    DLAB_FIELD(events_row, version, DLAB_COUNTED, .doc = "Version of its schema, from 1."),
+    DLAB_FIELD(events_row, reads, DLAB_COUNTED, .doc = "Consumers that got the record and its schema."),
+    DLAB_FIELD(events_row, undecodable, DLAB_COUNTED, .doc = "Those of them that could not decode it."),
+    DLAB_FIELD(events_row, wrong_values, DLAB_COUNTED,
+               .doc = "Those that read a wrong value without an error."),
+    DLAB_END,
+};
+
 const dlab_table dlab_schema_evolution_tables[] = {
     DLAB_ROWS(releases, "Each version, compared with the latest accepted one before it."),
     DLAB_ROWS(pairs, "What each version makes of the records of each other one, accepted or not."),
@@ -182,5 +199,6 @@ const dlab_table dlab_schema_evolution_tables[] = {
       .columns = sample_columns,
       .row_size = sizeof(dlab_schema_evolution_sample),
       .series = true },
+    DLAB_EVENT_ROWS(events, "Each record, and what the consumers made of it."),
     { .name = NULL },
 };

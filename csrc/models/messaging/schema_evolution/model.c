@@ -47,39 +47,19 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_schema_evolution_check(&((const params *)params_)->evolution, pool, err);
-}
-
-/* Does the parameter at this offset differ from its default? */
-static bool is_set(size_t offset, double value)
-{
-    const dlab_field *field = dlab_schema_evolution_fields;
-    while (field->offset != offset) field++;
-    return value != field->dflt;
-}
-#define IS_SET(p, member) is_set(offsetof(dlab_schema_evolution_params, member), (double)(p)->member)
-
-static const char *unused_setting(const dlab_schema_evolution_params *p, const dlab_pool *pool)
-{
-    if (p->changes.count > 0 && IS_SET(p, schema_change))
-        return "schema_change has no effect when changes are listed";
-    if (!dlab_schema_evolution_is_random(p) && (IS_SET(p, versions) || IS_SET(p, changes_per_version)))
-        return "versions and changes_per_version have no effect unless schema_change = random";
-    if (p->upgrade_order == SCHEMA_ANY_ORDER && IS_SET(p, upgrade_lead))
-        return "upgrade_lead has no effect with upgrade_order = random";
-    if (p->registry_outage == 0 && IS_SET(p, registry_outage_at))
-        return "registry_outage_at has no effect without registry_outage";
-    if (p->registry_outage > 0 &&
-        p->registry_outage_at >=
-            dlab_schema_evolution_count(p, pool) * p->release_interval + p->consumer_delay)
-        return "the run ends before the registry's outage: lower registry_outage_at";
-    return NULL;
+    const dlab_schema_evolution_params *p = &((const params *)params_)->evolution;
+    if (dlab_schema_evolution_check(p, pool, err)) return err->code;
+    return dlab_outages_check(p->faults, 1 + p->producers + p->consumers, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const char *unused = unused_setting(&((const params *)params_)->evolution, pool);
-    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+    const dlab_schema_evolution_params *p = &((const params *)params_)->evolution;
+    const double end = dlab_schema_evolution_count(p, pool) * p->release_interval + p->consumer_delay;
+    if (p->registry_outage > 0 && p->registry_outage_at >= end)
+        return snprintf(text, size, "the run ends before the registry's outage: lower registry_outage_at") >
+               0;
+    return dlab_outages_warn(p->faults, pool, end, text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -98,16 +78,29 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     values[0] = values[1] = values[2] = NAN;
     if (!dlab_assume(ctx, !dlab_schema_evolution_is_random(p) && p->upgrade_order != SCHEMA_ANY_ORDER, NULL,
                      "that neither schema_change nor upgrade_order is random") ||
-        !dlab_assume(ctx, p->registry_outage == 0, NULL, "registry_outage = 0"))
+        !dlab_assume(ctx, p->registry_outage == 0, NULL, "registry_outage = 0") ||
+        !dlab_assume(ctx, p->faults.count == 0, NULL, "no faults"))
         return DLAB_OK;
     const dlab_schema_evolution_history *h = dlab_schema_evolution_register(p, false, ctx);
     return h != NULL ? dlab_schema_evolution_expect(p, h, values, ctx) : ctx->err.code;
 }
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("schema_change versions changes_per_version", "not changes"),
+    DLAB_WHEN("versions changes_per_version", "schema_change = random"),
+    DLAB_WHEN("decoder", "changes or schema_change = random|rename_record|rename_record_with_alias"),
+    DLAB_WHEN("upgrade_lead", "upgrade_order != random"),
+    DLAB_WHEN("registry_outage_at", "registry_outage"),
+    DLAB_WHEN_END,
+};
+
 const dlab_model dlab_messaging_schema_evolution = {
     DLAB_DESCRIPTOR,
     .name = "messaging.schema_evolution",
-    .headline = "x=upgrade_lead y=undecodable",
+    .headline =
+        "x=upgrade_lead:0:5000 y=undecodable by=upgrade_order:consumers_first|producers_first reps=10",
+    .essentials = "schema_change mode upgrade_order upgrade_lead rollout consumer_delay",
+    .conditions = conditions,
     .title = "Schema evolution with a registry",
     .doc =
         "An Avro record changes, a registry accepts or rejects each version, and producers and consumers are "

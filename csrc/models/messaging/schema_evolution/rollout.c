@@ -6,11 +6,12 @@
  * The run ends one interval after the last release, when a new consumer replays the retained records. */
 #include "models/messaging/schema_evolution/schema_evolution.h"
 
-enum { SAMPLES = 500 };
+enum { SAMPLES = 500, REGISTRY_NODE = 0 };
 
 typedef struct instance {
     double starts[SCHEMA_VERSIONS_MAX + 1]; /* when it gets the k-th accepted version; then infinity */
     double delay;
+    int64_t active_ns; /* when it last sent or read a record; only with faults */
     int32_t stage;
     uint32_t cached; /* bit k: it has looked up version k */
 } instance;
@@ -21,6 +22,7 @@ typedef struct rollout {
     instance *producers, *consumers;
     int32_t stages, versions[SCHEMA_VERSIONS_MAX]; /* the accepted ones */
     double end;
+    dlab_outages outages;
 } rollout;
 
 static instance *plan_group(const rollout *s, bool consumers, dlab_ctx *ctx)
@@ -61,12 +63,35 @@ static int32_t version_at(const rollout *s, instance *who, double time)
     return s->versions[who->stage];
 }
 
-static bool look_up(const dlab_schema_evolution_params *p, instance *who, int32_t version, double time,
+/* A run can be longer than times in nanoseconds allow. Faults have ended by then. */
+static int64_t fault_time(double time) { return dlab_ns(fmin(time, dlab_seconds(DLAB_TIME_MAX) - 1)); }
+
+static bool is_down(const rollout *s, uint32_t node, double time)
+{
+    if (!dlab_outages_any(&s->outages)) return false;
+    const dlab_node_state state = dlab_outages_at(&s->outages, node, fault_time(time));
+    return state.crashed || state.paused;
+}
+
+/* The first time from this one on at which an instance runs. A crash since its last record empties its
+ * cache. */
+static double resume(const rollout *s, instance *who, uint32_t node, double time)
+{
+    if (!dlab_outages_any(&s->outages)) return time;
+    const int64_t due = fault_time(time), up = dlab_outages_done(&s->outages, node, due, 0);
+    if (dlab_outages_crash(&s->outages, node, who->active_ns, up) <= up) who->cached = 0;
+    who->active_ns = up;
+    return up > due ? dlab_seconds(up) : time;
+}
+
+static bool look_up(const rollout *s, instance *who, int32_t version, double time,
                     dlab_schema_evolution_metrics *m)
 {
+    const dlab_schema_evolution_params *p = s->p;
     if ((who->cached >> version & 1u) != 0) return true;
     m->registry_lookups++;
-    if (time >= p->registry_outage_at && time < p->registry_outage_at + p->registry_outage) {
+    if ((time >= p->registry_outage_at && time < p->registry_outage_at + p->registry_outage) ||
+        is_down(s, REGISTRY_NODE, time)) {
         m->failed_lookups++;
         return false;
     }
@@ -80,25 +105,36 @@ static int32_t decode(const rollout *s, int32_t writer, int32_t reader, const ui
     return dlab_schema_evolution_read(s->h, writer, reader, values);
 }
 
-static void send_record(rollout *s, double now, dlab_rng *rng, dlab_schema_evolution_metrics *m)
+static void send_record(rollout *s, double now, dlab_rng *rng, dlab_schema_evolution_metrics *m,
+                        dlab_ctx *ctx)
 {
     const dlab_schema_evolution_params *p = s->p;
     instance *producer = &s->producers[dlab_rng_below(rng, (uint64_t)p->producers)];
     const int32_t writer = version_at(s, producer, now);
     uint32_t values[SCHEMA_SLOT_COUNT];
     for (int32_t slot = 0; slot < SCHEMA_SLOT_COUNT; slot++) values[slot] = (uint32_t)dlab_rng_u64(rng);
-    if (!look_up(p, producer, writer, now, m)) return;
+    dlab_schema_evolution_event_row row = { now, producer - s->producers, writer + 1, 0, 0, 0 };
+    const uint32_t node = 1 + (uint32_t)row.producer;
+    if (is_down(s, node, now) || !look_up(s, producer, writer, resume(s, producer, node, now), m)) return;
     m->messages++;
     int32_t decoded_by = -1, outcome = SCHEMA_RIGHT;
     for (instance *c = s->consumers; c < s->consumers + p->consumers; c++) {
-        const int32_t reader = version_at(s, c, now + c->delay);
-        if (!look_up(p, c, writer, now + c->delay, m)) continue;
+        const double due = now + c->delay,
+                     time = resume(s, c, (uint32_t)(1 + p->producers + (c - s->consumers)), due);
+        if (time > due && time - now > p->retention) continue;
+        const int32_t reader = version_at(s, c, time);
+        if (!look_up(s, c, writer, time, m)) continue;
         if (reader != decoded_by) outcome = decode(s, writer, reader, values);
         decoded_by = reader;
-        m->undecodable += outcome == SCHEMA_UNDECODABLE;
-        m->wrong_values += outcome == SCHEMA_WRONG;
-        dlab_ratio_add(&m->undecodable_fraction, outcome == SCHEMA_UNDECODABLE, 1);
+        row.reads++;
+        row.undecodable += outcome == SCHEMA_UNDECODABLE;
+        row.wrong_values += outcome == SCHEMA_WRONG;
     }
+    m->undecodable += row.undecodable;
+    m->wrong_values += row.wrong_values;
+    m->undecodable_fraction.num += (double)row.undecodable;
+    m->undecodable_fraction.den += (double)row.reads;
+    if (dlab_wants(ctx, SCHEMA_EVENTS_TABLE)) (void)dlab_emit(ctx, SCHEMA_EVENTS_TABLE, &row);
     if (s->end - now > p->retention) return;
     outcome = decode(s, writer, s->versions[s->stages - 1], values);
     m->replayed++;
@@ -115,28 +151,41 @@ static int64_t upgraded(const rollout *s, const instance *group, int64_t count, 
     return found;
 }
 
+static int send_records(rollout *s, dlab_schema_evolution_metrics *m, dlab_ctx *ctx)
+{
+    const dlab_schema_evolution_params *p = s->p;
+    dlab_rng rng;
+    dlab_stream(ctx, &rng, dlab_purpose_of("messaging.avro.records"), 0);
+    double now = dlab_rng_exponential(&rng) / p->arrival_rate;
+    for (int32_t k = 0; k <= SAMPLES; k++) {
+        const double until = s->end * k / SAMPLES;
+        for (; now < until; now += dlab_rng_exponential(&rng) / p->arrival_rate) {
+            if (dlab_step(ctx, 1 + (uint64_t)p->consumers / 16)) return ctx->err.code;
+            send_record(s, now, &rng, m, ctx);
+            if (ctx->err.code) return ctx->err.code;
+        }
+        if (!dlab_wants(ctx, SCHEMA_SERIES_TABLE)) continue;
+        const dlab_schema_evolution_sample sample = { until, upgraded(s, s->producers, p->producers, until),
+                                                      upgraded(s, s->consumers, p->consumers, until),
+                                                      m->undecodable, m->wrong_values };
+        if (dlab_emit(ctx, SCHEMA_SERIES_TABLE, &sample)) return ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
 int dlab_schema_evolution_roll_out(const dlab_schema_evolution_params *p,
                                    const dlab_schema_evolution_history *h, dlab_schema_evolution_metrics *m,
                                    dlab_ctx *ctx)
 {
     rollout s;
     if (plan(&s, p, h, ctx)) return ctx->err.code;
-    dlab_rng rng;
-    dlab_stream(ctx, &rng, dlab_purpose_of("messaging.avro.records"), 0);
-    double now = dlab_rng_exponential(&rng) / p->arrival_rate;
-    for (int32_t k = 0; k <= SAMPLES; k++) {
-        const double until = s.end * k / SAMPLES;
-        for (; now < until; now += dlab_rng_exponential(&rng) / p->arrival_rate) {
-            if (dlab_step(ctx, 1 + (uint64_t)p->consumers / 16)) return ctx->err.code;
-            send_record(&s, now, &rng, m);
-        }
-        if (!dlab_wants(ctx, SCHEMA_SERIES_TABLE)) continue;
-        const dlab_schema_evolution_sample sample = { until, upgraded(&s, s.producers, p->producers, until),
-                                                      upgraded(&s, s.consumers, p->consumers, until),
-                                                      m->undecodable, m->wrong_values };
-        if (dlab_emit(ctx, SCHEMA_SERIES_TABLE, &sample)) return ctx->err.code;
-    }
-    return DLAB_OK;
+    const dlab_node_group nodes[] = {
+        { "registry", 1 }, { "producer", p->producers }, { "consumer", p->consumers }, { NULL, 0 }
+    };
+    if (!dlab_outages_open(&s.outages, p->faults, nodes, DLAB_OUTAGES_STOP, s.end + p->consumer_delay, ctx))
+        (void)send_records(&s, m, ctx);
+    dlab_outages_close(&s.outages);
+    return ctx->err.code;
 }
 
 /* For each version of a producer and each version of a consumer, add the time for which they overlap,

@@ -9,6 +9,7 @@
 #define DISTLAB_MESSAGING_SCHEMA_EVOLUTION_SCHEMA_EVOLUTION_H
 #include <distlab/vocabulary.h>
 
+#include "components/outages/outages.h"
 #include "models/messaging/schema_evolution/names.h"
 
 enum {
@@ -27,7 +28,13 @@ enum { SCHEMA_ORDERS(DLAB_CODE) };
 enum { SCHEMA_DECODERS(DLAB_CODE) };
 enum { SCHEMA_OUTCOMES(DLAB_CODE) };
 enum { SCHEMA_FIRSTS(DLAB_CODE) };
-enum { SCHEMA_VERSIONS_TABLE, SCHEMA_PAIRS_TABLE, SCHEMA_FIELDS_TABLE, SCHEMA_SERIES_TABLE };
+enum {
+    SCHEMA_VERSIONS_TABLE,
+    SCHEMA_PAIRS_TABLE,
+    SCHEMA_FIELDS_TABLE,
+    SCHEMA_SERIES_TABLE,
+    SCHEMA_EVENTS_TABLE
+};
 enum { SCHEMA_NO_INVARIANT, SCHEMA_INVARIANTS(DLAB_CODE) };
 
 typedef struct dlab_schema_evolution_name {
@@ -79,6 +86,7 @@ typedef struct dlab_schema_evolution_params {
     double rollout, upgrade_lead, release_interval, arrival_rate, consumer_delay, retention;
     double registry_outage, registry_outage_at;
     bool registry_cache;
+    dlab_ref faults;
 } dlab_schema_evolution_params;
 
 typedef struct dlab_schema_evolution_metrics {
@@ -118,6 +126,11 @@ typedef struct dlab_schema_evolution_sample {
     double time;
     int64_t new_producers, new_consumers, undecodable, wrong_values;
 } dlab_schema_evolution_sample;
+
+typedef struct dlab_schema_evolution_event_row {
+    double time;
+    int64_t producer, version, reads, undecodable, wrong_values;
+} dlab_schema_evolution_event_row;
 
 extern const dlab_field dlab_schema_evolution_fields[], dlab_schema_evolution_metric_fields[];
 extern const dlab_table dlab_schema_evolution_tables[];

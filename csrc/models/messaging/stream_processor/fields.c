@@ -97,6 +97,11 @@ const dlab_field dlab_stream_fields[] = {
       .doc = "Time from a crash until the job begins to restore its state."),
     P(restore_rate, .unit = "byte/s", .min = 1, .max = 1e12, .dflt = 5e7, .low = 1e5, .high = 1e9,
       .log_scale = true, .doc = "Speed at which the state is read back after a crash."),
+    P(faults,
+      DLAB_OUTAGES_FIELD(
+          "Crashes, pauses and slowness of the job, which is node 0. After a crash it restores its last "
+          "checkpoint. Faults end at `duration`.")),
+    P(interval, DLAB_INTERVAL, .dflt = 2, .low = 0.1, .high = 60, .group = "Series"),
     DLAB_END,
 };
 
@@ -137,7 +142,7 @@ const dlab_field dlab_stream_metric_fields[] = {
     M(changelog_bytes, SIZE,
       .doc = "Bytes that checkpoints wrote: one record for each entry that had changed."),
     M(shuffled_bytes, SIZE, .doc = "Bytes sent through the shuffle."),
-    M(crashes, DLAB_COUNTED, .doc = "Number of crashes."),
+    M(crashes, DLAB_COUNTED, .doc = "Number of crashes of the job."),
     M(recovery_time, .unit = "s", FACTOR, .doc = "Mean time from a crash until the job reads again."),
     M(restored_bytes, SIZE, .doc = "Mean size of the state that is restored after a crash."),
     M(events_replayed, DLAB_COUNTED, .doc = "Events that were read again after crashes."),
@@ -193,11 +198,32 @@ static const dlab_field funnel_columns[] = {
     DLAB_END,
 };
 
+typedef dlab_stream_series_row series_row;
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY,
+               .doc = "Start of the interval, in processing time."),
+    DLAB_FIELD(series_row, offered, DLAB_MEASURED_RATE, .doc = "Events that reach the log per second."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE,
+               .doc = "Events read per second, replays included."),
+    DLAB_FIELD(series_row, result_rate, DLAB_MEASURED_RATE,
+               .doc = "Results inserted into the sink per second."),
+    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED,
+               .doc = "Events in the log that the job has yet to read, at the end of the interval."),
+    DLAB_FIELD(series_row, state_entries, DLAB_COUNTED, .doc = "Entries of the keyed state at its end."),
+    DLAB_FIELD(series_row, nodes_up, .max = 1, .doc = "1 if the job runs at its end."),
+    DLAB_END,
+};
+
 const dlab_table dlab_stream_tables[] = {
-    DLAB_ROWS(events, "The log, in order of arrival."),
+    DLAB_EVENT_ROWS(events, "The log, in order of arrival."),
     DLAB_ROWS(output, "Insertions and retractions, in the order in which the sink applied them."),
     DLAB_ROWS(timeline, "Watermark and state at 200 equally spaced times."),
     DLAB_ROWS(funnel, "The steps of the funnel, as the job sees them and as they are."),
+    { .name = "series",
+      .doc = "Input, output and backlog over time.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
     { .name = NULL },
 };
 

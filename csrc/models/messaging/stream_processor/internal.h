@@ -10,7 +10,13 @@
 #define STREAM_NEVER (INT64_C(1) << 61) /* after every event; its negative is before every event */
 enum { STREAM_HIDDEN = -1 };            /* in place of a value: the sink has no such result */
 enum { STREAM_AHEAD = 8 };              /* memory is prefetched this many iterations before its use */
-enum { STREAM_EVENT_TABLE, STREAM_RESULT_TABLE, STREAM_PROGRESS_TABLE, STREAM_FUNNEL_TABLE };
+enum {
+    STREAM_EVENT_TABLE,
+    STREAM_RESULT_TABLE,
+    STREAM_PROGRESS_TABLE,
+    STREAM_FUNNEL_TABLE,
+    STREAM_SERIES_TABLE
+};
 
 typedef struct dlab_stream_event {
     int64_t time, arrival;
@@ -157,6 +163,12 @@ typedef struct dlab_stream_progress_row {
     double time, watermark;
     int64_t state_entries;
 } dlab_stream_progress_row;
+
+typedef struct dlab_stream_series_row {
+    double time;
+    dlab_ratio offered, throughput, result_rate;
+    int64_t queue_length, state_entries, nodes_up;
+} dlab_stream_series_row;
 
 typedef struct dlab_stream_funnel_row {
     int64_t step, seen, in_window, actual;

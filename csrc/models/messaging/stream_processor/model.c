@@ -10,7 +10,6 @@
  * to 1e9 keys. Most of the rest is drawing the events, above all their keys. */
 #include <math.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "models/messaging/stream_processor/stream_processor.h"
 
@@ -58,60 +57,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    (void)pool;
-    return dlab_stream_check(&((const params *)params_)->job, err);
-}
-
-/* Does the parameter differ from its default? */
-static bool is_set(const dlab_stream_params *p, const char *name)
-{
-    const dlab_field *f = dlab_stream_fields;
-    while (strcmp(f->name, name) != 0) f++;
-    if (f->type != DLAB_DISTRIBUTION) return dlab_field_number(f, p) != f->dflt;
-    dlab_stream_params usual = *p;
-    dlab_error err = { 0 };
-    if (dlab_field_set_default(f, &usual, &err) != DLAB_OK) return false;
-    const dlab_distribution *a = (const void *)((const char *)p + f->offset);
-    const dlab_distribution *b = (const void *)((const char *)&usual + f->offset);
-    return a->kind != b->kind || a->p[0] != b->p[0] || a->shift != b->shift;
-}
-
-static bool without_effect(const dlab_stream_params *p, char *text, size_t size)
-{
-    const bool count = p->operation == STREAM_COUNT, join = p->operation == STREAM_JOIN;
-    const bool journeys = dlab_stream_has_journeys(p);
-    const struct {
-        const char *names[5];
-        bool used;
-        const char *unless;
-    } rules[] = {
-        { { "window_kind" }, count, "operation = count" },
-        { { "window_size" },
-          count && p->window_kind != STREAM_SESSION,
-          "operation = count and window_kind is not session" },
-        { { "window_advance" }, count && p->window_kind == STREAM_HOPPING, "window_kind = hopping" },
-        { { "session_gap" }, count && p->window_kind == STREAM_SESSION, "window_kind = session" },
-        { { "left_join", "join_by_key", "retain_both", "join_before" }, join, "operation = stream_join" },
-        { { "join_window", "conversion", "step_gap" }, journeys, "operation = stream_join or funnel" },
-        { { "funnel_steps" }, p->operation == STREAM_FUNNEL, "operation = funnel" },
-        { { "versioned_table", "table_rate" }, p->operation == STREAM_TABLE_JOIN, "operation = table_join" },
-        { { "keys", "zipf" },
-          !journeys || (join && p->join_by_key),
-          "operation = count or table_join, or a stream_join has join_by_key" },
-        { { "idle_timeout" },
-          p->watermark_rule == STREAM_SLOWEST && p->partitions > 1,
-          "watermark_rule = slowest_partition and partitions > 1" },
-        { { "idle_from", "idle_for" }, p->idle_partition, "idle_partition is set" },
-        { { "shuffle_delay" }, p->repartition, "repartition is set" },
-        { { "restart", "restore_rate" },
-          p->crash_rate > 0 || isfinite(p->crash_at),
-          "crash_rate or crash_at is set" },
-    };
-    for (size_t k = 0; k < sizeof rules / sizeof rules[0]; k++)
-        for (const char *const *name = rules[k].names; !rules[k].used && *name != NULL; name++)
-            if (is_set(p, *name))
-                return snprintf(text, size, "%s has no effect unless %s", *name, rules[k].unless) > 0;
-    return false;
+    const dlab_stream_params *p = &((const params *)params_)->job;
+    return dlab_stream_check(p, err) ? err->code : dlab_outages_check(p->faults, 1, pool, err);
 }
 
 static const char *advice(const dlab_stream_params *p)
@@ -128,8 +75,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const dlab_stream_params *p = &((const params *)params_)->job;
     const char *sentence = advice(p);
-    (void)pool;
-    if (without_effect(p, text, size)) return true;
+    if (dlab_outages_warn(p->faults, pool, p->duration, text, size)) return true;
     return sentence != NULL && snprintf(text, size, "%s", sentence) > 0;
 }
 
@@ -168,10 +114,33 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("keys zipf", "operation = count|table_join or (operation = stream_join and join_by_key)"),
+    DLAB_WHEN("idle_partition idle_timeout", "partitions > 1"),
+    DLAB_WHEN("idle_from idle_for", "idle_partition"),
+    DLAB_WHEN("idle_timeout", "watermark_rule = slowest_partition"),
+    DLAB_WHEN("window_* session_gap", "operation = count"),
+    DLAB_WHEN("window_size", "window_kind != session"),
+    DLAB_WHEN("window_advance", "window_kind = hopping"),
+    DLAB_WHEN("session_gap", "window_kind = session"),
+    DLAB_WHEN("join_window conversion step_gap state_limit", "operation = stream_join|funnel"),
+    DLAB_WHEN("join_before left_join join_by_key retain_both", "operation = stream_join"),
+    DLAB_WHEN("funnel_steps", "operation = funnel"),
+    DLAB_WHEN("table_rate versioned_table", "operation = table_join"),
+    DLAB_WHEN("repartition", "partitions > 1 or shuffle_delay"),
+    DLAB_WHEN("shuffle_delay", "repartition"),
+    DLAB_WHEN("restart", "crash_rate or crash_at"),
+    DLAB_WHEN("restore_rate", "crash_rate or crash_at or faults.kind = crash"),
+    DLAB_WHEN_END,
+};
+
 const dlab_model dlab_messaging_stream_processor = {
     DLAB_DESCRIPTOR,
     .name = "messaging.stream_processor",
-    .headline = "x=watermark_lag:0:10 y=dropped_fraction event_rate=200",
+    .headline = "x=watermark_lag:0:10 y=dropped_fraction by=delay:exponential(2s)|exponential(5s) "
+                "window_size=10 event_rate=100 keys=100 reps=3",
+    .essentials = "watermark_lag delay window_size lateness operation event_rate",
+    .conditions = conditions,
     .title = "Windows, watermarks and joins in event time",
     .doc = "A job reads events that arrive out of order from a partitioned log. It counts them in tumbling, "
            "hopping, sliding or session windows, joins them with a stream or a table, or follows a funnel. A "

@@ -1,7 +1,12 @@
 /* The stream job in processing time: it reads the log, takes checkpoints, crashes and reads again. */
+#include <distlab/intervals.h>
+
+#include "engine/containers/bisect.h"
 #include "models/messaging/stream_processor/internal.h"
 
-enum { SAMPLES = 200 };
+enum { SAMPLES = 200, JOB_NODE = 0 };
+
+static const dlab_node_group nodes[] = { { "job", 1 }, { NULL, 0 } };
 
 typedef struct driver {
     dlab_stream_job j;
@@ -10,7 +15,13 @@ typedef struct driver {
     int64_t interval, service, shuffle;
     int64_t next_checkpoint, next_crash, planned_crash, next_offset_commit;
     size_t offset, furthest; /* the separately committed offset (a planted bug); the largest offset read */
-    int64_t samples, next_sample;
+    int64_t samples, next_sample; /* next_sample: the next time for the timeline or the series */
+    dlab_outages outages;
+    int64_t next_outage; /* the next crash of the fault plan */
+    bool down;
+    dlab_intervals intervals;
+    dlab_stream_series_row row;
+    int64_t arrived, read, results; /* totals at the start of the interval */
 } driver;
 
 /* Record the progress at the sampling times up to `time`. The last one is the end of the input. */
@@ -29,9 +40,38 @@ static void sample(driver *d, int64_t time)
     }
 }
 
+/* Complete the row of the interval whose last moment is `time`. */
+static void fill_row(driver *d, int64_t time)
+{
+    const dlab_stream_job *j = &d->j;
+    const int64_t arrived =
+        (int64_t)DLAB_FIRST_WHERE(size_t, k, 0, j->log.count, j->log.rows[k].arrival > time);
+    const int64_t read = (int64_t)d->furthest + j->m->events_replayed;
+    d->row.offered.num = (double)(arrived - d->arrived);
+    d->row.throughput.num = (double)(read - d->read);
+    d->row.result_rate.num = (double)(j->m->results - d->results);
+    d->row.queue_length = arrived > (int64_t)j->at.offset ? arrived - (int64_t)j->at.offset : 0;
+    d->row.state_entries = j->at.live;
+    d->row.nodes_up = d->down ? 0 : dlab_outages_up(&d->outages, time);
+    d->arrived = arrived;
+    d->read = read;
+    d->results = j->m->results;
+}
+
+/* Write the rows of the timeline and of the series that are due. */
+static void observe(driver *d, int64_t time)
+{
+    sample(d, time);
+    while (time >= d->intervals.end && d->j.status == DLAB_OK) {
+        fill_row(d, d->intervals.end - 1);
+        d->j.status = dlab_intervals_next(&d->intervals);
+    }
+    if (d->intervals.end < d->next_sample) d->next_sample = d->intervals.end;
+}
+
 static inline void move_to(driver *d, int64_t time)
 {
-    if (time >= d->next_sample) sample(d, time);
+    if (time >= d->next_sample) observe(d, time);
     if (time > d->j.now) d->j.now = time;
 }
 
@@ -43,9 +83,15 @@ static void draw_next_crash(driver *d)
         rate > 0 ? j->now + dlab_stream_ns(dlab_rng_exponential(&d->rng) / rate) : STREAM_NEVER;
     d->next_crash = random < j->duration ? random : STREAM_NEVER;
     if (d->planned_crash >= j->now && d->planned_crash < d->next_crash) d->next_crash = d->planned_crash;
+    d->next_outage = dlab_outages_crash(&d->outages, JOB_NODE, j->now, j->duration);
+    if (d->next_outage < d->next_crash) d->next_crash = d->next_outage;
 }
 
-static int64_t tick_after(const driver *d, int64_t time) { return (time / d->interval + 1) * d->interval; }
+/* The time of the next checkpoint. A job that is paused takes it when it wakes. */
+static int64_t tick_after(const driver *d, int64_t time)
+{
+    return dlab_outages_done(&d->outages, JOB_NODE, (time / d->interval + 1) * d->interval, 0);
+}
 
 /* Make state, offset and the sink's transaction durable together. Nothing changes until `busy`, so the
  * checkpoints before that time are skipped. */
@@ -69,12 +115,16 @@ static void crash(driver *d)
     if (j->bugs.separate_offset) j->at.offset = d->offset;
     j->pending.count = 0;
     const double bytes = (double)j->at.live * j->p->entry_size;
-    const double down =
-        fmin(1e8, dlab_seconds(dlab_sample_wait(&d->restart, &d->rng)) + bytes / j->p->restore_rate);
+    const int64_t restart = d->next_crash == d->next_outage
+                                ? dlab_outages_done(&d->outages, JOB_NODE, j->now, 0) - j->now
+                                : dlab_sample_wait(&d->restart, &d->rng);
+    const double down = fmin(1e8, dlab_seconds(restart) + bytes / j->p->restore_rate);
     j->m->crashes++;
     j->m->restored_bytes += bytes;
     j->m->recovery_time += down;
+    d->down = true;
     move_to(d, j->now + dlab_ns(down));
+    d->down = false;
     d->next_checkpoint = tick_after(d, j->now);
     d->next_offset_commit = STREAM_NEVER;
     draw_next_crash(d);
@@ -94,9 +144,9 @@ static inline __attribute__((always_inline)) void prefetch_state(const dlab_stre
 static void read_event(driver *d, int64_t done)
 {
     dlab_stream_job *j = &d->j;
+    move_to(d, done);
     const dlab_stream_event *e = &j->log.rows[j->at.offset++];
     prefetch_state(j, e);
-    move_to(d, done);
     if (j->at.offset <= d->furthest) j->m->events_replayed++;
     else d->furthest = j->at.offset;
     dlab_stream_advance(j, e->before);
@@ -111,7 +161,8 @@ static void simulate(driver *d)
     while (dlab_stream_charge(j, 1)) {
         const bool more = j->at.offset < j->log.count;
         const int64_t there = more ? j->log.rows[j->at.offset].arrival + d->shuffle : j->duration;
-        const int64_t done = (there > j->now ? there : j->now) + (more ? d->service : 0);
+        const int64_t done =
+            dlab_outages_done(&d->outages, JOB_NODE, there > j->now ? there : j->now, more ? d->service : 0);
         const int64_t next = done < d->next_crash ? done : d->next_crash;
         if (d->next_offset_commit <= next) {
             d->offset = j->at.offset;
@@ -132,6 +183,9 @@ static void simulate(driver *d)
     }
     if (j->p->final_flush) dlab_stream_advance(j, STREAM_NEVER);
     checkpoint(d, 0);
+    if (j->status != DLAB_OK || d->intervals.end == INT64_MAX) return;
+    fill_row(d, j->now);
+    j->status = dlab_intervals_close(&d->intervals, j->now + 1);
 }
 
 static void run_job(driver *d)
@@ -150,7 +204,13 @@ static void run_job(driver *d)
     dlab_stream_save(j);
     j->status = dlab_sampler_init(&d->restart, &j->p->restart, ctx->pool, 0, &ctx->arena, &ctx->err);
     dlab_stream(ctx, &d->rng, dlab_purpose_of("messaging.stream.crashes"), 0);
-    d->next_checkpoint = d->interval;
+    if (j->status == DLAB_OK)
+        j->status = dlab_intervals_open(&d->intervals, ctx, STREAM_SERIES_TABLE, j->p->interval, &d->row, 1);
+    if (j->status == DLAB_OK)
+        j->status =
+            dlab_outages_open(&d->outages, j->p->faults, nodes, DLAB_OUTAGES_ALL, j->p->duration, ctx);
+    if (j->status != DLAB_OK) return;
+    d->next_checkpoint = tick_after(d, 0);
     draw_next_crash(d);
     simulate(d);
     dlab_stream_report(j);
@@ -185,7 +245,7 @@ int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_str
                         .lateness = dlab_ns(p->lateness),
                         .duration = dlab_ns(p->duration),
                         .last_watermark = -STREAM_NEVER,
-                        .can_crash = p->crash_rate > 0 || isfinite(p->crash_at) },
+                        .can_crash = p->crash_rate > 0 || isfinite(p->crash_at) || p->faults.count > 0 },
                  .interval = dlab_ns(p->checkpoint_interval),
                  .service = dlab_ns(1 / p->process_rate),
                  .shuffle = p->repartition ? dlab_ns(p->shuffle_delay) : 0,
@@ -196,6 +256,7 @@ int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_str
         dlab_stream_on_grid(p) && p->window_kind == STREAM_HOPPING ? dlab_ns(p->window_advance) : j->size;
     j->copies = (size_t)(j->size / j->advance) + 1;
     run_job(&d);
+    dlab_outages_close(&d.outages);
     free_arrays(j);
     m->recovery_time = m->crashes > 0 ? m->recovery_time / (double)m->crashes : NAN;
     m->restored_bytes = m->crashes > 0 ? m->restored_bytes / (double)m->crashes : NAN;

@@ -14,6 +14,8 @@
 #define DISTLAB_MESSAGING_STREAM_PROCESSOR_STREAM_PROCESSOR_H
 #include <distlab/vocabulary.h>
 
+#include "components/outages/outages.h"
+
 #define STREAM_OPERATIONS(X)           \
     X(STREAM_COUNT, "count")           \
     X(STREAM_JOIN, "stream_join")      \
@@ -66,6 +68,8 @@ typedef struct dlab_stream_params {
     int32_t sink;
     double checkpoint_interval, crash_rate, crash_at, restore_rate;
     dlab_distribution restart;
+    dlab_ref faults;
+    double interval;
 } dlab_stream_params;
 
 typedef struct dlab_stream_metrics {

@@ -198,5 +198,5 @@ def test_what_is_refused():
 
 @pytest.mark.parametrize("params", [{"dedup_window": 60}, {"bug": "window_too_short"}])
 def test_a_table_has_no_window(params):
-    with pytest.warns(dl.DistlabWarning, match="store = window"):
+    with pytest.warns(dl.DistlabWarning, match="store (is|=) window"):
         run(commands=10, **params)

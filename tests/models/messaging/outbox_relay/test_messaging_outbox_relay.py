@@ -300,7 +300,7 @@ def test_a_day_of_futile_retries_is_refused(params):
         (COPY | {"snapshot_rate": 1}, "takes at least"),
         (COPY | {"snapshot_rate": 70}, "each crash restarts"),
         ({"pattern": "log_tailing", "relay_workers": 2}, "relay_workers has no effect"),
-        ({"log_retention": 60}, "unless pattern = log_tailing"),
+        ({"log_retention": 60}, "only if pattern is log_tailing"),
     ],
 )
 def test_warnings(params, words):

@@ -275,7 +275,7 @@ def test_the_story_of_a_lost_acknowledgement() -> None:
     ]
 
 
-@pytest.mark.filterwarnings("ignore:.*has no effect")
+@pytest.mark.filterwarnings("ignore:.* no effect")
 def test_messages_are_conserved_under_random_settings() -> None:
     anywhere: dict[str, list[Any]] = {
         "consumers": [1, 3], "prefetch": [1, 5, None], "poison": [0, 0.1],
@@ -336,9 +336,9 @@ def test_bad_input(params: dict[str, Any], words: str) -> None:
 @pytest.mark.parametrize(
     ("params", "words"),
     [
-        ({"match_share": 0.5}, "without mode=pubsub"),
-        ({"redrive_rate": 5}, "without redrive_at"),
-        ({"redrive_at": 5, "dead_letter": False}, "without dead_letter"),
+        ({"match_share": 0.5}, "only if mode is pubsub"),
+        ({"redrive_rate": 5}, "redrive_at is set"),
+        ({"redrive_at": 5, "dead_letter": False}, "dead_letter is True"),
         ({"visibility_timeout": None, "ack_loss": 0.1}, "stay locked"),
         ({"initial_messages": 1000}, "about 1000 s"),
     ],
@@ -350,3 +350,10 @@ def test_settings_that_mislead_give_a_warning(params: dict[str, Any], words: str
 
 def test_no_closed_form_without_messages() -> None:
     assert "duplicated" not in run(arrival_rate=0, prefetch=1).theory
+
+
+@pytest.mark.parametrize(("renewal", "duplicates"), [(0, 1), (10, 0)])
+def test_a_lock_is_overdue_whether_it_expires_or_is_renewed(renewal: float, duplicates: int) -> None:
+    stuck = {"arrival_rate": 5, "service": "10ms", "prefetch": 1, "stuck_time": 3, "visibility_timeout": 1}
+    found = run(stuck, lock_renewal=renewal)
+    assert (found.overdue_locks, found.duplicates) == (1, duplicates)

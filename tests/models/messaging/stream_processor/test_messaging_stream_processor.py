@@ -12,7 +12,7 @@ import distlab as dl
 
 MODEL = "messaging.stream_processor"
 # All operators share the settings of SMALL, so each ignores some of them.
-pytestmark = pytest.mark.filterwarnings("ignore:.*has no effect")
+pytestmark = pytest.mark.filterwarnings("ignore:.* no effect")
 SECOND = 10**9
 SMALL = {"event_rate": 8, "duration": 60, "keys": 4, "partitions": 2, "watermark_lag": 0.5, "lateness": 1}
 SMALL |= {

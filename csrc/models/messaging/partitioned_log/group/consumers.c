@@ -121,6 +121,7 @@ static void on_event(void *self, const dlab_event *e)
     const uint32_t c = e->node;
     consumer *me = &w->consumers[c];
     if (e->kind < EXPIRY && event_incarnation(e) != me->incarnation) return;
+    if (e->kind == REDRIVE && w->dead_letters.count == 0) return;
     dlab_consumers_count(w, e->time);
     if (e->kind <= REQUEST) me->busy = false;
     switch (e->kind) {

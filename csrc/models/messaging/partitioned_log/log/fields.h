@@ -77,6 +77,9 @@ double dlab_log_steps(const dlab_log_params *p);
 double dlab_log_throughput(const dlab_log_params *p);
 double dlab_log_batch_records(const dlab_log_params *p);
 
+/* Is a request almost always answered before the next one is due? */
+bool dlab_log_sends_one_by_one(const dlab_log_params *p);
+
 /* Records in a full batch. */
 static inline uint32_t dlab_log_batch_size(const dlab_log_params *p)
 {

@@ -50,3 +50,10 @@ double dlab_log_batch_records(const dlab_log_params *p)
     }
     return records;
 }
+
+/* A follower's fetch that is under way can add half a round trip. */
+bool dlab_log_sends_one_by_one(const dlab_log_params *p)
+{
+    return 1.5 * round_trip(p) < p->linger &&
+           8 * (1 + p->workload.arrival_rate * p->linger) <= dlab_log_batch_size(p);
+}
