@@ -2,15 +2,26 @@
  *
  * A statement travels to its shard unless that is the client's own, takes effect, is served and travels back.
  * A commit with writes takes one fsync on one shard. On several it takes two-phase commit: a round trip with
- * an fsync for the votes, an fsync for the decision, and one more message. Locks are held to the end. */
+ * an fsync for the votes, an fsync for the decision, and one more message. Locks are held to the end.
+ *
+ * A statement needs its coordinator and the shards of its rows; a commit needs all shards that the attempt
+ * has used. A crash loses locks and uncommitted writes, so it aborts every attempt that has used the
+ * shard. */
+#include <distlab/intervals.h>
 #include <distlab/keys.h>
 #include <distlab/retry.h>
 #include <distlab/scheduler.h>
 
 #include "models/transactions/engine/engine.h"
+#include "engine/sim/node_faults.h"
 #include "engine/sim/think.h"
 
-enum { START, ARRIVE, CHECK_DEADLOCK, TIME_OUT };
+enum { START, ARRIVE, CHECK_DEADLOCK, TIME_OUT, FAULT, HEAL };
+
+enum { IDLE_INTERVALS = 100 }; /* a longer stretch without events gets one row of the series */
+
+/* What keeps a statement from a shard, as bits. */
+enum { CRASHED = 1, CUT_OFF = 2, PAUSED = 4 };
 
 typedef struct client {
     dlab_rng program, timing; /* `program` is opened again for each attempt, which repeats its statements */
@@ -20,6 +31,7 @@ typedef struct client {
     int64_t began, blocked_at, waited;
     uint32_t shard; /* of the first statement */
     bool is_long, running, blocked, has_waited, write_follows, spread;
+    bool parked; /* its statement waits for a paused shard */
 } client;
 
 typedef struct simulation {
@@ -33,12 +45,47 @@ typedef struct simulation {
     dlab_sampler service, delay, fsync, think;
     dlab_retrier retrier;
     int64_t started, last_start, committed_by_then, last_end;
+    dlab_faults faults;
+    dlab_node_faults *shards; /* NULL without a fault plan */
+    dlab_intervals intervals;
+    dlab_engine_sample sample;
 } simulation;
 
 static void schedule(simulation *s, uint32_t k, uint32_t kind, int64_t after)
 {
     const dlab_event event = { .time = dlab_later(s->db->now, after), .kind = kind, .node = k };
     s->clients[k].pending = dlab_schedule(&s->scheduler, &event, 0);
+}
+
+static int64_t slowed(const simulation *s, uint32_t shard, bool disk, int64_t time)
+{
+    if (s->shards == NULL || time == 0) return time;
+    const double factor = s->shards[shard].slow * (disk ? s->shards[shard].disk_slow : 1);
+    return factor == 1 ? time : (int64_t)fmin((double)time * factor, (double)DLAB_TIME_MAX);
+}
+
+static unsigned trouble_at(const simulation *s, uint32_t home, uint32_t shard)
+{
+    const dlab_node_faults *at = &s->shards[shard];
+    const bool cut = shard != home && (at->isolations > 0 || s->shards[home].isolations > 0);
+    return (at->crashes > 0 ? CRASHED : 0u) | (cut ? CUT_OFF : 0u) | (at->pauses > 0 ? PAUSED : 0u);
+}
+
+/* The trouble at the shards that a client's statement needs, and with `used` at those of its earlier ones. */
+static unsigned trouble_of(const simulation *s, uint32_t k, bool used)
+{
+    const dlab_db *db = s->db;
+    const dlab_db_statement st = s->clients[k].statement;
+    const uint32_t home = dlab_db_home_of(db, k), rows = st.verb == DB_COMMIT ? 0 : st.span > 0 ? st.span : 1;
+    unsigned found = trouble_at(s, home, home);
+    for (uint32_t row = 0; row < rows; row++)
+        found |= trouble_at(s, home, dlab_db_shard_of(db, st.key + row));
+    for (uint32_t x = used ? dlab_db_attempt_of(db, k)->accesses : 0; x != 0;
+         x = dlab_db_access_at(db, x)->next) {
+        found |= trouble_at(s, home, dlab_db_shard_of(db, dlab_db_access_at(db, x)->key));
+        db->ctx->steps += x % 16 == 0;
+    }
+    return found;
 }
 
 static dlab_db_statement draw_statement(const simulation *s, client *c)
@@ -84,16 +131,18 @@ static int64_t commit_time(simulation *s, uint32_t k)
     const int messages = c->spread ? 3 : c->shard != dlab_db_home_of(s->db, k);
     int64_t time = 0;
     for (int n = 0; n < messages; n++) time = dlab_later(time, dlab_sample_ns(&s->delay, &c->timing));
-    for (int n = 0; n <= c->spread; n++) time = dlab_later(time, dlab_sample_ns(&s->fsync, &c->timing));
+    for (int n = 0; n <= c->spread; n++)
+        time = dlab_later(time, slowed(s, c->shard, true, dlab_sample_ns(&s->fsync, &c->timing)));
     return time;
 }
 
 /* The time until the statement has been served, by the first worker of its shard that is free. */
 static int64_t serve(simulation *s, client *c)
 {
-    const int64_t time = dlab_sample_wait(&s->service, &c->timing), now = s->db->now;
+    const uint32_t shard = dlab_db_shard_of(s->db, c->statement.key);
+    const int64_t time = slowed(s, shard, false, dlab_sample_wait(&s->service, &c->timing)), now = s->db->now;
     if (s->p->workers == 0) return time;
-    int64_t *const all = s->free_at + dlab_db_shard_of(s->db, c->statement.key) * s->p->workers, *first = all;
+    int64_t *const all = s->free_at + shard * s->p->workers, *first = all;
     for (int64_t w = 1; w<s->p->workers && * first> now; w++)
         if (all[w] < *first) first = &all[w];
     *first = dlab_later(*first > now ? *first : now, time);
@@ -113,7 +162,8 @@ static void finish(simulation *s, uint32_t k)
     dlab_engine_metrics *m = s->m;
     const bool committed = dlab_db_attempt_of(s->db, k)->end == DB_COMMITTED;
     stop_waiting(s, c);
-    c->running = false;
+    c->running = c->parked = false;
+    dlab_ratio_add(&s->sample.abort_fraction, !committed, 1);
     dlab_ratio_add(&m->wait_fraction, c->has_waited, 1);
     const int64_t backoff = dlab_retrier_end(&s->retrier, c->tries, committed, s->db->now, &c->timing);
     if (backoff >= 0) {
@@ -124,6 +174,8 @@ static void finish(simulation *s, uint32_t k)
     if (c->is_long) dlab_ratio_add(&m->long_success_ratio, committed, 1);
     if (committed) dlab_histogram_record(c->is_long ? &m->long_latency : &m->latency, s->db->now - c->began);
     dlab_histogram_record(&m->lock_wait, c->waited);
+    s->sample.throughput.num += committed;
+    dlab_ratio_add(&s->sample.latency, dlab_seconds(s->db->now - c->began), committed);
     s->last_end = s->db->now;
     c->tries = 0;
     schedule(s, k, START, dlab_sample_ns(&s->think, &c->timing));
@@ -142,7 +194,11 @@ static void set_timer(simulation *s, uint32_t k, bool checked)
 static void execute(simulation *s, uint32_t k)
 {
     client *c = &s->clients[k];
-    const dlab_db_result result = dlab_db_execute(s->db, k, c->statement);
+    const unsigned trouble = s->shards != NULL ? trouble_of(s, k, c->statement.verb == DB_COMMIT) : 0;
+    c->parked = trouble == PAUSED;
+    if (c->parked) return;
+    if (trouble != 0) dlab_db_end(s->db, k, DB_UNAVAILABLE);
+    const dlab_db_result result = trouble != 0 ? DB_ENDED : dlab_db_execute(s->db, k, c->statement);
     if (result == DB_ENDED) {
         finish(s, k);
     } else if (result == DB_WAITS) {
@@ -184,9 +240,73 @@ static void start(simulation *s, uint32_t k)
     else execute(s, k);
 }
 
+static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+{
+    simulation *s = self;
+    const int32_t kind = fault->blow.kind;
+    const bool changed = dlab_node_faults_apply(&s->shards[fault->blow.victim], faults, fault, begins);
+    for (uint32_t k = 0; changed && k < s->p->concurrency && !s->db->ctx->err.code; k++) {
+        client *c = &s->clients[k];
+        if (kind == DLAB_FAULT_CRASH && begins && c->running && (trouble_of(s, k, true) & CRASHED)) {
+            dlab_db_end(s->db, k, DB_UNAVAILABLE);
+            finish(s, k);
+        } else if (kind == DLAB_FAULT_PAUSE && !begins && c->parked) {
+            c->parked = false;
+            schedule(s, k, ARRIVE, 0);
+        }
+    }
+    if (s->db->ctx->err.code) return s->db->ctx->err.code;
+    return dlab_step(s->db->ctx, (faults->count + (uint64_t)s->p->concurrency) / 32);
+}
+
+static int64_t time_now(void *self) { return ((simulation *)self)->db->now; }
+
+/* The node of a FAULT or HEAL is the process of the fault plan. */
+static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t process)
+{
+    simulation *s = self;
+    (void)node;
+    (void)dlab_schedule(&s->scheduler,
+                        &(dlab_event){ .time = time, .kind = ends ? HEAL : FAULT, .node = (uint32_t)process },
+                        0);
+    return s->db->ctx->err.code;
+}
+
+static int open_faults(simulation *s, dlab_ref plan, dlab_ctx *ctx)
+{
+    if (plan.count == 0) return DLAB_OK;
+    const dlab_fault_host host = { .self = s,
+                                   .ctx = ctx,
+                                   .name = ctx->model->name,
+                                   .nodes = (uint32_t)s->db->p->shards,
+                                   .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE |
+                                            1u << DLAB_FAULT_SLOW | 1u << DLAB_FAULT_ISOLATE |
+                                            1u << DLAB_FAULT_DISK_SLOW,
+                                   .now = time_now,
+                                   .at = at_time,
+                                   .strike = strike };
+    s->shards = dlab_alloc(ctx, host.nodes, sizeof *s->shards);
+    if (s->shards == NULL) return ctx->err.code;
+    for (uint32_t k = 0; k < host.nodes; k++) s->shards[k] = DLAB_NO_FAULTS;
+    return dlab_faults_open(&s->faults, plan, NULL, 0, &host);
+}
+
+static void read_levels(simulation *s)
+{
+    s->sample.queue_length = 0;
+    s->sample.nodes_up = s->db->p->shards;
+    for (const client *c = s->clients; c < s->clients + s->p->concurrency; c++)
+        s->sample.queue_length += c->blocked || c->parked;
+    for (uint32_t k = 0; s->shards != NULL && k < s->db->p->shards; k++)
+        s->sample.nodes_up -= s->shards[k].crashes > 0 || s->shards[k].pauses > 0;
+    s->db->ctx->steps += (uint64_t)s->p->concurrency / 64;
+}
+
 static void handle(simulation *s, uint32_t kind, uint32_t k)
 {
     if (kind == START) start(s, k);
+    else if (kind == FAULT) (void)dlab_faults_begin(&s->faults, k);
+    else if (kind == HEAL) (void)dlab_faults_end(&s->faults, k);
     else if (kind == ARRIVE) execute(s, k);
     else if (kind == CHECK_DEADLOCK && !dlab_db_is_deadlocked(s->db, k)) set_timer(s, k, true);
     else {
@@ -223,7 +343,28 @@ static int prepare(simulation *s, const dlab_retry *retry, dlab_ctx *ctx)
     return ctx->err.code;
 }
 
-int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_engine_metrics *m)
+/* Without faults, the clients' last events, which find no work, are part of the run. */
+static void simulate(simulation *s, dlab_ctx *ctx)
+{
+    for (dlab_event event; !ctx->err.code && !dlab_step(ctx, 1);) {
+        const bool done = s->m->success_ratio.den == (double)s->p->transaction_count;
+        if ((done && s->shards != NULL) || !dlab_next(&s->scheduler, INT64_MAX, &event)) break;
+        while (!done && event.time >= s->intervals.end) {
+            read_levels(s);
+            const int64_t idle = (event.time - s->intervals.end) / s->intervals.length;
+            if (s->intervals.begin > s->db->now && idle > IDLE_INTERVALS)
+                s->intervals.end += idle * s->intervals.length;
+            if (dlab_intervals_next(&s->intervals)) return;
+        }
+        s->db->now = event.time;
+        handle(s, event.kind, event.node);
+    }
+    read_levels(s);
+    if (!ctx->err.code) (void)dlab_intervals_close(&s->intervals, s->last_end + 1);
+}
+
+int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_ref faults, double interval,
+                            dlab_engine_metrics *m)
 {
     dlab_ctx *ctx = db->ctx;
     simulation s = { .db = db, .p = p, .m = m };
@@ -232,13 +373,10 @@ int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_eng
                                .backoff_factor = 2,
                                .backoff_max = p->backoff_max,
                                .jitter = DLAB_JITTER_FULL };
-    dlab_event event;
-    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) && !prepare(&s, &retry, ctx)) {
-        while (!ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, INT64_MAX, &event)) {
-            db->now = event.time;
-            handle(&s, event.kind, event.node);
-        }
-    }
+    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) && !prepare(&s, &retry, ctx) &&
+        !open_faults(&s, faults, ctx) &&
+        !dlab_intervals_open(&s.intervals, ctx, ENGINE_SERIES, interval, &s.sample, 1))
+        simulate(&s, ctx);
     ctx->fingerprint = s.scheduler.fingerprint;
     dlab_scheduler_close(&s.scheduler);
     if (ctx->err.code || DLAB_CHECK(&ctx->err, m->success_ratio.den == (double)p->transaction_count))

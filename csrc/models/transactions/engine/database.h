@@ -50,7 +50,8 @@
     X(DB_WRITE_CONFLICT, "write_conflict") \
     X(DB_NOT_VALID, "validation")          \
     X(DB_TOO_LATE, "too_late")             \
-    X(DB_UNCERTAIN, "uncertain")
+    X(DB_UNCERTAIN, "uncertain")           \
+    X(DB_UNAVAILABLE, "unavailable")
 #define DB_VERBS(X)                     \
     X(DB_READ, "read")                  \
     X(DB_READ_FOR_UPDATE, "for_update") \

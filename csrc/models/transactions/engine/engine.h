@@ -71,7 +71,13 @@ typedef struct dlab_script {
     double orders; /* number of interleavings */
 } dlab_script;
 
-enum { ENGINE_HISTORY, ENGINE_ATTEMPTS, ENGINE_INTERLEAVINGS };
+enum { ENGINE_HISTORY, ENGINE_ATTEMPTS, ENGINE_INTERLEAVINGS, ENGINE_SERIES };
+
+typedef struct dlab_engine_sample {
+    double time;
+    dlab_ratio throughput, latency, abort_fraction;
+    int64_t queue_length, nodes_up;
+} dlab_engine_sample;
 
 typedef struct dlab_step_row {
     int64_t event;
@@ -107,7 +113,8 @@ extern const dlab_field dlab_db_fields[], dlab_engine_workload_fields[], dlab_en
 extern const dlab_table dlab_engine_tables[];
 
 /* Open the database and run the workload, or the script, to the end. A script also checks its histories. */
-int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_engine_metrics *m);
+int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_ref faults, double interval,
+                            dlab_engine_metrics *m);
 int dlab_engine_run_script(dlab_db *db, const dlab_script *script, bool every_order, dlab_engine_metrics *m);
 
 int dlab_script_read(const char *text, dlab_script *script, dlab_error *err);

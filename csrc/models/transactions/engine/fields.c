@@ -25,9 +25,10 @@ const dlab_field dlab_db_fields[] = {
            "lock_timeout; wait_die: a transaction aborts rather than wait for an older one; wound_wait: it "
            "aborts the younger ones in its way."),
     DB(deadlock_timeout, DLAB_TIME, .dflt = 0, .low = 0, .high = 1,
-       .doc = "Time a transaction waits before it looks for a deadlock if deadlock is detect."),
+       .doc = "Time a transaction waits before it looks for a deadlock."),
     DB(lock_timeout, DLAB_TIMER, .dflt = 1, DLAB_OFF(INFINITY), .low = 0.01, .high = 50,
-       .doc = "Time after which a transaction that waits for a lock aborts. None: no limit."),
+       .doc = "Time after which a transaction that waits for a lock aborts. None: no limit. In a script "
+              "it expires only after the last step, however long it is."),
     DB(shards, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 16, .group = "Shards and clocks",
        .doc = "Number of shards. Each has a clock, and coordinates the transactions of some clients."),
     DB(timestamps, .choices = DLAB_NAMES(DB_TIMESTAMPS),
@@ -44,10 +45,9 @@ const dlab_field dlab_db_fields[] = {
        .doc = "Distance by which the wall clock of shard 0 jumps ahead after a quarter of the transactions; "
               "negative: back."),
     DB(uncertainty, DLAB_TIMER, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 1e-3, .high = 0.5,
-       .doc =
-           "Largest difference between two clocks that snapshot reads allow for if timestamps is hybrid. A "
-           "transaction restarts if it meets a version that is newer than its snapshot, but within this "
-           "time of its first start. None: no restarts."),
+       .doc = "Largest difference between two clocks that snapshot reads allow for. A "
+              "transaction restarts if it meets a version that is newer than its snapshot, but within this "
+              "time of its first start. None: no restarts."),
     DLAB_END,
 };
 
@@ -117,7 +117,8 @@ const dlab_field dlab_engine_metric_fields[] = {
     METRIC(abort_fraction, DLAB_MEASURED_SHARE, .doc = "Share of the attempts that the database aborted."),
     METRIC(committed, DLAB_COUNTED, .doc = "Transactions that committed."),
     METRIC(aborts, DLAB_COUNTED,
-           .doc = "Attempts that the database aborted, for any of the next seven reasons."),
+           .doc = "Attempts that the database aborted, for any of the next seven reasons or because a shard "
+                  "was unavailable."),
     METRIC(deadlocks, DLAB_COUNTED, .doc = "Aborts because a deadlock was detected."),
     METRIC(lock_timeouts, DLAB_COUNTED, .doc = "Aborts because of lock_timeout."),
     METRIC(prevention_aborts, DLAB_COUNTED, .doc = "Aborts by wait_die or wound_wait."),
@@ -147,7 +148,7 @@ const dlab_field dlab_engine_metric_fields[] = {
     METRIC(conflict_serializable, DLAB_COUNTED,
            .doc = "Interleavings that are conflict-serializable as they stand, whatever the database does."),
     METRIC(admitted, DLAB_COUNTED,
-           .doc = "Interleavings in which no transaction had to wait or was aborted."),
+           .doc = "Number of interleavings in which no transaction had to wait or was aborted."),
     METRIC(anomalous, DLAB_COUNTED, .doc = "Interleavings whose history is not serializable."),
     DLAB_GROUP(dlab_engine_metrics, invariants, violation_fields),
     DLAB_END,
@@ -194,6 +195,18 @@ static const dlab_field interleaving_columns[] = {
     DLAB_END,
 };
 
+#define SAMPLE(...) DLAB_FIELD(dlab_engine_sample, __VA_ARGS__)
+static const dlab_field series_columns[] = {
+    SAMPLE(time, MOMENT, .doc = "Start of the interval."),
+    SAMPLE(throughput, DLAB_MEASURED_RATE, .doc = "Transactions committed per second."),
+    SAMPLE(latency, DLAB_MEASURED_TIME, .doc = "Mean latency of these transactions, short and long."),
+    SAMPLE(abort_fraction, DLAB_MEASURED_SHARE, .doc = "Share of aborts among the attempts that end."),
+    SAMPLE(queue_length, DLAB_COUNTED,
+           .doc = "Clients that wait for a lock or a paused shard at the end of the interval."),
+    SAMPLE(nodes_up, DLAB_COUNTED, .doc = "Shards that are neither crashed nor paused at its end."),
+    DLAB_END,
+};
+
 const dlab_table dlab_engine_tables[] = {
     { .name = "history",
       .doc = "The steps of all attempts, a row for each version. Of many interleavings: the first with an "
@@ -203,10 +216,16 @@ const dlab_table dlab_engine_tables[] = {
     { .name = "attempts",
       .doc = "The attempts of that history, and why they ended.",
       .columns = attempt_columns,
-      .row_size = sizeof(dlab_attempt_row) },
+      .row_size = sizeof(dlab_attempt_row),
+      .events = true },
     { .name = "interleavings",
       .doc = "What happened in each order of the steps of the script.",
       .columns = interleaving_columns,
       .row_size = sizeof(dlab_interleaving_row) },
+    { .name = "series",
+      .doc = "The workload over time; empty for a script. A long stretch without events has one row.",
+      .columns = series_columns,
+      .row_size = sizeof(dlab_engine_sample),
+      .series = true },
     DLAB_END,
 };

@@ -4,8 +4,8 @@
  *
  * The database is described in database.h, the times in clients.c, the scripts in script.c. The closed form
  * for waits follows Gray and Reuter, Transaction Processing (1993), section 7.11. */
-#include <stdio.h>
 
+#include <distlab/faults.h>
 #include <distlab/real.h>
 #include <distlab/setup.h>
 
@@ -36,12 +36,15 @@ typedef struct params {
     dlab_engine_workload workload;
     bool check_history;
     dlab_phrase script;
-    int32_t interleave, bug;
+    int32_t interleave;
+    dlab_ref faults;
+    double interval;
+    int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, db, dlab_db_fields),
-    DLAB_GROUP(params, workload, dlab_engine_workload_fields),
+    DLAB_GROUP(params, workload, dlab_engine_workload_fields, .when = "not script"),
     DLAB_FIELD(params, check_history, .dflt = 1, .group = "Checks and scripts",
                .doc = "Check the history of the workload for anomalies. That of a script is always checked."),
     DLAB_FIELD(params, script, .optional = true,
@@ -53,6 +56,12 @@ static const dlab_field param_fields[] = {
                .doc =
                    "Orders in which the steps of the script are run. all: every order that keeps the steps "
                    "of each transaction in sequence; written: only the one given."),
+    DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults",
+               .doc =
+                   "What happens to the shards, from 0. crash: attempts that use the shard abort, also those "
+                   "of the clients that it coordinates; isolate: attempts between it and other shards "
+                   "abort; pause: statements wait; slow and disk_slow: they take longer."),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.005, .low = 0.001, .high = 1, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -71,7 +80,8 @@ static int run_workload(const params *p, dlab_db *db, dlab_engine_metrics *m)
     const dlab_engine_workload *w = &p->workload;
     const dlab_engine_ranges ranges = { .block = w->scan_fraction > 0 ? (uint32_t)w->scan_keys : 0 };
     uint32_t found;
-    if (dlab_engine_run_clients(db, w, m) || dlab_engine_emit(db, ranges)) return db->ctx->err.code;
+    if (dlab_engine_run_clients(db, w, p->faults, p->interval, m) || dlab_engine_emit(db, ranges))
+        return db->ctx->err.code;
     dlab_engine_count(db, m);
     if (p->check_history) return dlab_engine_check(db, ranges, m, &found);
 #define X(name, code, doc) m->name = NAN;
@@ -100,6 +110,23 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     return ctx->err.code;
 }
 
+static int check_faults(const params *p, const dlab_pool *pool, dlab_error *err)
+{
+    if (p->faults.count == 0) return DLAB_OK;
+    if (p->db.shards > DLAB_NODES_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "with faults, shards must be at most %d, got %lld", DLAB_NODES_MAX,
+                         (long long)p->db.shards);
+    if (dlab_faults_lose_disks(p->faults, pool))
+        return dlab_fail(err, DLAB_ERANGE, "a crash in `faults` must keep its disk: a shard has no replicas");
+    const dlab_fault_row *rows = (const dlab_fault_row *)pool->tables[p->faults.table].rows + p->faults.first;
+    for (uint32_t k = 0; k < p->faults.count; k++)
+        if (rows[k].kind == DLAB_FAULT_PAUSE && rows[k].duration.kind < 0)
+            return dlab_fail(
+                err, DLAB_ERANGE,
+                "row %u of table 'faults': a pause needs a duration, because clients wait for its end", k);
+    return dlab_faults_check_plan(p->faults, (uint32_t)p->db.shards, pool, err);
+}
+
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
@@ -112,6 +139,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->workload.hot_keys > p->workload.keys)
         return dlab_fail(err, DLAB_EINVAL, "hot_keys = %lld must be at most keys = %lld",
                          (long long)p->workload.hot_keys, (long long)p->workload.keys);
+    if (check_faults(p, pool, err)) return err->code;
     if (p->script.count == 0) return DLAB_OK;
     if (dlab_script_read(dlab_phrase_text(pool, p->script), &script, err)) return err->code;
     if (p->interleave == ORDER_ALL && script.orders > SCRIPT_ORDERS)
@@ -120,56 +148,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
                          "interleave = written",
                          script.orders, SCRIPT_ORDERS);
     return DLAB_OK;
-}
-
-static const char *unused_setting(const params *all)
-{
-    const dlab_db_params *p = &all->db;
-    const bool snapshots = dlab_db_reads_snapshots(p);
-    const bool locks = p->isolation != DB_NO_CONTROL && !dlab_db_defers_writes(p);
-    if (!snapshots && p->write_conflict != DB_FIRST_UPDATER)
-        return "write_conflict has no effect unless isolation is snapshot or ssi";
-    if (!snapshots && p->page_rows > 1 && p->shards == 1)
-        return "on one shard, page_rows has no effect unless isolation is snapshot or ssi";
-    if (p->deadlock != DB_DETECT && (!locks || p->isolation == DB_TIMESTAMP_ORDER))
-        return "deadlock has no effect, because this kind of concurrency control has no deadlocks";
-    if (p->deadlock != DB_DETECT && p->deadlock_timeout > 0)
-        return "deadlock_timeout has no effect unless deadlock = detect";
-    if (p->timestamps != DB_CENTRAL && !snapshots && p->isolation != DB_TIMESTAMP_ORDER)
-        return "timestamps has no effect unless isolation is snapshot, ssi or timestamp_order";
-    if (p->timestamps == DB_CENTRAL && (p->skew > 0 || p->drift > 0 || p->jump != 0))
-        return "skew, drift and jump have no effect unless timestamps is clock or hybrid";
-    if (isfinite(p->uncertainty) && (p->timestamps != DB_HYBRID || !snapshots))
-        return "uncertainty has no effect unless timestamps = hybrid and isolation is snapshot or ssi";
-    if (all->workload.for_update && !locks) return "for_update has no effect, because no locks are taken";
-    if (all->script.count > 0 && p->jump != 0) return "jump has no effect on a script";
-    if (all->script.count == 0 && all->interleave != ORDER_ALL)
-        return "interleave has no effect without a script";
-    return NULL;
-}
-
-/* Has the user changed a setting of the workload that has no effect in this run? */
-static bool has_no_effect(const params *p, const dlab_field *f)
-{
-    const dlab_engine_workload *w = &p->workload;
-    if (f->type == DLAB_DISTRIBUTION || dlab_field_number(f, w) == f->dflt) return false;
-    if (p->script.count > 0) return true;
-    if (f->offset == offsetof(dlab_engine_workload, scan_keys)) return w->scan_fraction == 0;
-    if (f->offset == offsetof(dlab_engine_workload, hot_keys)) return w->hot_fraction == 0;
-    return w->long_fraction == 0 && (f->offset == offsetof(dlab_engine_workload, long_ops) ||
-                                     f->offset == offsetof(dlab_engine_workload, long_read_fraction));
-}
-
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
-{
-    const params *p = params_;
-    const char *unused = unused_setting(p);
-    (void)pool;
-    for (const dlab_field *f = dlab_engine_workload_fields; f->name != NULL; f++)
-        if (has_no_effect(p, f))
-            return snprintf(text, size, "%s has no effect %s", f->name,
-                            p->script.count > 0 ? "on a script" : "while its share of the workload is 0") > 0;
-    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -208,7 +186,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "check_history and a serializable level that does not depend on clocks");
     if (!dlab_assume(ctx,
                      p->script.count == 0 && p->db.shards <= 1 && w->workers == 0 && w->long_fraction == 0,
-                     NULL, "one shard, and no script, long transactions or limit on workers"))
+                     NULL, "one shard, and no script, long transactions or limit on workers") ||
+        !dlab_assume(ctx, p->faults.count == 0, NULL, "no faults"))
         return DLAB_OK;
     dlab_explain_nan(
         ctx, "latency",
@@ -230,17 +209,49 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
+#define TAKES_LOCKS \
+    "isolation != none|optimistic and (isolation != snapshot|ssi or write_conflict != first_committer)"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("write_conflict uncertainty", "isolation = snapshot|ssi"),
+    DLAB_WHEN("page_rows", "isolation = snapshot|ssi or shards > 1"),
+    DLAB_WHEN("deadlock deadlock_timeout lock_timeout for_update", TAKES_LOCKS),
+    DLAB_WHEN("deadlock deadlock_timeout", "isolation != timestamp_order"),
+    DLAB_WHEN("deadlock_timeout", "deadlock = detect"),
+    /* Without a lock_timeout, only detection ends a deadlock, so its delay counts as a precaution. */
+    DLAB_WHEN("deadlock_timeout", "not lock_timeout or result.deadlocks or result.lock_timeouts"),
+    DLAB_WHEN("timestamps skew drift clock_spread jump",
+              "isolation = snapshot|ssi|timestamp_order and (shards > 1 or uncertainty)"),
+    DLAB_WHEN("skew drift clock_spread jump", "timestamps != central"),
+    DLAB_WHEN("clock_spread", "skew or drift"),
+    DLAB_WHEN("uncertainty", "timestamps = hybrid"),
+    DLAB_WHEN("for_update", "modify_fraction"),
+    DLAB_WHEN("scan_keys", "scan_fraction"),
+    DLAB_WHEN("long_ops long_read_fraction", "long_fraction"),
+    DLAB_WHEN("hot_keys", "hot_fraction"),
+    DLAB_WHEN("delay", "shards > 1"),
+    DLAB_WHEN("backoff backoff_max", "max_attempts > 1"),
+    DLAB_WHEN("jump check_history faults interval", "not script"),
+    DLAB_WHEN("interleave", "script"),
+    DLAB_WHEN_END,
+};
+
 const dlab_model dlab_transactions_engine = {
     DLAB_DESCRIPTOR,
     .name = "transactions.engine",
-    .headline = "x=concurrency y=throughput isolation=two_phase_locking",
+    .headline = "x=concurrency:1:128 y=throughput by=isolation:read_committed|snapshot|two_phase_locking "
+                "keys=1000 zipf=0.6 transaction_count=4000 "
+                "check_history=false reps=6",
+    .essentials = "isolation concurrency keys zipf read_fraction ops",
+    .conditions = conditions,
     .title = "Isolation levels and concurrency control",
     .doc = "Clients run transactions on a database with one or several shards, which keeps them apart by "
            "locks, snapshots, validation or timestamps. The model measures throughput, waits and aborts, and "
            "the isolation checker counts the anomalies in the history. A short script of transactions can be "
            "run instead, in every interleaving.",
     .leaves_out =
-        "crashes, replication, deletes and indexes. A commit becomes visible on all shards at once, "
+        "replication, deletes, indexes, and prepared transactions that are in doubt after a crash. A "
+        "commit becomes visible on all shards at once, "
         "central timestamps and deadlock detection cost no messages, and ssi aborts only at the commit",
     .source = "Berenson et al., A Critique of ANSI SQL Isolation Levels (SIGMOD 1995); Ports and Grittner, "
               "Serializable Snapshot Isolation in PostgreSQL (VLDB 2012); Bernstein, Hadzilacos and Goodman, "
@@ -248,7 +259,6 @@ const dlab_model dlab_transactions_engine = {
     .outputs = dlab_engine_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
     .steps = steps,
     DLAB_THEORY,
 };

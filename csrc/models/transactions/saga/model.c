@@ -61,25 +61,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_saga_check(&((const params *)params_)->saga, pool, err);
 }
 
-static const char *unused_setting(const dlab_saga_params *p)
-{
-    if (p->style == SAGA_ORCHESTRATION && (isfinite(p->watchdog) || p->cycle > 0))
-        return "watchdog and cycle have no effect unless style = choreography";
-    if (p->style == SAGA_CHOREOGRAPHY &&
-        (p->crash_rate > 0 || isfinite(p->crash_at) || p->step_crash > 0 || p->persistence != SAGA_STEP_LOG))
-        return "crash_rate, crash_at, step_crash and persistence have no effect unless style = orchestration";
-    if (p->style == SAGA_CHOREOGRAPHY && isfinite(p->timeout) && p->timeout != SAGA_TIMEOUT)
-        return "timeout has no effect unless style = orchestration: a choreography has a watchdog";
-    if (p->notify != SAGA_POLL && p->notify != SAGA_BOTH && p->poll_interval != SAGA_POLL_INTERVAL)
-        return "poll_interval has no effect unless notify = poll or both";
-    if (p->cycle == 0 && p->cycle_probability < 1) return "cycle_probability has no effect without a cycle";
-    if (p->notify < SAGA_CALLBACK && (p->callback_loss > 0 || p->callback_retries > 0))
-        return "callback_loss and callback_retries have no effect unless notify = callback or both";
-    if (p->keys == 0 && p->isolation != SAGA_UNGUARDED)
-        return "isolation has no effect while each saga has its own key: set keys";
-    return NULL;
-}
-
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_saga_params *p = &((const params *)params_)->saga;
@@ -95,7 +76,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                    "the steps keep at least %.4g workers busy, so the queue grows as long as sagas arrive: "
                    "raise workers",
                    load) > 0;
-    return unused_setting(p) != NULL && snprintf(text, size, "%s", unused_setting(p)) > 0;
+    return false;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -135,11 +116,36 @@ static const dlab_recipe recipes[] = {
     { NULL, NULL },
 };
 
+#define TIMED_OUT "result.false_alarms or result.detection_time"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("steps", "not plan"),
+    DLAB_WHEN("compensation_retries", "compensation_failure"),
+    DLAB_WHEN("retries", "isolation = semantic_lock or watchdog or " TIMED_OUT),
+    DLAB_WHEN("idempotent", "duplicate or result.repeats or " TIMED_OUT),
+    DLAB_WHEN("update", "keys or services or not idempotent or bug != none"),
+    DLAB_WHEN("isolation", "keys or not idempotent or bug != none"),
+    DLAB_WHEN("persistence fsync timeout crash_rate crash_at step_crash restart", "style = orchestration"),
+    DLAB_WHEN("fsync", "persistence != none"),
+    DLAB_WHEN("restart", "crash_rate or crash_at or step_crash"),
+    DLAB_WHEN("watchdog cycle cycle_probability event_limit", "style = choreography"),
+    DLAB_WHEN("cycle_probability", "cycle"),
+    DLAB_WHEN("poll_interval", "notify = poll|both"),
+    DLAB_WHEN("callback_loss callback_retries", "notify = callback|both"),
+    DLAB_WHEN("callback_retries", "callback_loss"),
+    DLAB_WHEN("caller_timeout", "notify != none"),
+    DLAB_WHEN("timer_jitter", "notify = poll|both or crash_rate or crash_at or step_crash or faults"),
+    DLAB_WHEN("fault_limit", "step_crash or loss or duplicate or callback_loss or pivot"),
+    DLAB_WHEN_END,
+};
+
 const dlab_model dlab_transactions_saga = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "transactions.saga",
-    .headline = "x=steps y=compensated_fraction",
+    .headline = "x=steps y=compensated_fraction by=step_failure:0.01|0.05|0.1 sagas=500 reps=4",
+    .essentials = "style steps step_failure compensation_failure loss timeout",
+    .conditions = conditions,
     .title = "Sagas and asynchronous workflows",
     .doc =
         "A saga runs its steps one after another, and compensates them if one is refused. An orchestrator "

@@ -63,7 +63,6 @@ enum { SAGA_PHASES(DLAB_CODE) };
 enum { SAGA_MESSAGES(DLAB_CODE) SAGA_START, SAGA_TIMER, SAGA_RECOVER };
 enum { SAGA_TRACE_TABLE, SAGA_PROGRESS_TABLE, SAGA_FATES_TABLE, SAGA_EDGES_TABLE, SAGA_HISTORY_TABLE };
 enum { SAGA_STEPS_MAX = 64 };
-enum { SAGA_TIMEOUT = 30, SAGA_POLL_INTERVAL = 1 }; /* defaults, s */
 
 /* What can differ from step to step. */
 typedef struct dlab_saga_step {

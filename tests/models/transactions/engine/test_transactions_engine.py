@@ -316,9 +316,9 @@ def test_what_is_refused(params: dict[str, Any], message: str) -> None:
 
 
 def test_a_setting_without_effect_is_warned_of() -> None:
-    with pytest.warns(dl.DistlabWarning, match="no effect unless timestamps"):
+    with pytest.warns(dl.DistlabWarning, match="skew has no effect.*timestamps is clock or hybrid"):
         run(transaction_count=10, skew=0.1)
-    with pytest.warns(dl.DistlabWarning, match="concurrency has no effect on a script"):
+    with pytest.warns(dl.DistlabWarning, match="concurrency has no effect: it applies only if script is"):
         run(script=LOST_UPDATE, concurrency=4)
 
 
