@@ -21,20 +21,20 @@ const dlab_field dlab_traffic_fields[] = {
     DLAB_FIELD(dlab_traffic, servers, .dflt = 10, .min = 1, .max = 10000, .low = 1, .high = 100,
                .log_scale = true, .doc = "Number of servers, which get the requests in turn."),
     DLAB_FIELD(dlab_traffic, slow_servers, .dflt = 1, .min = 0, .max = 10000, .low = 0, .high = 5,
-               .doc = "Number of these servers that are slower."),
+               .when = "slow_factor > 1", .doc = "Number of these servers that are slower."),
     DLAB_FIELD(dlab_traffic, slow_factor, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 20,
-               .log_scale = true, .doc = "Service time of a slower server, as a multiple of the others'."),
+               .log_scale = true, .when = "slow_servers", .doc = "Service time of a slower server, as a multiple of the others'."),
     DLAB_FIELD(dlab_traffic, stall, .unit = "s", .dflt = 0, .min = 0, .max = 1e6, .low = 0, .high = 100,
                .group = "Freezes", .doc = "Length of a freeze of all servers."),
     DLAB_FIELD(dlab_traffic, stalls, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 20,
-               .doc = "Number of freezes, evenly spaced. A single one begins half-way through the run."),
+               .when = "stall", .doc = "Number of freezes, evenly spaced. A single one begins half-way through the run."),
     DLAB_FIELD(dlab_traffic, load, .choices = DLAB_NAMES(DLAB_SENDERS), .group = "Measurement",
                .doc =
                    "How requests are sent. open: when they are due; paced: each client sends on a schedule, "
                    "and late if it still waits for a reply; skipping: instead of sending late, it skips "
                    "what is due meanwhile, as many load generators do."),
     DLAB_FIELD(dlab_traffic, clients, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 100,
-               .log_scale = true, .doc = "Number of clients, which send in turn (paced, skipping)."),
+               .log_scale = true, .doc = "Number of clients, which send in turn."),
     DLAB_FIELD(dlab_traffic, measure, .choices = DLAB_NAMES(DLAB_MEASURES),
                .doc = "Start of a recorded latency: when the request was due, when it was sent, or when a "
                       "server began to work on it."),

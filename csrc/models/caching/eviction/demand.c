@@ -22,23 +22,23 @@ static const dlab_table requests_table = { .name = "requests",
 
 const dlab_field dlab_demand_fields[] = {
     DLAB_FIELD(dlab_demand_params, keys, .dflt = 1e5, .min = 1, .max = 1e10, .low = 1e3, .high = 1e6,
-               .log_scale = true, .group = "Requests", .doc = "Number of keys."),
+               .log_scale = true, .group = "Requests", .when = "not requests", .doc = "Number of keys."),
     DLAB_FIELD(dlab_demand_params, zipf, DLAB_ZIPF, .dflt = 0.8,
-               .doc = "Exponent of the keys' popularity; 0: all keys are equally popular."),
+               .when = "not requests", .doc = "Exponent of the keys' popularity; 0: all keys are equally popular."),
     DLAB_FIELD(dlab_demand_params, request_count, .dflt = 2e5, .min = 1, .max = 1e8, .low = 1e4, .high = 1e6,
-               .log_scale = true, .doc = "Number of requests, including the warm-up."),
+               .log_scale = true, .when = "not requests", .doc = "Number of requests, including the warm-up."),
     DLAB_FIELD(dlab_demand_params, arrival_rate, .unit = "1/s", .dflt = 1000, .min = 1e-6, .max = 1e7,
-               .low = 10, .high = 1e4, .log_scale = true, .doc = "Requests per second."),
+               .low = 10, .high = 1e4, .log_scale = true, .when = "not requests.time", .doc = "Requests per second."),
     DLAB_FIELD(dlab_demand_params, object_size, .unit = "byte", .optional = true, .min = 1, .max = 1e10,
                .low = 100, .high = 1e6, .log_scale = true,
                .doc = "Size of an object, drawn once for each key; none: objects have no sizes."),
     DLAB_FIELD(dlab_demand_params, scan_fraction, DLAB_SHARE, .low = 0, .high = 0.5,
-               .doc = "Share of the requests that belong to scans, which read other keys one by one."),
+               .when = "not requests", .doc = "Share of the requests that belong to scans, which read other keys one by one."),
     DLAB_FIELD(dlab_demand_params, scan_length, .dflt = 2000, .min = 1, .max = 1e8, .low = 10, .high = 1e4,
-               .log_scale = true, .doc = "Requests of one scan. Scans come at regular intervals."),
+               .log_scale = true, .when = "scan_fraction and not requests", .doc = "Requests of one scan. Scans come at regular intervals."),
     DLAB_FIELD(dlab_demand_params, scan_keys, DLAB_OFF(0), .min = 1, .max = 1e8, .low = 100, .high = 1e5,
                .log_scale = true,
-               .doc = "Number of keys that the scans read in a loop; none: they never read a key twice."),
+               .when = "(scan_fraction or policy = popular) and not requests", .doc = "Number of keys that the scans read in a loop; none: they never read a key twice."),
     DLAB_FIELD(dlab_demand_params, requests, .table = &requests_table,
                .doc = "Your own requests, which replace the drawn ones; see dl.read_requests."),
     DLAB_FIELD(dlab_demand_params, warmup_fraction, DLAB_OFF(-1), .dflt = -1, .min = 0, .max = 0.99, .low = 0,
@@ -67,11 +67,6 @@ uint32_t dlab_demand_warmup(const dlab_demand_params *p)
 bool dlab_demand_has_sizes(const dlab_demand_params *p, const dlab_pool *pool)
 {
     return p->object_size.kind >= 0 || (p->requests.count > 0 && rows_of(p, pool)->size >= 0);
-}
-
-bool dlab_demand_has_times(const dlab_demand_params *p, const dlab_pool *pool)
-{
-    return p->requests.count > 0 && rows_of(p, pool)->time >= 0;
 }
 
 int dlab_demand_check(const dlab_demand_params *p, const dlab_pool *pool, dlab_error *err)

@@ -52,9 +52,6 @@ uint32_t dlab_demand_warmup(const dlab_demand_params *p);
 /* Do the requests have sizes? */
 bool dlab_demand_has_sizes(const dlab_demand_params *p, const dlab_pool *pool);
 
-/* Are the requests supplied, and with times? */
-bool dlab_demand_has_times(const dlab_demand_params *p, const dlab_pool *pool);
-
 /* Check that supplied requests are in order, and that either all or none of them have a time or a size. */
 int dlab_demand_check(const dlab_demand_params *p, const dlab_pool *pool, dlab_error *err);
 

@@ -9,7 +9,7 @@
  * with a perfect memory, and for independent requests the best that is possible without knowing their
  * order. */
 #include <stdio.h>
-#include <string.h>
+
 
 #include <distlab/vocabulary.h>
 
@@ -27,7 +27,7 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 #define POLICIES(X) DLAB_EVICTIONS(X) X(DLAB_EVICT_MIN, "min") X(POPULAR, "popular")
-enum { CAPACITY = 1000 };
+
 
 typedef dlab_eviction_params params;
 typedef dlab_eviction_metrics metrics;
@@ -37,15 +37,15 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, policy, .choices = DLAB_NAMES(POLICIES), .group = "Cache",
                .doc = "Which key is evicted. Two policies are yardsticks: min knows all future requests, and "
                       "popular stores only the most popular keys."),
-    DLAB_FIELD(params, capacity, .dflt = CAPACITY, .min = 1, .max = 1e10, .low = 10, .high = 1e4,
-               .log_scale = true, .doc = "Number of keys that the cache holds, unless memory is set."),
+    DLAB_FIELD(params, capacity, .dflt = 1000, .min = 1, .max = 1e10, .low = 10, .high = 1e4,
+               .log_scale = true, .when = "not memory", .doc = "Number of keys that the cache holds."),
     DLAB_FIELD(params, memory, .unit = "byte", DLAB_OFF(0), .min = 1, .max = 1e15, .low = 1e5, .high = 1e9,
-               .log_scale = true, .doc = "Bytes that the cache holds, for objects with sizes."),
+               .log_scale = true, .when = "object_size or requests.size", .doc = "Bytes that the cache holds, for objects with sizes."),
     DLAB_FIELD(params, ttl, .unit = "s", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1e-6, .max = 1e9,
                .low = 0.1, .high = 100, .log_scale = true,
                .doc = "Time to live: an entry expires this long after it was stored."),
     DLAB_FIELD(params, lru_samples, .dflt = DLAB_CACHE_SAMPLES, .min = 1, .max = 64, .low = 1, .high = 10,
-               .doc = "Random keys examined for each eviction (policy=sampled_lru)."),
+               .when = "policy = sampled_lru", .doc = "Random keys examined for each eviction."),
     DLAB_GROUP(params, demand, dlab_demand_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -138,27 +138,10 @@ static bool is_measured_cold(const params *p, const dlab_pool *pool)
     return p->demand.warmup_fraction == 0 && !is_warm(&early, pool);
 }
 
-static bool is_default(const params *p, const char *name)
-{
-    const dlab_field *f = dlab_demand_fields;
-    while (strcmp(f->name, name) != 0) f++;
-    return dlab_field_number(f, &p->demand) == f->dflt;
-}
-
 static const char *warning_text(const params *p, const dlab_pool *pool)
 {
     const dlab_demand_params *d = &p->demand;
-    if (p->memory > 0 && p->capacity != CAPACITY) return "capacity has no effect if memory is set";
-    if (p->policy != DLAB_EVICT_SAMPLED_LRU && p->lru_samples != DLAB_CACHE_SAMPLES)
-        return "lru_samples has no effect unless policy = sampled_lru";
-    if (d->scan_fraction == 0 && !(is_default(p, "scan_length") && d->scan_keys == 0))
-        return "scan_length and scan_keys have no effect while scan_fraction = 0";
-    if (d->requests.count > 0 && !(is_default(p, "keys") && is_default(p, "zipf") &&
-                                   is_default(p, "request_count") && d->scan_fraction == 0))
-        return "keys, zipf, request_count and scan_fraction have no effect on your own requests";
-    if (dlab_demand_has_times(d, pool) && !is_default(p, "arrival_rate"))
-        return "arrival_rate has no effect on requests with times";
-    if (d->scan_fraction > 0 && (double)d->scan_length > d->scan_fraction * (double)d->request_count)
+    if (d->requests.count == 0 && d->scan_fraction > 0 && (double)d->scan_length > d->scan_fraction * (double)d->request_count)
         return "the run ends before its first scan does: lower scan_length or raise request_count";
     if (p->policy == DLAB_EVICT_MIN && (p->memory > 0 || isfinite(p->ttl)))
         return "with memory or ttl, policy = min is not an upper bound: it ignores sizes and expiry";
@@ -226,7 +209,8 @@ const dlab_model dlab_caching_eviction = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "caching.eviction",
-    .headline = "x=capacity y=hit_ratio",
+    .headline = "x=capacity:30:3000 y=hit_ratio by=policy:fifo|lru|s3_fifo|min keys=10000 request_count=50000 reps=3",
+    .essentials = "capacity policy keys zipf ttl scan_fraction",
     .title = "Cache size, eviction policy and hit ratio",
     .doc = "One cache sees requests with Zipf popularity and scans, or your own, and evicts by LRU, FIFO, "
            "CLOCK, LFU, SIEVE, S3-FIFO, at random, by samples as Redis does, or with Belady's knowledge of "

@@ -61,34 +61,9 @@ int dlab_tier_check(const dlab_tier_params *p, const dlab_pool *pool, dlab_error
 
 bool dlab_tier_warn(const dlab_tier_params *p, char *text, size_t size)
 {
-    const struct {
-        bool idle;
-        const char *setting, *unless;
-    } rules[] = {
-        { p->queue > 0 && p->workers == 0, "queue", "workers is set" },
-        { p->lock_timeout > 0 && !p->coalesce && p->lease == 0, "lock_timeout", "coalesce or lease is set" },
-        { p->policy != DLAB_EVICT_LRU && p->capacity == 0, "policy", "capacity is set" },
-        { p->shields > 1 && p->levels < 3, "shields", "levels is at least 3" },
-        { p->flush_interval != 1 && p->pattern != TIER_WRITE_BEHIND, "flush_interval",
-          "pattern = write_behind" },
-        { p->refresh_share != 0.25 && p->pattern != TIER_REFRESH_AHEAD, "refresh_share",
-          "pattern = refresh_ahead" },
-        { p->pattern == TIER_REFRESH_AHEAD && p->ttl == 0, "refreshing ahead", "ttl is set" },
-        { !p->age_counts && p->levels == 1, "age_counts", "levels is at least 2" },
-        { p->invalidate_loss > 0 && dlab_tier_writes_via_cache(p) && p->levels == 1 && p->edges == 1 &&
-              p->replicas == 1 && p->change == 0,
-          "invalidate_loss", "a key is also in a cache that its writes do not go through" },
-        { p->invalidate_loss > 0 && p->invalidate == TIER_SILENT, "invalidate_loss",
-          "invalidate is delete or update" },
-        { p->negative_ttl > 0 && p->absent_share == 0, "negative_ttl", "absent_share is above 0" },
-        { p->change != 0 && p->change_at >= p->duration, "change", "change_at is before duration" },
-        { p->purge_at >= p->duration, "purge_at", "it is before duration" },
-        { p->ttl == 0 && p->negative_ttl == 0 &&
-              (p->ttl_jitter > 0 || p->xfetch_beta > 0 || p->stale_while_revalidate > 0),
-          "ttl_jitter, xfetch_beta or stale_while_revalidate", "ttl is set" },
-    };
-    for (size_t k = 0; k < sizeof rules / sizeof *rules; k++)
-        if (rules[k].idle)
-            return snprintf(text, size, "%s has no effect unless %s", rules[k].setting, rules[k].unless) > 0;
+    if (p->pattern == TIER_REFRESH_AHEAD && p->ttl == 0)
+        return snprintf(text, size, "refreshing ahead has no effect unless ttl is set") > 0;
+    if (p->change != 0 && p->change_at >= p->duration)
+        return snprintf(text, size, "the shards do not change unless change_at is before duration") > 0;
     return false;
 }

@@ -22,7 +22,7 @@ const dlab_field dlab_repairable_fields[] = {
     B(mttr, .unit = "s", .display = "min", .dflt = 3600, .min = 1e-3, .max = 1e12, .low = 60, .high = 864000,
       .log_scale = true, .doc = "Mean time to repair a unit once the cause is known."),
     B(repair_crews, .dflt = 1, DLAB_OFF(0), .min = 1, .max = DLAB_AVAILABILITY_MARKOV_UNITS_MAX, .low = 1,
-      .high = 5, .doc = "Units that can be repaired at the same time. None: all."),
+      .high = 5, .when = "units > 1", .doc = "Units that can be repaired at the same time. None: all."),
     B(failed_units, .dflt = 0, .min = 0, .max = DLAB_AVAILABILITY_MARKOV_UNITS_MAX, .low = 0, .high = 3,
       .doc = "Units that are already down when `loss_window` begins."),
     DLAB_END,

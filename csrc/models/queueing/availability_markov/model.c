@@ -138,7 +138,8 @@ const dlab_model dlab_queueing_availability_markov = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "queueing.availability_markov",
-    .headline = "x=mttr:600:36000 y=downtime_per_year",
+    .headline = "x=mttr:600:36000 y=nines required=1 by=units:1|2|3",
+    .essentials = "units required mttf mttr common_cause repair_crews",
     .title = "Availability and data loss with repairs",
     .doc =
         "Units fail and are repaired; a service needs some of them, and data survives while enough are left. "

@@ -107,8 +107,9 @@ static int add_states(const dlab_capacity_plan *c, int64_t reachable, double wei
             if (p < NEGLIGIBLE) break;
             if (dlab_step(ctx, 4 * erlang_steps(up))) return ctx->err.code;
             const double excess = up > 0 ? log(median / dlab_capacity_plan_limit(c, up)) : INFINITY;
-            const double share = c->burst_share * share_above(c, excess, sd) +
-                                 (1 - c->burst_share) * share_above(c, excess - log(c->burst_factor), sd);
+            const double burst = share_above(c, excess, sd);
+            const double calm = share_above(c, excess - log(c->burst_factor), sd);
+            const double share = burst == calm ? calm : c->burst_share * burst + (1 - c->burst_share) * calm;
             risk->at_peak = fmin(1, risk->at_peak + p * positive(excess, sd));
             risk->any_time = fmin(1, risk->any_time + p * share);
         }

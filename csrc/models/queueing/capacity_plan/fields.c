@@ -14,7 +14,7 @@ const dlab_field dlab_capacity_plan_fields[] = {
       .doc = "Peak of the demand over a day divided by its mean."),
     F(burst_factor, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 3,
       .doc = "Factor by which a burst raises the demand of the moment."),
-    F(burst_share, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.2, .doc = "Share of time spent in bursts."),
+    F(burst_share, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.2, .when = "burst_factor > 1", .doc = "Share of time spent in bursts."),
     F(service_time, DLAB_TIMER, .dflt = 0.01, .low = 0.001, .high = 1,
       .doc = "Mean time that a server needs for a request."),
     F(monthly_growth, .dflt = 0.05, .min = 0, .max = 10, .low = 0, .high = 0.2, .group = "Forecast",

@@ -124,7 +124,8 @@ const dlab_model dlab_queueing_capacity_plan = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "queueing.capacity_plan",
-    .headline = "x=peak_rate y=peak_utilisation",
+    .headline = "x=peak_rate:1000:100000 y=peak_utilisation by=zones_lost:0|1|2 futures=100",
+    .essentials = "peak_rate service_time wait_target zones_lost monthly_growth lead_time",
     .title = "Servers for peaks, growth and failures",
     .doc =
         "Sizes a fleet for the daily peak, bursts, growth, the error of the forecast, queueing and the loss "

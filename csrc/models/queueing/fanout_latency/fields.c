@@ -3,6 +3,7 @@
 
 #include "models/queueing/fanout_latency/fanout_latency.h"
 
+#define HEDGES "(hedge_after or hedge_quantile)"
 #define CALL_TIME .unit = "s", .display = "ms", .log_scale = true
 #define LIMIT CALL_TIME, .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 0, .max = 1e6, .low = 1e-3, .high = 1
 
@@ -18,19 +19,19 @@ const dlab_field dlab_fanout_fields[] = {
     DLAB_FIELD(dlab_fanout_params, work, DLAB_TIME, .dflt = 0, .low = 0, .high = 1,
                .doc = "Work that is divided equally among the calls: each takes work / fanout longer."),
     DLAB_FIELD(dlab_fanout_params, correlation, DLAB_SHARE, .dflt = 0,
-               .doc = "Correlation of the service times of any two calls of a request, copies included."),
+               .when = "service varies", .doc = "Correlation of the service times of any two calls of a request, copies included."),
     DLAB_FIELD(
         dlab_fanout_params, utilisation, .dflt = 0, .min = 0, .max = 0.99, .low = 0, .high = 0.9,
         .doc = "Share of time that servers of normal speed are busy without copies. 0: calls never wait."),
     DLAB_FIELD(dlab_fanout_params, replicas, .dflt = 3, .min = 1, .max = DLAB_FANOUT_REPLICAS_MAX, .low = 1,
                .high = 20,
-               .doc =
+               .when = "utilisation or slow_replicas or keep = calls", .doc =
                    "Number of servers that can answer the same call. It goes to one of them at random, its "
                    "copy to another one."),
     DLAB_FIELD(dlab_fanout_params, slow_replicas, .dflt = 0, .min = 0, .max = DLAB_FANOUT_REPLICAS_MAX,
                .low = 0, .high = 3, .doc = "Number of these servers that are always slower than the others."),
     DLAB_FIELD(dlab_fanout_params, slow_factor, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 100,
-               .log_scale = true, .doc = "Service time of a slow server, as a multiple of the others'."),
+               .log_scale = true, .when = "slow_replicas", .doc = "Service time of a slow server, as a multiple of the others'."),
     DLAB_FIELD(dlab_fanout_params, hedge_after, LIMIT, .group = "Hedging",
                .doc = "Send a copy of a call that has no reply after this time. None: no copies."),
     DLAB_FIELD(
@@ -40,13 +41,13 @@ const dlab_field dlab_fanout_fields[] = {
                "a fixed hedge_after. None: no copies."),
     DLAB_FIELD(dlab_fanout_params, hedge_budget, .dflt = 0.05, DLAB_OFF(INFINITY), .min = 0, .max = 1,
                .low = 0.01, .high = 1,
-               .doc = "Largest number of copies, as a share of the calls. None: no limit."),
+               .when = HEDGES, .doc = "Largest number of copies, as a share of the calls. None: no limit."),
     DLAB_FIELD(dlab_fanout_params, cancel, .choices = DLAB_NAMES(DLAB_FANOUT_CANCELS),
                .dflt = DLAB_CANCEL_REPLY,
-               .doc = "What stops the work on the slower of two copies: nothing, the first reply, or (tied "
+               .when = HEDGES, .doc = "What stops the work on the slower of two copies: nothing, the first reply, or (tied "
                       "requests) the start of the other one, if it still waits."),
     DLAB_FIELD(dlab_fanout_params, cancel_delay, DLAB_TIME, .dflt = 0, .low = 0, .high = 0.1,
-               .doc = "Time until a cancellation reaches the other server."),
+               .when = HEDGES " and cancel != none", .doc = "Time until a cancellation reaches the other server."),
     DLAB_FIELD(dlab_fanout_params, deadline, LIMIT, .group = "Measurement",
                .doc = "Requests that take longer do not count as successful, and later replies not as "
                       "complete. None: all count."),
@@ -58,7 +59,7 @@ const dlab_field dlab_fanout_fields[] = {
     DLAB_FIELD(dlab_fanout_params, jobs, .dflt = 10000, .min = 1, .max = 1e10, .low = 1000, .high = 1e6,
                .log_scale = true, .doc = "Number of requests."),
     DLAB_FIELD(dlab_fanout_params, warmup_fraction, .dflt = 0.1, .max = 0.99, .high = 0.5,
-               .doc = "Share of `jobs` at the start that is simulated but not measured (utilisation > 0)."),
+               .when = "utilisation", .doc = "Share of `jobs` at the start that is simulated but not measured."),
     DLAB_END,
 };
 

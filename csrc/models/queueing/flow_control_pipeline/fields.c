@@ -4,6 +4,7 @@
 #include "models/queueing/flow_control_pipeline/flow_control_pipeline.h"
 #include "engine/sim/open_workload.h"
 
+#define HAS_CREDITS "mode = credits|request_n"
 #define LIMIT .dflt = INFINITY, DLAB_OFF(INFINITY), .log_scale = true
 
 static const dlab_field stage_fields[] = {
@@ -22,23 +23,20 @@ static const dlab_field stage_fields[] = {
                "returned in portions."),
     DLAB_FIELD(dlab_flow_control_stage, buffer, .dflt = 64, DLAB_OFF(-1), .min = 0, .max = 1e9, .low = 1,
                .high = 1e5, .log_scale = true,
-               .doc = "Number of items that can wait at a stage (mode=block, drop_newest and drop_oldest). "
-                      "None: no limit."),
+               .when = "mode = block|drop_newest|drop_oldest", .doc = "Number of items that can wait at a stage. None: no limit."),
     DLAB_FIELD(dlab_flow_control_stage, credits, .dflt = 64, .min = 1, .max = 1e12, .low = 1, .high = 1000,
                .log_scale = true,
-               .doc = "How much of one stream may be on the way to a stage and in its buffer (mode=credits "
-                      "and request_n)."),
+               .when = HAS_CREDITS, .doc = "How much of one stream may be on the way to a stage and in its buffer."),
     DLAB_FIELD(dlab_flow_control_stage, credit_unit, .choices = DLAB_NAMES(DLAB_FLOW_CONTROL_UNITS),
-               .doc = "Unit of credits and shared_credits. With bytes, the last item may exceed the limit."),
+               .when = HAS_CREDITS, .doc = "Unit of credits and shared_credits. With bytes, the last item may exceed the limit."),
     DLAB_FIELD(dlab_flow_control_stage, shared_credits, .dflt = 0, DLAB_OFF(0), .min = 1, .max = 1e12,
                .low = 1, .high = 1000, .log_scale = true,
-               .doc = "A second limit, for all streams together. None: no such limit."),
+               .when = HAS_CREDITS, .doc = "A second limit, for all streams together. None: no such limit."),
     DLAB_FIELD(dlab_flow_control_stage, replenish, .dflt = 0.75, .min = 0, .max = 1,
-               .doc = "Share of the credit that is used up before it is returned (mode=request_n)."),
+               .when = "mode = request_n", .doc = "Share of the credit that is used up before it is returned."),
     DLAB_FIELD(dlab_flow_control_stage, rtt, .unit = "s", .display = "ms", .dflt = 0.01, .min = 0, .max = 10,
                .low = 1e-3, .high = 0.1, .log_scale = true,
-               .doc = "Round-trip time between a stage and its sender. Items and credits take half of it "
-                      "each; with mode=block, stages share memory and it has no effect."),
+               .when = "mode != block", .doc = "Round-trip time between a stage and its sender. Items and credits take half of it each; with mode=block, stages share memory."),
     DLAB_END,
 };
 
@@ -63,16 +61,16 @@ static const dlab_field source_fields[] = {
 const dlab_field dlab_flow_control_fields[] = {
     DLAB_GROUP(dlab_flow_control, workload, source_fields, .group = "Load"),
     DLAB_FIELD(dlab_flow_control, when_blocked, .choices = DLAB_NAMES(DLAB_FLOW_CONTROL_SOURCES),
-               .doc = "What happens to an item that the first stage does not take. wait: it waits at the "
+               .when = "result.blocked_arrivals", .doc = "What happens to an item that the first stage does not take. wait: it waits at the "
                       "source, and more arrive; pause: it waits, and the source produces nothing until it is "
                       "taken; refuse: it is lost."),
     DLAB_FIELD(dlab_flow_control, item_size, .unit = "byte", .text = "constant(1000)", .min = 1, .max = 1e12,
                .low = 100, .high = 1e6, .log_scale = true, .doc = "Memory that an item takes."),
     DLAB_FIELD(dlab_flow_control, streams, .dflt = 1, .min = 1, .max = DLAB_FLOW_CONTROL_STREAMS_MAX,
                .low = 1, .high = 100, .log_scale = true,
-               .doc = "Number of streams that items belong to in turn, each with its own credits."),
+               .when = HAS_CREDITS, .doc = "Number of streams that items belong to in turn, each with its own credits."),
     DLAB_FIELD(dlab_flow_control, stages, .dflt = 3, .min = 1, .max = DLAB_FLOW_CONTROL_STAGES_MAX, .low = 1,
-               .high = 8, .group = "Stages", .doc = "Number of equal stages (not used with `per_stage`)."),
+               .high = 8, .group = "Stages", .when = "not per_stage", .doc = "Number of equal stages."),
     DLAB_FIELD(dlab_flow_control, per_stage, .table = &dlab_flow_control_per_stage,
                .doc = "Stages that differ, in order. None: equal stages."),
     DLAB_GROUP(dlab_flow_control, stage, stage_fields),
@@ -90,7 +88,7 @@ const dlab_field dlab_flow_control_fields[] = {
                .doc = "Share of `jobs` at the start that is simulated but not measured."),
     DLAB_FIELD(dlab_flow_control, interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1,
                .high = 60, .log_scale = true,
-               .doc = "Length of the intervals in the output table of occupancy."),
+               .when = "keep = series", .doc = "Length of the intervals in the output table of occupancy."),
     DLAB_END,
 };
 
@@ -124,6 +122,8 @@ const dlab_field dlab_flow_control_metric_fields[] = {
     DLAB_FIELD(dlab_flow_control_metrics, time_to_out_of_memory, .unit = "s", .max = INFINITY,
                .may_be_nan = true, .doc = "Mean time from the start of a run until it exceeds memory_limit."),
     DLAB_GROUP(dlab_flow_control_metrics, invariants, violation_fields),
+    DLAB_FIELD(dlab_flow_control_metrics, blocked_arrivals, DLAB_COUNTED,
+               .doc = "Number of items that the first stage did not take at once, including the warm-up."),
     DLAB_END,
 };
 

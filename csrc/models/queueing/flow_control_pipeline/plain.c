@@ -53,8 +53,12 @@ int dlab_flow_control_plain_arrive(flow *f, int64_t bytes, bool measured)
     if (at == NO_ITEM) return f->ctx->err.code;
     append(f, &f->all_items, at);
     touch(f, 0);
-    if (has_capacity(f, 1)) enter(f, 1);
-    else f->stations[1].held.count++;
+    if (has_capacity(f, 1)) {
+        enter(f, 1);
+    } else {
+        f->stations[1].held.count++;
+        f->out->blocked_arrivals++;
+    }
     return f->ctx->err.code;
 }
 

@@ -252,6 +252,7 @@ int dlab_flow_control_arrive(flow *f, int64_t bytes, bool measured)
         leave(f, 0, at);
         return send(f, 1, at);
     }
+    f->out->blocked_arrivals++;
     if (f->settings->when_blocked == DLAB_FLOW_CONTROL_SOURCE_REFUSE) {
         f->stations[0].bytes -= bytes;
         lose(f, 0, at);

@@ -18,30 +18,30 @@
 static const char *const bug_names[] = { QUEUEING_NETWORK_BUGS(DLAB_BUG_NAME) NULL };
 static const dlab_bug bugs[] = { QUEUEING_NETWORK_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
+#define SIMULATED "method = simulation"
+
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, net, dlab_queueing_network_fields),
     DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS), .group = "Measurement",
                .doc = "exact: means of the steady state, computed; simulation: also percentiles, pauses and "
                       "clients that skip requests."),
     DLAB_FIELD(params, duration, DLAB_SIMULATED, .dflt = 60, .low = 10, .high = 1000,
-               .doc = "Simulated time. Requests that fall due before its end are measured."),
+               .when = SIMULATED, .doc = "Simulated time. Requests that fall due before its end are measured."),
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
-               .doc = "Time at the start that is simulated but not measured."),
+               .when = SIMULATED, .doc = "Time at the start that is simulated but not measured."),
     DLAB_FIELD(params, measure, .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_MEASURES),
-               .doc = "Start of the latency. intended_start: when a request was due, even if it was never "
-                      "sent; send: when it was sent, which hides what happens while clients wait "
-                      "(load=skipping; coordinated omission)."),
+               .when = SIMULATED " and load = skipping", .doc = "Start of the latency. intended_start: when a request was due, even if it was never sent; send: when it was sent, which hides what happens while clients wait (coordinated omission)."),
     DLAB_FIELD(
         params, pause, .unit = "s", .display = "ms", .min = 0, .max = 1e6, .low = 0.01, .high = 100,
         .log_scale = true, .optional = true, .group = "Pauses",
-        .doc = "Length of a pause of all stations, such as garbage collection or a stalled disk; work then "
+        .when = SIMULATED, .doc = "Length of a pause of all stations, such as garbage collection or a stalled disk; work then "
                "continues. None: no pauses."),
     DLAB_FIELD(params, pause_start, DLAB_SIMULATED, .dflt = 30, .low = 0, .high = 100,
-               .doc = "Time at which the first pause begins."),
+               .when = SIMULATED " and pause", .doc = "Time at which the first pause begins."),
     DLAB_FIELD(
         params, pause_interval, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-6, .max = 1e6,
         .low = 1, .high = 600, .log_scale = true,
-        .doc = "Mean time from the end of a pause to the next one, exponentially distributed. None: there "
+        .when = SIMULATED " and pause", .doc = "Mean time from the end of a pause to the next one, exponentially distributed. None: there "
                "is only one."),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -240,7 +240,8 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 const dlab_model dlab_queueing_network = {
     .name = "queueing.network",
-    .headline = "x=clients:1:300 y=throughput",
+    .headline = "x=clients:10:1000 y=throughput by=servers:1|2|4",
+    .essentials = "clients think_time service stations servers method",
     .title = "A network of stations, exactly and simulated",
     .doc = "Requests visit stations with servers and queues. They come from clients that wait for replies "
            "and think, or from outside. Means are exact for all networks with a product form: several "

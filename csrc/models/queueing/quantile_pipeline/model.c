@@ -52,6 +52,12 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN("clients", "load != open or corrected"),
+    DLAB_WHEN("measure", "load = paced or stall"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, shown_quantile, DLAB_MEASURED_TIME, .doc = "Quantile that the dashboard shows."),
     DLAB_FIELD(metrics, true_quantile, DLAB_MEASURED_TIME,
@@ -169,7 +175,9 @@ const dlab_model dlab_queueing_quantile_pipeline = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "queueing.quantile_pipeline",
-    .headline = "x=slow_servers:0:5 y=shown_quantile aggregation=average",
+    .headline = "x=slow_servers:0:10 y=shown_quantile by=aggregation:merge|average|max jobs=30000 reps=3",
+    .essentials = "quantile aggregation sketch slow_servers stall load",
+    .conditions = conditions,
     .title = "What monitoring makes of latency: sketches, averaged quantiles, coordinated omission",
     .doc = "Servers summarise their latencies in a sketch for each window: a histogram, fixed buckets, a "
            "t-digest "

@@ -29,6 +29,9 @@ const dlab_table dlab_job_classes = { .name = "classes",
                                       .columns = class_columns,
                                       .row_size = sizeof(dlab_job_class) };
 
+/* Jobs can wait before their service begins. */
+#define JOBS_WAIT "discipline != ps and (discipline != lifo_preemptive or pause)"
+
 /* A time limit that can be switched off. */
 #define LIMIT .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY), .log_scale = true
 #define SPAN .unit = "s", .display = "ms", .min = 1e-9, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true
@@ -47,31 +50,30 @@ const dlab_field dlab_station_fields[] = {
     DLAB_FIELD(dlab_station, discipline, .choices = disciplines, .group = "Order",
                .doc = "Order of service."),
     DLAB_FIELD(dlab_station, lifo_threshold, .dflt = 10, .min = 0, .max = 1e8, .low = 0, .high = 100,
-               .doc = "Number of waiting jobs above which the newest is served first "
-                      "(discipline=adaptive_lifo)."),
+               .when = "discipline = adaptive_lifo", .doc = "Number of waiting jobs above which the newest is served first."),
     DLAB_FIELD(dlab_station, classes, .table = &dlab_job_classes,
                .doc = "Classes of jobs, for the priority disciplines. None: all jobs are alike."),
     DLAB_FIELD(dlab_station, deadline, LIMIT, .min = 1e-9, .max = 1e6, .low = 0.01, .high = 10,
                .group = "Patience and drops",
                .doc = "Jobs that finish later than this do not count as goodput. None: all jobs count."),
     DLAB_FIELD(dlab_station, drop_late,
-               .doc = "Whether a job whose deadline has passed is dropped when its turn comes."),
+               .when = "deadline", .doc = "Whether a job whose deadline has passed is dropped when its turn comes."),
     DLAB_FIELD(dlab_station, patience, SPAN, .optional = true,
-               .doc = "Time that a job waits for its service to begin before it gives up. None: jobs never "
+               .when = JOBS_WAIT, .doc = "Time that a job waits for its service to begin before it gives up. None: jobs never "
                       "give up."),
     DLAB_FIELD(dlab_station, codel_target, LIMIT, .min = 1e-6, .max = 1e3, .low = 1e-3, .high = 0.1,
-               .doc = "CoDel: drop jobs at the head of the queue while waits stay above this for "
+               .when = JOBS_WAIT, .doc = "CoDel: drop jobs at the head of the queue while waits stay above this for "
                       "codel_interval. None: no CoDel."),
     DLAB_FIELD(dlab_station, codel_interval, .unit = "s", .display = "ms", .dflt = 0.1, .min = 1e-6,
                .max = 1e3, .low = 0.01, .high = 1, .log_scale = true,
-               .doc = "CoDel: time that waits may stay above codel_target."),
+               .when = "codel_target", .doc = "CoDel: time that waits may stay above codel_target."),
     DLAB_FIELD(dlab_station, pause, SPAN, .optional = true, .group = "Pauses",
                .doc =
                    "Length of a pause of all servers, such as garbage collection; work then continues. None: "
                    "no pauses."),
     DLAB_FIELD(dlab_station, pause_interval, .unit = "s", .dflt = 60, .min = 1e-6, .max = 1e6, .low = 1,
                .high = 600, .log_scale = true,
-               .doc = "Mean time from the end of a pause to the next one, exponentially distributed."),
+               .when = "pause", .doc = "Mean time from the end of a pause to the next one, exponentially distributed."),
     DLAB_FIELD(dlab_station, jobs, .dflt = 100000, .min = 1, .max = 1e10, .low = 1000, .high = 1e6,
                .log_scale = true, .group = "Measurement",
                .doc = "Number of arrivals, without those of warmup_jobs."),
@@ -80,8 +82,7 @@ const dlab_field dlab_station_fields[] = {
     DLAB_FIELD(dlab_station, warmup_jobs, .dflt = 0, .max = 1e10, .high = 20000,
                .doc = "Number of arrivals before `jobs` that are simulated but not measured."),
     DLAB_FIELD(dlab_station, measure_from, .choices = measure_froms,
-               .doc = "Start of the latency: when a job was due to be sent (intended), or when it was sent. "
-                      "With load=paced the latter hides the delays of clients (coordinated omission)."),
+               .when = "load = paced", .doc = "Start of the latency: when a job was due to be sent (intended), or when it was sent. The latter hides the delays of clients (coordinated omission)."),
     DLAB_END,
 };
 

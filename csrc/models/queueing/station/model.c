@@ -149,6 +149,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_queueing_station = {
     .name = "queueing.station",
     .headline = "x=arrival_rate:20:95 y=latency_p99 servers=1",
+    .essentials = "arrival_rate service servers capacity discipline deadline",
     .title = "One queue and c servers, simulated job by job",
     .doc =
         "Jobs from an open, closed, partly open or paced load wait in one queue for c equal servers (G/G/c; "

@@ -16,14 +16,14 @@ static const dlab_field demand_fields[] = {
                "bursts and calm alternate at random; pulse: one burst at the end of the first period; "
                "rush_hour: a day from midnight, whose peak at noon is narrower the higher it is."),
     DLAB_FIELD(dlab_autoscaler_load, peak_factor, .dflt = 2, .min = 1, .max = 1000, .low = 1, .high = 5,
-               .doc = "Highest arrival rate divided by `arrival_rate`."),
+               .when = "profile != steady", .doc = "Highest arrival rate divided by `arrival_rate`."),
     DLAB_FIELD(dlab_autoscaler_load, period, .unit = "s", .dflt = 1500, .min = 1e-3, .max = 1e7, .low = 60,
                .high = 86400, .log_scale = true,
                .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
                       "time at which the pulse ends."),
     DLAB_FIELD(dlab_autoscaler_load, burst_share, .dflt = 0.4, .min = 1e-6, .max = 0.999, .low = 0.05,
                .high = 0.9,
-               .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
+               .when = "profile = bursts|pulse", .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
     DLAB_END,
 };
 
@@ -41,14 +41,13 @@ static const dlab_table curve_table = {
 
 #define F(...) DLAB_FIELD(dlab_autoscaler, __VA_ARGS__)
 const dlab_field dlab_autoscaler_fields[] = {
-    DLAB_GROUP(dlab_autoscaler, load, demand_fields),
+    DLAB_GROUP(dlab_autoscaler, load, demand_fields, .when = "not rate_curve"),
     F(rate_curve, .table = &curve_table,
       .doc =
           "Recorded or planned arrival rates, which replace `arrival_rate` and `profile`. None: not used."),
     F(replicas, DLAB_OFF(0), .min = 1, .max = DLAB_AUTOSCALER_REPLICAS_MAX, .low = 2, .high = 40,
       .group = "Service",
-      .doc = "Replicas at the start. None: enough for the first arrival rate at `target_utilisation`, "
-             "within the autoscaler's limits; without an autoscaler, enough for the highest rate."),
+      .doc = "Number of replicas of the service at the start. None: enough for the first arrival rate at `target_utilisation`, within the autoscaler's limits; without an autoscaler, enough for the highest rate."),
     F(workers, .dflt = 1, .min = 1, .max = 1e5, .low = 1, .high = 64, .log_scale = true,
       .doc = "Requests that one replica serves at the same time."),
     F(service, DLAB_TIMER, .text = "exponential(6ms)", .low = 0.001, .high = 0.02,
@@ -60,7 +59,7 @@ const dlab_field dlab_autoscaler_fields[] = {
       .doc = "Requests per second that a shared dependency, such as a database, can serve. Workers that wait "
              "for it count as busy. None: no limit."),
     F(dependency_thrashing, .min = 0, .max = 100, .low = 0, .high = 1,
-      .doc = "Cost of too many callers: with x times the busy workers that saturate the dependency, its "
+      .when = "dependency_capacity", .doc = "Cost of too many callers: with x times the busy workers that saturate the dependency, its "
              "capacity is divided by 1 + this * (x - 1)."),
     DLAB_GROUP(dlab_autoscaler, scaler, dlab_active_scaler_fields),
     F(method, .choices = DLAB_NAMES(DLAB_AUTOSCALER_METHODS), .group = "Measurement",
@@ -75,7 +74,7 @@ const dlab_field dlab_autoscaler_fields[] = {
     F(deadline, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = 1, .low = 0.1, .high = 60,
       .doc = "Requests that take longer are late; they are still served. None: no limit."),
     F(late_limit, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.1,
-      .doc = "Share of late or rejected requests above which an interval misses the objective."),
+      .when = "deadline or queue", .doc = "Share of late or rejected requests above which an interval misses the objective."),
     F(unit_price, .dflt = 1, .min = 0, .max = 1e9, .low = 0.1, .high = 10, .log_scale = true,
       .doc = "Price per hour of a replica, ready or starting, in any currency."),
     DLAB_END,

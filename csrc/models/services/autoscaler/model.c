@@ -40,6 +40,9 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+/* target_utilisation also sizes the first fleet and defines `overshoot`, whatever the autoscaler reads. */
+static const dlab_when conditions[] = { DLAB_WHEN_INSTEAD("target_utilisation", ""), DLAB_WHEN_END };
+
 typedef struct metrics {
     dlab_autoscaler_metrics settings;
 } metrics;
@@ -119,7 +122,9 @@ const dlab_model dlab_services_autoscaler = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "services.autoscaler",
-    .headline = "x=startup_time y=backlog_max",
+    .headline = "x=startup_time:10:300 y=backlog_max by=target_utilisation:0.55|0.7|0.85 reps=2",
+    .essentials = "autoscaler startup_time target_utilisation peak_factor profile arrival_rate",
+    .conditions = conditions,
     .title = "Autoscaling with late readings and slow starts",
     .doc =
         "An autoscaler adds and removes the replicas of a service under a spike, a ramp, a day or recorded "

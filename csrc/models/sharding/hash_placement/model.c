@@ -18,13 +18,13 @@
 static const char *const bug_names[] = { HASH_PLACEMENT_BUGS(DLAB_BUG_NAME) NULL };
 static const dlab_bug bugs[] = { HASH_PLACEMENT_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
-enum { NODES_USUAL = 10 };
+
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, placement, dlab_placement_fields),
     DLAB_FIELD(params, change, .dflt = 1, .min = -DLAB_PLACE_NODES_MAX, .max = DLAB_PLACE_NODES_MAX,
                .low = -5, .high = 5, .group = "Change",
-               .doc = "Number of nodes that join (positive) or leave (negative)."),
+               .when = "not cluster_after", .doc = "Number of nodes that join (positive) or leave (negative)."),
     DLAB_FIELD(params, keys, .dflt = 1e6, .min = 1, .max = 1e10, .low = 1e3, .high = 1e7, .log_scale = true,
                .group = "Data", .doc = "Number of keys."),
     DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0,
@@ -32,21 +32,23 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, failures, .dflt = 3, .min = 0, .max = DLAB_PLACE_NODES_MAX, .low = 1, .high = 10,
                .group = "Failures", .doc = "Nodes or zones that fail at the same time, chosen at random."),
     DLAB_FIELD(params, failure_domain, .choices = DLAB_NAMES(DOMAINS),
-               .doc = "What fails: single nodes, or whole zones."),
+               .when = "failures", .doc = "What fails: single nodes, or whole zones."),
     DLAB_FIELD(params, zone_aware, .dflt = 1,
-               .doc = "Whether the copies of a key must be in different zones."),
+               .when = "zones > 1 or cluster", .doc = "Whether the copies of a key must be in different zones."),
     DLAB_FIELD(params, slots, .dflt = DLAB_PLACE_SLOTS_USUAL, .min = 1, .max = 1e6, .low = 64, .high = 65536,
                .log_scale = true, .group = "Your cluster",
-               .doc = "Number of fixed slots that the keys are hashed to (algorithm=slots)."),
+               .when = "algorithm = slots", .doc = "Number of fixed slots that the keys are hashed to."),
     DLAB_FIELD(params, cluster, .table = &dlab_hosts_table,
                .doc = "Named nodes with weights and zones, in place of `nodes`, `weights` and `zones`. Nodes "
                       "that join by `change` are like its first rows."),
     DLAB_FIELD(params, cluster_after, .table = &dlab_hosts_after_table,
-               .doc = "The nodes after the change, matched with `cluster` by name, in place of `change`. The "
+               .when = "cluster", .doc = "The nodes after the change, matched with `cluster` by name, in place of `change`. The "
                       "order of the rows matters for modulo, jump and maglev."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
+
+static const dlab_when conditions[] = { DLAB_WHEN("nodes weights zones", "not cluster"), DLAB_WHEN_END };
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, load_max, .min = 1, .max = INFINITY,
@@ -106,18 +108,9 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const bool in_slots = p->placement.algorithm == DLAB_PLACE_SLOTS;
-    const char *said = p->cluster.count > 0 && (p->placement.nodes != NODES_USUAL || p->placement.zones > 1)
-                           ? "nodes and zones have no effect because cluster lists the nodes"
-                       : p->cluster_after.count > 0 && p->change != 1
-                           ? "change has no effect because cluster_after lists the nodes after the change"
-                       : !in_slots && p->slots != DLAB_PLACE_SLOTS_USUAL
-                           ? "slots has no effect unless algorithm = slots"
-                       : in_slots && p->slots < most_nodes(p)
-                           ? "some nodes get no keys because there are fewer slots than nodes; raise slots"
-                           : NULL;
     (void)pool;
-    return said != NULL && snprintf(text, size, "%s", said) > 0;
+    if (p->placement.algorithm != DLAB_PLACE_SLOTS || p->slots >= most_nodes(p)) return false;
+    return snprintf(text, size, "some nodes get no keys because there are fewer slots than nodes; raise slots") > 0;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -140,7 +133,9 @@ const dlab_model dlab_sharding_hash_placement = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "sharding.hash_placement",
-    .headline = "x=vnodes y=load_max keys=100000",
+    .headline = "x=nodes:3:100 y=moved by=algorithm:modulo|ring keys=20000 reps=5",
+    .essentials = "algorithm nodes vnodes change replicas zipf",
+    .conditions = conditions,
     .title = "Which node has a key, and which keys move",
     .doc = "Keys are placed on nodes by hash: modulo, a ring with virtual nodes, jump, rendezvous, Maglev, a "
            "ring with bounded loads, fixed slots or a ring with chosen points. The model measures how uneven "

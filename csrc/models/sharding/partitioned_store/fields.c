@@ -4,6 +4,7 @@
 
 #define PARAM(name, ...) DLAB_FIELD(dlab_partitioned_store_params, name, __VA_ARGS__)
 #define METRIC(name, ...) DLAB_FIELD(dlab_partitioned_store_metrics, name, __VA_ARGS__)
+#define MOVES "change or split_hot or split_keys or merge_keys"
 #define TIMES .unit = "s", .display = "ms", .max = INFINITY
 #define MOMENT .unit = "s", .max = INFINITY
 #define CALLS .max = INFINITY, .may_be_nan = true
@@ -18,7 +19,7 @@ const dlab_field dlab_partitioned_store_fields[] = {
           .doc = "Which shard owns a chunk. even: all own equally many; the others place chunks by hash, as "
                  "sharding.hash_placement does."),
     PARAM(chunks, .dflt = 8, .min = 1, .max = 10000, .low = 1, .high = 64, .log_scale = true,
-          .doc = "Chunks per shard at the start. A chunk is the unit that moves."),
+          .when = "scheme = directory or assignment != even or " MOVES, .doc = "Chunks per shard at the start. A chunk is the unit that moves."),
     PARAM(keys, .dflt = 1e6, .min = 1, .max = 1e8, .low = 1e4, .high = 1e6, .log_scale = true,
           .doc = "Number of keys at the start."),
     PARAM(node_rate, .unit = "1/s", .dflt = 1000, .min = 1e-3, .max = 1e7, .low = 200, .high = 1e4,
@@ -26,7 +27,7 @@ const dlab_field dlab_partitioned_store_fields[] = {
     PARAM(stall_chance, DLAB_SHARE, .dflt = 0, .low = 0, .high = 0.05,
           .doc = "Probability that the reply to a call is delayed by a stall."),
     PARAM(stall, .unit = "s", .dflt = 0.1, .min = 0, .max = 1e6, .low = 0, .high = 1,
-          .doc = "Length of a stall. It does not delay other calls."),
+          .when = "stall_chance", .doc = "Length of a stall. It does not delay other calls."),
     PARAM(arrival_rate, DLAB_RATE, .dflt = 500, .low = 100, .high = 5000, .group = "Requests",
           .doc = "Requests per second to the whole store."),
     PARAM(write_fraction, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 0.9,
@@ -36,34 +37,34 @@ const dlab_field dlab_partitioned_store_fields[] = {
     PARAM(lookup_fraction, DLAB_SHARE, .dflt = 0, .low = 0, .high = 0.5,
           .doc = "Fraction of requests that find a key by a secondary index."),
     PARAM(scan_length, .dflt = 100, .min = 1, .max = 1e8, .low = 10, .high = 1e5, .log_scale = true,
-          .doc = "Adjacent keys in a scan. With scheme=hash, every scan calls all shards."),
+          .when = "scan_fraction and scheme != hash", .doc = "Adjacent keys in a scan. With scheme=hash, every scan calls all shards."),
     PARAM(index, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_INDEXES),
-          .doc = "local: every shard indexes its own keys, so a lookup calls all; global: the index is "
+          .when = "write_fraction or lookup_fraction", .doc = "local: every shard indexes its own keys, so a lookup calls all; global: the index is "
                  "sharded by value, so a write also calls the shards of its old and new value."),
     PARAM(zipf, DLAB_ZIPF, .dflt = 1,
           .doc = "Exponent of the keys' popularity; 0: all keys are equally popular."),
     PARAM(hot_period, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 60,
-          .doc = "Time after which other keys become the popular ones; 0: never."),
+          .when = "hot_period < duration", .doc = "Time after which other keys become the popular ones; 0: never."),
     PARAM(clustered, .doc = "Whether the popular keys are neighbours in key order."),
     PARAM(sequential, .doc = "Whether every write inserts a key above all others, such as a timestamp. Reads "
                              "still get the first keys."),
     PARAM(hot_keys, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 100, .log_scale = true,
-          .group = "Hot keys", .doc = "Number of most popular keys that are salted."),
+          .group = "Hot keys", .when = "salt > 1", .doc = "Number of most popular keys that are salted."),
     PARAM(salt, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 32, .log_scale = true,
           .doc = "Number of keys under which a salted key is stored."),
     PARAM(salt_mode, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_SALTS),
-          .doc =
+          .when = "salt > 1", .doc =
               "pieces: a write calls one of them and a read all; copies: a read calls one and a write all."),
     PARAM(cache_size, .dflt = 0, .min = 0, .max = 1e7, .low = 0, .high = 1000,
           .doc = "Number of most popular keys that a shared cache keeps. A write removes its key."),
     PARAM(cache_ttl, DLAB_TIMER, .dflt = 1, .low = 0.01, .high = 60,
-          .doc = "Time for which the cache keeps a value."),
+          .when = "cache_size", .doc = "Time for which the cache keeps a value."),
     PARAM(sample_fraction, DLAB_SHARE, .dflt = 0.1, .low = 0.001, .high = 1,
           .doc = "Fraction of the calls that the detector of hot shards sees."),
     PARAM(hot_factor, .dflt = 2, .min = 1, .max = 1e4, .low = 1.2, .high = 5,
           .doc = "A shard is hot in an interval if it has more than this multiple of the mean calls."),
     PARAM(alarm_factor, .dflt = 2, .min = 0, .max = 1e4, .low = 1, .high = 5,
-          .doc = "The detector reports a shard with more than this multiple of the mean sampled calls."),
+          .when = "sample_fraction", .doc = "The detector reports a shard with more than this multiple of the mean sampled calls."),
     PARAM(split_hot,
           .doc = "Whether a reported shard splits its busiest chunk and gives half of its load away."),
     PARAM(split_keys, .dflt = 0, .min = 0, .max = 1e8, .low = 0, .high = 1e5, .group = "Migration",
@@ -74,33 +75,32 @@ const dlab_field dlab_partitioned_store_fields[] = {
     PARAM(change, .dflt = 0, .min = -STORE_SHARDS_MAX, .max = STORE_SHARDS_MAX, .low = -1, .high = 5,
           .doc = "Number of shards that join (positive) or leave (negative)."),
     PARAM(change_at, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 3,
-          .doc = "Time at which shards join or leave."),
+          .when = "change", .doc = "Time at which shards join or leave."),
     PARAM(migration_share, .dflt = 0.1, .min = 1e-6, .max = 1, .low = 0.02, .high = 0.4,
-          .doc = "Share of the capacity of both its shards that a move takes."),
+          .when = MOVES, .doc = "Share of the capacity of both its shards that a move takes."),
     PARAM(batch, .dflt = 100, .min = 1, .max = 1e6, .low = 10, .high = 1000, .log_scale = true,
-          .doc = "Keys that a move copies for the cost of one call."),
+          .when = MOVES, .doc = "Keys that a move copies for the cost of one call."),
     PARAM(concurrent_moves, .dflt = 1, .min = 1, .max = STORE_SHARDS_MAX, .low = 1, .high = 10,
-          .doc = "Most moves at the same time. A shard takes part in one at a time."),
+          .when = MOVES, .doc = "Most moves at the same time. A shard takes part in one at a time."),
     PARAM(clients, .dflt = 10, .min = 1, .max = 10000, .low = 1, .high = 100, .log_scale = true,
-          .group = "Routing", .doc = "Number of routers, each with its own copy of the map."),
+          .group = "Routing", .when = "scheme = directory or " MOVES, .doc = "Number of routers, each with its own copy of the map."),
     PARAM(routing_ttl, DLAB_TIMER, .dflt = 30, .low = 0.1, .high = 60,
-          .doc = "Time for which a router trusts its map, or an entry of the directory."),
+          .when = "scheme = directory or " MOVES, .doc = "Time for which a router trusts its map, or an entry of the directory."),
     PARAM(routing_time, DLAB_TIME, .dflt = 1e-3, .low = 1e-4, .high = 0.1,
-          .doc = "Time that a call loses by going to the wrong shard, or by asking the directory."),
+          .when = "scheme = directory or " MOVES, .doc = "Time that a call loses by going to the wrong shard, or by asking the directory."),
     PARAM(layout, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_LAYOUTS), .group = "Pages",
           .doc = "plain: a read gets one key. Otherwise it builds a feed. key_value: from every followed "
                  "author; document: from one document, to which authors copy their items; wide_column: from "
                  "a list of ids, then the items; graph: from the reader's edges, then the authors."),
     PARAM(fanout, .dflt = 200, .min = 1, .max = 10000, .low = 1, .high = 500, .log_scale = true,
-          .doc = "Authors that a reader follows, chosen by popularity. Every key is a user, and all users "
+          .when = "layout != plain", .doc = "Authors that a reader follows, chosen by popularity. Every key is a user, and all users "
                  "write equally often."),
     PARAM(page_items, .dflt = 10, .min = 0, .max = 10000, .low = 1, .high = 50,
-          .doc = "Items that a page fetches by their ids (layout=wide_column)."),
+          .when = "layout = wide_column", .doc = "Items that a page fetches by their ids."),
     PARAM(celebrities, .dflt = 0, .min = 0, .max = 1e8, .low = 0, .high = 1000,
-          .doc = "Number of most popular authors whose items are fetched by readers instead of being copied "
-                 "(layout=document or wide_column)."),
+          .when = "layout = document|wide_column", .doc = "Number of most popular authors whose items are fetched by readers instead of being copied."),
     PARAM(locality, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
-          .doc = "Share of the authors who are stored with the reader and need no call (layout=graph)."),
+          .when = "layout = graph", .doc = "Share of the authors who are stored with the reader and need no call."),
     PARAM(duration, .unit = "s", .dflt = 5, .min = 1e-3, .max = 1e6, .low = 5, .high = 120, .log_scale = true,
           .group = "Run", .doc = "Simulated time in which requests arrive and keys are copied."),
     PARAM(warmup, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 3,
@@ -150,7 +150,7 @@ const dlab_field dlab_partitioned_store_metric_fields[] = {
     METRIC(freeze_time, TIMES, .doc = "Time for which a cut-over holds back the calls to its chunk."),
     METRIC(keys_audited, DLAB_COUNTED,
            .doc = "Keys compared with the ledger at the end; 0 if no chunk can move."),
-    METRIC(lost, DLAB_COUNTED, .doc = "Keys whose owner did not have their last acknowledged write."),
+    METRIC(lost, DLAB_COUNTED, .doc = "Number of keys whose owner did not have their last acknowledged write."),
     METRIC(served_twice, DLAB_COUNTED, .doc = "Keys that two shards served at the same time."),
     METRIC(stale_reads, DLAB_COUNTED, .doc = "Reads that did not return the last acknowledged write."),
     DLAB_GROUP(dlab_partitioned_store_metrics, invariants, violation_fields),

@@ -57,17 +57,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const dlab_partitioned_store_params *p = &((const params *)params_)->store;
     (void)pool;
-    if (p->celebrities > 0 && p->layout != STORE_DOCUMENT && p->layout != STORE_WIDE_COLUMN)
-        return snprintf(text, size, "celebrities has no effect unless layout = document or wide_column") > 0;
     if (p->split_hot && p->sample_fraction == 0)
-        return snprintf(text, size, "split_hot has no effect with sample_fraction = 0") > 0;
-    if (!dlab_partitioned_store_changes(p) &&
-        (p->migration_share != 0.1 || p->batch != 100 || p->concurrent_moves != 1))
-        return snprintf(text, size,
-                        "migration_share, batch and concurrent_moves have no effect, because nothing moves: "
-                        "set change, split_hot, split_keys or merge_keys") > 0;
-    if (p->layout == STORE_PLAIN && (p->fanout != 200 || p->page_items != 10 || p->locality != 0.5))
-        return snprintf(text, size, "fanout, page_items and locality have no effect with layout = plain") > 0;
+        return snprintf(text, size, "split_hot splits nothing with sample_fraction = 0") > 0;
     const double follows =
         p->layout == STORE_PLAIN ? 0 : (double)p->fanout * dlab_partitioned_store_top(p, 1);
     if (follows > 1)
@@ -123,7 +114,8 @@ const dlab_model dlab_sharding_partitioned_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "sharding.partitioned_store",
-    .headline = "x=shards y=load_max scan_fraction=0",
+    .headline = "x=shards:2:100 y=load_max by=zipf:0|1|1.3 scan_fraction=0 arrival_rate=2000 node_rate=5000 reps=3",
+    .essentials = "shards scheme zipf arrival_rate salt change",
     .title = "Hot shards, scatter and migration",
     .doc =
         "Reads, writes, scans and index lookups go to a store that is sharded by hash, by range or by a "
