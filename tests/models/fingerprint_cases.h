@@ -57,6 +57,8 @@ static const struct {
     { "observability.alert_policy", "signal=gauge", "policy=threshold" },
     { "observability.trace_pipeline", "load", TWO_SERVICES },
     { "observability.trace_pipeline", "faults", TWO_SERVICES },
+    { "queueing.fanout_latency", "faults", "utilisation=0.5" },
+    { "queueing.network", "faults", "method=simulation" },
     { "queueing.network", "load=skipping", "method=simulation" },
     { "queueing.station", "discipline=priority", TWO_CLASSES },
     { "queueing.station", "discipline=priority_preemptive", TWO_CLASSES },

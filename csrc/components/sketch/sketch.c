@@ -18,22 +18,27 @@ const dlab_field dlab_sketch_fields[] = {
                .doc = "How a server summarises its latencies. hdr: a histogram with a relative error below "
                       "1 %; buckets: the fixed buckets of Prometheus; exact: all values."),
     DLAB_FIELD(dlab_sketch_params, relative_accuracy, .dflt = 0.01, .min = 1e-4, .max = 0.5, .low = 0.001,
-               .high = 0.1, .log_scale = true,
-               .when = "sketch = ddsketch", .doc = "Largest relative error of a quantile, guaranteed by DDSketch."),
+               .high = 0.1, .log_scale = true, .when = "sketch = ddsketch",
+               .doc = "Largest relative error of a quantile, guaranteed by DDSketch."),
     DLAB_FIELD(dlab_sketch_params, bins, .dflt = 2048, .min = 2, .max = 1e6, .low = 64, .high = 4096,
-               .log_scale = true,
-               .when = "sketch = ddsketch", .doc = "Largest number of buckets of DDSketch. If more are needed, the lowest ones are merged "
+               .log_scale = true, .when = "sketch = ddsketch",
+               .doc = "Largest number of buckets of DDSketch. If more are needed, the lowest ones are merged "
                       "and low quantiles lose their guarantee."),
     DLAB_FIELD(dlab_sketch_params, compression, .dflt = 100, .min = 10, .max = 10000, .low = 20, .high = 500,
-               .log_scale = true,
-               .when = "sketch = tdigest", .doc = "About the largest number of centroids of a t-digest."),
-    DLAB_FIELD(dlab_sketch_params, bounds, .table = &bounds_table,
-               .when = "sketch = buckets", .doc = "Upper bounds of the fixed buckets. None: the defaults of Prometheus clients, 5 ms to 10 s."),
+               .log_scale = true, .when = "sketch = tdigest",
+               .doc = "About the largest number of centroids of a t-digest."),
+    DLAB_FIELD(
+        dlab_sketch_params, bounds, .table = &bounds_table, .when = "sketch = buckets",
+        .doc = "Upper bounds of the fixed buckets. None: the defaults of Prometheus clients, 5 ms to 10 s."),
     DLAB_FIELD(dlab_sketch_params, bucket_ratio, .dflt = 0, DLAB_OFF(0), .min = 1.01, .max = 100, .low = 1.1,
-               .high = 4,
-               .when = "sketch = buckets", .doc = "Ratio of neighbouring bounds, from 1 us to 1000 s. None: as in `bounds`."),
-    DLAB_FIELD(dlab_sketch_params, interpolation, .choices = DLAB_NAMES(DLAB_INTERPOLATIONS),
-               .when = "sketch = buckets", .doc = "Where in its bucket a quantile is taken to be. linear: as Prometheus reads classic histograms; exponential: as it reads native ones; middle: the geometric mean of both bounds."),
+               .high = 4, .when = "sketch = buckets",
+               .doc = "Ratio of neighbouring bounds, from 1 us to 1000 s. None: as in `bounds`."),
+    DLAB_FIELD(
+        dlab_sketch_params, interpolation, .choices = DLAB_NAMES(DLAB_INTERPOLATIONS),
+        .when = "sketch = buckets",
+        .doc =
+            "Where in its bucket a quantile is taken to be. linear: as Prometheus reads classic histograms; "
+            "exponential: as it reads native ones; middle: the geometric mean of both bounds."),
     DLAB_END,
 };
 

@@ -4,6 +4,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "components/fault_timeline/fault_timeline.h"
 #include "engine/containers/sort.h"
 
 enum { BLOCK = 1024, DIGIT = 11, PER_STEP = 20 }; /* requests drawn at a time; bits; requests in 1 us */
@@ -23,11 +24,12 @@ const dlab_field dlab_traffic_fields[] = {
     DLAB_FIELD(dlab_traffic, slow_servers, .dflt = 1, .min = 0, .max = 10000, .low = 0, .high = 5,
                .when = "slow_factor > 1", .doc = "Number of these servers that are slower."),
     DLAB_FIELD(dlab_traffic, slow_factor, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 20,
-               .log_scale = true, .when = "slow_servers", .doc = "Service time of a slower server, as a multiple of the others'."),
+               .log_scale = true, .when = "slow_servers",
+               .doc = "Service time of a slower server, as a multiple of the others'."),
     DLAB_FIELD(dlab_traffic, stall, .unit = "s", .dflt = 0, .min = 0, .max = 1e6, .low = 0, .high = 100,
                .group = "Freezes", .doc = "Length of a freeze of all servers."),
-    DLAB_FIELD(dlab_traffic, stalls, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 20,
-               .when = "stall", .doc = "Number of freezes, evenly spaced. A single one begins half-way through the run."),
+    DLAB_FIELD(dlab_traffic, stalls, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 20, .when = "stall",
+               .doc = "Number of freezes, evenly spaced. A single one begins half-way through the run."),
     DLAB_FIELD(dlab_traffic, load, .choices = DLAB_NAMES(DLAB_SENDERS), .group = "Measurement",
                .doc =
                    "How requests are sent. open: when they are due; paced: each client sends on a schedule, "
@@ -120,7 +122,59 @@ static int sort_records(dlab_measured *m, uint64_t last, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-int dlab_traffic_run(const dlab_traffic *t, int64_t window, dlab_measured *out, dlab_ctx *ctx)
+/* Open the plan. Its timeline also carries out the freezes, as pauses of all servers. All faults end with the
+ * schedule, or with the last freeze if that ends later. */
+static int open_faults(const dlab_traffic *t, dlab_ref faults, dlab_fault_timeline *timeline, dlab_ctx *ctx)
+{
+    const dlab_freezes f = dlab_freezes_of(t);
+    const size_t count = faults.count > 0 && f.length > 0 ? (size_t)f.count : 0;
+    const int64_t due = dlab_traffic_due(t, t->jobs), thawed = f.first + (f.count - 1) * f.every + f.length;
+    dlab_fault_row *rows = dlab_alloc(ctx, count + 1, sizeof *rows);
+    if (rows == NULL) return ctx->err.code;
+    for (size_t k = 0; k < count; k++) {
+        const dlab_fault_rates pauses = { .pause_rate = 1,
+                                          .pause = { .kind = DLAB_DIST_CONSTANT, .p = { t->stall } } };
+        (void)dlab_fault_rate_rows(&pauses, &rows[k]);
+        rows[k].rate = -1;
+        rows[k].time = dlab_seconds(f.first + (int64_t)k * f.every);
+    }
+    const dlab_timeline_plan plan = { .faults = faults,
+                                      .nodes = t->servers,
+                                      .until = due > thawed ? due : thawed,
+                                      .more = rows,
+                                      .more_count = count };
+    return dlab_fault_timeline_open(timeline, &plan, ctx);
+}
+
+/* Serve a request under a fault plan: it begins again after each crash. */
+static dlab_node_work serve_despite_faults(dlab_fault_timeline *faults, uint32_t server, int64_t from,
+                                           int64_t takes)
+{
+    dlab_node_work work = dlab_fault_timeline_work(faults, server, from, takes);
+    while (work.failed && dlab_step(faults->faults.host.ctx, 1) == DLAB_OK &&
+           faults->faults.host.ctx->err.code == DLAB_OK)
+        work = dlab_fault_timeline_work(faults, server, dlab_fault_timeline_restart(faults, server, work.end),
+                                        takes);
+    return work;
+}
+
+static inline dlab_node_work serve_request(const dlab_freezes *freezes, dlab_fault_timeline *faults,
+                                           int64_t server, int64_t from, int64_t takes)
+{
+    if (faults->nodes > 0) return serve_despite_faults(faults, (uint32_t)server, from, takes);
+    const int64_t start = dlab_freeze_end(freezes, from);
+    return (dlab_node_work){ .start = start, .end = dlab_freeze_work(freezes, start, takes) };
+}
+
+/* Does the server crash before it reports the window in which it replied at the time `done`? */
+static bool is_forgotten(dlab_fault_timeline *faults, uint32_t server, int64_t done, int64_t window)
+{
+    const int64_t reported = dlab_later(done - done % window, window);
+    return dlab_fault_timeline_at(faults, server, done - 1).crashes !=
+           dlab_fault_timeline_at(faults, server, reported - 1).crashes;
+}
+
+int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_measured *out, dlab_ctx *ctx)
 {
     const dlab_freezes freezes = dlab_freezes_of(t);
     dlab_sampler service;
@@ -128,6 +182,8 @@ int dlab_traffic_run(const dlab_traffic *t, int64_t window, dlab_measured *out, 
     int64_t work[BLOCK], client = 0, server = 0;
     uint64_t last = 0;
     if (dlab_sampler_init(&service, &t->service, ctx->pool, 0, &ctx->arena, &ctx->err)) return ctx->err.code;
+    dlab_fault_timeline faults;
+    if (open_faults(t, plan, &faults, ctx)) return ctx->err.code;
     dlab_stream(ctx, &rng, DLAB_PURPOSE_SERVICE, 0);
     int64_t *free_at = dlab_alloc(ctx, (size_t)t->clients, sizeof *free_at);
     out->latency = dlab_alloc(ctx, (size_t)t->jobs, sizeof *out->latency);
@@ -137,26 +193,26 @@ int dlab_traffic_run(const dlab_traffic *t, int64_t window, dlab_measured *out, 
     for (int64_t i = 0; i < t->jobs; i++) {
         if (i % BLOCK == 0) {
             dlab_sample_fill_ns(&service, &rng, work, BLOCK);
-            if (dlab_step(ctx, BLOCK / PER_STEP)) return ctx->err.code;
+            if (ctx->err.code || dlab_step(ctx, BLOCK / PER_STEP)) return ctx->err.code;
         }
         const double slowed = (double)work[i % BLOCK] * (server < t->slow_servers ? t->slow_factor : 1);
         const int64_t takes = slowed < 1 ? 1 : slowed < (double)longest ? (int64_t)slowed : longest;
         const int64_t due = dlab_traffic_due(t, i), sent = send_time(t->load, due, free_at[client]);
-        int64_t started = dlab_freeze_end(&freezes, due), done = dlab_freeze_work(&freezes, started, takes);
-        out->latency[i] = done - due;
-        if (sent > due) { /* late */
-            started = dlab_freeze_end(&freezes, sent);
-            done = dlab_freeze_work(&freezes, started, takes);
-        }
-        if (sent >= 0) {
+        dlab_node_work served = serve_request(&freezes, &faults, server, due, takes);
+        out->latency[i] = served.end - due;
+        if (sent > due) served = serve_request(&freezes, &faults, server, sent, takes); /* late */
+        const int64_t done = served.end, latency = done - clock_start(t, due, sent, served.start);
+        const bool recorded =
+            sent >= 0 && (faults.nodes == 0 || !is_forgotten(&faults, (uint32_t)server, done, window));
+        if (sent >= 0) free_at[client] = done < 2 * longest ? done : 2 * longest;
+        if (recorded) {
             const uint64_t place = (uint64_t)(done / window) * (uint64_t)t->servers + (uint64_t)server;
-            free_at[client] = done < 2 * longest ? done : 2 * longest;
-            out->records[out->n_records++] =
-                (dlab_traffic_record){ done - clock_start(t, due, sent, started), place };
+            out->records[out->n_records++] = (dlab_traffic_record){ latency, place };
             last = place > last ? place : last;
         }
+        if (out->recorded != NULL) out->recorded[i] = recorded ? latency : -1;
         if (++client == t->clients) client = 0;
         if (++server == t->servers) server = 0;
     }
-    return sort_records(out, last, ctx);
+    return ctx->err.code ? ctx->err.code : sort_records(out, last, ctx);
 }

@@ -50,10 +50,14 @@ typedef struct dlab_measured {
     int64_t *latency; /* ns, as the user of each request sees it; in the order of the schedule */
     dlab_traffic_record *records;
     size_t n_records; /* sorted by place */
+    int64_t
+        *recorded; /* ns, in the order of the schedule; -1: not recorded. Filled if the caller provides it */
 } dlab_measured;
 
-/* Send all requests. window: length of a window in ns. */
-int dlab_traffic_run(const dlab_traffic *t, int64_t window, dlab_measured *out, dlab_ctx *ctx);
+/* Send all requests. window: length of a window in ns. A server that crashes by the plan `faults` loses its
+ * records of the current window, and its requests begin again when it restarts. */
+int dlab_traffic_run(const dlab_traffic *t, dlab_ref faults, int64_t window, dlab_measured *out,
+                     dlab_ctx *ctx);
 
 /* When request i is due, in ns. */
 static inline int64_t dlab_traffic_due(const dlab_traffic *t, int64_t i)

@@ -2,6 +2,7 @@
 #ifndef DISTLAB_CACHING_EVICTION_INTERNAL_H
 #define DISTLAB_CACHING_EVICTION_INTERNAL_H
 #include "components/cache_policy/cache_policy.h"
+#include "components/fault_timeline/fault_timeline.h"
 #include "models/caching/eviction/eviction.h"
 
 enum { POPULAR = DLAB_EVICT_MIN + 1 }; /* a policy that only this model has */
@@ -13,6 +14,7 @@ typedef struct dlab_eviction_params {
     double memory, ttl;
     int64_t lru_samples;
     dlab_demand_params demand;
+    dlab_ref faults;
     int32_t bug;
 } dlab_eviction_params;
 

@@ -10,7 +10,6 @@
  * order. */
 #include <stdio.h>
 
-
 #include <distlab/vocabulary.h>
 
 #include "models/caching/eviction/internal.h"
@@ -28,7 +27,6 @@ DLAB_DEFINE_BUGS(BUGS);
 
 #define POLICIES(X) DLAB_EVICTIONS(X) X(DLAB_EVICT_MIN, "min") X(POPULAR, "popular")
 
-
 typedef dlab_eviction_params params;
 typedef dlab_eviction_metrics metrics;
 typedef dlab_curve_row curve_row;
@@ -40,13 +38,16 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, capacity, .dflt = 1000, .min = 1, .max = 1e10, .low = 10, .high = 1e4,
                .log_scale = true, .when = "not memory", .doc = "Number of keys that the cache holds."),
     DLAB_FIELD(params, memory, .unit = "byte", DLAB_OFF(0), .min = 1, .max = 1e15, .low = 1e5, .high = 1e9,
-               .log_scale = true, .when = "object_size or requests.size", .doc = "Bytes that the cache holds, for objects with sizes."),
+               .log_scale = true, .when = "object_size or requests.size",
+               .doc = "Bytes that the cache holds, for objects with sizes."),
     DLAB_FIELD(params, ttl, .unit = "s", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1e-6, .max = 1e9,
                .low = 0.1, .high = 100, .log_scale = true,
                .doc = "Time to live: an entry expires this long after it was stored."),
     DLAB_FIELD(params, lru_samples, .dflt = DLAB_CACHE_SAMPLES, .min = 1, .max = 64, .low = 1, .high = 10,
                .when = "policy = sampled_lru", .doc = "Random keys examined for each eviction."),
     DLAB_GROUP(params, demand, dlab_demand_fields),
+    DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults",
+               .doc = "Crashes of the cache, which is node 0. All requests miss until it restarts, empty."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -89,13 +90,13 @@ static const dlab_field stream_columns[] = {
     DLAB_END,
 };
 static const dlab_table output_tables[] = {
-    DLAB_ROWS(curve, "The miss ratios of LRU without expiry for all capacities, from one pass."),
+    DLAB_ROWS(curve, "The miss ratios of LRU without expiry or faults for all capacities, from one pass."),
     { .name = "windows",
       .doc = "The hit ratio over time, in 200 windows of equally many requests, including the warm-up.",
       .columns = windows_columns,
       .row_size = sizeof(windows_row),
       .series = true },
-    DLAB_ROWS(stream, "Every request, including the warm-up."),
+    DLAB_EVENT_ROWS(stream, "Every request, including the warm-up."),
     { .name = NULL },
 };
 
@@ -113,7 +114,8 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->memory > 0 && !dlab_demand_has_sizes(&p->demand, pool))
         return dlab_fail(err, DLAB_EINVAL,
                          "memory needs sizes: set object_size, or give requests with sizes");
-    return dlab_demand_check(&p->demand, pool, err);
+    return dlab_faults_check_plan(p->faults, 1, pool, err) ? err->code
+                                                           : dlab_demand_check(&p->demand, pool, err);
 }
 
 /* Has the warm-up of drawn requests filled the cache, or outlasted the first entries? */
@@ -141,7 +143,8 @@ static bool is_measured_cold(const params *p, const dlab_pool *pool)
 static const char *warning_text(const params *p, const dlab_pool *pool)
 {
     const dlab_demand_params *d = &p->demand;
-    if (d->requests.count == 0 && d->scan_fraction > 0 && (double)d->scan_length > d->scan_fraction * (double)d->request_count)
+    if (d->requests.count == 0 && d->scan_fraction > 0 &&
+        (double)d->scan_length > d->scan_fraction * (double)d->request_count)
         return "the run ends before its first scan does: lower scan_length or raise request_count";
     if (p->policy == DLAB_EVICT_MIN && (p->memory > 0 || isfinite(p->ttl)))
         return "with memory or ttl, policy = min is not an upper bound: it ignores sizes and expiry";
@@ -172,7 +175,8 @@ static dlab_eviction_theory closed_forms(const params *p, dlab_ctx *ctx)
     const bool lru = p->policy == DLAB_EVICT_LRU, expires = isfinite(p->ttl);
     const double ttl = p->ttl * d->arrival_rate;
     dlab_eviction_theory theory = { NAN, NAN };
-    if (!dlab_assume(ctx, d->requests.count == 0 && d->scan_fraction == 0, NULL,
+    if (!dlab_assume(ctx, p->faults.count == 0, NULL, "no faults") ||
+        !dlab_assume(ctx, d->requests.count == 0 && d->scan_fraction == 0, NULL,
                      "independent requests: no recorded requests, and scan_fraction = 0") ||
         !dlab_assume(ctx, p->memory == 0, NULL, "a capacity in entries, not a limit on memory") ||
         !dlab_assume(ctx, !is_measured_cold(p, ctx->pool), NULL,
@@ -209,7 +213,8 @@ const dlab_model dlab_caching_eviction = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "caching.eviction",
-    .headline = "x=capacity:30:3000 y=hit_ratio by=policy:fifo|lru|s3_fifo|min keys=10000 request_count=50000 reps=3",
+    .headline =
+        "x=capacity:30:3000 y=hit_ratio by=policy:fifo|lru|s3_fifo|min keys=10000 request_count=50000 reps=3",
     .essentials = "capacity policy keys zipf ttl scan_fraction",
     .title = "Cache size, eviction policy and hit ratio",
     .doc = "One cache sees requests with Zipf popularity and scans, or your own, and evicts by LRU, FIFO, "

@@ -104,7 +104,8 @@ const dlab_model dlab_caching_tier = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "caching.tier",
-    .headline = "x=recompute:0.02:2 y=peak_recomputes by=coalesce:false|true keys=10 ttl=5 read_rate=500 write_rate=0 reps=3",
+    .headline = "x=recompute:0.02:2 y=peak_recomputes by=coalesce:false|true keys=10 ttl=5 read_rate=500 "
+                "write_rate=0 reps=3",
     .essentials = "read_rate ttl pattern recompute coalesce capacity",
     .title = "Caches in front of an origin",
     .doc = "Reads and writes pass one or more levels of caches, which may be sharded, on their way to an "

@@ -38,25 +38,31 @@ const dlab_field dlab_analytic_fields[] = {
     DLAB_FIELD(dlab_analytic, service_rate, .unit = "1/s", .dflt = 100, .min = 1e-6, .max = 1e9, .low = 10,
                .high = 1000, .log_scale = true, .doc = "Jobs that a busy server completes per second."),
     DLAB_FIELD(dlab_analytic, servers, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 16,
-               .when = "system = mmc|mmck|mmc_patience|mgcc|mdc|ggc", .doc = "Number of equal servers with a common queue."),
+               .when = "system = mmc|mmck|mmc_patience|mgcc|mdc|ggc",
+               .doc = "Number of equal servers with a common queue."),
     DLAB_FIELD(dlab_analytic, capacity, .dflt = 0, DLAB_OFF(0), .min = 1, .max = 1e8, .low = 1, .high = 200,
-               .log_scale = true,
-               .when = "system = mmck|md1", .doc = "Largest number of jobs in the system, including those in service (for md1 at most 1e6). None: no limit."),
-    DLAB_FIELD(dlab_analytic, scv_arrival, SCV,
-               .when = "system = gim1|ggc", .doc = "Squared coefficient of variation of the time between arrivals."),
+               .log_scale = true, .when = "system = mmck|md1",
+               .doc = "Largest number of jobs in the system, including those in service (for md1 at most "
+                      "1e6). None: no limit."),
+    DLAB_FIELD(dlab_analytic, scv_arrival, SCV, .when = "system = gim1|ggc",
+               .doc = "Squared coefficient of variation of the time between arrivals."),
     DLAB_FIELD(dlab_analytic, scv_service, SCV,
-               .when = "system != mm1|mmc|mmck|mmc_patience|md1|mdc|gim1|mm1_lifo", .doc = "Squared coefficient of variation of the service time."),
+               .when = "system != mm1|mmc|mmck|mmc_patience|md1|mdc|gim1|mm1_lifo",
+               .doc = "Squared coefficient of variation of the service time."),
     DLAB_FIELD(dlab_analytic, batch, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 64,
-               .log_scale = true, .group = "Batches",
-               .when = "system = batch_arrivals|batch_service", .doc = "Number of jobs that arrive together (batch_arrivals) or are served together "
+               .log_scale = true, .group = "Batches", .when = "system = batch_arrivals|batch_service",
+               .doc = "Number of jobs that arrive together (batch_arrivals) or are served together "
                       "(batch_service)."),
     DLAB_FIELD(dlab_analytic, batch_overhead, .unit = "s", .display = "ms", .dflt = 0, .min = 0, .max = 1e6,
-               .low = 0, .high = 0.01,
-               .when = "system = batch_service", .doc = "Time that a batch takes in addition to the service of its jobs."),
+               .low = 0, .high = 0.01, .when = "system = batch_service",
+               .doc = "Time that a batch takes in addition to the service of its jobs."),
     DLAB_FIELD(dlab_analytic, patience_mean, LIMIT, .low = 0.01, .high = 10, .group = "Order and patience",
-               .when = "system = mmc_patience", .doc = "Mean time that a job waits before it gives up, exponentially distributed. None: jobs never give up."),
+               .when = "system = mmc_patience",
+               .doc = "Mean time that a job waits before it gives up, exponentially distributed. None: jobs "
+                      "never give up."),
     DLAB_FIELD(dlab_analytic, classes, .table = &dlab_analytic_classes,
-               .when = "system = priority_nonpreemptive|priority_preemptive", .doc = "Classes of jobs. None: all jobs are alike."),
+               .when = "system = priority_nonpreemptive|priority_preemptive",
+               .doc = "Classes of jobs. None: all jobs are alike."),
     DLAB_END,
 };
 
@@ -66,17 +72,20 @@ const dlab_field dlab_question_fields[] = {
     DLAB_FIELD(dlab_analytic_questions, state, .dflt = 0, .min = 0, .max = 1e8, .low = 0, .high = 50,
                .doc = "Number of jobs for state_probability."),
     DLAB_FIELD(dlab_analytic_questions, job_size, LIMIT, .low = 1e-3, .high = 1,
-               .when = "system != mmc_patience|ggc|priority_nonpreemptive|priority_preemptive|batch_service", .doc = "Service time of the job for latency_of_size. None: not calculated."),
-    DLAB_FIELD(dlab_analytic_questions, elapsed, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 0,
-               .max = 1e6, .low = 0.01, .high = 100, .log_scale = true,
-               .when = "system = mm1", .doc = "Time since the system was empty, for in_system_after and empty_after. None: the steady state."),
+               .when = "system != mmc_patience|ggc|priority_nonpreemptive|priority_preemptive|batch_service",
+               .doc = "Service time of the job for latency_of_size. None: not calculated."),
+    DLAB_FIELD(
+        dlab_analytic_questions, elapsed, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 0,
+        .max = 1e6, .low = 0.01, .high = 100, .log_scale = true, .when = "system = mm1",
+        .doc =
+            "Time since the system was empty, for in_system_after and empty_after. None: the steady state."),
     DLAB_FIELD(dlab_analytic_questions, target, .dflt = 0.01, .min = 1e-12, .max = 0.999, .low = 1e-4,
-               .high = 0.5, .log_scale = true,
-               .when = "system = mm1|mmc|mgcc", .doc = "Accepted loss (mgcc) or probability of waiting (mm1, mmc) for load_at_target and "
+               .high = 0.5, .log_scale = true, .when = "system = mm1|mmc|mgcc",
+               .doc = "Accepted loss (mgcc) or probability of waiting (mm1, mmc) for load_at_target and "
                       "servers_at_target."),
     DLAB_FIELD(dlab_analytic_questions, relative_error, .dflt = 0.01, .min = 1e-6, .max = 1, .low = 1e-3,
-               .high = 0.1, .log_scale = true,
-               .when = "system = mm1", .doc = "Half width of the 95 % confidence interval for run_time, as a share of the mean."),
+               .high = 0.1, .log_scale = true, .when = "system = mm1",
+               .doc = "Half width of the 95 % confidence interval for run_time, as a share of the mean."),
     DLAB_END,
 };
 

@@ -57,13 +57,34 @@ int dlab_availability_markov_loss(const dlab_repairable *block, double window, d
  * equations over all states; NaN with more than DLAB_AVAILABILITY_MARKOV_SOLVE_MAX units. */
 void dlab_availability_markov_solve(const dlab_repairable *block, double *availability, double *first);
 
+/* The output tables of a simulated path, and their rows. */
+enum { DLAB_PATH_SERIES, DLAB_PATH_EVENTS };
+
+typedef struct dlab_path_interval {
+    double time;
+    dlab_ratio availability, nodes_up;
+} dlab_path_interval;
+
+#define DLAB_PATH_CHANGES(X)                                                    \
+    X(DLAB_PATH_FAILURE, "failure")                                             \
+    X(DLAB_PATH_REPAIR, "repair") X(DLAB_PATH_COMMON_FAILURE, "common_failure") \
+        X(DLAB_PATH_COMMON_REPAIR, "common_repair")
+enum { DLAB_PATH_CHANGES(DLAB_CODE) };
+
+typedef struct dlab_path_event {
+    double time;
+    int64_t site, block, failed_units;
+    int32_t kind;
+    bool up;
+} dlab_path_event;
+
 /* A simulated path that begins in the steady state: `sites` equal sites, each up while all its blocks are. */
 typedef struct dlab_availability_markov_path {
     double down; /* seconds without any site */
     int64_t outages;
 } dlab_availability_markov_path;
 int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t count, int64_t sites,
-                                      double duration, dlab_histogram *outages,
+                                      double duration, double interval, dlab_histogram *outages,
                                       dlab_availability_markov_path *out, dlab_ctx *ctx);
 
 #endif

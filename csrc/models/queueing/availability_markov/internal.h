@@ -21,7 +21,7 @@ typedef struct params {
     dlab_repairable block;
     dlab_ref blocks;
     int64_t sites;
-    double loss_window, duration;
+    double loss_window, duration, interval;
     int32_t bug;
 } params;
 

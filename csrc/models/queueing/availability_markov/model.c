@@ -33,6 +33,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, duration, .unit = "s", .display = "d", .dflt = 365 * 86400.0, .min = 1e-3, .max = 1e9,
                .low = 86400, .high = 3650 * 86400.0, .log_scale = true,
                .doc = "Length of the simulated path, by default a year."),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .display = "d", .dflt = 7 * 86400.0, .low = 86400,
+               .high = 30 * 86400.0),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -71,6 +73,40 @@ static const dlab_field metric_fields[] = {
                .doc = "Outages that begin on the simulated path."),
     DLAB_FIELD(metrics, outage_length, MINUTES, .scale = 1e-9,
                .doc = "Length of the outages on the simulated path."),
+    DLAB_END,
+};
+
+typedef dlab_path_interval series_row;
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .display = "d", .max = INFINITY,
+               .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, availability, DLAB_MEASURED_SHARE,
+               .doc = "Share of it in which the service is up."),
+    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of working units in all blocks and sites."),
+    DLAB_END,
+};
+
+typedef dlab_path_event events_row;
+static const dlab_field events_columns[] = {
+    DLAB_FIELD(events_row, time, .unit = "s", .display = "d", .max = INFINITY, .doc = "Time of the event."),
+    DLAB_FIELD(events_row, site, .max = SITES_MAX, .doc = "Number of the site."),
+    DLAB_FIELD(events_row, block, .max = BLOCKS_MAX, .doc = "Row of the block."),
+    DLAB_FIELD(events_row, failed_units, DLAB_COUNTED,
+               .doc = "Units of the block that are down afterwards, apart from a common cause."),
+    DLAB_FIELD(events_row, kind, .choices = DLAB_NAMES(DLAB_PATH_CHANGES),
+               .doc = "A single unit fails or is repaired, or all of the block by a common cause."),
+    DLAB_FIELD(events_row, up, .doc = "Whether the service is up afterwards."),
+    DLAB_END,
+};
+
+static const dlab_table outputs[] = {
+    { .name = "series",
+      .doc = "The simulated path over time.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
+    DLAB_EVENT_ROWS(events, "Each failure and repair on the simulated path."),
     DLAB_END,
 };
 
@@ -150,6 +186,7 @@ const dlab_model dlab_queueing_availability_markov = {
     .source =
         "Trivedi, Probability and Statistics with Reliability, Queuing and Computer Science Applications "
         "(2002), chapter 8; Gibson, Redundant Disk Arrays (1992)",
+    .outputs = outputs,
     .bugs = bugs,
     .check = check,
     .steps = steps,

@@ -1,6 +1,8 @@
 /* A path of failures and repairs: each event is drawn from the rates of all blocks (Gillespie, 1977). */
 #include <math.h>
 
+#include <distlab/intervals.h>
+
 #include "models/queueing/availability_markov/availability_markov.h"
 
 typedef struct block_state {
@@ -16,6 +18,10 @@ typedef struct region {
     int64_t *broken; /* blocks of each site that are down */
     int64_t sites_up;
     dlab_rng rng;
+    const block_state *changed; /* by the latest event; NULL: the path has ended without one */
+    int32_t change;
+    dlab_intervals intervals;
+    dlab_path_interval row;
 } region;
 
 /* Recompute whether the block is up, and with it the number of sites that are up. */
@@ -74,6 +80,7 @@ static double advance(region *r, double left)
         total += rates[0] + rates[1] + rates[2];
     }
     const double time = dlab_rng_exponential(&r->rng) / total;
+    r->changed = NULL;
     if (time >= left) return left;
     double mark = dlab_rng_unit(&r->rng) * total;
     for (size_t i = 0; i < r->count; i++) {
@@ -87,26 +94,68 @@ static double advance(region *r, double left)
         if (mark < rates[0]) p->failed++;
         else if (mark < rates[0] + rates[1]) p->failed--;
         else p->common_outage = !p->common_outage;
+        r->changed = p;
+        r->change = mark < rates[0]              ? DLAB_PATH_FAILURE
+                    : mark < rates[0] + rates[1] ? DLAB_PATH_REPAIR
+                    : p->common_outage           ? DLAB_PATH_COMMON_FAILURE
+                                                 : DLAB_PATH_COMMON_REPAIR;
         update_up(r, p);
         break;
     }
     return time;
 }
 
+static int64_t units_up(const region *r)
+{
+    int64_t up = 0;
+    for (const block_state *p = r->block_states; p < r->block_states + r->count; p++)
+        up += p->common_outage ? 0 : p->block->units - p->failed;
+    return up;
+}
+
+/* Add a time without events to the series. */
+static int count_span(region *r, int64_t from, int64_t to, bool up, int64_t units)
+{
+    while (from < to) {
+        const int64_t end = to < r->intervals.end ? to : r->intervals.end;
+        dlab_ratio_add(&r->row.availability, up, dlab_seconds(end - from));
+        dlab_ratio_add(&r->row.nodes_up, (double)units, dlab_seconds(end - from));
+        if (end == r->intervals.end && dlab_intervals_next(&r->intervals)) return r->intervals.ctx->err.code;
+        from = end;
+    }
+    return DLAB_OK;
+}
+
+static int emit_change(const region *r, const dlab_repairable *blocks, double now, dlab_ctx *ctx)
+{
+    const block_state *p = r->changed;
+    if (p == NULL || !dlab_wants(ctx, DLAB_PATH_EVENTS)) return DLAB_OK;
+    const dlab_path_event row = { now,       (int64_t)p->site, p->block - blocks,
+                                  p->failed, r->change,        r->sites_up > 0 };
+    return dlab_emit(ctx, DLAB_PATH_EVENTS, &row);
+}
+
 int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t count, int64_t sites,
-                                      double duration, dlab_histogram *outages,
+                                      double duration, double interval, dlab_histogram *outages,
                                       dlab_availability_markov_path *out, dlab_ctx *ctx)
 {
     region r = { .count = 0 };
     dlab_stream(ctx, &r.rng, dlab_purpose_of("queueing.repair.path"), 0);
-    if (begin(&r, blocks, count, sites, ctx)) return ctx->err.code;
+    const bool watched = dlab_wants(ctx, DLAB_PATH_SERIES);
+    if (begin(&r, blocks, count, sites, ctx) ||
+        dlab_intervals_open(&r.intervals, ctx, DLAB_PATH_SERIES, interval, &r.row, 1))
+        return ctx->err.code;
     *out = (dlab_availability_markov_path){ 0 };
     /* An outage that the path begins or ends with counts as downtime, but its length is not known. */
     double now = 0, since = NAN;
     while (now < duration) {
         const bool down = r.sites_up == 0;
+        const int64_t units = watched ? units_up(&r) : 0;
         const double time = advance(&r, duration - now);
+        if (watched && count_span(&r, dlab_ns(now), dlab_ns(fmin(now + time, duration)), !down, units))
+            return ctx->err.code;
         now += time;
+        if (emit_change(&r, blocks, now, ctx)) return ctx->err.code;
         if (down) out->down += time;
         if (!down && r.sites_up == 0) {
             since = now;
@@ -117,5 +166,5 @@ int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t coun
         if (dlab_step(ctx, 1 + r.count / 20)) return ctx->err.code;
     }
     out->down = fmin(out->down, duration);
-    return DLAB_OK;
+    return dlab_intervals_close(&r.intervals, dlab_ns(duration));
 }

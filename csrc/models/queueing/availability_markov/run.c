@@ -98,8 +98,8 @@ int dlab_queueing_availability_markov_run(const params *p, metrics *m, dlab_ctx 
     m->outage_mean = all.rate > 0 ? all.share / all.rate : NAN;
     split_downtime(blocks, count, each, m);
     if (fill_losses(p, blocks, count, m, ctx)) return ctx->err.code;
-    if (dlab_availability_markov_simulate(blocks, count, p->sites, p->duration, &m->outage_length, &path,
-                                          ctx))
+    if (dlab_availability_markov_simulate(blocks, count, p->sites, p->duration, p->interval,
+                                          &m->outage_length, &path, ctx))
         return ctx->err.code;
     m->simulated_availability = (dlab_ratio){ p->duration - path.down, p->duration };
     m->simulated_downtime = path.down;

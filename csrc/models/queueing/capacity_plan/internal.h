@@ -19,7 +19,7 @@ enum { FORECAST_STEPS = 24, SERVERS_MAX = 10000000 };
       "futures=1 reps=2")
 enum { CAPACITY_PLAN_BUGS(DLAB_BUG_CODE) };
 
-enum { HEADROOM, FORECAST }; /* output tables */
+enum { HEADROOM, FORECAST, SERIES }; /* output tables */
 
 typedef struct params {
     dlab_capacity_plan plan;

@@ -91,6 +91,11 @@ static const dlab_field forecast_columns[] = {
 static const dlab_table outputs[] = {
     DLAB_ROWS(headroom, "The steps from the mean load to `servers_needed`."),
     DLAB_ROWS(forecast, "The forecast and its interval, in 24 steps up to `runway_max`."),
+    { .name = "series",
+      .doc = "The rows of `forecast` as a series.",
+      .columns = forecast_columns,
+      .row_size = sizeof(forecast_row),
+      .series = true },
     DLAB_END,
 };
 

@@ -40,13 +40,13 @@ static int emit_headroom(const dlab_capacity_plan *c, dlab_ctx *ctx)
 static int emit_forecast(const dlab_capacity_plan *c, double limit, dlab_ctx *ctx)
 {
     const double z = dlab_normal_quantile(c->plan_quantile);
-    for (int i = 0; i <= FORECAST_STEPS && dlab_wants(ctx, FORECAST); i++) {
+    for (int i = 0; i <= FORECAST_STEPS && (dlab_wants(ctx, FORECAST) || dlab_wants(ctx, SERIES)); i++) {
         const double time = c->runway_max * i / FORECAST_STEPS;
         const forecast_row row = { time, rate_of(c, dlab_capacity_plan_load(c, time, -z)),
                                    rate_of(c, dlab_capacity_plan_load(c, time, 0)),
                                    rate_of(c, dlab_capacity_plan_load(c, time, z)),
                                    dlab_capacity_plan_shortfall(c, time, limit) };
-        if (dlab_emit(ctx, FORECAST, &row)) return ctx->err.code;
+        if (dlab_emit(ctx, FORECAST, &row) || dlab_emit(ctx, SERIES, &row)) return ctx->err.code;
     }
     return DLAB_OK;
 }

@@ -1,5 +1,5 @@
-/* Hedged and tied requests to servers with queues, event by event. A copy is load like any other call: it
- * waits in the queue of another replica, and delays those behind it.
+/* Hedged and tied requests to servers with queues and faults, event by event. A copy is load like any other
+ * call: it waits in the queue of another replica, and delays those behind it.
  *
  * A request lives in a slot until nothing refers to it any more: calls and copies that wait or are served,
  * its timer, and cancellations under way. */
@@ -33,7 +33,8 @@ typedef struct visit {
     int64_t service, start;
     uint64_t next; /* behind it in the queue */
     uint32_t server;
-    int state;
+    uint16_t state;
+    bool fails; /* its service ends in a crash */
 } visit;
 
 typedef struct request_state {
@@ -68,10 +69,23 @@ static request_state *request_of(const events *v, uint64_t id) { return &v->requ
 
 static visit *visit_of(const events *v, uint64_t id) { return &request_of(v, id)->visits[place_of(id)]; }
 
+/* Count a request with calls that crashes have left without a reply. */
+static void count_unanswered(events *v, const request_state *r)
+{
+    int64_t replies = 0;
+    for (int64_t i = 0; i < v->f->calls; i++)
+        if (r->latencies[i] >= 0) r->latencies[replies++] = r->latencies[i];
+    if (r->number >= v->source.skip) dlab_fanout_count_partial(v->f, r->latencies, replies);
+    dlab_fanout_note(v->f, r->number, r->arrival, r->latencies, replies);
+}
+
 /* Drop one reference to a request; the last one frees its slot. */
 static void release(events *v, uint32_t slot)
 {
-    if (--v->requests.rows[slot].references == 0) dlab_pool_give(&v->requests, next_free, slot);
+    request_state *const r = &v->requests.rows[slot];
+    if (--r->references > 0) return;
+    if (r->unanswered > 0) count_unanswered(v, r);
+    dlab_pool_give(&v->requests, next_free, slot);
 }
 
 static int schedule(events *v, int64_t delay, uint32_t kind, uint64_t id, dlab_handle *handle)
@@ -136,8 +150,14 @@ static int start(events *v, uint32_t index, uint64_t id)
     s->serving = id;
     c->state = IN_SERVICE;
     c->start = v->scheduler.now;
+    if (v->f->faults.nodes > 0) {
+        const dlab_node_work work = dlab_fault_timeline_work(&v->f->faults, index, c->start, c->service);
+        c->service = work.end - c->start;
+        c->fails = work.failed;
+        if (work.start < 0 && c->service == 0) c->start = -1; /* the server is down already */
+    }
     if (schedule(v, c->service, DEPARTURE, id, &s->departure)) return v->ctx->err.code;
-    return v->f->p->cancel == DLAB_CANCEL_START ? cancel_other(v, id) : DLAB_OK;
+    return v->f->p->cancel == DLAB_CANCEL_START && c->start >= 0 ? cancel_other(v, id) : DLAB_OK;
 }
 
 /* The server is free: start the next visit in its queue that has not been cancelled. */
@@ -195,13 +215,18 @@ static int depart(events *v, uint64_t id)
 {
     request_state *const r = request_of(v, id);
     const uint32_t index = visit_of(v, id)->server, call = place_of(id) / 2;
-    const bool first = r->latencies[call] < 0, ghost = v->servers[index].serving != id;
-    if (leave(v, id, first ? DLAB_CALL_FIRST : DLAB_CALL_LATE)) return v->ctx->err.code;
+    const bool fails = visit_of(v, id)->fails, first = !fails && r->latencies[call] < 0;
+    const bool ghost = v->servers[index].serving != id;
+    if (leave(v, id, fails ? DLAB_CALL_FAILED : first ? DLAB_CALL_FIRST : DLAB_CALL_LATE))
+        return v->ctx->err.code;
     if (first) {
         r->latencies[call] = v->scheduler.now - r->arrival;
         if (v->recent != NULL) update_hedge_time(v, r->latencies[call]);
         if (v->f->p->cancel == DLAB_CANCEL_REPLY && cancel_other(v, id)) return v->ctx->err.code;
-        if (--r->unanswered == 0 && r->number >= v->source.skip) dlab_fanout_count(v->f, r->latencies);
+        if (--r->unanswered == 0) {
+            if (r->number >= v->source.skip) dlab_fanout_count(v->f, r->latencies);
+            dlab_fanout_note(v->f, r->number, r->arrival, r->latencies, v->f->calls);
+        }
     }
     if (!ghost && start_next(v, index)) return v->ctx->err.code;
     release(v, slot_of(id));

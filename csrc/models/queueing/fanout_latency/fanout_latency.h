@@ -16,6 +16,8 @@
 #define DISTLAB_QUEUEING_FANOUT_LATENCY_FANOUT_LATENCY_H
 #include <distlab/model.h>
 
+#include "components/fault_timeline/fault_timeline.h"
+
 /* When the slower of a call and its copy is cancelled. */
 #define DLAB_FANOUT_CANCELS(X)                                              \
     X(DLAB_CANCEL_NONE, "none")   /* never: both are served to the end */   \
@@ -38,7 +40,8 @@ typedef struct dlab_fanout_params {
     double cancel_delay;
     double deadline, slow_share;
     int64_t jobs;
-    double warmup_fraction;
+    double warmup_fraction, interval;
+    dlab_ref faults;
 } dlab_fanout_params;
 
 extern const dlab_field dlab_fanout_fields[];
@@ -53,14 +56,27 @@ extern const dlab_field dlab_fanout_metric_fields[];
 
 /* One call, or its copy; times count from the start of the request. */
 #define DLAB_FANOUT_OUTCOMES(X) \
-    X(DLAB_CALL_FIRST, "first") X(DLAB_CALL_LATE, "late") X(DLAB_CALL_CANCELLED, "cancelled")
+    X(DLAB_CALL_FIRST, "first") \
+    X(DLAB_CALL_LATE, "late") X(DLAB_CALL_CANCELLED, "cancelled") X(DLAB_CALL_FAILED, "failed")
 enum { DLAB_FANOUT_OUTCOMES(DLAB_CODE) };
 typedef struct dlab_fanout_call {
     int64_t request, call, copy, server;
     double arrival, sent, start, end;
     int32_t outcome;
 } dlab_fanout_call;
-enum { DLAB_FANOUT_CALLS_TABLE };
+typedef struct dlab_fanout_interval {
+    double time;
+    dlab_ratio offered, success_ratio;
+    dlab_histogram latency;
+    int64_t nodes_up;
+} dlab_fanout_interval;
+
+/* What the series keeps of a request. */
+typedef struct dlab_fanout_request {
+    int64_t arrival, latency; /* ns; latency -1: too few of its calls got a reply */
+} dlab_fanout_request;
+
+enum { DLAB_FANOUT_CALLS_TABLE, DLAB_FANOUT_SERIES_TABLE };
 extern const dlab_table dlab_fanout_outputs[];
 
 /* One run: derived numbers, streams and where the results go. Times are whole nanoseconds. */
@@ -79,6 +95,8 @@ typedef struct dlab_fanout {
     /* service times of calls, of copies and common ones; which calls take the common one */
     dlab_rng first, second, common, coin;
     bool common_per_call, copies_are_free; /* planted bugs */
+    dlab_fault_timeline faults;
+    dlab_fanout_request *requests; /* of the whole run; NULL: there is no series */
 } dlab_fanout;
 
 /* Prepare a run. */
@@ -111,13 +129,23 @@ bool dlab_fanout_spend(dlab_fanout *f);
 /* Count a request in the metrics, once the latencies of all its calls are known. */
 void dlab_fanout_count(dlab_fanout *f, const int64_t *latencies);
 
+/* Count a request of which only `replies` calls got a reply, with these latencies. */
+void dlab_fanout_count_partial(dlab_fanout *f, const int64_t *latencies, int64_t replies);
+
+/* Keep a request for the series, if there is one. */
+void dlab_fanout_note(dlab_fanout *f, int64_t number, int64_t arrival, const int64_t *latencies,
+                      int64_t replies);
+
+/* Emit the series, once all requests have been noted. */
+int dlab_fanout_emit_series(dlab_fanout *f);
+
 /* Run all requests on idle servers. */
 int dlab_fanout_by_draws(dlab_fanout *f);
 
 /* Run all requests on servers with queues, without copies. */
 int dlab_fanout_by_recursion(dlab_fanout *f);
 
-/* Run all requests on servers with queues, with copies. */
+/* Run all requests on servers with queues, with copies or faults. */
 int dlab_fanout_by_events(dlab_fanout *f);
 
 /* Requests per second that keep the servers as busy as `utilisation` says, before copies. */

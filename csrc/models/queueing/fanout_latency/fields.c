@@ -18,20 +18,21 @@ const dlab_field dlab_fanout_fields[] = {
                .low = 1e-3, .high = 0.1, .group = "Servers", .doc = "Time that a server spends on a call."),
     DLAB_FIELD(dlab_fanout_params, work, DLAB_TIME, .dflt = 0, .low = 0, .high = 1,
                .doc = "Work that is divided equally among the calls: each takes work / fanout longer."),
-    DLAB_FIELD(dlab_fanout_params, correlation, DLAB_SHARE, .dflt = 0,
-               .when = "service varies", .doc = "Correlation of the service times of any two calls of a request, copies included."),
+    DLAB_FIELD(dlab_fanout_params, correlation, DLAB_SHARE, .dflt = 0, .when = "service varies",
+               .doc = "Correlation of the service times of any two calls of a request, copies included."),
     DLAB_FIELD(
         dlab_fanout_params, utilisation, .dflt = 0, .min = 0, .max = 0.99, .low = 0, .high = 0.9,
         .doc = "Share of time that servers of normal speed are busy without copies. 0: calls never wait."),
     DLAB_FIELD(dlab_fanout_params, replicas, .dflt = 3, .min = 1, .max = DLAB_FANOUT_REPLICAS_MAX, .low = 1,
-               .high = 20,
-               .when = "utilisation or slow_replicas or keep = calls", .doc =
+               .high = 20, .when = "utilisation or slow_replicas or keep = calls",
+               .doc =
                    "Number of servers that can answer the same call. It goes to one of them at random, its "
                    "copy to another one."),
     DLAB_FIELD(dlab_fanout_params, slow_replicas, .dflt = 0, .min = 0, .max = DLAB_FANOUT_REPLICAS_MAX,
                .low = 0, .high = 3, .doc = "Number of these servers that are always slower than the others."),
     DLAB_FIELD(dlab_fanout_params, slow_factor, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 100,
-               .log_scale = true, .when = "slow_replicas", .doc = "Service time of a slow server, as a multiple of the others'."),
+               .log_scale = true, .when = "slow_replicas",
+               .doc = "Service time of a slow server, as a multiple of the others'."),
     DLAB_FIELD(dlab_fanout_params, hedge_after, LIMIT, .group = "Hedging",
                .doc = "Send a copy of a call that has no reply after this time. None: no copies."),
     DLAB_FIELD(
@@ -40,14 +41,15 @@ const dlab_field dlab_fanout_fields[] = {
         .doc = "Send a copy of a call that has taken longer than this share of the latest calls, instead of "
                "a fixed hedge_after. None: no copies."),
     DLAB_FIELD(dlab_fanout_params, hedge_budget, .dflt = 0.05, DLAB_OFF(INFINITY), .min = 0, .max = 1,
-               .low = 0.01, .high = 1,
-               .when = HEDGES, .doc = "Largest number of copies, as a share of the calls. None: no limit."),
+               .low = 0.01, .high = 1, .when = HEDGES,
+               .doc = "Largest number of copies, as a share of the calls. None: no limit."),
     DLAB_FIELD(dlab_fanout_params, cancel, .choices = DLAB_NAMES(DLAB_FANOUT_CANCELS),
-               .dflt = DLAB_CANCEL_REPLY,
-               .when = HEDGES, .doc = "What stops the work on the slower of two copies: nothing, the first reply, or (tied "
+               .dflt = DLAB_CANCEL_REPLY, .when = HEDGES,
+               .doc = "What stops the work on the slower of two copies: nothing, the first reply, or (tied "
                       "requests) the start of the other one, if it still waits."),
     DLAB_FIELD(dlab_fanout_params, cancel_delay, DLAB_TIME, .dflt = 0, .low = 0, .high = 0.1,
-               .when = HEDGES " and cancel != none", .doc = "Time until a cancellation reaches the other server."),
+               .when = HEDGES " and cancel != none",
+               .doc = "Time until a cancellation reaches the other server."),
     DLAB_FIELD(dlab_fanout_params, deadline, LIMIT, .group = "Measurement",
                .doc = "Requests that take longer do not count as successful, and later replies not as "
                       "complete. None: all count."),
@@ -59,7 +61,13 @@ const dlab_field dlab_fanout_fields[] = {
     DLAB_FIELD(dlab_fanout_params, jobs, .dflt = 10000, .min = 1, .max = 1e10, .low = 1000, .high = 1e6,
                .log_scale = true, .doc = "Number of requests."),
     DLAB_FIELD(dlab_fanout_params, warmup_fraction, .dflt = 0.1, .max = 0.99, .high = 0.5,
-               .when = "utilisation", .doc = "Share of `jobs` at the start that is simulated but not measured."),
+               .when = "utilisation",
+               .doc = "Share of `jobs` at the start that is simulated but not measured."),
+    DLAB_FIELD(dlab_fanout_params, interval, DLAB_INTERVAL, .dflt = 1, .low = 0.1, .high = 10),
+    DLAB_FIELD(dlab_fanout_params, faults, .table = &dlab_faults_table, .group = "Faults",
+               .when = "utilisation",
+               .doc = "Faults of the kinds crash, pause and slow. Replica r of call c is node c * replicas + "
+                      "r. Calls to a crashed server fail, and so does a request that gets too few replies."),
     DLAB_END,
 };
 
@@ -71,7 +79,7 @@ const dlab_field dlab_fanout_metric_fields[] = {
     DLAB_FIELD(dlab_fanout_metrics, slow, .max = 1,
                .doc = "Share of requests that are slow, as slow_share defines it."),
     DLAB_FIELD(dlab_fanout_metrics, success_ratio, .max = 1,
-               .doc = "Share of requests that meet the deadline."),
+               .doc = "Share of requests that get their replies and meet the deadline."),
     DLAB_FIELD(dlab_fanout_metrics, completeness, .max = 1,
                .doc = "Share of the calls whose reply is there when the request ends, or at the deadline if "
                       "that is earlier."),
@@ -101,13 +109,33 @@ static const dlab_field call_columns[] = {
     DLAB_FIELD(dlab_fanout_call, end, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "When it was finished or cancelled."),
     DLAB_FIELD(dlab_fanout_call, outcome, .choices = DLAB_NAMES(DLAB_FANOUT_OUTCOMES),
-               .doc = "Whether its reply came first, came later than that of the other copy, or never."),
+               .doc = "Whether its reply came first, came later than that of the other copy, or never: it "
+                      "was cancelled, or its server crashed."),
     DLAB_END,
 };
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(dlab_fanout_interval, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_fanout_interval, offered, DLAB_MEASURED_RATE, .doc = "Requests sent per second."),
+    DLAB_FIELD(dlab_fanout_interval, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of them that get their replies and meet the deadline."),
+    DLAB_FIELD(dlab_fanout_interval, latency, DLAB_MEASURED_TIME,
+               .doc = "Latency of those that get their replies."),
+    DLAB_FIELD(dlab_fanout_interval, nodes_up, DLAB_COUNTED,
+               .doc = "Servers that are neither crashed nor paused at the start of the interval."),
+    DLAB_END,
+};
+
 const dlab_table dlab_fanout_outputs[] = {
     { .name = "calls",
       .doc = "Each call and each copy.",
       .columns = call_columns,
-      .row_size = sizeof(dlab_fanout_call) },
+      .row_size = sizeof(dlab_fanout_call),
+      .events = true },
+    { .name = "series",
+      .doc = "The requests sent in each interval, including the warm-up. Empty with utilisation=0, where "
+             "requests have no times.",
+      .columns = series_columns,
+      .row_size = sizeof(dlab_fanout_interval),
+      .series = true },
     { .name = NULL },
 };

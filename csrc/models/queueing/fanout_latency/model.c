@@ -42,6 +42,8 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_END,
 };
+static const dlab_when conditions[] = { DLAB_WHEN("interval", "utilisation"), DLAB_WHEN_END };
+
 static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, fanout, dlab_fanout_metric_fields),
                                             DLAB_END };
 
@@ -49,6 +51,8 @@ static bool hedges(const dlab_fanout_params *p)
 {
     return !isinf(p->hedge_after) || !isinf(p->hedge_quantile);
 }
+
+static bool needs_events(const dlab_fanout_params *p) { return hedges(p) || p->faults.count > 0; }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
@@ -58,13 +62,16 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     f.common_per_call = p->bug == BUG_CORRELATION_DRAWN_PER_LEAF;
     f.copies_are_free = p->bug == BUG_HEDGE_NOT_COUNTED_AS_LOAD;
     if (p->fanout.utilisation == 0) return dlab_fanout_by_draws(&f);
-    return hedges(&p->fanout) ? dlab_fanout_by_events(&f) : dlab_fanout_by_recursion(&f);
+    if (needs_events(&p->fanout) ? dlab_fanout_by_events(&f) : dlab_fanout_by_recursion(&f))
+        return ctx->err.code;
+    return dlab_fanout_emit_series(&f);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_fanout_params *p = &((const params *)params_)->fanout;
-    (void)pool;
+    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = p->fanout * p->replicas };
+    if (dlab_fault_timeline_check(&plan, pool, err)) return err->code;
     if (p->wait_for > p->fanout)
         return dlab_fail(err, DLAB_EINVAL, "wait_for = %lld is above fanout = %lld: a call has one reply",
                          (long long)p->wait_for, (long long)p->fanout);
@@ -116,7 +123,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const dlab_fanout_params *p = &((const params *)params_)->fanout;
-    const double call = p->utilisation == 0 ? 0.02 : hedges(p) ? 0.13 : 0.04;
+    const double call = p->utilisation == 0 ? 0.02 : needs_events(p) ? 0.13 : 0.04;
     (void)pool;
     return (double)p->jobs * (1 + floor(call * (double)p->fanout));
 }
@@ -144,9 +151,10 @@ const dlab_model dlab_queueing_fanout_latency = {
         "Shows how rare slow calls become common slow requests, and what helps: waiting for fewer replies, "
         "hedged and tied requests. Latencies can be correlated, and servers can have queues, where copies "
         "are load.",
-    .leaves_out = "the network, and calls that fail",
+    .leaves_out = "the network, and retries of calls that fail",
     .source = "Dean and Barroso, The Tail at Scale (CACM 56(2), 2013); David and Nagaraja, Order Statistics "
               "(2003); Nelson and Tantawi (IEEE Trans. Computers 37(6), 1988)",
+    .conditions = conditions,
     .outputs = dlab_fanout_outputs,
     .bugs = bugs,
     .check = check,

@@ -102,6 +102,7 @@ int dlab_fanout_by_recursion(dlab_fanout *f)
         dlab_fanout_draw(f, times, &common);
         if (queues_serve(&d, times)) return f->ctx->err.code;
         if (d.source.arrived >= d.source.skip) dlab_fanout_count(f, times);
+        dlab_fanout_note(f, d.source.arrived, d.source.next, times, f->calls);
         if (dlab_step(f->ctx, 1 + (uint64_t)f->calls / 25)) return f->ctx->err.code;
     }
     return DLAB_OK;

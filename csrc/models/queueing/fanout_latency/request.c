@@ -41,6 +41,12 @@ int dlab_fanout_open(dlab_fanout *f, const dlab_fanout_params *p, dlab_fanout_me
     dlab_stream(ctx, &f->second, dlab_purpose_of("queueing.fanout.copies"), 0);
     dlab_stream(ctx, &f->common, dlab_purpose_of("queueing.fanout.common"), 0);
     dlab_stream(ctx, &f->coin, dlab_purpose_of("queueing.fanout.coin"), 0);
+    if (p->utilisation > 0) {
+        const dlab_timeline_plan plan = { .faults = p->faults, .nodes = p->fanout * p->replicas };
+        if (dlab_wants(ctx, DLAB_FANOUT_SERIES_TABLE))
+            f->requests = dlab_alloc(ctx, (size_t)p->jobs, sizeof *f->requests);
+        if (ctx->err.code || dlab_fault_timeline_open(&f->faults, &plan, ctx)) return ctx->err.code;
+    }
     return dlab_sampler_init(&f->service, &p->service, ctx->pool, 0, &ctx->arena, &ctx->err);
 }
 
@@ -124,4 +130,26 @@ void dlab_fanout_count(dlab_fanout *f, const int64_t *latencies)
     m->straggling.den += (double)n * (double)latency;
     m->server_time.den += (double)n;
     m->extra_load.den += (double)n;
+}
+
+/* A request with too few replies fails: it is slow, and has no latency. */
+void dlab_fanout_count_partial(dlab_fanout *f, const int64_t *latencies, int64_t replies)
+{
+    dlab_fanout_metrics *const m = f->m;
+    const bool enough = replies >= f->needed;
+    const int64_t latency = enough ? dlab_value_of_rank(latencies, (size_t)replies, (size_t)f->needed) : 0;
+    int64_t in_time = 0;
+    dlab_histogram_record_all(&m->call_latency, latencies, (size_t)replies);
+    for (int64_t i = 0; i < replies; i++) {
+        in_time += latencies[i] <= f->deadline;
+        m->straggling.num += latencies[i] < latency ? (double)(latency - latencies[i]) : 0;
+    }
+    if (enough) dlab_histogram_record(&m->latency, latency);
+    dlab_ratio_add(&m->slow, !enough || latency > f->slow_after, 1);
+    dlab_ratio_add(&m->success_ratio, enough && latency <= f->deadline, 1);
+    m->completeness.num += (double)(in_time < f->needed ? in_time : f->needed);
+    m->completeness.den += (double)f->calls;
+    m->straggling.den += (double)f->calls * (double)latency;
+    m->server_time.den += (double)f->calls;
+    m->extra_load.den += (double)f->calls;
 }

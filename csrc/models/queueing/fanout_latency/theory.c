@@ -445,6 +445,7 @@ int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_theory *out, dla
     l.after = isinf(p->hedge_quantile) ? p->hedge_after
                                        : dlab_fanout_call_quantile(p, ctx->pool, p->hedge_quantile);
     for (int i = 0; i < FORMS; i++) ((double *)out)[i] = NAN;
+    if (!dlab_assume(ctx, p->faults.count == 0 || p->utilisation == 0, NULL, "no faults")) return DLAB_OK;
     const double copies = isinf(l.after) ? 0 : exceeds_alone(&l, l.after);
     l.waiting = still_waiting(&l, copies);
     /* With queues, a call can be late although its service never is. */

@@ -22,21 +22,24 @@ static const dlab_field stage_fields[] = {
                "has asked for it. credits: while credit is left. request_n: the same, but credit is "
                "returned in portions."),
     DLAB_FIELD(dlab_flow_control_stage, buffer, .dflt = 64, DLAB_OFF(-1), .min = 0, .max = 1e9, .low = 1,
-               .high = 1e5, .log_scale = true,
-               .when = "mode = block|drop_newest|drop_oldest", .doc = "Number of items that can wait at a stage. None: no limit."),
+               .high = 1e5, .log_scale = true, .when = "mode = block|drop_newest|drop_oldest",
+               .doc = "Number of items that can wait at a stage. None: no limit."),
     DLAB_FIELD(dlab_flow_control_stage, credits, .dflt = 64, .min = 1, .max = 1e12, .low = 1, .high = 1000,
-               .log_scale = true,
-               .when = HAS_CREDITS, .doc = "How much of one stream may be on the way to a stage and in its buffer."),
+               .log_scale = true, .when = HAS_CREDITS,
+               .doc = "How much of one stream may be on the way to a stage and in its buffer."),
     DLAB_FIELD(dlab_flow_control_stage, credit_unit, .choices = DLAB_NAMES(DLAB_FLOW_CONTROL_UNITS),
-               .when = HAS_CREDITS, .doc = "Unit of credits and shared_credits. With bytes, the last item may exceed the limit."),
+               .when = HAS_CREDITS,
+               .doc = "Unit of credits and shared_credits. With bytes, the last item may exceed the limit."),
     DLAB_FIELD(dlab_flow_control_stage, shared_credits, .dflt = 0, DLAB_OFF(0), .min = 1, .max = 1e12,
-               .low = 1, .high = 1000, .log_scale = true,
-               .when = HAS_CREDITS, .doc = "A second limit, for all streams together. None: no such limit."),
+               .low = 1, .high = 1000, .log_scale = true, .when = HAS_CREDITS,
+               .doc = "A second limit, for all streams together. None: no such limit."),
     DLAB_FIELD(dlab_flow_control_stage, replenish, .dflt = 0.75, .min = 0, .max = 1,
-               .when = "mode = request_n", .doc = "Share of the credit that is used up before it is returned."),
+               .when = "mode = request_n",
+               .doc = "Share of the credit that is used up before it is returned."),
     DLAB_FIELD(dlab_flow_control_stage, rtt, .unit = "s", .display = "ms", .dflt = 0.01, .min = 0, .max = 10,
-               .low = 1e-3, .high = 0.1, .log_scale = true,
-               .when = "mode != block", .doc = "Round-trip time between a stage and its sender. Items and credits take half of it each; with mode=block, stages share memory."),
+               .low = 1e-3, .high = 0.1, .log_scale = true, .when = "mode != block",
+               .doc = "Round-trip time between a stage and its sender. Items and credits take half of it "
+                      "each; with mode=block, stages share memory."),
     DLAB_END,
 };
 
@@ -61,20 +64,23 @@ static const dlab_field source_fields[] = {
 const dlab_field dlab_flow_control_fields[] = {
     DLAB_GROUP(dlab_flow_control, workload, source_fields, .group = "Load"),
     DLAB_FIELD(dlab_flow_control, when_blocked, .choices = DLAB_NAMES(DLAB_FLOW_CONTROL_SOURCES),
-               .when = "result.blocked_arrivals", .doc = "What happens to an item that the first stage does not take. wait: it waits at the "
+               .when = "result.blocked_arrivals",
+               .doc = "What happens to an item that the first stage does not take. wait: it waits at the "
                       "source, and more arrive; pause: it waits, and the source produces nothing until it is "
                       "taken; refuse: it is lost."),
     DLAB_FIELD(dlab_flow_control, item_size, .unit = "byte", .text = "constant(1000)", .min = 1, .max = 1e12,
                .low = 100, .high = 1e6, .log_scale = true, .doc = "Memory that an item takes."),
     DLAB_FIELD(dlab_flow_control, streams, .dflt = 1, .min = 1, .max = DLAB_FLOW_CONTROL_STREAMS_MAX,
-               .low = 1, .high = 100, .log_scale = true,
-               .when = HAS_CREDITS, .doc = "Number of streams that items belong to in turn, each with its own credits."),
+               .low = 1, .high = 100, .log_scale = true, .when = HAS_CREDITS,
+               .doc = "Number of streams that items belong to in turn, each with its own credits."),
     DLAB_FIELD(dlab_flow_control, stages, .dflt = 3, .min = 1, .max = DLAB_FLOW_CONTROL_STAGES_MAX, .low = 1,
                .high = 8, .group = "Stages", .when = "not per_stage", .doc = "Number of equal stages."),
     DLAB_FIELD(dlab_flow_control, per_stage, .table = &dlab_flow_control_per_stage,
                .doc = "Stages that differ, in order. None: equal stages."),
     DLAB_GROUP(dlab_flow_control, stage, stage_fields),
-    DLAB_FIELD(dlab_flow_control, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(dlab_flow_control, faults, .table = &dlab_faults_table, .group = "Faults",
+               .doc = "Faults of the kinds crash, pause and slow. Node 0 is the source, node i is stage i. A "
+                      "crashed node loses the items that it has and those that reach it."),
     DLAB_FIELD(dlab_flow_control, memory_limit, .unit = "byte", LIMIT, .min = 1, .max = 1e15, .low = 1e4,
                .high = 1e9, .group = "Limits",
                .doc = "Memory for all items, those at the source included. The run ends when they need more. "
@@ -87,8 +93,8 @@ const dlab_field dlab_flow_control_fields[] = {
     DLAB_FIELD(dlab_flow_control, warmup_fraction, .dflt = 0.1, .max = 0.99, .high = 0.5,
                .doc = "Share of `jobs` at the start that is simulated but not measured."),
     DLAB_FIELD(dlab_flow_control, interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1,
-               .high = 60, .log_scale = true,
-               .when = "keep = series", .doc = "Length of the intervals in the output table of occupancy."),
+               .high = 60, .log_scale = true, .when = "keep = series",
+               .doc = "Length of the intervals in the output table of occupancy."),
     DLAB_END,
 };
 
@@ -107,8 +113,9 @@ const dlab_field dlab_flow_control_metric_fields[] = {
                .doc = "Items per second that leave the last stage and meet the deadline."),
     DLAB_FIELD(dlab_flow_control_metrics, success_ratio, DLAB_MEASURED_SHARE,
                .doc = "Share of items that meet the deadline."),
-    DLAB_FIELD(dlab_flow_control_metrics, loss, DLAB_MEASURED_SHARE,
-               .doc = "Share of items that are dropped by a full buffer or refused at the source."),
+    DLAB_FIELD(
+        dlab_flow_control_metrics, loss, DLAB_MEASURED_SHARE,
+        .doc = "Share of items that are dropped by a full buffer, refused at the source or lost to a crash."),
     DLAB_FIELD(dlab_flow_control_metrics, source_blocked, DLAB_MEASURED_SHARE,
                .doc = "Share of time that the source has an item which the first stage does not take."),
     DLAB_FIELD(dlab_flow_control_metrics, in_system_mean, LEVEL,
@@ -164,6 +171,17 @@ static const dlab_field occupancy_columns[] = {
     DLAB_END,
 };
 
+typedef dlab_flow_control_event events_row;
+static const dlab_field events_columns[] = {
+    DLAB_FIELD(events_row, arrival, .unit = "s", .max = INFINITY,
+               .doc = "Time at which the item arrived at the source."),
+    DLAB_FIELD(events_row, end, .unit = "s", .max = INFINITY, .doc = "Time at which it left the pipeline."),
+    DLAB_FIELD(events_row, stage, .max = DLAB_FLOW_CONTROL_STAGES_MAX,
+               .doc = "Stage at which it left; 0 is the source."),
+    DLAB_FIELD(events_row, lost, .doc = "Whether it was lost instead of finished."),
+    DLAB_END,
+};
+
 const dlab_table dlab_flow_control_outputs[] = {
     { .name = "by_stage",
       .doc = "Each stage over the measured time.",
@@ -176,6 +194,7 @@ const dlab_table dlab_flow_control_outputs[] = {
       .row_size = sizeof(dlab_flow_control_interval),
       .series = true,
       .keys = 1 },
+    DLAB_EVENT_ROWS(events, "Each item that left the pipeline, including the warm-up."),
     { .name = NULL },
 };
 

@@ -43,7 +43,7 @@ enum {
 enum { DLAB_FLOW_CONTROL_STAGES_MAX = 64, DLAB_FLOW_CONTROL_STREAMS_MAX = 10000 };
 
 /* What can happen to a stage, and to the source. */
-#define DLAB_FLOW_CONTROL_FAULTS (1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_SLOW)
+#define DLAB_FLOW_CONTROL_FAULTS (1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_SLOW)
 
 /* One stage, and how it is handed items: parameters of a model, and columns of per_stage. */
 typedef struct dlab_flow_control_stage {
@@ -91,7 +91,7 @@ typedef struct dlab_flow_control_metrics {
 extern const dlab_field dlab_flow_control_metric_fields[];
 
 /* Output tables, in the order of dlab_flow_control_outputs; stage 0 is the source. */
-enum { DLAB_FLOW_CONTROL_TOTALS, DLAB_FLOW_CONTROL_OCCUPANCY };
+enum { DLAB_FLOW_CONTROL_TOTALS, DLAB_FLOW_CONTROL_OCCUPANCY, DLAB_FLOW_CONTROL_EVENTS };
 extern const dlab_table dlab_flow_control_outputs[];
 
 typedef struct dlab_flow_control_total {
@@ -103,6 +103,12 @@ typedef struct dlab_flow_control_interval {
     int64_t stage;
     dlab_ratio queue_length, busy, blocked, memory, throughput, lost;
 } dlab_flow_control_interval;
+
+typedef struct dlab_flow_control_event {
+    double arrival, end;
+    int64_t stage;
+    bool lost;
+} dlab_flow_control_event;
 
 /* The planted bugs. */
 typedef struct dlab_flow_control_bugs {

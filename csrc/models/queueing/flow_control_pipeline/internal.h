@@ -59,6 +59,7 @@ typedef struct station {
     credit *streams, shared;
     int64_t portion, shared_portion; /* credit that is returned at once */
     dlab_node_faults faults;
+    int64_t crashed_at; /* the beginning of its latest crash; -1: none */
     int work_next;
     dlab_sampler distribution;
     dlab_rng rng;
@@ -179,9 +180,13 @@ static inline uint32_t new_item(flow *f, int64_t bytes, bool measured)
     return at;
 }
 
-/* An item leaves the pipeline, served or lost. */
-static inline void free_item(flow *f, uint32_t at)
+/* Emit the row of an item that leaves the pipeline at station i. */
+void dlab_flow_control_emit_item(flow *f, int i, uint32_t at, bool lost);
+
+/* An item leaves the pipeline at station i, served or lost. */
+static inline void free_item(flow *f, int i, uint32_t at, bool lost)
 {
+    if (dlab_wants(f->ctx, DLAB_FLOW_CONTROL_EVENTS)) dlab_flow_control_emit_item(f, i, at, lost);
     touch_all(f);
     f->inside--;
     f->bytes -= f->items.rows[at].bytes;
@@ -216,7 +221,7 @@ static inline void finish(flow *f, uint32_t at)
         f->measured_in_time += in_time;
         dlab_histogram_record(&f->out->latency, latency);
     }
-    free_item(f, at);
+    free_item(f, f->count, at, false);
 }
 
 static inline void draw_works(station *s)
@@ -244,6 +249,9 @@ int dlab_flow_control_credit(flow *f, int i, uint64_t stream, int64_t amount);
 
 /* A pause of a station has ended: begin all work that can begin. */
 int dlab_flow_control_resume(flow *f, int i);
+
+/* Station i crashes and loses its items. Those in service are lost when their service would end. */
+int dlab_flow_control_crash(flow *f, int i);
 
 /* Whether the fast path of plain.c can run this pipeline. */
 bool dlab_flow_control_is_plain(const flow *f);

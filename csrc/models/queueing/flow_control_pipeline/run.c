@@ -12,6 +12,7 @@ static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool
     flow *f = self;
     const int i = (int)fault->blow.victim;
     const bool changed = dlab_node_faults_apply(&f->stations[i].faults, faults, fault, begins);
+    if (changed && begins && fault->blow.kind == DLAB_FAULT_CRASH) return dlab_flow_control_crash(f, i);
     return changed && !begins ? dlab_flow_control_resume(f, i) : DLAB_OK;
 }
 
@@ -85,6 +86,13 @@ int dlab_flow_control_arrival(flow *f)
     if (!f->stopped) return dlab_flow_control_next_arrival(f);
     f->next_arrival = INT64_MAX;
     return DLAB_OK;
+}
+
+void dlab_flow_control_emit_item(flow *f, int i, uint32_t at, bool lost)
+{
+    const dlab_flow_control_event row = { dlab_seconds(f->items.rows[at].arrival),
+                                          dlab_seconds(f->scheduler.now), i, lost };
+    (void)dlab_emit(f->ctx, DLAB_FLOW_CONTROL_EVENTS, &row);
 }
 
 /* Emit the rows of all intervals that end by this time. */
@@ -165,7 +173,10 @@ static int open_flow(flow *f)
         dlab_intervals_open(&f->intervals, ctx, DLAB_FLOW_CONTROL_OCCUPANCY, f->settings->interval, f->loads,
                             (uint32_t)count + 1))
         return ctx->err.code;
-    for (int i = 0; i <= f->count; i++) f->stations[i].faults = DLAB_NO_FAULTS;
+    for (int i = 0; i <= f->count; i++) {
+        f->stations[i].faults = DLAB_NO_FAULTS;
+        f->stations[i].crashed_at = -1;
+    }
     for (int i = 1; i <= f->count; i++)
         if (open_stage(f, i, &stages[i - 1])) return ctx->err.code;
     dlab_stream(ctx, &f->size_rng, dlab_purpose_of("queueing.flow.size"), 0);
@@ -226,7 +237,7 @@ int dlab_flow_control_run(const dlab_flow_control *settings, dlab_flow_control_b
         f->plain = dlab_flow_control_is_plain(f);
         if (f->plain) dlab_flow_control_plain_run(f);
         while (!f->plain && is_running(f))
-            if (dlab_step(ctx, 1) || one_event(f)) break;
+            if (dlab_step(ctx, 1) || one_event(f) || ctx->err.code) break;
         if (f->counting) count(f, false);
         if (ctx->err.code == DLAB_OK) (void)report(f);
     }

@@ -45,7 +45,7 @@ static void lose(flow *f, int i, uint32_t at)
         f->served++;
         f->departures += f->counting;
     }
-    free_item(f, at);
+    free_item(f, i, at, true);
 }
 
 static int64_t price(const station *s, const item *it) { return s->in_bytes ? it->bytes : 1; }
@@ -114,12 +114,23 @@ static void check_buffer(flow *f, const station *s)
     if ((double)s->credited > most) dlab_break(&f->out->invariants, DLAB_FLOW_CONTROL_BUFFER_BOUNDED);
 }
 
+/* Lose an item that a crashed stage has not begun, and return what its sender spent on it. */
+static int lose_unserved(flow *f, int i, uint32_t at)
+{
+    const station *s = &f->stations[i];
+    const item *it = &f->items.rows[at];
+    if (s->asks && give_back(f, i, s->has_credits ? it->stream : 0, price(s, it))) return f->ctx->err.code;
+    lose(f, i, at);
+    return f->ctx->err.code;
+}
+
 /* An item reaches stage i. */
 HOT int stages_enter(flow *f, int i, uint32_t at)
 {
     station *s = &f->stations[i];
     const int32_t mode = s->settings->mode;
     touch(f, i);
+    if (__builtin_expect(s->faults.crashes > 0, 0)) return lose_unserved(f, i, at);
     f->items.rows[at].since = f->scheduler.now;
     if (f->planted.credit_on_receive && s->has_credits &&
         give_back(f, i, f->items.rows[at].stream, price(s, &f->items.rows[at])))
@@ -213,12 +224,36 @@ int dlab_flow_control_resume(flow *f, int i)
     return begin_waiting(f, i);
 }
 
+int dlab_flow_control_crash(flow *f, int i)
+{
+    station *s = &f->stations[i];
+    line *finished = &s[1].held;
+    touch(f, i);
+    s->crashed_at = f->scheduler.now;
+    while (s->waiting.count > 0) {
+        const uint32_t at = remove_first(f, &s->waiting);
+        s->credited -= price(s, &f->items.rows[at]);
+        s->bytes -= f->items.rows[at].bytes;
+        if (dlab_step(f->ctx, 1) || lose_unserved(f, i, at)) return f->ctx->err.code;
+    }
+    while (finished->count > 0) {
+        const uint32_t at = remove_first(f, finished);
+        s->bytes -= f->items.rows[at].bytes;
+        lose(f, i, at);
+        if (dlab_step(f->ctx, 1) || (i > 0 && freed(f, i))) return f->ctx->err.code;
+    }
+    return take_held(f, i > 0 ? i : 1);
+}
+
 int dlab_flow_control_served(flow *f, int i, uint32_t at)
 {
     station *next = &f->stations[i + 1];
     touch(f, i);
     f->stations[i].busy--;
-    if (i == f->count) {
+    if (__builtin_expect(f->items.rows[at].since <= f->stations[i].crashed_at, 0)) {
+        f->stations[i].bytes -= f->items.rows[at].bytes;
+        lose(f, i, at);
+    } else if (i == f->count) {
         leave(f, i, at);
         finish(f, at);
     } else if (next->held.count > 0 || !may_send(f, i + 1, at)) {
@@ -247,6 +282,10 @@ int dlab_flow_control_arrive(flow *f, int64_t bytes, bool measured)
     const uint32_t at = new_item(f, bytes, measured);
     if (at == NO_ITEM) return f->ctx->err.code;
     touch(f, 0);
+    if (__builtin_expect(f->stations[0].faults.crashes > 0, 0)) {
+        lose(f, 0, at);
+        return DLAB_OK;
+    }
     f->stations[0].bytes += bytes;
     if (first->held.count == 0 && may_send(f, 1, at)) {
         leave(f, 0, at);

@@ -7,60 +7,18 @@
 #include <math.h>
 
 #include <distlab/sampler_inline.h>
-#include <distlab/scheduler.h>
 
-#include "models/queueing/network/network.h"
+#include "models/queueing/network/events.h"
 #include "engine/containers/heap.h"
-#include "engine/containers/pool.h"
 #include "engine/sim/think.h"
-
-enum { SEND, LEAVE, PAUSE, RESUME };
-#define NONE DLAB_NO_ROW
-
-typedef struct job {
-    double end;             /* on the clock of its station */
-    int64_t due, sent;      /* ns */
-    uint32_t client, next;  /* next: the job behind it in the queue, or the link of the free list */
-    int32_t class, station; /* where it is */
-    int64_t round;          /* how often it went through the rows already */
-} job;
-
-typedef struct station {
-    double clock;
-    int64_t since;                  /* when clock and areas were last brought up to date */
-    DLAB_TYPED_ROWS(uint32_t) heap; /* jobs in service, the next to leave first */
-    uint32_t waiting, head, tail;
-    dlab_handle leave;
-    double busy, present; /* areas over the measured time, ns */
-    int64_t visits;
-} station;
-
-typedef struct customer {
-    int64_t due; /* its next request (skipping), or its last reply (closed) */
-    int32_t class;
-} customer;
-
-typedef struct simulation {
-    const dlab_queueing_network_layout *net;
-    const dlab_queueing_network_run *how;
-    dlab_queueing_network_measured *seen;
-    dlab_ctx *ctx;
-    dlab_scheduler events;
-    int64_t from, until;
-    station *stations;
-    DLAB_POOL(job) jobs;
-    customer *clients;
-    dlab_sampler *service, think[DLAB_QUEUEING_NETWORK_CLASSES_MAX], pause;
-    dlab_rng service_rng, think_rng, route_rng, pause_rng;
-    int64_t awaited; /* jobs in the network that fell due in time to be measured */
-    bool paused, overloaded;
-} simulation;
 
 static double speed(const simulation *v, const station *s, int k)
 {
     const int64_t servers = v->net->station[k].is.servers;
     if (v->paused) return 0;
-    return servers == 0 || (int64_t)s->heap.count <= servers ? 1 : (double)servers / (double)s->heap.count;
+    return servers == 0 || (int64_t)s->heap.count <= servers
+               ? s->pace
+               : s->pace * (double)servers / (double)s->heap.count;
 }
 
 /* Bring the clock and what is measured up to the present. */
@@ -186,19 +144,50 @@ static int64_t pace_of(const simulation *v, int32_t class)
     return pace > 0 ? pace : 1;
 }
 
-static int reply(simulation *v, uint32_t i)
+/* Count a request that ends now in the tables. */
+static int note_end(simulation *v, const job *j, bool failed)
+{
+    const int64_t now = v->events.now;
+    if (dlab_wants(v->ctx, NETWORK_SERIES)) {
+        v->row.throughput.num += !failed;
+        dlab_ratio_add(&v->row.success_ratio, !failed, 1);
+        if (!failed) dlab_histogram_record(&v->row.latency, now - j->sent);
+    }
+    const dlab_queueing_network_request row = { j->class, dlab_seconds(j->sent), dlab_seconds(now), failed };
+    return dlab_emit(v->ctx, NETWORK_EVENTS, &row);
+}
+
+/* The least time that a closed client waits after a failure. Without it, one that does not think would fail
+ * again and again within one instant. */
+static int64_t failure_wait(const simulation *v, int32_t class)
+{
+    double demand = 0;
+    for (int k = 0; k < v->net->stations; k++) demand += v->net->demand[class * v->net->stations + k];
+    return dlab_later(1, dlab_to_ns(demand * 1e9));
+}
+
+/* A request ends, with a reply or because of a crash. */
+static int end_request(simulation *v, uint32_t i, bool failed)
 {
     const job j = v->jobs.rows[i];
     const int64_t now = v->events.now;
-    measure(v, j.class, j.due, j.sent, false);
+    if (v->ctx->wanted != 0 && note_end(v, &j, failed)) return v->ctx->err.code;
+    if (!failed) measure(v, j.class, j.due, j.sent, false);
+    if (is_measured(v, j.due)) {
+        dlab_ratio_add(v->seen->success_ratio, !failed, 1);
+        v->seen->due += failed;
+    }
+    v->row.in_system--;
     v->awaited -= j.due < v->until;
-    v->seen->replies[j.class] += is_measured(v, now);
+    v->seen->replies[j.class] += !failed && is_measured(v, now);
     dlab_pool_give(&v->jobs, next, i);
     if (v->net->load == DLAB_QUEUEING_NETWORK_OPEN) return DLAB_OK;
     customer *c = &v->clients[j.client];
     if (v->net->load == DLAB_QUEUEING_NETWORK_CLOSED) {
         c->due = now;
-        return schedule_send(v, now + dlab_sample_ns(&v->think[j.class], &v->think_rng), j.client);
+        const int64_t think = dlab_sample_ns(&v->think[j.class], &v->think_rng);
+        const int64_t least = failed ? failure_wait(v, j.class) : think;
+        return schedule_send(v, now + (think > least ? think : least), j.client);
     }
     const int64_t pace = pace_of(v, j.class);
     for (; c->due < now; c->due += pace) {
@@ -211,7 +200,7 @@ static int reply(simulation *v, uint32_t i)
 static int route_job(simulation *v, uint32_t i)
 {
     const int to = next_station(v, &v->jobs.rows[i]);
-    return to < 0 ? reply(v, i) : arrive(v, to, i);
+    return to < 0 || v->stations[to].crashed ? end_request(v, i, to >= 0) : arrive(v, to, i);
 }
 
 static int send(simulation *v, uint32_t index)
@@ -229,6 +218,8 @@ static int send(simulation *v, uint32_t index)
     const int64_t due = v->how->thinks_too && v->net->load == DLAB_QUEUEING_NETWORK_CLOSED ? c->due : now;
     v->jobs.rows[i] = (job){ .due = due, .sent = due, .client = index, .class = c->class, .station = -1 };
     v->awaited += due < v->until;
+    v->row.offered.num++;
+    v->row.in_system++;
     if (v->net->load == DLAB_QUEUEING_NETWORK_SKIPPING) c->due += pace_of(v, c->class);
     return route_job(v, i);
 }
@@ -262,6 +253,61 @@ static int pause(simulation *v, bool begins)
     const dlab_event next = { .time = v->events.now + dlab_to_ns(wait), .kind = begins ? RESUME : PAUSE };
     (void)dlab_schedule(&v->events, &next, 0);
     return v->ctx->err.code;
+}
+
+/* End the requests of a station that has crashed. */
+static int fail_all(simulation *v, station *s)
+{
+    while (s->heap.count > 0 || s->waiting > 0) {
+        const bool waits = s->heap.count == 0;
+        const uint32_t i = waits ? s->head : s->heap.rows[--s->heap.count];
+        if (waits) s->head = v->jobs.rows[i].next;
+        s->waiting -= waits;
+        if (dlab_step(v->ctx, 1) || end_request(v, i, true)) return v->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int plan_fault(simulation *v)
+{
+    if (v->faults.next != INT64_MAX)
+        (void)dlab_schedule(&v->events, &(dlab_event){ .time = v->faults.next, .kind = FAULT }, 0);
+    return v->ctx->err.code;
+}
+
+/* A fault begins or ends: bring each station that it concerns into its new state. */
+static int change_stations(simulation *v)
+{
+    if (dlab_fault_timeline_advance(&v->faults)) return v->ctx->err.code;
+    for (int k = 0; k < v->net->stations; k++) {
+        const dlab_node_state state = dlab_fault_timeline_latest(&v->faults, (uint32_t)k);
+        station *s = &v->stations[k];
+        if (state.since < v->events.now) continue;
+        update(v, k);
+        s->pace = dlab_node_is_up(state) ? 1 / state.slow : 0;
+        s->crashed = state.crashed;
+        if ((s->crashed && fail_all(v, s)) || plan_departure(v, k)) return v->ctx->err.code;
+    }
+    return plan_fault(v);
+}
+
+static int open_faults(simulation *v)
+{
+    const dlab_timeline_plan plan = { .faults = v->how->faults,
+                                      .nodes = v->net->stations,
+                                      .until = v->until };
+    for (int k = 0; k < v->net->stations; k++) v->stations[k].pace = 1;
+    return dlab_fault_timeline_open(&v->faults, &plan, v->ctx) ? v->ctx->err.code : plan_fault(v);
+}
+
+/* Emit the intervals of the series that end by this time. */
+static int emit_intervals(simulation *v, int64_t time)
+{
+    v->row.nodes_up = 0;
+    for (int k = 0; k < v->net->stations; k++) v->row.nodes_up += !v->paused && v->stations[k].pace > 0;
+    while (time >= v->intervals.end)
+        if (dlab_intervals_next(&v->intervals)) return v->ctx->err.code;
+    return DLAB_OK;
 }
 
 static int open_samplers(simulation *v)
@@ -317,7 +363,9 @@ static int one_event(simulation *v)
 {
     dlab_event e;
     if (!dlab_next(&v->events, INT64_MAX, &e)) return DLAB_CHECK(&v->ctx->err, v->ctx->err.code != DLAB_OK);
+    if (e.time >= v->intervals.end && emit_intervals(v, e.time)) return v->ctx->err.code;
     switch (e.kind) {
+    case FAULT: return change_stations(v);
     case SEND: return send(v, e.node);
     case LEAVE: return leave(v, (int)e.node);
     default: return pause(v, e.kind == PAUSE);
@@ -338,7 +386,8 @@ int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,
     v->until = dlab_ns(how->duration);
     v->overloaded = dlab_queueing_network_is_overloaded(
         net, dlab_queueing_network_running(&how->pause, how->pause_interval, ctx->pool));
-    if (open_samplers(v) == DLAB_OK && open_clients(v) == DLAB_OK)
+    if (!dlab_intervals_open(&v->intervals, ctx, NETWORK_SERIES, how->interval, &v->row, 1) &&
+        !open_samplers(v) && !open_faults(v) && !open_clients(v))
         while (ctx->err.code == DLAB_OK && (dlab_peek(&v->events) < v->until || v->awaited > 0))
             if (dlab_step(ctx, 1) || one_event(v)) break;
     for (int k = 0; k < net->stations && ctx->err.code == DLAB_OK; k++) {
@@ -349,6 +398,8 @@ int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,
         seen->present[k] = v->stations[k].present / span;
         seen->visits[k] = (double)v->stations[k].visits / (span * 1e-9);
     }
+    if (ctx->err.code == DLAB_OK && emit_intervals(v, v->events.now) == DLAB_OK)
+        (void)dlab_intervals_close(&v->intervals, v->events.now);
     ctx->fingerprint = v->events.fingerprint;
     dlab_scheduler_close(&v->events);
     for (int k = 0; k < net->stations && v->stations != NULL; k++)

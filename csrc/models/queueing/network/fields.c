@@ -14,7 +14,8 @@ static const dlab_field station_fields[] = {
                .doc = "Number of equal servers of a station. None: one for every job, so nobody waits."),
     DLAB_FIELD(dlab_queueing_network_station, discipline,
                .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_DISCIPLINES),
-               .when = "method = simulation and servers", .doc = "Order of service. ps: all jobs at a station share its servers equally."),
+               .when = "method = simulation and servers",
+               .doc = "Order of service. ps: all jobs at a station share its servers equally."),
     DLAB_END,
 };
 
@@ -23,10 +24,11 @@ static const dlab_field client_fields[] = {
                .high = 500, .log_scale = true, .when = "load != open", .doc = "Number of clients."),
     DLAB_FIELD(dlab_queueing_network_clients, think_time, .unit = "s", .display = "ms",
                .text = "exponential(1s)", .min = 0, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
-               .when = "load = closed", .doc = "Time between a reply and the next request of the same client."),
+               .when = "load = closed",
+               .doc = "Time between a reply and the next request of the same client."),
     DLAB_FIELD(dlab_queueing_network_clients, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6,
-               .max = 1e7, .low = 5, .high = 99,
-               .when = "load != closed", .doc = "Requests due per second, from all clients together."),
+               .max = 1e7, .low = 5, .high = 99, .when = "load != closed",
+               .doc = "Requests due per second, from all clients together."),
     DLAB_END,
 };
 

@@ -25,7 +25,8 @@ typedef struct params {
     int32_t method, measure;
     double duration, warmup;
     dlab_distribution pause;
-    double pause_start, pause_interval;
+    double pause_start, pause_interval, interval;
+    dlab_ref faults;
     int32_t bug;
 } params;
 
@@ -35,6 +36,7 @@ typedef struct metrics {
     dlab_ratio omitted, utilisation, in_system_mean;
     int64_t bottleneck;
     double throughput_bound, response_bound, knee;
+    dlab_ratio success_ratio;
 } metrics;
 
 typedef struct station_load_row {

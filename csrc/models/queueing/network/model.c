@@ -12,6 +12,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "components/fault_timeline/fault_timeline.h"
 #include "engine/base/empty_start.h"
 #include "models/queueing/network/internal.h"
 
@@ -25,27 +26,37 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS), .group = "Measurement",
                .doc = "exact: means of the steady state, computed; simulation: also percentiles, pauses and "
                       "clients that skip requests."),
-    DLAB_FIELD(params, duration, DLAB_SIMULATED, .dflt = 60, .low = 10, .high = 1000,
-               .when = SIMULATED, .doc = "Simulated time. Requests that fall due before its end are measured."),
-    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
-               .when = SIMULATED, .doc = "Time at the start that is simulated but not measured."),
-    DLAB_FIELD(params, measure, .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_MEASURES),
-               .when = SIMULATED " and load = skipping", .doc = "Start of the latency. intended_start: when a request was due, even if it was never sent; send: when it was sent, which hides what happens while clients wait (coordinated omission)."),
+    DLAB_FIELD(params, duration, DLAB_SIMULATED, .dflt = 60, .low = 10, .high = 1000, .when = SIMULATED,
+               .doc = "Simulated time. Requests that fall due before its end are measured."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10, .when = SIMULATED,
+               .doc = "Time at the start that is simulated but not measured."),
+    DLAB_FIELD(
+        params, measure, .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_MEASURES),
+        .when = SIMULATED " and load = skipping",
+        .doc = "Start of the latency. intended_start: when a request was due, even if it was never sent; "
+               "send: when it was sent, which hides what happens while clients wait (coordinated omission)."),
     DLAB_FIELD(
         params, pause, .unit = "s", .display = "ms", .min = 0, .max = 1e6, .low = 0.01, .high = 100,
-        .log_scale = true, .optional = true, .group = "Pauses",
-        .when = SIMULATED, .doc = "Length of a pause of all stations, such as garbage collection or a stalled disk; work then "
+        .log_scale = true, .optional = true, .group = "Pauses", .when = SIMULATED,
+        .doc = "Length of a pause of all stations, such as garbage collection or a stalled disk; work then "
                "continues. None: no pauses."),
     DLAB_FIELD(params, pause_start, DLAB_SIMULATED, .dflt = 30, .low = 0, .high = 100,
                .when = SIMULATED " and pause", .doc = "Time at which the first pause begins."),
     DLAB_FIELD(
         params, pause_interval, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-6, .max = 1e6,
-        .low = 1, .high = 600, .log_scale = true,
-        .when = SIMULATED " and pause", .doc = "Mean time from the end of a pause to the next one, exponentially distributed. None: there "
+        .low = 1, .high = 600, .log_scale = true, .when = SIMULATED " and pause",
+        .doc = "Mean time from the end of a pause to the next one, exponentially distributed. None: there "
                "is only one."),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 1, .low = 0.1, .high = 10, .group = "Series"),
+    DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults", .when = SIMULATED,
+               .doc = "Faults of the kinds crash, pause and slow; node i is station i. Requests that are at "
+                      "a crashed station or reach it fail, and a closed client then waits for at least its "
+                      "mean service demand. All faults end at `duration`."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
+
+static const dlab_when conditions[] = { DLAB_WHEN("interval", SIMULATED), DLAB_WHEN_END };
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, throughput, DLAB_MEASURED_RATE, .doc = "Replies per second."),
@@ -72,6 +83,8 @@ static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, knee, .max = INFINITY, .may_be_nan = true,
                .doc = "Number of clients at which the two bounds of the throughput meet; additional clients "
                       "mostly wait (closed, one class)."),
+    DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of the requests sent that no crash ends."),
     DLAB_END,
 };
 
@@ -97,6 +110,32 @@ static const dlab_field class_load_columns[] = {
     DLAB_FIELD(class_load_row, response, DLAB_MEASURED_TIME, .doc = "Mean time from a request to its reply."),
     DLAB_END,
 };
+typedef dlab_queueing_network_interval series_row;
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, offered, DLAB_MEASURED_RATE, .doc = "Requests sent per second."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Replies per second."),
+    DLAB_FIELD(series_row, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of the requests that end in the interval with a reply."),
+    DLAB_FIELD(series_row, latency, DLAB_MEASURED_TIME,
+               .doc = "Time from sending to the reply, for the replies of the interval."),
+    DLAB_FIELD(series_row, in_system, DLAB_COUNTED,
+               .doc = "Requests in the network at the end of the interval."),
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+               .doc = "Stations that are neither crashed nor paused at the end of the interval."),
+    DLAB_END,
+};
+
+typedef dlab_queueing_network_request events_row;
+static const dlab_field events_columns[] = {
+    DLAB_FIELD(events_row, job_class, .table = &dlab_queueing_network_classes,
+               .max = DLAB_QUEUEING_NETWORK_CLASSES_MAX, .doc = "Class of the request."),
+    DLAB_FIELD(events_row, sent, .unit = "s", .max = INFINITY, .doc = "Time at which it was sent."),
+    DLAB_FIELD(events_row, end, .unit = "s", .max = INFINITY, .doc = "Time of its reply or failure."),
+    DLAB_FIELD(events_row, failed, .doc = "Whether a crash ended it."),
+    DLAB_END,
+};
+
 static const dlab_table output_tables[] = {
     { .name = "station_load",
       .doc = "Each station.",
@@ -108,6 +147,13 @@ static const dlab_table output_tables[] = {
       .columns = class_load_columns,
       .row_size = sizeof(class_load_row),
       .keys = 1 },
+    { .name = "series",
+      .doc = "The network over time, including the warm-up. Empty unless method=simulation.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
+    DLAB_EVENT_ROWS(events,
+                    "Each request that ended, including the warm-up. Empty unless method=simulation."),
     { .name = NULL },
 };
 
@@ -119,7 +165,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    (void)pool;
+    const dlab_timeline_plan plan = { .faults = p->faults,
+                                      .nodes = p->net.stations.count > 0 ? p->net.stations.count : 1,
+                                      .until = DLAB_TIME_MAX };
+    if (p->method == METHOD_EXACT && p->faults.count > 0)
+        return dlab_fail(err, DLAB_EINVAL, "faults have no closed form; use method=simulation");
+    if (dlab_fault_timeline_check(&plan, pool, err)) return err->code;
     if (p->method == METHOD_EXACT && p->pause.kind >= 0)
         return dlab_fail(err, DLAB_EINVAL, "pauses have no closed form; use method=simulation");
     if (p->method == METHOD_EXACT && p->net.load == DLAB_QUEUEING_NETWORK_SKIPPING)
@@ -251,6 +302,7 @@ const dlab_model dlab_queueing_network = {
     .source =
         "Jackson (Management Science 10(1), 1963); Buzen (Comm. ACM 16(9), 1973); Baskett, Chandy, Muntz and "
         "Palacios (J. ACM 22(2), 1975); Reiser and Lavenberg (J. ACM 27(2), 1980)",
+    .conditions = conditions,
     .outputs = output_tables,
     .bugs = bugs,
     .check = check,

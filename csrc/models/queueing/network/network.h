@@ -142,12 +142,30 @@ typedef struct dlab_queueing_network_bounds {
 } dlab_queueing_network_bounds;
 dlab_queueing_network_bounds dlab_queueing_network_bound(const dlab_queueing_network_layout *net);
 
+/* The output tables, and the rows of those that only the simulation fills. */
+enum { NETWORK_STATION_LOAD, NETWORK_CLASS_LOAD, NETWORK_SERIES, NETWORK_EVENTS };
+
+typedef struct dlab_queueing_network_interval {
+    double time;
+    dlab_ratio offered, throughput, success_ratio;
+    dlab_histogram latency;
+    int64_t in_system, nodes_up;
+} dlab_queueing_network_interval;
+
+typedef struct dlab_queueing_network_request {
+    int64_t job_class;
+    double sent, end;
+    bool failed;
+} dlab_queueing_network_request;
+
 /* One simulation. Requests that fall due from `warmup` to `duration` are measured. */
 typedef struct dlab_queueing_network_run {
     double duration, warmup;
     int32_t measure;
     dlab_distribution pause;
     double pause_start, pause_interval;
+    dlab_ref faults;
+    double interval;
     bool thinks_too; /* planted bug: latency begins when the client begins to think */
 } dlab_queueing_network_run;
 
@@ -157,7 +175,8 @@ typedef struct dlab_queueing_network_measured {
     double *visits;         /* by station: completed visits per second */
     double *sent, *sum;     /* by class: measured requests and their total latency, s */
     double *replies;        /* by class: in the measured time */
-    int64_t due, omitted;   /* requests that fell due; those of them that were never sent */
+    dlab_ratio *success_ratio;
+    int64_t due, omitted; /* requests that fell due; those of them that were never sent */
 } dlab_queueing_network_measured;
 
 int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,

@@ -36,11 +36,11 @@ static int report(const dlab_queueing_network_layout *net, const answer *a, metr
         m->in_system_mean.num += a->present[k];
         /* A denominator of 1 would make saturation the outcome of a single trial. Doubling is exact. */
         if (k == bounds.bottleneck) m->utilisation = (dlab_ratio){ 2 * row.utilisation, 2 };
-        if (dlab_wants(ctx, 0) && dlab_emit(ctx, 0, &row)) return ctx->err.code;
+        if (dlab_emit(ctx, NETWORK_STATION_LOAD, &row)) return ctx->err.code;
     }
-    for (int r = 0; r < net->classes && dlab_wants(ctx, 1); r++) {
+    for (int r = 0; r < net->classes && dlab_wants(ctx, NETWORK_CLASS_LOAD); r++) {
         const class_load_row row = { r, a->throughput[r], a->response[r] };
-        if (dlab_emit(ctx, 1, &row)) return ctx->err.code;
+        if (dlab_emit(ctx, NETWORK_CLASS_LOAD, &row)) return ctx->err.code;
     }
     return DLAB_OK;
 }
@@ -97,6 +97,7 @@ static int run_exactly(const params *p, const dlab_queueing_network_layout *net,
     if (dlab_queueing_network_is_overloaded(net, 1))
         m->throughput.num = dlab_queueing_network_bound(net).throughput;
     m->throughput.den = 1;
+    m->success_ratio = (dlab_ratio){ 2, 2 }; /* no single trial, as for utilisation */
     m->response = (dlab_ratio){ mean_response(net, &means), 1 };
     return DLAB_OK;
 }
@@ -111,9 +112,12 @@ static int run_events(const params *p, const dlab_queueing_network_layout *net, 
                                             .pause = p->pause,
                                             .pause_start = p->pause_start,
                                             .pause_interval = p->pause_interval,
+                                            .faults = p->faults,
+                                            .interval = p->interval,
                                             .thinks_too = p->bug == BUG_THINK_TIME_IN_RESPONSE };
     dlab_queueing_network_measured seen = { .latency = &m->latency,
                                             .true_latency = &m->true_latency,
+                                            .success_ratio = &m->success_ratio,
                                             .busy = a->busy,
                                             .present = a->present,
                                             .visits = a->visits,

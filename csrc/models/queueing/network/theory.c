@@ -13,7 +13,8 @@ int dlab_queueing_network_theory(const params *p, double *values, dlab_ctx *ctx)
     if (dlab_queueing_network_read(&p->net, &net, ctx) || dlab_queueing_network_means_open(&net, &means, ctx))
         return ctx->err.code;
     const bool simulated = p->method == METHOD_SIMULATION;
-    if (!dlab_assume(ctx, p->pause.kind < 0 && net.load != DLAB_QUEUEING_NETWORK_SKIPPING, NULL,
+    if (!dlab_assume(ctx, p->faults.count == 0, NULL, "no faults") ||
+        !dlab_assume(ctx, p->pause.kind < 0 && net.load != DLAB_QUEUEING_NETWORK_SKIPPING, NULL,
                      "no pauses, and an open or closed load") ||
         !dlab_assume(ctx, dlab_queueing_network_check_product_form(&net, &none) == DLAB_OK, NULL,
                      "that service at a fifo station is exponential, with one mean for all classes") ||

@@ -4,7 +4,7 @@
 #include "components/sketch/sketch.h"
 #include "components/traffic/traffic.h"
 
-enum { WINDOWS_TABLE };
+enum { WINDOWS_TABLE, EVENTS_TABLE };
 
 typedef struct params {
     dlab_traffic traffic;
@@ -14,6 +14,7 @@ typedef struct params {
     double scrape_interval;
     bool corrected;
     double deadline;
+    dlab_ref faults;
     int32_t bug;
 } params;
 
@@ -29,6 +30,12 @@ typedef struct windows_row {
     int64_t replies;
     double shown_quantile, true_quantile;
 } windows_row;
+
+typedef struct events_row {
+    double due;
+    int64_t server;
+    double true_latency, latency;
+} events_row;
 
 /* One run. `traffic` and `aggregation` replace those of p, so that the caller can plant a bug. */
 int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int32_t aggregation, metrics *m,

@@ -15,6 +15,7 @@
 #include <distlab/statistics.h>
 #include <distlab/vocabulary.h>
 
+#include "components/fault_timeline/fault_timeline.h"
 #include "models/queueing/quantile_pipeline/internal.h"
 
 #define BUGS(X)                                                                                              \
@@ -48,13 +49,18 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, deadline, .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY),
                .min = 1e-9, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
                .doc = "Latency objective (SLO). None: no objective."),
+    DLAB_FIELD(
+        params, faults, .table = &dlab_faults_table, .group = "Faults",
+        .doc =
+            "Faults of the kinds crash, pause and slow; node i is server i. A crash loses the sketch of the "
+            "current window, and requests begin again after the restart. All faults end with the schedule."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("clients", "load != open or corrected"),
-    DLAB_WHEN("measure", "load = paced or stall"),
+    DLAB_WHEN("measure", "load = paced or stall or faults"),
     DLAB_WHEN_END,
 };
 
@@ -100,12 +106,22 @@ static const dlab_field windows_columns[] = {
                .doc = "Exact quantile of the users' latencies whose requests were due in it."),
     DLAB_END,
 };
+static const dlab_field events_columns[] = {
+    DLAB_FIELD(events_row, due, .unit = "s", .max = INFINITY, .doc = "Time at which the request was due."),
+    DLAB_FIELD(events_row, server, DLAB_COUNTED, .doc = "Number of its server."),
+    DLAB_FIELD(events_row, true_latency, DLAB_MEASURED_TIME, .doc = "Time that its user waits."),
+    DLAB_FIELD(events_row, latency, DLAB_MEASURED_TIME,
+               .doc = "Recorded latency; NaN if the request was skipped, or a crash lost the record."),
+    DLAB_END,
+};
+
 static const dlab_table output_tables[] = {
     { .name = "windows",
       .doc = "What the dashboard shows over time, and what users waited.",
       .columns = windows_columns,
       .row_size = sizeof(windows_row),
       .series = true },
+    DLAB_EVENT_ROWS(events, "Each request that was due."),
     { .name = NULL },
 };
 
@@ -122,7 +138,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    if (dlab_traffic_check(&p->traffic, err)) return err->code;
+    const dlab_timeline_plan plan = { .faults = p->faults,
+                                      .nodes = p->traffic.servers,
+                                      .until = DLAB_TIME_MAX };
+    if (dlab_traffic_check(&p->traffic, err) || dlab_fault_timeline_check(&plan, pool, err)) return err->code;
     return dlab_sketch_check(&p->sketch, pool, err);
 }
 
@@ -155,6 +174,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const int32_t merge = DLAB_AGGREGATE_MERGE;
     const bool known = p->sketch.sketch == DLAB_SKETCH_EXACT && !p->corrected &&
                        (p->aggregation == merge || isinf(p->scrape_interval));
+    for (int i = 0; i < 4; i++) values[i] = NAN;
+    if (!dlab_assume(ctx, p->faults.count == 0, NULL, "no faults")) return DLAB_OK;
     dlab_traffic users = p->traffic;
     users.load = DLAB_SEND_OPEN;
     users.measure = DLAB_MEASURE_INTENDED_START;

@@ -172,7 +172,8 @@ static int evaluate(pipeline *v)
     const double q = v->p->quantile;
     int64_t low, high, late = 0;
     dlab_quantile_ranks((size_t)n, q, confidence, &low, &high);
-    if (v->p->traffic.stall > 0) low = high = -1; /* latencies in a freeze depend on each other */
+    if (v->p->traffic.stall > 0 || v->p->faults.count > 0)
+        low = high = -1; /* latencies depend on each other */
     if (exact_value(v, dlab_quantile_rank(n, q), &m->true_quantile) ||
         exact_value(v, low + 1, &m->quantile_low) || exact_value(v, high + 1, &m->quantile_high))
         return v->ctx->err.code;
@@ -184,6 +185,19 @@ static int evaluate(pipeline *v)
     if (!isinf(v->p->deadline)) m->late = (dlab_ratio){ (double)late, (double)n };
     m->recorded = (dlab_ratio){ (double)v->measured.n_records, (double)n };
     return dlab_step(v->ctx, (uint64_t)n / 500);
+}
+
+static int emit_requests(const pipeline *v)
+{
+    const dlab_traffic *t = &v->p->traffic;
+    for (int64_t i = 0; i < t->jobs && v->measured.recorded != NULL; i++) {
+        const int64_t recorded = v->measured.recorded[i];
+        const events_row row = { dlab_seconds(dlab_traffic_due(t, i)), i % t->servers,
+                                 dlab_seconds(v->measured.latency[i]),
+                                 recorded < 0 ? NAN : dlab_seconds(recorded) };
+        if (dlab_step(v->ctx, i % 16 == 0) || dlab_emit(v->ctx, EVENTS_TABLE, &row)) return v->ctx->err.code;
+    }
+    return DLAB_OK;
 }
 
 int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int32_t aggregation, metrics *m,
@@ -200,7 +214,11 @@ int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int
     dlab_sketch *const sketches[] = { &v->piece, &v->single, &v->run.merged, &v->window.merged };
     for (size_t i = 0; i < sizeof sketches / sizeof sketches[0]; i++)
         if (dlab_sketch_open(sketches[i], &p->sketch, ctx)) return ctx->err.code;
-    if (dlab_traffic_run(traffic, v->width, &v->measured, ctx)) return ctx->err.code;
+    if (dlab_wants(ctx, EVENTS_TABLE))
+        v->measured.recorded = dlab_alloc(ctx, (size_t)traffic->jobs, sizeof(int64_t));
+    if (ctx->err.code || dlab_traffic_run(traffic, p->faults, v->width, &v->measured, ctx) ||
+        emit_requests(v))
+        return ctx->err.code;
     dlab_histogram_record_all(&v->m->true_latency, v->measured.latency, (size_t)p->traffic.jobs);
     return take_all(v) ? ctx->err.code : evaluate(v);
 }

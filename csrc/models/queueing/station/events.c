@@ -12,49 +12,10 @@
 #include <distlab/real.h>
 #include <distlab/sampler_inline.h>
 
-#include "models/queueing/station/servers.h"
+#include "models/queueing/station/events.h"
 #include "engine/sim/think.h"
-#include "engine/containers/pool.h"
 
-enum { BLOCK = DLAB_SERVED_MAX };
 #define INLINE static inline __attribute__((always_inline))
-
-/* A client of a closed or paced load, or a session of a partly open one. */
-typedef struct client {
-    int64_t jobs_left;     /* session: jobs after the one under way */
-    int64_t next_intended; /* paced: when it means to send next */
-    uint32_t next_free;
-} client;
-
-typedef struct events {
-    const dlab_station_setup *setup;
-    dlab_measure *m;
-    dlab_histogram *latency;
-    dlab_ctx *ctx;
-    int64_t next_arrival; /* from outside; INT64_MAX: none */
-    int64_t started;      /* jobs that arrived */
-    int64_t jobs, skip;   /* as in `what` */
-    int64_t present;      /* jobs in the station */
-    int64_t capacity;     /* INT64_MAX: no limit */
-    int64_t unfinished;   /* measured jobs that have not left, those to come included */
-    int64_t next_mark;    /* the job whose arrival opens or closes the window of measurement */
-    int32_t load;
-    bool from_intended, impatient;
-    bool reports_departures; /* a client or the table of jobs needs to know of each departure */
-    int gap_next, patience_next, served_count;
-    dlab_queue_series *series;
-    int64_t series_queue, series_system;
-    DLAB_POOL(client) clients;
-    dlab_servers servers;
-    dlab_arrivals arrivals;
-    dlab_sampler services[DLAB_CLASSES_MAX], think, patience, pause, pace;
-    double class_below[DLAB_CLASSES_MAX];
-    dlab_rng service_rng, class_rng, client_rng, patience_rng, pause_rng;
-    int64_t gaps[BLOCK], patiences[BLOCK];
-    int64_t works[BLOCK]; /* of job n at n % BLOCK, as is its class */
-    int32_t classes[BLOCK];
-    dlab_served served[BLOCK]; /* not measured yet */
-} events;
 
 static int time_is_up(const events *v)
 {
@@ -166,13 +127,15 @@ static __attribute__((noinline)) int report_departure(events *v, const dlab_job 
     return v->load == DLAB_LOAD_OPEN ? DLAB_OK : continue_client(v, j->client);
 }
 
-/* Count a job that gave up or was dropped before its service began, and the time that it waited. */
+/* Count a job that gave up, was dropped or failed, and the time that it waited. */
 static void measure_unserved(events *v, const dlab_job *j, int outcome)
 {
     dlab_measure *m = v->m;
     m->abandoned += outcome == DLAB_OUTCOME_ABANDONED;
     m->dropped += outcome == DLAB_OUTCOME_DROPPED;
-    m->unserved_wait += now_of(v) - (v->from_intended ? j->intended : j->arrival);
+    m->lost += outcome == DLAB_OUTCOME_FAILED;
+    m->work_sum += j->work - j->left;
+    m->unserved_wait += now_of(v) - (v->from_intended ? j->intended : j->arrival) - (j->work - j->left);
 }
 
 /* A job leaves the station with this outcome. */
@@ -307,6 +270,32 @@ static int pause_or_resume(events *v, bool pause)
     return schedule(v, now_of(v) + until, pause ? DLAB_EVENT_RESUME : DLAB_EVENT_PAUSE, 0);
 }
 
+static int64_t capacity_of(const dlab_station *s) { return s->capacity > 0 ? s->capacity : INT64_MAX; }
+
+static int plan_fault(events *v)
+{
+    const int64_t next = v->faults->timeline.next;
+    return next == INT64_MAX ? DLAB_OK : schedule(v, next, DLAB_EVENT_FAULT, 0);
+}
+
+/* A fault of a server begins or ends. While all servers are crashed, no job is let in. */
+static __attribute__((noinline, cold)) int change_server(events *v)
+{
+    if (dlab_server_faults_change(v->faults)) return v->ctx->err.code;
+    for (dlab_job *j; (j = dlab_server_faults_take_failed(v->faults)) != NULL;) {
+        (void)dlab_cancel(&v->servers.scheduler, j->patience);
+        if (dlab_step(v->ctx, 1) || leave(v, j, DLAB_OUTCOME_FAILED)) return v->ctx->err.code;
+    }
+    v->capacity = dlab_server_faults_all_crashed(v->faults) ? 0 : capacity_of(&v->setup->station);
+    return !v->servers.shares && serve_waiting(v) ? v->ctx->err.code : plan_fault(v);
+}
+
+static __attribute__((noinline)) int watch_event(events *v)
+{
+    if (v->faults != NULL && dlab_server_faults_follow(v->faults)) return v->ctx->err.code;
+    return v->series != NULL ? update_series(v) : DLAB_OK;
+}
+
 INLINE int depart(events *v, dlab_job *j)
 {
     dlab_servers_take_off(&v->servers, j);
@@ -334,6 +323,7 @@ INLINE int handle(events *v)
     case DLAB_EVENT_CLIENT: return arrive_from_client(v, e.node);
     case DLAB_EVENT_PAUSE: return pause_or_resume(v, true);
     case DLAB_EVENT_RESUME: return pause_or_resume(v, false);
+    case DLAB_EVENT_FAULT: return change_server(v);
     default: /* patience */
         dlab_servers_abandon(&v->servers, event_job(&e));
         return leave(v, event_job(&e), DLAB_OUTCOME_ABANDONED) ? v->ctx->err.code : serve_waiting(v);
@@ -385,6 +375,11 @@ static int open_events(events *v)
         v->series = dlab_queue_series_open(ctx, DLAB_QUEUE_TABLE);
         if (v->series == NULL) return ctx->err.code;
     }
+    if (w->faults.count > 0) {
+        v->faults = dlab_server_faults_open(&v->servers, w->faults);
+        if (v->faults == NULL || plan_fault(v)) return ctx->err.code;
+    }
+    v->watched = v->series != NULL || v->faults != NULL;
     if (w->station.pause.kind < 0) return DLAB_OK;
     const double first = w->station.pause_interval * 1e9 * dlab_rng_exponential(&v->pause_rng);
     return schedule(v, (int64_t)first, DLAB_EVENT_PAUSE, 0);
@@ -406,8 +401,7 @@ static int events_run(events *v)
 {
     dlab_ctx *const ctx = v->ctx;
     while (v->unfinished > 0)
-        if (dlab_step(ctx, 1) || one_event(v) || (v->series != NULL && update_series(v)))
-            return ctx->err.code;
+        if (dlab_step(ctx, 1) || one_event(v) || (v->watched && watch_event(v))) return ctx->err.code;
     measure_served(v);
     v->m->arrivals = v->m->measured;
     return v->series != NULL ? dlab_queue_series_close(v->series, ctx) : DLAB_OK;
@@ -425,7 +419,7 @@ int dlab_station_by_events(const dlab_station_setup *setup, dlab_measure *m, dla
                    .ctx = ctx,
                    .jobs = setup->jobs,
                    .skip = setup->skip,
-                   .capacity = setup->station.capacity > 0 ? setup->station.capacity : INT64_MAX,
+                   .capacity = capacity_of(&setup->station),
                    .unfinished = m->measured,
                    .next_mark = (setup->skip > 0 ? setup->skip : setup->jobs) - 1,
                    .load = setup->station.workload.load,

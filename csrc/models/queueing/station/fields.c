@@ -50,30 +50,32 @@ const dlab_field dlab_station_fields[] = {
     DLAB_FIELD(dlab_station, discipline, .choices = disciplines, .group = "Order",
                .doc = "Order of service."),
     DLAB_FIELD(dlab_station, lifo_threshold, .dflt = 10, .min = 0, .max = 1e8, .low = 0, .high = 100,
-               .when = "discipline = adaptive_lifo", .doc = "Number of waiting jobs above which the newest is served first."),
+               .when = "discipline = adaptive_lifo",
+               .doc = "Number of waiting jobs above which the newest is served first."),
     DLAB_FIELD(dlab_station, classes, .table = &dlab_job_classes,
                .doc = "Classes of jobs, for the priority disciplines. None: all jobs are alike."),
     DLAB_FIELD(dlab_station, deadline, LIMIT, .min = 1e-9, .max = 1e6, .low = 0.01, .high = 10,
                .group = "Patience and drops",
                .doc = "Jobs that finish later than this do not count as goodput. None: all jobs count."),
-    DLAB_FIELD(dlab_station, drop_late,
-               .when = "deadline", .doc = "Whether a job whose deadline has passed is dropped when its turn comes."),
-    DLAB_FIELD(dlab_station, patience, SPAN, .optional = true,
-               .when = JOBS_WAIT, .doc = "Time that a job waits for its service to begin before it gives up. None: jobs never "
+    DLAB_FIELD(dlab_station, drop_late, .when = "deadline",
+               .doc = "Whether a job whose deadline has passed is dropped when its turn comes."),
+    DLAB_FIELD(dlab_station, patience, SPAN, .optional = true, .when = JOBS_WAIT,
+               .doc = "Time that a job waits for its service to begin before it gives up. None: jobs never "
                       "give up."),
     DLAB_FIELD(dlab_station, codel_target, LIMIT, .min = 1e-6, .max = 1e3, .low = 1e-3, .high = 0.1,
-               .when = JOBS_WAIT, .doc = "CoDel: drop jobs at the head of the queue while waits stay above this for "
+               .when = JOBS_WAIT,
+               .doc = "CoDel: drop jobs at the head of the queue while waits stay above this for "
                       "codel_interval. None: no CoDel."),
     DLAB_FIELD(dlab_station, codel_interval, .unit = "s", .display = "ms", .dflt = 0.1, .min = 1e-6,
-               .max = 1e3, .low = 0.01, .high = 1, .log_scale = true,
-               .when = "codel_target", .doc = "CoDel: time that waits may stay above codel_target."),
+               .max = 1e3, .low = 0.01, .high = 1, .log_scale = true, .when = "codel_target",
+               .doc = "CoDel: time that waits may stay above codel_target."),
     DLAB_FIELD(dlab_station, pause, SPAN, .optional = true, .group = "Pauses",
                .doc =
                    "Length of a pause of all servers, such as garbage collection; work then continues. None: "
                    "no pauses."),
     DLAB_FIELD(dlab_station, pause_interval, .unit = "s", .dflt = 60, .min = 1e-6, .max = 1e6, .low = 1,
-               .high = 600, .log_scale = true,
-               .when = "pause", .doc = "Mean time from the end of a pause to the next one, exponentially distributed."),
+               .high = 600, .log_scale = true, .when = "pause",
+               .doc = "Mean time from the end of a pause to the next one, exponentially distributed."),
     DLAB_FIELD(dlab_station, jobs, .dflt = 100000, .min = 1, .max = 1e10, .low = 1000, .high = 1e6,
                .log_scale = true, .group = "Measurement",
                .doc = "Number of arrivals, without those of warmup_jobs."),
@@ -81,8 +83,9 @@ const dlab_field dlab_station_fields[] = {
                .doc = "Share of `jobs` at the start that is simulated but not measured."),
     DLAB_FIELD(dlab_station, warmup_jobs, .dflt = 0, .max = 1e10, .high = 20000,
                .doc = "Number of arrivals before `jobs` that are simulated but not measured."),
-    DLAB_FIELD(dlab_station, measure_from, .choices = measure_froms,
-               .when = "load = paced", .doc = "Start of the latency: when a job was due to be sent (intended), or when it was sent. The latter hides the delays of clients (coordinated omission)."),
+    DLAB_FIELD(dlab_station, measure_from, .choices = measure_froms, .when = "load = paced",
+               .doc = "Start of the latency: when a job was due to be sent (intended), or when it was sent. "
+                      "The latter hides the delays of clients (coordinated omission)."),
     DLAB_END,
 };
 
@@ -107,7 +110,7 @@ const dlab_field dlab_station_metric_fields[] = {
     DLAB_FIELD(dlab_station_metrics, success_ratio, DLAB_MEASURED_SHARE,
                .doc = "Share of arrivals that meet the deadline."),
     DLAB_FIELD(dlab_station_metrics, loss, DLAB_MEASURED_SHARE,
-               .doc = "Share of arrivals that are lost because the station is full."),
+               .doc = "Share of arrivals that are lost because the station is full, or to a crash."),
     DLAB_FIELD(dlab_station_metrics, abandonment, DLAB_MEASURED_SHARE,
                .doc = "Share of arrivals that give up waiting."),
     DLAB_FIELD(dlab_station_metrics, drop_ratio, DLAB_MEASURED_SHARE,
@@ -130,7 +133,8 @@ static const dlab_field job_columns[] = {
                .doc = "Time at which its service first begins; NaN if it never does."),
     DLAB_FIELD(dlab_served_job, departure, .unit = "s", .max = INFINITY, .may_be_nan = true,
                .doc = "Time of departure; NaN if it was lost."),
-    DLAB_FIELD(dlab_served_job, outcome, .choices = outcomes, .doc = "How it left the station."),
+    DLAB_FIELD(dlab_served_job, outcome, .choices = outcomes,
+               .doc = "How it left the station. lost: it was not let in; failed: a crash ended it."),
     DLAB_END,
 };
 static const dlab_field queue_columns[] = {
@@ -145,7 +149,8 @@ const dlab_table dlab_station_outputs[] = {
     { .name = "jobs",
       .doc = "Each job that left the station, including the warm-up.",
       .columns = job_columns,
-      .row_size = sizeof(dlab_served_job) },
+      .row_size = sizeof(dlab_served_job),
+      .events = true },
     { .name = "queue_length",
       .doc = "Number of jobs over time, including the warm-up.",
       .columns = queue_columns,

@@ -1,6 +1,6 @@
 /* One station: jobs arrive, wait in one queue, are served by c equal servers and leave (G/G/c; with a
  * capacity G/G/c/K, where a job that finds K others is lost). The order of service, the patience of jobs,
- * drops, pauses of the servers and the kind of load are parameters.
+ * drops, pauses and faults of the servers and the kind of load are parameters.
  *
  * With first come, first served and arrivals that do not depend on replies, no event queue is needed: the
  * exact recursion runs, some ten times faster (recursion.c). Everything else is simulated event
@@ -15,6 +15,7 @@
 
 #include "models/queueing/station/theory.h"
 #include "models/queueing/station/station.h"
+#include "components/fault_timeline/fault_timeline.h"
 #include "engine/base/empty_start.h"
 #include "engine/sim/think.h"
 
@@ -33,7 +34,9 @@ static const char *const methods[] = { "auto", "recursion", "events", NULL };
 
 typedef struct params {
     dlab_station station;
-    int32_t method, bug;
+    int32_t method;
+    dlab_ref faults;
+    int32_t bug;
 } params;
 typedef struct metrics {
     dlab_station_metrics serve;
@@ -43,11 +46,21 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, station, dlab_station_fields),
     DLAB_FIELD(params, method, .choices = methods,
                .doc = "auto: the exact recursion where it applies, else events. The results are the same."),
+    DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults",
+               .doc = "Faults of the kinds crash, pause and slow; node i is server i. A crash loses the job "
+                      "in service. While all servers are crashed, waiting and arriving jobs are lost too."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, serve, dlab_station_metric_fields),
                                             DLAB_END };
+
+static dlab_station_setup setup_of(const params *p, const dlab_pool *pool)
+{
+    dlab_station_setup setup = dlab_station_of(&p->station, pool, p->bug == BUG_WARMUP_COUNTED);
+    setup.faults = p->faults;
+    return setup;
+}
 
 static bool is_recursive(const params *p, const dlab_station_setup *setup)
 {
@@ -58,7 +71,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     dlab_station_metrics *out = &((metrics *)metrics_)->serve;
-    const dlab_station_setup setup = dlab_station_of(&p->station, ctx->pool, p->bug == BUG_WARMUP_COUNTED);
+    const dlab_station_setup setup = setup_of(p, ctx->pool);
     dlab_measure measure;
     dlab_measure_open(&measure, &setup);
     if (is_recursive(p, &setup) ? dlab_station_by_recursion(&setup, &measure, &out->latency, ctx)
@@ -71,12 +84,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_station_setup setup = dlab_station_of(&p->station, pool, false);
+    const dlab_station_setup setup = setup_of(p, pool);
     if (p->method == METHOD_RECURSION && !dlab_station_is_recursive(&setup))
         return dlab_fail(
             err, DLAB_EINVAL,
             "method = recursion needs discipline = fifo, load = open, and neither patience, drops, "
-            "pauses nor classes; use auto or events");
+            "pauses, faults nor classes; use auto or events");
+    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = p->station.servers };
+    if (dlab_fault_timeline_check(&plan, pool, err)) return err->code;
     return dlab_station_check(&p->station, pool, err);
 }
 
@@ -133,7 +148,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_station_setup setup = dlab_station_of(&p->station, pool, false);
+    const dlab_station_setup setup = setup_of(p, pool);
     return (is_recursive(p, &setup) ? 1 : 2) * (double)setup.jobs; /* an arrival and a departure each */
 }
 
@@ -141,6 +156,8 @@ static const char *const theory_columns[] = { DLAB_STATION_EXACT_COLUMNS, NULL }
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
+    for (int i = 0; i < DLAB_STATION_EXACT; i++) values[i] = NAN;
+    if (!dlab_assume(ctx, ((const params *)params_)->faults.count == 0, NULL, "no faults")) return DLAB_OK;
     dlab_station_exact(&((const params *)params_)->station, ctx->pool, values);
     dlab_station_explain(&((const params *)params_)->station, ctx);
     return DLAB_OK;
@@ -155,7 +172,7 @@ const dlab_model dlab_queueing_station = {
         "Jobs from an open, closed, partly open or paced load wait in one queue for c equal servers (G/G/c; "
         "with a capacity G/G/c/K). The order of service, deadlines, patience, CoDel and pauses are "
         "parameters. Where an exact recursion exists, it replaces the events and gives the same results.",
-    .leaves_out = "networks, crashes and retries",
+    .leaves_out = "networks and retries",
     .source = "Kleinrock, Queueing Systems; Lindley (Proc. Camb. Phil. Soc. 48, 1952); Kiefer and Wolfowitz "
               "(Trans. AMS 78, 1955); Nichols and Jacobson (RFC 8289) for CoDel",
     .outputs = dlab_station_outputs,

@@ -9,7 +9,7 @@
 /* The rate of service that each job gets when this many share the servers. */
 static double rate_of(const dlab_servers *f, uint32_t jobs)
 {
-    return jobs > f->servers ? (double)f->servers / jobs : 1;
+    return f->speed * (jobs > f->servers ? (double)f->servers / jobs : 1);
 }
 
 int dlab_servers_open(dlab_servers *f, const dlab_station_setup *setup, dlab_ctx *ctx)
@@ -17,6 +17,8 @@ int dlab_servers_open(dlab_servers *f, const dlab_station_setup *setup, dlab_ctx
     const dlab_station *station = &setup->station;
     const int32_t d = station->discipline;
     *f = (dlab_servers){ .ctx = ctx, .servers = (uint32_t)station->servers, .departure = INT64_MAX };
+    f->few = f->servers <= DLAB_SERVERS_FEW;
+    f->speed = 1;
     f->first = f->ahead;
     f->first->key = INT64_MAX;
     f->shares = d == DLAB_DISCIPLINE_PS;
@@ -84,6 +86,8 @@ static inline int arm_share(dlab_servers *f)
         f->departure = now + 1 + (int64_t)(left * (1 - 0x1p-53)); /* truncates the double just below `left` */
         return DLAB_OK;
     }
+    f->departure = INT64_MAX;
+    if (f->servers == 0) return DLAB_OK;
     const double wait = left > 0 ? ceil(left) : 0;
     if (wait >= (double)(DLAB_TIME_MAX - now))
         return dlab_fail(&f->ctx->err, DLAB_ELIMIT, "simulated time passes 146 years");
@@ -117,6 +121,29 @@ dlab_job *dlab_servers_finish_shared(dlab_servers *f)
     return arm_share(f) ? NULL : job;
 }
 
+int dlab_servers_share_among(dlab_servers *f, uint32_t count, double speed)
+{
+    const dlab_i128 used = dlab_servers_used(f);
+    advance_virtual(f);
+    f->servers = count;
+    f->speed = speed;
+    f->used += used - dlab_servers_used(f);
+    for (uint32_t n = 0; n < DLAB_SERVERS_RATES; n++) f->rates[n] = rate_of(f, n);
+    return arm_share(f);
+}
+
+dlab_job *dlab_servers_evict(dlab_servers *f)
+{
+    if (f->line.count == 0) return NULL;
+    if (!f->shares) return dlab_line_pop(&f->line);
+    const double left = first_finish(f) - f->virtual;
+    dlab_job *const job = dlab_line_pop_first(&f->line);
+    if (left < (double)job->work) job->left = left > 0 ? (int64_t)left : 0;
+    f->unstarted = NULL;
+    if (--f->in_service == 0) f->virtual = 0;
+    return job;
+}
+
 void dlab_servers_abandon(dlab_servers *f, dlab_job *job)
 {
     if (f->held > 0 && job->place < f->in_service && f->serving[job->place] == job)
@@ -135,7 +162,7 @@ static void interrupt(dlab_servers *f, dlab_job *job)
 {
     if (f->paused) return;
     job->left = remaining(f, job);
-    if (f->servers > DLAB_SERVERS_FEW) {
+    if (!f->few) {
         (void)dlab_cancel(&f->scheduler, job->departure);
         return;
     }
@@ -145,6 +172,12 @@ static void interrupt(dlab_servers *f, dlab_job *job)
         carried = next;
     }
     f->departure = (--f->first)->key;
+}
+
+void dlab_servers_suspend(dlab_servers *f, dlab_job *job)
+{
+    interrupt(f, job);
+    dlab_servers_take_off(f, job);
 }
 
 /* Whether job a should be preempted rather than job b; both are in service. */
@@ -164,13 +197,12 @@ int dlab_servers_contend(dlab_servers *f, dlab_job *job)
     dlab_job *victim = f->serving[0];
     for (uint32_t i = 1; i < f->in_service; i++)
         if (preempted_first(f, f->serving[i], victim)) victim = f->serving[i];
-    if ((d == DLAB_DISCIPLINE_SRPT && remaining(f, victim) <= job->left) ||
+    if (f->servers == 0 || (d == DLAB_DISCIPLINE_SRPT && remaining(f, victim) <= job->left) ||
         (d == DLAB_DISCIPLINE_PRIORITY_PREEMPTIVE && victim->class <= job->class)) {
         dlab_line_push(&f->line, job, false);
         return DLAB_OK;
     }
-    interrupt(f, victim);
-    dlab_servers_take_off(f, victim);
+    dlab_servers_suspend(f, victim);
     dlab_line_push(&f->line, victim, true);
     return dlab_servers_start(f, job);
 }

@@ -15,7 +15,8 @@ enum {
     DLAB_EVENT_RESUME,
     DLAB_EVENT_ARRIVAL,
     DLAB_EVENT_CLIENT,
-    DLAB_EVENT_PATIENCE
+    DLAB_EVENT_PATIENCE,
+    DLAB_EVENT_FAULT
 };
 
 enum { DLAB_SERVERS_RATES = 64, DLAB_SERVERS_FEW = 16 };
@@ -23,10 +24,11 @@ enum { DLAB_SERVERS_RATES = 64, DLAB_SERVERS_FEW = 16 };
 typedef struct dlab_servers {
     dlab_ctx *ctx;
     dlab_job **serving; /* jobs in service, in any order; with processor sharing they are in `line` instead */
-    uint32_t in_service, servers;
-    uint32_t held; /* jobs that took a paused server, so their service has not begun */
+    uint32_t in_service, servers; /* servers: those that are up */
+    uint32_t held;                /* jobs that took a paused server, so their service has not begun */
     bool paused, shares, preempts;
     bool drops; /* drop_late or CoDel is on */
+    bool few;   /* the station has at most DLAB_SERVERS_FEW servers, up or not */
     /* With few servers, or with processor sharing, departures bypass the scheduler. This is the time of the
      * next one; INT64_MAX if there is none. */
     int64_t departure;
@@ -42,6 +44,7 @@ typedef struct dlab_servers {
     dlab_line line;
     dlab_scheduler scheduler;
     double rates[DLAB_SERVERS_RATES]; /* processor sharing: `rate` by the number of jobs */
+    double speed;                     /* processor sharing: mean speed of the servers that are up */
 } dlab_servers;
 
 /* Open idle servers. The struct holds pointers into itself, so it must not move afterwards. */
@@ -64,6 +67,15 @@ dlab_job *dlab_servers_finish_shared(dlab_servers *servers);
 
 /* All servers are taken and the discipline is preemptive: the job displaces another one, or waits. */
 int dlab_servers_contend(dlab_servers *servers, dlab_job *job);
+
+/* A job in service gives up its server before it is done. It keeps the service that it still needs. */
+void dlab_servers_suspend(dlab_servers *servers, dlab_job *job);
+
+/* Processor sharing: from now on, this many servers with this mean speed are shared. */
+int dlab_servers_share_among(dlab_servers *servers, uint32_t count, double speed);
+
+/* With no server up: remove and return one of the jobs that are left; NULL if there is none. */
+dlab_job *dlab_servers_evict(dlab_servers *servers);
 
 /* The error of a service that would end beyond simulated time. */
 int dlab_servers_too_long(dlab_servers *servers, const dlab_job *job);
@@ -114,7 +126,7 @@ static inline __attribute__((always_inline)) int dlab_servers_begin(dlab_servers
     if (job->patience.word != 0) (void)dlab_cancel_inline(&f->scheduler, job->patience);
     job->start = job->start < 0 ? now : job->start;
     job->leaves = now + job->left;
-    if (f->servers <= DLAB_SERVERS_FEW) {
+    if (f->few) {
         dlab_servers_expect(f, job);
         return DLAB_OK;
     }

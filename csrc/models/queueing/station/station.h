@@ -74,6 +74,7 @@ typedef struct dlab_station_setup {
     int64_t jobs, skip; /* arrivals in all; the first `skip` are not measured */
     const dlab_job_class *classes;
     size_t class_count;
+    dlab_ref faults;
 } dlab_station_setup;
 
 /* The setup of a run. With `warmup_counts` (a planted bug) the warm-up is measured too. */
@@ -114,7 +115,8 @@ typedef struct dlab_served_job {
     int32_t outcome;
 } dlab_served_job;
 
-#define DLAB_OUTCOMES(X) X(SERVED, "served") X(LOST, "lost") X(ABANDONED, "abandoned") X(DROPPED, "dropped")
+#define DLAB_OUTCOMES(X) \
+    X(SERVED, "served") X(LOST, "lost") X(ABANDONED, "abandoned") X(DROPPED, "dropped") X(FAILED, "failed")
 enum {
 #define X(code, name) DLAB_OUTCOME_##code,
     DLAB_OUTCOMES(X)

@@ -7,6 +7,7 @@
 #include <distlab/scheduler.h>
 #include <distlab/workload.h>
 
+#include "components/fault_timeline/fault_timeline.h"
 #include "engine/containers/ring.h"
 
 #define DLAB_AUTOSCALER_METHODS(X) X(DLAB_AUTOSCALER_FLUID, "fluid") X(DLAB_AUTOSCALER_EVENTS, "events")
@@ -39,6 +40,7 @@ typedef struct dlab_autoscaler {
     dlab_scaler scaler;
     int32_t method;
     double duration, time_step, interval, deadline, late_limit, unit_price;
+    dlab_ref faults;
 } dlab_autoscaler;
 
 typedef struct dlab_rate_point {
@@ -53,7 +55,22 @@ typedef struct dlab_autoscaler_metrics {
     double replica_time, cost, cost_per_million;
 } dlab_autoscaler_metrics;
 
-/* A row of the only output table. */
+enum { DLAB_AUTOSCALER_FLEET_TABLE, DLAB_AUTOSCALER_EVENTS_TABLE };
+
+#define DLAB_AUTOSCALER_CHANGES(X)          \
+    X(DLAB_AUTOSCALER_SCALE_UP, "scale_up") \
+    X(DLAB_AUTOSCALER_SCALE_DOWN, "scale_down") X(DLAB_AUTOSCALER_READY, "ready")
+enum { DLAB_AUTOSCALER_CHANGES(DLAB_CODE) };
+
+/* A row of the table `events`. */
+typedef struct dlab_autoscaler_event {
+    double time;
+    int32_t kind;
+    int64_t count, replicas, starting;
+    double backlog;
+} dlab_autoscaler_event;
+
+/* A row of the table `fleet`. */
 typedef struct dlab_autoscaler_interval {
     double time;
     dlab_ratio offered, throughput, goodput, capacity, utilisation;
@@ -110,7 +127,8 @@ typedef struct dlab_autoscaler_station {
     dlab_ctx *ctx;
     dlab_histogram *latency, *recent; /* of the whole run, and of this interval (NULL: not requested) */
     double now, work;                 /* s; work: the mean service time */
-    double slots, capacity, busy;     /* workers, places in the queue, workers in use */
+    double usual_work, slow;      /* work = usual_work * slow, the factor by which faults lengthen service */
+    double slots, capacity, busy; /* workers, places in the queue, workers in use */
     dlab_scaler_totals totals;
     double good, rejected;
     double backlog_max, backlog_at, drain_time; /* drain_time: NaN until the longest queue is gone */
@@ -127,8 +145,8 @@ typedef struct dlab_autoscaler_station {
 int dlab_autoscaler_station_open(dlab_autoscaler_station *s, const dlab_autoscaler *f, dlab_ctx *ctx);
 void dlab_autoscaler_station_close(dlab_autoscaler_station *s);
 
-/* Serve arrivals of this rate with these replicas until `end`, s. */
-int dlab_autoscaler_serve(dlab_autoscaler_station *s, double rate, int64_t replicas, double end);
+/* Serve arrivals of this rate with these replicas until `end`, s. Service takes `slow` times as long. */
+int dlab_autoscaler_serve(dlab_autoscaler_station *s, double rate, int64_t replicas, double slow, double end);
 
 /* How many waiting requests have missed the deadline already; counting stops at `enough`. */
 double dlab_autoscaler_overdue(const dlab_autoscaler_station *s, double enough);

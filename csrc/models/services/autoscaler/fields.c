@@ -22,8 +22,8 @@ static const dlab_field demand_fields[] = {
                .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
                       "time at which the pulse ends."),
     DLAB_FIELD(dlab_autoscaler_load, burst_share, .dflt = 0.4, .min = 1e-6, .max = 0.999, .low = 0.05,
-               .high = 0.9,
-               .when = "profile = bursts|pulse", .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
+               .high = 0.9, .when = "profile = bursts|pulse",
+               .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
     DLAB_END,
 };
 
@@ -47,7 +47,9 @@ const dlab_field dlab_autoscaler_fields[] = {
           "Recorded or planned arrival rates, which replace `arrival_rate` and `profile`. None: not used."),
     F(replicas, DLAB_OFF(0), .min = 1, .max = DLAB_AUTOSCALER_REPLICAS_MAX, .low = 2, .high = 40,
       .group = "Service",
-      .doc = "Number of replicas of the service at the start. None: enough for the first arrival rate at `target_utilisation`, within the autoscaler's limits; without an autoscaler, enough for the highest rate."),
+      .doc = "Number of replicas of the service at the start. None: enough for the first arrival rate at "
+             "`target_utilisation`, within the autoscaler's limits; without an autoscaler, enough for the "
+             "highest rate."),
     F(workers, .dflt = 1, .min = 1, .max = 1e5, .low = 1, .high = 64, .log_scale = true,
       .doc = "Requests that one replica serves at the same time."),
     F(service, DLAB_TIMER, .text = "exponential(6ms)", .low = 0.001, .high = 0.02,
@@ -58,8 +60,8 @@ const dlab_field dlab_autoscaler_fields[] = {
       .low = 1000, .high = 5000,
       .doc = "Requests per second that a shared dependency, such as a database, can serve. Workers that wait "
              "for it count as busy. None: no limit."),
-    F(dependency_thrashing, .min = 0, .max = 100, .low = 0, .high = 1,
-      .when = "dependency_capacity", .doc = "Cost of too many callers: with x times the busy workers that saturate the dependency, its "
+    F(dependency_thrashing, .min = 0, .max = 100, .low = 0, .high = 1, .when = "dependency_capacity",
+      .doc = "Cost of too many callers: with x times the busy workers that saturate the dependency, its "
              "capacity is divided by 1 + this * (x - 1)."),
     DLAB_GROUP(dlab_autoscaler, scaler, dlab_active_scaler_fields),
     F(method, .choices = DLAB_NAMES(DLAB_AUTOSCALER_METHODS), .group = "Measurement",
@@ -73,10 +75,14 @@ const dlab_field dlab_autoscaler_fields[] = {
       .doc = "Length of the intervals in the output table and in `slo_miss_time`."),
     F(deadline, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = 1, .low = 0.1, .high = 60,
       .doc = "Requests that take longer are late; they are still served. None: no limit."),
-    F(late_limit, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.1,
-      .when = "deadline or queue", .doc = "Share of late or rejected requests above which an interval misses the objective."),
+    F(late_limit, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.1, .when = "deadline or queue",
+      .doc = "Share of late or rejected requests above which an interval misses the objective."),
     F(unit_price, .dflt = 1, .min = 0, .max = 1e9, .low = 0.1, .high = 10, .log_scale = true,
       .doc = "Price per hour of a replica, ready or starting, in any currency."),
+    F(faults, .table = &dlab_faults_table, .group = "Faults",
+      .doc = "Faults of the kinds crash, pause and slow. Node i is the i-th oldest ready replica, whenever "
+             "there is one. A crashed or paused replica takes no new requests and gives no reading, but is "
+             "paid for."),
     DLAB_END,
 };
 
@@ -135,12 +141,26 @@ static const dlab_field interval_columns[] = {
     C(recommended, DLAB_COUNTED, .doc = "Latest recommendation, before the windows and the growth limit."),
     DLAB_END,
 };
+typedef dlab_autoscaler_event events_row;
+static const dlab_field events_columns[] = {
+    DLAB_FIELD(events_row, time, .unit = "s", NUMBER, .doc = "Time of the change."),
+    DLAB_FIELD(events_row, kind, .choices = DLAB_NAMES(DLAB_AUTOSCALER_CHANGES),
+               .doc = "A decision to add or to remove replicas, or the end of their start-up."),
+    DLAB_FIELD(events_row, count, DLAB_COUNTED, .doc = "Number of replicas that it concerns."),
+    DLAB_FIELD(events_row, replicas, DLAB_COUNTED,
+               .doc = "Ready replicas after the changes of that instant."),
+    DLAB_FIELD(events_row, starting, DLAB_COUNTED, .doc = "Starting replicas after them."),
+    DLAB_FIELD(events_row, backlog, NUMBER, .doc = "Waiting requests at that time."),
+    DLAB_END,
+};
+
 const dlab_table dlab_autoscaler_outputs[] = {
     { .name = "fleet",
       .doc = "Load, backlog and replicas in each interval.",
       .columns = interval_columns,
       .row_size = sizeof(dlab_autoscaler_interval),
       .series = true },
+    DLAB_EVENT_ROWS(events, "Each change of the fleet."),
     DLAB_END,
 };
 

@@ -105,6 +105,7 @@ static const char *const theory_columns[] = { "backlog_max", "drain_time", "repl
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_autoscaler_spike spike = dlab_autoscaler_theory(settings_of(params_), ctx->pool);
+    dlab_assume(ctx, settings_of(params_)->faults.count == 0, NULL, "no faults");
     dlab_assume(ctx, !isnan(spike.backlog_max), NULL,
                 "method = fluid with one pulse that overloads a fleet at rest, no limit on queue or "
                 "dependency, and no autoscaler or one step of target tracking on CPU that suffices");
@@ -130,7 +131,7 @@ const dlab_model dlab_services_autoscaler = {
         "An autoscaler adds and removes the replicas of a service under a spike, a ramp, a day or recorded "
         "traffic. It tracks a target as Kubernetes does, takes steps, follows a queue as KEDA does, or "
         "predicts. Gives backlog, latency, overshoot, oscillation, time outside the objective and cost.",
-    .leaves_out = "retries, failures, cold caches and uneven load among replicas",
+    .leaves_out = "retries, requests lost in a crash, cold caches and uneven load among replicas",
     .source =
         "Kubernetes documentation, Horizontal Pod Autoscaling; KEDA documentation, ScaledObject; Levin and "
         "May, A note on difference-delay equations (1976)",

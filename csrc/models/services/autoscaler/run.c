@@ -15,11 +15,27 @@ typedef struct loop {
     double crests, first_crest, last_crest; /* changes from growing to shrinking: their number and times */
     bool growing;
     double checked_at, checked_ended, checked_good; /* time and totals at the end of the last interval */
+    dlab_fault_timeline faults;
 } loop;
 
 static int64_t earlier(int64_t a, int64_t b) { return a < b ? a : b; }
 /* The replicas that are paid for: the ready and the starting ones. */
 static double paid(const loop *l) { return (double)(l->scaling.ready + l->scaling.starting); }
+
+/* The number of the ready replicas that are crashed or paused. *slow: how many times as long the others take
+ * for a request, by their mean speed. */
+static int64_t count_down(const loop *l, double *slow)
+{
+    int64_t down = 0;
+    double speeds = 0;
+    for (uint32_t node = 0; node < l->faults.nodes && node < l->scaling.ready; node++) {
+        const dlab_node_state state = dlab_fault_timeline_latest(&l->faults, node);
+        if (dlab_node_is_up(state)) speeds += 1 / state.slow;
+        else down++;
+    }
+    *slow = speeds > 0 ? (double)(l->scaling.ready - down) / speeds : 1;
+    return down;
+}
 
 static int advance(loop *l, double rate, int64_t replicas, double end)
 {
@@ -27,7 +43,9 @@ static int advance(loop *l, double rate, int64_t replicas, double end)
     dlab_autoscaler_interval *row = &l->row;
     const dlab_scaler_totals before = s->totals;
     const double good = s->good, time = end - s->now;
-    if (dlab_autoscaler_serve(s, rate, replicas, end)) return s->ctx->err.code;
+    double slow;
+    s->totals.silent = count_down(l, &slow);
+    if (dlab_autoscaler_serve(s, rate, replicas - s->totals.silent, slow, end)) return s->ctx->err.code;
 
     row->offered.num += s->totals.arrived - before.arrived;
     row->throughput.num += s->totals.served - before.served;
@@ -63,10 +81,22 @@ static void check_objective(loop *l)
     l->checked_good = s->good;
 }
 
+static void emit_change(const loop *l, int32_t kind, int64_t count)
+{
+    const dlab_autoscaler_event row = {
+        l->station.now, kind, count, l->scaling.ready, l->scaling.starting, l->station.totals.waiting
+    };
+    if (count > 0) (void)dlab_emit(l->station.ctx, DLAB_AUTOSCALER_EVENTS_TABLE, &row);
+}
+
 static void wake(loop *l)
 {
     const double before = paid(l);
+    const int64_t ready = l->scaling.ready;
     dlab_scaling_wake(&l->scaling, &l->station.totals);
+    emit_change(l, paid(l) > before ? DLAB_AUTOSCALER_SCALE_UP : DLAB_AUTOSCALER_SCALE_DOWN,
+                (int64_t)fabs(paid(l) - before));
+    emit_change(l, DLAB_AUTOSCALER_READY, l->scaling.ready - ready);
     if (paid(l) == before) return;
     l->m->scalings++;
     l->m->replicas_max = fmax(l->m->replicas_max, paid(l));
@@ -111,9 +141,13 @@ static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
                   interval = dlab_ns(f->interval);
     for (int64_t now = 0, interval_end = interval; now < last;) {
         int64_t end = earlier(earlier(now + step, last), earlier(interval_end, l->scaling.due));
+        while (l->faults.next <= now) (void)dlab_fault_timeline_advance(&l->faults);
+        end = earlier(end, l->faults.next);
         const double rate = dlab_autoscaler_demand_rate(&l->demand, now, &end);
         const int64_t serving = l->scaling.ready + (bugs.starting_serve ? l->scaling.starting : 0);
-        if (dlab_step(ctx, 1) || advance(l, rate, serving, (double)end / 1e9)) return ctx->err.code;
+        if (ctx->err.code || dlab_step(ctx, 1 + l->faults.nodes / 256) ||
+            advance(l, rate, serving, (double)end / 1e9))
+            return ctx->err.code;
         now = end;
         if (now == interval_end || now == last) {
             check_objective(l);
@@ -123,7 +157,7 @@ static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
         if (now == l->scaling.due) wake(l);
     }
     sum_up(l, ctx->pool);
-    return dlab_intervals_close(&l->intervals, last);
+    return ctx->err.code ? ctx->err.code : dlab_intervals_close(&l->intervals, last);
 }
 
 int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dlab_autoscaler_metrics *m,
@@ -133,15 +167,20 @@ int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dla
     dlab_autoscaler_demand_open(&l.demand, f, ctx);
     const int64_t first =
         dlab_autoscaler_first(f, ctx->pool, dlab_autoscaler_demand_rate(&l.demand, 0, &(int64_t){ 0 }));
-    if (dlab_scaling_open(&l.scaling, &f->scaler, first, f->workers, ctx) ||
-        dlab_intervals_open(&l.intervals, ctx, 0, f->interval, &l.row, 1))
+    const bool grows = f->scaler.autoscaler != DLAB_SCALER_NONE && f->scaler.max_replicas > first;
+    const dlab_timeline_plan plan = { .faults = f->faults,
+                                      .nodes = grows ? f->scaler.max_replicas : first,
+                                      .until = dlab_ns(f->duration) };
+    if (dlab_fault_timeline_open(&l.faults, &plan, ctx) ||
+        dlab_scaling_open(&l.scaling, &f->scaler, first, f->workers, ctx) ||
+        dlab_intervals_open(&l.intervals, ctx, DLAB_AUTOSCALER_FLEET_TABLE, f->interval, &l.row, 1))
         return ctx->err.code;
     l.scaling.counts_starting = bugs.starting_loaded;
     m->replicas_max = (double)first;
 
     int code = dlab_autoscaler_station_open(&l.station, f, ctx);
     l.station.latency = &m->latency;
-    l.station.recent = dlab_wants(ctx, 0) ? &l.row.latency : NULL;
+    l.station.recent = dlab_wants(ctx, DLAB_AUTOSCALER_FLEET_TABLE) ? &l.row.latency : NULL;
     if (code == DLAB_OK) code = control(&l, bugs, ctx);
     if (f->method == DLAB_AUTOSCALER_EVENTS) ctx->fingerprint = l.station.departures.fingerprint;
     dlab_autoscaler_station_close(&l.station);

@@ -11,9 +11,10 @@ enum { RECORDED_AT_ONCE = 1 << 24 };   /* so that the sum of squares fits into 1
 
 int dlab_autoscaler_station_open(dlab_autoscaler_station *s, const dlab_autoscaler *f, dlab_ctx *ctx)
 {
-    *s = (dlab_autoscaler_station){
-        .settings = f, .ctx = ctx, .unrecorded = 0.5, .work = dlab_distribution_mean(&f->service, ctx->pool)
-    };
+    *s = (dlab_autoscaler_station){ .settings = f,
+                                    .ctx = ctx,
+                                    .unrecorded = 0.5,
+                                    .usual_work = dlab_distribution_mean(&f->service, ctx->pool) };
     dlab_stream(ctx, &s->arrival_rng, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(ctx, &s->service_rng, DLAB_PURPOSE_SERVICE, 0);
     s->gap = dlab_rng_exponential(&s->arrival_rng);
@@ -173,7 +174,8 @@ static int simulate(dlab_autoscaler_station *s, double rate, double end)
             set_backlog(s, s->totals.waiting - 1);
             continue;
         }
-        const double factor = slowdown(s, s->busy), to_arrival = rate > 0 ? s->gap / rate : INFINITY;
+        const double factor = s->slow * slowdown(s, s->busy),
+                     to_arrival = rate > 0 ? s->gap / rate : INFINITY;
         const double to_departure = (dlab_seconds(dlab_peek(&s->departures)) - s->progress) * factor;
         const double to_event = to_arrival < to_departure ? to_arrival : to_departure;
         const bool ends = to_event >= end - s->now;
@@ -192,9 +194,11 @@ static int simulate(dlab_autoscaler_station *s, double rate, double end)
     return s->ctx->err.code;
 }
 
-int dlab_autoscaler_serve(dlab_autoscaler_station *s, double rate, int64_t replicas, double end)
+int dlab_autoscaler_serve(dlab_autoscaler_station *s, double rate, int64_t replicas, double slow, double end)
 {
     const dlab_autoscaler *f = s->settings;
+    s->slow = slow;
+    s->work = s->usual_work * slow;
     s->slots = (double)(replicas * f->workers);
     s->capacity = f->queue > 0 ? (double)(f->queue * (replicas > 0 ? replicas : 1)) : INFINITY;
     const int code = f->method == DLAB_AUTOSCALER_FLUID ? flow(s, rate, end) : simulate(s, rate, end);

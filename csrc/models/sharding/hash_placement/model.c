@@ -18,31 +18,29 @@
 static const char *const bug_names[] = { HASH_PLACEMENT_BUGS(DLAB_BUG_NAME) NULL };
 static const dlab_bug bugs[] = { HASH_PLACEMENT_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
-
-
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, placement, dlab_placement_fields),
     DLAB_FIELD(params, change, .dflt = 1, .min = -DLAB_PLACE_NODES_MAX, .max = DLAB_PLACE_NODES_MAX,
-               .low = -5, .high = 5, .group = "Change",
-               .when = "not cluster_after", .doc = "Number of nodes that join (positive) or leave (negative)."),
+               .low = -5, .high = 5, .group = "Change", .when = "not cluster_after",
+               .doc = "Number of nodes that join (positive) or leave (negative)."),
     DLAB_FIELD(params, keys, .dflt = 1e6, .min = 1, .max = 1e10, .low = 1e3, .high = 1e7, .log_scale = true,
                .group = "Data", .doc = "Number of keys."),
     DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0,
                .doc = "Exponent of the keys' popularity; 0: all keys are equally popular."),
     DLAB_FIELD(params, failures, .dflt = 3, .min = 0, .max = DLAB_PLACE_NODES_MAX, .low = 1, .high = 10,
                .group = "Failures", .doc = "Nodes or zones that fail at the same time, chosen at random."),
-    DLAB_FIELD(params, failure_domain, .choices = DLAB_NAMES(DOMAINS),
-               .when = "failures", .doc = "What fails: single nodes, or whole zones."),
-    DLAB_FIELD(params, zone_aware, .dflt = 1,
-               .when = "zones > 1 or cluster", .doc = "Whether the copies of a key must be in different zones."),
+    DLAB_FIELD(params, failure_domain, .choices = DLAB_NAMES(DOMAINS), .when = "failures",
+               .doc = "What fails: single nodes, or whole zones."),
+    DLAB_FIELD(params, zone_aware, .dflt = 1, .when = "zones > 1 or cluster",
+               .doc = "Whether the copies of a key must be in different zones."),
     DLAB_FIELD(params, slots, .dflt = DLAB_PLACE_SLOTS_USUAL, .min = 1, .max = 1e6, .low = 64, .high = 65536,
-               .log_scale = true, .group = "Your cluster",
-               .when = "algorithm = slots", .doc = "Number of fixed slots that the keys are hashed to."),
+               .log_scale = true, .group = "Your cluster", .when = "algorithm = slots",
+               .doc = "Number of fixed slots that the keys are hashed to."),
     DLAB_FIELD(params, cluster, .table = &dlab_hosts_table,
                .doc = "Named nodes with weights and zones, in place of `nodes`, `weights` and `zones`. Nodes "
                       "that join by `change` are like its first rows."),
-    DLAB_FIELD(params, cluster_after, .table = &dlab_hosts_after_table,
-               .when = "cluster", .doc = "The nodes after the change, matched with `cluster` by name, in place of `change`. The "
+    DLAB_FIELD(params, cluster_after, .table = &dlab_hosts_after_table, .when = "cluster",
+               .doc = "The nodes after the change, matched with `cluster` by name, in place of `change`. The "
                       "order of the rows matters for modulo, jump and maglev."),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -110,7 +108,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const params *p = params_;
     (void)pool;
     if (p->placement.algorithm != DLAB_PLACE_SLOTS || p->slots >= most_nodes(p)) return false;
-    return snprintf(text, size, "some nodes get no keys because there are fewer slots than nodes; raise slots") > 0;
+    return snprintf(text, size,
+                    "some nodes get no keys because there are fewer slots than nodes; raise slots") > 0;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -6,6 +6,7 @@
 #include <distlab/keys.h>
 #include <distlab/scheduler.h>
 
+#include "components/fault_timeline/fault_timeline.h"
 #include "engine/containers/pool.h"
 #include "models/sharding/partitioned_store/partitioned_store.h"
 
@@ -29,8 +30,10 @@ static inline dlab_event round_event(int64_t time, uint32_t request)
 }
 
 enum { CALL_GET, CALL_PUT, CALL_TOUCH }; /* a touch is work that reads or writes no audited key */
-enum { REQUEST_READ, REQUEST_WRITE, REQUEST_SCAN, REQUEST_LOOKUP };
-enum { TABLE_LOAD, TABLE_MOVES, TABLE_LEDGER };
+#define REQUEST_KINDS(X) \
+    X(REQUEST_READ, "read") X(REQUEST_WRITE, "write") X(REQUEST_SCAN, "scan") X(REQUEST_LOOKUP, "lookup")
+enum { REQUEST_KINDS(DLAB_CODE) };
+enum { TABLE_LOAD, TABLE_MOVES, TABLE_LEDGER, TABLE_EVENTS };
 enum { RECENT = 16 }; /* a chunk remembers this many positions, to find the median of its load */
 
 typedef struct load_row {
@@ -49,6 +52,13 @@ typedef struct moves_row {
 typedef struct ledger_row {
     int64_t position, acknowledged, shard, version, servers;
 } ledger_row;
+
+typedef struct events_row {
+    double start, end;
+    int64_t calls;
+    int32_t kind;
+    bool failed;
+} events_row;
 
 /* A key: its last acknowledged version, and the copies that shards hold. */
 typedef struct store_row {
@@ -90,7 +100,7 @@ typedef struct store_request {
     int64_t start, end;
     uint32_t kind, client, pending, calls;
     uint32_t second; /* calls of the second round; links free requests */
-    bool stalled;
+    bool stalled, failed;
 } store_request;
 
 typedef struct store {
@@ -112,6 +122,7 @@ typedef struct store {
     double followers; /* of the most popular author */
     DLAB_TYPED_ROWS(store_chunk) chunks; /* in order of position */
     DLAB_POOL(store_request) requests;
+    dlab_fault_timeline faults;
 } store;
 
 static inline store_chunk *chunk_at(const store *s, size_t i) { return s->chunks.rows + i; }
@@ -157,8 +168,8 @@ void dlab_partitioned_store_tick(store *s);
 
 /* request.c: requests and their calls. */
 
-/* Queue the work of one call at a shard, and return the time at which it ends. */
-int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng);
+/* Queue the work of one call at a shard, and return the time at which it ends. A crash sets *failed. */
+int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng, bool *failed);
 void dlab_partitioned_store_arrive(store *s);
 /* Continue a request after a CALL or ROUND event. */
 void dlab_partitioned_store_resume(store *s, const dlab_event *e);

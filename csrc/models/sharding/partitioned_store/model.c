@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "components/fault_timeline/fault_timeline.h"
 #include "models/sharding/partitioned_store/partitioned_store.h"
 
 #define BUGS(X)                                                                                \
@@ -49,8 +50,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    (void)pool;
-    return dlab_partitioned_store_check(&((const params *)params_)->store, err);
+    const dlab_partitioned_store_params *p = &((const params *)params_)->store;
+    const dlab_timeline_plan plan = { .faults = p->faults,
+                                      .nodes = p->shards + (p->change > 0 ? p->change : 0),
+                                      .until = DLAB_TIME_MAX };
+    return dlab_partitioned_store_check(p, err) ? err->code : dlab_fault_timeline_check(&plan, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -90,6 +94,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const double known[] = { exact.latency,       exact.top_key_share, exact.read_width,
                              exact.scan_width,    exact.lookup_width,  exact.write_amplification,
                              exact.stalled_reads, exact.stalled_scans };
+    dlab_assume(ctx, ((const params *)params_)->store.faults.count == 0, NULL, "no faults");
     dlab_explain_nan(ctx, "scan_width stalled_scans",
                      "scheme = hash, assignment = even, and shards that do not change");
     dlab_assume(ctx, ((const params *)params_)->store.cache_size == 0, NULL, "no cache");
@@ -114,14 +119,15 @@ const dlab_model dlab_sharding_partitioned_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "sharding.partitioned_store",
-    .headline = "x=shards:2:100 y=load_max by=zipf:0|1|1.3 scan_fraction=0 arrival_rate=2000 node_rate=5000 reps=3",
+    .headline =
+        "x=shards:2:100 y=load_max by=zipf:0|1|1.3 scan_fraction=0 arrival_rate=2000 node_rate=5000 reps=3",
     .essentials = "shards scheme zipf arrival_rate salt change",
     .title = "Hot shards, scatter and migration",
     .doc =
         "Reads, writes, scans and index lookups go to a store that is sharded by hash, by range or by a "
         "directory. Hot keys can be salted or cached, and hot chunks split. Chunks move while writes go on, "
         "with throttle, catch-up and cut-over, and a ledger checks that no key is lost or served twice.",
-    .leaves_out = "replicas, crashes, deletes, network delays, and the size of values and scans: every call "
+    .leaves_out = "replicas, retries, deletes, network delays, and the size of values and scans: every call "
                   "costs the same",
     .source = "Kleppmann, Designing Data-Intensive Applications (2017), chapter 6; Dean and Barroso, The "
               "Tail at Scale (CACM 56(2), 2013); Silberstein et al., Feeding Frenzy (SIGMOD 2010); MongoDB "

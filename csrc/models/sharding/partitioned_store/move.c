@@ -64,10 +64,15 @@ void dlab_partitioned_store_batch(store *s, uint32_t source)
     store_move *move = &s->shards[source].move;
     const uint32_t target = (uint32_t)move->row.target,
                    high = dlab_partitioned_store_chunk(s, move->low)->high;
-    const int64_t read = dlab_partitioned_store_work(s, source, &s->pace),
-                  stored = dlab_partitioned_store_work(s, target, &s->pace);
+    bool failed = false;
+    const int64_t read = dlab_partitioned_store_work(s, source, &s->pace, &failed);
+    const int64_t stored = dlab_partitioned_store_work(s, target, &s->pace, &failed);
     s->shards[source].batches++;
     s->shards[target].batches++;
+    if (failed) {
+        plan_batch(s, source);
+        return;
+    }
     if (move->cursor < high) copy_keys(s, move, high);
     else resend_keys(s, move, true);
     if (move->cursor == high && s->bugs.skips_catch_up) resend_keys(s, move, false);

@@ -13,7 +13,10 @@
  * again. Cut-over: when one batch is left, calls to the chunk wait until it has arrived and the map has
  * changed. Every shard's copy of every key has a version, and a ledger has the last acknowledged one. They
  * are compared at every read, at every cut-over and at the end. The ledger also notes every read or write
- * that a shard other than the owner answers. */
+ * that a shard other than the owner answers.
+ *
+ * A shard that crashes keeps its keys. Its calls fail, although a write that it has queued takes effect, and
+ * batches of its moves are repeated. */
 #ifndef DISTLAB_SHARDING_PARTITIONED_STORE_PARTITIONED_STORE_H
 #define DISTLAB_SHARDING_PARTITIONED_STORE_PARTITIONED_STORE_H
 #include <distlab/vocabulary.h>
@@ -62,6 +65,7 @@ typedef struct dlab_partitioned_store_params {
     int32_t layout;
     int64_t fanout, page_items, celebrities;
     double locality, duration, warmup, interval;
+    dlab_ref faults;
 } dlab_partitioned_store_params;
 
 typedef struct dlab_partitioned_store_metrics {
@@ -74,6 +78,7 @@ typedef struct dlab_partitioned_store_metrics {
     dlab_histogram migration_latency, freeze_time;
     int64_t keys_audited, lost, served_twice, stale_reads;
     dlab_violations invariants;
+    dlab_ratio success_ratio;
 } dlab_partitioned_store_metrics;
 
 typedef struct dlab_partitioned_store_bugs {

@@ -10,17 +10,21 @@ static store_request *request_at(const store *s, uint32_t id) { return &s->reque
 static uint32_t below(store *s, int64_t n) { return (uint32_t)dlab_rng_below(&s->choices, (uint64_t)n); }
 static uint32_t popular(store *s) { return (uint32_t)dlab_zipf_draw(&s->zipf, &s->choices); }
 
-int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng)
+int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng, bool *failed)
 {
     int64_t *free_at = &s->shards[shard].free_at;
     if (*free_at < s->scheduler.now) *free_at = s->scheduler.now;
-    return *free_at = dlab_later(*free_at, dlab_ns(dlab_rng_exponential(rng) / s->p->node_rate));
+    const int64_t takes = dlab_ns(dlab_rng_exponential(rng) / s->p->node_rate);
+    if (s->faults.nodes == 0) return *free_at = dlab_later(*free_at, takes);
+    const dlab_node_work work = dlab_fault_timeline_work(&s->faults, shard, *free_at, takes);
+    *failed |= work.failed;
+    return *free_at = work.end;
 }
 
 static void serve(store *s, store_request *r, uint32_t shard)
 {
     store_shard *h = &s->shards[shard];
-    int64_t end = dlab_partitioned_store_work(s, shard, &s->service);
+    int64_t end = dlab_partitioned_store_work(s, shard, &s->service, &r->failed);
     h->calls++;
     h->measured += measuring(s);
     h->sampled += dlab_rng_unit(&s->samples) < s->p->sample_fraction;
@@ -62,8 +66,9 @@ static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uin
     } else {
         c->recent[c->calls++ % RECENT] = position;
         s->shards[shard].puts += request_at(s, id)->kind == REQUEST_WRITE;
-        if (call == CALL_GET) dlab_partitioned_store_get(s, shard, position);
-        if (call == CALL_PUT) dlab_partitioned_store_put(s, shard, c, position);
+        const bool up = s->faults.nodes == 0 || !dlab_fault_timeline_at(&s->faults, shard, now).crashed;
+        if (up && call == CALL_GET) dlab_partitioned_store_get(s, shard, position);
+        if (up && call == CALL_PUT) dlab_partitioned_store_put(s, shard, c, position);
         serve(s, request_at(s, id), shard);
     }
 }
@@ -114,6 +119,7 @@ static void call_key(store *s, uint32_t id, uint32_t call, uint32_t rank)
         if (piece == 0) call_rank(s, id, call, rank, p->clustered);
         else call_rank(s, id, call, (uint32_t)p->keys - rank * (salt - 1) - piece, false);
     }
+    if (rank < p->cache_size && request_at(s, id)->failed) s->cached[rank] = 0;
     if (measuring(s)) s->m->top_key_share.num += rank == 0 && first == 0;
 }
 
@@ -197,11 +203,17 @@ static void proceed(store *s, uint32_t id)
     store_request *r = request_at(s, id);
     dlab_partitioned_store_metrics *m = s->m;
     if (r->pending > 0) return;
-    if (r->second > 0) {
+    if (r->second > 0 && !r->failed) {
         schedule(s, round_event(r->end, id));
         return;
     }
-    if (r->start >= s->from) {
+    if (dlab_wants(s->ctx, TABLE_EVENTS)) {
+        const events_row row = { dlab_seconds(r->start), dlab_seconds(r->end), r->calls, (int32_t)r->kind,
+                                 r->failed };
+        (void)dlab_emit(s->ctx, TABLE_EVENTS, &row);
+    }
+    if (r->start >= s->from) tally(&m->success_ratio, !r->failed);
+    if (r->start >= s->from && !r->failed) {
         dlab_histogram *latency[] = { &m->read_latency, &m->write_latency, &m->scan_latency,
                                       &m->lookup_latency };
         dlab_ratio *width[] = { &m->read_width, &m->write_amplification, &m->scan_width, &m->lookup_width };

@@ -48,6 +48,7 @@ static void count_calls(const dlab_partitioned_store_params *p, double famous,
 dlab_partitioned_store_theory dlab_partitioned_store_expect(const dlab_partitioned_store_params *p)
 {
     dlab_partitioned_store_theory theory = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
+    if (p->faults.count > 0) return theory;
     const bool fixed = !dlab_partitioned_store_changes(p) && p->assignment == STORE_EVEN,
                plain = p->layout == STORE_PLAIN;
     const double shards = (double)p->shards, salt = (double)p->salt;

@@ -1,0 +1,48 @@
+/* The state of a station that is simulated event by event. See events.c. */
+#ifndef DISTLAB_QUEUEING_STATION_EVENTS_H
+#define DISTLAB_QUEUEING_STATION_EVENTS_H
+#include "engine/containers/pool.h"
+#include "models/queueing/station/server_faults.h"
+
+enum { BLOCK = DLAB_SERVED_MAX };
+
+/* A client of a closed or paced load, or a session of a partly open one. */
+typedef struct client {
+    int64_t jobs_left;     /* session: jobs after the one under way */
+    int64_t next_intended; /* paced: when it means to send next */
+    uint32_t next_free;
+} client;
+
+typedef struct events {
+    const dlab_station_setup *setup;
+    dlab_measure *m;
+    dlab_histogram *latency;
+    dlab_ctx *ctx;
+    int64_t next_arrival; /* from outside; INT64_MAX: none */
+    int64_t started;      /* jobs that arrived */
+    int64_t jobs, skip;   /* as in `what` */
+    int64_t present;      /* jobs in the station */
+    int64_t capacity;     /* INT64_MAX: no limit */
+    int64_t unfinished;   /* measured jobs that have not left, those to come included */
+    int64_t next_mark;    /* the job whose arrival opens or closes the window of measurement */
+    int32_t load;
+    bool from_intended, impatient;
+    bool reports_departures; /* a client or the table of jobs needs to know of each departure */
+    bool watched;            /* the series or the faults need to know of each event */
+    int gap_next, patience_next, served_count;
+    dlab_queue_series *series;
+    int64_t series_queue, series_system;
+    DLAB_POOL(client) clients;
+    dlab_servers servers;
+    dlab_arrivals arrivals;
+    dlab_sampler services[DLAB_CLASSES_MAX], think, patience, pause, pace;
+    double class_below[DLAB_CLASSES_MAX];
+    dlab_rng service_rng, class_rng, client_rng, patience_rng, pause_rng;
+    int64_t gaps[BLOCK], patiences[BLOCK];
+    int64_t works[BLOCK]; /* of job n at n % BLOCK, as is its class */
+    int32_t classes[BLOCK];
+    dlab_served served[BLOCK];  /* not measured yet */
+    dlab_server_faults *faults; /* NULL: no plan */
+} events;
+
+#endif
