@@ -37,7 +37,7 @@ static const dlab_field settings[] = {
                .doc = "Time over which signals are averaged, rounded up to whole periods, at least one."),
     DLAB_FIELD(dlab_scaler, metric_delay, DLAB_SIMULATED, .low = 0, .high = 300, .when = AUTOSCALED,
                .doc = "Age of a reading when the autoscaler gets it, rounded up to whole periods."),
-    DLAB_FIELD(dlab_scaler, scale_tolerance, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 0.3,
+    DLAB_FIELD(dlab_scaler, scale_tolerance, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 0.5,
                .when = AUTOSCALED,
                .doc = "Relative distance from the target within which the autoscaler changes nothing."),
     DLAB_FIELD(dlab_scaler, scale_down_tolerance, DLAB_SHARE, DLAB_OFF(-1), .dflt = -1, .low = 0, .high = 0.5,

@@ -33,6 +33,7 @@ const dlab_field dlab_demand_fields[] = {
                .doc = "Requests per second."),
     DLAB_FIELD(dlab_demand_params, object_size, .unit = "byte", .optional = true, .min = 1, .max = 1e10,
                .low = 100, .high = 1e6, .log_scale = true,
+               .when = "object_size varies or memory or keep = stream",
                .doc = "Size of an object, drawn once for each key; none: objects have no sizes."),
     DLAB_FIELD(dlab_demand_params, scan_fraction, DLAB_SHARE, .low = 0, .high = 0.5, .when = "not requests",
                .doc = "Share of the requests that belong to scans, which read other keys one by one."),

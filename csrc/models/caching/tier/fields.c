@@ -60,7 +60,7 @@ const dlab_field dlab_tier_fields[] = {
                .doc = "For this long, only the reader that missed first may fill the entry, and others wait "
                       "for it. A write cancels the lease."),
     DLAB_FIELD(
-        fields_params, version_check, .when = "write_rate",
+        fields_params, version_check, .when = "write_rate and result.races",
         .doc = "A cache refuses values that are older than its entry, or than the tombstone of a delete."),
     DLAB_FIELD(fields_params, ttl, SECONDS, DLAB_OFF(0), .dflt = 60, .low = 1, .high = 600, .group = "Expiry",
                .doc = "Time to live: an entry expires this long after it was stored."),
@@ -209,6 +209,9 @@ const dlab_field dlab_tier_metric_fields[] = {
     DLAB_FIELD(fields_metrics, unsaved, DLAB_COUNTED,
                .doc = "Accepted writes that the origin does not have at the end."),
     DLAB_GROUP(fields_metrics, invariants, violation_fields),
+    DLAB_FIELD(fields_metrics, races, DLAB_COUNTED,
+               .doc = "Number of times that news of a write reached a cache during a fetch of its key, or "
+                      "that a version reached it after a newer one. It includes the warm-up."),
     DLAB_END,
 };
 

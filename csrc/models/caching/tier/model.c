@@ -105,7 +105,7 @@ const dlab_model dlab_caching_tier = {
     DLAB_THEORY,
     .name = "caching.tier",
     .headline = "x=recompute:0.02:2 y=peak_recomputes by=coalesce:false|true keys=10 ttl=5 read_rate=500 "
-                "write_rate=0 reps=3",
+                "write_rate=0 reps=20",
     .essentials = "read_rate ttl pattern recompute coalesce capacity",
     .title = "Caches in front of an origin",
     .doc = "Reads and writes pass one or more levels of caches, which may be sharded, on their way to an "

@@ -187,6 +187,7 @@ static void fill(tier *t, job *j, const ticket *k)
     slot *s = k->slot;
     const server *cache = &t->servers[s->node];
     const int64_t lifetime_ns = dlab_tier_draw_ttl(t, j->key, j->version);
+    t->m->races += !j->failed && j->version < s->entry.newest;
     if (j->expiry_ns == 0 || !t->p->age_counts) j->expiry_ns = dlab_later(lifetime_ns, now(t));
     if (j->failed || lifetime_ns == 0 || cache->faults.crashes > 0 || cache->faults.isolations > 0 ||
         (t->p->pattern == TIER_CACHE_ASIDE && late(t, j))) {

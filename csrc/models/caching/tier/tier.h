@@ -67,6 +67,7 @@ typedef struct dlab_tier_metrics {
     int64_t lost, unsaved, crashes;
     dlab_histogram read_latency, write_latency, staleness;
     dlab_violations invariants;
+    int64_t races;
 } dlab_tier_metrics;
 
 typedef struct dlab_tier_load_row {

@@ -30,6 +30,7 @@ static void apply_write(tier *t, const job *j, uint32_t node, bool own)
         slot *s = dlab_tier_slot(t, node, j->key * variants + k);
         if (s == NULL) return;
         const bool was_present = s->entry.present;
+        t->m->races += s->fetches > 0 || j->version < s->entry.newest;
         if (j->version > s->notified) s->notified = j->version;
         if (dlab_tier_notify(&t->rules, &s->entry, j->version, own, expiry_ns)) dlab_tier_stored(t, s, j);
         else if (was_present && !s->entry.present) dlab_tier_deleted(t, s);

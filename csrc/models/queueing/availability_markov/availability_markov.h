@@ -65,10 +65,10 @@ typedef struct dlab_path_interval {
     dlab_ratio availability, nodes_up;
 } dlab_path_interval;
 
-#define DLAB_PATH_CHANGES(X)                                                    \
-    X(DLAB_PATH_FAILURE, "failure")                                             \
-    X(DLAB_PATH_REPAIR, "repair") X(DLAB_PATH_COMMON_FAILURE, "common_failure") \
-        X(DLAB_PATH_COMMON_REPAIR, "common_repair")
+#define DLAB_PATH_CHANGES(X)        \
+    X(DLAB_PATH_FAILURE, "failure") \
+    X(DLAB_PATH_REPAIR, "repair")   \
+    X(DLAB_PATH_COMMON_FAILURE, "common_failure") X(DLAB_PATH_COMMON_REPAIR, "common_repair")
 enum { DLAB_PATH_CHANGES(DLAB_CODE) };
 
 typedef struct dlab_path_event {

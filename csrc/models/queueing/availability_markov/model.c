@@ -31,7 +31,7 @@ static const dlab_field param_fields[] = {
                .low = 3600, .high = 365 * 86400.0, .log_scale = true, .group = "Questions",
                .doc = "Time for loss_probability."),
     DLAB_FIELD(params, duration, .unit = "s", .display = "d", .dflt = 365 * 86400.0, .min = 1e-3, .max = 1e9,
-               .low = 86400, .high = 3650 * 86400.0, .log_scale = true,
+               .low = 86400, .high = 30 * 365 * 86400.0, .log_scale = true,
                .doc = "Length of the simulated path, by default a year."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .display = "d", .dflt = 7 * 86400.0, .low = 86400,
                .high = 30 * 86400.0),

@@ -81,8 +81,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 const dlab_model dlab_queueing_flow_control_pipeline = {
     .name = "queueing.flow_control_pipeline",
-    .headline =
-        "x=buffer:1:1000 y=latency_mean by=mode:drop_newest|drop_oldest arrival_rate=150 jobs=20000 reps=3",
+    .headline = "x=buffer:1:1000 y=latency_mean by=arrival_rate:80|150 mode=drop_newest jobs=20000 reps=5",
     .essentials = "mode buffer arrival_rate service stages credits",
     .title = "Stages with buffers and flow control: push, pull, credits, drops",
     .doc = "A source sends items through stages in a row. Each stage has servers and a buffer; flow control "

@@ -291,7 +291,8 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 const dlab_model dlab_queueing_network = {
     .name = "queueing.network",
-    .headline = "x=clients:10:1000 y=throughput by=servers:1|2|4",
+    .headline = "x=clients:10:1000 y=throughput by=servers:1|2|4 "
+                "stations=name=web,service=3ms,servers=1;name=db,service=10ms",
     .essentials = "clients think_time service stations servers method",
     .title = "A network of stations, exactly and simulated",
     .doc = "Requests visit stations with servers and queues. They come from clients that wait for replies "

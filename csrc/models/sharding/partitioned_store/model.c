@@ -120,7 +120,7 @@ const dlab_model dlab_sharding_partitioned_store = {
     DLAB_THEORY,
     .name = "sharding.partitioned_store",
     .headline =
-        "x=shards:2:100 y=load_max by=zipf:0|1|1.3 scan_fraction=0 arrival_rate=2000 node_rate=5000 reps=3",
+        "x=shards:2:100 y=load_max by=zipf:0|1|1.3 scan_fraction=0 arrival_rate=2000 node_rate=5000 reps=8",
     .essentials = "shards scheme zipf arrival_rate salt change",
     .title = "Hot shards, scatter and migration",
     .doc =

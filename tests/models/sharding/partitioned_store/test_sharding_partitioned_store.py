@@ -214,8 +214,8 @@ def test_what_does_not_fit_is_refused(params: dict[str, Any], text: str) -> None
 @pytest.mark.parametrize(
     ("params", "text"),
     [
-        ({"migration_share": 0.3}, "nothing moves"),
-        ({"fanout": 5}, "layout = plain"),
+        ({"migration_share": 0.3}, "migration_share has no effect"),
+        ({"fanout": 5}, "fanout has no effect"),
         ({"layout": "document"}, "13.9 times as many followers"),
     ],
 )
