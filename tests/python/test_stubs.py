@@ -23,7 +23,7 @@ what: dl.WhatIf = dl.whatif("base.toml", {"servers": 2}, asserts=["latency_p99 <
 samples: dl.Distribution = dl.empirical([1.0, 2.0])
 comparison: dl.Comparison = dl.compare(sweep, over="servers")
 mine = dl.arrivals([0.0, 1.5, 2.0], unit="ms")
-dl.queueing.station(arrival_times=dl.arrivals("log.csv", 0)["arrival_times"])
+dl.queueing.station(arrival_times=dl.arrivals("log.csv", 0))
 dl.sweep("queueing.station", servers=[4, 5, 6], service=law.with_mean(["5ms", "8ms"]), **mine)
 dl.miss_ratios(["a", "b", "a"] * 50)
 dl.miss_ratios(dl.read_requests(["a", "b", "a"]))

@@ -131,7 +131,7 @@ class Dim:
         labels: dict[str, np.ndarray] | None = None,
     ) -> None:
         self.name, self.coords, self.columns, self.labels = name, coords, columns, labels or {}
-        self.about = {
+        self.about: dict[str, Any] = {
             "name": name,
             "unit": unit,
             "display": display,
@@ -358,6 +358,8 @@ def plan(
     if design is not None:
         with naming("design"):
             dims.append(_design_dim(model, design, pool))
+    if params.is_arrivals(recorded := given.get("arrival_times")):
+        given = _with_arrivals(model, base, given, recorded, pool)
     for name, value in given.items():
         if isinstance(value, Axis):
             dims.append(_axis_dim(model, name, value, pool))
@@ -388,6 +390,15 @@ def plan(
     if check:
         _core.check(model.name, np.ascontiguousarray(rows.reshape(-1)), pool.arrays)
     return Plan(model, dims, rows, pool.arrays, bug, given)
+
+
+def _with_arrivals(
+    model: Model, base: np.ndarray, given: Mapping[str, object], recorded: Any, pool: params.Pool
+) -> dict[str, object]:
+    """The parameters with the times from ``dl.arrivals``, whose mean rate replaces the default one."""
+    if "arrival_rate" in model.fields:
+        params.put(model, base, model.field("arrival_rate"), recorded["arrival_rate"], pool)
+    return {**given, "arrival_times": recorded["arrival_times"]}
 
 
 def place(

@@ -85,10 +85,15 @@ class Pool:
         return (self._seen[key][0], 0, len(value))
 
 
+def is_arrivals(value: object) -> bool:
+    """Whether a value comes from ``dl.arrivals``: the times of requests with their mean rate."""
+    return isinstance(value, dict) and value.keys() == {"arrival_times", "arrival_rate"}
+
+
 def is_axis(value: object) -> bool:
     """Whether a value is an axis: a list, tuple, range, array, Series or dict of label and value."""
     if isinstance(value, (list, tuple, range, dict)):
-        return True
+        return not is_arrivals(value)
     if isinstance(value, (str, bytes, set, frozenset, Distribution, Table)) or value is None:
         return False
     return getattr(value, "ndim", 0) > 0

@@ -154,7 +154,7 @@ def _repeated(sweep: StoredSweep, output: str) -> tuple[Array, Array, Array]:
     if ((then != 0) & (then != again.fingerprints.reshape(-1))).any():
         warn(f"the table {output} comes from repeated runs, which differ from the saved ones")
     table, offsets = again.outputs[output]
-    counts = np.diff(np.asarray(offsets).astype(np.int64))
+    counts = np.diff(offsets).astype(np.int64)
     return table, again.cells.get(output, np.zeros(0, np.uint64)), np.repeat(runs, counts)
 
 
@@ -168,5 +168,5 @@ def of_run(run: Any, name: str) -> tuple[Part, str]:
             one = run._with_tables([output])
             again[output] = one.tables[output], (one._cells or {}).get(output, np.zeros(0, np.uint64))
         kept = again[output]
-    table = (*kept, np.zeros(len(kept[0]), np.int64))
+    table = (kept[0], kept[1], np.zeros(len(kept[0]), np.int64))
     return _part(run.model, name, output, keys, table, 1), dotted.result(run.model, name).column.name

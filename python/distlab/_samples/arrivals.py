@@ -84,6 +84,7 @@ def arrivals(
     -------
     dict
         The parameters ``arrival_times`` and ``arrival_rate`` (the mean rate) of models with a workload.
+        Pass it with ``**``, or as ``arrival_times``; then an ``arrival_rate`` of your own replaces its rate.
 
     Examples
     --------

@@ -280,3 +280,10 @@ def test_a_design_exports_its_parameters(tmp_path):
 def test_a_design_of_multiples_has_their_means():
     sweep = dl.sweep(STATION, design=[{"service": d} for d in WIDE * [0.5, 1]], jobs=200, **FEW)
     assert np.allclose(sweep.frame("point")["service"], [WIDE.mean / 2, WIDE.mean])
+
+
+def test_recorded_arrivals_as_one_parameter():
+    mine = dl.arrivals(np.cumsum(dl.exponential(0.05).sample(400)))
+    assert same(dl.run(STATION, arrival_times=mine, jobs=300), dl.run(STATION, **mine, jobs=300))
+    faster = dl.sweep(STATION, arrival_times=mine, arrival_rate=[30, 40], jobs=300, **FEW)
+    assert same(faster, dl.sweep(STATION, **mine | {"arrival_rate": [30, 40]}, jobs=300, **FEW))
