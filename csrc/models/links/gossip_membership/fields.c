@@ -1,6 +1,9 @@
 /* Parameters of gossip_membership.h, and whether they fit together. */
+#include "components/fault_calendar/fault_calendar.h"
 #include "models/links/gossip_membership/gossip_membership.h"
 
+#define RUMOUR "simulate != membership"
+#define MEMBERSHIP "simulate != rumour"
 #define PARAM(m, ...) DLAB_FIELD(dlab_gossip_params, m, __VA_ARGS__)
 const dlab_field dlab_gossip_fields[] = {
     PARAM(simulate, .choices = DLAB_NAMES(DLAB_GOSSIP_PARTS), .group = "Cluster",
@@ -10,9 +13,10 @@ const dlab_field dlab_gossip_fields[] = {
           .log_scale = true, .doc = "Number of nodes. The membership service has at most 100,000."),
     PARAM(loss, DLAB_SHARE, .high = 0.5, .doc = "Probability that a message is lost."),
     PARAM(partition, .unit = "s", .min = 0, .max = 1e6, .low = 1, .high = 120, .optional = true,
+          .when = "partition_share",
           .doc = "Length of a network partition. It begins with the rumour, or with the end of the warm-up. "
                  "None: there is none."),
-    PARAM(partition_share, .dflt = 0.5, .min = 0, .max = 0.5, .low = 0, .high = 0.5,
+    PARAM(partition_share, .dflt = 0.5, .min = 0, .max = 0.5, .low = 0, .high = 0.5, .when = "partition",
           .doc = "Share of the nodes on the smaller side of the partition."),
     PARAM(mode, .choices = DLAB_NAMES(DLAB_GOSSIP_MODES), .dflt = DLAB_GOSSIP_PUSH_PULL, .group = "Gossip",
           .doc =
@@ -21,57 +25,72 @@ const dlab_field dlab_gossip_fields[] = {
     PARAM(fanout, .dflt = 1, .min = 1, .max = 100, .low = 1, .high = 10,
           .doc = "Number of nodes that each node talks to in a period, chosen at random."),
     PARAM(period, DLAB_TIMER, .dflt = 0.2, .low = 0.05, .high = 5,
+          .when = MEMBERSHIP " or partition or keep = informed|events",
           .doc = "Time between two rounds of gossip."),
-    PARAM(timing, .choices = DLAB_NAMES(DLAB_GOSSIP_TIMINGS),
+    PARAM(timing, .choices = DLAB_NAMES(DLAB_GOSSIP_TIMINGS), .when = RUMOUR,
           .doc = "When nodes spread a rumour. rounds: all at the same time; random: each at random moments, "
                  "once in a period on average."),
-    PARAM(stop, .choices = DLAB_NAMES(DLAB_GOSSIP_STOPS),
+    PARAM(stop, .choices = DLAB_NAMES(DLAB_GOSSIP_STOPS), .when = RUMOUR,
           .doc = "When a node stops spreading a rumour. counter: after `stop_after` useless contacts in a "
                  "row, with nodes that knew it; coin: after each useless contact with probability 1 / "
                  "`stop_after`. Not with mode=lpbcast. Membership updates have their own limit, "
                  "`retransmit_mult`."),
     PARAM(stop_after, .dflt = 2, .min = 1, .max = 200, .low = 1, .high = 5,
-          .doc = "Useless contacts that make a node stop; see `stop`."),
+          .when = RUMOUR " and stop != never", .doc = "Useless contacts that make a node stop; see `stop`."),
     PARAM(probe_interval, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10, .group = "Membership",
-          .doc = "Time between two probes by the same node."),
-    PARAM(probe_timeout, DLAB_TIMER, .dflt = 0.5, .low = 0.05, .high = 5,
+          .when = MEMBERSHIP, .doc = "Time between two probes by the same node."),
+    PARAM(probe_timeout, DLAB_TIMER, .dflt = 0.5, .low = 0.05, .high = 5, .when = MEMBERSHIP,
           .doc = "Time a node waits for the answer before it asks others to probe as well."),
     PARAM(rtt, .unit = "s", .display = "ms", .dflt = 0.001, .min = 0, .max = 10, .low = 1e-4, .high = 0.1,
-          .log_scale = true, .doc = "Round-trip time between two nodes."),
-    PARAM(probe_order, .choices = DLAB_NAMES(DLAB_PROBE_ORDERS),
+          .log_scale = true, .when = MEMBERSHIP, .doc = "Round-trip time between two nodes."),
+    PARAM(probe_order, .choices = DLAB_NAMES(DLAB_PROBE_ORDERS), .when = MEMBERSHIP,
           .doc = "round_robin: each node probes all others in a random order, then begins again in another "
                  "one; random: each probe goes to any other node."),
-    PARAM(indirect_probes, .dflt = 3, .min = 0, .max = 20, .low = 0, .high = 5,
+    PARAM(indirect_probes, .dflt = 3, .min = 0, .max = 20, .low = 0, .high = 5, .when = MEMBERSHIP,
           .doc = "Number of nodes that are asked to probe a node that did not answer."),
-    PARAM(suspicion_mult, .dflt = 4, .min = 0, .max = 1000, .low = 1, .high = 10,
+    PARAM(suspicion_mult, .dflt = 4, .min = 0, .max = 1000, .low = 1, .high = 10, .when = MEMBERSHIP,
           .doc = "A suspected node is declared dead after this many probe intervals, times log10(nodes)."),
-    PARAM(lifeguard, .doc = "Whether a node that hears little suspects itself first (Lifeguard): it probes "
-                            "less often, and waits up to six times as long unless others confirm."),
+    PARAM(lifeguard, .when = MEMBERSHIP,
+          .doc = "Whether a node that hears little suspects itself first (Lifeguard): it probes "
+                 "less often, and waits up to six times as long unless others confirm."),
     PARAM(retransmit_mult, .dflt = 4, .min = 1, .max = 50, .low = 1, .high = 8,
+          .when = MEMBERSHIP " and mode != lpbcast",
           .doc = "A node sends each update this many times, times log10(nodes + 1), rounded up."),
     PARAM(sync_interval, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 5, .high = 120,
-          DLAB_OFF(INFINITY),
+          DLAB_OFF(INFINITY), .when = MEMBERSHIP,
           .doc = "Time between two exchanges of its whole list that a node makes with another one. None: "
                  "there are none."),
     PARAM(rejoin_interval, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 5, .high = 120,
-          DLAB_OFF(INFINITY),
+          DLAB_OFF(INFINITY), .when = MEMBERSHIP,
           .doc = "Time in which the cluster tries about once to reach each dead node again. None: never."),
     PARAM(crashes, .dflt = 1, .min = 0, .max = 1000, .low = 0, .high = 10, .group = "Faults",
+          .when = MEMBERSHIP,
           .doc = "Number of nodes that crash for good, in the first half of the measured time."),
     PARAM(churn, .unit = "1/s", .display = "/min", .dflt = 0, .min = 0, .max = 1000, .low = 0, .high = 1,
+          .when = MEMBERSHIP,
           .doc = "Rate at which nodes of the cluster crash and come back after the time `restart`."),
     PARAM(restart, .unit = "s", .text = "exponential(30s)", .min = 0, .max = 1e6, .low = 0.1, .high = 600,
-          .log_scale = true, .doc = "Time until a node that crashed through churn starts again."),
+          .log_scale = true, .when = MEMBERSHIP " and churn",
+          .doc = "Time until a node that crashed through churn starts again."),
     PARAM(slow_nodes, .dflt = 0, .min = 0, .max = DLAB_SWIM_NODES_MAX, .low = 0, .high = 10,
+          .when = MEMBERSHIP,
           .doc = "Number of nodes that are slow at times: the messages they receive wait, their timers run."),
     PARAM(slow_rate, .unit = "1/s", .dflt = 0.1, .min = 0, .max = 1000, .low = 0, .high = 1,
+          .when = MEMBERSHIP " and slow_nodes",
           .doc = "How often a slow node becomes slow, per second without trouble."),
     PARAM(slow, .unit = "s", .text = "exponential(5s)", .min = 0, .max = 1e6, .low = 0.01, .high = 60,
-          .log_scale = true, .doc = "How long it stays slow."),
-    PARAM(duration, DLAB_SIMULATED, .dflt = 60, .low = 10, .high = 600, .group = "Run",
+          .log_scale = true, .when = MEMBERSHIP " and slow_nodes and slow_rate",
+          .doc = "How long it stays slow."),
+    PARAM(duration, DLAB_SIMULATED, .dflt = 60, .low = 10, .high = 600, .group = "Run", .when = MEMBERSHIP,
           .doc = "Simulated time of the membership service, with the warm-up."),
-    PARAM(warmup, DLAB_SIMULATED, .dflt = 5, .high = 60,
+    PARAM(warmup, DLAB_SIMULATED, .dflt = 5, .high = 60, .when = MEMBERSHIP,
           .doc = "Time before the first crash or partition, in which nothing is measured."),
+    PARAM(joins, .max = 10000, .high = 100, .group = "New members", .when = MEMBERSHIP,
+          .doc = "Number of new members that arrive in the first half of the measured time. Each gets the "
+                 "list of a random member, and both spread the news."),
+    PARAM(faults, .when = MEMBERSHIP,
+          DLAB_PLAN_FIELD("Crashes, pauses and faults of links in the membership service; the rumour "
+                              "does not meet them. New members are numbered after the `nodes`.")),
     DLAB_END,
 };
 
@@ -88,7 +107,7 @@ int dlab_gossip_cut(const dlab_gossip_params *p, int64_t *length, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-int dlab_gossip_check(const dlab_gossip_params *p, dlab_error *err)
+int dlab_gossip_check(const dlab_gossip_params *p, const dlab_pool *pool, dlab_error *err)
 {
     const bool membership = p->simulate != DLAB_GOSSIP_PART_RUMOUR;
     if (p->loss == 1 && p->simulate != DLAB_GOSSIP_PART_MEMBERSHIP)
@@ -115,5 +134,5 @@ int dlab_gossip_check(const dlab_gossip_params *p, dlab_error *err)
     if (p->warmup >= p->duration)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be less than duration = %g s", p->warmup,
                          p->duration);
-    return DLAB_OK;
+    return dlab_calendar_check(p->faults, p->nodes + p->joins, "nodes + joins", pool, err);
 }

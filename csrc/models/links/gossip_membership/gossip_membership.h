@@ -72,11 +72,35 @@ typedef struct dlab_gossip_params {
     double slow_rate;
     dlab_distribution slow;
     double duration, warmup;
+    int64_t joins;
+    dlab_ref faults;
     int32_t bug;
 } dlab_gossip_params;
 extern const dlab_field dlab_gossip_fields[]; /* all but `bug` */
 
-int dlab_gossip_check(const dlab_gossip_params *p, dlab_error *err);
+int dlab_gossip_check(const dlab_gossip_params *p, const dlab_pool *pool, dlab_error *err);
+
+enum { DLAB_GOSSIP_INFORMED_TABLE, DLAB_GOSSIP_VIEWS_TABLE, DLAB_GOSSIP_EVENTS_TABLE };
+
+#define DLAB_GOSSIP_HAPPENINGS(X)                 \
+    X(DLAB_GOSSIP_LEARNS, "learns")               \
+    X(DLAB_GOSSIP_CRASHES, "crashes")             \
+    X(DLAB_GOSSIP_RESTARTS, "restarts")           \
+    X(DLAB_GOSSIP_JOINS, "joins")                 \
+    X(DLAB_GOSSIP_SUSPECTS, "suspects")           \
+    X(DLAB_GOSSIP_REFUTES, "refutes")             \
+    X(DLAB_GOSSIP_DECLARES_DEAD, "declares_dead") \
+    X(DLAB_GOSSIP_DEAD_TO_ALL, "dead_to_all")     \
+    X(DLAB_GOSSIP_KNOWN_TO_ALL, "known_to_all")
+enum { DLAB_GOSSIP_HAPPENINGS(DLAB_CODE) };
+
+/* A row of the table `events`. */
+typedef struct dlab_gossip_event {
+    double time;
+    int64_t node;
+    int32_t kind;
+    int64_t member;
+} dlab_gossip_event;
 
 /* The number of nodes on the smaller side of a partition. They have the lowest numbers. */
 static inline uint32_t dlab_gossip_border(const dlab_gossip_params *p)

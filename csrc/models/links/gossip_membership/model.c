@@ -45,7 +45,19 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-enum { INFORMED_TABLE, VIEWS_TABLE };
+static const dlab_field event_columns[] = {
+    DLAB_FIELD(dlab_gossip_event, time, .unit = "s", .max = INFINITY, .doc = "When it happened."),
+    DLAB_FIELD(dlab_gossip_event, node, DLAB_COUNTED,
+               .doc = "The node that acts, or that all nodes agree about."),
+    DLAB_FIELD(
+        dlab_gossip_event, kind, .choices = DLAB_NAMES(DLAB_GOSSIP_HAPPENINGS),
+        .doc = "What happened. suspects: after a probe of its own; declares_dead: when its own timer runs "
+               "out; dead_to_all, known_to_all: the news of a crash or join has reached every running node."),
+    DLAB_FIELD(dlab_gossip_event, member, DLAB_COUNTED,
+               .doc = "The member that is suspected or declared dead; otherwise the node itself."),
+    DLAB_END,
+};
+
 static const dlab_table output_tables[] = {
     { .name = "informed",
       .doc = "Share of the nodes that know the rumour, after each round.",
@@ -57,6 +69,11 @@ static const dlab_table output_tables[] = {
       .columns = dlab_views_columns,
       .row_size = sizeof(dlab_views_row),
       .series = true },
+    { .name = "events",
+      .doc = "Crashes, joins and verdicts of the membership service. With simulate=rumour: who learns when.",
+      .columns = event_columns,
+      .row_size = sizeof(dlab_gossip_event),
+      .events = true },
     { .name = NULL },
 };
 
@@ -64,22 +81,24 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    if (p->simulate != DLAB_GOSSIP_PART_MEMBERSHIP && dlab_rumour_spread(p, &m->rumour, INFORMED_TABLE, ctx))
+    if (p->simulate != DLAB_GOSSIP_PART_MEMBERSHIP &&
+        dlab_rumour_spread(p, &m->rumour, DLAB_GOSSIP_INFORMED_TABLE, ctx))
         return ctx->err.code;
-    return p->simulate == DLAB_GOSSIP_PART_RUMOUR ? DLAB_OK : dlab_swim_run(p, &m->swim, VIEWS_TABLE, ctx);
+    return p->simulate == DLAB_GOSSIP_PART_RUMOUR ? DLAB_OK
+                                                  : dlab_swim_run(p, &m->swim, DLAB_GOSSIP_VIEWS_TABLE, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    (void)pool;
-    return dlab_gossip_check(params_, err);
+    return dlab_gossip_check(params_, pool, err);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
     const double n = (double)p->nodes, rounds = 3 * log2(n) / (1.001 - p->loss);
-    const bool busy = p->loss > 0 || p->churn > 0 || p->slow_nodes > 0 || dlab_gossip_is_cut(p);
+    const bool busy = p->loss > 0 || p->churn > 0 || p->slow_nodes > 0 || dlab_gossip_is_cut(p) ||
+                      p->joins > 0 || p->faults.count > 0;
     const double probes = (4 + 3 * p->loss * (1 + (double)p->indirect_probes * 4)) / p->probe_interval;
     const double events = n * p->duration * (probes + (busy ? 3 : 0.2) * (double)p->fanout / p->period);
     (void)pool;
@@ -115,8 +134,9 @@ static const char *const theory_columns[] = { "rounds_mean", "first_probe", "res
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
+    const bool steady = p->joins == 0 && p->faults.count == 0;
     const bool fair =
-        p->churn == 0 && p->slow_nodes == 0 && !dlab_gossip_is_cut(p) && p->rtt < p->probe_timeout;
+        steady && p->churn == 0 && p->slow_nodes == 0 && !dlab_gossip_is_cut(p) && p->rtt < p->probe_timeout;
     const bool calm =
         fair && p->loss == 0 && p->crashes == 1 && (p->duration - p->warmup) / 2 > 20 * p->probe_interval;
     for (int i = 0; theory_columns[i] != NULL; i++) values[i] = NAN;
@@ -125,6 +145,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_assume(ctx, p->simulate != DLAB_GOSSIP_PART_MEMBERSHIP, "rounds residue",
                 "that the rumour is simulated");
     dlab_assume(ctx, !dlab_gossip_is_cut(p), NULL, "no partition");
+    dlab_assume(ctx, steady, "first_probe failed_probes", "no joins and no faults");
     dlab_assume(ctx, fair, "first_probe failed_probes",
                 "no churn or slow nodes, and an rtt below probe_timeout");
     dlab_explain_nan(ctx, "failed_probes", "no crashes, more than two nodes and no lifeguard");
@@ -153,15 +174,16 @@ const dlab_model dlab_links_gossip_membership = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "links.gossip_membership",
-    .headline = "x=nodes:10:10000 y=rounds_mean simulate=rumour",
+    .headline = "x=nodes:10:10000 y=rounds_mean by=mode:push|pull|push_pull simulate=rumour reps=20",
+    .essentials = "nodes mode fanout loss probe_interval suspicion_mult",
     .title = "Gossip: rumours, and who is alive",
     .doc =
         "Every node regularly talks to a few others, chosen at random. The model measures how many rounds a "
         "rumour takes to reach everybody. It also runs a membership service that works in this way (SWIM, "
         "with or without Lifeguard): nodes probe each other, suspect those that do not answer, and tell the "
-        "others. It measures how soon a crash is noticed, how often a live node is declared dead, and how "
-        "far the lists of the nodes differ, during partitions too.",
-    .leaves_out = "new members with new names, and nodes that leave on purpose",
+        "others. It measures how soon a crash or a new member is noticed, how often a live node is "
+        "declared dead, and how far the lists of the nodes differ, during partitions too.",
+    .leaves_out = "nodes that leave on purpose",
     .source =
         "Demers et al. (PODC 1987); Eugster et al., Lightweight Probabilistic Broadcast (ACM TOCS 21(4), "
         "2003); Das, Gupta and Motivala, SWIM (DSN 2002); Dadgar, Phillips and Currey, Lifeguard (2017)",

@@ -182,6 +182,12 @@ static int emit_round(spread *s, int table, double expected)
 {
     const double n = s->nodes;
     const dlab_informed_row row = { (double)s->round * s->p->period, s->count / n, expected / n, s->round };
+    const bool listed =
+        s->p->simulate == DLAB_GOSSIP_PART_RUMOUR && dlab_wants(s->ctx, DLAB_GOSSIP_EVENTS_TABLE);
+    for (uint32_t k = s->begun; listed && k < s->count; k++) {
+        const dlab_gossip_event event = { row.time, s->list[k], DLAB_GOSSIP_LEARNS, s->list[k] };
+        if (dlab_emit(s->ctx, DLAB_GOSSIP_EVENTS_TABLE, &event)) return s->ctx->err.code;
+    }
     return dlab_emit(s->ctx, table, &row);
 }
 

@@ -401,6 +401,7 @@ int dlab_swim_target(const dlab_gossip_params *p, dlab_target *out, dlab_arena *
     if (c == NULL) return err->code;
     c->p = *p;
     c->p.loss = 0; /* a message that is lost is one that never arrives */
+    c->p.joins = 0;
     c->service = dlab_swim_of(&c->p);
     atomic_init(&c->crowded, false);
     *out = (dlab_target){ .scope = &c->scope };

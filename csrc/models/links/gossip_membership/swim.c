@@ -35,7 +35,7 @@ int dlab_swim_start(dlab_swim *s, uint32_t node)
 /* Slow nodes are spread evenly over the node numbers, so that both sides of a partition have some. */
 static int open_slow(dlab_swim *s)
 {
-    const uint64_t slow = (uint64_t)s->p->slow_nodes, n = s->count;
+    const uint64_t slow = (uint64_t)s->p->slow_nodes, n = (uint64_t)s->p->nodes;
     const dlab_trouble_params slowness = { .rate = s->p->slow_rate, .length = s->p->slow };
     s->troubles = dlab_alloc(s->ctx, slow + 1, sizeof *s->troubles);
     if (s->troubles == NULL) return s->ctx->err.code;
@@ -49,6 +49,22 @@ static int open_slow(dlab_swim *s)
     return DLAB_OK;
 }
 
+/* Nobody has heard of a new member. Their arrivals are spread over the first half of the measured time. */
+static int await_member(dlab_swim *s, uint32_t member)
+{
+    const uint32_t nodes = (uint32_t)s->p->nodes;
+    const double slice = (double)(s->end - s->begin) / 2 / (double)s->p->joins;
+    dlab_swim_node *n = &s->nodes[member];
+    n->slow = -1;
+    n->unannounced = true;
+    n->unknown_to = s->dead_to[member] = nodes;
+    n->arrived = s->begin + (int64_t)((member - nodes + dlab_rng_unit(&s->join_rng)) * slice);
+    s->views.common[member] = dlab_claim_of(0, DLAB_MEMBER_DEAD);
+    s->sums.once[0] += nodes;
+    s->sums.squared[0] += (double)nodes * nodes;
+    return dlab_swim_schedule(s, n->arrived, DLAB_SWIM_JOIN, member, 0, 0);
+}
+
 static int open_nodes(dlab_swim *s)
 {
     const size_t n = s->count;
@@ -57,6 +73,9 @@ static int open_nodes(dlab_swim *s)
     s->dead_to = dlab_alloc(s->ctx, n, sizeof *s->dead_to);
     if (s->ctx->err.code != DLAB_OK || dlab_opinions_open(&s->views, s->count, s->ctx) || open_slow(s))
         return s->ctx->err.code;
+    dlab_stream(s->ctx, &s->join_rng, dlab_purpose_of("links.gossip.joins"), 0);
+    s->absent = (uint32_t)s->p->joins;
+    s->up = s->count - s->absent;
     for (uint32_t i = 0; i < s->count; i++) {
         dlab_swim_node *node = &s->nodes[i];
         if (i % 16 == 0 && dlab_step(s->ctx, 4)) return s->ctx->err.code;
@@ -64,10 +83,10 @@ static int open_nodes(dlab_swim *s)
         dlab_stream(s->ctx, &node->chances, DLAB_PURPOSE_CHANCE, 1 + (uint64_t)i);
         node->phase = within(node, s->period);
         node->since = -s->suspicion;
-        s->running[i] = true;
-        if (dlab_swim_start(s, i)) return s->ctx->err.code;
+        node->dead = node->strangers = s->absent;
+        s->running[i] = i < s->up;
+        if (s->running[i] ? dlab_swim_start(s, i) : await_member(s, i)) return s->ctx->err.code;
     }
-    s->up = s->count;
     return DLAB_OK;
 }
 
@@ -109,6 +128,8 @@ int dlab_swim_dispatch(dlab_swim *s, const dlab_event *event)
     case DLAB_SWIM_RESTART: return dlab_swim_restart(s, event);
     case DLAB_SWIM_CUT:
     case DLAB_SWIM_HEAL: s->cut = event->kind == DLAB_SWIM_CUT; return DLAB_OK;
+    case DLAB_SWIM_JOIN: return dlab_swim_join(s, event);
+    case DLAB_SWIM_FAULT: return dlab_swim_fault(s);
     default: return dlab_swim_series(s, event);
     }
 }
@@ -119,7 +140,7 @@ dlab_swim dlab_swim_of(const dlab_gossip_params *p)
     const int64_t wanted = (int64_t)p->suspicion_mult - 2;
     const int64_t limit = p->retransmit_mult * (int64_t)ceil(log10(n + 1));
     dlab_swim s = { .p = p,
-                    .count = (uint32_t)p->nodes,
+                    .count = (uint32_t)(p->nodes + p->joins),
                     .border = dlab_gossip_border(p),
                     .begin = ns_of(p->warmup),
                     .end = ns_of(p->duration),
@@ -142,7 +163,7 @@ int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics 
     s->ctx = ctx;
     s->table = table;
     if (dlab_scheduler_open(&s->scheduler, ctx->arena.memory, &ctx->err) || open_nodes(s) ||
-        schedule_faults(s))
+        schedule_faults(s) || dlab_swim_open_faults(s))
         return ctx->err.code;
     return DLAB_OK;
 }
@@ -154,6 +175,7 @@ bool dlab_swim_next(dlab_swim *s)
     const bool more = dlab_next(&s->scheduler, s->end, &event);
     s->node_seconds += (double)s->up * (double)((more ? event.time : s->end) - before) * 1e-9;
     if (!more || (s->scheduler.fired % 8 == 0 && dlab_step(s->ctx, 1))) return false;
+    if (s->faults.count > 0 && dlab_swim_hold(s, &event)) return s->ctx->err.code == DLAB_OK;
     return dlab_swim_dispatch(s, &event) == DLAB_OK && dlab_opinions_settle(&s->views, s->running) == DLAB_OK;
 }
 
@@ -161,6 +183,8 @@ void dlab_swim_close(dlab_swim *s)
 {
     dlab_scheduler_close(&s->scheduler);
     dlab_swim_close_records(s);
+    dlab_calendar_close(&s->calendar);
+    dlab_rows_free(&s->held, s->ctx->arena.memory);
 }
 
 int dlab_swim_run(const dlab_gossip_params *p, dlab_swim_metrics *m, int table, dlab_ctx *ctx)
@@ -173,7 +197,7 @@ int dlab_swim_run(const dlab_gossip_params *p, dlab_swim_metrics *m, int table, 
         dlab_swim_sum_views(&s);
         for (uint32_t i = 0; i < s.count; i++)
             if (s.running[i]) dlab_swim_count_questions(&s, i);
-        dlab_ratio_add(&m->message_rate, s.messages / s.node_seconds, s.node_seconds);
+        if (s.node_seconds > 0) dlab_ratio_add(&m->message_rate, s.messages / s.node_seconds, s.node_seconds);
         ctx->fingerprint = s.scheduler.fingerprint | 1u;
     }
     dlab_swim_close(&s);

@@ -5,13 +5,17 @@
  * too long declares it dead. A member that hears that it is suspected says that it is alive, in a new
  * incarnation (claims.h). Updates are piggybacked on probes and their answers, and sent by gossip.
  *
+ * A new member contacts one that it can reach, and gets its list. The news of the join then spreads like any
+ * other update, and each node puts the member at a random place in its order of probes.
+ *
  * Sources: Das, Gupta and Motivala, SWIM (DSN 2002); Dadgar, Phillips and Currey, Lifeguard (2017,
  * arXiv:1707.00788). Numbers and details that these leave open follow HashiCorp's memberlist: how often an
  * update is sent, when a suspicion ends, what an exchange of whole lists does. Attempts to reach dead nodes
  * follow Serf, which is built on it.
  *
  * Simplifications: messages take half a round trip, always; exchanges of whole lists are complete, at once
- * and never lost; nodes know all names from the start, and dead nodes are never forgotten. While no node has
+ * and never lost; dead nodes are never forgotten; timeouts and limits follow the size of the cluster at
+ * the start. While no node has
  * any update, gossip that only asks for updates is counted, not simulated. */
 #ifndef DISTLAB_LINKS_GOSSIP_MEMBERSHIP_SWIM_H
 #define DISTLAB_LINKS_GOSSIP_MEMBERSHIP_SWIM_H
@@ -24,6 +28,7 @@ typedef struct dlab_swim_metrics {
     dlab_histogram detection_time, agreement_time;
     int64_t false_suspicions, false_positives, healthy_accused;
     dlab_ratio failed_probes, divergence, wrong_views, message_rate;
+    dlab_histogram join_time;
     dlab_violations invariants; /* broken: 1 + an invariant of claims.h */
 } dlab_swim_metrics;
 extern const dlab_field dlab_swim_metric_fields[];

@@ -4,6 +4,7 @@
 #include <distlab/scheduler.h>
 
 #include "components/detector/trouble.h"
+#include "components/fault_calendar/fault_calendar.h"
 #include "models/links/gossip_membership/opinions.h"
 #include "models/links/gossip_membership/swim.h"
 
@@ -62,6 +63,12 @@ typedef struct dlab_swim_node {
     int64_t last_tick;  /* its gossip rounds are counted up to this time */
     dlab_claim accused; /* the last claim that was counted as a false positive */
     dlab_rng choices, chances;
+    uint32_t strangers;  /* new members that it has not heard of; they count in `dead` too */
+    uint32_t unknown_to; /* running nodes that have not heard of it */
+    int64_t arrived;     /* a new member: when it first tried to join */
+    bool unannounced;    /* a new member: not every running node has heard of it yet */
+    bool awaits_restart; /* it restarts when the crashes of the fault plan end */
+    bool paused;         /* the fault plan keeps it from sending */
 } dlab_swim_node;
 
 /* A suspicion that others may confirm (Lifeguard). */
@@ -103,6 +110,11 @@ typedef struct dlab_swim {
     int64_t summed; /* metrics of views are accumulated up to this time */
     double messages, node_seconds;
     int table;
+    uint32_t absent; /* new members that have not joined yet */
+    dlab_rng join_rng;
+    dlab_fault_calendar calendar;
+    dlab_fault_cursor faults;
+    DLAB_TYPED_ROWS(dlab_event) held; /* messages and timers that wait for paused nodes */
 } dlab_swim;
 
 #define DLAB_SWIM_EVENTS(X)                               \
@@ -119,7 +131,9 @@ typedef struct dlab_swim {
     X(RESTART, "it starts again")                         \
     X(CUT, "the network is partitioned")                  \
     X(HEAL, "the partition ends")                         \
-    X(SERIES, "the views are recorded")
+    X(SERIES, "the views are recorded")                   \
+    X(JOIN, "a new member tries to join")                 \
+    X(FAULT, "faults of the plan begin or end")
 enum {
 #define X(code, text) DLAB_SWIM_##code,
     DLAB_SWIM_EVENTS(X)
@@ -201,10 +215,36 @@ static inline uint32_t dlab_swim_draw(dlab_swim *s, uint32_t node, uint32_t n, d
     }
 }
 
-/* Are the two nodes on the same side of any partition? */
-static inline bool dlab_swim_connected(const dlab_swim *s, uint32_t a, uint32_t b)
+/* Are the two nodes on the same side of the partition? */
+static inline bool dlab_swim_same_side(const dlab_swim *s, uint32_t a, uint32_t b)
 {
     return !s->cut || (a < s->border) == (b < s->border);
+}
+
+/* Does the link between two nodes work in both directions? */
+static inline bool dlab_swim_connected(const dlab_swim *s, uint32_t a, uint32_t b)
+{
+    return dlab_swim_same_side(s, a, b) && (s->faults.count == 0 || !(dlab_cursor_cuts(&s->faults, a, b) ||
+                                                                      dlab_cursor_cuts(&s->faults, b, a)));
+}
+
+/* A member that a node has not heard of is neither probed nor told anything, just like a dead one. So it is
+ * held dead in incarnation 0, and new members begin with incarnation 1. */
+static inline uint32_t dlab_swim_first_incarnation(const dlab_swim *s, uint32_t member)
+{
+    return member >= s->p->nodes;
+}
+static inline bool dlab_swim_is_unknown(const dlab_swim *s, uint32_t member, dlab_claim held)
+{
+    return held == dlab_claim_of(0, DLAB_MEMBER_DEAD) && member >= s->p->nodes;
+}
+
+/* Add a row to the table of events, if it is kept. An error is left in the context. */
+static inline void dlab_swim_tell(dlab_swim *s, uint32_t node, int32_t kind, uint32_t member)
+{
+    if (!dlab_wants(s->ctx, DLAB_GOSSIP_EVENTS_TABLE)) return;
+    const dlab_gossip_event row = { dlab_seconds(s->scheduler.now), node, kind, member };
+    (void)dlab_emit(s->ctx, DLAB_GOSSIP_EVENTS_TABLE, &row);
 }
 
 /* --- The service (swim.c) */
@@ -282,17 +322,32 @@ void dlab_swim_enter_order(dlab_swim *s, uint32_t node);
 
 /* --- Crashes, restarts and exchanges of whole lists (swim_membership.c) */
 
-/* The handlers of the events SYNC, REJOIN, CRASH or CHURN, and RESTART. */
+/* The handlers of the events SYNC, REJOIN, CRASH or CHURN, RESTART and JOIN. */
 int dlab_swim_sync(dlab_swim *s, const dlab_event *event);
 int dlab_swim_rejoin(dlab_swim *s, const dlab_event *event);
 int dlab_swim_crash(dlab_swim *s, const dlab_event *event);
 int dlab_swim_restart(dlab_swim *s, const dlab_event *event);
+int dlab_swim_join(dlab_swim *s, const dlab_event *event);
 
 /* Crash a node. */
 int dlab_swim_stop(dlab_swim *s, uint32_t node);
 
 /* Restart a node with the list of node `seed`; UINT32_MAX if it reaches no node. */
 int dlab_swim_recover(dlab_swim *s, uint32_t node, uint32_t seed);
+
+/* --- The fault plan (swim_faults.c) */
+
+/* Open the plan, and schedule its first fault. */
+int dlab_swim_open_faults(dlab_swim *s);
+
+/* The handler of the event FAULT. */
+int dlab_swim_fault(dlab_swim *s);
+
+/* Keep a message or timer for later if its node is paused, and return whether it is. */
+bool dlab_swim_hold(dlab_swim *s, const dlab_event *event);
+
+/* Schedule the events that were kept for a node. */
+int dlab_swim_release(dlab_swim *s, uint32_t node);
 
 /* --- Measurements (swim_monitor.c) */
 
@@ -304,6 +359,9 @@ void dlab_swim_count_dead(dlab_swim *s, uint32_t member, int by);
 
 /* Record the agreement time if every running node holds this crashed member dead. */
 void dlab_swim_note_agreement(dlab_swim *s, uint32_t member);
+
+/* Record the join time if every running node has heard of this new member. */
+void dlab_swim_note_join(dlab_swim *s, uint32_t member);
 
 /* Count a member as running, or as crashed, from now on. */
 void dlab_swim_move_member(dlab_swim *s, uint32_t member, bool running);

@@ -1,11 +1,12 @@
-/* Crashes, restarts and exchanges of whole lists. */
+/* Crashes, restarts, joins and exchanges of whole lists. */
 #include "models/links/gossip_membership/swim_internal.h"
 
-/* Can node a exchange lists with b? That needs b to be running, reachable and not slow at this moment. */
+/* Can node a exchange lists with b? That needs b to be running, reachable, and neither slow nor paused at
+ * this moment. */
 static bool can_talk(dlab_swim *s, uint32_t a, uint32_t b)
 {
     const int32_t slow = s->nodes[b].slow;
-    return s->running[b] && dlab_swim_connected(s, a, b) &&
+    return s->running[b] && dlab_swim_connected(s, a, b) && !dlab_cursor_stops(&s->faults, b) &&
            (slow < 0 || !dlab_trouble_at(&s->troubles[slow], s->scheduler.now));
 }
 
@@ -26,6 +27,7 @@ static int read_entry(dlab_swim *s, uint32_t reader, uint32_t member, dlab_claim
                      : claim,
         .from = reader,
     };
+    if (dlab_swim_is_unknown(s, member, claim)) return DLAB_OK;
     return claim == claim_held_by(s, reader, member) ? DLAB_OK : dlab_swim_apply_update(s, reader, &update);
 }
 
@@ -65,7 +67,9 @@ static bool is_dead(dlab_swim *s, uint32_t node, uint32_t other, uint32_t unused
 {
     (void)unused;
     if (dlab_step(s->ctx, 1)) return true;
-    return other != node && dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) == DLAB_MEMBER_DEAD;
+    const dlab_claim held = dlab_opinions_get(&s->views, node, other);
+    return other != node && dlab_claim_opinion(held) == DLAB_MEMBER_DEAD &&
+           !dlab_swim_is_unknown(s, other, held);
 }
 
 /* With d dead members among n, a node contacts a random one of them with probability d / (n - d). In a search
@@ -75,8 +79,8 @@ int dlab_swim_rejoin(dlab_swim *s, const dlab_event *event)
     const uint32_t node = event->node;
     dlab_swim_node *n = &s->nodes[node];
     if (!s->running[node] || event_restarts(event) != n->restarts) return DLAB_OK;
-    const double chance = (double)n->dead / (double)(s->count - n->dead);
-    if (n->dead > 0 && (s->bench != NULL || dlab_rng_unit(&n->choices) < chance)) {
+    const double chance = (double)(n->dead - n->strangers) / (double)(s->count - n->dead);
+    if (n->dead > n->strangers && (s->bench != NULL || dlab_rng_unit(&n->choices) < chance)) {
         const uint32_t other = dlab_swim_draw(s, node, s->count, is_dead, 0);
         if (s->ctx->err.code != DLAB_OK) return s->ctx->err.code;
         if (can_talk(s, node, other) && exchange(s, node, other)) return s->ctx->err.code;
@@ -89,13 +93,16 @@ int dlab_swim_rejoin(dlab_swim *s, const dlab_event *event)
 static int count_views_of(dlab_swim *s, uint32_t node, int by)
 {
     if (dlab_step(s->ctx, 1 + s->count / 200)) return s->ctx->err.code;
-    s->nodes[node].dead = 0;
+    s->nodes[node].dead = s->nodes[node].strangers = 0;
     for (uint32_t member = 0; member < s->count; member++) {
-        if (member == node ||
-            dlab_claim_opinion(dlab_opinions_get(&s->views, node, member)) != DLAB_MEMBER_DEAD)
-            continue;
+        const dlab_claim held = dlab_opinions_get(&s->views, node, member);
+        if (member == node || dlab_claim_opinion(held) != DLAB_MEMBER_DEAD) continue;
         dlab_swim_count_dead(s, member, by);
         s->nodes[node].dead++;
+        if (!dlab_swim_is_unknown(s, member, held)) continue;
+        s->nodes[node].strangers++;
+        s->nodes[member].unknown_to += (uint32_t)by;
+        dlab_swim_note_join(s, member);
     }
     return DLAB_OK;
 }
@@ -103,6 +110,7 @@ static int count_views_of(dlab_swim *s, uint32_t node, int by)
 int dlab_swim_stop(dlab_swim *s, uint32_t node)
 {
     dlab_swim_node *n = &s->nodes[node];
+    dlab_swim_tell(s, node, DLAB_GOSSIP_CRASHES, node);
     dlab_swim_count_questions(s, node);
     dlab_swim_sum_views(s);
     if (count_views_of(s, node, -1)) return s->ctx->err.code;
@@ -112,7 +120,7 @@ int dlab_swim_stop(dlab_swim *s, uint32_t node)
     n->since = s->scheduler.now;
     n->waiting = n->gossips = n->detected = n->agreed = n->probed = false;
     for (uint32_t member = 0; member < s->count; member++) dlab_swim_note_agreement(s, member);
-    return DLAB_OK;
+    return s->held.count > 0 ? dlab_swim_release(s, node) : DLAB_OK;
 }
 
 /* A random running node crashes; at least one stays. */
@@ -133,14 +141,41 @@ int dlab_swim_crash(dlab_swim *s, const dlab_event *event)
     return dlab_swim_schedule(s, event->time + down, DLAB_SWIM_RESTART, node, s->nodes[node].restarts, 0);
 }
 
+/* A random member that the node can talk to; UINT32_MAX if it finds none. */
+static uint32_t find_seed(dlab_swim *s, uint32_t node, dlab_rng *rng)
+{
+    for (uint32_t tries = 0; tries < 4 * s->count; tries++) {
+        const uint32_t k = (uint32_t)dlab_rng_below(rng, s->count);
+        if (k != node && can_talk(s, node, k)) return k;
+    }
+    return UINT32_MAX;
+}
+
 int dlab_swim_restart(dlab_swim *s, const dlab_event *event)
 {
-    uint32_t seed = UINT32_MAX;
-    for (uint32_t tries = 0; tries < 4 * s->count && seed == UINT32_MAX; tries++) {
-        const uint32_t k = (uint32_t)dlab_rng_below(&s->fault_rng, s->count);
-        if (k != event->node && can_talk(s, event->node, k)) seed = k;
-    }
-    return dlab_swim_recover(s, event->node, seed);
+    const uint32_t node = event->node;
+    s->nodes[node].awaits_restart = dlab_cursor_strikes(&s->faults, DLAB_KINDS_CRASH, node);
+    if (s->nodes[node].awaits_restart) return DLAB_OK;
+    dlab_swim_tell(s, node, DLAB_GOSSIP_RESTARTS, node);
+    return dlab_swim_recover(s, node, find_seed(s, node, &s->fault_rng));
+}
+
+/* A new member that reaches nobody tries again after a probe interval. */
+int dlab_swim_join(dlab_swim *s, const dlab_event *event)
+{
+    const uint32_t node = event->node;
+    const uint32_t seed = dlab_cursor_stops(&s->faults, node) ? UINT32_MAX : find_seed(s, node, &s->join_rng);
+    if (seed == UINT32_MAX)
+        return dlab_step(s->ctx, s->count / 16)
+                   ? s->ctx->err.code
+                   : dlab_swim_schedule(s, event->time + s->interval, DLAB_SWIM_JOIN, node, 0, 0);
+    dlab_swim_tell(s, node, DLAB_GOSSIP_JOINS, node);
+    dlab_swim_sum_views(s);
+    s->absent--;
+    s->messages += 2;
+    if (dlab_swim_recover(s, node, seed)) return s->ctx->err.code;
+    const dlab_swim_update alive = { .member = node, .claim = claim_held_by(s, node, node), .from = node };
+    return dlab_swim_queue_updates(s, node, &alive);
 }
 
 /* The node has lost its state. It copies the seed's list, and then learns what the seed claims about it. */
@@ -149,7 +184,8 @@ int dlab_swim_recover(dlab_swim *s, uint32_t node, uint32_t seed)
     dlab_swim_node *n = &s->nodes[node];
     dlab_swim_sum_views(s);
     n->restarts++;
-    n->incarnation = n->awareness = 0;
+    n->incarnation = dlab_swim_first_incarnation(s, node);
+    n->awareness = 0;
     n->since = n->last_tick = s->scheduler.now;
     for (uint32_t k = 0; k < s->views.disputed_count && seed != UINT32_MAX; k++) {
         const uint32_t member = s->views.disputed[k];

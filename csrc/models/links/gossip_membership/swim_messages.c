@@ -30,10 +30,15 @@ int dlab_swim_send(dlab_swim *s, dlab_swim_message *message, uint32_t to)
     const bool only_asks = message->kind == DLAB_SWIM_MESSAGE_QUESTION && s->p->mode == DLAB_GOSSIP_PULL;
     if (!only_asks) dlab_swim_piggyback(s, message->from, message);
     s->messages++;
-    const bool lost = s->p->loss > 0 && dlab_rng_unit(&n->chances) < s->p->loss;
-    if (!lost && s->running[to] && dlab_swim_connected(s, message->from, to))
-        return dlab_swim_schedule(s, s->scheduler.now + s->hop, DLAB_SWIM_MESSAGE, to,
-                                  message_payload(message), 0);
+    bool lost = s->p->loss > 0 && dlab_rng_unit(&n->chances) < s->p->loss;
+    int64_t hop = s->hop;
+    if (s->faults.count > 0) {
+        lost |= dlab_cursor_loses(&s->faults, message->from, to, &n->chances);
+        hop = dlab_cursor_delay(&s->faults, message->from, to, hop);
+    }
+    if (!lost && s->running[to] && dlab_swim_same_side(s, message->from, to))
+        return dlab_swim_schedule(s, s->scheduler.now + hop, DLAB_SWIM_MESSAGE, to, message_payload(message),
+                                  0);
     discard(s, message);
     return DLAB_OK;
 }
@@ -124,6 +129,8 @@ static int suspect(dlab_swim *s, uint32_t node)
     if (dlab_claim_opinion(held) == DLAB_MEMBER_ALIVE && s->running[n->target] &&
         dlab_swim_connected(s, node, n->target) && s->scheduler.now >= s->begin)
         s->m->false_suspicions++;
+    if (dlab_claim_opinion(held) == DLAB_MEMBER_ALIVE)
+        dlab_swim_tell(s, node, DLAB_GOSSIP_SUSPECTS, n->target);
     return dlab_swim_apply_update(s, node, &update);
 }
 
@@ -292,7 +299,7 @@ void dlab_swim_count_questions(dlab_swim *s, uint32_t node)
     if (!pulls(s) || n->gossips) return;
     const double before = n->last_tick < n->phase ? 0 : (double)((n->last_tick - n->phase) / s->period + 1);
     const double rounds = now < n->phase ? 0 : (double)((now - n->phase) / s->period + 1);
-    s->messages += (rounds - before) * (double)s->p->fanout * (2 - s->p->loss);
+    if (!n->paused) s->messages += (rounds - before) * (double)s->p->fanout * (2 - s->p->loss);
     n->last_tick = now;
 }
 

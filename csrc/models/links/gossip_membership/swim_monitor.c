@@ -20,7 +20,7 @@ const dlab_field dlab_swim_metric_fields[] = {
                .doc = "Probability that two running nodes disagree whether a third one is dead, over time."),
     DLAB_FIELD(dlab_swim_metrics, wrong_views, DLAB_MEASURED_SHARE,
                .doc = "Share of wrong entries in the lists of the running nodes: the dead held alive, the "
-                      "living held dead."),
+                      "living held dead or not known."),
     DLAB_FIELD(dlab_swim_metrics, false_suspicions, DLAB_COUNTED,
                .doc = "How often a node suspects a running one after a probe."),
     DLAB_FIELD(dlab_swim_metrics, false_positives, DLAB_COUNTED,
@@ -29,6 +29,8 @@ const dlab_field dlab_swim_metric_fields[] = {
                .doc = "Those of the false positives that are about nodes which are never slow."),
     DLAB_FIELD(dlab_swim_metrics, message_rate, .unit = "1/s", .max = INFINITY, .may_be_nan = true,
                .doc = "Messages that a running node sends per second."),
+    DLAB_FIELD(dlab_swim_metrics, join_time, .unit = "s", .max = INFINITY,
+               .doc = "Time from the arrival of a new member until all running nodes have heard of it."),
     DLAB_END,
 };
 
@@ -38,7 +40,8 @@ const dlab_field dlab_views_columns[] = {
                .doc = "Probability that two running nodes disagree whether a third one is dead."),
     DLAB_FIELD(dlab_views_row, wrong_views, .max = 1 + 1e-9,
                .doc = "Share of wrong entries in the lists of the running nodes."),
-    DLAB_FIELD(dlab_views_row, running, .max = INFINITY, .doc = "Number of running nodes."),
+    DLAB_FIELD(dlab_views_row, running, .max = INFINITY,
+               .doc = "Number of running nodes, paused ones included."),
     DLAB_FIELD(dlab_views_row, suspected, .max = INFINITY,
                .doc = "Number of members that a running node suspects."),
     DLAB_FIELD(dlab_views_row, declared_dead, .max = INFINITY,
@@ -47,10 +50,11 @@ const dlab_field dlab_views_columns[] = {
 };
 
 /* The current divergence and share of wrong views. If d of o observers hold a member dead, two of them
- * disagree with probability 2 d (o - d) / (o (o - 1)). A running member does not observe itself. */
+ * disagree with probability 2 d (o - d) / (o (o - 1)). A running member does not observe itself. Members
+ * that have not joined yet are left out. */
 static void views_now(const dlab_swim *s, double *divergence, double *wrong)
 {
-    const double n = s->count, up = s->up;
+    const double n = s->count, up = s->up, absent = s->absent;
     const double observers[2] = { up, up - 1 }, members[2] = { n - up, up };
     double apart = 0, entries = 0;
     *wrong = s->sums.once[1] + members[0] * observers[0] - s->sums.once[0];
@@ -59,7 +63,8 @@ static void views_now(const dlab_swim *s, double *divergence, double *wrong)
         entries += members[k] * o;
         if (o > 1) apart += 2 * (o * s->sums.once[k] - s->sums.squared[k]) / (o * (o - 1));
     }
-    *divergence = apart / n;
+    entries -= absent * up;
+    *divergence = apart / (n - absent);
     *wrong = entries > 0 ? *wrong / entries : 0;
 }
 
@@ -78,9 +83,19 @@ void dlab_swim_sum_views(dlab_swim *s)
 void dlab_swim_note_agreement(dlab_swim *s, uint32_t member)
 {
     dlab_swim_node *n = &s->nodes[member];
-    if (s->running[member] || n->agreed || !n->detected || s->dead_to[member] < s->up) return;
+    if (s->running[member] || n->agreed || !n->detected || s->dead_to[member] < s->up || s->up == 0) return;
     n->agreed = true;
     dlab_histogram_record(&s->m->agreement_time, s->scheduler.now - n->since);
+    dlab_swim_tell(s, member, DLAB_GOSSIP_DEAD_TO_ALL, member);
+}
+
+void dlab_swim_note_join(dlab_swim *s, uint32_t member)
+{
+    dlab_swim_node *n = &s->nodes[member];
+    if (!n->unannounced || !s->running[member] || n->unknown_to > 0) return;
+    n->unannounced = false;
+    dlab_histogram_record(&s->m->join_time, s->scheduler.now - n->arrived);
+    dlab_swim_tell(s, member, DLAB_GOSSIP_KNOWN_TO_ALL, member);
 }
 
 void dlab_swim_count_dead(dlab_swim *s, uint32_t member, int by)
@@ -109,6 +124,7 @@ void dlab_swim_declared(dlab_swim *s, uint32_t node, uint32_t member, dlab_claim
 {
     dlab_swim_node *n = &s->nodes[member];
     const int64_t now = s->scheduler.now, least = s->suspicion;
+    dlab_swim_tell(s, node, DLAB_GOSSIP_DECLARES_DEAD, member);
     if (!s->running[member]) {
         if (!n->detected) dlab_histogram_record(&s->m->detection_time, now - n->since);
         n->detected = true;
@@ -128,7 +144,7 @@ int dlab_swim_series(dlab_swim *s, const dlab_event *event)
     dlab_views_row row = { .time = (double)event->time * 1e-9, .running = s->up };
     views_now(s, &row.divergence, &row.wrong_views);
     if (dlab_step(s->ctx, 1 + s->count / 100)) return s->ctx->err.code;
-    for (uint32_t k = 0; k < s->count; k++) row.declared_dead += s->dead_to[k] > 0;
+    for (uint32_t k = 0; k < s->count; k++) row.declared_dead += s->dead_to[k] > s->nodes[k].unknown_to;
     for (uint32_t k = 0; k < s->views.disputed_count; k++) {
         const uint32_t member = s->views.disputed[k];
         bool suspected = false;

@@ -170,6 +170,7 @@ static int refute(dlab_swim *s, uint32_t node, dlab_claim heard)
     if (n->incarnation > DLAB_INCARNATION_MAX)
         return dlab_fail(&s->ctx->err, DLAB_ELIMIT, "a node has refuted more than %d claims",
                          DLAB_INCARNATION_MAX);
+    dlab_swim_tell(s, node, DLAB_GOSSIP_REFUTES, node);
     if (s->p->lifeguard && n->awareness < DLAB_AWARENESS_MAX) n->awareness++;
     const dlab_swim_update update = { .member = node,
                                       .claim = dlab_claim_of(n->incarnation, DLAB_MEMBER_ALIVE),
@@ -190,6 +191,11 @@ int dlab_swim_apply_update(dlab_swim *s, uint32_t node, const dlab_swim_update *
         dlab_break(&s->m->invariants, 1 + DLAB_CLAIM_INCARNATIONS_GROW);
     const int dead = (opinion == DLAB_MEMBER_DEAD) - (dlab_claim_opinion(held) == DLAB_MEMBER_DEAD);
     if (dlab_opinions_set(&s->views, node, update->member, update->claim)) return s->ctx->err.code;
+    if (dlab_swim_is_unknown(s, update->member, held)) {
+        s->nodes[node].strangers--;
+        s->nodes[update->member].unknown_to--;
+        dlab_swim_note_join(s, update->member);
+    }
     if (dead != 0) {
         s->nodes[node].dead += (uint32_t)dead;
         dlab_swim_count_dead(s, update->member, dead);

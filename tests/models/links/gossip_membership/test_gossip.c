@@ -70,14 +70,19 @@ static void count_anew(const dlab_swim *s)
     double once[2] = { 0, 0 }, squared[2] = { 0, 0 };
     uint32_t up = 0, carriers = 0;
     for (uint32_t member = 0; member < s->count; member++) {
-        uint32_t dead = 0, held = 0;
+        uint32_t dead = 0, held = 0, unknown_to = 0, strangers = 0;
         for (uint32_t i = 0; i < s->count; i++) {
             if (i == member) continue;
             dead += s->running[i] &&
                     dlab_claim_opinion(dlab_opinions_get(&s->views, i, member)) == DLAB_MEMBER_DEAD;
             held += dlab_claim_opinion(dlab_opinions_get(&s->views, member, i)) == DLAB_MEMBER_DEAD;
+            unknown_to +=
+                s->running[i] && dlab_swim_is_unknown(s, member, dlab_opinions_get(&s->views, i, member));
+            strangers += dlab_swim_is_unknown(s, i, dlab_opinions_get(&s->views, member, i));
         }
         assert_int_equal(dead, s->dead_to[member]);
+        assert_int_equal(unknown_to, s->nodes[member].unknown_to);
+        if (s->running[member]) assert_int_equal(strangers, s->nodes[member].strangers);
         if (s->running[member]) assert_int_equal(held, s->nodes[member].dead);
         once[s->running[member]] += dead;
         squared[s->running[member]] += (double)dead * dead;
@@ -113,9 +118,11 @@ static void counts_are_kept_through_all_troubles(void **state)
         p.slow_nodes = 5;
         p.lifeguard = mode % 2 == 1;
         p.duration = 200;
+        p.joins = mode < 2 ? 0 : 12;
         p.partition = (dlab_distribution){ .kind = DLAB_DIST_CONSTANT, .p = { 40 } };
         assert_int_equal(dlab_histogram_open(&m.detection_time, &ctx.arena, &ctx.err), 0);
         assert_int_equal(dlab_histogram_open(&m.agreement_time, &ctx.arena, &ctx.err), 0);
+        assert_int_equal(dlab_histogram_open(&m.join_time, &ctx.arena, &ctx.err), 0);
         assert_int_equal(dlab_swim_open(&s, &p, &m, 0, &ctx), 0);
         while (dlab_swim_next(&s))
             if (++turn % 50 == 0) count_anew(&s);

@@ -88,6 +88,7 @@ def test_lpbcast_sends_each_node_s_copies_once():
 
 
 @pytest.mark.parametrize("mode", ["push", "pull", "push_pull", "lpbcast"])
+@pytest.mark.filterwarnings("ignore:.*no effect")
 def test_every_way_to_spread_a_rumour_ends(mode):
     rules = {"stop": ["never", "counter", "coin"], "timing": ["rounds", "random"]}
     sweep = rumour(
