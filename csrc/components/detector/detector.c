@@ -22,20 +22,21 @@ const dlab_field dlab_detector_fields[] = {
                .doc =
                    "fixed: a constant timeout; chen: adapts to the mean delay; phi: adapts to the mean and "
                    "deviation of the intervals between arrivals."),
-    DLAB_FIELD(
-        dlab_detector_params, timer_from, .choices = DLAB_NAMES(DLAB_TIMER_FROMS),
-        .doc = "Start of the timeout, if detector = fixed: when a heartbeat was due, or the last arrival."),
+    DLAB_FIELD(dlab_detector_params, timer_from, .choices = DLAB_NAMES(DLAB_TIMER_FROMS),
+               .when = "detector = fixed",
+               .doc = "Start of the timeout: when a heartbeat was due, or the last arrival."),
     DLAB_FIELD(dlab_detector_params, timeout, DLAB_TIMER, .dflt = 3, .low = 0.04, .high = 10,
-               .doc = "How long to wait for a heartbeat, if detector = fixed."),
+               .when = "detector = fixed", .doc = "How long to wait for a heartbeat."),
     DLAB_FIELD(dlab_detector_params, margin, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 5,
-               .doc = "How long to wait after the next heartbeat is expected, if detector = chen."),
+               .when = "detector = chen", .doc = "How long to wait after the next heartbeat is expected."),
     DLAB_FIELD(dlab_detector_params, phi, .dflt = 8, .min = 0.5, .max = 100, .low = 1, .high = 16,
-               .doc = "Suspect once a silence this long has a probability below 10^-phi, if detector = phi."),
+               .when = "detector = phi",
+               .doc = "Suspect once a silence this long has a probability below 10^-phi."),
     DLAB_FIELD(dlab_detector_params, deviation_min, DLAB_TIME, .dflt = 0.1, .low = 0, .high = 1,
-               .doc = "Smallest standard deviation that is assumed, if detector = phi."),
+               .when = "detector = phi", .doc = "Smallest standard deviation that is assumed."),
     DLAB_FIELD(dlab_detector_params, window, .dflt = 100, .min = 1, .max = WINDOW_MAX, .low = 10,
-               .high = 1000, .log_scale = true,
-               .doc = "Number of recent arrivals to learn from, if detector = chen or phi."),
+               .high = 1000, .log_scale = true, .when = "detector = chen|phi",
+               .doc = "Number of recent arrivals to learn from."),
     DLAB_END,
 };
 

@@ -25,7 +25,8 @@ typedef struct dlab_trouble_params {
       .doc = (rate_doc) },                                                                               \
     {                                                                                                    \
         .name = #m, .offset = offsetof(S, m.length), .type = DLAB_DISTRIBUTION, .unit = "s", .max = 1e6, \
-        .low = 0.01, .high = 600, .log_scale = true, .text = (usual_length), .doc = (length_doc)         \
+        .low = 0.01, .high = 600, .log_scale = true, .text = (usual_length), .when = #m "_rate",         \
+        .doc = (length_doc)                                                                              \
     }
 
 typedef struct dlab_trouble {

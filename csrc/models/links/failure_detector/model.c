@@ -10,7 +10,8 @@
  *
  * Assumptions: heartbeat i is due after i intervals on a clock that all share; pauses, cuts and gray failures
  * are alternating renewal processes; suspecting a paused or gray process is a mistake, because it is alive.
- * The detectors and their theory are in detector.h. */
+ * A fault plan can also crash the process for a while. That time is left out of the mistakes, and a suspicion
+ * in it counts as a detection. The detectors and their theory are in detector.h. */
 #include <math.h>
 #include <stdio.h>
 
@@ -31,13 +32,13 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, heartbeat_interval, .unit = "s", .display = "ms", .log_scale = true, .dflt = 1,
                .min = 1e-4, .max = 1e6, .low = 0.05, .high = 10, .group = "Heartbeats",
                .doc = "Time between heartbeats."),
-    DLAB_FIELD(params, delay, DLAB_TIME, .text = "lognormal(median=20ms, sigma=1)", .low = 1e-3, .high = 1,
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "lognormal(median=20ms, sigma=1)", .low = 1e-3, .high = 5,
                .doc = "One-way delay of a heartbeat."),
     DLAB_FIELD(params, loss, DLAB_SHARE, .dflt = 0.01, .high = 0.2,
                .doc = "Probability that a heartbeat is lost."),
     DLAB_FIELD(params, observers, .dflt = 3, .min = 1, .max = OBSERVERS_MAX, .high = 5, .low = 1,
                .doc = "Number of observers, each with its own link and detector."),
-    DLAB_FIELD(params, client_observers, .max = OBSERVERS_MAX, .high = 3,
+    DLAB_FIELD(params, client_observers, .max = OBSERVERS_MAX, .high = 3, .when = "gray_rate",
                .doc =
                    "Number of observers that monitor replies to their own requests instead of heartbeats."),
     DLAB_GROUP(params, detector, dlab_detector_fields, .group = "Detector"),
@@ -50,15 +51,23 @@ static const dlab_field param_fields[] = {
     DLAB_TROUBLE(params, gray, NULL, 0, "exponential(60s)", "Gray failures per second of healthy time.",
                  "Length of a gray failure: heartbeats continue, requests go unanswered."),
     DLAB_FIELD(params, gray_loss, DLAB_SHARE, .dflt = 1, .low = 0.5, .high = 1,
+               .when = "gray_rate and client_observers",
                .doc = "Share of requests that go unanswered during a gray failure."),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 1000, .min = 1e-3, .max = 1e9, .low = 100,
                .high = 10000, .log_scale = true, .group = "Run",
                .doc = "Time until the crash, plus up to one heartbeat interval."),
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 10, .high = 100,
                .doc = "Time before mistakes are counted."),
+    DLAB_FIELD(
+        params, faults,
+        DLAB_PLAN_FIELD("Crashes, pauses and faults of links. Node 0 is `process`, and node k + 1 is "
+                            "`observer.k`. A node that is down neither sends nor hears heartbeats.")),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 10, .low = 0.1, .high = 100, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
+
+static const dlab_when conditions[] = { DLAB_WHEN("pause", "result.pauses"), DLAB_WHEN_END };
 
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, quality, dlab_detector_quality_fields),
@@ -69,6 +78,8 @@ static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, gray_hidden, DLAB_MEASURED_SHARE,
                .doc = "Share of gray time in which a client suspects the process and no monitor does."),
     DLAB_FIELD(metrics, messages, DLAB_COUNTED, .doc = "Heartbeats and replies sent, including lost ones."),
+    DLAB_FIELD(metrics, pauses, DLAB_COUNTED,
+               .doc = "Number of pauses that pause_rate caused, also in the warm-up."),
     DLAB_END,
 };
 
@@ -91,10 +102,26 @@ static const dlab_field troubles_columns[] = {
     DLAB_END,
 };
 
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE,
+               .doc = "Heartbeats that arrive per second, at all observers together."),
+    DLAB_FIELD(series_row, suspected, DLAB_MEASURED_SHARE,
+               .doc = "Share of the time in which an observer suspects the process."),
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+               .doc = "Number of nodes that the fault plan leaves running at its end."),
+    DLAB_END,
+};
+
 static const dlab_table output_tables[] = {
-    DLAB_ROWS(beats, "Every heartbeat (or reply) to every observer."),
+    DLAB_EVENT_ROWS(beats, "Every heartbeat (or reply) to every observer."),
     DLAB_ROWS(troubles, "What was really wrong: every pause, gray failure and cut link, and the crash."),
     DLAB_SUSPICIONS_TABLE,
+    { .name = "series",
+      .doc = "Heartbeats and suspicions in each interval before the final crash.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
     { .name = NULL },
 };
 
@@ -112,7 +139,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     const params *p = params_;
     const double beats = p->duration / p->heartbeat_interval,
                  troubles = fmax(fmax(p->pause.rate, p->link_cut.rate), p->gray.rate) * p->duration;
-    (void)pool;
     if (p->client_observers > p->observers)
         return dlab_fail(err, DLAB_EINVAL, "client_observers = %lld must be at most observers = %lld",
                          (long long)p->client_observers, (long long)p->observers);
@@ -125,7 +151,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->warmup >= p->duration)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be below duration = %g s", p->warmup,
                          p->duration);
-    return DLAB_OK;
+    return dlab_calendar_check(p->faults, 1 + p->observers, "observers + 1", pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -158,7 +184,8 @@ static const char *const theory_columns[] = { "false_suspicion", "mistake_rate",
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const bool quiet = p->pause.rate == 0 && p->link_cut.rate == 0 && p->gray.rate == 0;
+    const bool quiet =
+        p->pause.rate == 0 && p->link_cut.rate == 0 && p->gray.rate == 0 && p->faults.count == 0;
     dlab_detector_qos qos;
     if (dlab_detector_theory(&p->detector, p->heartbeat_interval, p->loss, &p->delay, &qos, ctx))
         return ctx->err.code;
@@ -166,6 +193,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool seen = quiet && mistakes >= 1 && p->warmup >= p->detector.timeout + p->heartbeat_interval;
     dlab_assume(ctx, !isnan(qos.accuracy), NULL,
                 "detector = fixed with timer_from = send, and a timeout of not too many heartbeats");
+    dlab_assume(ctx, p->faults.count == 0, NULL, "no faults");
     dlab_assume(ctx, quiet, NULL, "no pauses, cut links or gray failures");
     dlab_explain_nan(
         ctx, NULL,
@@ -180,7 +208,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_links_failure_detector = {
     DLAB_DESCRIPTOR,
     .name = "links.failure_detector",
-    .headline = "x=timeout y=accuracy delay=exponential(100ms) heartbeat_interval=0.2",
+    .headline = "x=timeout:0.04:3 y=mistake_rate by=loss:0.01|0.05|0.2 duration=5000 reps=5",
+    .essentials = "detector timeout heartbeat_interval loss delay pause_rate",
+    .conditions = conditions,
     .title = "Failure detectors: crashed, slow or unreachable?",
     .doc =
         "A process sends heartbeats to observers until it crashes. Each observer suspects it by a fixed "

@@ -5,31 +5,6 @@
 
 #include "models/links/failure_detector/internal.h"
 
-typedef struct span {
-    int64_t from, to;
-} span;
-
-/* The suspicions of one observer, in order. */
-typedef struct spans {
-    span *rows;
-    size_t count, next;
-} spans;
-
-typedef struct beat {
-    int64_t at, number;
-} beat;
-
-typedef struct run_state {
-    const params *p;
-    dlab_failure_detector_bugs planted;
-    metrics *m;
-    dlab_ctx *ctx;
-    int64_t interval, begin, crash; /* mistakes count from begin to crash */
-    int64_t beats;                  /* heartbeats that are due before the crash */
-    beat *arrivals;
-    spans seen[OBSERVERS_MAX];
-} run_state;
-
 static int by_arrival(const void *x, const void *y)
 {
     const beat *a = x, *b = y;
@@ -46,7 +21,7 @@ static int64_t arrivals_of(run_state *w, uint32_t observer)
     const bool client = observer >= (uint32_t)(p->observers - p->client_observers);
     dlab_trouble pause, cut, gray;
     dlab_sampler delay;
-    dlab_rng delays, chances;
+    dlab_rng delays, chances, degraded;
     int64_t count = 0;
     if (dlab_trouble_open(&pause, &p->pause, DLAB_PURPOSE_PAUSE, 0, w->ctx) ||
         dlab_trouble_open(&cut, &p->link_cut, DLAB_PURPOSE_FAULT, observer, w->ctx) ||
@@ -55,15 +30,25 @@ static int64_t arrivals_of(run_state *w, uint32_t observer)
         return -1;
     dlab_stream(w->ctx, &delays, DLAB_PURPOSE_LINK, observer);
     dlab_stream(w->ctx, &chances, DLAB_PURPOSE_CHANCE, observer);
+    dlab_stream(w->ctx, &degraded, dlab_purpose_of("links.detector.degraded"), observer);
+    dlab_cursor_rewind(&w->faults);
     for (int64_t i = 1; i <= w->beats; i++) {
-        const int64_t due = i * w->interval, delayed = dlab_sample_ns(&delay, &delays);
+        const int64_t due = i * w->interval;
+        int64_t delayed = dlab_sample_ns(&delay, &delays);
         const bool lost = dlab_rng_unit(&chances) < p->loss,
                    unanswered = dlab_rng_unit(&chances) < p->gray_loss;
         if (i % 256 == 1 && dlab_step(w->ctx, 77)) return -1;
-        if (dlab_trouble_at(&pause, due)) continue;
+        dlab_cursor_seek(&w->faults, due);
+        if (dlab_trouble_at(&pause, due) || dlab_cursor_stops(&w->faults, PROCESS_NODE)) continue;
         w->m->messages++;
-        const bool arrives =
+        bool arrives =
             !(dlab_trouble_at(&cut, due) || lost || (client && dlab_trouble_at(&gray, due) && unanswered));
+        if (w->faults.count > 0) {
+            const uint32_t to = node_of(observer);
+            arrives &= !dlab_cursor_stops(&w->faults, to) &&
+                       !dlab_cursor_loses(&w->faults, PROCESS_NODE, to, &degraded);
+            delayed = dlab_cursor_delay(&w->faults, PROCESS_NODE, to, delayed);
+        }
         if (arrives) w->arrivals[count++] = (beat){ due + delayed, i };
         const beats_row row = { observer, i, dlab_seconds(due), arrives ? dlab_seconds(due + delayed) : NAN };
         if (dlab_emit(w->ctx, BEATS_TABLE, &row)) return -1;
@@ -86,15 +71,24 @@ static void count_deadlines(run_state *w, const beat *arrivals, int64_t count)
 {
     const int64_t timeout = dlab_ns(w->p->detector.timeout);
     int64_t newest = 0, k = 0;
+    spans down = w->down;
     for (int64_t i = 1; i <= w->beats; i++) {
         const int64_t until = i * w->interval + timeout;
         if (until >= w->crash) return;
         for (; k < count && arrivals[k].at <= until; k++)
             if (arrivals[k].number > newest) newest = arrivals[k].number;
-        if (until < w->begin) continue;
+        if (until < w->begin || covered(&down, until, until + 1) > 0) continue;
         w->m->quality.false_suspicion.num += newest < i;
         w->m->quality.false_suspicion.den += 1;
     }
+}
+
+static int keep_arrivals(run_state *w, spans *heard, size_t count)
+{
+    heard->rows = dlab_alloc(w->ctx, count + 1, sizeof *heard->rows);
+    for (; heard->rows != NULL && heard->count < count; heard->count++)
+        heard->rows[heard->count] = (span){ w->arrivals[heard->count].at, w->arrivals[heard->count].at + 1 };
+    return w->ctx->err.code;
 }
 
 /* Run one observer's detector over its arrivals and record its suspicions, up to the final one. */
@@ -107,6 +101,8 @@ static int observe(run_state *w, uint32_t observer)
     const int64_t count = arrivals_of(w, observer);
     if (w->planted.timer_from_last_arrival) rules.timer_from = DLAB_TIMER_FROM_LAST_ARRIVAL;
     if (count < 0 || dlab_detector_open(&d, &rules, w->interval, w->ctx)) return w->ctx->err.code;
+    if (dlab_wants(w->ctx, SERIES_TABLE) && keep_arrivals(w, &w->heard[observer], (size_t)count))
+        return w->ctx->err.code;
     d.old_revives = w->planted.old_revives;
     w->seen[observer].rows = dlab_alloc(w->ctx, (size_t)count + 2, sizeof(span));
     if (w->seen[observer].rows == NULL) return w->ctx->err.code;
@@ -130,28 +126,35 @@ static int observe(run_state *w, uint32_t observer)
     return DLAB_OK;
 }
 
-static int64_t overlap(const span *s, int64_t from, int64_t to)
-{
-    const int64_t low = s->from > from ? s->from : from, high = s->to < to ? s->to : to;
-    return high > low ? high - low : 0;
-}
-
-/* Mistakes are suspicions that begin between `begin` and the crash; accuracy is the share of that time
- * without suspicion. */
+/* Mistakes are suspicions of the live process that begin between `begin` and the crash; accuracy is the share
+ * of that time without suspicion. */
 static void count_mistakes(run_state *w, const spans *s)
 {
     dlab_detector_quality *q = &w->m->quality;
+    spans down = w->down;
+    const double alive = dlab_seconds(w->crash - w->begin - covered(&down, w->begin, w->crash));
     double bad = 0;
     for (size_t k = 0; k < s->count; k++) {
         const span *row = &s->rows[k];
-        bad += dlab_seconds(overlap(row, w->begin, w->crash));
-        if (row->from < w->begin || row->from >= w->crash) continue;
+        const int64_t from = row->from > w->begin ? row->from : w->begin;
+        bad += dlab_seconds(overlap(row, w->begin, w->crash) - covered(&down, from, row->to));
+        if (row->from < w->begin || row->from >= w->crash || covered(&down, from, from + 1) > 0) continue;
         q->mistake_rate.num += 1;
         if (row->to <= w->crash) dlab_histogram_record(&q->mistake_duration, row->to - row->from);
     }
-    q->mistake_rate.den += dlab_seconds(w->crash - w->begin);
-    q->accuracy.num += dlab_seconds(w->crash - w->begin) - bad;
-    q->accuracy.den += dlab_seconds(w->crash - w->begin);
+    q->mistake_rate.den += alive;
+    q->accuracy.num += fmax(alive - bad, 0);
+    q->accuracy.den += alive;
+}
+
+/* A crash from which the process restarts is detected by the first suspicion while it is down, if any. */
+static void count_detections(run_state *w, spans seen)
+{
+    for (const span *down = w->down.rows; down != NULL && down < w->down.rows + w->down.count; down++) {
+        if (down->from < w->begin || covered(&seen, down->from, down->to) == 0) continue;
+        const int64_t since = seen.rows[seen.next].from;
+        dlab_histogram_record(&w->m->quality.detection_time, since > down->from ? since - down->from : 0);
+    }
 }
 
 /* Is time `at` within one of the spans? Lowers *change to the time at which the answer changes. The times of
@@ -175,15 +178,17 @@ static int compare_observers(run_state *w)
     dlab_trouble gray;
     if (dlab_trouble_open(&gray, &w->p->gray, DLAB_PURPOSE_FAULT, PURPOSE_GRAY, w->ctx))
         return w->ctx->err.code;
+    spans down = w->down;
     for (int64_t now = w->begin; now < w->crash;) {
         int64_t change = w->crash;
         uint32_t by_monitors = 0, by_clients = 0;
         for (uint32_t k = 0; k < n; k++)
             *(k < monitors ? &by_monitors : &by_clients) += inside(&w->seen[k], now, &change);
+        const bool alive = !inside(&down, now, &change);
         const bool is_gray = dlab_trouble_at(&gray, now);
         if (dlab_trouble_change(&gray, now) < change) change = dlab_trouble_change(&gray, now);
         const uint32_t suspicious = by_monitors + by_clients;
-        const double long_for = dlab_seconds(change - now);
+        const double long_for = alive ? dlab_seconds(change - now) : 0;
         if (dlab_step(w->ctx, 1)) return w->ctx->err.code;
         m->disagreement.num += suspicious > 0 && suspicious < n ? long_for : 0;
         m->suspected_by_all.num += suspicious == n ? long_for : 0;
@@ -196,32 +201,44 @@ static int compare_observers(run_state *w)
     return DLAB_OK;
 }
 
-/* Emit every interval of one kind of trouble that begins before the crash. */
-static int emit_trouble(run_state *w, int32_t kind, const dlab_trouble_params *how, dlab_purpose purpose,
-                        uint32_t entity)
+static int count_pauses(run_state *w)
 {
-    dlab_trouble t;
-    if (dlab_trouble_open(&t, how, purpose, entity, w->ctx)) return w->ctx->err.code;
-    while (t.from < w->crash) {
-        const troubles_row row = { kind, kind == TROUBLE_LINK_CUT ? (int64_t)entity : -1,
-                                   dlab_seconds(t.from), dlab_seconds(t.to) };
-        if (dlab_emit(w->ctx, TROUBLES_TABLE, &row) || dlab_step(w->ctx, 1)) return w->ctx->err.code;
-        (void)dlab_trouble_at(&t, t.to);
-    }
+    dlab_trouble pause;
+    if (dlab_trouble_open(&pause, &w->p->pause, DLAB_PURPOSE_PAUSE, 0, w->ctx)) return w->ctx->err.code;
+    for (; pause.from <= w->end; w->m->pauses++) (void)dlab_trouble_at(&pause, pause.to);
     return DLAB_OK;
 }
 
-static int emit_troubles(run_state *w)
+/* A crash of the plan that lasts until the end takes the place of the final one. */
+static int plan_crashes(run_state *w)
 {
-    const params *p = w->p;
-    const troubles_row crash = { TROUBLE_CRASH, -1, dlab_seconds(w->crash), NAN };
-    if (!dlab_wants(w->ctx, TROUBLES_TABLE)) return DLAB_OK;
-    if (emit_trouble(w, TROUBLE_PAUSE, &p->pause, DLAB_PURPOSE_PAUSE, 0) ||
-        emit_trouble(w, TROUBLE_GRAY, &p->gray, DLAB_PURPOSE_FAULT, PURPOSE_GRAY))
-        return w->ctx->err.code;
-    for (uint32_t k = 0; k < (uint32_t)p->observers; k++)
-        if (emit_trouble(w, TROUBLE_LINK_CUT, &p->link_cut, DLAB_PURPOSE_FAULT, k)) return w->ctx->err.code;
-    return dlab_emit(w->ctx, TROUBLES_TABLE, &crash);
+    dlab_rng rng;
+    dlab_stream(w->ctx, &rng, DLAB_PURPOSE_FAULT, PURPOSE_CRASH);
+    w->crash = w->end = dlab_ns(w->p->duration) + (int64_t)(dlab_rng_unit(&rng) * (double)w->interval);
+    if (dlab_failure_detector_planned(w, TROUBLE_CRASH, 0, &w->down)) return w->ctx->err.code;
+    if (w->down.count > 0 && w->down.rows[w->down.count - 1].to == INT64_MAX)
+        w->crash = w->down.rows[--w->down.count].from;
+    if (w->begin > w->crash) w->begin = w->crash;
+    return DLAB_OK;
+}
+
+static int simulate(run_state *w)
+{
+    w->beats = w->crash / w->interval;
+    w->arrivals = dlab_alloc(w->ctx, (size_t)w->beats + 1, sizeof *w->arrivals);
+    if (w->arrivals == NULL) return w->ctx->err.code;
+    for (uint32_t k = 0; k < (uint32_t)w->p->observers; k++) {
+        if (dlab_step(w->ctx, 2) || observe(w, k)) return w->ctx->err.code;
+        count_mistakes(w, &w->seen[k]);
+        count_detections(w, w->seen[k]);
+    }
+    return compare_observers(w) || count_pauses(w) ? w->ctx->err.code : dlab_failure_detector_tables(w);
+}
+
+static const char *node_name(void *self, uint32_t node)
+{
+    (void)self;
+    return node == PROCESS_NODE ? "process" : "observer";
 }
 
 int dlab_failure_detector_run(const params *p, dlab_failure_detector_bugs planted, metrics *m, dlab_ctx *ctx)
@@ -232,15 +249,11 @@ int dlab_failure_detector_run(const params *p, dlab_failure_detector_bugs plante
                     .ctx = ctx,
                     .interval = dlab_ns(p->heartbeat_interval),
                     .begin = dlab_ns(p->warmup) };
-    dlab_rng rng;
-    dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, PURPOSE_CRASH);
-    w.crash = dlab_ns(p->duration) + (int64_t)(dlab_rng_unit(&rng) * (double)w.interval);
-    w.beats = w.crash / w.interval;
-    w.arrivals = dlab_alloc(ctx, (size_t)w.beats + 1, sizeof *w.arrivals);
-    if (w.arrivals == NULL) return ctx->err.code;
-    for (uint32_t k = 0; k < (uint32_t)p->observers; k++) {
-        if (dlab_step(ctx, 2) || observe(&w, k)) return ctx->err.code;
-        count_mistakes(&w, &w.seen[k]);
-    }
-    return compare_observers(&w) || emit_troubles(&w) ? ctx->err.code : DLAB_OK;
+    dlab_fault_calendar calendar;
+    if (!dlab_calendar_open_named(&calendar, p->faults, 1 + p->observers, DLAB_KINDS_STOP | DLAB_KINDS_LINK,
+                                  node_name, ctx) &&
+        !dlab_cursor_open(&w.faults, &calendar) && !plan_crashes(&w))
+        (void)simulate(&w);
+    dlab_calendar_close(&calendar);
+    return ctx->err.code;
 }

@@ -19,7 +19,7 @@ extern const dlab_field dlab_cut_columns[];
 #define DLAB_CUTS_TABLE                                                                            \
     {                                                                                              \
         .name = "cuts", .doc = "What each cut leaves to a protocol.", .columns = dlab_cut_columns, \
-        .row_size = sizeof(dlab_cut_row)                                                           \
+        .row_size = sizeof(dlab_cut_row), .events = true                                           \
     }
 
 /* Add the links that a cut has left to the metrics, with this weight. Fill in the row, except for its `cut`,

@@ -18,17 +18,19 @@ const dlab_field dlab_cut_fields[] = {
                    "large messages."),
     DLAB_FIELD(dlab_cut_params, cut_links, .dflt = 1, DLAB_OFF(-1), .min = 0,
                .max = DLAB_CUT_NODES_MAX * (DLAB_CUT_NODES_MAX - 1), .low = 0, .high = 12,
-               .doc = "Number of links that are cut (of directions, if kind = one_way); not used if kind = "
-                      "complete. None: each link is cut with cut_probability."),
+               .when = "kind != complete",
+               .doc = "Number of links that are cut (of directions, if kind = one_way). "
+                      "None: each link is cut with cut_probability."),
     DLAB_FIELD(dlab_cut_params, cut_probability, DLAB_SHARE, .dflt = 0.5,
-               .doc = "Probability that a link is cut, if cut_links = None."),
+               .when = "kind != complete and not cut_links", .doc = "Probability that a link is cut."),
     DLAB_FIELD(dlab_cut_params, flap_period, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 0.5,
-               .high = 60, .log_scale = true,
-               .doc = "Period of a flapping link, which is down for half of it, if kind = flapping."),
+               .high = 60, .log_scale = true, .when = "kind = flapping",
+               .doc = "Period of a flapping link, which is down for half of it."),
     DLAB_FIELD(dlab_cut_params, mtu, .unit = "byte", .dflt = 1280, .min = 1, .max = 1e9, .low = 576,
-               .high = 9000, .doc = "Size of the largest message that a cut link delivers, if kind = mtu."),
+               .high = 9000, .when = "kind = mtu",
+               .doc = "Size of the largest message that a cut link delivers."),
     DLAB_FIELD(dlab_cut_params, message_size, .unit = "byte", .dflt = 1460, .min = 1, .max = 1e9, .low = 64,
-               .high = 9000, .doc = "Size of protocol messages, if kind = mtu."),
+               .high = 9000, .when = "kind = mtu", .doc = "Size of protocol messages."),
     DLAB_END,
 };
 

@@ -1,6 +1,7 @@
 /* The parameters, metrics and tables that model.c describes and run.c uses. */
 #ifndef DISTLAB_LINKS_PARTITION_PROBE_INTERNAL_H
 #define DISTLAB_LINKS_PARTITION_PROBE_INTERNAL_H
+#include "components/fault_calendar/fault_calendar.h"
 #include "models/links/partition_probe/cut_report.h"
 #include "models/links/partition_probe/probes.h"
 
@@ -16,6 +17,8 @@ typedef struct params {
     double duration;
     int32_t method;
     int64_t trials;
+    dlab_ref faults;
+    double interval;
     int32_t bug;
 } params;
 
@@ -32,7 +35,13 @@ typedef struct matrix_row {
     int32_t verdict;
 } matrix_row;
 
-enum { MATRIX_TABLE, CUTS_TABLE };
+typedef struct series_row {
+    double time;
+    dlab_ratio verdict_accuracy, false_cut, missed_cut;
+    int64_t nodes_up;
+} series_row;
+
+enum { MATRIX_TABLE, CUTS_TABLE, SERIES_TABLE };
 
 static inline uint32_t agents_of(const params *p)
 {

@@ -5,10 +5,10 @@
  * links, or a random sample.
  *
  * Assumptions: a probe goes one way and is counted where it arrives, so both directions are told apart (an
- * echo could not do that); reports travel on another network; probes are lost independently; agents never
- * fail. Verdicts are read when the last probe sent within `duration` has timed out, and compared with the
- * truth at `duration`. A protocol can use a link only if both directions work, and a flapping
- * link counts as down.
+ * echo could not do that); reports travel on another network; probes are lost independently; an agent reports
+ * even while its node is down. Verdicts are read when the last probe sent within `duration` has timed out,
+ * and compared with the truth at `duration`. A protocol can use a link only if both directions work, and a
+ * flapping link counts as down.
  *
  * The kinds of cuts follow Alquraan et al., An Analysis of Network-Partitioning Failures in Cloud Systems
  * (OSDI 2018) and Alfatafta et al., Toward a Generic Fault Tolerance Technique for Partial Network
@@ -37,12 +37,17 @@ static const dlab_field param_fields[] = {
                .doc =
                    "Number of agents, at the first nodes; each monitors both directions of its node's links. "
                    "None: an agent at every node."),
-    DLAB_FIELD(params, duration, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 5, .high = 120,
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 1, .high = 120,
                .doc = "Time from the start of the cut to the last probe that counts."),
     DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS), .group = "Cuts tried",
                .doc = "sample: random cuts; exhaustive: every set of links once, at most 2^20 sets."),
     DLAB_FIELD(params, trials, .dflt = 200, .min = 1, .max = TRIALS_MAX, .low = 10, .high = 10000,
-               .log_scale = true, .doc = "Number of random cuts, if method = sample."),
+               .log_scale = true, .when = "method = sample", .doc = "Number of random cuts."),
+    DLAB_FIELD(
+        params, faults,
+        DLAB_PLAN_FIELD("Crashes, pauses and faults of links, in addition to each cut that is tried. The "
+                            "links of a node that is down count as cut.")),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.5, .low = 0.1, .high = 10, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -79,9 +84,27 @@ static const dlab_field matrix_columns[] = {
     DLAB_END,
 };
 
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Time since the start of the cut."),
+    DLAB_FIELD(series_row, verdict_accuracy, DLAB_MEASURED_SHARE,
+               .doc = "Share of monitored directions with a correct verdict."),
+    DLAB_FIELD(series_row, false_cut, DLAB_MEASURED_SHARE,
+               .doc = "Share of working, monitored directions reported as cut."),
+    DLAB_FIELD(series_row, missed_cut, DLAB_MEASURED_SHARE,
+               .doc = "Share of cut, monitored directions reported as up."),
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+               .doc = "Number of nodes that the fault plan leaves running."),
+    DLAB_END,
+};
+
 static const dlab_table output_tables[] = {
     DLAB_ROWS(matrix, "Every direction of every cut: the truth and the verdict."),
     DLAB_CUTS_TABLE,
+    { .name = "series",
+      .doc = "Verdicts from the probes sent so far, over all cuts.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
     { .name = NULL },
 };
 
@@ -107,7 +130,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     const params *p = params_;
     const dlab_cut_params *cut = &p->cut;
     const dlab_cuts cuts = dlab_cuts_of(cut);
-    (void)pool;
     if (cut->zones > cut->nodes)
         return dlab_fail(err, DLAB_EINVAL, "zones = %lld must be at most nodes = %lld", (long long)cut->zones,
                          (long long)cut->nodes);
@@ -125,7 +147,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "method = exhaustive would try %.4g sets of links; at most %d: use method = sample",
                          dlab_cuts_sets(&cuts), DLAB_CUT_SETS_MAX);
-    return DLAB_OK;
+    return dlab_calendar_check(p->faults, cut->nodes, "nodes", pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -198,6 +220,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_cut_theory exact;
     for (int i = 0; theory_columns[i] != NULL; i++) values[i] = NAN;
     values[2] = 1 - r * (r - 1) / (n * (n - 1));
+    if (!dlab_assume(ctx, p->faults.count == 0, NULL, "no faults")) return DLAB_OK;
     theory_of_verdicts(p, &values[0], &values[1], &values[3]);
     dlab_assume(ctx, dlab_cut_stops(&p->cut, p->cut.message_size), NULL, "a cut that stops the messages");
     dlab_assume(ctx, p->cut.kind != DLAB_CUT_FLAPPING, "false_cut missed_cut time_to_verdict",
@@ -223,14 +246,15 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_links_partition_probe = {
     DLAB_DESCRIPTOR,
     .name = "links.partition_probe",
-    .headline = "x=probe_loss y=false_cut probes_per_verdict=1",
+    .headline = "x=probe_loss y=false_cut by=probes_per_verdict:1|2|3 reps=3",
+    .essentials = "kind nodes cut_links probe_loss probes_per_verdict probe_interval",
     .title = "Which links are cut, and who can still work",
     .doc =
         "A partition splits a full mesh of nodes: complete, partial, one way, flapping, or for large "
         "messages only. Agents probe the links and report a matrix of verdicts. The model scores the matrix "
         "and counts the components, majorities, leaders and clients that the cut leaves, over all sets of "
         "links or a random sample.",
-    .leaves_out = "agents that fail, and reports that get lost",
+    .leaves_out = "reports that get lost",
     .source = "Alquraan et al. (OSDI 2018); Alfatafta et al. (OSDI 2020); Gilbert (Annals of Mathematical "
               "Statistics 30, 1959); RFC 2923",
     .outputs = output_tables,

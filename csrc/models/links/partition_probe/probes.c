@@ -14,7 +14,7 @@ const dlab_field dlab_probe_fields[] = {
     DLAB_FIELD(dlab_probe_params, probe_loss, DLAB_SHARE, .dflt = 0.01, .high = 0.3,
                .doc = "Probability that a probe is lost on a working link."),
     DLAB_FIELD(dlab_probe_params, probe_size, .unit = "byte", .dflt = 64, .min = 1, .max = 1e9, .low = 64,
-               .high = 9000, .doc = "Size of a probe, if kind = mtu."),
+               .high = 9000, .when = "kind = mtu", .doc = "Size of a probe."),
     DLAB_FIELD(dlab_probe_params, probes_per_verdict, .dflt = 3, .min = 1, .max = VERDICT_MAX, .low = 1,
                .high = 6, .doc = "Number of consecutive lost probes that make the verdict \"cut\"."),
     DLAB_FIELD(dlab_probe_params, timeout, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 5,
@@ -35,7 +35,9 @@ bool dlab_probes_run(const dlab_probes *probes, bool blocked, double shift, dlab
     *first = NAN;
     for (int64_t i = -probes->p.probes_per_verdict; i <= last; i++) {
         const double at = (phase + (double)i) * probes->p.probe_interval;
-        const bool chance = dlab_rng_unit(rng) < probes->p.probe_loss;
+        bool chance = dlab_rng_unit(rng) < probes->p.probe_loss;
+        if (probes->before_probe != NULL && i >= 0)
+            chance |= probes->before_probe(probes->self, at, lost >= probes->p.probes_per_verdict);
         lost = chance || (i >= 0 && blocked && dlab_probes_down(probes, at + shift)) ? lost + 1 : 0;
         if (lost >= probes->p.probes_per_verdict && isnan(*first))
             *first = i < 0 ? 0 : at + probes->p.timeout;

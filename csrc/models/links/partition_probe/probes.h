@@ -16,6 +16,10 @@ typedef struct dlab_probes {
     dlab_probe_params p;
     double duration; /* s; the cut comes at 0, the last probe that counts at `duration` */
     double period;   /* s; a flapping link is down in the first half of each; 0: always down */
+    /* Optional: called with the verdict so far before a probe is sent. It returns whether a fault loses
+     * it. */
+    bool (*before_probe)(void *self, double at, bool reported_cut);
+    void *self;
 } dlab_probes;
 
 /* Is a cut link down, this long after it began to flap? */

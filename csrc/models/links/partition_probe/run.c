@@ -15,7 +15,67 @@ typedef struct trial {
     double weight;
     dlab_reach left, truth, reported;
     uint64_t monitored[DLAB_CUT_NODES_MAX];
+    dlab_fault_cursor faults;
+    dlab_reach spared;  /* the links that the fault plan leaves working at `duration` */
+    series_row *series; /* sums over all cuts; NULL if the series is not kept */
+    size_t rows;
 } trial;
+
+/* A direction while it is probed. */
+typedef struct direction {
+    trial *t;
+    uint32_t from, to;
+    bool cut;
+    double shift;
+    size_t row; /* the next one of the series */
+    dlab_rng degraded;
+} direction;
+
+/* A link of a node that is down counts as cut. */
+static bool is_severed(const dlab_fault_cursor *faults, uint32_t from, uint32_t to)
+{
+    return dlab_cursor_stops(faults, from) || dlab_cursor_stops(faults, to) ||
+           dlab_cursor_cuts(faults, from, to);
+}
+
+/* Count a verdict in the rows of the series that are before this time. */
+static void score_until(direction *d, double until, bool reported_cut)
+{
+    trial *t = d->t;
+    const dlab_probes probes = probes_of(t->p);
+    const bool stops = d->cut && dlab_cut_stops(&t->p->cut, t->p->cut.message_size);
+    for (; d->row < t->rows && t->series[d->row].time < until; d->row++) {
+        series_row *row = &t->series[d->row];
+        dlab_cursor_seek(&t->faults, dlab_ns(row->time));
+        const bool down = (stops && dlab_probes_down(&probes, row->time + d->shift)) ||
+                          is_severed(&t->faults, d->from, d->to);
+        dlab_ratio_add(&row->verdict_accuracy, down == reported_cut, t->weight);
+        dlab_ratio_add(down ? &row->missed_cut : &row->false_cut, down != reported_cut, t->weight);
+    }
+}
+
+static bool before_probe(void *self, double at, bool reported_cut)
+{
+    direction *d = self;
+    dlab_fault_cursor *faults = &d->t->faults;
+    score_until(d, at, reported_cut);
+    dlab_cursor_seek(faults, dlab_ns(at));
+    return is_severed(faults, d->from, d->to) || dlab_cursor_loses(faults, d->from, d->to, &d->degraded);
+}
+
+/* As dlab_probes_run, with the fault plan and the series. */
+static bool probe_closely(direction d, dlab_probes probes, bool blocked, dlab_rng *rng, double *first)
+{
+    trial *t = d.t;
+    dlab_stream(t->ctx, &d.degraded, dlab_purpose_of("links.partition.degraded"),
+                (uint64_t)t->number << 12 | d.from << 6 | d.to);
+    dlab_cursor_rewind(&t->faults);
+    probes.before_probe = before_probe;
+    probes.self = &d;
+    const bool reported_cut = dlab_probes_run(&probes, blocked, d.shift, rng, first);
+    score_until(&d, INFINITY, reported_cut);
+    return reported_cut;
+}
 
 /* The phase of a flapping link at time 0, in s. It is the same for both directions. */
 static double shift_of(const trial *t, uint32_t a, uint32_t b)
@@ -31,13 +91,15 @@ static int probe_all(trial *t)
 {
     const params *p = t->p;
     const uint32_t n = (uint32_t)p->cut.nodes, agents = agents_of(p);
-    const uint64_t work = work_of_node(p);
+    const uint64_t work = work_of_node(p) + n * t->rows / 64;
+    const bool closely = t->rows > 0 || p->faults.count > 0;
     dlab_probes probes = probes_of(p);
     if (t->planted.one_loss_is_a_cut) probes.p.probes_per_verdict = 1;
-    dlab_reach_whole(&t->truth, n);
+    t->truth.nodes = n;
     dlab_reach_whole(&t->reported, n);
     for (uint32_t a = 0; a < n; a++) {
         t->monitored[a] = 0;
+        t->truth.to[a] = t->spared.to[a];
         if (dlab_step(t->ctx, work)) return t->ctx->err.code;
         for (uint32_t b = 0; b < n; b++) {
             if (a == b) continue;
@@ -51,7 +113,9 @@ static int probe_all(trial *t)
             dlab_rng rng;
             dlab_stream(t->ctx, &rng, DLAB_PURPOSE_CHANCE, (uint64_t)t->number << 12 | a << 6 | b);
             t->monitored[a] |= UINT64_C(1) << b;
-            if (dlab_probes_run(&probes, blocked, shift, &rng, &first))
+            if (closely ? probe_closely((direction){ .t = t, .from = a, .to = b, .cut = cut, .shift = shift },
+                                        probes, blocked, &rng, &first)
+                        : dlab_probes_run(&probes, blocked, shift, &rng, &first))
                 t->reported.to[a] &= ~(UINT64_C(1) << b);
             if (cut && !isnan(first) && t->weight > 0)
                 dlab_histogram_record(&t->m->time_to_verdict, dlab_ns(first));
@@ -91,6 +155,7 @@ static int measure_survival(trial *t)
     dlab_cut_row row;
     dlab_reach left = t->left;
     if (!dlab_cut_stops(cut, cut->message_size)) dlab_reach_whole(&left, left.nodes);
+    for (uint32_t a = 0; a < left.nodes; a++) left.to[a] &= t->spared.to[a];
     dlab_cut_measure(&left, t->weight, &m->left, &row);
     row.cut = t->number;
     row.shape = dlab_reach_shape(&t->truth);
@@ -100,25 +165,65 @@ static int measure_survival(trial *t)
     return dlab_emit(t->ctx, CUTS_TABLE, &row);
 }
 
-int dlab_partition_probe_run(const params *p, dlab_partition_probe_bugs planted, metrics *m, dlab_ctx *ctx)
+/* Rows are `interval` apart, and the last is at `duration`. */
+static int open_series(trial *t)
 {
-    trial t = { .p = p, .planted = planted, .m = m, .ctx = ctx };
+    if (!dlab_wants(t->ctx, SERIES_TABLE)) return DLAB_OK;
+    const size_t rows = 1 + (size_t)ceil(t->p->duration / t->p->interval - 1e-9);
+    t->series = dlab_alloc(t->ctx, rows, sizeof *t->series);
+    for (; t->series != NULL && t->rows < rows; t->rows++) {
+        series_row *row = &t->series[t->rows];
+        row->time = t->rows + 1 < rows ? (double)t->rows * t->p->interval : t->p->duration;
+        dlab_cursor_seek(&t->faults, dlab_ns(row->time));
+        row->nodes_up = t->p->cut.nodes - dlab_cursor_stopped(&t->faults, false);
+    }
+    return t->ctx->err.code;
+}
+
+static void find_spared(trial *t)
+{
+    const uint32_t n = (uint32_t)t->p->cut.nodes;
+    dlab_reach_whole(&t->spared, n);
+    dlab_cursor_seek(&t->faults, dlab_ns(t->p->duration));
+    for (uint32_t a = 0; a < n && t->faults.count > 0; a++)
+        for (uint32_t b = 0; b < n; b++)
+            if (a != b && is_severed(&t->faults, a, b)) t->spared.to[a] &= ~(UINT64_C(1) << b);
+}
+
+static int try_cuts(trial *t)
+{
+    const params *p = t->p;
+    dlab_ctx *ctx = t->ctx;
+    find_spared(t);
     dlab_cuts cuts = dlab_cuts_of(&p->cut);
     const bool all = p->method == METHOD_EXHAUSTIVE;
     if (dlab_cuts_open(&cuts, ctx)) return ctx->err.code;
     do {
         dlab_rng rng;
         if (dlab_step(ctx, 2)) return ctx->err.code;
-        t.weight = 1;
+        t->weight = 1;
         if (all) {
-            t.weight = dlab_cuts_take(&cuts, &t.left);
+            t->weight = dlab_cuts_take(&cuts, &t->left);
         } else {
-            dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, (uint64_t)t.number);
-            dlab_cuts_draw(&cuts, &rng, &t.left);
+            dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, (uint64_t)t->number);
+            dlab_cuts_draw(&cuts, &rng, &t->left);
         }
-        if (probe_all(&t) || measure_verdicts(&t) || measure_survival(&t)) return ctx->err.code;
-        t.number++;
-    } while (all ? dlab_cuts_next(&cuts) : t.number < p->trials);
-    m->link_sets = t.number;
+        if (probe_all(t) || measure_verdicts(t) || measure_survival(t)) return ctx->err.code;
+        t->number++;
+    } while (all ? dlab_cuts_next(&cuts) : t->number < p->trials);
+    t->m->link_sets = t->number;
     return DLAB_OK;
+}
+
+int dlab_partition_probe_run(const params *p, dlab_partition_probe_bugs planted, metrics *m, dlab_ctx *ctx)
+{
+    const uint32_t kinds = DLAB_KINDS_STOP | DLAB_KINDS_CUT | 1u << DLAB_FAULT_DEGRADE;
+    trial t = { .p = p, .planted = planted, .m = m, .ctx = ctx };
+    dlab_fault_calendar calendar;
+    if (!dlab_calendar_open(&calendar, p->faults, p->cut.nodes, kinds, ctx) &&
+        !dlab_cursor_open(&t.faults, &calendar) && !open_series(&t) && !try_cuts(&t))
+        for (size_t k = 0; k < t.rows && !ctx->err.code; k++)
+            (void)dlab_emit(ctx, SERIES_TABLE, &t.series[k]);
+    dlab_calendar_close(&calendar);
+    return ctx->err.code;
 }

@@ -184,12 +184,26 @@ static void time_out(const dlab_reliable_channel *c, sender *s, uint64_t ticket,
     arm(c, s, out);
 }
 
+/* After a crash the timers are gone, so every packet in flight counts as timed out. */
+static void resume(const dlab_reliable_channel *c, sender *s, dlab_outputs *out)
+{
+    if (c->protocol != DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT) {
+        time_out(c, s, 0, out);
+        return;
+    }
+    for (uint64_t packet = s->base; packet < s->next; packet++)
+        if (s->cells[slot_of(c, packet)].status != ACKED) transmit(c, s, packet, out);
+}
+
 static void step_sender(const dlab_reliable_channel *c, sender *s, const dlab_input *in, dlab_outputs *out)
 {
     s->size_time += s->size * (double)(in->now - s->since) * 1e-9;
     s->since = in->now;
-    if (in->kind == DLAB_ON_REQUEST) {
-        s->ticket = in->ticket;
+    const bool restarts = in->kind == DLAB_ON_START && in->restarted && !s->done;
+    if (restarts && s->next > 0) {
+        resume(c, s, out);
+    } else if (restarts || in->kind == DLAB_ON_REQUEST) {
+        s->ticket = restarts ? DLAB_RELIABLE_CHANNEL_TICKET : in->ticket;
         s->size = c->protocol == DLAB_RELIABLE_CHANNEL_AIMD ? fmin(FIRST_WINDOW, c->window) : c->window;
         s->threshold = INFINITY;
         dlab_set_timer(out, DLAB_RELIABLE_CHANNEL_CONNECTED, c->handshake, c->handshake);
@@ -256,6 +270,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
 {
     if (node == DLAB_RELIABLE_CHANNEL_SENDER) step_sender(core->config, state, in, out);
     else step_receiver(core->config, state, in, out);
+    if (core->durable > 0) dlab_persist(out, 0, core->durable, false, 0);
 }
 
 static uint32_t role(const dlab_core *core, uint32_t node)
@@ -267,12 +282,14 @@ static uint32_t role(const dlab_core *core, uint32_t node)
 dlab_core dlab_reliable_channel_core(dlab_reliable_channel *c)
 {
     for (c->capacity = 16; c->capacity < 4 * c->window;) c->capacity *= 2;
+    const size_t bytes = sizeof(sender) + c->capacity * sizeof(struct dlab_reliable_channel_cell);
     return (dlab_core){
         .name = "links.reliable_channel",
         .config = c,
         .nodes = 2,
         .timers = DLAB_RELIABLE_CHANNEL_TIMER_COUNT,
-        .state_bytes = sizeof(sender) + c->capacity * sizeof(struct dlab_reliable_channel_cell),
+        .state_bytes = bytes,
+        .durable = c->durable ? bytes : 0,
         .ghost_bytes = sizeof(ghost),
         .outputs_max = 3 * c->window + 16,
         .schema = &dlab_reliable_channel_schema,

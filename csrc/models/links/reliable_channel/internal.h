@@ -27,6 +27,8 @@ typedef struct params {
     int64_t mss, handshake_rtts;
     double rtt, bandwidth, loss, ack_loss, duplicate, reorder;
     int64_t exchange;
+    dlab_ref faults;
+    double interval;
     int32_t bug;
 } params;
 
@@ -38,6 +40,15 @@ typedef struct metrics {
     double lone_attack, joint_attack, safe_rules;
     int64_t violations;
 } metrics;
+
+typedef struct series_row {
+    double time;
+    dlab_ratio throughput, send_rate;
+    double window;
+    int64_t in_flight, nodes_up;
+} series_row;
+
+enum { TRACE_TABLE, SERIES_TABLE };
 
 /* Seconds on the wire of a packet with this payload. */
 static inline double wire(const params *p, double payload)

@@ -18,6 +18,7 @@ enum { WINDOW_MAX = 1 << 16 };
 /* Limits that keep a run to some minutes, or to some seconds if most transmissions are repetitions. */
 static const double TRANSMISSIONS_MAX = 1e9, REPETITIONS_MAX = 1e8;
 
+#define TRANSFERS "protocol != two_generals"
 #define CHANCE DLAB_SHARE, .high = 0.2
 static const dlab_field param_fields[] = {
     DLAB_FIELD(
@@ -27,40 +28,51 @@ static const dlab_field param_fields[] = {
             "How lost packets are repeated. aimd: as TCP does; two_generals: no transfer, but the question "
             "whether two sides can be sure to agree."),
     DLAB_FIELD(params, send_window, .dflt = 32, .min = 1, .max = WINDOW_MAX, .low = 1, .high = 1000,
-               .log_scale = true, .doc = "Largest number of packets under way (all but stop_and_wait)."),
+               .log_scale = true, .when = "protocol = go_back_n|selective_repeat|aimd",
+               .doc = "Largest number of packets under way."),
     DLAB_FIELD(params, sequence_bits, .dflt = 32, .min = 1, .max = 32, .low = 4, .high = 32,
-               .doc = "Length of sequence numbers in bits (all but aimd, which has 32)."),
+               .when = "protocol = stop_and_wait|go_back_n|selective_repeat",
+               .doc = "Length of sequence numbers in bits."),
     DLAB_FIELD(params, timeout, .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY),
-               .min = 1e-6, .max = 1e6, .low = 0.01, .high = 1, .log_scale = true,
+               .min = 1e-6, .max = 1e6, .low = 0.01, .high = 1, .log_scale = true, .when = TRANSFERS,
                .doc =
                    "Time after which a packet without an acknowledgement is sent again. None: as soon as the "
                    "acknowledgement of a full window must have come."),
     DLAB_FIELD(params, payload, DLAB_BYTES, .dflt = 1e6, .low = 1e3, .high = 1e8, .group = "Transfer",
-               .doc = "Number of bytes to transfer."),
+               .when = TRANSFERS, .doc = "Number of bytes to transfer."),
     DLAB_FIELD(params, mss, .unit = "byte", .dflt = 1460, .min = 1, .max = 65495, .low = 500, .high = 9000,
-               .doc = "Largest payload of a packet. Headers take 40 bytes more."),
+               .when = TRANSFERS, .doc = "Largest payload of a packet. Headers take 40 bytes more."),
     DLAB_FIELD(params, handshake_rtts, .dflt = 1, .min = 0, .max = 100, .low = 0, .high = 4,
+               .when = TRANSFERS,
                .doc = "Round trips before the first packet: 1 for TCP, 2 with TLS 1.3, 3 with TLS 1.2."),
     DLAB_FIELD(params, rtt, .unit = "s", .display = "ms", .dflt = 0.04, .min = 0, .max = 10, .low = 1e-3,
-               .high = 0.3, .log_scale = true, .group = "Link", .doc = "Round-trip time of an empty link."),
+               .high = 0.3, .log_scale = true, .group = "Link", .when = TRANSFERS,
+               .doc = "Round-trip time of an empty link."),
     DLAB_FIELD(params, bandwidth, .unit = "byte/s", .dflt = 12.5e6, DLAB_OFF(INFINITY), .min = 1, .max = 1e12,
-               .low = 1e5, .high = 1.25e9, .log_scale = true,
+               .low = 1e5, .high = 1.25e9, .log_scale = true, .when = TRANSFERS,
                .doc = "Bandwidth in each direction. The default is 100 Mb/s. None: no limit."),
     DLAB_FIELD(params, loss, DLAB_SHARE, .dflt = 0.01, .low = 1e-4, .high = 0.1, .log_scale = true,
                .doc = "Probability that a packet or messenger is lost."),
-    DLAB_FIELD(params, ack_loss, CHANCE, .dflt = -1, DLAB_OFF(-1),
+    DLAB_FIELD(params, ack_loss, CHANCE, .dflt = -1, DLAB_OFF(-1), .when = TRANSFERS,
                .doc = "Probability that an acknowledgement is lost. None: as `loss`."),
-    DLAB_FIELD(params, duplicate, CHANCE,
+    DLAB_FIELD(params, duplicate, CHANCE, .when = TRANSFERS,
                .doc = "Probability that a packet or acknowledgement arrives twice."),
-    DLAB_FIELD(params, reorder, CHANCE,
+    DLAB_FIELD(params, reorder, CHANCE, .when = TRANSFERS,
                .doc = "Probability that a packet or acknowledgement takes twice as long, so that later ones "
                       "overtake it."),
     DLAB_FIELD(params, exchange, .dflt = 4, .min = 1, .max = DLAB_GENERALS_MESSAGES_MAX, .low = 1, .high = 8,
-               .group = "Two generals",
+               .group = "Two generals", .when = "protocol = two_generals",
                .doc = "Number of messages: the plan, its confirmation, the confirmation of that, and so on."),
+    DLAB_FIELD(
+        params, faults, .table = &dlab_faults_table, .group = "Faults", .when = TRANSFERS,
+        .doc = "Crashes, pauses and faults of the link. The sender is node 0 and the receiver node 1. Both "
+               "resume after a crash; the transfer is given up after 10,000 timeouts without progress."),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.05, .low = 0.01, .high = 1, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
+
+static const dlab_when conditions[] = { DLAB_WHEN("interval", TRANSFERS), DLAB_WHEN_END };
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, transfer_rate, .unit = "byte/s", .max = INFINITY, .may_be_nan = true,
@@ -69,7 +81,7 @@ static const dlab_field metric_fields[] = {
                .doc = "Transfer rate as a share of the bandwidth."),
     DLAB_FIELD(metrics, completion_time, DLAB_MEASURED_TIME,
                .doc = "Time from the first packet of the handshake until the sender knows that everything "
-                      "has arrived."),
+                      "has arrived; NaN if it is given up."),
     DLAB_FIELD(metrics, transmissions, .max = INFINITY, .may_be_nan = true,
                .doc = "Mean number of transmissions of a packet."),
     DLAB_FIELD(metrics, window_mean, .max = INFINITY, .may_be_nan = true,
@@ -93,7 +105,30 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE,
+               .doc = "Packets that the receiver delivers per second."),
+    DLAB_FIELD(series_row, send_rate, DLAB_MEASURED_RATE,
+               .doc = "Packets sent per second, repeated ones included."),
+    DLAB_FIELD(series_row, window, .max = INFINITY,
+               .doc = "Window that the sender allows itself at the end of the interval (packets)."),
+    DLAB_FIELD(series_row, in_flight, DLAB_COUNTED,
+               .doc = "Number of packets from the oldest unacknowledged one to the newest, at its end."),
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+               .doc = "Number of nodes that the fault plan leaves running at its end."),
+    DLAB_END,
+};
+
+static const dlab_table output_tables[] = {
+    DLAB_TRACE_TABLE,
+    { .name = "series",
+      .doc = "The transfer in each interval.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
+    { .name = NULL },
+};
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
@@ -113,11 +148,25 @@ static double transmissions_each(const params *p)
     return hasty * (1 + window * p->loss / arrives + (1 / known - 1) / window);
 }
 
+static int check_faults(const params *p, const dlab_pool *pool, dlab_error *err)
+{
+    if (dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_SLOW))
+        return dlab_fail(err, DLAB_EINVAL,
+                         "faults: nodes take no time here, so none can be slow: use slow_link");
+    if (dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CLOCK_JUMP))
+        return dlab_fail(err, DLAB_EINVAL, "faults: no node reads a wall clock here: leave out clock_jump");
+    if (dlab_faults_lose_disks(p->faults, pool))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "faults: a transfer cannot resume after a crash that loses the disk: leave out disk");
+    return dlab_faults_check_plan(p->faults, 2, pool, err);
+}
+
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     const double numbers = ldexp(1, (int)p->sequence_bits);
-    (void)pool;
+    if (check_faults(p, pool, err)) return err->code;
     if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) return DLAB_OK;
     if (p->loss == 1 || loss_of_acks(p) == 1)
         return dlab_fail(err, DLAB_EINVAL, "with a loss of 1 the transfer never ends");
@@ -176,7 +225,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_links_reliable_channel = {
     DLAB_DESCRIPTOR,
     .name = "links.reliable_channel",
-    .headline = "x=loss:0.0001:0.1 y=transfer_rate",
+    .headline = "x=loss:0.0001:0.1 y=transfer_rate by=protocol:stop_and_wait|go_back_n|selective_repeat|aimd "
+                "reps=10",
+    .essentials = "protocol loss rtt send_window bandwidth payload",
+    .conditions = conditions,
     .title = "A transfer over a link that loses packets",
     .doc = "One sender transfers a payload over a link with a delay, a bandwidth and losses: packet by "
            "packet, with "

@@ -60,6 +60,9 @@ static inline uint32_t delivered_content(const dlab_message *m) { return (uint32
 /* Bytes of the IP and TCP headers: all of an acknowledgement, and added to the payload of a packet. */
 enum { DLAB_RELIABLE_CHANNEL_HEADER = 40 };
 
+/* The ticket of the one request, which is to transfer the payload. */
+enum { DLAB_RELIABLE_CHANNEL_TICKET = 1 };
+
 /* One transfer, read-only. */
 typedef struct dlab_reliable_channel {
     int32_t protocol;
@@ -68,7 +71,8 @@ typedef struct dlab_reliable_channel {
     uint64_t numbers;           /* size of the sequence space */
     int64_t handshake, timeout; /* ns */
     bool repeated_ack_counts;   /* planted bug */
-    uint32_t capacity;          /* cells for packets: a power of two, at least `window` */
+    bool durable; /* both ends persist their state after every step, so that they can resume after a crash */
+    uint32_t capacity; /* cells for packets: a power of two, at least `window` */
 } dlab_reliable_channel;
 
 /* The sender's state. Packets base .. next - 1 have been sent and are in the window. */

@@ -8,7 +8,8 @@ int dlab_links_reliable_channel_theory(const params *p, double *values, dlab_ctx
 {
     const double n = packets_of(p), q = 1 - (1 - p->loss) * (1 - loss_of_acks(p));
     for (int i = 0; i < 4; i++) values[i] = NAN;
-    if (!dlab_assume(ctx, p->protocol == DLAB_RELIABLE_CHANNEL_STOP_AND_WAIT, NULL,
+    if (!dlab_assume(ctx, p->faults.count == 0, NULL, "no faults") ||
+        !dlab_assume(ctx, p->protocol == DLAB_RELIABLE_CHANNEL_STOP_AND_WAIT, NULL,
                      "protocol = stop_and_wait") ||
         !dlab_assume(ctx, p->reorder == 0 && timeout_of(p) >= round_trip(p), NULL,
                      "reorder = 0 and a timeout of at least a round trip") ||

@@ -60,7 +60,7 @@ extern const dlab_field dlab_rpc_call_columns[];
 #define DLAB_RPC_CALLS_TABLE                                                                 \
     {                                                                                        \
         .name = "calls", .doc = "Every call: what the client saw and what really happened.", \
-        .columns = dlab_rpc_call_columns, .row_size = sizeof(dlab_rpc_call)                  \
+        .columns = dlab_rpc_call_columns, .row_size = sizeof(dlab_rpc_call), .events = true  \
     }
 
 #endif

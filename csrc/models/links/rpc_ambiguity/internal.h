@@ -8,6 +8,7 @@ typedef struct params {
     dlab_distribution think_time;
     dlab_rpc_params rpc;
     dlab_ref faults;
+    double interval;
     int32_t bug;
 } params;
 
@@ -17,9 +18,16 @@ typedef struct metrics {
     dlab_ratio lost, duplicated, success_ratio, error_ratio, timeout_ratio;
     dlab_histogram attempts, latency;
     int64_t messages, set_aside, violations;
+    dlab_ratio throughput;
 } metrics;
 
-enum { TRACE_TABLE, CALLS_TABLE };
+typedef struct series_row {
+    double time;
+    dlab_ratio throughput, success_ratio, lost, duplicated;
+    dlab_histogram latency;
+} series_row;
+
+enum { TRACE_TABLE, CALLS_TABLE, SERIES_TABLE };
 
 /* Planted bugs; model.c describes them. */
 typedef struct dlab_rpc_ambiguity_bugs {

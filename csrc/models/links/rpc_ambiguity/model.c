@@ -31,8 +31,15 @@ static const dlab_field param_fields[] = {
                .doc = "Time from the end of a call to the next one."),
     DLAB_GROUP(params, rpc, dlab_rpc_fields),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 10, .low = 0.1, .high = 100, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("crash_visible", "crash_before or crash_after or faults"),
+    DLAB_WHEN("dedup dedup_ttl dedup_durable", "retries or medium != call or keep = trace"),
+    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -58,10 +65,33 @@ static const dlab_field metric_fields[] = {
         metrics, violations, DLAB_COUNTED,
         .doc = "Calls that violated an invariant. ok_means_executed: an operation reported ok is carried "
                "out or becomes a dead letter; key_means_once: one with a durable key is carried out once."),
+    DLAB_FIELD(metrics, throughput, DLAB_MEASURED_RATE,
+               .doc = "Calls that end ok per second, until the last call ends."),
     DLAB_END,
 };
 
-static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, DLAB_RPC_CALLS_TABLE, { .name = NULL } };
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Calls that end ok per second."),
+    DLAB_FIELD(series_row, success_ratio, DLAB_MEASURED_SHARE, .doc = "Share of calls that ended ok."),
+    DLAB_FIELD(series_row, lost, DLAB_MEASURED_SHARE,
+               .doc = "Share of calls whose operation was never carried out."),
+    DLAB_FIELD(series_row, duplicated, DLAB_MEASURED_SHARE,
+               .doc = "Share of calls whose operation was carried out more than once."),
+    DLAB_FIELD(series_row, latency, DLAB_MEASURED_TIME, .doc = "Duration of a call that ended ok."),
+    DLAB_END,
+};
+
+static const dlab_table output_tables[] = {
+    DLAB_TRACE_TABLE,
+    DLAB_RPC_CALLS_TABLE,
+    { .name = "series",
+      .doc = "The calls that end in each interval.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
+    { .name = NULL },
+};
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
@@ -131,7 +161,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_links_rpc_ambiguity = {
     DLAB_DESCRIPTOR,
     .name = "links.rpc_ambiguity",
-    .headline = "x=request_loss y=executed_given_timeout",
+    .headline = "x=request_loss y=executed_given_timeout by=reply_loss:0.01|0.05|0.2 reps=10",
+    .essentials = "request_loss reply_loss timeout retries dedup medium",
+    .conditions = conditions,
     .title = "What really happened behind ok, error and timeout",
     .doc =
         "One client calls one server over links that lose messages; the server crashes now and then. A call "

@@ -1,6 +1,7 @@
 /* See model.c. Starts the client's calls in a world, and records the outcome and executions of each. */
 #include <math.h>
 
+#include <distlab/intervals.h>
 #include <distlab/world.h>
 
 #include "models/links/rpc_ambiguity/internal.h"
@@ -91,6 +92,27 @@ static int set_losses(dlab_world *w, const params *p, const dlab_core *core)
     return DLAB_OK;
 }
 
+/* A call counts in the interval in which it ends for the client. */
+static int emit_series(const run_state *state, double interval)
+{
+    series_row row;
+    dlab_intervals series;
+    if (!dlab_wants(state->ctx, SERIES_TABLE) || state->current == 0 ||
+        dlab_intervals_open(&series, state->ctx, SERIES_TABLE, interval, &row, 1))
+        return state->ctx->err.code;
+    for (const call_record *c = state->calls; c < state->calls + state->current; c++) {
+        const bool ok = c->outcome == DLAB_RPC_OUTCOME_OK;
+        while (c->end >= series.end)
+            if (dlab_intervals_next(&series)) return state->ctx->err.code;
+        row.throughput.num += ok;
+        dlab_ratio_add(&row.success_ratio, ok, 1);
+        dlab_ratio_add(&row.lost, c->executions == 0, 1);
+        dlab_ratio_add(&row.duplicated, c->executions > 1, 1);
+        if (ok) dlab_histogram_record(&row.latency, c->end - c->start);
+    }
+    return dlab_intervals_close(&series, state->calls[state->current - 1].end + 1);
+}
+
 static int measure(const dlab_rpc *rpc, const dlab_world *w, const run_state *state, metrics *m)
 {
     const bool ok_means_executed = dlab_rpc_guarantees(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED);
@@ -114,6 +136,9 @@ static int measure(const dlab_rpc *rpc, const dlab_world *w, const run_state *st
         m->violations += ok_means_executed && ok && !executed && !c->aside;
         m->violations += key_means_once && c->executions > 1;
     }
+    if (state->current > 0 && state->calls[state->current - 1].end > 0)
+        m->throughput =
+            (dlab_ratio){ m->success_ratio.num, dlab_seconds(state->calls[state->current - 1].end) };
     m->messages = (int64_t)w->net.sent;
     m->set_aside = (int64_t)state->set_aside;
     return DLAB_OK;
@@ -146,6 +171,7 @@ int dlab_rpc_ambiguity_run(const params *p, dlab_rpc_ambiguity_bugs planted, met
     if (code == DLAB_OK) code = set_losses(&w, p, &core);
     if (code == DLAB_OK) code = run_world(&w, &state);
     if (code == DLAB_OK) code = measure(&rpc, &w, &state, m);
+    if (code == DLAB_OK) code = emit_series(&state, p->interval);
     if (code == DLAB_OK) code = dlab_world_finish(&w);
     dlab_world_close(&w);
     return code;
