@@ -1,6 +1,10 @@
 /* Parameters and metrics of identifiers. See id_generator.h. */
 #include "models/clocks/id_generator/id_generator.h"
 
+#define SNOWFLAKE "scheme = snowflake"
+#define READS_CLOCKS "scheme != uuid4|sequence|random"
+#define SPREAD "scheme = uuid4|random"
+
 const dlab_field dlab_id_fields[] = {
     DLAB_FIELD(dlab_id_params, scheme, .choices = DLAB_NAMES(DLAB_ID_SCHEMES), .group = "Ids",
                .doc = "Layout of the ids and the rule by which they are made."),
@@ -15,29 +19,35 @@ const dlab_field dlab_id_fields[] = {
                .doc = "Number of processes that generate ids, each with its own clock. Each request goes to "
                       "a random one."),
     DLAB_FIELD(dlab_id_params, id_bits, .dflt = 64, .min = 1, .max = 128, .low = 16, .high = 128,
-               .doc = "Random bits of an id; used when scheme = random."),
+               .when = "scheme = random", .doc = "Random bits of an id."),
     DLAB_FIELD(dlab_id_params, worker_ids, .choices = DLAB_NAMES(DLAB_ID_WORKERS), .group = "Snowflake",
+               .when = SNOWFLAKE,
                .doc = "unique: every generator has its own worker id; random: each draws one; same: all have "
                       "worker id 0, as when everybody keeps the default."),
     DLAB_FIELD(dlab_id_params, worker_bits, .dflt = 10, .min = 0, .max = 22, .low = 5, .high = 12,
-               .doc = "Bits of the worker id."),
+               .when = SNOWFLAKE, .doc = "Bits of the worker id."),
     DLAB_FIELD(dlab_id_params, sequence_bits, .dflt = 12, .min = 0, .max = 22, .low = 6, .high = 14,
+               .when = SNOWFLAKE,
                .doc = "Bits of the sequence, which numbers the ids of a worker within a tick."),
     DLAB_FIELD(dlab_id_params, tick, .unit = "s", .display = "ms", .dflt = 1e-3, .min = 1e-6, .max = 1,
-               .low = 1e-3, .high = 0.01, .log_scale = true, .doc = "Unit of the timestamp."),
+               .low = 1e-3, .high = 0.01, .log_scale = true, .when = SNOWFLAKE,
+               .doc = "Unit of the timestamp."),
     DLAB_FIELD(dlab_id_params, when_exhausted, .choices = DLAB_NAMES(DLAB_ID_BLOCKED),
+               .when = SNOWFLAKE " and result.exhausted",
                .doc =
                    "What a generator does when its clock is behind its last id, or the sequence of a tick is "
                    "used up. wait: until the clock has moved on; run_ahead: continue from the last "
                    "timestamp."),
     DLAB_FIELD(dlab_id_params, sequence_cache, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 1000,
-               .log_scale = true, .group = "Database sequence",
+               .log_scale = true, .group = "Database sequence", .when = "scheme = sequence",
                .doc = "Number of ids that a generator fetches at a time."),
     DLAB_FIELD(dlab_id_params, rtt, .unit = "s", .display = "ms", .dflt = 1e-3, .min = 0, .max = 10,
-               .log_scale = true, .low = 1e-4, .high = 0.1, .doc = "Round-trip time to the database."),
-    DLAB_GROUP(dlab_id_params, clocks, dlab_clock_fields),
+               .log_scale = true, .low = 1e-4, .high = 0.1, .when = "scheme = sequence",
+               .doc = "Round-trip time to the database."),
+    DLAB_GROUP(dlab_id_params, clocks, dlab_clock_fields, .when = READS_CLOCKS),
     DLAB_FIELD(dlab_id_params, rollback, .unit = "s", .display = "ms", .min = 0, .max = 1e3, .dflt = 0,
-               .low = 0, .high = 1, .doc = "Every clock is set back by this much once, at a random time."),
+               .low = 0, .high = 1, .when = READS_CLOCKS,
+               .doc = "Every clock is set back by this much once, at a random time."),
     DLAB_FIELD(dlab_id_params, rows, .dflt = 1e8, .min = 0, .max = 1e12, .low = 1e4, .high = 1e10,
                .log_scale = true, .group = "Index",
                .doc = "Rows that the table has before the run, with ids of the same scheme."),
@@ -47,7 +57,7 @@ const dlab_field dlab_id_fields[] = {
                       "bits, or 291 UUIDs."),
     DLAB_FIELD(
         dlab_id_params, cache_pages, .dflt = 0, DLAB_OFF(0), .min = 1, .max = 1e10, .low = 1e3, .high = 1e6,
-        .log_scale = true,
+        .log_scale = true, .when = SPREAD " or result.pages_read",
         .doc =
             "Number of leaf pages that fit into memory; the least recently used one is evicted. None: all."),
     DLAB_FIELD(dlab_id_params, fill_factor, .dflt = 0.9, .min = 0.1, .max = 1, .low = 0.5, .high = 1,
@@ -57,11 +67,19 @@ const dlab_field dlab_id_fields[] = {
                .doc = "Number of inserts between two flushes. A page that changes several times between them "
                       "counts once."),
     DLAB_FIELD(dlab_id_params, lifetime_ids, .dflt = 1e12, .min = 1, .max = 9e15, .low = 1e6, .high = 1e15,
-               .log_scale = true, .group = "Lifetime",
+               .log_scale = true, .group = "Lifetime", .when = SPREAD,
                .doc =
                    "Number of random ids that a system generates in its lifetime, for lifetime_collision."),
     DLAB_FIELD(dlab_id_params, risk, .dflt = 0.5, .min = 1e-15, .max = 0.999999, .low = 1e-9, .high = 0.5,
-               .log_scale = true, .doc = "Probability of a duplicate that is accepted, for ids_at_risk."),
+               .log_scale = true, .when = SPREAD,
+               .doc = "Probability of a duplicate that is accepted, for ids_at_risk."),
+    DLAB_FIELD(
+        dlab_id_params, faults,
+        DLAB_PLAN_FIELD("Crashes, pauses, and jumps and drifts of clocks; the generators are the nodes. "
+                            "Requests go to those that are up. One that crashes forgets its last id and its "
+                            "cached numbers.")),
+    DLAB_FIELD(dlab_id_params, interval, DLAB_INTERVAL, .dflt = 0.1, .low = 0.001, .high = 10,
+               .group = "Series"),
     DLAB_END,
 };
 
@@ -100,5 +118,9 @@ const dlab_field dlab_id_metric_fields[] = {
                    "(uuid4, random)."),
     DLAB_FIELD(dlab_id_metrics, time_left, .unit = "s", .display = "d", .min = 0, .max = INFINITY,
                .may_be_nan = true, .doc = "Time from 2026 until the timestamps run out (snowflake)."),
+    DLAB_FIELD(
+        dlab_id_metrics, exhausted, DLAB_COUNTED,
+        .doc = "Number of times that a generator finds its clock behind its last id, or its sequence used "
+               "up (snowflake)."),
     DLAB_END,
 };

@@ -18,6 +18,8 @@
 #include <distlab/clock.h>
 #include <distlab/vocabulary.h>
 
+#include "components/fault_calendar/fault_calendar.h"
+
 #define DLAB_ID_SCHEMES(X)                        \
     X(DLAB_ID_SNOWFLAKE, "snowflake")             \
     X(DLAB_ID_ULID, "ulid")                       \
@@ -61,6 +63,8 @@ typedef struct dlab_id_params {
     int64_t flush_inserts;
     int64_t lifetime_ids;
     double risk;
+    dlab_ref faults;
+    double interval;
 } dlab_id_params;
 extern const dlab_field dlab_id_fields[];
 
@@ -85,6 +89,7 @@ typedef struct dlab_id_metrics {
     dlab_histogram lookback, latency;
     dlab_ratio delayed, tick_overflow, throughput, pages_dirtied, pages_read, page_splits, page_fill;
     double lifetime_collision, ids_at_risk, time_left;
+    int64_t exhausted;
 } dlab_id_metrics;
 extern const dlab_field dlab_id_metric_fields[];
 
@@ -93,9 +98,10 @@ typedef struct dlab_id_bugs {
     bool rollback_restarts, sequence_wraps;
 } dlab_id_bugs;
 
-/* Issue all ids, in the order of their times; NULL with the error set. */
-dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_bugs planted, dlab_id_metrics *out,
-                                     dlab_ctx *ctx);
+/* Issue all ids, in the order of their times; NULL with the error set. If all generators stop for good,
+ * p->ids is lowered to the number that they have issued. */
+dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dlab_fault_calendar *calendar,
+                                     dlab_id_metrics *out, dlab_ctx *ctx);
 
 /* Rank the ids; count duplicates and ids that sort before earlier ones. */
 int dlab_id_generator_order(dlab_issued *ids, size_t count, dlab_id_metrics *out, dlab_ctx *ctx);

@@ -24,6 +24,8 @@ typedef struct generator {
     uint32_t index, worker;
     int64_t counted; /* the tick whose requests are counted in in_tick */
     uint64_t in_tick;
+    double own_ppm; /* its drift without a fault */
+    dlab_fault_cursor faults;
 } generator;
 
 typedef struct issuer {
@@ -36,6 +38,9 @@ typedef struct issuer {
     uint64_t limit;          /* ids of a worker in a tick */
     uint64_t fetched;        /* numbers of the sequence that were given to generators */
     uint64_t overflows;
+    dlab_id_metrics *out;
+    dlab_fault_cursor faults; /* at the latest request */
+    int64_t resumed;          /* the last time at which a generator came back after all were down */
 } issuer;
 
 static void set_back(const issuer *m, generator *g)
@@ -44,12 +49,27 @@ static void set_back(const issuer *m, generator *g)
     g->set_back = INT64_MAX;
 }
 
+static void meet_faults(generator *g, int64_t now)
+{
+    for (dlab_fault_change change; dlab_cursor_next(&g->faults, now, &change);) {
+        const int32_t kind = change.blow.kind;
+        if (change.blow.victim != g->index) continue;
+        if (kind == DLAB_FAULT_CLOCK_JUMP) dlab_cursor_jump(&g->faults, &change, &g->clock);
+        if (kind == DLAB_FAULT_CLOCK_DRIFT)
+            dlab_clock_set_drift(&g->clock, change.time, dlab_cursor_drift(&g->faults, g->index, g->own_ppm));
+        if (kind != DLAB_FAULT_CRASH || !change.begins) continue;
+        g->last = 0;
+        g->sequence = 0;
+    }
+}
+
 /* Of several synchronisations since the last reading only the last one matters. */
 static void synchronise(const issuer *m, generator *g, int64_t now)
 {
     g->syncs = (uint64_t)(now / m->sync);
     const int64_t at = (int64_t)g->syncs * m->sync;
     if (g->set_back < at) set_back(m, g);
+    if (g->faults.due < at) meet_faults(g, at - 1);
     dlab_clock_sync(&g->clock, at, dlab_clock_leftover(&m->p->clocks, m->ctx, g->index, g->syncs),
                     (int64_t)(m->p->clocks.clock_error * 1e9));
 }
@@ -59,11 +79,12 @@ static inline int64_t read_clock(const issuer *m, generator *g, int64_t now)
 {
     if (m->sync > 0 && now - (int64_t)g->syncs * m->sync >= m->sync) synchronise(m, g, now);
     if (g->set_back <= now) set_back(m, g);
+    if (g->faults.due <= now) meet_faults(g, now);
     return START + dlab_clock_wall(&g->clock, now);
 }
 
-/* The earliest time from `now` on at which the clock reads `wanted`, allowing for synchronisations and a
- * rollback meanwhile. */
+/* The earliest time from `now` on at which the clock reads `wanted`, allowing for synchronisations, a
+ * rollback and faults meanwhile. */
 static int64_t wait_for(const issuer *m, generator *g, int64_t now, int64_t wanted)
 {
     for (int64_t reading; (reading = read_clock(m, g, now)) < wanted && !dlab_step(m->ctx, 1);) {
@@ -71,6 +92,7 @@ static int64_t wait_for(const issuer *m, generator *g, int64_t now, int64_t want
         const int64_t sync = m->sync > 0 ? ((int64_t)g->syncs + 1) * m->sync : INT64_MAX;
         if (sync < next) next = sync;
         if (g->set_back < next) next = g->set_back;
+        if (g->faults.due < next) next = g->faults.due;
         now = next;
     }
     return now;
@@ -100,6 +122,7 @@ static int64_t next_in_tick(const issuer *m, generator *g, int64_t now)
             break;
         }
         const bool full = g->sequence + 1 >= m->limit;
+        m->out->exhausted++;
         if (!full && m->p->when_exhausted == DLAB_ID_RUNS_AHEAD) {
             g->sequence++;
             break;
@@ -169,6 +192,7 @@ static dlab_id uuid7_fraction(issuer *m, generator *g, int64_t now)
 /* The next number of a database sequence, from the cache or after a round trip. Returns when it is issued. */
 static int64_t number(issuer *m, generator *g, int64_t now, dlab_id *id)
 {
+    if (g->faults.due <= now) meet_faults(g, now);
     if (g->sequence == 0) {
         g->sequence = (uint64_t)m->p->sequence_cache;
         g->id.low = m->fetched;
@@ -206,7 +230,7 @@ static int64_t make(issuer *m, generator *g, int64_t now, dlab_id *id)
     }
 }
 
-static generator *open_generators(const issuer *m)
+static generator *open_generators(const issuer *m, dlab_fault_calendar *calendar)
 {
     const dlab_id_params *p = m->p;
     const double duration = (double)p->ids / p->arrival_rate * 1e9;
@@ -216,6 +240,8 @@ static generator *open_generators(const issuer *m)
         dlab_clock_open(&all[i].clock, &p->clocks, m->ctx, i);
         dlab_stream(m->ctx, &rng, dlab_purpose_of("clocks.ids.worker"), i);
         all[i].index = i;
+        all[i].own_ppm = 1e-3 * (double)all[i].clock.ppb;
+        if (dlab_cursor_open(&all[i].faults, calendar)) return NULL;
         if (p->worker_ids == DLAB_WORKER_UNIQUE) all[i].worker = i;
         if (p->worker_ids == DLAB_WORKER_RANDOM)
             all[i].worker = (uint32_t)dlab_rng_below(&rng, UINT64_C(1) << p->worker_bits);
@@ -234,6 +260,37 @@ static void count_request(issuer *m, generator *g, int64_t now)
     m->overflows += g->in_tick == m->limit + 1;
 }
 
+/* Pass a request on to the next generator that is up; it waits while none is. False if none ever is again. */
+static bool reroute(issuer *m, int64_t asked, uint32_t *which)
+{
+    const uint32_t generators = (uint32_t)m->p->generators;
+    dlab_cursor_seek(&m->faults, asked);
+    while (m->faults.count >= generators && dlab_cursor_stopped(&m->faults, false) == generators) {
+        if (m->faults.due == INT64_MAX || dlab_cursor_stopped(&m->faults, true) == generators) return false;
+        m->resumed = m->faults.due;
+        dlab_cursor_seek(&m->faults, m->resumed);
+    }
+    while (dlab_cursor_stops(&m->faults, *which)) *which = (*which + 1) % generators;
+    return true;
+}
+
+/* `asked` is the time of the last request in ns, and `latest` that of the last id. */
+static void measure_issue(const issuer *m, double asked, int64_t latest, uint64_t delayed)
+{
+    const dlab_id_params *p = m->p;
+    dlab_id_metrics *out = m->out;
+    out->time_left = p->scheme == DLAB_ID_SNOWFLAKE
+                         ? ldexp(p->tick, (int)(63 - p->worker_bits - p->sequence_bits)) - SINCE_TWITTER
+                         : NAN;
+    out->delayed = (dlab_ratio){ (double)delayed, (double)p->ids };
+    out->throughput = (dlab_ratio){ (double)p->ids, (double)latest / 1e9 };
+    if (p->scheme == DLAB_ID_SNOWFLAKE) {
+        /* The last tick may have just begun, and clocks that are set back repeat some ticks. */
+        const double ticks = (double)p->generators * (floor(asked / (double)m->tick) + 1);
+        out->tick_overflow = (dlab_ratio){ fmin((double)m->overflows, ticks), ticks };
+    }
+}
+
 /* The ids sorted by time of issue. Ties stay in the order of their requests. */
 static dlab_issued *in_order(const dlab_issued *ids, size_t count, dlab_ctx *ctx)
 {
@@ -246,60 +303,59 @@ static dlab_issued *in_order(const dlab_issued *ids, size_t count, dlab_ctx *ctx
     return sorted;
 }
 
-dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_bugs planted, dlab_id_metrics *out,
-                                     dlab_ctx *ctx)
+dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dlab_fault_calendar *calendar,
+                                     dlab_id_metrics *out, dlab_ctx *ctx)
 {
     const size_t count = (size_t)p->ids;
-    const bool synced = !isinf(p->clocks.sync_interval);
+    const bool faulty = p->faults.count > 0, synced = !isinf(p->clocks.sync_interval);
     issuer m = { .p = p,
                  .planted = planted,
                  .ctx = ctx,
+                 .out = out,
                  .tick = (int64_t)rint(p->tick * 1e9),
                  .sync = synced ? (int64_t)(p->clocks.sync_interval * 1e9) : 0,
                  .rtt = (int64_t)(p->rtt * 1e9),
                  .limit = UINT64_C(1) << p->sequence_bits };
     m.epoch = TWITTER * MILLISECOND / m.tick;
     dlab_issued *ids = dlab_alloc(ctx, count, sizeof *ids);
-    generator *all = open_generators(&m);
+    generator *all = open_generators(&m, calendar);
     dlab_rng arrivals, choices;
     double time = 0;
     int64_t latest = 0, waits[DLAB_ID_BLOCK];
     uint64_t delayed = 0;
     bool ordered = true;
-    if (ids == NULL || all == NULL) return NULL;
+    if (ids == NULL || all == NULL || dlab_cursor_open(&m.faults, calendar)) return NULL;
     dlab_stream(ctx, &arrivals, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(ctx, &choices, dlab_purpose_of("clocks.ids.generator"), 0);
     dlab_stream(ctx, &m.rng, dlab_purpose_of("clocks.ids.random"), 0);
-    for (size_t i = 0; i < count; i++) {
+    size_t i = 0;
+    for (; i < count; i++) {
         time += dlab_rng_exponential(&arrivals) * 1e9 / p->arrival_rate;
         const int64_t asked = (int64_t)time;
-        const uint32_t which = (uint32_t)dlab_rng_below(&choices, (uint64_t)p->generators);
+        uint32_t which = (uint32_t)dlab_rng_below(&choices, (uint64_t)p->generators);
+        if (faulty && !reroute(&m, asked, &which)) break;
+        const int64_t taken = m.resumed > asked ? m.resumed : asked;
         generator *g = &all[which];
         if (p->scheme == DLAB_ID_SNOWFLAKE) count_request(&m, g, asked);
         /* A generator makes one id after the other, but can wait for many numbers of a database at once. */
-        const bool busy = p->scheme != DLAB_ID_SEQUENCE && g->free > asked;
-        g->free = make(&m, g, busy ? g->free : asked, &ids[i].id);
+        const bool busy = p->scheme != DLAB_ID_SEQUENCE && g->free > taken;
+        g->free = make(&m, g, busy ? g->free : taken, &ids[i].id);
         ids[i].time = g->free;
         ids[i].generator = which;
         waits[i % DLAB_ID_BLOCK] = g->free - asked;
-        if ((i + 1) % DLAB_ID_BLOCK == 0 || i + 1 == count)
-            dlab_histogram_record_all(&out->latency, waits, i % DLAB_ID_BLOCK + 1);
+        if ((i + 1) % DLAB_ID_BLOCK == 0) dlab_histogram_record_all(&out->latency, waits, DLAB_ID_BLOCK);
         delayed += g->free > asked;
         ordered = ordered && g->free >= latest;
         if (g->free > latest) latest = g->free;
         if (dlab_step(ctx, 1)) return NULL;
     }
-    out->time_left = p->scheme == DLAB_ID_SNOWFLAKE
-                         ? ldexp(p->tick, (int)(63 - p->worker_bits - p->sequence_bits)) - SINCE_TWITTER
-                         : NAN;
-    out->delayed = (dlab_ratio){ (double)delayed, (double)count };
-    out->throughput = (dlab_ratio){ (double)count, (double)latest / 1e9 };
-    if (p->scheme == DLAB_ID_SNOWFLAKE) {
-        /* The last tick may have just begun, and clocks that are set back repeat some ticks. */
-        const double ticks = (double)p->generators * (floor(time / (double)m.tick) + 1);
-        out->tick_overflow = (dlab_ratio){ fmin((double)m.overflows, ticks), ticks };
-    }
-    return ordered ? ids : in_order(ids, count, ctx);
+    if (i == 0)
+        (void)dlab_fail(&ctx->err, DLAB_ERANGE, "faults: all generators stop for good before the first id");
+    if (ctx->err.code) return NULL;
+    p->ids = (int64_t)i;
+    if (i % DLAB_ID_BLOCK > 0) dlab_histogram_record_all(&out->latency, waits, i % DLAB_ID_BLOCK);
+    measure_issue(&m, time, latest, delayed);
+    return ordered ? ids : in_order(ids, i, ctx);
 }
 
 int dlab_id_generator_check(const dlab_id_params *p, dlab_error *err)

@@ -15,6 +15,8 @@
  * with random ids or wrong clocks, where sorting by insertion takes quadratic time. */
 #include <stdio.h>
 
+#include <distlab/intervals.h>
+
 #include "models/clocks/id_generator/id_generator.h"
 
 #define BUGS(X)                                                                                             \
@@ -59,41 +61,108 @@ static const dlab_field ids_columns[] = {
     DLAB_FIELD(ids_row, page, .max = INFINITY, .doc = "Number of the leaf page that it was inserted into."),
     DLAB_END,
 };
-static const dlab_table output_tables[] = {
-    DLAB_ROWS(ids, "Every id of the run, in the order in which they were issued."), { .name = NULL }
+
+typedef struct series_row {
+    double time;
+    dlab_ratio throughput, inversions;
+    int64_t duplicates, nodes_up;
+} series_row;
+
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Ids issued per second."),
+    DLAB_FIELD(series_row, inversions, DLAB_MEASURED_SHARE,
+               .doc = "Share of the ids that sort before an id issued earlier."),
+    DLAB_FIELD(series_row, duplicates, DLAB_COUNTED,
+               .doc = "Number of ids up to its end that equal an earlier one."),
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+               .doc = "Number of generators that the fault plan leaves running at its end."),
+    DLAB_END,
 };
+
+enum { IDS_TABLE, SERIES_TABLE };
+static const dlab_table output_tables[] = {
+    DLAB_EVENT_ROWS(ids, "Every id of the run, in the order in which they were issued."),
+    { .name = "series",
+      .doc = "The ids that are issued in each interval.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
+    { .name = NULL },
+};
+
+static int emit_series(const dlab_id_params *p, const dlab_issued *ids, dlab_fault_calendar *calendar,
+                       dlab_ctx *ctx)
+{
+    const dlab_issued *end = ids + p->ids, *id = ids;
+    dlab_id *sorted = dlab_alloc(ctx, (size_t)p->ids, sizeof *sorted);
+    dlab_fault_cursor faults;
+    dlab_intervals series;
+    series_row row;
+    uint32_t highest = 0;
+    if (sorted == NULL || dlab_cursor_open(&faults, calendar) ||
+        dlab_intervals_open(&series, ctx, SERIES_TABLE, p->interval, &row, 1))
+        return ctx->err.code;
+    for (int64_t i = 0; i < p->ids; i++) sorted[ids[i].rank] = ids[i].id;
+    while (id < end) {
+        const int64_t to = series.end <= end[-1].time ? series.end : end[-1].time + 1;
+        for (; id < end && id->time < to; id++) {
+            row.throughput.num++;
+            dlab_ratio_add(&row.inversions, id->rank < highest, 1);
+            row.duplicates += id->rank > 0 && sorted[id->rank - 1].high == id->id.high &&
+                              sorted[id->rank - 1].low == id->id.low;
+            if (id->rank > highest) highest = id->rank;
+        }
+        dlab_cursor_seek(&faults, to - 1);
+        row.nodes_up = p->generators - dlab_cursor_stopped(&faults, false);
+        if (dlab_intervals_close(&series, to)) break;
+    }
+    return ctx->err.code;
+}
 
 static int emit_ids(const dlab_id_params *p, const dlab_issued *ids, const uint32_t *pages, dlab_ctx *ctx)
 {
     for (int64_t i = 0; i < p->ids; i++) {
         const ids_row row = { (double)ids[i].time / 1e9, ids[i].generator, dlab_id_text(p, ids[i].id),
                               ids[i].rank, pages[i] };
-        if (dlab_step(ctx, 1) || dlab_emit(ctx, 0, &row)) return ctx->err.code;
+        if (dlab_step(ctx, 1) || dlab_emit(ctx, IDS_TABLE, &row)) return ctx->err.code;
     }
     return DLAB_OK;
+}
+
+static int simulate(dlab_id_params p, dlab_id_bugs planted, dlab_fault_calendar *calendar,
+                    dlab_id_metrics *out, dlab_ctx *ctx)
+{
+    uint32_t *pages = NULL;
+    if (dlab_wants(ctx, IDS_TABLE) && (pages = dlab_alloc(ctx, (size_t)p.ids, sizeof *pages)) == NULL)
+        return ctx->err.code;
+    dlab_issued *ids = dlab_id_generator_issue(&p, planted, calendar, out, ctx);
+    if (ids == NULL || dlab_id_generator_order(ids, (size_t)p.ids, out, ctx) ||
+        dlab_id_generator_insert(&p, ids, out, pages, ctx))
+        return ctx->err.code;
+    dlab_id_generator_lifetime(&p, out);
+    if (dlab_wants(ctx, SERIES_TABLE) && emit_series(&p, ids, calendar, ctx)) return ctx->err.code;
+    return pages != NULL ? emit_ids(&p, ids, pages, ctx) : DLAB_OK;
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_id_metrics *out = &((metrics *)metrics_)->ids;
     const dlab_id_bugs planted = { p->bug == BUG_ROLLBACK_RESTARTS_SEQUENCE,
                                    p->bug == BUG_SEQUENCE_WRAPS_IN_TICK };
-    const size_t count = (size_t)p->ids.ids;
-    uint32_t *pages = NULL;
-    if (dlab_wants(ctx, 0) && (pages = dlab_alloc(ctx, count, sizeof *pages)) == NULL) return ctx->err.code;
-    dlab_issued *ids = dlab_id_generator_issue(&p->ids, planted, out, ctx);
-    if (ids == NULL || dlab_id_generator_order(ids, count, out, ctx) ||
-        dlab_id_generator_insert(&p->ids, ids, out, pages, ctx))
-        return ctx->err.code;
-    dlab_id_generator_lifetime(&p->ids, out);
-    return pages != NULL ? emit_ids(&p->ids, ids, pages, ctx) : DLAB_OK;
+    dlab_fault_calendar calendar;
+    if (!dlab_calendar_open(&calendar, p->ids.faults, p->ids.generators, DLAB_KINDS_STOP | DLAB_KINDS_CLOCK,
+                            ctx))
+        (void)simulate(p->ids, planted, &calendar, &((metrics *)metrics_)->ids, ctx);
+    dlab_calendar_close(&calendar);
+    return ctx->err.code;
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    (void)pool;
-    return dlab_id_generator_check(&((const params *)params_)->ids, err);
+    const dlab_id_params *p = &((const params *)params_)->ids;
+    if (dlab_calendar_check(p->faults, p->generators, "generators", pool, err)) return err->code;
+    return dlab_id_generator_check(p, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -122,7 +191,10 @@ static const char *const theory_columns[] = { DLAB_ID_THEORY_COLUMNS, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    dlab_id_generator_theory(&((const params *)params_)->ids, values);
+    const dlab_id_params *p = &((const params *)params_)->ids;
+    for (int i = 0; i < DLAB_ID_THEORIES; i++) values[i] = NAN;
+    if (!dlab_assume(ctx, p->faults.count == 0, NULL, "no faults")) return DLAB_OK;
+    dlab_id_generator_theory(p, values);
     dlab_explain_nan(ctx, "duplicates",
                      "ids that are wholly random, one generator, a sequence, or snowflake ids (if workers "
                      "share ids: perfect clocks and a sequence that is never used up)");
@@ -152,7 +224,8 @@ const dlab_model dlab_clocks_id_generator = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.id_generator",
-    .headline = "x=rows y=pages_dirtied scheme=uuid4 ids=10000",
+    .headline = "x=rows:10000:100000000 y=pages_dirtied by=scheme:uuid4|uuid7 ids=10000 reps=3",
+    .essentials = "scheme generators arrival_rate skew rollback rows",
     .title = "Ids from many generators: unique, in order, and cheap to index",
     .doc = "Snowflake, ULID, UUIDv4, UUIDv7, a database sequence or plain random bits, from many generators "
            "whose clocks drift, jump back or share a worker id. The model counts duplicates, ids out of "

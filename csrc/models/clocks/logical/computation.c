@@ -4,6 +4,7 @@
 
 #include <distlab/sampler_inline.h>
 #include <distlab/scheduler.h>
+#include <distlab/trace.h>
 #include <distlab/vocabulary.h>
 
 const char *const dlab_computation_coins[] = {
@@ -16,20 +17,23 @@ const char *const dlab_computation_coins[] = {
     NULL,
 };
 
+#define SENDS "processes > 1 and send_fraction"
 #define PARAM(m, ...) DLAB_FIELD(dlab_computation_params, m, __VA_ARGS__)
 const dlab_field dlab_computation_fields[] = {
     PARAM(processes, .dflt = 4, .min = 1, .max = DLAB_PROCESSES_MAX, .low = 2, .high = 32, .log_scale = true,
           .group = "Computation", .doc = "Number of processes."),
     PARAM(events, .dflt = 200, .min = 1, .max = DLAB_LOGICAL_EVENTS_MAX, .low = 50, .high = 2000,
           .log_scale = true, .doc = "Number of events, at all processes together."),
-    PARAM(send_fraction, DLAB_SHARE, .dflt = 0.3,
+    PARAM(send_fraction, DLAB_SHARE, .dflt = 0.3, .when = "processes > 1",
           .doc = "Share of steps that send a message, among those that do not receive one."),
     PARAM(peers, DLAB_OFF(0), .min = 1, .max = DLAB_PROCESSES_MAX, .low = 1, .high = 10,
+          .when = "processes > 2 and send_fraction",
           .doc = "Number of other processes that each process sends to: the next ones in a ring. None: all."),
     PARAM(event_rate, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 10, .high = 1e4,
           .log_scale = true, .doc = "Steps per second of each process."),
-    PARAM(delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .doc = "One-way delay of a message."),
-    PARAM(receive, .choices = DLAB_NAMES(DLAB_RECEIVE_RULES),
+    PARAM(delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .when = SENDS,
+          .doc = "One-way delay of a message."),
+    PARAM(receive, .choices = DLAB_NAMES(DLAB_RECEIVE_RULES), .when = SENDS,
           .doc = "When messages are received. first: before the process does anything else; on_arrival: as "
                  "soon as they arrive; any_time: at random times, in any order."),
     PARAM(skew, .unit = "s", .display = "ms", .dflt = 0.01, .min = 0, .max = 1e3, .low = 1e-4, .high = 0.5,
@@ -42,14 +46,14 @@ const dlab_field dlab_computation_fields[] = {
     PARAM(tick, .unit = "s", .display = "ms", .dflt = 1e-3, .min = 1e-9, .max = 1e3, .low = 1e-6,
           .high = 0.01, .log_scale = true, .doc = "Resolution of timestamps from wall clocks."),
     PARAM(max_offset, .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-6,
-          .max = 1e3, .low = 0.01, .high = 1, .log_scale = true,
+          .max = 1e3, .low = 0.01, .high = 1, .log_scale = true, .when = SENDS,
           .doc = "Largest lead of a message's hybrid timestamp over the receiver's clock; other messages are "
                  "refused. None: no limit."),
     DLAB_END,
 };
 
 /* Streams of random numbers: one for each kind of decision. */
-enum { WHEN, WHO, WHAT, WHOM, TRAVEL, STREAMS };
+enum { WHEN, WHO, WHAT, WHOM, TRAVEL, DEGRADED, STREAMS };
 
 enum { STEP, ARRIVAL };
 
@@ -65,6 +69,7 @@ typedef struct computation_process {
     dlab_clock clock;
     int64_t lowest, highest;               /* offset of its clock from true time */
     uint32_t latest, first, last, pending; /* its latest event; the messages that wait for it */
+    double own_ppm;                        /* the drift of its clock without a fault */
 } computation_process;
 
 typedef struct machine {
@@ -145,6 +150,12 @@ static void add_event(machine *m, uint32_t at, uint32_t kind, uint32_t peer, uin
     }
 }
 
+static void drop_message(machine *m, int64_t time, uint32_t message, uint32_t reason)
+{
+    m->c->drops[m->c->drop_count++] = (dlab_drop){ time, message, m->c->count, reason };
+    m->c->refusal_count += reason == DLAB_DROP_REFUSED;
+}
+
 /* Receive a message; false: it is refused. */
 static bool receive(machine *m, uint32_t at, uint32_t message)
 {
@@ -152,7 +163,7 @@ static bool receive(machine *m, uint32_t at, uint32_t message)
     const dlab_logical_event *from = &c->events[message];
     const int64_t now = m->scheduler.now, wall = ticks(c, dlab_clock_wall(&m->processes[at].clock, now));
     if ((double)(from->hlc - wall) * (double)c->tick_ns > c->p->max_offset * 1e9) {
-        c->refusals[c->refusal_count++] = (dlab_refusal){ now, message, c->count };
+        drop_message(m, now, message, DLAB_DROP_REFUSED);
         return false;
     }
     add_event(m, at, DLAB_LOGICAL_RECEIVE, from->process, message);
@@ -180,8 +191,15 @@ static int send_message(machine *m, uint32_t from)
     const uint32_t peers = m->c->p->peers > 0 && m->c->p->peers < others ? (uint32_t)m->c->p->peers : others;
     const uint32_t along = 1 + dlab_pick(m->ctx, &m->rng[WHOM], DLAB_COIN_RECEIVER, m->steps, peers);
     const uint32_t to = (from + along) % m->c->processes, message = m->c->count;
-    const int64_t travels = dlab_sample_ns_inline(&m->delay, &m->rng[TRAVEL]), now = m->scheduler.now;
+    const dlab_fault_cursor *faults = &m->c->faults;
+    const int64_t now = m->scheduler.now;
+    int64_t travels = dlab_sample_ns_inline(&m->delay, &m->rng[TRAVEL]);
     add_event(m, from, DLAB_LOGICAL_SEND, to, DLAB_LOGICAL_NO_EVENT);
+    if (faults->count > 0 && dlab_cursor_loses(faults, from, to, &m->rng[DEGRADED])) {
+        drop_message(m, now, message, dlab_cursor_cuts(faults, from, to) ? DLAB_DROP_CUT : DLAB_DROP_LOSS);
+        return DLAB_OK;
+    }
+    if (faults->count > 0) travels = dlab_cursor_delay(faults, from, to, travels);
     const dlab_event arrival = arrival_event(dlab_later(travels, now), to, message);
     return dlab_schedule(&m->scheduler, &arrival, 0).word == 0 ? m->ctx->err.code : DLAB_OK;
 }
@@ -195,6 +213,7 @@ static int step(machine *m)
     const uint32_t at = dlab_pick(m->ctx, &m->rng[WHO], DLAB_COIN_PROCESS, m->steps, c->processes);
     computation_process *p = &m->processes[at];
     const bool any = c->p->receive == DLAB_RECEIVE_ANY_TIME;
+    if (dlab_cursor_stops(&c->faults, at)) return DLAB_OK;
     while (p->pending > 0) {
         if (any && dlab_coin(chooser, &m->rng[WHAT],
                              dlab_coin_name(DLAB_COIN_DEFERS_RECEIVE, about | (p->pending & 0x3fff)), 0.5))
@@ -214,7 +233,12 @@ static int step(machine *m)
 static void arrive(machine *m, uint32_t at, uint32_t message)
 {
     computation_process *p = &m->processes[at];
-    if (m->c->p->receive == DLAB_RECEIVE_ARRIVAL) {
+    const bool stopped = dlab_cursor_stops(&m->c->faults, at);
+    if (stopped && dlab_cursor_strikes(&m->c->faults, DLAB_KINDS_CRASH, at)) {
+        drop_message(m, m->scheduler.now, message, DLAB_DROP_DOWN);
+        return;
+    }
+    if (m->c->p->receive == DLAB_RECEIVE_ARRIVAL && !stopped) {
         (void)receive(m, at, message);
         return;
     }
@@ -224,10 +248,35 @@ static void arrive(machine *m, uint32_t at, uint32_t message)
     p->last = message;
 }
 
+/* A crash loses the messages that wait for a process. Its clocks and versions are on disk. */
+static void meet_faults(machine *m)
+{
+    dlab_fault_cursor *faults = &m->c->faults;
+    for (dlab_fault_change change; dlab_cursor_next(faults, m->scheduler.now, &change);) {
+        const int32_t kind = change.blow.kind;
+        if (((DLAB_KINDS_CRASH | DLAB_KINDS_CLOCK) >> kind & 1) == 0) continue;
+        computation_process *p = &m->processes[change.blow.victim];
+        while (kind == DLAB_FAULT_CRASH && p->pending > 0)
+            drop_message(m, change.time, take(m, p, 0), DLAB_DROP_DOWN);
+        note_offset(p, change.time);
+        if (kind == DLAB_FAULT_CLOCK_JUMP) dlab_cursor_jump(faults, &change, &p->clock);
+        if (kind == DLAB_FAULT_CLOCK_DRIFT)
+            dlab_clock_set_drift(&p->clock, change.time,
+                                 dlab_cursor_drift(faults, change.blow.victim, p->own_ppm));
+        note_offset(p, change.time);
+    }
+}
+
+/* While all processes are down, the next step waits for the next change of the fault plan. */
 static int plan_step(machine *m)
 {
+    const dlab_fault_cursor *faults = &m->c->faults;
+    const bool halted =
+        faults->count >= m->c->processes && dlab_cursor_stopped(faults, false) == m->c->processes;
+    if (halted && (faults->due == INT64_MAX || dlab_cursor_stopped(faults, true) == m->c->processes))
+        return DLAB_OK;
     const double gap = dlab_rng_exponential(&m->rng[WHEN]) / (m->c->p->event_rate * m->c->processes);
-    const int64_t at = m->scheduler.now + dlab_to_ns(gap * 1e9);
+    const int64_t at = (halted ? faults->due : m->scheduler.now) + dlab_to_ns(gap * 1e9);
     const dlab_event next = { .time = at < DLAB_TIME_MAX ? at : DLAB_TIME_MAX, .kind = STEP };
     return dlab_schedule(&m->scheduler, &next, 1).word == 0 ? m->ctx->err.code : DLAB_OK;
 }
@@ -238,6 +287,7 @@ static int computation_run(machine *m)
     if (plan_step(m)) return m->ctx->err.code;
     while (m->c->count < (uint32_t)m->c->p->events && dlab_next(&m->scheduler, INT64_MAX, &event)) {
         if (dlab_step(m->ctx, 1)) return m->ctx->err.code;
+        if (m->c->faults.due <= event.time) meet_faults(m);
         if (event.kind == ARRIVAL) arrive(m, event.node, event_message(&event));
         else if (step(m) || plan_step(m)) return m->ctx->err.code;
     }
@@ -253,10 +303,11 @@ static int open(machine *m)
     c->processes = (uint32_t)c->p->processes;
     c->tick_ns = dlab_to_ns(c->p->tick * 1e9);
     c->events = dlab_alloc(ctx, events, sizeof *c->events);
-    c->refusals = dlab_alloc(ctx, isinf(c->p->max_offset) ? 1 : events, sizeof *c->refusals);
+    const bool drops = !isinf(c->p->max_offset) || c->faults.calendar != NULL;
+    c->drops = dlab_alloc(ctx, drops ? events : 1, sizeof *c->drops);
     m->next = dlab_alloc(ctx, events, sizeof *m->next);
     m->processes = dlab_alloc(ctx, c->processes, sizeof *m->processes);
-    if (c->events == NULL || c->refusals == NULL || m->next == NULL || m->processes == NULL ||
+    if (c->events == NULL || c->drops == NULL || m->next == NULL || m->processes == NULL ||
         dlab_sampler_init(&m->delay, &c->p->delay, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
     dlab_stream(ctx, &m->rng[WHEN], dlab_purpose_of("clocks.causality.when"), 0);
@@ -264,19 +315,21 @@ static int open(machine *m)
     dlab_stream(ctx, &m->rng[WHAT], dlab_purpose_of("clocks.causality.what"), 0);
     dlab_stream(ctx, &m->rng[WHOM], dlab_purpose_of("clocks.causality.whom"), 0);
     dlab_stream(ctx, &m->rng[TRAVEL], dlab_purpose_of("clocks.causality.travel"), 0);
+    dlab_stream(ctx, &m->rng[DEGRADED], dlab_purpose_of("clocks.causality.degraded"), 0);
     for (uint32_t k = 0; k < c->processes; k++) {
         computation_process *p = &m->processes[k];
         *p = (computation_process){ .latest = DLAB_LOGICAL_NO_EVENT,
                                     .lowest = INT64_MAX,
                                     .highest = INT64_MIN };
         dlab_clock_open(&p->clock, &clocks, ctx, k);
+        p->own_ppm = 1e-3 * (double)p->clock.ppb;
         note_offset(p, 0);
     }
     return DLAB_OK;
 }
 
-/* The largest difference between any two clock offsets. Offsets change linearly between the start, the jump
- * and the end, so the extremes are at these times. */
+/* The largest difference between any two clock offsets. Offsets change linearly between the start, jumps,
+ * faults and the end, so the extremes are at these times. */
 static int64_t difference(const machine *m)
 {
     int64_t lowest = INT64_MAX, highest = INT64_MIN;

@@ -8,6 +8,8 @@
 #define DISTLAB_CLOCKS_LOGICAL_COMPUTATION_H
 #include <distlab/clock.h>
 
+#include "components/fault_calendar/fault_calendar.h"
+
 enum { DLAB_LOGICAL_EVENTS_MAX = 20000, DLAB_PROCESSES_MAX = 10000 };
 #define DLAB_LOGICAL_NO_EVENT UINT32_MAX
 
@@ -59,24 +61,27 @@ typedef struct dlab_logical_event {
     uint32_t kind, earlier, cause;
 } dlab_logical_event;
 
-/* A message that its receiver refused. It was sent by event `cause`, and refused after `position` events. */
-typedef struct dlab_refusal {
+/* A message that its receiver refused or a fault lost. It was sent by event `cause`, and dropped after
+ * `position` events. */
+typedef struct dlab_drop {
     int64_t time;
     uint32_t cause, position;
-} dlab_refusal;
+    uint32_t reason; /* DLAB_DROP_* */
+} dlab_drop;
 
 typedef struct dlab_computation {
     const dlab_computation_params *p;
     bool no_increment_on_receive; /* planted bug */
     uint32_t processes, count;
     dlab_logical_event *events;
-    dlab_refusal *refusals;
-    uint32_t refusal_count;
+    dlab_drop *drops;
+    uint32_t drop_count, refusal_count;
+    dlab_fault_cursor faults;
     int64_t tick_ns;
     int64_t clock_difference; /* ns: no two clocks differed by more, at any time */
 } dlab_computation;
 
-/* Run the computation until it has p->events events. */
+/* Run the computation until it has p->events events, or all processes have stopped for good. */
 int dlab_computation_run(dlab_computation *c, dlab_ctx *ctx);
 
 /* Choose one of n >= 1 equally likely alternatives by a series of coins. `about`, below 2^33, identifies the

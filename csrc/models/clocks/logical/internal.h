@@ -33,13 +33,15 @@ enum { CLOCKS_LOGICAL_BUGS(DLAB_BUG_CODE) };
     X(VERSIONS_EXACT, "versions_exact")
 enum { INVARIANT_NONE, CLOCKS_LOGICAL_INVARIANTS(DLAB_INVARIANT_CODE) };
 
-enum { TRACE_TABLE, EVENTS_TABLE, PROCESSES_TABLE, GETS_TABLE }; /* output tables */
+enum { TRACE_TABLE, EVENTS_TABLE, PROCESSES_TABLE, GETS_TABLE, SERIES_TABLE }; /* output tables */
 
 typedef struct params {
     dlab_computation_params computation;
     int32_t scheme, vector;
     int64_t vector_entries;
     dlab_versions_params versions;
+    dlab_ref faults;
+    double interval;
     int32_t bug;
 } params;
 
@@ -68,6 +70,13 @@ typedef struct processes_row {
     double clock_offset, hlc_lead, refused;
 } processes_row;
 
+typedef struct series_row {
+    double time;
+    dlab_ratio throughput;
+    dlab_histogram hlc_lead;
+    int64_t queue_length, nodes_up;
+} series_row;
+
 #define NOTES(X)                                   \
     X(NOTE_LOCAL, "event", "Lamport time")         \
     X(NOTE_GET, "get", "Lamport time", "versions") \
@@ -75,15 +84,17 @@ typedef struct processes_row {
 enum { NOTES(DLAB_CODE) };
 
 /* Whether messages to the same process always arrive, and in order. */
-static inline bool keeps_order(const dlab_computation_params *c)
+static inline bool keeps_order(const params *p)
 {
-    return c->delay.kind == DLAB_DIST_CONSTANT && c->receive != DLAB_RECEIVE_ANY_TIME && isinf(c->max_offset);
+    const dlab_computation_params *c = &p->computation;
+    return p->faults.count == 0 && c->delay.kind == DLAB_DIST_CONSTANT &&
+           c->receive != DLAB_RECEIVE_ANY_TIME && isinf(c->max_offset);
 }
 
 /* Do vectors tell exactly what happened before what? */
 static inline bool is_exact(const params *p)
 {
-    return p->vector == DLAB_VECTOR_CHANGES ? keeps_order(&p->computation) : p->vector != DLAB_VECTOR_PRUNED;
+    return p->vector == DLAB_VECTOR_CHANGES ? keeps_order(p) : p->vector != DLAB_VECTOR_PRUNED;
 }
 
 /* Compute the metrics and tables of one run. */

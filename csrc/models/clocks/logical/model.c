@@ -4,7 +4,7 @@
  * from one to the other. On the same messages travel the versions of a replicated value, whose siblings are
  * told apart by version vectors or by dotted version vectors.
  *
- * Assumptions: processes do not fail and messages are not lost, except those that a hybrid clock refuses; a
+ * Assumptions: messages are lost only through the fault plan, or because a hybrid clock refuses them; a
  * process handles an event in no time; clients carry no clocks, and each always uses the same process.
  *
  * The computation is in computation.c, the comparison of orders in order.c, the versions in versions.c. */
@@ -24,13 +24,18 @@ static const dlab_field param_fields[] = {
                .doc = "Which timestamps the metrics assess: those of Lamport clocks, vector clocks, hybrid "
                       "logical clocks (HLC) or wall clocks. The events are the same."),
     DLAB_FIELD(
-        params, vector, .choices = DLAB_NAMES(DLAB_VECTORS),
+        params, vector, .choices = DLAB_NAMES(DLAB_VECTORS), .when = "scheme = vector",
         .doc = "What a message carries of a vector clock. full: a counter for each process; sparse: those "
                "that are not 0, with their ids; changes: those changed since the last message to the "
                "same process; pruned: the latest vector_entries, the others are forgotten."),
     DLAB_FIELD(params, vector_entries, .dflt = 10, .min = 1, .max = DLAB_PROCESSES_MAX, .low = 1, .high = 32,
-               .doc = "Entries that are kept if vector = pruned."),
+               .when = "scheme = vector and vector = pruned", .doc = "Number of entries that are kept."),
     DLAB_GROUP(params, versions, dlab_versions_fields),
+    DLAB_FIELD(
+        params, faults,
+        DLAB_PLAN_FIELD("Crashes, pauses, and faults of links and clocks; the processes are the nodes. A "
+                            "crash loses messages, but neither clocks nor versions.")),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.01, .low = 0.001, .high = 1, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -89,9 +94,21 @@ static const dlab_field processes_columns[] = {
     DLAB_END,
 };
 
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Events per second."),
+    DLAB_FIELD(series_row, hlc_lead, DLAB_MEASURED_TIME,
+               .doc = "How far a hybrid clock is ahead of its wall clock, at each event."),
+    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED,
+               .doc = "Number of messages that are under way or wait to be received at its end."),
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+               .doc = "Number of processes that the fault plan leaves running at its end."),
+    DLAB_END,
+};
+
 static const dlab_table output_tables[] = {
     DLAB_TRACE_TABLE,
-    DLAB_ROWS(events, "Every event with its timestamps, in the order of true time."),
+    DLAB_EVENT_ROWS(events, "Every event with its timestamps, in the order of true time."),
     { .name = "processes",
       .doc = "The clocks of each process.",
       .columns = processes_columns,
@@ -101,6 +118,11 @@ static const dlab_table output_tables[] = {
       .doc = "The versions that each get returned.",
       .columns = dlab_get_columns,
       .row_size = sizeof(dlab_get_row) },
+    { .name = "series",
+      .doc = "The computation in each interval.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
     { .name = NULL },
 };
 
@@ -121,24 +143,22 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     const int64_t processes = p->computation.processes, events = p->computation.events;
-    (void)pool;
     if (p->scheme == DLAB_SCHEME_VECTOR && processes * events > DLAB_CLOCKS_MAX / 4)
         return dlab_fail(err, DLAB_ELIMIT,
                          "vectors of %lld processes at %lld events are more than %d numbers",
                          (long long)processes, (long long)events, DLAB_CLOCKS_MAX / 4);
-    return DLAB_OK;
+    return dlab_calendar_check(p->faults, processes, "processes", pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
     (void)pool;
-    if (p->scheme != DLAB_SCHEME_VECTOR || p->vector != DLAB_VECTOR_CHANGES || keeps_order(&p->computation))
-        return false;
+    if (p->scheme != DLAB_SCHEME_VECTOR || p->vector != DLAB_VECTOR_CHANGES || keeps_order(p)) return false;
     (void)snprintf(
         text, size,
         "vector = changes needs messages that arrive in order; here they can overtake each other or "
-        "be refused, and vectors are then wrong");
+        "be refused or lost, and vectors are then wrong");
     return true;
 }
 
@@ -163,7 +183,8 @@ const dlab_model dlab_clocks_logical = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.logical",
-    .headline = "x=processes:2:32 y=false_order",
+    .headline = "x=processes:2:32 y=false_order by=scheme:lamport|wall|vector reps=20",
+    .essentials = "scheme processes send_fraction events skew siblings_policy",
     .title = "What timestamps know about cause and effect",
     .doc =
         "Processes exchange messages at random. Lamport clocks, vector clocks, hybrid logical clocks and "
@@ -171,7 +192,7 @@ const dlab_model dlab_clocks_logical = {
         "clocks stamp the same events, and the order they give is compared with what really happened before "
         "what. Clients write a replicated value, whose concurrent versions are told apart by version "
         "vectors, plain or dotted.",
-    .leaves_out = "crashes and lost messages",
+    .leaves_out = "processes that forget their clocks in a crash, and clocks that are synchronised",
     .source =
         "Lamport (CACM 21(7), 1978); Fidge (1988); Mattern (1989); Charron-Bost (IPL 39(1), 1991); Singhal "
         "and Kshemkalyani (IPL 43(1), 1992); Preguica et al. (PODC 2012); Kulkarni et al. (OPODIS 2014)",

@@ -1,6 +1,8 @@
 /* One run: stamp a computation, check its timestamps and write the tables. See model.c. */
 #include <math.h>
 
+#include <distlab/intervals.h>
+
 #include "models/clocks/logical/internal.h"
 
 /* The arguments of trace records, as MESSAGES and NOTES label them. */
@@ -45,16 +47,16 @@ static int emit_event(const analysis *j, uint32_t k, dlab_ctx *ctx)
 static int emit_trace(const analysis *j, dlab_ctx *ctx)
 {
     const dlab_computation *c = &j->computation;
-    uint32_t refusal = 0;
+    const dlab_drop *lost = c->drops, *end = c->drops + c->drop_count;
     for (uint32_t k = 0; k <= c->count; k++) {
-        for (; refusal < c->refusal_count && c->refusals[refusal].position == k; refusal++) {
-            const dlab_logical_event *from = &c->events[c->refusals[refusal].cause];
-            dlab_record r = { .time = c->refusals[refusal].time,
+        for (; lost < end && lost->position == k; lost++) {
+            const dlab_logical_event *from = &c->events[lost->cause];
+            dlab_record r = { .time = lost->time,
                               .type = DLAB_TRACE_DROP,
                               .node = (uint16_t)from->process,
                               .peer = (uint16_t)from->peer,
-                              .id = 1 + c->refusals[refusal].cause };
-            set_drop_reason(&r, DLAB_DROP_REFUSED);
+                              .id = 1 + lost->cause };
+            set_drop_reason(&r, lost->reason);
             if (emit_record(ctx, &r)) return ctx->err.code;
         }
         if (k < c->count && emit_event(j, k, ctx)) return ctx->err.code;
@@ -89,7 +91,8 @@ static int emit_processes(const analysis *j, dlab_ctx *ctx)
         rows[e->process].clock_offset = (double)(e->wall * c->tick_ns - e->time) / 1e9;
         rows[e->process].hlc_lead = fmax(rows[e->process].hlc_lead, (double)dlab_hlc_lead(c, e) / 1e9);
     }
-    for (uint32_t k = 0; k < c->refusal_count; k++) rows[c->events[c->refusals[k].cause].process].refused++;
+    for (uint32_t k = 0; k < c->drop_count; k++)
+        rows[c->events[c->drops[k].cause].process].refused += c->drops[k].reason == DLAB_DROP_REFUSED;
     for (uint32_t k = 0; k < c->processes; k++) {
         rows[k].process = k;
         if (dlab_emit(ctx, PROCESSES_TABLE, &rows[k])) return ctx->err.code;
@@ -97,11 +100,35 @@ static int emit_processes(const analysis *j, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int emit_tables(const analysis *j, dlab_ctx *ctx)
+static int emit_series(analysis *j, dlab_ctx *ctx)
+{
+    dlab_computation *c = &j->computation;
+    const dlab_logical_event *e = c->events, *end = c->events + c->count;
+    dlab_intervals series;
+    series_row row;
+    if (dlab_intervals_open(&series, ctx, SERIES_TABLE, j->p->interval, &row, 1)) return ctx->err.code;
+    dlab_cursor_rewind(&c->faults);
+    for (uint32_t dropped = 0; e < end;) {
+        const int64_t to = series.end <= end[-1].time ? series.end : end[-1].time + 1;
+        for (; e < end && e->time < to; e++) {
+            row.throughput.num++;
+            row.queue_length += (e->kind == DLAB_LOGICAL_SEND) - (e->kind == DLAB_LOGICAL_RECEIVE);
+            dlab_histogram_record(&row.hlc_lead, dlab_hlc_lead(c, e));
+        }
+        for (; dropped < c->drop_count && c->drops[dropped].time < to; dropped++) row.queue_length--;
+        dlab_cursor_seek(&c->faults, to - 1);
+        row.nodes_up = c->processes - dlab_cursor_stopped(&c->faults, false);
+        if (dlab_intervals_close(&series, to)) break;
+    }
+    return ctx->err.code;
+}
+
+static int emit_tables(analysis *j, dlab_ctx *ctx)
 {
     int code = dlab_wants(ctx, TRACE_TABLE) ? emit_trace(j, ctx) : DLAB_OK;
     if (code == DLAB_OK && dlab_wants(ctx, EVENTS_TABLE)) code = emit_events(j, ctx);
     if (code == DLAB_OK && dlab_wants(ctx, PROCESSES_TABLE)) code = emit_processes(j, ctx);
+    if (code == DLAB_OK && dlab_wants(ctx, SERIES_TABLE)) code = emit_series(j, ctx);
     return code;
 }
 
@@ -153,7 +180,7 @@ static int evaluate(analysis *j, metrics *m, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-int dlab_clocks_logical_run(const params *p, metrics *m, dlab_ctx *ctx)
+static int simulate(const params *p, dlab_fault_calendar *calendar, metrics *m, dlab_ctx *ctx)
 {
     analysis j = { .p = p,
                    .computation = { .p = &p->computation,
@@ -162,7 +189,12 @@ int dlab_clocks_logical_run(const params *p, metrics *m, dlab_ctx *ctx)
                                 .form = p->vector,
                                 .overwritten = p->bug == BUG_VECTOR_OVERWRITTEN_NOT_MERGED } };
     j.siblings = dlab_alloc(ctx, (size_t)p->computation.events, sizeof *j.siblings);
-    if (j.siblings == NULL || dlab_computation_run(&j.computation, ctx)) return ctx->err.code;
+    if (j.siblings == NULL || dlab_cursor_open(&j.computation.faults, calendar) ||
+        dlab_computation_run(&j.computation, ctx))
+        return ctx->err.code;
+    if (j.computation.count == 0)
+        return dlab_fail(&ctx->err, DLAB_ERANGE,
+                         "faults: all processes stop for good before the first event");
     check_timestamps(&j.computation, m);
     if (dlab_versions_run(&p->versions, &j.computation, GETS_TABLE, j.siblings, &m->versions, ctx) ||
         evaluate(&j, m, ctx))
@@ -172,4 +204,14 @@ int dlab_clocks_logical_run(const params *p, metrics *m, dlab_ctx *ctx)
         m->versions.false_siblings.num + m->versions.lost_writes.num > 0)
         dlab_break(&m->invariants, INVARIANT_VERSIONS_EXACT);
     return emit_tables(&j, ctx);
+}
+
+int dlab_clocks_logical_run(const params *p, metrics *m, dlab_ctx *ctx)
+{
+    const uint32_t kinds = DLAB_KINDS_STOP | DLAB_KINDS_LINK | DLAB_KINDS_CLOCK;
+    dlab_fault_calendar calendar;
+    if (!dlab_calendar_open(&calendar, p->faults, p->computation.processes, kinds, ctx))
+        (void)simulate(p, &calendar, m, ctx);
+    dlab_calendar_close(&calendar);
+    return ctx->err.code;
 }

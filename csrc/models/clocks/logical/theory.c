@@ -30,6 +30,7 @@ int dlab_clocks_logical_theory(const params *p, double *values, dlab_ctx *ctx)
     for (int i = 0; i < 5; i++) values[i] = NAN;
     dlab_explain_nan(ctx, "bytes_per_message", "that messages are sent, with stamps of a fixed size");
     dlab_assume(ctx, pairs, NULL, "at least two events");
+    const bool calm = dlab_assume(ctx, p->faults.count == 0, "false_order concurrent", "no faults");
     dlab_explain_nan(ctx, "false_order",
                      "vector clocks that lose no information, or Lamport clocks without messages");
     dlab_explain_nan(ctx, "false_concurrency reversed",
@@ -37,10 +38,10 @@ int dlab_clocks_logical_theory(const params *p, double *values, dlab_ctx *ctx)
                      "over ordered links");
     dlab_explain_nan(ctx, "concurrent", "that no messages are sent");
     if (vector && right && pairs) values[0] = 0;
-    if (p->scheme == DLAB_SCHEME_LAMPORT && alone && pairs)
+    if (p->scheme == DLAB_SCHEME_LAMPORT && alone && pairs && calm)
         values[0] = processes < 2 ? 0 : false_order_alone(processes, p->computation.events);
     if (right && pairs) values[1] = values[2] = 0;
-    if (alone && pairs) values[3] = 1 - 1 / processes;
+    if (alone && pairs && calm) values[3] = 1 - 1 / processes;
     if (!alone && !vector) values[4] = DLAB_ENTRY_BYTES;
     if (!alone && vector && p->vector == DLAB_VECTOR_FULL) values[4] = DLAB_ENTRY_BYTES * processes;
     return DLAB_OK;

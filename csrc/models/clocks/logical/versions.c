@@ -13,6 +13,7 @@ const dlab_field dlab_versions_fields[] = {
                "process."),
     VERSIONS_PARAM(
         siblings_policy, .choices = DLAB_NAMES(DLAB_VERSION_POLICIES), .dflt = DLAB_VERSIONS_DVV,
+        .when = "clients",
         .doc = "How replicas decide which version replaces which. vv: a version vector for each version, "
                "with an entry for each process; vv_shared: one version vector for all siblings; "
                "vv_clients: as vv, with an entry for each client; dvv: dotted version vectors."),

@@ -31,6 +31,7 @@ typedef struct params {
     dlab_physical_params discipline;
     dlab_order_params order;
     double duration, warmup, sample_interval;
+    dlab_ref faults;
     int32_t bug;
 } params;
 

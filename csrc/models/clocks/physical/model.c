@@ -27,6 +27,10 @@ static const dlab_field param_fields[] = {
                .doc = "Simulated time before measurements start."),
     DLAB_FIELD(params, sample_interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1,
                .high = 60, .log_scale = true, .doc = "Time between two readings of all clocks."),
+    DLAB_FIELD(params, faults,
+               DLAB_PLAN_FIELD(
+                   "Crashes, pauses, isolation, and jumps and drifts of clocks. A node that is down or "
+                   "isolated is not synchronised, but its clock runs on. Writes go to nodes that are up.")),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -78,7 +82,7 @@ static const dlab_table output_tables[] = {
       .row_size = sizeof(clocks_row),
       .series = true,
       .keys = 1 },
-    DLAB_ROWS(syncs, "Every synchronisation."),
+    DLAB_EVENT_ROWS(syncs, "Every synchronisation."),
     { .name = "writes",
       .doc = "Every write.",
       .columns = dlab_stamped_write_columns,
@@ -112,7 +116,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "%.3g writes in %g s; at most %d: use a longer write_gap or a shorter duration",
                          w.writes, p->duration, WORK_MAX);
-    return DLAB_OK;
+    return dlab_calendar_check(p->faults, p->nodes, "nodes", pool, err);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -138,7 +142,8 @@ const dlab_model dlab_clocks_physical = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.physical",
-    .headline = "x=sync_interval:1:1024 y=offset_p99",
+    .headline = "x=sync_interval:1:1024 y=offset_p99 by=drift:10|50|200 write_gap=None reps=10",
+    .essentials = "drift sync_interval sync rtt write_gap commit_wait",
     .title = "Clocks that drift, and writes ordered by them",
     .doc =
         "The clocks of several nodes drift and jump, and are set by exchanges with a time server as in "

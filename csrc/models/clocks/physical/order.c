@@ -14,11 +14,13 @@ const dlab_field dlab_order_fields[] = {
         .high = 1, .group = "Writes",
         .doc = "Time between the end of a write to the key and the start of the next one. None: no writes."),
     DLAB_FIELD(dlab_order_params, replication, DLAB_TIME, .optional = true, .low = 1e-3, .high = 0.1,
+               .when = "write_gap",
                .doc = "Time until a write is replicated; a commit-wait runs at the same time."),
-    DLAB_FIELD(dlab_order_params, commit_wait,
+    DLAB_FIELD(dlab_order_params, commit_wait, .when = "write_gap",
                .doc = "Whether a write takes the latest possible current time as its timestamp, and ends "
                       "only when that time has certainly passed."),
     DLAB_FIELD(dlab_order_params, wait_factor, .dflt = 2, .min = 0, .max = 10, .high = 2,
+               .when = "write_gap and commit_wait",
                .doc = "Length of the commit-wait in error bounds; less than the full wait of 2 does not keep "
                       "the order."),
     DLAB_END,
@@ -122,6 +124,18 @@ static int64_t write_once(dlab_order *o, uint32_t node, int64_t start, int64_t c
     return end;
 }
 
+/* A write goes to the next node that is up. If none is, *start is put off until one is, or beyond the run. */
+static uint32_t running_node(dlab_order *o, uint32_t drawn, int64_t *start, dlab_ctx *ctx)
+{
+    dlab_synced_clock *first = &o->clocks[drawn];
+    while (*start <= o->last && !dlab_synced_clock_advance(first, *start)) {
+        for (uint32_t k = 0; k < o->nodes; k++)
+            if (!dlab_cursor_stops(&first->faults, (drawn + k) % o->nodes)) return (drawn + k) % o->nodes;
+        *start = dlab_step(ctx, 1 + o->nodes / 8) ? INT64_MAX : first->faults.due;
+    }
+    return drawn;
+}
+
 int dlab_order_run(dlab_order *o, dlab_ctx *ctx)
 {
     dlab_sampler gaps, replication;
@@ -134,7 +148,8 @@ int dlab_order_run(dlab_order *o, dlab_ctx *ctx)
     dlab_stream(ctx, &copies, DLAB_PURPOSE_SERVICE, 0);
     int64_t start = dlab_sample_ns(&gaps, &pauses);
     while (start <= o->last) {
-        const uint32_t node = (uint32_t)dlab_rng_below(&places, o->nodes);
+        uint32_t node = (uint32_t)dlab_rng_below(&places, o->nodes);
+        if (o->clocks[node].faults.calendar != NULL) node = running_node(o, node, &start, ctx);
         const int64_t copied = dlab_sample_ns(&replication, &copies), gap = dlab_sample_ns(&gaps, &pauses);
         if (copied > o->last - start) break; /* it does not end in this run */
         const int64_t end = write_once(o, node, start, copied, ctx);

@@ -17,6 +17,8 @@
 #define DISTLAB_CLOCKS_PHYSICAL_PHYSICAL_H
 #include <distlab/clock.h>
 
+#include "components/fault_calendar/fault_calendar.h"
+
 #define DLAB_SYNCS(X)                 \
     X(DLAB_SYNC_NTP, "ntp")           \
     X(DLAB_SYNC_CRISTIAN, "cristian") \
@@ -60,6 +62,7 @@ typedef struct dlab_physical {
     dlab_sampler queueing, service;
     int64_t interval, half_rtt; /* ns */
     double exchange_loss;
+    dlab_fault_calendar *calendar;
 } dlab_physical;
 
 /* The result of one exchange, ns: what to add to the clock, and the round trip without the server's time. */
@@ -86,20 +89,23 @@ typedef struct dlab_synced_clock {
     int64_t corrected_at;  /* the last correction; -1: none yet */
     double ppm, taken_off; /* its own rate, and how much of it the discipline has corrected */
     dlab_rng link, jumps;
+    double own_ppm; /* its rate without a fault */
+    dlab_fault_cursor faults;
 } dlab_synced_clock;
 
 /* What dlab_synced_clock_step did. */
 enum { DLAB_CLOCK_RESTS, DLAB_CLOCK_SYNCED, DLAB_CLOCK_CHANGED };
 
 int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_physical_bugs bugs,
-                       dlab_ctx *ctx);
+                       dlab_fault_calendar *calendar, dlab_ctx *ctx);
 void dlab_synced_clock_open(dlab_synced_clock *k, const dlab_physical *d, uint32_t node);
 
 /* The time of the clock's next event. */
 static inline int64_t dlab_synced_clock_due(const dlab_synced_clock *k)
 {
     const int64_t sync = k->begins_at < k->ends_at ? k->begins_at : k->ends_at;
-    return sync < k->jumps_at ? sync : k->jumps_at;
+    const int64_t fault = k->faults.due < k->jumps_at ? k->faults.due : k->jumps_at;
+    return sync < fault ? sync : fault;
 }
 
 /* Handle the clock's next event if it is due by `until`; otherwise return DLAB_CLOCK_RESTS. The clock can

@@ -12,7 +12,7 @@ static dlab_synced_clock *open_clocks(const params *p, const dlab_physical *d, d
     dlab_synced_clock *clocks = dlab_alloc(ctx, (size_t)p->nodes, sizeof *clocks);
     if (clocks == NULL || dlab_step(ctx, (uint64_t)p->nodes / 4)) return NULL;
     for (uint32_t i = 0; i < (uint32_t)p->nodes; i++) dlab_synced_clock_open(&clocks[i], d, i);
-    return clocks;
+    return ctx->err.code ? NULL : clocks;
 }
 
 /* An observer that reads all clocks at regular intervals. */
@@ -83,12 +83,12 @@ static int read_clocks(const params *p, const reader *r)
 }
 
 /* The observer and the writers each open the clocks, and both see the same ones. */
-int dlab_clocks_physical_run(const params *p, metrics *m, dlab_ctx *ctx)
+static int simulate(const params *p, dlab_fault_calendar *calendar, metrics *m, dlab_ctx *ctx)
 {
     dlab_physical d;
     const dlab_physical_bugs planted = { .half_rtt_not_added = p->bug == BUG_HALF_RTT_NOT_ADDED,
                                          .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
-    if (dlab_physical_open(&d, &p->discipline, planted, ctx)) return ctx->err.code;
+    if (dlab_physical_open(&d, &p->discipline, planted, calendar, ctx)) return ctx->err.code;
     const reader r = { open_clocks(p, &d, ctx), dlab_ns(p->warmup), m, ctx };
     if (r.clocks == NULL || read_clocks(p, &r) || p->order.write_gap.kind < 0) return ctx->err.code;
     dlab_order writes = { .p = &p->order,
@@ -104,4 +104,13 @@ int dlab_clocks_physical_run(const params *p, metrics *m, dlab_ctx *ctx)
     if (writes.out_of_order > 0) dlab_break(&m->invariants, INVARIANT_COMMIT_ORDER);
     if (writes.out_of_order > 1) m->invariants.violations += writes.out_of_order - 1;
     return DLAB_OK;
+}
+
+int dlab_clocks_physical_run(const params *p, metrics *m, dlab_ctx *ctx)
+{
+    const uint32_t kinds = DLAB_KINDS_STOP | DLAB_KINDS_CLOCK | 1u << DLAB_FAULT_ISOLATE;
+    dlab_fault_calendar calendar;
+    if (!dlab_calendar_open(&calendar, p->faults, p->nodes, kinds, ctx)) (void)simulate(p, &calendar, m, ctx);
+    dlab_calendar_close(&calendar);
+    return ctx->err.code;
 }

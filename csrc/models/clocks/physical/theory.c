@@ -9,6 +9,7 @@ int dlab_clocks_physical_theory(const params *p, double *values, dlab_ctx *ctx)
     const bool settled = isinf(interval) || p->warmup > 1.1 * interval; /* all clocks have been set */
     const bool many = (p->duration - p->warmup) / p->duration * work_of(p, ctx->pool).writes > 100;
     for (int i = 0; i < 7; i++) values[i] = NAN;
+    if (!dlab_assume(ctx, p->faults.count == 0, NULL, "no faults")) return DLAB_OK;
     if (dlab_assume(ctx, settled, NULL, "a warmup longer than 1.1 times sync_interval")) {
         dlab_assume(ctx, p->discipline.samples == 1 || p->discipline.clocks.drift == 0, "sync_error offset",
                     "samples = 1, or clocks without drift");

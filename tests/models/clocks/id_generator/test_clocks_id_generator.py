@@ -18,6 +18,9 @@ import pytest
 import distlab as dl
 from distlab.cli import main
 
+# Tests give every scheme the same settings, of which each uses only some.
+pytestmark = pytest.mark.filterwarnings("ignore:.*(no effect|changed nothing)")
+
 MODEL = "clocks.id_generator"
 ERRORS = 4  # standard errors between a simulation and the truth
 START = 1767225600.0  # Unix time of 2026-01-01

@@ -1,0 +1,27 @@
+"""Fault plans of clocks.physical."""
+
+import pytest
+
+import distlab as dl
+
+MODEL = "clocks.physical"
+GPS = {"sync": "gps", "clock_error": 0, "sync_interval": 10, "duration": 400, "seed": 1}
+
+
+@pytest.mark.parametrize("kind", ["crash", "pause", "isolate"])
+def test_a_clock_drifts_while_it_is_not_synchronised_and_keeps_its_bound(kind):
+    plan = f"kind={kind}, node=0, time=100s, duration=200s"
+    run = dl.run(MODEL, **GPS, clock_spread="worst", faults=plan, keep=["events", "writes"])
+    syncs, writes = run.table("events"), run.table("writes")
+    assert -50e-6 * 220 <= syncs["correction"].min() <= -50e-6 * 200 and run.violations == 0
+    during = writes[(writes["start"] > 100) & (writes["start"] < 300)]
+    assert len(during) > 1500 and (0 in during["node"]) == (kind == "isolate")
+
+
+@pytest.mark.parametrize(
+    ("fault", "offset"), [("clock_jump, amount=2", 2), ("clock_drift, amount=1000, duration=50s", 0.05)]
+)
+def test_a_fault_moves_one_clock(fault, offset):
+    plan = f"kind={fault}, node=1, time=200s"
+    run = dl.run(MODEL, drift=0, sync_interval=None, duration=300, faults=plan, keep="series")
+    assert list(run.table("series")["offset"][-5:]) == pytest.approx([0, offset, 0, 0, 0])
