@@ -6,6 +6,7 @@
  * job/theory.c. */
 #include <stdio.h>
 
+#include "components/fault_calendar/fault_calendar.h"
 #include "models/batch/dag/shuffle/job.h"
 
 #define BUGS(X)                                                                                     \
@@ -22,14 +23,29 @@ DLAB_DEFINE_BUGS(BUGS);
 typedef struct params {
     dlab_dag_params job;
     dlab_shuffle_params shuffle;
+    dlab_ref faults;
+    double interval;
     int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, job, dlab_dag_fields),
     DLAB_GROUP(params, shuffle, dlab_shuffle_fields),
+    DLAB_FIELD(params, faults,
+               DLAB_PLAN_FIELD(
+                   "Crashes, pauses and slowdowns; the workers are the nodes. Every job meets the same "
+                   "faults.")),
+    DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.5, .low = 0.1, .high = 60, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("tasks task_time", "not records and (graph or not task_list)"),
+    DLAB_WHEN("keys zipf record_size aggregate mappers reducers combiner* partitioner hot_keys salt arity "
+              "map_time reduce_time merge_time task_overhead",
+              "records"),
+    DLAB_WHEN_END,
 };
 
 typedef struct metrics {
@@ -49,6 +65,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     metrics *m = metrics_;
     dlab_dag_plan *plan = dlab_dag_plan_of(&p->job, ctx);
     if (plan == NULL) return ctx->err.code;
+    plan->faults = p->faults;
+    plan->interval = p->interval;
     plan->commits_twice = p->bug == BUG_SPECULATIVE_DOUBLE_COMMIT;
     if (dlab_shuffle_job_plan(&p->shuffle, &p->job, p->bug == BUG_REDUCER_AS_COMBINER, plan, &m->shuffle,
                               &m->job.invariants, ctx))
@@ -60,6 +78,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     if (dlab_shuffle_job_check(&p->shuffle, &p->job, err)) return err->code;
+    if (dlab_calendar_check(p->faults, p->job.workers, "workers", pool, err)) return err->code;
     return dlab_dag_check(&p->job, pool, err);
 }
 
@@ -67,7 +86,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const params *p = params_;
     const char *unused = dlab_dag_unused(&p->job, pool);
-    if (unused == NULL) unused = dlab_shuffle_job_unused(&p->shuffle, &p->job);
     return unused != NULL && snprintf(text, size, "%s", unused) > 0;
 }
 
@@ -128,7 +146,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         exact.mean, exact.p50, exact.p90, exact.p99, exact.work, exact.expired_fraction
     };
     const bool timed =
-        dlab_assume(ctx, p->shuffle.records == 0, "makespan work expired_fraction", "records = 0");
+        dlab_assume(ctx, p->shuffle.records == 0, "makespan work expired_fraction", "records = 0") &&
+        dlab_assume(ctx, p->faults.count == 0, "makespan work expired_fraction", "no faults");
     for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = timed ? known[k] : NAN;
     explain(&p->job, ctx);
     dlab_explain_nan(ctx, "shuffle_bytes top_key_records",
@@ -140,7 +159,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_batch_dag = {
     DLAB_DESCRIPTOR,
     .name = "batch.dag",
-    .headline = "x=workers y=speedup",
+    .headline = "x=workers y=speedup by=assignment:queue|static reps=10",
+    .essentials = "workers tasks task_time slowdown speculate_at crash_rate",
+    .conditions = conditions,
     .title = "Batch jobs: work queues, stages and stragglers",
     .doc =
         "A dispatcher hands the tasks of a job to a pool of workers. Stages copy, filter, split, shard and "

@@ -1,15 +1,22 @@
 /* Attempts at tasks. The duration and the outcome of an attempt are drawn when it starts, so it needs only
- * one event. */
+ * one event. A fault of the plan moves that event. */
 #include "models/batch/dag/job/internal.h"
 
 enum { CRASHES_MAX = 10000, RENEWALS_PER_LEASE = 3 };
+
+/* The seconds that faults have cost an attempt by now. */
+static double lag_of(const job *j, const job_worker *w)
+{
+    return w->lag + fmax(0, dlab_seconds(j->scheduler.now - w->changed)) * (1 - w->speed);
+}
 
 /* Checkpoints that an attempt has completed by now. */
 static double checkpoints_done(const job *j, const job_worker *w)
 {
     const double cycle = j->p->checkpoint_interval + j->p->checkpoint_time;
     if (w->checkpoints == 0 || j->scheduler.now <= w->start) return 0;
-    return fmin(w->checkpoints, floor(dlab_seconds(j->scheduler.now - w->start) / cycle));
+    return fmin(w->checkpoints,
+                floor(fmax(0, dlab_seconds(j->scheduler.now - w->start) - lag_of(j, w)) / cycle));
 }
 
 static void save_progress(job *j, const job_worker *w)
@@ -33,14 +40,52 @@ static double draw_outcome(job *j, job_worker *w, double error_probability, doub
     return fmin(lifetime, duration);
 }
 
-/* The time at which the lease of an attempt expires; INT64_MAX if the worker reports back before that. */
+/* The time at which the lease of an attempt expires; INT64_MAX if the worker reports back before that.
+ * `length` is the time from its start until it ends or is paused. */
 static int64_t expiry_of(job *j, const job_worker *w, double length)
 {
     const double lease = j->p->lease, beat = lease / RENEWALS_PER_LEASE;
     if (lease == 0) return INT64_MAX;
-    if (w->outcome == OUTCOME_CRASHED)
+    if (w->outcome == OUTCOME_CRASHED || w->speed == 0)
         return dlab_dag_time(j, w->start, lease + (j->p->renew_lease ? floor(length / beat) * beat : 0));
     return !j->p->renew_lease && length > lease ? dlab_dag_time(j, w->start, lease) : INT64_MAX;
+}
+
+/* Move the expiry of a lease that has not expired yet. */
+static void move_expiry(job *j, job_worker *w, double length)
+{
+    if (j->ctx->err.code || (w->expiry != INT64_MAX && !dlab_cancel(&j->scheduler, w->lapse))) return;
+    w->expiry = expiry_of(j, w, length);
+    if (w->expiry < j->scheduler.now) w->expiry = j->scheduler.now;
+    if (w->expiry != INT64_MAX) w->lapse = dlab_dag_at(j, w->expiry, EVENT_EXPIRY, w->task);
+}
+
+/* Move the end of an attempt to where its worker's speed takes it. */
+static void move_end(job *j, uint32_t worker)
+{
+    job_worker *w = &j->workers[worker];
+    const double elapsed = dlab_seconds(w->changed - w->start), done = elapsed - w->lag;
+    const double left = w->speed > 0 ? fmax(0, w->length - done) / w->speed : 0;
+    if (j->ctx->err.code) return;
+    dlab_cancel(&j->scheduler, w->end);
+    w->finish = DLAB_TIME_MAX;
+    if (w->speed > 0) {
+        w->finish = dlab_dag_time(j, w->changed, fmax(0, w->duration - done) / w->speed);
+        w->end = dlab_dag_at(j, dlab_dag_time(j, w->changed, left), EVENT_END, worker);
+    }
+    move_expiry(j, w, elapsed + left);
+}
+
+void dlab_dag_set_speed(job *j, uint32_t worker, double speed)
+{
+    job_worker *w = &j->workers[worker];
+    if (speed == w->speed) return;
+    w->lag = lag_of(j, w);
+    w->speed = speed;
+    if (w->task == NOBODY) return;
+    if (w->changed < j->scheduler.now) w->changed = j->scheduler.now;
+    move_end(j, worker);
+    if (j->p->speculate_by == JOB_REMAINING) dlab_dag_track_attempt(j, worker);
 }
 
 static void count_start(job *j, job_stage *s, const job_task *t, int64_t start)
@@ -79,7 +124,12 @@ void dlab_dag_launch(job *j, uint32_t worker, uint32_t task, bool copy)
     w->finish = dlab_dag_time(j, w->start, duration);
     w->end = dlab_dag_at(j, dlab_dag_time(j, w->start, length), EVENT_END, worker);
     w->expiry = expiry_of(j, w, length);
-    if (w->expiry != INT64_MAX) dlab_dag_at(j, w->expiry, EVENT_EXPIRY, task);
+    if (w->expiry != INT64_MAX) w->lapse = dlab_dag_at(j, w->expiry, EVENT_EXPIRY, task);
+    w->length = length;
+    w->duration = duration;
+    w->lag = 0;
+    w->changed = w->start;
+    if (w->speed != 1) move_end(j, worker);
 
     t->running = worker;
     t->holders++;
@@ -133,7 +183,7 @@ static void close_attempt(job *j, uint32_t worker, int32_t outcome)
     for (; *link != worker; link = &j->workers[*link].sibling) j->ctx->steps++;
     *link = w->sibling;
     w->task = NOBODY;
-    if (outcome == OUTCOME_CRASHED)
+    if (outcome == OUTCOME_CRASHED && !w->stopped)
         dlab_dag_at(j, dlab_dag_time(j, j->scheduler.now, j->p->restart_time), EVENT_RESTART, worker);
     else dlab_dag_release(j, worker);
 }
@@ -200,4 +250,15 @@ void dlab_dag_finish(job *j, uint32_t worker)
                   t->work, CRASHES_MAX);
     close_attempt(j, worker, w->outcome);
     if (w->expiry == INT64_MAX) abandon_attempt(j, task);
+}
+
+/* A worker that was paused has been silent since then, so its lease expires as before. */
+void dlab_dag_crash(job *j, uint32_t worker)
+{
+    job_worker *w = &j->workers[worker];
+    if (j->ctx->err.code) return;
+    dlab_cancel(&j->scheduler, w->end);
+    w->outcome = OUTCOME_CRASHED;
+    if (w->speed > 0) move_expiry(j, w, fmax(0, dlab_seconds(j->scheduler.now - w->start)));
+    dlab_dag_finish(j, worker);
 }

@@ -10,6 +10,9 @@ static void mark_due(job *j, uint32_t worker)
 
 void dlab_dag_release(job *j, uint32_t worker)
 {
+    job_worker *w = &j->workers[worker];
+    w->parked = w->stopped;
+    if (w->parked) return;
     dlab_dag_set_idle(j, worker, true);
     mark_due(j, worker);
 }

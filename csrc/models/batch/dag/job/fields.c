@@ -8,6 +8,7 @@ typedef dlab_dag_metrics metrics;
 #define PERIOD .unit = "s", .min = 1e-6, .max = 1e6, .log_scale = true, DLAB_OFF(0)
 #define MEASURED .unit = "s", .max = INFINITY, .may_be_nan = true
 #define MULTIPLE .max = INFINITY, .may_be_nan = true
+#define HOSTS "workers > workers_per_host" /* a copy must run on another host */
 #define STAGE .table = &dlab_dag_graph_table, .max = JOB_STAGES_MAX
 
 static const dlab_field task_fields[] = {
@@ -87,43 +88,48 @@ const dlab_field dlab_dag_fields[] = {
     DLAB_FIELD(params, slowdown, .text = "constant(1)", .min = 0, .max = 1e6, .low = 1, .high = 10,
                .group = "Stragglers",
                .doc = "Factor on the time of an attempt, drawn anew for each, such as pareto(1.5, 1)."),
-    DLAB_FIELD(params, inherent_share, DLAB_SHARE,
+    DLAB_FIELD(params, inherent_share, DLAB_SHARE, .when = "slowdown varies",
                .doc =
                    "Share of tasks whose slowdown lies in their data, so that every attempt has the same."),
     DLAB_FIELD(params, workers_per_host, .dflt = 1, .min = 1, .max = 1024, .low = 1, .high = 32,
+               .when = "slow_hosts or speculate_at or keep = gantt",
                .doc = "Number of workers that share a host."),
     DLAB_FIELD(params, slow_hosts, .max = JOB_WORKERS_MAX, .high = 10,
                .doc = "Number of hosts, chosen at random, on which every attempt is slow."),
     DLAB_FIELD(params, slow_factor, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 100,
-               .log_scale = true, .doc = "Time of an attempt on a slow host, as a multiple of the others'."),
+               .log_scale = true, .when = "slow_hosts",
+               .doc = "Time of an attempt on a slow host, as a multiple of the others'."),
 
     DLAB_FIELD(params, speculate_at, DLAB_SHARE, DLAB_OFF(-1), .dflt = -1, .low = 0.5, .high = 1,
-               .group = "Speculation",
+               .group = "Speculation", .when = HOSTS,
                .doc = "Share of a stage's tasks that must be done before any gets a copy. None: no copies."),
-    DLAB_FIELD(params, speculate_factor, .dflt = 3, .max = 1000, .high = 10,
-               .doc =
-                   "A task gets a copy if its time exceeds this multiple of the median of finished tasks."),
-    DLAB_FIELD(params, speculate_by, .choices = DLAB_NAMES(JOB_SIGNALS),
+    DLAB_FIELD(
+        params, speculate_factor, .dflt = 3, .max = 1000, .high = 10, .when = "speculate_at and " HOSTS,
+        .doc = "A task gets a copy if its time exceeds this multiple of the median of finished tasks."),
+    DLAB_FIELD(params, speculate_by, .choices = DLAB_NAMES(JOB_SIGNALS), .when = "speculate_at and " HOSTS,
                .doc = "Which time counts: that which has elapsed (Spark), or that which remains, known "
                       "exactly from the progress (an ideal Hadoop)."),
-    DLAB_FIELD(params, speculate_cap, DLAB_SHARE, .dflt = 1,
+    DLAB_FIELD(params, speculate_cap, DLAB_SHARE, .dflt = 1, .when = "speculate_at and " HOSTS,
                .doc = "Share of the workers that may run copies at once; one always may."),
 
     DLAB_FIELD(params, lease, PERIOD, .dflt = 60, .low = 1, .high = 600, .group = "Failures",
+               .when = "crash_rate or faults or not renew_lease",
                .doc = "Time without a sign from a worker after which its task is queued again. None: no "
                       "leases, and a crash is noticed at once."),
     DLAB_FIELD(params, renew_lease, .dflt = 1,
+               .when = "lease and (crash_rate or faults or result.expired_fraction)",
                .doc = "Whether workers renew a lease after each third of it."),
     DLAB_FIELD(params, max_attempts, .dflt = 4, .min = 1, .max = 100, .low = 1, .high = 6,
+               .when = "error_probability",
                .doc = "Attempts of a task that may fail before it is given up; crashes do not count."),
     DLAB_FIELD(params, crash_rate, DLAB_RATE, .high = 0.1,
                .doc = "Crashes or pre-emptions of each worker per second of running time."),
-    DLAB_FIELD(params, restart_time, SECONDS, .dflt = 10, .low = 1, .high = 300,
+    DLAB_FIELD(params, restart_time, SECONDS, .dflt = 10, .low = 1, .high = 300, .when = "crash_rate",
                .doc = "Time until a crashed worker is replaced."),
     DLAB_FIELD(params, checkpoint_interval, PERIOD, .low = 1, .high = 3600,
                .doc = "Computing time between checkpoints, from which later attempts resume. None: never."),
     DLAB_FIELD(params, checkpoint_time, SECONDS, .dflt = 0.1, .low = 0.01, .high = 60,
-               .doc = "Time that writing a checkpoint takes."),
+               .when = "checkpoint_interval or crash_rate", .doc = "Time that writing a checkpoint takes."),
     DLAB_END,
 };
 
@@ -159,7 +165,7 @@ const dlab_field dlab_dag_metric_fields[] = {
     DLAB_FIELD(metrics, extra_load, MULTIPLE, .doc = "Speculative copies, as a share of the tasks."),
     DLAB_FIELD(metrics, copy_wins, DLAB_MEASURED_SHARE, .doc = "Share of the copies that finish first."),
     DLAB_FIELD(metrics, expired_fraction, DLAB_MEASURED_SHARE, .doc = "Share of tasks whose lease expired."),
-    DLAB_FIELD(metrics, crashes, DLAB_COUNTED, .doc = "Crashes of workers in all jobs."),
+    DLAB_FIELD(metrics, crashes, DLAB_COUNTED, .doc = "Number of attempts that a crash ended, in all jobs."),
     DLAB_FIELD(metrics, young_interval, MEASURED,
                .doc =
                    "Young's estimate of the best checkpoint_interval: sqrt(2 checkpoint_time / crash_rate)."),
@@ -171,7 +177,7 @@ const dlab_field dlab_dag_metric_fields[] = {
                .doc = "Share of the tasks that commit, without cancelled ones."),
     DLAB_FIELD(metrics, failed_jobs, DLAB_MEASURED_SHARE, .doc = "Share of the jobs that gave up a task."),
     DLAB_FIELD(metrics, dead_letters, DLAB_COUNTED, .doc = "Tasks given up in all jobs; the others go on."),
-    DLAB_FIELD(metrics, lost, DLAB_COUNTED, .doc = "Items that stages lost silently in all jobs."),
+    DLAB_FIELD(metrics, lost, DLAB_COUNTED, .doc = "Number of items that stages lost silently in all jobs."),
     DLAB_FIELD(metrics, duplicates, DLAB_COUNTED, .doc = "Commits of tasks that had already committed."),
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
@@ -220,9 +226,26 @@ static const dlab_field flows_columns[] = {
     DLAB_END,
 };
 
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE,
+               .doc = "Tasks that commit per second, in all stages."),
+    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED,
+               .doc = "Number of tasks that wait for their first attempt at its end."),
+    DLAB_FIELD(series_row, running, DLAB_COUNTED, .doc = "Number of attempts that run at its end."),
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+               .doc = "Number of workers that are neither crashed nor paused at its end."),
+    DLAB_END,
+};
+
 const dlab_table dlab_dag_tables[] = {
-    DLAB_ROWS(gantt, "Every attempt of the first job, in the order of their ends."),
+    DLAB_EVENT_ROWS(gantt, "Every attempt of the first job, in the order of their ends."),
     DLAB_ROWS(stage_totals, "What went into each stage of the first job, and what became of it."),
     DLAB_ROWS(flows, "Items between the stages of the first job."),
+    { .name = "series",
+      .doc = "The first job in each interval.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
     { .name = NULL },
 };

@@ -2,8 +2,10 @@
  * that fails leaves the state consistent, and the event loop ends. */
 #ifndef DISTLAB_BATCH_DAG_JOB_INTERNAL_H
 #define DISTLAB_BATCH_DAG_JOB_INTERNAL_H
+#include <distlab/intervals.h>
 #include <distlab/scheduler.h>
 
+#include "components/fault_calendar/fault_calendar.h"
 #include "engine/containers/heap.h"
 #include "engine/containers/index.h"
 #include "engine/containers/rows.h"
@@ -24,8 +26,8 @@
 
 enum { JOB_REASONS(DLAB_CODE) };
 enum { JOB_OUTCOMES(DLAB_CODE) };
-enum { EVENT_END, EVENT_EXPIRY, EVENT_RESTART, EVENT_ARRIVAL, EVENT_SPECULATE };
-enum { TABLE_GANTT, TABLE_STAGES, TABLE_FLOWS };
+enum { EVENT_END, EVENT_EXPIRY, EVENT_RESTART, EVENT_ARRIVAL, EVENT_SPECULATE, EVENT_FAULT };
+enum { TABLE_GANTT, TABLE_STAGES, TABLE_FLOWS, TABLE_SERIES };
 
 typedef struct gantt_row {
     int64_t worker, host, stage, item;
@@ -42,6 +44,12 @@ typedef struct stage_totals_row {
 typedef struct flows_row {
     int64_t sender, receiver, items;
 } flows_row;
+
+typedef struct series_row {
+    double time;
+    dlab_ratio throughput;
+    int64_t queue_length, running, nodes_up;
+} series_row;
 
 typedef DLAB_TYPED_ROWS(dlab_heap_entry) job_heap;
 
@@ -78,8 +86,15 @@ typedef struct job_worker {
     double base;                          /* work that checkpoints had saved when the attempt began */
     double factor;                        /* time for one unit of work */
     double checkpoints;                   /* number that the attempt writes if it runs to its end */
-    dlab_handle end;
+    dlab_handle end, lapse;               /* the events of its end, and of the expiry of its lease */
     job_list own;
+    /* The fault plan. A worker that is `stopped` is crashed or paused, and `parked` if it would else be
+     * idle. */
+    bool stopped, parked;
+    double speed;            /* 1 without faults, 0 while it is paused */
+    double length, duration; /* s at full speed: until the attempt's outcome, and until it would commit */
+    double lag;              /* s that faults have cost the attempt up to the time `changed` */
+    int64_t changed;
 } job_worker;
 
 typedef struct job_stage {
@@ -114,12 +129,16 @@ typedef struct job {
     DLAB_TYPED_ROWS(job_task) tasks;
     DLAB_TYPED_ROWS(int64_t) commits; /* their times, in order */
     bool recording;                   /* this job writes the output tables */
+    dlab_fault_cursor planned;
+    dlab_intervals series;
+    series_row row;
     struct job_tally {
         job_list idle;
         uint32_t due, dealt, serial, sequence, ended;
         int64_t copies, dispatcher_free, results;
         uint64_t output; /* fold of all commits */
         double busy, wasted;
+        size_t counted; /* commits that are in the series */
         dlab_handle speculation;
     } now;
 } job;
@@ -166,6 +185,17 @@ void dlab_dag_finish(job *j, uint32_t worker);
 void dlab_dag_kill(job *j, uint32_t worker);
 /* The lease of one attempt at this task has expired. */
 void dlab_dag_expire(job *j, uint32_t task);
+/* Change the speed of a worker, and of the attempt that it runs. */
+void dlab_dag_set_speed(job *j, uint32_t worker, double speed);
+/* End a worker's attempt by a crash of the fault plan. */
+void dlab_dag_crash(job *j, uint32_t worker);
+
+/* faults.c */
+
+/* Carry out the changes of the fault plan that are due. */
+void dlab_dag_meet_faults(job *j);
+/* Schedule the next change if it comes before all other events. It sets the error if the job cannot end. */
+void dlab_dag_await_fault(job *j);
 
 /* dispatch.c */
 

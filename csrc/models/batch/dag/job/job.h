@@ -14,6 +14,9 @@
  * Copies go to another host, and only to workers for which no other task is ready. An error is reported at
  * once; a crash is noticed when the lease expires. Only busy workers crash, and their tasks get no copies.
  *
+ * A fault plan strikes idle workers too, and every job meets the same faults. A paused worker makes no
+ * progress and renews no lease, but goes on with its attempt when it wakes.
+ *
  * Sources: Graham, Bounds on Multiprocessing Timing Anomalies (1969); Dean and Ghemawat, MapReduce (2004),
  * section 3.6; Zaharia et al., Improving MapReduce Performance in Heterogeneous Environments (2008); Young
  * (1974) and Daly (2006) on checkpoints; Burns, Designing Distributed Systems (2018), chapters 10 to 12. */
@@ -116,6 +119,8 @@ typedef struct dlab_dag_plan {
     dlab_dag_stage stages[JOB_STAGES_MAX];
     uint32_t count;
     bool commits_twice; /* planted bug: every attempt runs to its end and commits */
+    dlab_ref faults;
+    double interval; /* of the series, s */
     void *data;
     int (*committed)(void *data, uint32_t stage, uint32_t item); /* the output of a task became visible */
     int (*ended)(void *data);                                    /* one of the `jobs` is over */
@@ -124,7 +129,7 @@ typedef struct dlab_dag_plan {
 /* Do the parameters fit together? */
 int dlab_dag_check(const dlab_dag_params *p, const dlab_pool *pool, dlab_error *err);
 
-/* A warning about a setting that has no effect; NULL if there is none. */
+/* A warning about a cell of `graph` that has no effect; NULL if there is none. */
 const char *dlab_dag_unused(const dlab_dag_params *p, const dlab_pool *pool);
 
 /* An estimate of the number of tasks in one job. */

@@ -57,12 +57,6 @@ int dlab_dag_check(const dlab_dag_params *p, const dlab_pool *pool, dlab_error *
 
 const char *dlab_dag_unused(const dlab_dag_params *p, const dlab_pool *pool)
 {
-    if (p->speculate_at >= 0 && p->workers <= p->workers_per_host)
-        return "speculate_at has no effect with a single host: a copy must run on another one";
-    if (p->speculate_at < 0 && (p->speculate_by != JOB_ELAPSED || p->speculate_cap < 1))
-        return "speculate_by and speculate_cap have no effect without speculate_at";
-    if (p->inherent_share > 0 && p->slowdown.kind == DLAB_DIST_CONSTANT)
-        return "inherent_share has no effect while slowdown is constant";
     for (uint32_t k = 0; k < p->graph.count; k++) {
         const dlab_dag_row *rows = rows_of(p, pool);
         bool split = false;

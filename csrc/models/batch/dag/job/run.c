@@ -49,10 +49,30 @@ static void reset(job *j)
             to_slow -= slow;
             hosts--;
         }
-        j->workers[k] = (job_worker){ .task = NOBODY, .slow = slow, .own = empty };
+        j->workers[k] = (job_worker){ .task = NOBODY, .slow = slow, .own = empty, .speed = 1 };
         dlab_dag_set_idle(j, k, true);
     }
     dlab_step(j->ctx, 1 + (uint64_t)p->workers / 16);
+    j->series.end = INT64_MAX;
+    if (j->recording) dlab_intervals_open(&j->series, j->ctx, TABLE_SERIES, j->plan->interval, &j->row, 1);
+    dlab_cursor_rewind(&j->planned);
+    dlab_dag_meet_faults(j);
+}
+
+/* Emit the intervals of the series up to this time. Nothing has changed since the end of the first. */
+static void close_intervals(job *j, int64_t until)
+{
+    series_row *row = &j->row;
+    row->queue_length = row->running = row->nodes_up = 0;
+    for (const job_stage *s = j->stages; s < j->stages + j->plan->count; s++) {
+        if (!s->now.ended) row->queue_length += s->now.backlog;
+        row->running += s->now.running;
+    }
+    for (const job_worker *w = j->workers; w < j->workers + j->p->workers; w++)
+        row->nodes_up += !w->stopped && (w->idle || w->task != NOBODY);
+    row->throughput.num = (double)(j->commits.count - j->now.counted);
+    j->now.counted = j->commits.count;
+    if (!dlab_step(j->ctx, (uint64_t)j->p->workers / 256)) dlab_intervals_close(&j->series, until);
 }
 
 /* The dispatcher runs only after all events with the same time have been handled. */
@@ -61,12 +81,15 @@ static void simulate(job *j)
     dlab_event event;
     for (dlab_dag_advance(j); !j->ctx->err.code && j->now.ended < j->plan->count; dlab_dag_advance(j)) {
         if (dlab_peek(&j->scheduler) > j->scheduler.now) dlab_dag_dispatch(j);
+        if (j->planned.calendar != NULL) dlab_dag_await_fault(j);
         if (j->ctx->err.code || dlab_step(j->ctx, 1 + j->plan->count / 8)) return;
         if (!dlab_next(&j->scheduler, INT64_MAX, &event)) return;
+        while (event.time > j->series.end && !j->ctx->err.code) close_intervals(j, j->series.end);
         if (event.kind == EVENT_END) dlab_dag_finish(j, event.node);
         if (event.kind == EVENT_EXPIRY) dlab_dag_expire(j, event.node);
         if (event.kind == EVENT_RESTART) dlab_dag_release(j, event.node);
         if (event.kind == EVENT_ARRIVAL) dlab_dag_arrive(j, event.node);
+        if (event.kind == EVENT_FAULT) dlab_dag_meet_faults(j);
     }
 }
 
@@ -124,6 +147,7 @@ static void count_job(job *j)
     dlab_dag_metrics *m = j->m;
     for (uint32_t k = 0; k < j->p->workers; k++)
         if (j->workers[k].task != NOBODY) dlab_dag_kill(j, k);
+    if (j->series.end != INT64_MAX) close_intervals(j, j->scheduler.now);
     const double work = fold_tasks(j), path = count_stages(j), workers = (double)j->p->workers;
     const double makespan = dlab_seconds(j->scheduler.now), offered = workers * makespan;
     const double busy = fmin(j->now.busy, offered); /* rounding must not take it above the offered time */
@@ -153,7 +177,11 @@ int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_m
     job j = { .p = p, .plan = plan, .m = m, .ctx = ctx };
     dlab_memory *memory = ctx->arena.memory;
     m->young_interval = p->crash_rate > 0 ? sqrt(2 * p->checkpoint_time / p->crash_rate) : NAN;
-    open_job(&j);
+    dlab_fault_calendar calendar;
+    if (!dlab_calendar_open(&calendar, plan->faults, p->workers, DLAB_KINDS_STOP | 1u << DLAB_FAULT_SLOW,
+                            ctx) &&
+        !dlab_cursor_open(&j.planned, &calendar))
+        open_job(&j);
     for (int64_t k = 0; k < p->jobs && !ctx->err.code; k++) {
         j.recording = k == 0;
         if (dlab_scheduler_open(&j.scheduler, memory, &ctx->err) == DLAB_OK) {
@@ -172,5 +200,6 @@ int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_m
     }
     dlab_rows_free(&j.tasks, memory);
     dlab_rows_free(&j.commits, memory);
+    dlab_calendar_close(&calendar);
     return ctx->err.code;
 }

@@ -22,18 +22,20 @@ const dlab_field dlab_shuffle_fields[] = {
     DLAB_FIELD(params, reducers, TASKS, .dflt = 10, .doc = "Number of tasks that share the keys."),
     DLAB_FIELD(params, combiner, .doc = "Whether a mapper folds its records of a key before it sends them."),
     DLAB_FIELD(params, combiner_keys, DLAB_OFF(0), .min = 1, .max = 1e7, .low = 10, .high = 1e5,
-               .log_scale = true,
+               .log_scale = true, .when = "combiner",
                .doc = "Number of keys that a combiner holds before it sends them all. None: no limit."),
     DLAB_FIELD(params, partitioner, .choices = DLAB_NAMES(DLAB_PARTITIONERS),
                .doc =
                    "How a key finds its reducer: by a hash, or (balanced) in the order of popularity, each "
                    "going to the reducer that expects the fewest records."),
     DLAB_FIELD(params, hot_keys, DLAB_OFF(0), .min = 1, .max = 1e4, .low = 1, .high = 100, .log_scale = true,
+               .when = "salt > 1",
                .doc = "Number of the most popular keys that are salted. None: no key is."),
     DLAB_FIELD(params, salt, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 100, .log_scale = true,
+               .when = "hot_keys",
                .doc = "Number of pieces into which each of the hot_keys is cut. Merge tasks join them."),
     DLAB_FIELD(params, arity, DLAB_OFF(0), .min = 2, .max = SHUFFLE_TASKS_MAX, .low = 2, .high = 100,
-               .log_scale = true,
+               .log_scale = true, .when = "reducers > 1",
                .doc =
                    "Number of inputs of a merge task in the tree above the reducers. None: one task merges "
                    "the results of all reducers."),
@@ -41,7 +43,7 @@ const dlab_field dlab_shuffle_fields[] = {
                .doc = "Time that a mapper needs for a record."),
     DLAB_FIELD(params, reduce_time, DLAB_TIME, .dflt = 1e-4, .low = 1e-6, .high = 1e-2,
                .doc = "Time that a reducer or a merge task needs to fetch and fold a record."),
-    DLAB_FIELD(params, merge_time, DLAB_TIME, .dflt = 1e-3, .low = 1e-4, .high = 1,
+    DLAB_FIELD(params, merge_time, DLAB_TIME, .dflt = 1e-3, .low = 1e-4, .high = 1, .when = "reducers > 1",
                .doc = "Further time that a merge task needs for each of its inputs."),
     DLAB_FIELD(params, task_overhead, DLAB_TIME, .dflt = 0.05, .low = 1e-3, .high = 10,
                .doc = "Time that a mapper, a reducer or a merge task needs to start."),

@@ -25,30 +25,6 @@ int dlab_shuffle_job_check(const dlab_shuffle_params *p, const dlab_dag_params *
     return dlab_fail(err, DLAB_EINVAL, "records makes the stages of a map-reduce job: leave out %s", other);
 }
 
-static bool has_own_tasks(const dlab_dag_params *job)
-{
-    dlab_dag_tasks usual = { 0 };
-    dlab_error err = { 0 };
-    for (const dlab_field *f = dlab_dag_fields[0].fields; f->name != NULL; f++)
-        dlab_field_set_default(f, &usual, &err);
-    const dlab_distribution *given = &job->stage.task_time;
-    return job->stage.tasks != usual.tasks || given->kind != usual.task_time.kind ||
-           given->p[0] != usual.task_time.p[0] || given->p[1] != usual.task_time.p[1] ||
-           given->shift != usual.task_time.shift;
-}
-
-const char *dlab_shuffle_job_unused(const dlab_shuffle_params *p, const dlab_dag_params *job)
-{
-    for (const dlab_field *f = dlab_shuffle_fields; p->records == 0 && f->name != NULL; f++)
-        if (dlab_field_number(f, p) != f->dflt)
-            return "the settings of a map-reduce job have no effect without records";
-    if (p->records == 0) return NULL;
-    if (has_own_tasks(job))
-        return "tasks and task_time have no effect with records: set mappers, reducers and slowdown";
-    if (p->combiner_keys > 0 && !p->combiner) return "combiner_keys has no effect without a combiner";
-    return p->salt > 1 && p->hot_keys == 0 ? "salt has no effect without hot_keys" : NULL;
-}
-
 static int committed(void *data, uint32_t stage, uint32_t item)
 {
     result_checker *f = data;

@@ -8,9 +8,6 @@
 /* Refuse settings such as `graph` that would define other tasks than those of the map-reduce job. */
 int dlab_shuffle_job_check(const dlab_shuffle_params *p, const dlab_dag_params *job, dlab_error *err);
 
-/* A warning about a setting that has no effect, or NULL. */
-const char *dlab_shuffle_job_unused(const dlab_shuffle_params *p, const dlab_dag_params *job);
-
 /* Replace the stages of a plan by those of the map-reduce job. While the plan runs, the results of each job
  * are compared with the sequential fold. Without records, the plan stays and the metrics are NaN. */
 int dlab_shuffle_job_plan(const dlab_shuffle_params *p, const dlab_dag_params *job, bool combiner_finishes,
