@@ -2,7 +2,9 @@
  *
  * The list is worked out as far as somebody reads it. Each reader has a cursor, which knows the faults in
  * progress at its time. So a model can simulate its nodes, links or trials one after the other, and all of
- * them meet the same faults. Without a plan nothing is allocated, and a cursor never finds a change. */
+ * them meet the same faults. Without a plan nothing is allocated, and a cursor never finds a change.
+ *
+ * It has faults of links and clocks too. To ask for the state of a node at any time, use fault_timeline.h. */
 #ifndef DISTLAB_FAULT_CALENDAR_FAULT_CALENDAR_H
 #define DISTLAB_FAULT_CALENDAR_FAULT_CALENDAR_H
 #include <distlab/clock.h>

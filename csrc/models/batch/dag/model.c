@@ -31,10 +31,10 @@ typedef struct params {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, job, dlab_dag_fields),
     DLAB_GROUP(params, shuffle, dlab_shuffle_fields),
-    DLAB_FIELD(params, faults,
-               DLAB_PLAN_FIELD(
-                   "Crashes, pauses and slowdowns; the workers are the nodes. Every job meets the same "
-                   "faults.")),
+    DLAB_FIELD(
+        params, faults,
+        DLAB_PLAN_FIELD("Crashes, pauses and slowdowns; the workers are the nodes. Every job meets the same "
+                        "faults.")),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.5, .low = 0.1, .high = 60, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -159,7 +159,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_batch_dag = {
     DLAB_DESCRIPTOR,
     .name = "batch.dag",
-    .headline = "x=workers y=speedup by=assignment:queue|static reps=10",
+    .headline = "x=workers y=speedup by=assignment:queue|static jobs=10 reps=10",
     .essentials = "workers tasks task_time slowdown speculate_at crash_rate",
     .conditions = conditions,
     .title = "Batch jobs: work queues, stages and stragglers",

@@ -34,7 +34,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(
         params, faults,
         DLAB_PLAN_FIELD("Crashes, pauses, and faults of links and clocks; the processes are the nodes. A "
-                            "crash loses messages, but neither clocks nor versions.")),
+                        "crash loses messages, but neither clocks nor versions.")),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.01, .low = 0.001, .high = 1, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -183,7 +183,7 @@ const dlab_model dlab_clocks_logical = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.logical",
-    .headline = "x=processes:2:32 y=false_order by=scheme:lamport|wall|vector reps=20",
+    .headline = "x=processes:2:32 y=false_order by=scheme:lamport|vector reps=20",
     .essentials = "scheme processes send_fraction events skew siblings_policy",
     .title = "What timestamps know about cause and effect",
     .doc =

@@ -142,7 +142,7 @@ const dlab_model dlab_clocks_physical = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.physical",
-    .headline = "x=sync_interval:1:1024 y=offset_p99 by=drift:10|50|200 write_gap=None reps=10",
+    .headline = "x=sync_interval:10:1000 y=offset_p99 by=drift:10|50|200 write_gap=None reps=10",
     .essentials = "drift sync_interval sync rtt write_gap commit_wait",
     .title = "Clocks that drift, and writes ordered by them",
     .doc =

@@ -58,10 +58,9 @@ static const dlab_field param_fields[] = {
                .doc = "Time until the crash, plus up to one heartbeat interval."),
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 10, .high = 100,
                .doc = "Time before mistakes are counted."),
-    DLAB_FIELD(
-        params, faults,
-        DLAB_PLAN_FIELD("Crashes, pauses and faults of links. Node 0 is `process`, and node k + 1 is "
-                            "`observer.k`. A node that is down neither sends nor hears heartbeats.")),
+    DLAB_FIELD(params, faults,
+               DLAB_PLAN_FIELD("Crashes, pauses and faults of links. Node 0 is `process`, and node k + 1 is "
+                               "`observer.k`. A node that is down neither sends nor hears heartbeats.")),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 10, .low = 0.1, .high = 100, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,

@@ -90,7 +90,7 @@ const dlab_field dlab_gossip_fields[] = {
                  "list of a random member, and both spread the news."),
     PARAM(faults, .when = MEMBERSHIP,
           DLAB_PLAN_FIELD("Crashes, pauses and faults of links in the membership service; the rumour "
-                              "does not meet them. New members are numbered after the `nodes`.")),
+                          "does not meet them. New members are numbered after the `nodes`.")),
     DLAB_END,
 };
 

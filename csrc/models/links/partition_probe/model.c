@@ -46,7 +46,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(
         params, faults,
         DLAB_PLAN_FIELD("Crashes, pauses and faults of links, in addition to each cut that is tried. The "
-                            "links of a node that is down count as cut.")),
+                        "links of a node that is down count as cut.")),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.5, .low = 0.1, .high = 10, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
