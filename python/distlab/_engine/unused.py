@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
@@ -15,9 +15,12 @@ from distlab._base import dotted
 from distlab._base.checks import warn as _issue
 
 if TYPE_CHECKING:
+    from distlab._base.aliases import Array
     from distlab._inputs.design import Plan
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
+
+    Point = tuple[Model, Array, Sequence[Array]]  # a model, one row of parameters, and its pool
 
 _collected: ContextVar[list[str] | None] = ContextVar("collected", default=None)
 
@@ -56,7 +59,7 @@ class Unused:
         self.plan, self.kept = plan, None if kept is None else list(kept)
         self.like = {name: _like(plan.model, name) for name in plan.given}
         self.open = tuple(name for name in plan.given if self.like[name] in plan.model._conditional)
-        self.open = () if plan.model.written else self.open
+        self.open = () if plan.model.written else self.open  # its runner calls `warn_unused`
         self.named: set[str] = set()
         self._warn(self.open, None)
 
@@ -84,13 +87,44 @@ class Unused:
         flat = None if metrics is None else np.ascontiguousarray(metrics.reshape(-1))
         asked = tuple(dict.fromkeys(self.like[name] for name in names))
         found = _core.inapplicable(model.name, rows, self.plan.pool, asked, self.kept, flat)
-        reasons: dict[str, list[str]] = {}
-        for parameter, condition, changed in found:
-            for name in (n for n in names if self.like[n] == parameter and (changed or n != parameter)):
-                reasons.setdefault(condition, []).append(name)
-                self.named.add(name)
-        if reasons:
-            warn(f"{model.name}: " + "; ".join(_sentence(names, why) for why, names in reasons.items()))
+        conditions = {
+            name: condition
+            for parameter, condition, changed in found
+            for name in names
+            if self.like[name] == parameter and (changed or name != parameter)
+        }
+        self.named.update(conditions)
+        _warn_about(model.name, conditions)
+
+
+def unmet(point: Point, names: Iterable[str], kept: Collection[str] | None = None) -> dict[str, str | None]:
+    """The parameters among these that do not apply at a point, each with the condition that fails.
+
+    The condition is None if the parameter has its default value.
+    """
+    model, row, pool = point
+    asked = tuple(name for name in names if name in model._conditional)
+    found = _core.inapplicable(model.name, row.reshape(1), pool, asked, None if kept is None else list(kept))
+    return {name: condition if changed else None for name, condition, changed in found}
+
+
+def warn_unused(points: Iterable[Point], names: Iterable[str], kept: Collection[str] | None = None) -> None:
+    """The first warning of `Unused`, for points that do not share a plan."""
+    left: dict[str, str | None] = dict.fromkeys(names)
+    name = ""
+    for point in points:
+        name, left = point[0].name, {k: left[k] or why for k, why in unmet(point, left, kept).items()}
+        if not left:
+            return
+    _warn_about(name, {k: why for k, why in left.items() if why})
+
+
+def _warn_about(model: str, conditions: Mapping[str, str]) -> None:
+    reasons: dict[str, list[str]] = {}
+    for name, condition in conditions.items():
+        reasons.setdefault(condition, []).append(name)
+    if reasons:
+        warn(f"{model}: " + "; ".join(_sentence(names, why) for why, names in reasons.items()))
 
 
 def _like(model: Model, name: str) -> str:

@@ -8,9 +8,10 @@ from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base.checks import check_seed, one_of, short, unknown
+from distlab._base.checks import boolean, check_seed, one_of, short, unknown
 from distlab._engine.run import check_decide, check_one, check_warnings
 from distlab._engine.sweep import sweep
+from distlab._engine.unused import warn_unused
 from distlab._inputs import design, params
 from distlab._inputs.model import Model, hosted
 from distlab._inputs.network import faults as fault_plan
@@ -19,6 +20,7 @@ from distlab._nodes import errors, mistakes
 from distlab._nodes.message import check_body
 from distlab._nodes.run import ClusterRun, run_key
 from distlab._nodes.sweep import counted_names, replay_saved, swept
+from distlab._outputs.block import parse_keep
 from distlab._outputs.results import Sweep
 
 if TYPE_CHECKING:
@@ -172,6 +174,8 @@ class Cluster:
         seed, decide = check_seed(seed), check_decide(choices, record, ask)
         model, row, pool = cluster.plan()
         check_warnings(model, row.reshape(1), pool)
+        kept = parse_keep(model, keep, boolean("trace", trace))
+        warn_unused([(model, row, pool)], mistakes.unread(cluster, cluster.settings), kept)
         key = int(_core.row_keys(seed, 1, 1, True).flat[0])
         try:
             return run_key(

@@ -7,10 +7,14 @@ import difflib
 import inspect
 from collections.abc import Iterable
 from types import CodeType, FunctionType
+from typing import TYPE_CHECKING
 
 from distlab._base.checks import RESERVED, nearest, short, warn
 from distlab._core import UnknownNameError
 from distlab._nodes.node import EVENTS, Node
+
+if TYPE_CHECKING:
+    from distlab._nodes.protocols import ClusterLike
 
 ALIKE = 0.85  # difflib's ratio of "los" and "loss" is just above it
 _ARGUMENTS = {"on_start": (), "on_restart": (), "on_message": ("message",), "on_timer": ("name",)}
@@ -118,6 +122,13 @@ def mentioned(things: Iterable[object]) -> set[str]:
 def _words(code: CodeType) -> set[str]:
     words = {*code.co_names, *(value for value in code.co_consts if isinstance(value, str))}
     return words.union(*(_words(value) for value in code.co_consts if isinstance(value, CodeType)))
+
+
+def unread(cluster: ClusterLike, names: Iterable[str]) -> list[str]:
+    """The built-in parameters among these that have a condition, unless a node may read them itself."""
+    conditional = [name for name in names if name in cluster.model._conditional]
+    read = mentioned(node for node in cluster.nodes if isinstance(node, type)) if conditional else set()
+    return [name for name in conditional if name not in read]
 
 
 def check_own(names: Iterable[str], built_in: Iterable[str], code: Iterable[object]) -> None:

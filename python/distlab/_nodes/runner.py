@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar
 
 import numpy as np
@@ -13,14 +14,16 @@ from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._engine import executor
 from distlab._engine.run import check_warnings
+from distlab._engine.unused import warn_unused
 from distlab._inputs import params
-from distlab._nodes import shipping
+from distlab._nodes import mistakes, shipping
 from distlab._nodes.errors import NodeError
 from distlab._nodes.maelstrom import ProgramError
 from distlab._nodes.run import run_key
 from distlab._outputs import block as _block
 
 if TYPE_CHECKING:
+    from distlab._engine.unused import Point
     from distlab._inputs.design import Dim
     from distlab._inputs.written import WrittenModel
     from distlab._nodes.protocols import ClusterLike
@@ -113,7 +116,15 @@ class Runner:
             model, row, pool = self.cluster_at(job.model, row, job.pool).plan()
             if _core.warnings(model.name, row.reshape(1), pool):
                 check_warnings(model, row.reshape(1), pool)
-                return
+                break
+        if names := mistakes.unread(self.code[0], job.model.written["given"] + [*self.code[0].settings]):
+            warn_unused(self._points(job), names, job.keep)
+
+    def _points(self, job: Job) -> Iterator[Point]:
+        """The built-in parameters of each valid point."""
+        for row in job.rows:
+            with contextlib.suppress(*WRONG):
+                yield self.cluster_at(job.model, row, job.pool).plan()
 
     def block(
         self, job: Job, where: tuple[int, int, int, int], progress: Callable[[int, int], object] | None

@@ -236,3 +236,26 @@ def test_a_handler_may_use_a_variable_that_is_assigned_later():
     cluster = dl.Cluster([Late], amount=1, duration=1)
     later = 2
     assert cluster.run().nodes["n0"]["total"] == 3
+
+
+def test_a_parameter_that_does_not_apply_is_named_in_a_run_and_in_a_sweep():
+    cluster = dl.Cluster([Echo], workload="echo", restart=3, **QUIET)
+    here = {"reps": 1, "executor": "threads", "progress": False}
+    words = "restart has no effect: it applies only if crash_rate is above 0"
+    with pytest.warns(dl.DistlabWarning, match=words):
+        cluster.run()
+    with pytest.warns(dl.DistlabWarning, match=words):
+        cluster.sweep(loss=[0, 0.1], **here)
+    with pytest.warns(dl.DistlabWarning, match="pause has no effect"):
+        cluster.sweep(pause=[0.1, 0.2], crash_rate=1, **here)
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_parameter_applies_if_it_does_at_one_point_or_a_node_reads_it():
+    class Reader(Echo):
+        def on_start(self):
+            self.state = {"patience": self.params.pause}
+
+    cluster = dl.Cluster([Echo], workload="echo", restart=3, **QUIET)
+    assert cluster.sweep(crash_rate=[0, 1], reps=1, executor="threads", progress=False).shape == (2,)
+    assert dl.Cluster([Reader], workload="echo", pause=2, **QUIET).run().valid

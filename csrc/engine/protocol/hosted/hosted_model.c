@@ -43,8 +43,13 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(hosted_params, disks, dlab_disk_fields),
     DLAB_GROUP(hosted_params, trial, trial_fields),
     DLAB_FIELD(hosted_params, sample_interval, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,
-               .doc = "Time that one row of the output table series covers."),
+               .when = "keep = series", .doc = "Time that one row of the output table series covers."),
     DLAB_END,
+};
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("recoverable", "misdirect or crash_corrupt or faults.kind = disk_rot"),
+    DLAB_WHEN_END,
 };
 
 static const char *const broken_names[] = { "none", "invariant", "workload", NULL };
@@ -201,6 +206,7 @@ static const dlab_model descriptor = {
     .check = check,
     .steps = steps,
     .run = refuse,
+    .conditions = conditions,
 };
 
 const dlab_model *dlab_hosted_descriptor(void) { return &descriptor; }

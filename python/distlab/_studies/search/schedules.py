@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
@@ -12,6 +13,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import check_seed, integer, one_of, short, size, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._engine.run import check_one, check_warnings
+from distlab._engine.unused import unmet, warn_unused
 from distlab._inputs import design, recipe
 from distlab._inputs import params as rows
 from distlab._inputs.choices import Choices
@@ -19,8 +21,10 @@ from distlab._inputs.model import Model, find, models
 from distlab._outputs.job import check_token
 from distlab._studies.search.coverage import Coverage
 from distlab._studies.search.effects import (
+    COMPARED,
     NO_EFFECT_SO_FAR,
     Comparison,
+    Found,
     other_values,
     scope_defaults,
     smaller_scopes,
@@ -207,6 +211,26 @@ def _ignored(
     return ignored, [name for name, groups in others.items() if comparison.stopped and any(groups)]
 
 
+def _name_the_switches(
+    wanted: Wanted, given: Iterable[str], idle: Container[str], found: Found, more: Mapping[str, Any]
+) -> None:
+    """Warn, as a run does, about parameters that change nothing because their conditions fail.
+
+    A condition describes the simulation, and a search has faults of its own. So it only explains what the
+    repeated searches have shown (`idle`), or what a replay shows without the parameter.
+    """
+    plan = _plan(wanted.model, wanted.params)
+    point = (wanted.model, plan.rows, plan.pool)
+    given = [name for name in given if name in wanted.params]
+    names = [name for name in given if name in idle]
+    for name in unmet(point, given) if more["replay"] is not None else ():
+        without = wanted._replace(params={k: v for k, v in wanted.params.items() if k != name})
+        with contextlib.suppress(ValueError):
+            again = _search(without, {}, more | {"radius": 1})
+            names += [name] if all(again[key] == found[key] for key in COMPARED) else []
+    warn_unused([point], names)
+
+
 def _coverage(
     wanted: Wanted,
     given: Mapping[str, object],
@@ -242,6 +266,7 @@ def _of_model(
     ignored = ignored_options(strategy, given | options) if more["replay"] is None else {}
     idle, undecided = _ignored(wanted, given, found, more)
     coverage = _coverage(wanted, given, found, ignored | idle, undecided)
+    _name_the_switches(wanted, given, idle, found, more)
     coverage.warn()
     known, entries = settings_of_a_search(), scope_defaults(found["scope_entries"])
     unread = {name for name, field in known.items() if field.group == SCOPE and name not in entries}
