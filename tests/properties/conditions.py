@@ -16,6 +16,8 @@ such as overload, is in tests/models/FAMILY/NAME/conditions.toml:
     arrival_rate = 500
     [values]                        # values to try before those of the typical range; tables need them
     classes = ["share=0.5, service=1ms; share=0.5"]
+    [seeds]                         # for what changes only some runs at the defaults: the seed of one
+    ordering = 2
 """
 
 from __future__ import annotations
@@ -61,6 +63,7 @@ class Walk:
         self.model, self.seed, self.quick = model, seed, hints.get("quick", {})
         self.settings = [self.quick | setting for setting in hints.get("setting", [])]
         self.values: dict[str, list[Any]] = hints.get("values", {})
+        self.seeds: dict[str, int] = hints.get("seeds", {})
         self.runs: dict[str, tuple[bytes, np.ndarray] | None] = {}
         self.witnesses: list[Setting] = []
 
@@ -80,7 +83,7 @@ class Walk:
         self, setting: Setting, names: list[str], metrics: np.ndarray | None = None
     ) -> list[str] | None:
         """Those of the parameters that do not apply; None if the setting is refused."""
-        params = {name: value for name, value in setting.items() if name != "keep"}
+        params = {name: value for name, value in setting.items() if name not in ("keep", "seed")}
         try:
             plan = design.plan(self.model, (), params)
         except (ValueError, dl.UnknownNameError):
@@ -173,9 +176,10 @@ class Walk:
 
     def effect(self, field: Field) -> Iterator[str]:
         name = field["name"]
-        changed = self.changes({}, name, self.moves(field))
+        defaults = {"seed": self.seeds[name]} if name in self.seeds else {}
+        changed = self.changes(defaults, name, self.moves(field))
         if changed is not None:
-            if not self.applies({}, name) and not self.applies(changed, name):
+            if not self.applies(defaults, name) and not self.applies(changed, name):
                 yield f"applies after all: {name}: {call(self.model, changed)}"
             return
         if field["type"] != "table" and (self.model.name, name) not in SILENT and self.is_silent(field):
