@@ -42,6 +42,19 @@ const dlab_field dlab_raft_metric_fields[] = {
     DLAB_FIELD(dlab_raft_metrics, leaderless, DLAB_MEASURED_SHARE,
                .doc = "Fraction of the time without a leader that runs and reaches a quorum. The first "
                       "election counts only with warmup=0."),
+    DLAB_FIELD(dlab_raft_metrics, snapshots, DLAB_COUNTED,
+               .doc =
+                   "Number of snapshots that servers took in the whole run, including warmup and heal_time."),
+    DLAB_FIELD(dlab_raft_metrics, heal_commits, DLAB_COUNTED,
+               .doc =
+                   "Number of entries committed after the measurement, which shows progress in heal_time."),
+    DLAB_FIELD(dlab_raft_metrics, campaigns, DLAB_COUNTED,
+               .doc = "Number of times a follower began to ask for votes or pre-votes, in the whole run."),
+    DLAB_FIELD(dlab_raft_metrics, max_backlog, DLAB_COUNTED,
+               .doc = "Largest number of entries that a leader had not sent to a follower when it had just "
+                      "appended one, in the whole run."),
+    DLAB_FIELD(dlab_raft_metrics, cas_failures, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of the compare-and-sets that found another value than they expected."),
     DLAB_END,
 };
 
@@ -60,6 +73,7 @@ int dlab_raft_monitor_open(dlab_raft_monitor *x, const dlab_raft *config, dlab_r
 
 static void note_of_server(dlab_raft_monitor *x, uint32_t node, const dlab_message *note)
 {
+    x->m->snapshots += note->kind == DLAB_RAFT_NOTE_COMPACTS && !x->ended;
     if (x->over) return;
     x->m->back_offs += note->kind == DLAB_RAFT_NOTE_BACKS_OFF;
     if (note->kind == DLAB_RAFT_NOTE_TRUNCATES)
@@ -79,7 +93,9 @@ int dlab_raft_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab
         dlab_raft_versions_invoke(&x->versions, client, s);
     } else if (o->message.kind == DLAB_RAFT_NOTE_ANSWERED) {
         const bool stale = dlab_raft_versions_answer(&x->versions, client, s);
-        x->m->stale_reads += stale && !x->over && dlab_world_now(w) >= x->from;
+        const bool measured = !x->over && dlab_world_now(w) >= x->from;
+        x->m->stale_reads += stale && measured;
+        if (s->kind == DLAB_CLIENT_CAS && measured) dlab_ratio_add(&x->m->cas_failures, s->failed != 0, 1);
         if (s->kind != DLAB_CLIENT_READ) x->acknowledged[client] = s->sequence;
     }
     return DLAB_OK;
@@ -95,6 +111,15 @@ static bool all_agree(const dlab_raft *c, const dlab_world *w, uint32_t leader)
     return true;
 }
 
+static void note_backlog(dlab_raft_monitor *x, const dlab_raft_live *v)
+{
+    const uint32_t members = v->members.voters | v->members.outgoing | v->members.learners;
+    for (uint32_t rest = members & ~(UINT32_C(1) << (x->leader - 1)); rest != 0; rest &= rest - 1) {
+        const int64_t unsent = (int64_t)v->last + 1 - v->peers[__builtin_ctz(rest)].next;
+        if (unsent > x->m->max_backlog) x->m->max_backlog = unsent;
+    }
+}
+
 /* Record the commit latency of the entries of the leader's own term. */
 static void note_commits(dlab_raft_monitor *x, const dlab_world *w, bool new_leader)
 {
@@ -102,6 +127,7 @@ static void note_commits(dlab_raft_monitor *x, const dlab_world *w, bool new_lea
     const int64_t now = dlab_world_now(w);
     const dlab_raft_live *v = dlab_raft_live_of(x->raft, dlab_world_state(w, x->leader - 1));
     if (new_leader) x->put = x->committed = v->term_start - 1;
+    if (x->put < v->last && !x->ended) note_backlog(x, v);
     while (x->put < v->last) x->put_at[++x->put & mask] = now;
     while (x->committed < v->commit && x->committed < x->put) {
         const int64_t since = x->put_at[++x->committed & mask];
@@ -127,6 +153,14 @@ static void note_same_leader(dlab_raft_monitor *x, const dlab_world *w)
     note_commits(x, w, false);
 }
 
+static inline void note_role(dlab_raft_monitor *x, uint32_t i, uint32_t role)
+{
+    const bool asks = role == DLAB_RAFT_ROLE_PRE_CANDIDATE || role == DLAB_RAFT_ROLE_CANDIDATE;
+    if (asks == ((x->campaigning >> i & 1) != 0)) return;
+    x->campaigning ^= UINT32_C(1) << i;
+    x->m->campaigns += asks && !x->ended;
+}
+
 /* Scan all servers for the leader with the highest term, and record any change. */
 static __attribute__((noinline)) void scan_servers(dlab_raft_monitor *x, const dlab_world *w)
 {
@@ -135,6 +169,7 @@ static __attribute__((noinline)) void scan_servers(dlab_raft_monitor *x, const d
     for (uint32_t i = 0; i < c->servers; i++) {
         const void *state = dlab_world_state(w, i);
         x->last[i] = dlab_raft_live_of(c, state)->last;
+        note_role(x, i, dlab_raft_live_of(c, state)->role);
         if (w->nodes[i].status == DLAB_NODE_DOWN ||
             dlab_raft_live_of(c, state)->role != DLAB_RAFT_ROLE_LEADER)
             continue;
@@ -174,6 +209,7 @@ void dlab_raft_monitor_leader(dlab_raft_monitor *x, dlab_world *w)
     const dlab_raft_live *v = dlab_raft_live_of(x->raft, state);
     const bool leads = v->role == DLAB_RAFT_ROLE_LEADER, led = i + 1 == x->leader;
     x->last[i] = v->last;
+    note_role(x, i, v->role);
     if (!leads && !led) return;
     if (leads && led && w->nodes[i].status == DLAB_NODE_UP &&
         dlab_raft_hard_of(state)->term == x->leader_term)
@@ -220,6 +256,8 @@ int dlab_raft_monitor_end(dlab_raft_monitor *x, const dlab_world *w)
 {
     if (x->ended) return DLAB_OK;
     x->ended = true;
+    const int64_t commits = dlab_raft_commit(x->raft, w);
+    x->m->heal_commits = commits > x->m->commits ? commits - x->m->commits : 0;
     x->m->repair_time = x->repaired < 0 ? NAN : (double)x->repaired * 1e-9;
     return dlab_raft_count_lost(x->raft, w, x->acknowledged, &x->m->lost);
 }

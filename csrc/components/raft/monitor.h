@@ -13,6 +13,8 @@ typedef struct dlab_raft_metrics {
     double unavailability, repair_time, two_leaders;
     int64_t back_offs, divergent_entries, leaders, terms, commits, lost, stale_reads;
     dlab_ratio leader_losses, leaderless; /* over the measured time */
+    int64_t snapshots, heal_commits, campaigns, max_backlog;
+    dlab_ratio cas_failures;
 } dlab_raft_metrics;
 extern const dlab_field dlab_raft_metric_fields[];
 
@@ -25,6 +27,7 @@ typedef struct dlab_raft_monitor {
     int64_t *put_at;                      /* by slot of the log: when the leader appended the entry */
     uint32_t put, committed;              /* the leader's last index and commit index, as last seen */
     uint32_t last[DLAB_RAFT_SERVERS_MAX]; /* each server's last index after the previous event */
+    uint32_t campaigning;                 /* the set of servers that were last seen asking for votes */
     dlab_raft_metrics *m;
     uint32_t leader, leader_term; /* node + 1 */
     int64_t led_since, repaired;  /* ns; `repaired` is the duration of log repair, or -1 until it ends */

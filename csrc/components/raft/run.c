@@ -33,14 +33,15 @@ const dlab_field dlab_raft_driver_fields[] = {
                .doc = "Time at which the leader crashes, plus up to one heartbeat interval. It restarts when "
                       "the faults end."),
     DLAB_FIELD(dlab_raft_driver_params, stale_followers, .dflt = 0, .min = 0, .max = DLAB_RAFT_SERVERS_MAX,
-               .low = 0, .high = 2,
+               .low = 0, .high = 2, .when = "leader_crash",
                .doc =
                    "Number of followers that miss entries before leader_crash, each one more than the next, "
                    "so that logs differ."),
-    DLAB_FIELD(dlab_raft_driver_params, stop_at_leader,
+    DLAB_FIELD(dlab_raft_driver_params, stop_at_leader, .when = "leader_crash",
                .doc = "End the run when there is a leader again after leader_crash."),
     DLAB_FIELD(dlab_raft_driver_params, sample_interval, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 0.05, .min = 1e-4, .max = 1e3, .low = 0.01, .high = 1,
+               .when = "keep = cluster|servers",
                .doc = "Time between rows of the output tables cluster and servers."),
     DLAB_END,
 };

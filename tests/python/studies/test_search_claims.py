@@ -225,5 +225,17 @@ def test_a_refusal_of_the_explorer_names_the_parameter(settings, named):
 
 
 def test_the_explorer_warns_of_a_scope_that_its_system_does_not_have():
-    with pytest.warns(dl.DistlabWarning, match="ignores crashes, tick"):
+    with pytest.warns(dl.DistlabWarning, match="crashes and tick have no effect: .* system is raft"):
         dl.run("lab.schedule_explorer", processes=2, crashes=1, tick=0.1)
+
+
+def test_a_search_names_the_switch_of_a_parameter_only_if_the_parameter_changes_nothing():
+    words = "one_round_trip has no effect: it applies only if protocol is cas"
+    found = dl.search_schedules("consensus.paxos", bug="forget_promise")
+    asked = {"bug": "forget_promise", "one_round_trip": True}
+    for schedule in (None, found.schedule):
+        with pytest.warns(dl.DistlabWarning) as said:
+            dl.search_schedules("consensus.paxos", **asked, schedule=schedule)
+        assert any(words in str(warning.message) for warning in said)
+    with warnings.catch_warnings(action="error"):  # without a fault plan, recovery applies only in a search
+        assert dl.search_schedules("consensus.lease_lock", recovery="empty", crashes=1).states > 0

@@ -36,6 +36,7 @@ DLAB_DEFINE_INVARIANTS(DLAB_BINARY_INVARIANTS);
 
 typedef dlab_binary_params params;
 
+#define SIMULATED "method = simulation"
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, protocol, .choices = DLAB_NAMES(DLAB_BINARY_PROTOCOLS), .group = "Protocol",
                .doc =
@@ -46,9 +47,9 @@ static const dlab_field param_fields[] = {
                .doc = "Number of processes."),
     DLAB_FIELD(
         params, crashes_tolerated, .dflt = -1, .min = 0, .max = (DLAB_BINARY_MAX - 1) / 2, DLAB_OFF(-1),
-        .low = 0, .high = 4,
+        .low = 0, .high = 4, .when = "protocol != leader",
         .doc = "Number of crashes that the protocol must survive: a process waits for the messages of all "
-               "but this many. None: as many as leave a majority. Not used by protocol=leader."),
+               "but this many. None: as many as leave a majority."),
     DLAB_FIELD(params, crashed, .dflt = 0, .min = 0, .max = DLAB_BINARY_MAX - 1, .low = 0, .high = 4,
                .doc = "Number of processes that have crashed before the start. Process 0 crashes first."),
     DLAB_FIELD(
@@ -56,33 +57,33 @@ static const dlab_field param_fields[] = {
         .doc = "Number of processes that begin with 1. Those with the lowest numbers begin with 0. None: a "
                "bare majority; method=exact then tries every combination of inputs."),
     DLAB_FIELD(params, adversary, .choices = DLAB_NAMES(DLAB_BINARY_ADVERSARIES),
-               .dflt = DLAB_SCHEDULE_RANDOM, .group = "Schedule",
+               .dflt = DLAB_SCHEDULE_RANDOM, .group = "Schedule", .when = SIMULATED,
                .doc =
                    "Which messages arrive in time. fair: those of the processes with the lowest numbers; "
                    "random: in random order; bivalent: an adversary sees everything and tries to prevent a "
                    "decision."),
     DLAB_FIELD(params, delay_max, .unit = "s", .display = "ms", .dflt = 0.01, .min = 1e-6, .max = 1e3,
-               .low = 1e-3, .high = 1, .log_scale = true,
+               .low = 1e-3, .high = 1, .log_scale = true, .when = SIMULATED,
                .doc = "Longest delay of a message, once the network is stable."),
     DLAB_FIELD(params, gst, .unit = "s", .dflt = INFINITY, .min = 0, .max = 1e6, .low = 0, .high = 10,
-               DLAB_OFF(INFINITY),
-               .doc = "Global stabilisation time: until then, messages can be held back. None: always. Used "
-                      "with a timeout."),
+               DLAB_OFF(INFINITY), .when = SIMULATED " and timeout and adversary != fair",
+               .doc = "Global stabilisation time: until then, messages can be held back. None: always."),
     DLAB_FIELD(params, timeout, .unit = "s", .display = "ms", .dflt = 0, .min = 1e-6, .max = 1e6, .low = 1e-3,
                .high = 1, .log_scale = true, DLAB_OFF(0),
                .doc = "Time for which a process waits for all messages of a phase before it goes on with "
                       "those it needs. None: it never waits for more than it needs."),
-    DLAB_FIELD(params, timeout_growth, .choices = DLAB_NAMES(GROWTHS),
+    DLAB_FIELD(params, timeout_growth, .choices = DLAB_NAMES(GROWTHS), .when = SIMULATED " and timeout",
                .doc = "Whether the timeout stays the same or doubles in every round."),
-    DLAB_FIELD(params, rounds_max, .dflt = 1000, .min = 1, .max = ROUNDS_MAX, .low = 10, .high = 1e5,
-               .log_scale = true, .group = "Run",
+    DLAB_FIELD(params, rounds_max, .dflt = 1000, .min = 1, .max = ROUNDS_MAX, .low = 1, .high = 1e5,
+               .log_scale = true, .group = "Run", .when = SIMULATED,
                .doc = "Number of rounds after which a run ends undecided."),
     DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS),
                .doc =
                    "simulation: one run under the adversary; exact: search all configurations, for up to 4 "
                    "processes, or 3 with a timeout."),
     DLAB_FIELD(params, depth, .dflt = 12, .min = 0, .max = DEPTH_MAX, .low = 1, .high = 30,
-               .doc = "Number of steps for which method=exact follows the adversary. A step is one message "
+               .when = "method = exact",
+               .doc = "Number of steps for which the search follows the adversary. A step is one message "
                       "that a process receives, or a timeout."),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -387,7 +388,8 @@ const dlab_model dlab_consensus_binary = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "consensus.binary",
-    .headline = "x=processes:3:9 y=coin_rounds protocol=ben_or adversary=bivalent",
+    .headline = "x=processes:3:9 y=rounds_mean by=protocol:ben_or|common_coin adversary=bivalent reps=200",
+    .essentials = "protocol processes adversary timeout gst method",
     .title = "Agreement on one bit, against a hostile scheduler",
     .doc =
         "Some processes begin with 0, some with 1, and all must decide the same value. They exchange "

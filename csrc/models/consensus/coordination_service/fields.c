@@ -18,40 +18,41 @@ const dlab_field dlab_coordination_service_fields[] = {
             "arrived; cas: each increments a counter by compare-and-set; transfer: each moves one unit from "
             "one key to another."),
     DLAB_FIELD(dlab_coordination_service_params, rounds, .dflt = 1, DLAB_OFF(0), .min = 1, .max = 1e6,
-               .low = 1, .high = 100, .log_scale = true,
-               .doc = "Number of times each client takes part. None: until duration ends. Leaders and config "
-                      "always go on."),
+               .low = 1, .high = 100, .log_scale = true, .when = "recipe != leader|config",
+               .doc = "Number of times each client takes part. None: until duration ends."),
     DLAB_FIELD(dlab_coordination_service_params, hold, WAIT, .text = "100ms", .low = 0.01, .high = 60,
-               .log_scale = true,
+               .log_scale = true, .when = "recipe = lock|herd_lock|leader|barrier",
                .doc = "Time for which a client holds the lock, leads, or stays behind the barrier."),
     DLAB_FIELD(dlab_coordination_service_params, interval, PERIOD, .dflt = 0.1, .low = 0.01, .high = 10,
+               .when = "recipe = config|cas|transfer or result.refused_writes",
                .doc =
                    "Time between changes with recipe=config. With recipe=cas, attempts start at multiples "
                    "of it, so that all clients read before one writes. With recipe=transfer, mean time until "
                    "a client reads the keys and tries to move a unit."),
     DLAB_FIELD(dlab_coordination_service_params, poll_interval, PERIOD, DLAB_OFF(INFINITY), .dflt = INFINITY,
-               .low = 0.01, .high = 10,
-               .doc = "Time between reads of a watching client, with recipe=config. None: it reads only when "
+               .low = 0.01, .high = 10, .when = "recipe = config",
+               .doc = "Time between reads of a watching client. None: it reads only when "
                       "its watch fires."),
     DLAB_FIELD(dlab_coordination_service_params, transactions,
-               .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_TRANSACTIONS),
+               .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_TRANSACTIONS), .when = "recipe = transfer",
                .doc =
-                   "What clients do in one transaction with recipe=transfer. all: change both keys, and read "
+                   "What clients do in one transaction. all: change both keys, and read "
                    "both; writes: change both, but read one after the other; none: change and read one after "
                    "the other."),
     DLAB_FIELD(dlab_coordination_service_params, watch_fanout, DLAB_OFF(0), .dflt = 0, .min = 1, .max = 1e6,
-               .low = 10, .high = 1e5, .log_scale = true,
-               .doc =
-                   "Number of watchers that each change notifies, with recipe=config. They are spread evenly "
-                   "over all clients but the one that writes. None: one for each of these clients."),
+               .low = 10, .high = 1e5, .log_scale = true, .when = "recipe = config",
+               .doc = "Number of watchers that each change notifies. They are spread evenly "
+                      "over all clients but the one that writes. None: one for each of these clients."),
     DLAB_FIELD(dlab_coordination_service_params, client_restart, WAIT, .dflt = 1, .low = 0.1, .high = 60,
-               .log_scale = true, .doc = "Time until a leader that crashed is back, with recipe=leader."),
+               .log_scale = true, .when = "recipe = leader",
+               .doc = "Time until a leader that crashed is back."),
     DLAB_FIELD(dlab_coordination_service_params, system,
                .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_SYSTEMS), .group = "Service",
                .doc = "Whose rules apply. zookeeper: watches fire once, timeouts are 2 to 20 ticks, sessions "
                       "expire at ticks; etcd: watches report every change, leases last at least 2 s and are "
                       "checked twice a second, and there is a space quota."),
     DLAB_FIELD(dlab_coordination_service_params, read, .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_READS),
+               .when = "recipe = config|cas|transfer",
                .doc =
                    "How reads are served. auto: as the system does unless told otherwise, serializable for "
                    "ZooKeeper and linearizable for etcd; serializable: by the client's server, which may lag "
@@ -61,7 +62,7 @@ const dlab_field dlab_coordination_service_fields[] = {
     DLAB_FIELD(dlab_coordination_service_params, session_timeout, PERIOD, .dflt = 10, .low = 4, .high = 40,
                .doc = "Requested time after which the session, or lease, of a silent client ends."),
     DLAB_FIELD(dlab_coordination_service_params, tick_time, PERIOD, .dflt = 2, .low = 0.1, .high = 5,
-               .doc = "Unit of time of ZooKeeper servers (tickTime)."),
+               .when = "system = zookeeper", .doc = "Unit of time of ZooKeeper servers (tickTime)."),
     DLAB_FIELD(dlab_coordination_service_params, notify_time, .unit = "s", .display = "us", .min = 0,
                .max = 1, .high = 1e-3,
                .doc = "Time that a server takes to notify one watcher. It notifies them one after another."),
@@ -74,18 +75,17 @@ const dlab_field dlab_coordination_service_fields[] = {
     DLAB_FIELD(dlab_coordination_service_params, heartbeat_interval, PERIOD, .display = "ms", .dflt = 0.1,
                .low = 0.01, .high = 1, .doc = "Time between heartbeats of the leading server."),
     DLAB_FIELD(dlab_coordination_service_params, compaction, PERIOD, DLAB_OFF(INFINITY), .dflt = 300,
-               .low = 10, .high = 3600, .group = "History",
-               .doc =
-                   "Time between compactions with system=etcd. Each removes the history before the previous "
-                   "one, as Kubernetes does. None: never."),
+               .low = 10, .high = 3600, .group = "History", .when = "system = etcd",
+               .doc = "Time between compactions. Each removes the history before the previous "
+                      "one, as Kubernetes does. None: never."),
     DLAB_FIELD(dlab_coordination_service_params, value_bytes, DLAB_BYTES, .dflt = 1024, .low = 100,
                .high = 1e6, .doc = "Size of a stored value, with its key."),
     DLAB_FIELD(dlab_coordination_service_params, space_quota, DLAB_BYTES, .dflt = 2147483648.0, .low = 1e5,
-               .high = 8e9,
+               .high = 8e9, .when = "system = etcd",
                .doc =
                    "Database size above which etcd raises an alarm and refuses writes other than deletes."),
     DLAB_FIELD(dlab_coordination_service_params, repair_time, PERIOD, DLAB_OFF(INFINITY), .dflt = INFINITY,
-               .low = 1, .high = 3600,
+               .low = 1, .high = 3600, .when = "system = etcd",
                .doc =
                    "Time from the alarm until an operator compacts, defragments and clears it. None: never."),
     DLAB_END,
@@ -126,21 +126,12 @@ double dlab_coordination_service_expiry_step(const dlab_coordination_service_par
 const dlab_field dlab_coordination_service_pause_fields[] = {
     DLAB_FIELD(dlab_coordination_service_pauses, client_pause, .unit = "s", .min = 0, .max = 1e6,
                .log_scale = true, .text = "lognormal(median=100ms, sigma=1.5)", .low = 0.1, .high = 60,
-               .group = "Clients", .doc = "Length of a client's pauses, such as garbage collection."),
+               .group = "Clients", .when = "client_pause_rate",
+               .doc = "Length of a client's pauses, such as garbage collection."),
     DLAB_FIELD(dlab_coordination_service_pauses, client_pause_rate, .unit = "1/s", .max = 1e3, .high = 0.1,
                .doc = "Pauses of each client per second of running time."),
     DLAB_END,
 };
-
-bool dlab_coordination_service_pauses_have_no_effect(const dlab_coordination_service_pauses *p)
-{
-    dlab_coordination_service_pauses usual = { .client_pause_rate = 0 };
-    const dlab_distribution *a = &p->client_pause, *b = &usual.client_pause;
-    if (p->client_pause_rate > 0 ||
-        dlab_field_set_default(&dlab_coordination_service_pause_fields[0], &usual, NULL))
-        return false;
-    return a->kind != b->kind || a->shift != b->shift || memcmp(a->p, b->p, sizeof a->p) != 0;
-}
 
 #define LATENCY .unit = "s", .display = "ms", .max = INFINITY
 const dlab_field dlab_coordination_service_metric_fields[] = {

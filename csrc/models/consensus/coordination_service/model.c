@@ -11,6 +11,7 @@
 
 #include <distlab/trial.h>
 
+#include "engine/protocol/wall_clocks.h"
 #include "models/consensus/coordination_service/run.h"
 #include "models/consensus/coordination_service/search.h"
 #include "models/consensus/coordination_service/theory.h"
@@ -67,6 +68,12 @@ static const dlab_field param_fields[] = {
                       "sessions are opened in it."),
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN_INSTEAD("skew clock_error", DLAB_READS_NO_WALL_CLOCK),
+    DLAB_WHEN_INSTEAD("clock_spread", "drift"),
+    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -168,10 +175,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
                        "elected",
                        p->service.heartbeat_interval, p->service.election_timeout);
-    else if (dlab_coordination_service_pauses_have_no_effect(&p->pauses))
-        (void)snprintf(text, size, "client_pause has no effect while client_pause_rate is 0");
-    else if (p->service.watch_fanout > 0 && p->service.recipe != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG)
-        (void)snprintf(text, size, "watch_fanout has an effect with recipe = config only");
     else if (p->service.recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && notifying > p->service.interval)
         (void)snprintf(
             text, size,
@@ -183,7 +186,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "duration = %g s ends the run before all clients have had their rounds, which take more "
             "than %g s; duration = none gives them time",
             p->duration, needed);
-    else return false;
+    else return dlab_unread_clocks_warn(&p->clocks, text, size);
     return true;
 }
 
@@ -237,7 +240,9 @@ const dlab_model dlab_consensus_coordination_service = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "consensus.coordination_service",
-    .headline = "x=clients:1:100 y=notifications recipe=herd_lock",
+    .headline = "x=clients:2:50 y=notifications by=recipe:lock|herd_lock reps=2",
+    .essentials = "recipe clients system session_timeout hold client_pause_rate",
+    .conditions = conditions,
     .title = "Locks, leaders and configuration with ZooKeeper or etcd",
     .doc =
         "Servers keep small nodes, sessions and watches behind a replicated log, as ZooKeeper and etcd do. "

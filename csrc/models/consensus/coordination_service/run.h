@@ -12,8 +12,6 @@ typedef struct dlab_coordination_service_pauses {
     double client_pause_rate;
 } dlab_coordination_service_pauses;
 extern const dlab_field dlab_coordination_service_pause_fields[];
-/* Is client_pause set although client_pause_rate is 0? */
-bool dlab_coordination_service_pauses_have_no_effect(const dlab_coordination_service_pauses *p);
 
 typedef struct dlab_coordination_service_metrics {
     int64_t acquired, finished, notifications, attempts;

@@ -10,19 +10,23 @@ const dlab_field dlab_leader_election_fields[] = {
         .doc = "How a leader is found: by messages (bully, ring, hirschberg_sinclair), in an external store "
                "(lease, lock), or from a fixed list (static_priority)."),
     DLAB_FIELD(dlab_leader_election_params, timeout, DLAB_TIMER, .dflt = 0.05, .low = 0.005, .high = 1,
+               .when = "algorithm = bully|ring|hirschberg_sinclair",
                .doc = "Time a node waits for an answer; on a ring, this long for each of its nodes."),
     DLAB_FIELD(dlab_leader_election_params, ttl, DLAB_TIMER, .dflt = 10, .low = 1, .high = 60,
-               .group = "Store",
-               .doc = "lease, lock: time without a renewal after which the store gives leadership to another "
+               .group = "Store", .when = "algorithm = lease|lock",
+               .doc = "Time without a renewal after which the store gives leadership to another "
                       "node."),
     DLAB_FIELD(dlab_leader_election_params, renew, DLAB_TIMER, .dflt = 3, .low = 0.5, .high = 20,
-               .doc = "lease, lock: time between renewals, and before an unanswered request is repeated."),
+               .when = "algorithm = lease|lock",
+               .doc = "Time between renewals, and before an unanswered request is repeated."),
     DLAB_FIELD(dlab_leader_election_params, lease_margin, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.5,
-               .doc = "lease: fraction of ttl by which the holder stops earlier than the store, to allow for "
+               .when = "algorithm = lease",
+               .doc = "Fraction of ttl by which the holder stops earlier than the store, to allow for "
                       "clocks that drift."),
     DLAB_END,
 };
 
+#define FAILS "failure = crash|cut_off"
 #define DURATION .unit = "s", .min = 0, .max = 1e6, .log_scale = true
 const dlab_field dlab_leader_election_driver_fields[] = {
     DLAB_FIELD(dlab_leader_election_driver_params, failure,
@@ -31,21 +35,23 @@ const dlab_field dlab_leader_election_driver_fields[] = {
                    "What happens to the leader. crash: it crashes; cut_off: it keeps running, but no message "
                    "reaches it or leaves it; cold_start: there is no leader at the start; none: nothing."),
     DLAB_FIELD(dlab_leader_election_driver_params, failure_time, DURATION,
-               .text = "uniform(low=20s, high=23s)", .low = 1, .high = 60,
+               .text = "uniform(low=20s, high=23s)", .low = 1, .high = 60, .when = FAILS,
                .doc = "Time at which the leader fails, if there is a leader then."),
     DLAB_FIELD(dlab_leader_election_driver_params, outage, DURATION, .optional = true, .low = 1, .high = 600,
-               .doc = "Duration of the failure. None: until the end of the run."),
+               .when = FAILS, .doc = "Duration of the failure. None: until the end of the run."),
     DLAB_FIELD(
         dlab_leader_election_driver_params, starters, .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_STARTERS),
+        .when = "failure != none and (algorithm = bully|ring|hirschberg_sinclair or outage varies or keep = "
+                "trace)",
         .doc = "Which of the remaining nodes start an election when they notice the failure, or in a cold "
                "start."),
     DLAB_FIELD(dlab_leader_election_driver_params, detection, DURATION, .text = "1s", .low = 0.01, .high = 60,
-               .group = "Detector",
+               .group = "Detector", .when = FAILS " and (algorithm != lease|lock or keep = trace)",
                .doc = "Time until the failure detector of a node notices a failure, or its end."),
     DLAB_FIELD(dlab_leader_election_driver_params, false_suspicion, .unit = "1/s", .max = 1e3, .high = 0.1,
                .doc = "Rate at which the failure detector of a node suspects a healthy leader."),
     DLAB_FIELD(dlab_leader_election_driver_params, mistake, DURATION, .text = "exponential(1s)", .low = 0.1,
-               .high = 60, .doc = "Duration of such a mistake."),
+               .high = 60, .when = "false_suspicion", .doc = "Duration of such a mistake."),
     DLAB_END,
 };
 

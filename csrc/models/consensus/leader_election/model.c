@@ -13,6 +13,7 @@
 
 #include <distlab/trial.h>
 
+#include "engine/protocol/wall_clocks.h"
 #include "models/consensus/leader_election/run.h"
 #include "models/consensus/leader_election/theory.h"
 
@@ -57,10 +58,19 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, driver, dlab_leader_election_driver_fields),
     DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
-    DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 30, .high = 3600,
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 10, .high = 3600,
                .log_scale = true, .group = "Run", .doc = "Simulated time."),
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+/* Unless the nodes form a ring, it matters only which of them has which random numbers and faults. */
+#define NODES_DIFFER "delay varies or detection varies or loss or false_suspicion or drift or faults"
+static const dlab_when conditions[] = {
+    DLAB_WHEN("id_order", "algorithm != bully|static_priority or " NODES_DIFFER " or keep = trace"),
+    DLAB_WHEN_INSTEAD("skew sync_interval clock_error", DLAB_READS_NO_WALL_CLOCK),
+    DLAB_WHEN_INSTEAD("clock_spread", "drift"),
+    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -236,7 +246,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_consensus_leader_election = {
     DLAB_DESCRIPTOR,
     .name = "consensus.leader_election",
-    .headline = "x=nodes y=messages algorithm=bully",
+    .headline =
+        "x=nodes:4:64 y=messages by=algorithm:bully|ring|hirschberg_sinclair failure=cold_start reps=5",
+    .essentials = "algorithm nodes failure detection ttl false_suspicion",
+    .conditions = conditions,
     .title = "Electing a leader: messages, time without one, time with two",
     .doc =
         "The leader fails and the other nodes find a new one: by the bully, Chang-Roberts or "

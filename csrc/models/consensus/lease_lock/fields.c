@@ -14,7 +14,7 @@ const dlab_field dlab_lease_lock_fields[] = {
     DLAB_FIELD(dlab_lease_lock_params, clients, .dflt = 10, .min = 1, .max = DLAB_LEASE_LOCK_CLIENTS_MAX,
                .low = 2, .high = 50, .log_scale = true, .doc = "Number of clients that want the lock."),
     DLAB_FIELD(dlab_lease_lock_params, stores, .dflt = 5, .min = 1, .max = DLAB_LEASE_LOCK_STORES_MAX,
-               .low = 3, .high = 7, .doc = "redlock: number of independent servers."),
+               .low = 3, .high = 7, .when = "algorithm = redlock", .doc = "Number of independent servers."),
     DLAB_FIELD(dlab_lease_lock_params, lease, .unit = "s", .min = 1e-6, .max = 1e6, .log_scale = true,
                .dflt = 10, .low = 5, .high = 60,
                .doc = "Time after which a lock that was neither released nor renewed is free again."),
@@ -22,8 +22,9 @@ const dlab_field dlab_lease_lock_fields[] = {
                .max = 1e6, .low = 0.5, .high = 8, .log_scale = true,
                .doc = "Time between renewals by the holder. None: the lease is not renewed."),
     DLAB_FIELD(dlab_lease_lock_params, lease_margin, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.5,
+               .when = "algorithm != session",
                .doc = "Fraction of the lease by which a client stops relying on it earlier, to allow for "
-                      "clocks that drift. Not used by session, whose holder has no clock."),
+                      "clocks that drift."),
     DLAB_FIELD(dlab_lease_lock_params, timeout, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
                .doc = "Average time after which a client asks again because the lock was taken, or no reply "
                       "came."),

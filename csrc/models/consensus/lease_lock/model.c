@@ -62,6 +62,16 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+static const dlab_when conditions[] = {
+    DLAB_WHEN(
+        "lease_margin",
+        "result.given_up or not result.holds or drift or loss or faults or delay varies or bug != none"),
+    DLAB_WHEN("recovery", "faults.kind = crash or keep = trace"),
+    DLAB_WHEN("skew sync_interval clock_error", "bug = expiry_on_wall_clock"),
+    DLAB_WHEN("skew", "sync_interval"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, lock, dlab_lease_lock_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
@@ -238,7 +248,10 @@ const dlab_model dlab_consensus_lease_lock = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "consensus.lease_lock",
-    .headline = "x=lease:5:60 y=overrun_risk clients=2",
+    .headline = "x=lease:1:20 y=corrupted by=fencing:off|client|resource renew=None hold=0.1 "
+                "pause=lognormal(median=500ms,sigma=1.5) duration=2000 reps=5",
+    .essentials = "lease pause fencing algorithm clients renew",
+    .conditions = conditions,
     .title = "Locks that expire, and fencing tokens",
     .doc = "Clients update a resource under a lock that expires: from one store, from a majority of stores "
            "(Redlock), or with a session. A client that is paused between its last check and its write may "

@@ -24,21 +24,22 @@ const dlab_field dlab_paxos_fields[] = {
     DLAB_FIELD(dlab_paxos_params, backoff, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1,
                .doc = "Wait before the higher ballot starts. None: no wait."),
     DLAB_FIELD(
-        dlab_paxos_params, timeout, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 1,
+        dlab_paxos_params, timeout, DLAB_TIMER, .dflt = 0.1, .low = 0.001, .high = 1,
         .doc = "Time without a quorum, or without a heartbeat of the leader, after which a proposer starts "
                "a higher ballot."),
-    DLAB_FIELD(dlab_paxos_params, one_round_trip,
-               .doc = "cas: an accept also asks for the promise of the next ballot, so that a proposer whose "
+    DLAB_FIELD(dlab_paxos_params, one_round_trip, .when = "protocol = cas",
+               .doc = "An accept also asks for the promise of the next ballot, so that a proposer whose "
                       "register no other one has changed in between needs one round trip instead of two."),
     DLAB_FIELD(dlab_paxos_params, heartbeat_interval, DLAB_TIMER, .dflt = 0.02, .low = 0.005, .high = 0.5,
-               .group = "Leader", .doc = "multi: time between heartbeats of the leader."),
+               .group = "Leader", .when = "protocol = multi",
+               .doc = "Time between heartbeats of the leader."),
     DLAB_FIELD(dlab_paxos_params, lease, DLAB_TIMER, DLAB_OFF(0), .dflt = 0, .low = 0.05, .high = 10,
-               .doc =
-                   "multi: time for which acceptors promise nothing to others after a heartbeat, so that the "
-                   "leader can answer reads by itself. None: reads are entries of the log."),
-    DLAB_FIELD(
-        dlab_paxos_params, lease_margin, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 0.5,
-        .doc = "multi: fraction of lease by which the leader stops earlier, to allow for clocks that drift."),
+               .when = "protocol = multi",
+               .doc = "Time for which acceptors promise nothing to others after a heartbeat, so that the "
+                      "leader can answer reads by itself. None: reads are entries of the log."),
+    DLAB_FIELD(dlab_paxos_params, lease_margin, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 0.5,
+               .when = "protocol = multi and lease",
+               .doc = "Fraction of lease by which the leader stops earlier, to allow for clocks that drift."),
     DLAB_END,
 };
 
@@ -78,5 +79,11 @@ const dlab_field dlab_paxos_metric_fields[] = {
                .doc = "multi: number of times that a proposer became the leader."),
     DLAB_FIELD(dlab_paxos_metrics, holes, DLAB_COUNTED,
                .doc = "multi: entries without a command with which new leaders filled holes in the log."),
+    DLAB_FIELD(dlab_paxos_metrics, undecided, DLAB_COUNTED,
+               .doc = "single: number of proposers that have not learned the value within duration."),
+    DLAB_FIELD(dlab_paxos_metrics, timeouts, DLAB_COUNTED,
+               .doc = "single: number of ballots that were given up because timeout had passed."),
+    DLAB_FIELD(dlab_paxos_metrics, fault_count, DLAB_COUNTED,
+               .doc = "Number of faults that began before the run ended."),
     DLAB_END,
 };

@@ -10,6 +10,7 @@
 
 #include <distlab/trial.h>
 
+#include "engine/protocol/wall_clocks.h"
 #include "models/consensus/paxos/run.h"
 #include "models/consensus/paxos/search.h"
 
@@ -53,11 +54,23 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, paxos, dlab_paxos_fields),
     DLAB_FIELD(params, stagger, DLAB_TIME, .dflt = 0, .low = 0, .high = 0.01, .group = "Paxos",
-               .doc = "single: time between the start of one proposer and the next."),
-    DLAB_GROUP(params, clients, dlab_retrying_client_fields),
+               .when = "protocol = single", .doc = "Time between the start of one proposer and the next."),
+    DLAB_GROUP(params, clients, dlab_retrying_client_fields, .when = "protocol != single"),
     DLAB_GROUP(params, trial, dlab_trial_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+/* A single-decree run ends as soon as every proposer knows the value, which is usually before any fault. */
+static const dlab_when conditions[] = {
+    DLAB_WHEN("duration warmup heal_time", "protocol != single or result.undecided"),
+    DLAB_WHEN("crash_rate partition_rate pause_rate", "protocol != single or result.fault_count"),
+    DLAB_WHEN("drift", "protocol != single or backoff or result.timeouts"),
+    DLAB_WHEN_INSTEAD("skew clock_error", DLAB_READS_NO_WALL_CLOCK),
+    DLAB_WHEN_INSTEAD("clock_spread", "drift"),
+    DLAB_WHEN("stop_on_violation", "result.violations"),
+    DLAB_WHEN("check_history", "protocol != single"),
+    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -114,6 +127,21 @@ static bool expects_progress(const params *p, const dlab_pool *pool)
            2 * dlab_distribution_mean(&p->trial.network.delay, pool) < p->paxos.timeout;
 }
 
+/* The core's config in a single-decree run: the group, followed by the driver that counts its timeouts. */
+typedef struct core_config {
+    dlab_paxos_group group;
+    dlab_paxos_driver *driver;
+    void (*step)(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out);
+} core_config;
+
+static void counted_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
+                         dlab_outputs *out)
+{
+    const core_config *x = core->config;
+    dlab_paxos_driver_count_timeout(x->driver, state, in);
+    x->step(core, node, state, in, out);
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -123,11 +151,18 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (dlab_sampler_init_optional(&backoff, &p->paxos.backoff, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;
     group.backoff = &backoff;
-    const dlab_core core = dlab_paxos_core(&group);
-    dlab_paxos_driver driver = {
-        .group = &group, .m = &m->paxos, .latency = &m->trial.latency, .stagger = p->stagger
-    };
+    dlab_core core = dlab_paxos_core(&group);
+    dlab_paxos_driver driver = { .group = &group,
+                                 .m = &m->paxos,
+                                 .latency = &m->trial.latency,
+                                 .stagger = p->stagger,
+                                 .duration_ns = dlab_ns(p->trial.duration) };
     const bool single = p->paxos.protocol == DLAB_PAXOS_SINGLE;
+    const core_config counted = { group, &driver, core.step };
+    if (single) {
+        core.config = &counted;
+        core.step = counted_step;
+    }
     dlab_trial trial = { .params = &p->trial,
                          .core = &core,
                          .servers = group.clients.servers,
@@ -192,10 +227,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        "retry_timeout = %g s is not below op_timeout = %g s: clients give up before they try "
                        "another proposer, so a group that is stuck counts as no violation",
                        all->clients.retry_timeout, all->clients.basic.op_timeout);
-    else if (p.one_round_trip && p.protocol != DLAB_PAXOS_CAS)
-        (void)snprintf(text, size, "one_round_trip has an effect with protocol = cas only");
     else
         return dlab_trial_warn(&all->trial, text, size) ||
+               dlab_unread_clocks_warn(&all->trial.clocks, text, size) ||
                ((p.protocol == DLAB_PAXOS_MULTI || p.protocol == DLAB_PAXOS_CAS) &&
                 dlab_clients_warn(&all->clients.basic, all->trial.warmup, all->trial.duration, text, size));
     return true;
@@ -266,7 +300,9 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 const dlab_model dlab_consensus_paxos = {
     DLAB_DESCRIPTOR,
     .name = "consensus.paxos",
-    .headline = "x=proposers y=rounds",
+    .headline = "x=backoff:0.0003:0.01 y=rounds by=proposers:2|3|5 retry=eager reps=200",
+    .essentials = "protocol proposers acceptors backoff delay loss",
+    .conditions = conditions,
     .title = "Paxos: one value, whoever fails",
     .doc =
         "Proposers with different values get acceptors to choose one of them, on a network that delays and "

@@ -1,12 +1,15 @@
 /* See run.h. */
 #include "models/consensus/paxos/run.h"
 
+#include "models/consensus/paxos/internal.h"
+
 static int64_t start_of(const dlab_paxos_driver *d, uint32_t node) { return dlab_ns(d->stagger * node); }
 
 int dlab_paxos_driver_begin(void *arg, dlab_world *w)
 {
     dlab_paxos_driver *d = arg;
     const bool single = d->group->p.protocol == DLAB_PAXOS_SINGLE;
+    d->m->undecided = single ? d->group->p.proposers : 0;
     for (uint32_t i = 0; single && i < d->group->p.proposers; i++)
         if (dlab_world_request(w, i, start_of(d, i), i + 1, DLAB_PAXOS_PROPOSE, 0, i + 1))
             return w->ctx->err.code;
@@ -53,9 +56,16 @@ int dlab_paxos_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab
         d->m->holes += o->message.kind == DLAB_PAXOS_NOTE_HOLE;
     } else if (o->kind == DLAB_APPLY && o->message.kind == DLAB_PAXOS_CHOSEN && (d->learned & bit) == 0) {
         d->learned |= bit;
+        d->m->undecided -= dlab_world_now(w) <= d->duration_ns;
         if (!d->over) dlab_histogram_record(d->latency, dlab_world_now(w) - start_of(d, node));
     }
     return DLAB_OK;
+}
+
+/* Only proposers have a timer. It ends either a ballot or the wait before the next one. */
+void dlab_paxos_driver_count_timeout(dlab_paxos_driver *d, const void *state, const dlab_input *in)
+{
+    d->m->timeouts += in->kind == DLAB_ON_TIMER && ((const paxos_proposer *)state)->phase != PAXOS_WAITING;
 }
 
 bool dlab_paxos_driver_after(void *arg, dlab_world *w)
@@ -74,9 +84,9 @@ uint64_t dlab_paxos_driver_done(void *arg, const dlab_world *w)
 void dlab_paxos_driver_measured(void *arg, dlab_world *w, int64_t end)
 {
     dlab_paxos_driver *d = arg;
-    (void)w;
     (void)end;
     d->over = true;
+    d->m->fault_count = (int64_t)w->faults.begun;
     if (d->group->p.protocol == DLAB_PAXOS_SINGLE) d->m->livelock = (dlab_ratio){ d->m->rounds == 0, 1 };
     if (d->m->rounds == 0) d->m->rounds = NAN;
 }

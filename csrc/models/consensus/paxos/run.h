@@ -9,7 +9,7 @@
 typedef struct dlab_paxos_metrics {
     double rounds;
     dlab_ratio livelock;
-    int64_t ballots, leaders, holes;
+    int64_t ballots, leaders, holes, undecided, timeouts, fault_count;
 } dlab_paxos_metrics;
 extern const dlab_field dlab_paxos_metric_fields[];
 
@@ -30,7 +30,8 @@ typedef struct dlab_paxos_driver {
     const dlab_paxos_group *group;
     dlab_paxos_metrics *m;
     dlab_histogram *latency;
-    double stagger;   /* s */
+    double stagger; /* s */
+    int64_t duration_ns;
     uint64_t learned; /* proposers that know the value, as bits */
     dlab_paxos_tally tallies[DLAB_PAXOS_TALLIES];
     dlab_paxos_vote votes[DLAB_PAXOS_TALLIES][DLAB_PAXOS_PROPOSERS_MAX + 1]; /* by ballot and value */
@@ -45,6 +46,9 @@ int dlab_paxos_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab
 bool dlab_paxos_driver_after(void *arg, dlab_world *w);
 uint64_t dlab_paxos_driver_done(void *arg, const dlab_world *w);
 void dlab_paxos_driver_measured(void *arg, dlab_world *w, int64_t end);
+
+/* Call this before each step of single-decree Paxos. */
+void dlab_paxos_driver_count_timeout(dlab_paxos_driver *d, const void *state, const dlab_input *in);
 
 /* Closed forms for undisturbed runs in which every message takes the same time, delay (s): NaN where none
  * holds. */

@@ -15,6 +15,7 @@
 #include "components/raft/run.h"
 #include "components/raft/recipes.h"
 #include "components/raft/search.h"
+#include "engine/protocol/wall_clocks.h"
 
 DLAB_DEFINE_BUGS(DLAB_RAFT_BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_RAFT_INVARIANTS);
@@ -51,6 +52,28 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, trial, dlab_trial_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+/* A server also stops after a write that fails. */
+#define CRASHES "crash_rate or leader_crash or faults or write_error or disk_capacity"
+#define DISTURBED CRASHES " or partition_rate or pause_rate or loss"
+static const dlab_when conditions[] = {
+    DLAB_WHEN("reads_anywhere", "clients and read_fraction"),
+    DLAB_WHEN("keys", "cas_fraction or read_mode = local or keep = trace|history or result.stale_reads or "
+                      "result.violations or result.snapshots or " DISTURBED),
+    DLAB_WHEN("timeout_restart check_quorum",
+              "result.campaigns > 1 or result.stuck or processing or keep = trace or " DISTURBED),
+    DLAB_WHEN("batch batch_bytes", "result.max_backlog > 1 or result.back_offs or " DISTURBED),
+    DLAB_WHEN("log_backtrack", "result.back_offs or " DISTURBED),
+    DLAB_WHEN("log_capacity", "result.snapshots or divergence or rival_entries or " DISTURBED),
+    DLAB_WHEN("chunk_bytes", "result.snapshots"),
+    DLAB_WHEN("group_commit", "storage = async or result.snapshots"),
+    DLAB_WHEN("fsync_lie misdirect crash_corrupt sector", CRASHES),
+    DLAB_WHEN("recoverable", "misdirect or crash_corrupt or faults.kind = disk_rot"),
+    DLAB_WHEN_INSTEAD("skew clock_error", DLAB_READS_NO_WALL_CLOCK),
+    DLAB_WHEN_INSTEAD("clock_spread", "drift"),
+    DLAB_WHEN("stop_on_violation", "result.violations"),
+    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -163,9 +186,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const params *p = params_;
     const dlab_raft_driver_params *d = &p->driver;
     const double heartbeat = p->raft.heartbeat_interval, timeout = p->raft.election_timeout;
-    if (!isfinite(d->leader_crash) && (d->stop_at_leader || d->stale_followers > 0))
-        (void)snprintf(text, size, "stop_at_leader and stale_followers have no effect without leader_crash");
-    else if (isfinite(d->leader_crash) && d->leader_crash >= p->trial.duration)
+    if (isfinite(d->leader_crash) && d->leader_crash >= p->trial.duration)
         (void)snprintf(text, size, "leader_crash = %g s is not before duration = %g s: no leader crashes",
                        d->leader_crash, p->trial.duration);
     else if (d->stop_at_leader && d->leader_crash < p->trial.warmup)
@@ -194,7 +215,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        p->disks.disk_capacity);
     else
         return dlab_trial_warn(&p->trial, text, size) ||
-               dlab_clients_warn(&p->clients.basic, p->trial.warmup, p->trial.duration, text, size);
+               dlab_clients_warn(&p->clients.basic, p->trial.warmup, p->trial.duration, text, size) ||
+               dlab_unread_clocks_warn(&p->trial.clocks, text, size);
     return true;
 }
 
@@ -223,7 +245,10 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 const dlab_model dlab_consensus_raft = {
     DLAB_DESCRIPTOR,
     .name = "consensus.raft",
-    .headline = "x=loss y=latency_p99 duration=5",
+    .headline = "x=election_timeout:0.1:1 y=unavailability by=pre_vote:true|false leader_crash=2 duration=5 "
+                "heal_time=0 client_rate=20 reps=20",
+    .essentials = "nodes election_timeout crash_rate delay read_mode client_rate",
+    .conditions = conditions,
     .title = "Raft under every fault",
     .doc = "A cluster runs the complete Raft protocol (elections with pre-votes and quorum checks, pipelined "
            "replication, membership changes, snapshots, four kinds of reads, client sessions) on a network, "

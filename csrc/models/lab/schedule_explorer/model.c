@@ -16,7 +16,6 @@
 
 #include "components/raft/raft.h"
 #include "models/lab/schedule_explorer/targets.h"
-#include "engine/containers/text.h"
 
 enum { COUNTED_MAX = 300000 }; /* most reachable states that are counted for coverage */
 enum { TRACE_OUTPUT, SCHEDULE_OUTPUT };
@@ -44,9 +43,15 @@ typedef struct params {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, system, dlab_system_choice_fields),
     DLAB_GROUP(params, search, dlab_search_fields),
-    DLAB_GROUP(params, scope, dlab_scope_fields),
+    DLAB_GROUP(params, scope, dlab_scope_fields, .when = "system = raft"), /* the others are finite */
     DLAB_BUG_FIELD,
     DLAB_END,
+};
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN_INSTEAD("operations", "never: the system takes requests"),
+    DLAB_WHEN_INSTEAD("torn_writes", "never: a server writes to its disk in the background"),
+    DLAB_WHEN_END,
 };
 
 typedef struct metrics {
@@ -224,21 +229,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_system_choice_check(&p->system, err);
 }
 
-/* Warn about a scope that is ignored. Only raft has a scope; the other systems are finite by themselves. */
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
-{
-    const params *p = params_;
-    char names[160] = "";
-    dlab_appender list = dlab_appender_of(names, sizeof names);
-    (void)pool;
-    if (p->system.system == DLAB_SYSTEM_RAFT) return false;
-    for (const dlab_field *f = dlab_scope_fields; f->name != NULL; f++)
-        if (dlab_field_number(f, &p->scope) != f->dflt)
-            dlab_append(&list, "%s%s", list.length > 0 ? ", " : "", f->name);
-    (void)snprintf(text, size, "only system = raft has a scope, so the search ignores %s", names);
-    return list.length > 0;
-}
-
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     return dlab_system_open(&((const params *)params_)->system, out, arena, err);
@@ -266,7 +256,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_lab_schedule_explorer = {
     DLAB_DESCRIPTOR,
     .name = "lab.schedule_explorer",
-    .headline = "x=constraints y=runs_to_failure system=threads system_bug=order strategy=random",
+    .headline = "x=head_start:0:8 y=runs_to_failure by=strategy:random|pct system=threads system_bug=order "
+                "processes=2 steps=12 constraints=1 depth=1 reps=40",
+    .essentials = "system system_bug strategy processes runs_max depth",
     .title = "Search for the schedule that fails",
     .doc =
         "Runs a small system under many schedules: which process acts next, which message arrives, what "
@@ -284,5 +276,5 @@ const dlab_model dlab_lab_schedule_explorer = {
     DLAB_THEORY,
     .target = target,
     .check = check,
-    .warn = warn,
+    .conditions = conditions,
 };

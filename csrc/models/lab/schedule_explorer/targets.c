@@ -20,16 +20,17 @@ const dlab_field dlab_system_choice_fields[] = {
         .doc = "Number of managers, acceptors, philosophers, nodes, threads or servers. None: a number "
                "that suits the system."),
     DLAB_FIELD(dlab_system_choice, steps, .dflt = 5, .min = 1, .max = 255, .low = 2, .high = 10,
-               .doc = "threads: number of steps that each thread takes."),
+               .when = "system = threads", .doc = "Number of steps that each thread takes."),
     DLAB_FIELD(dlab_system_choice, constraints, .dflt = 2, .min = 1, .max = DLAB_THREADS_DEPTH_MAX, .low = 1,
-               .high = 4,
-               .doc = "threads: number of steps that must come in a certain order to show the planted bug."),
+               .high = 4, .when = "system = threads and system_bug = order",
+               .doc = "Number of steps that must come in a certain order to show the planted bug."),
     DLAB_FIELD(dlab_system_choice, ballots, .dflt = 2, .min = 1, .max = DLAB_BALLOTS_MAX, .low = 1, .high = 3,
-               .doc = "paxos: number of ballots."),
+               .when = "system = paxos", .doc = "Number of ballots."),
     DLAB_FIELD(dlab_system_choice, capacity, .dflt = 1, .min = 1, .max = DLAB_BUFFER_CAPACITY_MAX, .low = 1,
-               .high = 4, .doc = "bounded_buffer: number of items that the buffer holds."),
+               .high = 4, .when = "system = bounded_buffer", .doc = "Number of items that the buffer holds."),
     DLAB_FIELD(dlab_system_choice, head_start, .dflt = -1, DLAB_OFF(-1), .max = 254, .high = 3,
-               .doc = "threads: number of steps that one thread must be ahead of another before the two take "
+               .when = "system = threads and system_bug = order",
+               .doc = "Number of steps that one thread must be ahead of another before the two take "
                       "the steps of the bug in turn. None: these steps are spread over the run."),
     DLAB_END,
 };

@@ -8,6 +8,7 @@ typedef dlab_atomic_commit_metrics fields_metrics;
 
 #define LASTS .unit = "s", .min = 0, .max = 1e6, .log_scale = true, .low = 1, .high = 3600, .optional = true
 #define FAULT_RATE .unit = "1/s", .min = 0, .max = 1000, .low = 0, .high = 0.1
+#define NODES_CRASH "crash_step != none or crash_rate or step_crash"
 #define TIMES .unit = "s", .display = "ms", .max = INFINITY
 
 const dlab_field dlab_atomic_commit_fields[] = {
@@ -17,11 +18,12 @@ const dlab_field dlab_atomic_commit_fields[] = {
                    "presumed_abort, presumed_commit: that outcome is not acknowledged; three_phase: "
                    "participants finish "
                    "without the coordinator; paxos_commit: a majority of the coordinators stores the votes."),
-    DLAB_FIELD(
-        fields_params, termination, .choices = DLAB_NAMES(COMMIT_TERMINATIONS),
-        .doc = "Whom a participant in doubt asks after each timeout, in two-phase commit. coordinator: only "
-               "the coordinator; cooperative: the other participants too; none: nobody, like a prepared "
-               "transaction in PostgreSQL, which stays locked if the coordinator has forgotten it."),
+    DLAB_FIELD(fields_params, termination, .choices = DLAB_NAMES(COMMIT_TERMINATIONS),
+               .when = "protocol = two_phase|presumed_abort|presumed_commit and result.timeouts",
+               .doc =
+                   "Whom a participant in doubt asks after each timeout. coordinator: only "
+                   "the coordinator; cooperative: the other participants too; none: nobody, like a prepared "
+                   "transaction in PostgreSQL, which stays locked if the coordinator has forgotten it."),
     DLAB_FIELD(fields_params, participants, .dflt = 3, .min = 1, .max = COMMIT_PARTICIPANTS_MAX, .low = 2,
                .high = 20,
                .doc =
@@ -31,11 +33,10 @@ const dlab_field dlab_atomic_commit_fields[] = {
         .doc = "Number of coordinators: node 0 and the nodes after the participants. Those that run take "
                "new transactions in turn. In paxos_commit they are also the acceptors; otherwise there "
                "are no more of them than transactions."),
-    DLAB_FIELD(
-        fields_params, thrifty, .dflt = 1,
-        .doc = "In paxos_commit, send votes only to a majority of the acceptors. This saves messages, but "
-               "a transaction waits for a timeout if one of them is down."),
-    DLAB_FIELD(fields_params, timeout, DLAB_TIMER, .dflt = 1, .low = 0.05, .high = 30,
+    DLAB_FIELD(fields_params, thrifty, .dflt = 1, .when = "protocol = paxos_commit",
+               .doc = "Send votes only to a majority of the acceptors. This saves messages, but "
+                      "a transaction waits for a timeout if one of them is down."),
+    DLAB_FIELD(fields_params, timeout, DLAB_TIMER, .dflt = 1, .low = 0.003, .high = 30,
                .doc = "Time that a node waits for a message or for the lock on the hot row."),
     DLAB_FIELD(fields_params, fsync, .unit = "s", .display = "ms", .text = "1ms", .min = 0, .max = 1e3,
                .low = 1e-4, .high = 0.004, .log_scale = true,
@@ -48,19 +49,20 @@ const dlab_field dlab_atomic_commit_fields[] = {
                .doc = "Probability that a participant votes no."),
     DLAB_FIELD(fields_params, hot_fraction, DLAB_SHARE, .high = 1,
                .doc = "Fraction of the transactions that lock the same row at participant 1."),
-    DLAB_FIELD(fields_params, drain_limit, DLAB_SIMULATED, .dflt = 7200, .low = 60, .high = 86400,
+    DLAB_FIELD(fields_params, drain_limit, DLAB_SIMULATED, .dflt = 7200, .low = 0, .high = 86400,
                .doc = "Longest simulated time after the last arrival, in which open transactions can end."),
     DLAB_FIELD(fields_params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .group = "Network",
                .doc = "One-way delay of a message."),
     DLAB_FIELD(fields_params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS),
+               .when = "delay varies or reorder or links or faults",
                .doc = "fifo: never delivered before one sent earlier on the same link, as over TCP."),
     DLAB_GROUP(fields_params, network, dlab_network_trouble_fields),
     DLAB_FIELD(fields_params, crash_role, .choices = DLAB_NAMES(COMMIT_VICTIMS), .group = "Faults",
-               .doc = "The nodes that crash_step, crash_rate and step_crash apply to."),
+               .when = NODES_CRASH, .doc = "The nodes that crash_step, crash_rate and step_crash apply to."),
     DLAB_FIELD(fields_params, crash_step, .choices = DLAB_NAMES(COMMIT_POINTS),
                .doc = "One node crashes just before this forced write or message. If there is a hot row, it "
                       "does so in a transaction that uses the row."),
-    DLAB_FIELD(fields_params, crash_time, DLAB_SIMULATED, .high = 10,
+    DLAB_FIELD(fields_params, crash_time, DLAB_SIMULATED, .high = 10, .when = "crash_step != none",
                .doc = "Earliest time of the crash that crash_step asks for."),
     DLAB_FIELD(fields_params, crash_rate, FAULT_RATE, .doc = "Rate at which each running server crashes."),
     DLAB_FIELD(fields_params, partition_rate, FAULT_RATE,
@@ -76,10 +78,11 @@ const dlab_field dlab_atomic_commit_fields[] = {
                    "split the nodes are equally likely."),
     DLAB_FIELD(
         fields_params, fault_limit, DLAB_OFF(-1), .dflt = -1, .max = 1e9, .high = 4,
+        .when = "step_crash or step_loss or step_partition",
         .doc = "Most faults that step_crash, step_loss and step_partition cause together. None: no limit."),
-    DLAB_FIELD(fields_params, restart, LASTS, .text = "300s",
+    DLAB_FIELD(fields_params, restart, LASTS, .text = "300s", .when = NODES_CRASH,
                .doc = "Time until a crashed server restarts: the time to repair. None: never."),
-    DLAB_FIELD(fields_params, partition, LASTS, .text = "300s",
+    DLAB_FIELD(fields_params, partition, LASTS, .text = "300s", .when = "partition_rate or step_partition",
                .doc = "Duration of a partition. None: it never heals."),
     DLAB_FIELD(fields_params, faults, DLAB_FAULTS_FIELD),
     DLAB_END,
@@ -128,6 +131,8 @@ const dlab_field dlab_atomic_commit_metric_fields[] = {
                .doc = "The receiver, if that step was a message; else -1."),
     DLAB_FIELD(fields_metrics, cut_off, DLAB_COUNTED,
                .doc = "If that fault was a partition: bit i is set if it separated node i from node 0."),
+    DLAB_FIELD(fields_metrics, timeouts, DLAB_COUNTED,
+               .doc = "Number of timers that fired: after a wait in vain, or to recover after a restart."),
     DLAB_END,
 };
 

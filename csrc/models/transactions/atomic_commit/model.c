@@ -92,15 +92,7 @@ static const char *doubtful_setting(const dlab_atomic_commit_params *p, const dl
 {
     const double trip =
         2 * (dlab_distribution_mean(&p->delay, pool) + dlab_distribution_mean(&p->fsync, pool));
-    const bool crashes = p->crash_step != AT_NONE || p->crash_rate + p->step_crash > 0;
-    if (p->termination != ASKS_COORDINATOR && p->protocol >= COMMIT_THREE_PHASE)
-        return "termination has an effect with two-phase commit only";
-    if (!p->thrifty && p->protocol != COMMIT_PAXOS)
-        return "thrifty has an effect with protocol = paxos_commit only";
     if (!has_step(p)) return "crash_step has no effect, because this protocol has no such step";
-    if (p->crash_time > 0 && p->crash_step == AT_NONE) return "crash_time has no effect without crash_step";
-    if (p->crash_role != CRASH_ANY && !crashes)
-        return "crash_role has no effect without crash_step, crash_rate or step_crash";
     if (p->timeout <= trip)
         return "timeout is not above a round trip with its two forced writes: nodes give up early";
     if (p->transaction_count > 1 && dlab_atomic_commit_disk_load(p, pool) >= 1)
@@ -182,7 +174,9 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 const dlab_model dlab_transactions_atomic_commit = {
     DLAB_DESCRIPTOR,
     .name = "transactions.atomic_commit",
-    .headline = "x=participants y=success_ratio",
+    .headline = "x=restart:2:60 y=doubt_time_max by=protocol:two_phase|three_phase|paxos_commit "
+                "crash_role=coordinator crash_step=send_commit transaction_count=20 vote_no=0 reps=3",
+    .essentials = "protocol participants crash_rate restart timeout vote_no",
     .title = "Atomic commit: two phases, three phases, or consensus",
     .doc =
         "Coordinators get several databases to commit or abort each transaction together, by two-phase "

@@ -135,6 +135,7 @@ static void step_with_faults(const dlab_core *core, uint32_t node, void *state, 
     commit_run *s = ((const run_config *)core->config)->run;
     const dlab_atomic_commit_params *p = s->p;
     if (in->kind == DLAB_ON_START && in->restarted) on_restart(s, node, state);
+    s->m->timeouts += in->kind == DLAB_ON_TIMER;
     s->protocol.step(&s->protocol, node, state, in, out);
     if (p->step_crash + p->step_loss + p->step_partition > 0 || p->crash_step != AT_NONE)
         dlab_atomic_commit_inject(s, node, out);

@@ -71,7 +71,7 @@ typedef struct dlab_atomic_commit_metrics {
     dlab_histogram latency, completion_time, doubt_time, lock_time;
     int64_t messages, forced_writes, crashes;
     int32_t crash_point;
-    int64_t fault_node, fault_peer, cut_off;
+    int64_t fault_node, fault_peer, cut_off, timeouts;
 } dlab_atomic_commit_metrics;
 
 typedef struct dlab_atomic_commit_interval {

@@ -29,10 +29,10 @@ def test_a_herd_is_woken_n_squared_times_and_a_queue_n_times(n: int) -> None:
 def test_the_first_look_is_short_and_gives_everybody_the_lock() -> None:
     """The line of the documentation: no run is cut off by its duration."""
     call = dl.models()[MODEL].example.partition(".plot")[0]
-    runs = eval(call.replace("seed=1", "seed=1, reps=2, progress=False"), {"dl": dl})
-    clients = np.array([1, 2, 6, 16, 40, 100])  # a run with 500 takes a hundred times as long as one with 50
-    assert np.all(runs.mean("acquired") == clients)
-    assert np.all(runs.mean("notifications") == clients * (clients - 1) / 2)
+    runs = eval(call.replace("seed=1", "seed=1, progress=False"), {"dl": dl})
+    clients = np.array([2, 4, 7, 14, 26, 50])
+    assert np.all(runs.mean("acquired").T == clients)
+    assert np.all(runs.mean("notifications").T == [clients - 1, clients * (clients - 1) / 2])
 
 
 def test_the_run_lasts_until_everybody_has_had_the_lock() -> None:
@@ -101,7 +101,7 @@ def test_too_many_watchers_fall_behind() -> None:
 def test_watchers_need_a_client_and_a_value_to_watch() -> None:
     with pytest.raises(ValueError, match="watch_fanout = 10 needs clients = 2 or more"):
         dl.run(MODEL, recipe="config", clients=1, watch_fanout=10)
-    with pytest.warns(dl.DistlabWarning, match="watch_fanout has an effect with recipe = config only"):
+    with pytest.warns(dl.DistlabWarning, match="watch_fanout has no effect: .* recipe is config"):
         dl.run(MODEL, clients=2, watch_fanout=10)
 
 
@@ -271,7 +271,7 @@ def test_a_length_of_pauses_needs_a_rate(recwarn: pytest.WarningsRecorder) -> No
     dl.run(MODEL, client_pause="lognormal(median=100ms, sigma=1.5)", **run)  # the default
     dl.run(MODEL, client_pause="60s", client_pause_rate=0.1, **run)
     assert not recwarn.list
-    with pytest.warns(dl.DistlabWarning, match="client_pause has no effect while client_pause_rate is 0"):
+    with pytest.warns(dl.DistlabWarning, match="client_pause has no effect: .* client_pause_rate is above 0"):
         dl.run(MODEL, client_pause="60s", **run)
 
 

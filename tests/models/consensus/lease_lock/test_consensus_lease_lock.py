@@ -74,10 +74,14 @@ def test_who_asks_a_store_without_the_lock_does_not_write():
     assert sweep.mean("given_up") == pytest.approx(math.exp(-2), rel=0.05)  # P(work > lease)
 
 
-def test_the_first_look_works_for_every_lease():
-    """The line of the documentation: all its runs succeed and meet the closed form."""
+def test_the_first_look_shows_that_only_the_resource_can_fence():
     call = dl.models()[MODEL].example.partition(".plot")[0]
-    sweep = eval(call.replace("seed=1", "seed=1, reps=20, progress=False"), {"dl": dl})
+    off, client, resource = eval(call.replace("seed=1", "seed=1, progress=False"), {"dl": dl}).mean("corrupted").T
+    assert off[0] > 0.1 and client[0] > 0.1 and not resource.any()
+
+
+def test_the_risk_meets_its_closed_form_for_every_lease():
+    sweep = dl.sweep(MODEL, lease=[5, 8.2, 14, 22, 37, 60], clients=2, reps=20, seed=1, progress=False)
     far = np.abs(sweep.mean("overrun_risk") - sweep.theory("overrun_risk"))
     assert len(far) == 6 and np.all(far <= ERRORS * sweep.stats("overrun_risk")["se"])
 
@@ -215,9 +219,8 @@ def test_who_forgets_the_tokens_is_warned(recovery):
         run = dl.run(MODEL, **setting, faults=crash)
         dl.run(MODEL, **setting | {"duration": 1})  # nothing crashes
     forgets = recovery != "durable"
-    assert [f"recovery = {recovery}, tokens begin at 1 again" in str(w.message) for w in said] == [
-        True
-    ] * forgets
+    words = [f"recovery = {recovery}, tokens begin at 1 again", "recovery has no effect"] * forgets
+    assert all(text in str(warning.message) for text, warning in zip(words, said, strict=True))
     assert (run.rejected > 0.3) == forgets
 
 

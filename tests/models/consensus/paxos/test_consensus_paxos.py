@@ -117,7 +117,7 @@ def test_what_cannot_be_is_refused():
         dl.run(MODEL, phase2_quorum=6)
     with pytest.warns(UserWarning, match="two values can be chosen"):
         dl.run(MODEL, phase2_quorum=2)
-    with pytest.warns(UserWarning, match="one_round_trip has an effect with protocol = cas only"):
+    with pytest.warns(UserWarning, match="one_round_trip has no effect: .* protocol is cas"):
         dl.run(MODEL, one_round_trip=True)
 
 
@@ -253,3 +253,12 @@ def test_a_snapshot_has_a_size():
         dl.run(MODEL, protocol="multi", keys=10_000)
     with pytest.raises(ValueError, match="heartbeat_interval = 0.02 s must be below"):
         dl.run(MODEL, protocol="multi", lease=0.02)
+
+
+def test_a_proposer_without_a_quorum_times_out_until_the_end():
+    down = "; ".join(f"kind=crash, node={node}, time=0" for node in (1, 2))
+    world = {"proposers": 1, "acceptors": 3, "timeout": 0.3, "duration": 2, "heal_time": 0}
+    run = dl.run(MODEL, **world, faults=down)
+    assert (run.undecided, run.timeouts, run.fault_count) == (1, 2 // 0.3, 2)
+    calm = dl.run(MODEL)
+    assert (calm.undecided, calm.timeouts, calm.fault_count) == (0, 0, 0)

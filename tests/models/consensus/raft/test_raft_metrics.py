@@ -161,7 +161,7 @@ def test_without_clients_nobody_misses_an_answer():
 
 def test_what_belongs_to_leader_crash_is_nothing_without_it():
     for alone in ({"stop_at_leader": True}, {"stale_followers": 1}):
-        with pytest.warns(UserWarning, match="no effect without leader_crash"):
+        with pytest.warns(UserWarning, match="no effect: it applies only if leader_crash is set"):
             dl.run("consensus.raft", duration=1, warmup=0, heal_time=0, **alone)
 
 
@@ -188,3 +188,35 @@ def test_a_cluster_without_a_majority_is_stuck():
             bug="pre_vote_without_quorum_check",
         )
         assert (run.stuck, run.violations) == (1, 1)
+
+
+def test_snapshots_and_late_commits_are_those_of_the_other_tables():
+    world = {"nodes": 3, "duration": 2, "heal_time": 1, "snapshot_every": 20, "read_fraction": 0}
+    run = dl.run("consensus.raft", **world, keep="cluster")
+    last = run.tables["cluster"]["commit"][-1]
+    assert run.commits + run.heal_commits == last > run.commits
+    assert last // 25 <= run.snapshots / 3 <= last // 20 + 1  # the progress test commits a few more
+
+
+def test_raft_says_that_it_reads_no_wall_clock():
+    with pytest.warns(dl.DistlabWarning, match="skew has no effect: .* wall clock, which is never the case"):
+        skewed = dl.run("consensus.raft", skew=1, **CALM)
+    assert skewed.array.tobytes() == dl.run("consensus.raft", **CALM).array.tobytes()
+    with pytest.warns(dl.DistlabWarning, match="sync_interval sets wall clocks, which no node"):
+        dl.run("consensus.raft", sync_interval=1, **CALM)
+
+
+def test_failed_swaps_are_those_of_the_history():
+    run = dl.run("consensus.raft", cas_fraction=0.5, **CALM | {"warmup": 0}, keep="history")
+    ends = run.tables["history"][(run.tables["history"]["f"] == 2) & (run.tables["history"]["type"] > 0)]
+    assert 0 < run.cas_failures == pytest.approx(np.mean(ends["type"] == 2))  # invoke, ok, fail
+
+
+def test_a_leader_keeps_back_what_a_follower_that_is_down_has_missed():
+    calm = dl.run("consensus.raft", **CALM)
+    assert (calm.campaigns, calm.leaders) == (1, 1) and calm.max_backlog <= 1
+    run = dl.run("consensus.raft", **CALM, leader_crash=1, keep="servers")
+    servers = run.tables["servers"]
+    waiting = servers["last"].reshape(-1, 5).max(axis=1) + 1 - servers["next"].reshape(-1, 5).T
+    assert run.max_backlog == waiting[servers["next"].reshape(-1, 5).T > 0].max() > 50
+    assert run.campaigns >= run.leaders == 2

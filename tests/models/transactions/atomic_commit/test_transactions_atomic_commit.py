@@ -211,7 +211,7 @@ def test_the_trace_tells_who_is_blocked():
 
 
 def test_a_setting_without_effect_is_warned_of():
-    with pytest.warns(dl.DistlabWarning, match="two-phase commit only"):
+    with pytest.warns(dl.DistlabWarning, match="termination has no effect: .* protocol is two_phase"):
         dl.run(MODEL, **ONE, protocol="three_phase", termination="none")
     with pytest.warns(dl.DistlabWarning, match="no such step"):
         dl.run(MODEL, **ONE, crash_step="send_precommit")
