@@ -4,6 +4,7 @@
 #include <distlab/client_watch.h>
 
 #include "components/raft/run.h"
+#include "components/raft/series.h"
 
 static const dlab_field change_columns[] = {
     DLAB_FIELD(dlab_raft_change, time, .unit = "s", .min = 0, .max = 1e6, .doc = "When."),
@@ -41,8 +42,8 @@ const dlab_field dlab_raft_driver_fields[] = {
                .doc = "End the run when there is a leader again after leader_crash."),
     DLAB_FIELD(dlab_raft_driver_params, sample_interval, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 0.05, .min = 1e-4, .max = 1e3, .low = 0.01, .high = 1,
-               .when = "keep = cluster|servers",
-               .doc = "Time between rows of the output tables cluster and servers."),
+               .when = "keep = cluster|servers|series",
+               .doc = "Time between rows of the output tables cluster, servers and series."),
     DLAB_END,
 };
 
@@ -84,6 +85,11 @@ const dlab_table dlab_raft_tables[] = {
       .doc = "Each server over time.",
       .columns = server_columns,
       .row_size = sizeof(dlab_raft_server_sample) },
+    { .name = "series",
+      .doc = "What clients get over time, until duration.",
+      .columns = dlab_raft_series_columns,
+      .row_size = sizeof(dlab_raft_series_row),
+      .series = true },
     { .name = NULL },
 };
 enum { EVENT_SAMPLE = DLAB_EVENT_MODEL, EVENT_CHANGE, EVENT_CHURN, EVENT_LEADER_CRASH, EVENT_PROPOSE };

@@ -23,8 +23,8 @@ typedef struct dlab_raft_server_sample {
     int64_t commit, applied, last, match, next;
 } dlab_raft_server_sample;
 
-/* The output tables `cluster` and `servers` follow those of a trial. */
-enum { DLAB_RAFT_CLUSTER_TABLE = 2, DLAB_RAFT_SERVERS_TABLE };
+/* The output tables `cluster`, `servers` and `series` follow those of a trial. */
+enum { DLAB_RAFT_CLUSTER_TABLE = 2, DLAB_RAFT_SERVERS_TABLE, DLAB_RAFT_SERIES_TABLE };
 extern const dlab_table dlab_raft_tables[];
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, driver, dlab_raft_driver_fields). */

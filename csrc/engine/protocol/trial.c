@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/protocol/trial_series.h"
 #include "engine/sim/reach.h"
 #include "engine/sim/world_internal.h"
 
@@ -380,13 +381,16 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
     return code;
 }
 
-int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx)
+int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx) { return dlab_trial_run_with(t, NULL, ctx); }
+
+int dlab_trial_run_with(dlab_trial *t, const dlab_trial_series *series, dlab_ctx *ctx)
 {
     const dlab_trial_params *p = t->params;
     demand d = { .trial = t };
     bool stuck = false;
     if (open_trial(t, ctx) || (t->begin != NULL && t->begin(t->arg, &t->world))) return ctx->err.code;
-    int end = run_until(t, dlab_ns(p->duration));
+    const bool reads = series != NULL && dlab_wants(ctx, series->table);
+    int end = reads ? dlab_trial_series_steps(t, series) : run_until(t, dlab_ns(p->duration));
     if (end < 0) return ctx->err.code;
 
     const bool heals = end == 0 && p->heal_time > 0 && t->world.broken < 0;

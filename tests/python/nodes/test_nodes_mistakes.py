@@ -254,7 +254,7 @@ def test_a_parameter_that_does_not_apply_is_named_in_a_run_and_in_a_sweep():
 def test_a_parameter_applies_if_it_does_at_one_point_or_a_node_reads_it():
     class Reader(Echo):
         def on_start(self):
-            self.state = {"patience": self.params.pause}
+            self.state = {"patience": str(self.params.pause)}
 
     cluster = dl.Cluster([Echo], workload="echo", restart=3, **QUIET)
     assert cluster.sweep(crash_rate=[0, 1], reps=1, executor="threads", progress=False).shape == (2,)

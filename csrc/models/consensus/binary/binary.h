@@ -92,6 +92,9 @@ void dlab_binary_hear(const dlab_binary *c, dlab_binary_state *s, uint32_t i, ui
 /* The timer of process i fires, and it ends its phase. */
 void dlab_binary_timer(const dlab_binary *c, dlab_binary_state *s, uint32_t i, dlab_binary_chance *chance);
 
+/* Process i stops for good, without ending its phase. */
+void dlab_binary_stop(const dlab_binary *c, dlab_binary_state *s, uint32_t i);
+
 #define DLAB_BINARY_INVARIANTS(X) \
     X(AGREEMENT, "agreement") X(VALIDITY, "validity") X(TERMINATION, "termination")
 enum {
@@ -122,7 +125,9 @@ typedef struct dlab_binary_run {
     double delay, gst, timeout; /* timeout 0: none */
     bool doubling;
     int64_t rounds_max;
-    int trace; /* output table for the trace; -1: none */
+    int trace, series; /* output tables */
+    double interval;   /* of the series; 0: a hundredth of the run */
+    dlab_ref faults;
     /* out */
     int64_t rounds, coin_rounds, messages;
     int32_t decision; /* -1: none */

@@ -17,6 +17,8 @@ typedef struct dlab_binary_params {
     double delay_max, timeout;
     int32_t timeout_growth;
     double gst;
+    dlab_ref faults;
+    double interval;
     int32_t bug;
 } dlab_binary_params;
 

@@ -4,15 +4,18 @@
  * delays and timeouts. `exact` searches every configuration of a small system for its valence, as Fischer,
  * Lynch and Paterson define it. Closed forms are in theory.c.
  *
- * Messages are delayed but never lost. A crashed process never takes a step. */
+ * Messages are delayed but never lost. A process that has crashed before the start never takes a step; for
+ * the faults of a plan, see outages.h. */
 #include <math.h>
 #include <stdio.h>
 
 #include <distlab/check.h>
 #include <distlab/cluster.h>
+#include <distlab/faults.h>
 #include <distlab/vocabulary.h>
 
 #include "models/consensus/binary/internal.h"
+#include "models/consensus/binary/series.h"
 #include "models/consensus/binary/valence.h"
 
 enum { EXACT_MAX = 4, DEPTH_MAX = 1000, ROUNDS_MAX = 1000000 };
@@ -85,9 +88,14 @@ static const dlab_field param_fields[] = {
                .when = "method = exact",
                .doc = "Number of steps for which the search follows the adversary. A step is one message "
                       "that a process receives, or a timeout."),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD, .when = SIMULATED),
+    DLAB_FIELD(params, interval, DLAB_READINGS_INTERVAL, .low = 1e-4, .high = 1, .group = "Run",
+               .doc = "Length of one interval of the series. None: a hundredth of the run."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
+
+static const dlab_when conditions[] = { DLAB_WHEN("interval", SIMULATED), DLAB_WHEN_END };
 
 typedef struct metrics {
     dlab_histogram rounds, latency;
@@ -168,12 +176,17 @@ static const dlab_field moves_columns[] = {
     DLAB_END,
 };
 
-enum { TRACE_OUTPUT, VALENCES_OUTPUT, CONFIGURATIONS_OUTPUT, MOVES_OUTPUT };
+enum { TRACE_OUTPUT, VALENCES_OUTPUT, CONFIGURATIONS_OUTPUT, MOVES_OUTPUT, SERIES_OUTPUT };
 static const dlab_table output_tables[] = {
     DLAB_TRACE_TABLE,
     DLAB_ROWS(valences, "Configurations after each number of steps."),
     DLAB_ROWS(configurations, "All configurations; number 0 stands before the choice of inputs."),
     DLAB_ROWS(moves, "All steps from one configuration to another."),
+    { .name = "series",
+      .doc = "The values of the processes over time, in a simulation.",
+      .columns = dlab_binary_series_columns,
+      .row_size = sizeof(dlab_binary_series_row),
+      .series = true },
     { .name = NULL },
 };
 
@@ -196,7 +209,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     const int64_t most = p->timeout > 0 ? EXACT_MAX - 1 : EXACT_MAX;
-    (void)pool;
     if (2 * tolerated(p) >= p->processes)
         return dlab_fail(err, DLAB_EINVAL,
                          "crashes_tolerated = %lld needs at least %lld processes: a majority must survive",
@@ -210,7 +222,11 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->method == EXACT && p->processes > most)
         return dlab_fail(err, DLAB_EINVAL, "method=exact searches at most %lld processes%s, not %lld",
                          (long long)most, p->timeout > 0 ? " with a timeout" : "", (long long)p->processes);
-    return DLAB_OK;
+    if (dlab_faults_lose_disks(p->faults, pool))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "faults: disk = lost is not supported, because a process that restarts needs its state");
+    return dlab_faults_check_plan(p->faults, (uint32_t)p->processes, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -234,7 +250,10 @@ static int simulate(const params *p, metrics *m, dlab_ctx *ctx)
                           .timeout = p->timeout,
                           .doubling = p->timeout_growth == DOUBLING,
                           .rounds_max = p->rounds_max,
-                          .trace = TRACE_OUTPUT };
+                          .trace = TRACE_OUTPUT,
+                          .series = SERIES_OUTPUT,
+                          .interval = p->interval,
+                          .faults = p->faults };
     if (dlab_binary_simulate(&r, ctx)) return ctx->err.code;
     m->bivalent_steps = m->bivalent_share = m->bivalent_inputs = m->dead_ends = m->endless = NAN;
     m->messages = r.messages;
@@ -388,7 +407,7 @@ const dlab_model dlab_consensus_binary = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "consensus.binary",
-    .headline = "x=processes:3:9 y=rounds_mean by=protocol:ben_or|common_coin adversary=bivalent reps=200",
+    .headline = "x=processes:3:8 y=rounds_mean by=protocol:ben_or|common_coin adversary=bivalent reps=200",
     .essentials = "protocol processes adversary timeout gst method",
     .title = "Agreement on one bit, against a hostile scheduler",
     .doc =
@@ -399,8 +418,9 @@ const dlab_model dlab_consensus_binary = {
         "every decision (Fischer, Lynch and Paterson). method=exact shows this by a search of all "
         "configurations; method=simulation measures rounds and time with coins, and with timeouts once the "
         "network "
-        "is stable.",
-    .leaves_out = "lost messages, crashes during a run, and processes that lie",
+        "is stable. A fault plan crashes and pauses the processes, which are numbered from 0; one that "
+        "restarts goes on where it stopped.",
+    .leaves_out = "lost messages, partitions, and processes that lie",
     .source = "Fischer, Lynch and Paterson (JACM 32(2), 1985); Ben-Or (PODC 1983); Rabin (FOCS 1983); Dwork, "
               "Lynch and Stockmeyer (JACM 35(2), 1988)",
     .outputs = output_tables,
@@ -412,4 +432,5 @@ const dlab_model dlab_consensus_binary = {
     .target = target,
     .small = "processes=3",
     .recipes = recipes,
+    .conditions = conditions,
 };

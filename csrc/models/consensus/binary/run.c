@@ -20,7 +20,8 @@
 
 #include "engine/containers/rows.h"
 #include "engine/containers/sort.h"
-#include "models/consensus/binary/binary.h"
+#include "models/consensus/binary/outages.h"
+#include "models/consensus/binary/series.h"
 
 #define MESSAGES(X)                  \
     X(REPORT, "report", "value")     \
@@ -28,8 +29,6 @@
     X(NO_PROPOSAL, "no proposal")
 #define TIMERS(X) X(TIMEOUT, "timeout")
 #define DECISIONS(X) X(DECIDE, "decides", "value")
-#define LANES(X) X(LANE_0, "value 0") X(LANE_1, "value 1") X(LANE_DECIDED, "decided")
-enum { LANES(DLAB_CODE) };
 
 /* The record of a message or a decision carries the bit. */
 static inline dlab_record value_record(unsigned type, unsigned label, uint32_t value)
@@ -63,6 +62,9 @@ typedef struct simulation {
     uint32_t proposer, ids;
     int64_t round;
     DLAB_TYPED_ROWS(trace_entry) entries; /* of the trace, not yet sorted by time */
+    bool records;                         /* the trace or the series is wanted */
+    dlab_binary_outages *outages;         /* NULL without a fault plan */
+    uint32_t stopped;                     /* the set of processes that the plan has stopped for good */
 } simulation;
 
 typedef struct delivery {
@@ -89,10 +91,22 @@ static dlab_record message_record(unsigned type, unsigned phase, uint8_t what)
 
 static inline __attribute__((always_inline)) int note(simulation *g, dlab_record record, double at)
 {
-    if (g->run->trace < 0 || !dlab_wants(g->ctx, g->run->trace) || !(at < TIME_MAX)) return DLAB_OK;
+    if (!g->records || !(at < TIME_MAX)) return DLAB_OK;
     record.time = dlab_ns(at);
     const trace_entry e = { record, g->entries.count };
     return dlab_rows_push(&g->entries, g->ctx->arena.memory, &g->ctx->err, e);
+}
+
+/* When process i takes a step that is due at `at`; INFINITY: never. */
+static inline double step_time(simulation *g, uint32_t i, double at)
+{
+    return g->outages == NULL || !(at < TIME_MAX) ? at : dlab_binary_runs_at(g->outages, i, at);
+}
+
+static void stop(simulation *g, uint32_t i)
+{
+    g->stopped |= 1u << i;
+    dlab_binary_stop(g->c, &g->s, i);
 }
 
 static bool says_1(const simulation *g, uint32_t i, unsigned phase)
@@ -131,13 +145,14 @@ static uint32_t find_proposer(const simulation *g)
 {
     uint32_t ones = 0, zeros = 0;
     for (uint32_t i = g->c->crashed; i < g->c->processes; i++) {
+        if ((g->stopped >> i & 1) != 0) continue;
         if (says_1(g, i, DLAB_REPORT)) ones++;
         else zeros++;
     }
     const uint32_t majority = dlab_binary_majority(g->c);
     if (g->c->protocol == DLAB_BINARY_BEN_OR || (ones < majority && zeros < majority)) return NOBODY;
     for (uint32_t i = g->c->crashed; i < g->c->processes; i++)
-        if (says_1(g, i, DLAB_REPORT) == (ones >= majority)) return i;
+        if ((g->stopped >> i & 1) == 0 && says_1(g, i, DLAB_REPORT) == (ones >= majority)) return i;
     return NOBODY;
 }
 
@@ -197,7 +212,9 @@ static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrival
     while (left != 0) {
         const uint32_t from = next_sender(g, i, phase, left, heard);
         const double at = arrival(g, g->said_at[phase][from], in->count >= enough);
-        in->messages[in->count++] = (delivery){ from, at };
+        /* A process that lags behind finds messages waiting, and its own still comes first. */
+        const double earliest = g->outages != NULL ? g->said_at[phase][i] : 0;
+        in->messages[in->count++] = (delivery){ from, at > earliest ? at : earliest };
         heard[g->s.said[0][phase][from]]++;
         left &= ~(1u << from);
     }
@@ -222,13 +239,14 @@ static double phase_end(const simulation *g, uint32_t i, unsigned phase, const a
 
 static int trace_deliveries(simulation *g, uint32_t i, unsigned phase, const arrivals *in)
 {
+    if (!dlab_wants(g->ctx, g->run->trace)) return DLAB_OK;
     for (uint32_t k = 0; k < in->count; k++) {
         const uint32_t from = in->messages[k].from;
         dlab_record r = message_record(DLAB_TRACE_DELIVER, phase, g->s.said[0][phase][from]);
         r.node = (uint16_t)i;
         r.peer = (uint16_t)from;
         r.id = g->sent[phase][from] + i + 1;
-        if (from != i && note(g, r, in->messages[k].at)) return g->ctx->err.code;
+        if (from != i && note(g, r, step_time(g, i, in->messages[k].at))) return g->ctx->err.code;
     }
     return DLAB_OK;
 }
@@ -260,8 +278,12 @@ static bool run_phase(simulation *g, uint32_t i, unsigned phase)
     const bool undecided = g->s.process[i].decided == 0;
     schedule_arrivals(g, i, phase, &in);
     if (in.count < dlab_binary_enough(g->c, i, phase)) return false;
-    const double at = phase_end(g, i, phase, &in, &count);
+    const double at = step_time(g, i, phase_end(g, i, phase, &in, &count));
     if (trace_deliveries(g, i, phase, &in)) return false;
+    if (g->outages != NULL && isinf(at)) {
+        stop(g, i);
+        return g->ctx->err.code == DLAB_OK;
+    }
     for (uint32_t k = 0; k < count; k++)
         if (in.messages[k].from != i) dlab_binary_hear(g->c, &g->s, i, in.messages[k].from, &g->chance);
     if (g->c->timers && count < (uint32_t)__builtin_popcount(dlab_binary_listens(g->c, i, phase))) {
@@ -269,6 +291,9 @@ static bool run_phase(simulation *g, uint32_t i, unsigned phase)
                    at);
         dlab_binary_timer(g->c, &g->s, i, &g->chance);
     }
+    /* The leader proposes and finishes in one step, which a fault can delay. */
+    if (g->outages != NULL && g->c->protocol == DLAB_BINARY_LEADER && i == 0)
+        (void)trace_broadcast(g, i, DLAB_PROPOSAL, at);
     if (undecided && g->s.process[i].decided != 0 && decides(g, i, at)) return false;
     if (dlab_binary_runs(g->c, &g->s, i)) (void)trace_broadcast(g, i, g->s.process[i].phase, at);
     return g->ctx->err.code == DLAB_OK;
@@ -299,8 +324,35 @@ static int compare_times(const void *a, const void *b)
     return x->number < y->number ? -1 : 1;
 }
 
-static int emit_trace(simulation *g)
+/* Add the faults up to the last step to the entries, and return the time of that step. */
+static int64_t add_faults(simulation *g)
 {
+    int64_t end = 0;
+    for (size_t k = 0; k < g->entries.count; k++) {
+        const dlab_record *r = &g->entries.rows[k].record;
+        if (r->type != DLAB_TRACE_DELIVER && r->time > end) end = r->time;
+    }
+    for (size_t k = 0; g->outages != NULL && k < g->outages->records.count; k++) {
+        const dlab_record *r = &g->outages->records.rows[k];
+        const bool last = (g->stopped >> r->node & 1) != 0; /* it explains why the run ends */
+        if (r->node >= g->c->crashed && (r->time <= end || last)) (void)note(g, *r, (double)r->time * 1e-9);
+    }
+    return end;
+}
+
+static int emit_series(simulation *g, int64_t end)
+{
+    dlab_binary_series s = { .present = (1u << g->c->processes) - (1u << g->c->crashed) };
+    if (dlab_readings_open(&s.readings, g->ctx, g->run->series, g->run->interval, (double)end * 1e-9))
+        return g->ctx->err.code;
+    for (size_t k = 0; k < g->entries.count && g->entries.rows[k].record.time <= end; k++)
+        if (dlab_binary_series_add(&s, &g->entries.rows[k].record)) return g->ctx->err.code;
+    return dlab_readings_close(&s.readings, end);
+}
+
+static void emit_tables(simulation *g)
+{
+    const int64_t end = add_faults(g);
     trace_entry *entries = g->entries.rows;
     if (g->entries.count > 0) qsort(entries, g->entries.count, sizeof *entries, compare_times);
     for (size_t k = 0; k < g->entries.count && g->ctx->err.code == DLAB_OK; k++) {
@@ -308,8 +360,32 @@ static int emit_trace(simulation *g)
         dlab_record_to_row(&entries[k].record, &row);
         (void)dlab_emit(g->ctx, g->run->trace, &row);
     }
+    if (g->ctx->err.code == DLAB_OK && dlab_wants(g->ctx, g->run->series)) (void)emit_series(g, end);
     dlab_rows_free(&g->entries, g->ctx->arena.memory);
-    return g->ctx->err.code;
+}
+
+/* Send the first messages. A process that never runs takes back what dlab_binary_start has said for it. */
+static void start_processes(simulation *g)
+{
+    dlab_binary_start(g->c, &g->s, (uint32_t)g->c->inputs, &g->chance);
+    for (uint32_t i = g->c->crashed; i < g->c->processes; i++) {
+        const double at = step_time(g, i, 0);
+        if (isinf(at)) {
+            g->s.said[0][DLAB_REPORT][i] = g->s.said[0][DLAB_PROPOSAL][i] = DLAB_UNSAID;
+            stop(g, i);
+            continue;
+        }
+        for (unsigned phase = 0; phase <= g->s.process[i].phase; phase++)
+            (void)trace_broadcast(g, i, phase, at);
+    }
+}
+
+/* The time of the latest report of the last process that still runs. */
+static double latest_report(const simulation *g)
+{
+    uint32_t i = g->c->processes - 1;
+    while (i > 0 && (g->stopped >> i & 1) != 0) i--;
+    return g->said_at[DLAB_REPORT][i];
 }
 
 int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
@@ -323,20 +399,24 @@ int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
     g.chance = (dlab_binary_chance){ .chooser = ctx->chooser, .rng = &coins };
     r->decision = r->broken = -1;
     r->rounds = r->rounds_max;
-    dlab_binary_start(c, &g.s, (uint32_t)c->inputs, &g.chance);
-    for (uint32_t i = c->crashed; i < c->processes; i++)
-        for (unsigned phase = 0; phase <= g.s.process[i].phase; phase++)
-            (void)trace_broadcast(&g, i, phase, 0);
+    dlab_binary_outages outages;
+    g.records = dlab_wants(ctx, r->trace) || dlab_wants(ctx, r->series);
+    g.outages = r->faults.count > 0 ? &outages : NULL;
+    if (g.outages == NULL || dlab_binary_outages_open(&outages, r->faults, c->processes, ctx) == DLAB_OK)
+        start_processes(&g);
     for (g.round = 1; ctx->err.code == DLAB_OK && !dlab_binary_ended(c, &g.s); g.round++) {
-        const bool late = g.round > r->rounds_max || g.said_at[0][c->processes - 1] > TIME_MAX;
+        const bool late = g.round > r->rounds_max || latest_report(&g) > TIME_MAX;
         if (late && r->decision < 0) break;
         if ((r->decision >= 0 && g.round > r->rounds + FOLLOWED) || !run_round(&g)) {
-            if (c->crashed <= tolerated && r->broken < 0) r->broken = DLAB_BINARY_TERMINATION;
+            const uint32_t crashes = c->crashed + (uint32_t)__builtin_popcount(g.stopped);
+            if (crashes <= tolerated && r->broken < 0) r->broken = DLAB_BINARY_TERMINATION;
             break;
         }
         const int broken = dlab_binary_check(c, &g.s);
         if (broken >= 0 && r->broken < 0) r->broken = broken;
         if (dlab_step(ctx, 1 + c->processes * c->processes / 16)) break;
     }
-    return emit_trace(&g);
+    if (g.records) emit_tables(&g);
+    if (g.outages != NULL) dlab_binary_outages_close(&outages);
+    return ctx->err.code;
 }

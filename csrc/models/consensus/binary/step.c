@@ -163,6 +163,12 @@ void dlab_binary_timer(const dlab_binary *c, dlab_binary_state *s, uint32_t i, d
     end_phase(c, s, i, chance);
 }
 
+void dlab_binary_stop(const dlab_binary *c, dlab_binary_state *s, uint32_t i)
+{
+    finish(&s->process[i]);
+    forget(c, s);
+}
+
 int dlab_binary_check(const dlab_binary *c, const dlab_binary_state *s)
 {
     unsigned decided = 0;
@@ -175,6 +181,6 @@ int dlab_binary_check(const dlab_binary *c, const dlab_binary_state *s)
 bool dlab_binary_ended(const dlab_binary *c, const dlab_binary_state *s)
 {
     for (uint32_t i = c->crashed; i < c->processes; i++)
-        if (s->process[i].decided == 0) return false;
+        if (s->process[i].decided == 0 && dlab_binary_runs(c, s, i)) return false;
     return true;
 }

@@ -34,7 +34,8 @@ int dlab_binary_theory(const dlab_binary_params *p, double *values, dlab_ctx *ct
     values[0] = values[1] = NAN;
     if (!dlab_assume(ctx, p->method != EXACT && p->adversary == DLAB_SCHEDULE_BIVALENT, NULL,
                      "a simulation with adversary = bivalent") ||
-        !dlab_assume(ctx, p->timeout == 0 && p->crashed == 0, NULL, "no timeout and no crashed process"))
+        !dlab_assume(ctx, p->timeout == 0 && p->crashed == 0, NULL, "no timeout and no crashed process") ||
+        !dlab_assume(ctx, p->faults.count == 0, NULL, "no faults"))
         return DLAB_OK;
     if (p->protocol != DLAB_BINARY_LEADER && rarer > s) {
         const bool has_majority = n - rarer >= majority;

@@ -12,6 +12,7 @@
 #include <distlab/trial.h>
 
 #include "engine/protocol/wall_clocks.h"
+#include "models/consensus/coordination_service/outputs.h"
 #include "models/consensus/coordination_service/run.h"
 #include "models/consensus/coordination_service/search.h"
 #include "models/consensus/coordination_service/theory.h"
@@ -66,6 +67,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
                .doc = "Time before the clients start their recipe together. Servers elect a leader and "
                       "sessions are opened in it."),
+    DLAB_FIELD(params, sample_interval, DLAB_READINGS_INTERVAL, .low = 0.01, .high = 10, .group = "Run",
+               .doc = "Length of one interval of the series. None: a hundredth of duration."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -83,8 +86,6 @@ static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
 };
-
-static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE, { .name = NULL } };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
@@ -136,8 +137,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (dlab_sampler_init_optional(&hold, &p->service.hold, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;
     k.hold = &hold;
+    const dlab_trial_series series = dlab_coordination_service_series(p->sample_interval);
     int code = dlab_coordination_service_driver_open(&driver);
-    if (code == DLAB_OK) code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) code = dlab_trial_run_with(&trial, &series, ctx);
     if (code == DLAB_OK) dlab_coordination_service_driver_end(&driver, &trial.world);
     return dlab_trial_close(&trial, code);
 }
@@ -252,7 +254,7 @@ const dlab_model dlab_consensus_coordination_service = {
         "the guarantees of the service.",
     .leaves_out = "access control and changes of the set of servers",
     .source = "Hunt et al., ZooKeeper (USENIX ATC 2010); ZooKeeper 3.9 and etcd 3.6 documentation",
-    .outputs = output_tables,
+    .outputs = dlab_coordination_service_tables,
     .bugs = bugs,
     .trace = &dlab_coordination_service_schema,
     .check = check,

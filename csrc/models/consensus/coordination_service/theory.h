@@ -15,6 +15,7 @@ typedef struct dlab_coordination_service_model_params {
     dlab_fault_rates rates;
     dlab_ref faults;
     double duration, warmup;
+    double sample_interval;
     int32_t bug;
 } dlab_coordination_service_model_params;
 

@@ -14,6 +14,7 @@
 #include <distlab/trial.h>
 
 #include "engine/protocol/wall_clocks.h"
+#include "models/consensus/leader_election/outputs.h"
 #include "models/consensus/leader_election/run.h"
 #include "models/consensus/leader_election/theory.h"
 
@@ -37,6 +38,7 @@ typedef struct params {
     dlab_clocks clocks;
     double duration;
     dlab_ref faults;
+    double interval;
     int32_t bug;
 } params;
 
@@ -60,6 +62,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 10, .high = 3600,
                .log_scale = true, .group = "Run", .doc = "Simulated time."),
+    DLAB_FIELD(params, interval, DLAB_READINGS_INTERVAL, .low = 0.01, .high = 10, .group = "Run",
+               .doc = "Length of one interval of the series. None: a hundredth of duration."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -80,8 +84,6 @@ static const dlab_field metric_fields[] = {
                       "guarantees a single leader."),
     DLAB_END,
 };
-
-static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
 
 /* The core's config: the election, followed by the driver that counts its messages. */
 typedef struct core_config {
@@ -132,7 +134,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (dlab_leader_election_has_store(&x.election))
         trial.leases =
             (dlab_lease_roles){ .holders = trial.servers, .first_grantor = trial.servers, .grantors = 1 };
-    const int code = dlab_trial_run(&trial, ctx);
+    const dlab_trial_series series = dlab_leader_election_series(p->interval);
+    const int code = dlab_trial_run_with(&trial, &series, ctx);
     if (code == DLAB_OK) dlab_leader_election_driver_end(&driver, &trial.world, dlab_ns(p->duration));
     if (code == DLAB_OK) m->violations = (int64_t)trial.world.broken_count;
     return dlab_trial_close(&trial, code);
@@ -259,7 +262,7 @@ const dlab_model dlab_consensus_leader_election = {
     .leaves_out = "clients, a replicated log, and how a failure is detected",
     .source = "Garcia-Molina (IEEE ToC C-31(1), 1982); Chang and Roberts (CACM 22(5), 1979); Hirschberg and "
               "Sinclair (CACM 23(11), 1980); Gray and Cheriton, Leases (SOSP 1989)",
-    .outputs = output_tables,
+    .outputs = dlab_leader_election_tables,
     .bugs = bugs,
     .trace = &dlab_leader_election_schema,
     .theory_columns = theory_columns,

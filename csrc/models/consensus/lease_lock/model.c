@@ -11,6 +11,7 @@
 
 #include <distlab/trial.h>
 
+#include "models/consensus/lease_lock/outputs.h"
 #include "models/consensus/lease_lock/run.h"
 
 #define BUGS(X)                                                                                          \
@@ -38,6 +39,7 @@ typedef struct params {
     dlab_clocks clocks;
     dlab_ref faults;
     double duration;
+    double interval;
     int32_t bug;
 } params;
 
@@ -58,6 +60,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 3600, .min = 1e-3, .max = 1e6, .low = 600, .high = 1e5,
                .log_scale = true, .group = "Run", .doc = "Simulated time."),
+    DLAB_FIELD(params, interval, DLAB_READINGS_INTERVAL, .low = 1, .high = 600, .group = "Run",
+               .doc = "Length of one interval of the series. None: a hundredth of duration."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -77,8 +81,6 @@ static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
 };
-
-static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
 
 static dlab_lease_lock lock_of(const params *p)
 {
@@ -140,7 +142,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .after = dlab_lease_lock_driver_after,
         .parks_timers = true
     };
-    const int code = dlab_trial_run(&trial, ctx);
+    const dlab_trial_series series = dlab_lease_lock_series(p->interval);
+    const int code = dlab_trial_run_with(&trial, &series, ctx);
     if (code == DLAB_OK) dlab_lease_lock_driver_end(&driver, &trial.world, dlab_ns(p->duration));
     return dlab_trial_close(&trial, code);
 }
@@ -256,11 +259,12 @@ const dlab_model dlab_consensus_lease_lock = {
     .doc = "Clients update a resource under a lock that expires: from one store, from a majority of stores "
            "(Redlock), or with a session. A client that is paused between its last check and its write may "
            "write after somebody else has got the lock. The model counts such overlaps and the updates that "
-           "they destroy, with and without fencing tokens.",
+           "they destroy, with and without fencing tokens. A fault plan numbers the stores first, then the "
+           "clients, then the resource.",
     .leaves_out = "replication inside a store, and how sessions find another server",
     .source = "Kleppmann, How to do distributed locking (2016); Distributed Locks with Redis (Redis "
               "documentation); Gray and Cheriton, Leases (SOSP 1989)",
-    .outputs = output_tables,
+    .outputs = dlab_lease_lock_tables,
     .bugs = bugs,
     .trace = &dlab_lease_lock_schema,
     .check = check,

@@ -11,7 +11,8 @@ const dlab_field dlab_paxos_fields[] = {
                "registers without a log or a leader (CASPaxos)."),
     DLAB_FIELD(dlab_paxos_params, proposers, .dflt = 2, .min = 1, .max = DLAB_PAXOS_PROPOSERS_MAX, .low = 1,
                .high = 5, .doc = "Number of proposers. With protocol=single each wants a value of its own."),
-    DLAB_FIELD(dlab_paxos_params, acceptors, ACCEPTORS, .dflt = 5, .high = 10, .doc = "Number of acceptors."),
+    DLAB_FIELD(dlab_paxos_params, acceptors, ACCEPTORS, .dflt = 5, .high = 10,
+               .doc = "Number of acceptors. In a fault plan they are numbered after the proposers."),
     DLAB_FIELD(dlab_paxos_params, phase1_quorum, ACCEPTORS, .dflt = 0, DLAB_OFF(0), .high = 10,
                .doc = "Number of acceptors that must promise a ballot before its proposer proposes a value. "
                       "None: a majority."),

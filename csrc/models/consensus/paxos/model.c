@@ -11,6 +11,7 @@
 #include <distlab/trial.h>
 
 #include "engine/protocol/wall_clocks.h"
+#include "models/consensus/paxos/outputs.h"
 #include "models/consensus/paxos/run.h"
 #include "models/consensus/paxos/search.h"
 
@@ -42,6 +43,7 @@ typedef struct params {
     double stagger;
     dlab_retrying_clients clients;
     dlab_trial_params trial;
+    double interval;
     int32_t bug;
 } params;
 
@@ -57,6 +59,9 @@ static const dlab_field param_fields[] = {
                .when = "protocol = single", .doc = "Time between the start of one proposer and the next."),
     DLAB_GROUP(params, clients, dlab_retrying_client_fields, .when = "protocol != single"),
     DLAB_GROUP(params, trial, dlab_trial_fields),
+    DLAB_FIELD(params, interval, DLAB_READINGS_INTERVAL, .low = 1e-4, .high = 1, .group = "Run",
+               .doc = "Length of one interval of the series. None: a hundredth of duration; with "
+                      "protocol=single, half the mean delay."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -79,8 +84,6 @@ static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
 };
-
-static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE, { .name = NULL } };
 
 static dlab_paxos_group group_of(const params *p)
 {
@@ -125,6 +128,13 @@ static bool expects_progress(const params *p, const dlab_pool *pool)
     return p->paxos.protocol != DLAB_PAXOS_SINGLE && !heartbeats_are_late(&p->paxos) &&
            p->clients.retry_timeout < p->clients.basic.op_timeout &&
            2 * dlab_distribution_mean(&p->trial.network.delay, pool) < p->paxos.timeout;
+}
+
+/* One decision takes a few round trips, but a duel can last for all of duration. */
+static double interval_of(const params *p, const dlab_pool *pool)
+{
+    if (p->interval > 0 || p->paxos.protocol != DLAB_PAXOS_SINGLE) return p->interval;
+    return fmax(dlab_distribution_mean(&p->trial.network.delay, pool) / 2, p->trial.duration / 1e5);
 }
 
 /* The core's config in a single-decree run: the group, followed by the driver that counts its timeouts. */
@@ -182,7 +192,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (p->paxos.lease > 0 && p->paxos.protocol == DLAB_PAXOS_MULTI)
         trial.leases = (dlab_lease_roles){ .first_grantor = (uint32_t)p->paxos.proposers,
                                            .grantors = (uint32_t)p->paxos.acceptors };
-    return dlab_trial_close(&trial, dlab_trial_run(&trial, ctx));
+    const dlab_trial_series series = dlab_paxos_series(interval_of(p, ctx->pool));
+    return dlab_trial_close(&trial, dlab_trial_run_with(&trial, &series, ctx));
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -300,7 +311,8 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 const dlab_model dlab_consensus_paxos = {
     DLAB_DESCRIPTOR,
     .name = "consensus.paxos",
-    .headline = "x=backoff:0.0003:0.01 y=rounds by=proposers:2|3|5 retry=eager reps=200",
+    .headline = "x=proposers:1:6 y=rounds by=backoff:exponential(1ms)|exponential(2ms)|exponential(10ms) "
+                "retry=eager reps=300",
     .essentials = "protocol proposers acceptors backoff delay loss",
     .conditions = conditions,
     .title = "Paxos: one value, whoever fails",
@@ -317,7 +329,7 @@ const dlab_model dlab_consensus_paxos = {
         "Lamport, Paxos Made Simple (ACM SIGACT News 32(4), 2001); Howard, Malkhi and Spiegelman, Flexible "
         "Paxos: Quorum Intersection Revisited (OPODIS 2016); Rystsov, CASPaxos: Replicated State Machines "
         "without logs (2018)",
-    .outputs = output_tables,
+    .outputs = dlab_paxos_tables,
     .bugs = bugs,
     .trace = &dlab_paxos_schema,
     DLAB_THEORY,

@@ -15,6 +15,8 @@
 #include "components/raft/run.h"
 #include "components/raft/recipes.h"
 #include "components/raft/search.h"
+#include "components/raft/series.h"
+#include "engine/protocol/trial_series.h"
 #include "engine/protocol/wall_clocks.h"
 
 DLAB_DEFINE_BUGS(DLAB_RAFT_BUGS);
@@ -162,8 +164,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .patience = ELECTION_ROUNDS * election_round(p, ctx->pool),
                          .measured = dlab_raft_driver_measured };
     if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) trial.leases.peers = (uint32_t)p->nodes;
+    const dlab_trial_series series = { DLAB_RAFT_SERIES_TABLE, p->driver.sample_interval,
+                                       dlab_raft_read_series };
     int code = dlab_raft_monitor_open(&driver.monitor, &raft, &m->raft, ctx);
-    if (code == DLAB_OK) code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) code = dlab_trial_run_with(&trial, &series, ctx);
     if (code == DLAB_OK) code = dlab_raft_monitor_end(&driver.monitor, &trial.world);
     return dlab_trial_close(&trial, code);
 }
@@ -245,8 +249,8 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 const dlab_model dlab_consensus_raft = {
     DLAB_DESCRIPTOR,
     .name = "consensus.raft",
-    .headline = "x=election_timeout:0.1:1 y=unavailability by=pre_vote:true|false leader_crash=2 duration=5 "
-                "heal_time=0 client_rate=20 reps=20",
+    .headline = "x=crash_rate:0.02:0.3 y=leaderless by=nodes:1|3|5 restart=1s duration=60 heal_time=0 "
+                "client_rate=10 reps=15",
     .essentials = "nodes election_timeout crash_rate delay read_mode client_rate",
     .conditions = conditions,
     .title = "Raft under every fault",

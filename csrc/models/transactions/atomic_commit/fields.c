@@ -85,6 +85,9 @@ const dlab_field dlab_atomic_commit_fields[] = {
     DLAB_FIELD(fields_params, partition, LASTS, .text = "300s", .when = "partition_rate or step_partition",
                .doc = "Duration of a partition. None: it never heals."),
     DLAB_FIELD(fields_params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(fields_params, interval, DLAB_READINGS_INTERVAL, .low = 0.01, .high = 10, .group = "Run",
+               .doc = "Length of one interval of the series. None: a hundredth of the time in which "
+                      "transactions arrive, and at least a tenth of timeout."),
     DLAB_END,
 };
 
@@ -147,11 +150,29 @@ static const dlab_field interval_columns[] = {
     DLAB_END,
 };
 
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(dlab_atomic_commit_series_row, time, .unit = "s", .max = INFINITY,
+               .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_atomic_commit_series_row, arrival_rate, DLAB_MEASURED_RATE,
+               .doc = "Transactions that arrive per second."),
+    DLAB_FIELD(dlab_atomic_commit_series_row, throughput, DLAB_MEASURED_RATE, .doc = "Commits per second."),
+    DLAB_FIELD(dlab_atomic_commit_series_row, in_doubt, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of transactions that are in doubt at one participant."),
+    DLAB_FIELD(dlab_atomic_commit_series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of coordinators and participants that are neither down nor paused."),
+    DLAB_END,
+};
+
 const dlab_table dlab_atomic_commit_tables[] = {
     DLAB_TRACE_TABLE,
     { .name = "timeline",
       .doc = "The time in which transactions are expected to arrive, in 100 intervals.",
       .columns = interval_columns,
       .row_size = sizeof(dlab_atomic_commit_interval) },
+    { .name = "series",
+      .doc = "The whole run over time, including the wait for open transactions.",
+      .columns = series_columns,
+      .row_size = sizeof(dlab_atomic_commit_series_row),
+      .series = true },
     { .name = NULL },
 };

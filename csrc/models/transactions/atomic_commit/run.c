@@ -1,6 +1,7 @@
 /* See run.h. */
 #include <math.h>
 
+#include "engine/protocol/trial_series.h"
 #include "models/transactions/atomic_commit/run.h"
 
 enum { SECTOR = 256 * sizeof(dlab_atomic_commit_record) }; /* whole records, so that none is torn */
@@ -204,13 +205,29 @@ static bool is_settled(commit_run *s)
     return s->closed == s->arrived;
 }
 
+static int read_series(commit_run *s)
+{
+    const dlab_atomic_commit_series_row row = { .arrival_rate.num = s->arrived,
+                                                .throughput.num = (double)s->m->latency.count,
+                                                .in_doubt.num = (double)s->doubts / s->rules.participants,
+                                                .nodes_up.num = dlab_nodes_up(&s->world, s->protocol.nodes) };
+    return dlab_readings_take(&s->series, now(s), &row);
+}
+
+/* Like dlab_world_step. */
+static int take_step(commit_run *s, int64_t until)
+{
+    const int taken = dlab_world_step(&s->world, until);
+    return taken > 0 && dlab_wants(s->ctx, COMMIT_SERIES) && read_series(s) ? -1 : taken;
+}
+
 static int simulate(commit_run *s)
 {
     dlab_world *w = &s->world;
-    int taken = arrive(s) ? -1 : 1;
-    while (taken > 0 && s->arrived < s->rules.transactions) taken = dlab_world_step(w, INT64_MAX);
+    int taken = arrive(s) || (dlab_wants(s->ctx, COMMIT_SERIES) && read_series(s)) ? -1 : 1;
+    while (taken > 0 && s->arrived < s->rules.transactions) taken = take_step(s, INT64_MAX);
     const int64_t end = dlab_later(dlab_ns(s->p->drain_limit), s->last_arrival);
-    while (taken > 0 && !is_settled(s)) taken = dlab_world_step(w, end);
+    while (taken > 0 && !is_settled(s)) taken = take_step(s, end);
     if (taken < 0) return s->ctx->err.code;
     return s->doubts > 0 ? dlab_world_run(w, end, false) : DLAB_OK;
 }
@@ -244,6 +261,7 @@ static int measure(commit_run *s)
         s->timeline[k].time = (double)k * s->interval;
         if (dlab_emit(s->ctx, COMMIT_TIMELINE, &s->timeline[k])) return s->ctx->err.code;
     }
+    if (dlab_wants(s->ctx, COMMIT_SERIES) && dlab_readings_close(&s->series, now(s))) return s->ctx->err.code;
     return dlab_world_finish(&s->world);
 }
 
@@ -259,6 +277,9 @@ static int open_run(commit_run *s)
     s->parts = dlab_alloc(ctx, (size_t)s->rules.transactions * s->rules.participants, sizeof *s->parts);
     if (dlab_wants(ctx, COMMIT_TIMELINE))
         s->timeline = dlab_alloc(ctx, COMMIT_INTERVALS, sizeof *s->timeline);
+    if (dlab_wants(ctx, COMMIT_SERIES))
+        (void)dlab_readings_open(&s->series, ctx, COMMIT_SERIES, s->p->interval,
+                                 fmax(s->interval * COMMIT_INTERVALS, 10 * s->p->timeout));
     if (ctx->err.code != DLAB_OK ||
         dlab_sampler_init_optional(&s->restart, &s->p->restart, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;

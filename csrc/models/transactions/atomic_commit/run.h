@@ -3,6 +3,7 @@
 #define DISTLAB_TRANSACTIONS_ATOMIC_COMMIT_RUN_H
 #include <distlab/world.h>
 
+#include "engine/sim/readings.h"
 #include "models/transactions/atomic_commit/atomic_commit.h"
 
 /* The steps before which a fault can happen: forced writes in the order of their tickets, then messages. */
@@ -40,7 +41,7 @@ _Static_assert((int)AT_LOG_ACCEPT == (int)LOG_ACCEPTANCE && AT_ACCEPTED - AT_PRE
 enum { COMMIT_VICTIMS(DLAB_CODE) };
 
 enum { COIN_VOTE = DLAB_COIN_OWN, COIN_CRASH, COIN_LOSS, COIN_SPLIT, COIN_SIDE };
-enum { COMMIT_TRACE, COMMIT_TIMELINE, COMMIT_INTERVALS = 100 };
+enum { COMMIT_TRACE, COMMIT_TIMELINE, COMMIT_SERIES, COMMIT_INTERVALS = 100 };
 enum { EVENT_ARRIVAL = DLAB_EVENT_MODEL, EVENT_MEND };
 
 /* EVENT_MEND ends the partition that cut off this set of nodes. */
@@ -62,6 +63,7 @@ typedef struct dlab_atomic_commit_params {
     int64_t fault_limit;
     dlab_distribution restart, partition;
     dlab_ref faults;
+    double interval;
 } dlab_atomic_commit_params;
 
 typedef struct dlab_atomic_commit_metrics {
@@ -77,6 +79,11 @@ typedef struct dlab_atomic_commit_metrics {
 typedef struct dlab_atomic_commit_interval {
     double time, throughput, hot_throughput, in_doubt;
 } dlab_atomic_commit_interval;
+
+typedef struct dlab_atomic_commit_series_row {
+    double time;
+    dlab_ratio arrival_rate, throughput, in_doubt, nodes_up;
+} dlab_atomic_commit_series_row;
 
 extern const dlab_field dlab_atomic_commit_fields[], dlab_atomic_commit_metric_fields[];
 extern const dlab_table dlab_atomic_commit_tables[];
@@ -115,6 +122,7 @@ typedef struct commit_run {
     int64_t first_hot_wait, last_hot_abort, last_hot_arrival;
     double doubt_area, interval;           /* s */
     dlab_atomic_commit_interval *timeline; /* NULL if the table is not requested */
+    dlab_readings series;
 } commit_run;
 
 dlab_atomic_commit_rules dlab_atomic_commit_rules_of(const dlab_atomic_commit_params *p,

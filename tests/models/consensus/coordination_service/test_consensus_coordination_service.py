@@ -361,3 +361,12 @@ def test_a_request_that_arrives_late_does_not_bring_an_old_watch_back(notify_tim
         MODEL, recipe="config", clients=2, notify_time=notify_time, scope={"timeouts": 3, "in_flight": 2}
     )
     assert found.holds and found.states > 100_000
+
+
+def test_the_series_adds_up_to_the_metrics() -> None:
+    run = dl.run(MODEL, recipe="herd_lock", clients=10, rounds=None, duration=10, keep="series")
+    series = run.table("series")
+    assert 10 * series["acquire_rate"].mean() == pytest.approx(run.acquired)
+    assert 10 * series["notification_rate"].mean() == pytest.approx(run.notifications)
+    assert 10 * series["message_rate"].mean() == pytest.approx(run.messages)
+    assert 10 * series["holders"].mean() == pytest.approx(0.1 * run.acquired, abs=0.1)

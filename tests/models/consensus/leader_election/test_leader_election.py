@@ -212,3 +212,14 @@ def test_what_cannot_be_is_refused():
         dl.run(MODEL, algorithm="lease", drift=10_000)
     with pytest.warns(UserWarning, match="elections restart before"):
         dl.run(MODEL, algorithm="bully", delay="40ms")
+
+
+@pytest.mark.parametrize("algorithm", ALGORITHMS)
+def test_the_series_adds_up_to_the_metrics(algorithm):
+    run = dl.run(MODEL, algorithm=algorithm, failure_time=20, outage=15, keep="series")
+    series = run.table("series")
+    assert len(series) == 100
+    assert 60 * (1 - series["availability"].mean()) == pytest.approx(run.unavailability)
+    assert 60 * series["message_rate"].mean() == pytest.approx(run.messages)
+    assert 60 * (10 - series["nodes_up"].mean()) == pytest.approx(15)
+    assert 60 * (series["leaders"].mean() - 1) == pytest.approx(run.overlap - run.unavailability)

@@ -76,7 +76,8 @@ def test_who_asks_a_store_without_the_lock_does_not_write():
 
 def test_the_first_look_shows_that_only_the_resource_can_fence():
     call = dl.models()[MODEL].example.partition(".plot")[0]
-    off, client, resource = eval(call.replace("seed=1", "seed=1, progress=False"), {"dl": dl}).mean("corrupted").T
+    sweep = eval(call.replace("seed=1", "seed=1, progress=False"), {"dl": dl})
+    off, client, resource = sweep.mean("corrupted").T
     assert off[0] > 0.1 and client[0] > 0.1 and not resource.any()
 
 
@@ -247,3 +248,11 @@ def test_a_client_that_restarts_forgets_the_request_it_had_planned():
     crash = "kind=crash, node=1, time=1s, duration=1s"
     run = dl.run(MODEL, clients=1, think_time=100, delay="1ms", faults=crash, duration=200, seed=1)
     assert run.holds == 1 and run.wait_mean == pytest.approx(0.002)
+
+
+def test_the_series_adds_up_to_the_metrics():
+    run = dl.run(MODEL, **ROUGH, keep="series")
+    series = run.table("series")
+    assert series["throughput"].mean() == pytest.approx(run.throughput)
+    assert series["corruption_rate"].mean() == pytest.approx(run.throughput * run.corrupted) and run.corrupted
+    assert series["waiting"].mean() == pytest.approx(run.holds / 2000 * run.wait_mean, rel=0.01)  # Little

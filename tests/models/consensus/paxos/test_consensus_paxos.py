@@ -262,3 +262,14 @@ def test_a_proposer_without_a_quorum_times_out_until_the_end():
     assert (run.undecided, run.timeouts, run.fault_count) == (1, 2 // 0.3, 2)
     calm = dl.run(MODEL)
     assert (calm.undecided, calm.timeouts, calm.fault_count) == (0, 0, 0)
+
+
+def test_the_series_adds_up_to_the_metrics():
+    world = {"protocol": "multi", "duration": 4, "warmup": 0, "interval": 0.5}
+    run = dl.run(MODEL, **world, faults="kind=crash, node=3, time=1, duration=1.25", keep="series")
+    series = run.table("series")
+    assert series["throughput"].mean() == pytest.approx(run.throughput, rel=0.01)
+    assert series["ballot_rate"].sum() / 2 == pytest.approx(run.ballots)
+    assert series["message_rate"].sum() / 2 == pytest.approx(run.messages)
+    assert series["nodes_up"].tolist() == pytest.approx([7, 7, 6, 6, 6.5, 7, 7, 7])
+    assert series["waiting"].mean() == pytest.approx(run.throughput * run.latency_mean, rel=0.01)  # Little

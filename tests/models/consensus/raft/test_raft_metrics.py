@@ -220,3 +220,13 @@ def test_a_leader_keeps_back_what_a_follower_that_is_down_has_missed():
     waiting = servers["last"].reshape(-1, 5).max(axis=1) + 1 - servers["next"].reshape(-1, 5).T
     assert run.max_backlog == waiting[servers["next"].reshape(-1, 5).T > 0].max() > 50
     assert run.campaigns >= run.leaders == 2
+
+
+def test_the_series_adds_up_to_the_metrics():
+    run = dl.run("consensus.raft", **CALM | {"warmup": 0}, leader_crash=1, keep="series")
+    series = run.table("series")
+    assert series["throughput"].mean() == pytest.approx(run.throughput, rel=0.01)
+    assert 3 * series["message_rate"].mean() == pytest.approx(run.messages)
+    assert 1 - series["has_leader"].mean() == pytest.approx(run.leaderless, abs=1e-3)
+    assert series["waiting"].mean() == pytest.approx(run.throughput * run.latency_mean, rel=0.01)  # Little
+    assert series["nodes_up"][[0, -1]].tolist() == pytest.approx([5, 4])

@@ -230,3 +230,14 @@ def test_a_crash_between_prepare_and_commit_blocks(protocol: str) -> None:
     assert dl.run(MODEL, **one).theory["blocked_transactions"] == pytest.approx(expected)
     measured = dl.sweep(MODEL, **one, reps=4000, seed=1).mean("blocked_transactions")
     assert measured == pytest.approx(expected, abs=4 * math.sqrt(0.25 / 4000))
+
+
+def test_the_series_adds_up_to_the_metrics():
+    run = dl.run(MODEL, transaction_count=200, crash_step="send_commit", restart=3, keep="series")
+    series = run.table("series")
+    lengths = np.diff(series["time"], append=run.committed / run.throughput)
+    assert lengths @ series["arrival_rate"] == pytest.approx(200)
+    assert lengths @ series["throughput"] == pytest.approx(run.committed)
+    assert np.average(series["in_doubt"], weights=lengths) == pytest.approx(run.in_doubt)
+    assert lengths @ (6 - series["nodes_up"]) == pytest.approx(3)
+    assert run.timeouts > 0 == dl.run(MODEL, **ONE).timeouts

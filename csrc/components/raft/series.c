@@ -1,0 +1,30 @@
+/* See series.h. */
+#include "components/raft/series.h"
+
+#include "components/raft/run.h"
+#include "engine/protocol/trial_series.h"
+
+const dlab_field dlab_raft_series_columns[] = {
+    DLAB_FIELD(dlab_raft_series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_raft_series_row, throughput, DLAB_MEASURED_RATE,
+               .doc = "Operations completed per second; with local reads, only writes."),
+    DLAB_FIELD(dlab_raft_series_row, waiting, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of clients that wait for a reply."),
+    DLAB_FIELD(dlab_raft_series_row, has_leader, .max = INFINITY, .may_be_nan = true,
+               .doc = "Fraction of the time in which a server that runs is the leader."),
+    DLAB_FIELD(dlab_raft_series_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
+    DLAB_FIELD(dlab_raft_series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of servers that are neither down nor paused."),
+    DLAB_END,
+};
+
+void dlab_raft_read_series(const dlab_trial *t, void *row)
+{
+    const dlab_raft_driver *d = t->arg;
+    *(dlab_raft_series_row *)row =
+        (dlab_raft_series_row){ .throughput.num = (double)t->watch.so_far.served,
+                                .waiting.num = dlab_clients_waiting(t),
+                                .has_leader.num = d->monitor.leader != 0,
+                                .message_rate.num = (double)t->world.net.sent,
+                                .nodes_up.num = dlab_nodes_up(&t->world, t->servers) };
+}

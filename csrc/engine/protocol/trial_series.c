@@ -1,0 +1,41 @@
+/* See trial_series.h. */
+#include "engine/protocol/trial_series.h"
+
+#include "engine/sim/world_internal.h"
+
+typedef struct reader {
+    dlab_trial *trial;
+    const dlab_trial_series *series;
+    dlab_readings readings;
+    void *row;
+} reader;
+
+static int take_reading(reader *r)
+{
+    r->series->read(r->trial, r->row);
+    return dlab_readings_take(&r->readings, dlab_world_now(&r->trial->world), r->row);
+}
+
+static bool after_event(void *arg, dlab_world *w)
+{
+    reader *r = arg;
+    const bool over = r->trial->after != NULL && r->trial->after(r->trial->arg, w);
+    return take_reading(r) != DLAB_OK || over;
+}
+
+int dlab_trial_series_steps(dlab_trial *t, const dlab_trial_series *series)
+{
+    dlab_world *w = &t->world;
+    dlab_ctx *ctx = w->ctx;
+    const int64_t until = dlab_ns(t->params->duration);
+    reader r = { .trial = t, .series = series };
+    r.row = dlab_alloc(ctx, 1, ctx->model->outputs[series->table].row_size);
+    if (r.row == NULL ||
+        dlab_readings_open(&r.readings, ctx, series->table, series->interval, t->params->duration) ||
+        take_reading(&r))
+        return -1;
+    const int end =
+        dlab_world_steps(w, until, (dlab_world_stop){ t->params->stop_on_violation, after_event, &r });
+    if (ctx->err.code || dlab_readings_close(&r.readings, end == 0 ? until : dlab_world_now(w))) return -1;
+    return end;
+}

@@ -1,0 +1,37 @@
+/* A trial (distlab/trial.h) with a series of its `duration`, made from readings (engine/sim/readings.h). */
+#ifndef DISTLAB_PROTOCOL_TRIAL_SERIES_H
+#define DISTLAB_PROTOCOL_TRIAL_SERIES_H
+#include <distlab/trial.h>
+
+#include "engine/sim/readings.h"
+
+typedef struct dlab_trial_series {
+    int table;
+    double interval;                                  /* s; 0: a hundredth of duration */
+    void (*read)(const dlab_trial *trial, void *row); /* called after each event, if the table is wanted */
+} dlab_trial_series;
+
+/* Like dlab_trial_run. The series may be NULL. */
+int dlab_trial_run_with(dlab_trial *trial, const dlab_trial_series *series, dlab_ctx *ctx);
+
+/* For trial.c: run for `duration` and emit the series. Returns as dlab_world_steps does. */
+int dlab_trial_series_steps(dlab_trial *trial, const dlab_trial_series *series);
+
+/* How many of the nodes 0 .. count - 1 are neither down nor paused. */
+static inline double dlab_nodes_up(const dlab_world *w, uint32_t count)
+{
+    uint32_t up = 0;
+    for (uint32_t i = 0; i < count; i++) up += w->nodes[i].status == DLAB_NODE_UP;
+    return up;
+}
+
+/* How many clients wait for a reply. */
+static inline double dlab_clients_waiting(const dlab_trial *t)
+{
+    uint32_t waiting = 0;
+    for (uint32_t k = 0; t->clients != NULL && k < t->clients->clients; k++)
+        waiting += t->watch.invoked[k] != DLAB_NEVER;
+    return waiting;
+}
+
+#endif

@@ -1,0 +1,57 @@
+/* The output tables of a lock. */
+#include "models/consensus/lease_lock/outputs.h"
+
+#include "models/consensus/lease_lock/run.h"
+
+typedef struct series_row {
+    double time;
+    dlab_ratio throughput, corruption_rate, holders, waiting, nodes_up;
+} series_row;
+
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Accepted writes per second."),
+    DLAB_FIELD(series_row, corruption_rate, DLAB_MEASURED_RATE,
+               .doc = "Accepted writes per second that replaced a value their client had not read."),
+    DLAB_FIELD(series_row, holders, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of clients that have got the lock and are not done with it, even if it "
+                      "has expired."),
+    DLAB_FIELD(series_row, waiting, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of clients that ask for the lock."),
+    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of stores, clients and resources that are neither down nor paused."),
+    DLAB_END,
+};
+
+const dlab_table dlab_lease_lock_tables[] = {
+    DLAB_TRACE_TABLE,
+    { .name = "series",
+      .doc = "Writes, holders and waiting clients over time.",
+      .columns = series_columns,
+      .row_size = sizeof(series_row),
+      .series = true },
+    { .name = NULL },
+};
+enum { SERIES_TABLE = 1 };
+
+static void read_series(const dlab_trial *t, void *reading)
+{
+    const dlab_lease_lock_driver *d = t->arg;
+    const dlab_world *w = &t->world;
+    series_row *row = reading;
+    uint32_t waiting = 0;
+    for (uint32_t i = d->lock->stores; i < d->lock->stores + d->lock->clients; i++) {
+        const dlab_lease_lock_client *c = dlab_world_state(w, i);
+        waiting += w->running[i] && c->phase == DLAB_LEASE_LOCK_PHASE_ASKS;
+    }
+    row->throughput.num = (double)(d->accepted + d->overwritten);
+    row->corruption_rate.num = (double)d->overwritten;
+    row->holders.num = d->holding_count;
+    row->waiting.num = waiting;
+    row->nodes_up.num = dlab_nodes_up(w, t->servers);
+}
+
+dlab_trial_series dlab_lease_lock_series(double interval)
+{
+    return (dlab_trial_series){ .table = SERIES_TABLE, .interval = interval, .read = read_series };
+}
