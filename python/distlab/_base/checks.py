@@ -81,9 +81,16 @@ class Named(dict):
         self._what, self._aliases = what, aliases or {}
 
     def __missing__(self, name: str) -> Any:
-        if self._aliases.get(name) in self:
+        if name in self:
             return self[self._aliases[name]]
         raise unknown(self._what, name, list(self))
+
+    def __contains__(self, name: object) -> bool:
+        alias = self._aliases.get(name, name) if isinstance(name, str) else name
+        return super().__contains__(name) or super().__contains__(alias)
+
+    def get(self, name: str, default: Any = None) -> Any:
+        return self[name] if name in self else default  # noqa: SIM401
 
     def __reduce__(self) -> tuple[object, ...]:
         return Named, (self._what, dict(self), self._aliases)

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from distlab._base import fonts, labels, measured
 from distlab._base.aliases import FilePath, JsonObject
 from distlab._base.files import check_folder
+from distlab._base.units import number
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -34,6 +35,8 @@ LINES: tuple[LineStyleType, ...] = ("-", (0, (6, 2)), (0, (2, 1.5)), (0, (7, 2, 
 MARKERS = ("o", "s", "^", "D", "v", "P", "X")
 SIZE = (7.0, 4.3)  # inches
 DPI = 150
+PLAIN = (2e-5, 1e7)  # an axis that goes beyond these has powers of ten
+SUPERSCRIPT = str.maketrans("-0123456789", "⁻⁰¹²³⁴⁵⁶⁷⁸⁹")
 NOTE_WIDTH = 100  # characters
 _render_lock = threading.Lock()
 
@@ -248,11 +251,23 @@ def minus(text: str) -> str:
     return text.replace("-", "\u2212")
 
 
+def tick_text(value: float, start: float, end: float, log: bool = False) -> str:
+    """A tick of the axis from start to end. Its ticks are all plain numbers, or all have powers of ten."""
+    largest, smallest = max(abs(start), abs(end)), min(abs(start), abs(end))
+    width = abs(end - start) / largest if largest > 0 else 1.0
+    digits = min(15, 4 - math.floor(math.log10(width))) if 0 < width < 1 else 4
+    if value == 0 or not math.isfinite(value):
+        return minus(number(value))
+    if largest < PLAIN[1] and (smallest if log else largest / 10) >= PLAIN[0]:
+        return minus(number(value, digits) if abs(value) >= 1e-4 else f"{value:.9f}".rstrip("0").rstrip("."))
+    mantissa, _, power = f"{value:.{digits - 1}e}".partition("e")
+    mantissa, ten = mantissa.rstrip("0").rstrip("."), "10" + str(int(power)).translate(SUPERSCRIPT)
+    return ten if log and mantissa == "1" else f"{minus(mantissa)}×{ten}"
+
+
 def plain_log(axis: Axis, values: Collection[float]) -> None:
     """Label a logarithmic axis with plain numbers: 0.1, 1, 10, and 2 and 5 in between if it is short."""
     from matplotlib.ticker import FixedLocator, FuncFormatter, LogLocator, NullFormatter
-
-    from distlab._base.units import number
 
     low, high = min(values), max(values)
     decades = math.log10(high / low) if low > 0 else 1.0
@@ -264,7 +279,7 @@ def plain_log(axis: Axis, values: Collection[float]) -> None:
     else:
         inner = (1.0, 2.0, 5.0) if decades <= 2.6 else (1.0,)
         axis.set_major_locator(LogLocator(10, subs=inner, numticks=12))
-    axis.set_major_formatter(FuncFormatter(lambda v, _: minus(number(v, 3))))
+    axis.set_major_formatter(FuncFormatter(lambda v, _: tick_text(v, *axis.get_view_interval(), log=True)))
     axis.set_minor_formatter(NullFormatter())
 
 
@@ -272,6 +287,4 @@ def plain_ticks(axis: Axis) -> None:
     """Label a linear axis without a separate offset or factor."""
     from matplotlib.ticker import FuncFormatter
 
-    from distlab._base.units import number
-
-    axis.set_major_formatter(FuncFormatter(lambda v, _: minus(number(v, 6))))
+    axis.set_major_formatter(FuncFormatter(lambda v, _: tick_text(v, *axis.get_view_interval())))

@@ -31,6 +31,12 @@ _ACRONYMS = {
     "slo", "ttl",
 }  # fmt: skip
 _QUANTITY = {"s": "Time", "1/s": "Rate", "byte": "Size", "byte/s": "Throughput"}
+_LADDERS = {
+    "s": ("ns", "us", "ms", "s", "min", "h", "d"),
+    "byte": ("byte", "kB", "MB", "GB", "TB"),
+    "byte/s": ("byte/s", "kB/s", "MB/s", "GB/s", "TB/s"),
+}
+_LABEL_MAX = 70  # characters of a description on an axis
 _SMALL_NUMBERS = 9999.5  # above, thousands are set apart
 
 
@@ -131,8 +137,20 @@ def with_unit(text: str, unit: str) -> str:
 
 
 def axis_label(field: Mapping[str, Any]) -> str:
-    """The axis label of a parameter: "Arrival rate (1/s)"."""
-    return with_unit(title(str(field["name"])), field_unit(field))
+    """The axis label of a parameter: "Arrival rate (1/s)". A name such as `t` follows its description."""
+    name = str(field["name"])
+    if len(name) > 2 or name in _ACRONYMS:
+        return with_unit(title(name), field_unit(field))
+    meaning = re.split(r"[.:;,] |\.$| \(", str(field.get("doc") or ""))[0].replace("`", "")
+    return with_unit(f"{meaning}, {name}" if 0 < len(meaning) <= _LABEL_MAX else name, field_unit(field))
+
+
+def fitting_display(field: Mapping[str, Any], size: float) -> str | None:
+    """The display unit for times or bytes of about this size (SI): the field's own if the number is handy."""
+    own, ladder = field.get("display"), _LADDERS.get(field.get("unit") or "")
+    if ladder is None or not 0 < size < math.inf or 0.1 <= size * field_factor(field) < _SMALL_NUMBERS:
+        return own
+    return next((name for name in reversed(ladder) if size * factor(field["unit"], name) >= 2), ladder[0])
 
 
 def column_label(column: Mapping[str, Any]) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+import math
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -22,6 +24,8 @@ if TYPE_CHECKING:
 
     Point = tuple[Model, Array, Sequence[Array]]  # a model, one row of parameters, and its pool
 
+SAMPLE = 16  # rows that are compared first
+BYTES_AT_ONCE = 1 << 18
 _collected: ContextVar[list[str] | None] = ContextVar("collected", default=None)
 
 
@@ -70,13 +74,14 @@ class Unused:
 
     def of_axes(self, sweep: Sweep) -> None:
         """Warn about each axis along which all results are equal, unless a warning has named the reason."""
-        if self.kept or sweep._failed or sweep.model.written or not (sweep.crn or sweep.model.exact):
+        if sweep._failed or sweep.model.written or not (sweep.crn or sweep.model.exact):
             return
+        results = "all metrics and kept tables" if self.kept else "all metrics"
         for k, dim in enumerate(sweep.dims):
             setters = {name for name, where in self.plan.varied.items() if where == dim}
             if sweep.shape[k] > 1 and not setters <= self.named and _is_flat(sweep, k):
                 warn(
-                    f"{sweep.model.name}: the axis {dim} changed nothing: all metrics are the same at its "
+                    f"{sweep.model.name}: the axis {dim} changed nothing: {results} are the same at its "
                     f"{sweep.shape[k]} values. Try a wider range, or settings under which it matters"
                 )
 
@@ -150,13 +155,56 @@ def _sentence(names: Iterable[str], condition: str) -> str:
 
 
 def _is_flat(sweep: Sweep, axis: int) -> bool:
-    """Whether all points along an axis have the same results, in every repetition."""
-    metrics = np.moveaxis(sweep._metrics.reshape(*sweep.shape, sweep.reps), axis, 0)
+    """Whether all points along an axis have the same results, in every repetition.
 
-    def columns(rows: np.ndarray) -> bytes:
-        return _core.columns(sweep.model.name, np.ascontiguousarray(rows), sweep._buckets).tobytes()
-
-    corners = metrics[(slice(None), *[slice(1)] * (metrics.ndim - 1))]
-    if columns(corners[-1]) != columns(corners[0]):  # the usual case, which costs two rows
+    A few rows mostly tell that they do not. The others are compared only if these are all equal.
+    """
+    metrics = sweep._metrics.reshape(*sweep.shape, sweep.reps)
+    sample = np.linspace(0, metrics.size - 1, min(metrics.size, SAMPLE)).astype(int)
+    places = np.unravel_index(sample, metrics.shape)
+    firsts = (*places[:axis], np.zeros_like(places[axis]), *places[axis + 1 :])
+    here, first = (_core.columns(sweep.model.name, metrics[at], sweep._buckets) for at in (places, firsts))
+    if here.tobytes() != first.tobytes():
         return False
-    return columns(metrics) == columns(metrics[0]) * len(metrics)
+    before = math.prod(sweep.shape[:axis])
+    series = (values for one in sweep._flat_series.values() for name, values in one.items() if name != "time")
+    return all(
+        _repeats(array.reshape(before, sweep.shape[axis], -1)) for array in (sweep._metrics, *series)
+    ) and all(_table_repeats(table, sweep, axis) for table in sweep.tables.values())
+
+
+def _table_repeats(table: np.ndarray, sweep: Sweep, axis: int) -> bool:
+    """Whether a kept table has the same rows at all points along an axis."""
+    counts = np.bincount(table["point"], minlength=sweep.points).reshape(sweep.shape)
+    if np.ptp(counts, axis=axis).any():
+        return False
+    order = np.argsort(np.unravel_index(table["point"], sweep.shape)[axis], kind="stable")
+    return not table.size or _repeats(table[order].reshape(1, sweep.shape[axis], -1), ("row", "point"))
+
+
+def _repeats(array: np.ndarray, ignored: Collection[str] = ()) -> bool:
+    """Whether array[i, j, k] has the bits of array[i, 0, k], apart from the ignored members."""
+    mask = np.zeros(1, array.dtype)
+    for member in _members(mask, ignored):
+        member[...] = np.frombuffer(b"\xff" * member.nbytes, member.dtype).reshape(member.shape)
+    word = np.uint8 if array.itemsize % 8 else np.uint64
+    words = np.ascontiguousarray(array).view(word).reshape(*array.shape, -1)
+    steps, left = [], max(1, BYTES_AT_ONCE // array.itemsize)
+    for size in reversed(array.shape):
+        steps.insert(0, min(size, left))
+        left = max(1, left // size)
+    for corner in itertools.product(*map(range, (0, 0, 0), array.shape, steps)):
+        i, j, k = (slice(start, start + step) for start, step in zip(corner, steps, strict=True))
+        different = np.bitwise_or.reduce(words[i, j, k] ^ words[i, :1, k], axis=(0, 1, 2))
+        if (different & mask.view(word)).any():
+            return False
+    return True
+
+
+def _members(rows: np.ndarray, ignored: Collection[str]) -> Iterator[np.ndarray]:
+    """Views of the plain members of a struct, without the places where histograms keep their cells."""
+    if rows.dtype.names is None:
+        yield rows
+    for name in rows.dtype.names or ():
+        if name not in ignored:
+            yield from _members(rows[name], ("at",))

@@ -7,6 +7,7 @@ the same keys, so a line does not depend on the others, and designs that share a
 from __future__ import annotations
 
 import math
+import warnings
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import cache
 from typing import Any, NamedTuple
@@ -209,7 +210,9 @@ def _run(experiments: list[Experiment], **call: Any) -> dict[Experiment, tuple[n
     """The finding and the runs of each experiment."""
     points = {str(k): one._asdict() | {"fault": one.fault or None} for k, one in enumerate(experiments)}
     every = axis("experiment", list(points), points.__getitem__)
-    swept = sweep(CAMPAIGN, every, **ANY_VALUE, **call, reps=1, keep=["matrix", "evidence"])
+    with warnings.catch_warnings():  # the report names each fault that changed nothing
+        warnings.filterwarnings("ignore", ".*the axis experiment changed nothing")
+        swept = sweep(CAMPAIGN, every, **ANY_VALUE, **call, reps=1, keep=["matrix", "evidence"])
     findings, runs = swept.tables["matrix"], swept.tables["evidence"]
     return {
         one: (findings[findings["point"] == k][0], runs[runs["point"] == k])

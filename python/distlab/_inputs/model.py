@@ -167,6 +167,10 @@ class Model:
                     return self._columns[wanted]
         raise unknown(f"{self.name}: column", name, self._columns)
 
+    def _output_name(self, name: Any) -> Any:
+        """The name of the output table that "series" or "events" selects; any other name as it is."""
+        return self._roles.get(name, name) if isinstance(name, str) else name
+
     def _range(self, name: str) -> intervals.Range:
         """The values that a column can have."""
         column = self.column(name)

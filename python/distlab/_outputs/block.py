@@ -213,7 +213,7 @@ def parse_keep(model, keep, trace=False):
     times = keep if isinstance(keep, dict) else {}
     out = {}
     for asked in keep:
-        name = model._roles.get(asked, asked) if isinstance(asked, str) else asked
+        name = model._output_name(asked)
         if not isinstance(name, str) or name not in model.outputs:
             raise unknown(f"keep: output of {model.name}", name, model.outputs.names)
         out[name] = _times(asked, times.get(asked))
@@ -238,7 +238,7 @@ def _times(name, times):
         grid.ndim != 1
         or not 1 <= grid.size <= GRID_MAX
         or not np.isfinite(grid).all()
-        or (np.diff(grid) < 0).any()
+        or (np.diff(grid) <= 0).any()
     ):
         raise ValueError(f"keep: times of {name} must be 1 to {GRID_MAX} finite seconds in ascending order")
     return grid
@@ -283,7 +283,7 @@ def finish_series(model, blocks, keep, points, reps):
     for name in series:
         grid = keep[name]
         if not isinstance(grid, np.ndarray):
-            grid = np.linspace(0.0, end, grid or GRID_POINTS)
+            grid = np.linspace(0.0, end, (grid or GRID_POINTS) if end > 0 else 1)
         result[name] = {"time": grid}
         for column in value_columns(model.outputs[name]):
             result[name][column.name] = np.full((points, reps, len(grid)), np.nan)

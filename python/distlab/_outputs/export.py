@@ -74,7 +74,7 @@ def _add_series(sweep, dims, data, coords):
 def sweep_frame(sweep, per, columns=None):
     """The DataFrame of a sweep; see Sweep.frame."""
     pandas = need("pandas", "sweep")
-    kept = [*sweep.tables, *sweep._flat_series]
+    kept, per = [*sweep.tables, *sweep._flat_series], sweep.model._output_name(per)
     if one_of("per", per, ("rep", "point", *kept)) in kept:
         if columns is not None:
             raise ValueError(f"columns are those of the metrics; select from frame({per!r}) with pandas")

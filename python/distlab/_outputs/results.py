@@ -405,7 +405,8 @@ class Sweep(Stored):
         x : str, optional
             Dimension along the horizontal axis, by default the first one with numbers.
         y : str or list of str, optional
-            Columns to plot; they must have the same unit. The default is the main column of the model.
+            Columns to plot; they must have the same unit. The default is the model's headline metric if
+            x moves it, or else another one that x moves. If there is none, a warning says why.
         hue : str, optional
             Dimension whose values are drawn as lines of different colours.
         ax : matplotlib axes, optional
@@ -440,6 +441,11 @@ class Sweep(Stored):
         grid = " x ".join(f"{d}: {n}" for d, n in zip(self.dims, self.shape, strict=True)) or "one point"
         failed = f", {len(self._failed)} failed" if self._failed else ""
         return short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {self.reps} reps{failed}>"), 100)
+
+    def __str__(self):
+        from distlab._outputs.summary import table
+
+        return table(self)
 
     def _repr_html_(self):
         from distlab._pages.results import sweep_html

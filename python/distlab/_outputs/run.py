@@ -311,10 +311,11 @@ class Run(OneRow):
 
     def series_data(self, name):
         """(times in s, values, description of the column) of a kept series, or of one of its columns."""
-        for output, rows in self.series.items():
-            for column in _block.value_columns(self.model.outputs[output]):
-                if isinstance(name, str) and name in (output, column.name, f"{output}_{column.name}"):
-                    return rows["time"], rows[column.name], column
+        for wanted in (name, self.model._output_name(name)) if isinstance(name, str) else ():
+            for output, rows in self.series.items():
+                for column in _block.value_columns(self.model.outputs[output]):
+                    if wanted in (output, column.name, f"{output}_{column.name}"):
+                        return rows["time"], rows[column.name], column
         raise unknown("kept series", name, list(self.series))
 
     def replay(self, *, keep=None, trace=False, budget=None, token=None):

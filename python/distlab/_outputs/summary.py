@@ -8,10 +8,53 @@ import numpy as np
 
 from distlab._base import cells, units
 from distlab._base.checks import text_table
+from distlab._base.movement import telling_column
 from distlab._inputs.recipe import maybe
+from distlab._pages.results import shown_columns
 
 if TYPE_CHECKING:
     from distlab._outputs.protocols import StoredSweep
+
+ROWS_MAX = 16
+COLUMNS_MAX = 4
+DESIGN_MAX = 3  # parameters of a design
+CELL_MAX = 30  # characters of a coordinate
+WIDTH = 100
+
+
+def table(sweep: StoredSweep) -> str:
+    """The headline metric and a few others at all points, or at evenly spaced ones if there are many."""
+    spots = np.linspace(0, sweep.points - 1, min(sweep.points, ROWS_MAX)).round().astype(int).tolist()
+    part = sweep._at(spots)
+    names = shown_columns(part, COLUMNS_MAX)
+    moved = [telling_column(sweep, dim).name for dim in sweep.dims[:2]]
+    names = list(dict.fromkeys([names[0], *moved, *names]))[:COLUMNS_MAX]
+    columns = _inputs(sweep, spots)
+    for name in names:
+        head = units.with_unit(name, units.field_unit(sweep.column(name)))
+        wider = [*columns, [head, *cells.texts(part, name, range(len(spots)))]]
+        if name == names[0] or sum(max(map(len, column)) + 2 for column in wider) <= WIDTH + 2:
+            columns = wider
+    notes = [f"{len(spots)} of {sweep.points} points"] if len(spots) < sweep.points else []
+    if not sweep.model.exact and sweep.reps > 1:
+        notes.append(f"{100 * sweep.confidence:g} % intervals")
+    notes.append(f"frame() has all {len(sweep.model.columns)} columns")
+    rows = text_table(zip(*columns, strict=True), width=max(WIDTH, (CELL_MAX + 2) * len(columns)))
+    return "\n".join([repr(sweep)[1:].removesuffix(">"), rows, "; ".join(notes), *sweep.remarks])
+
+
+def _inputs(sweep: StoredSweep, spots: list[int]) -> list[list[str]]:
+    """A heading and a text for each point: of each dimension, and of the first parameters of a design."""
+    points = [sweep.point(p) for p in spots]
+    values = {dim: [point[dim] for point in points] for dim in sweep.dims}
+    for name, (dim, listed) in list(sweep.aux.items())[:DESIGN_MAX]:
+        if dim == "point":
+            values[name] = listed[np.unravel_index(spots, sweep.shape)[sweep.dims.index(dim)]].tolist()
+    texts = {name: [units.value_text(v, sweep.field(name)) for v in some] for name, some in values.items()}
+    return [
+        [name, *(text if len(text) <= CELL_MAX else text[: CELL_MAX - 3] + "..." for text in some)]
+        for name, some in texts.items()
+    ]
 
 
 def summary(sweep: StoredSweep) -> str:

@@ -91,7 +91,7 @@ def series_of(data: Lines, x: str | None = None) -> list[Series]:
         if not sweep.dims:
             out.append(_point(str(name), sweep, column, change))
             continue
-        plan = make_plan(sweep, x, column, None, None)
+        plan = make_plan(sweep, x, column or sweep.main_column, None, None)
         for line in make_lines(sweep, plan, True):
             parts = [line.mean, line.low, line.high, line.theory]
             if change is not None:
@@ -229,7 +229,7 @@ def runs(
     """
     ((_, value),) = data.items() if isinstance(data, Mapping) else (("", data),)
     sweep, column, _ = _split(value)
-    plan = make_plan(sweep, None, column, None, None)
+    plan = make_plan(sweep, None, column or sweep.main_column, None, None)
     name, scale = plan.columns[0].name, units.field_factor(plan.columns[0])
     rows = np.asarray(sweep._singles(name), dtype=float).reshape(len(plan.at), -1) * scale
     truth = sweep.theory(name)
@@ -317,7 +317,7 @@ def heat(
     axis_labels: bool = True,
 ) -> None:
     """A column over two dims of a sweep as colours, with the number in each cell where there is room."""
-    plan = make_plan(sweep, x, column, None, None)
+    plan = make_plan(sweep, x, column or sweep.main_column, None, None)
     if not plan.hues:
         raise ValueError("a heat map needs a sweep over two parameters")
     grid = np.array([line.mean for line in make_lines(sweep, plan, False)])

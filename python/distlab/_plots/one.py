@@ -48,6 +48,7 @@ def plot_run(
         what = next(iter([*filled, *histograms, *series]), None)
     if what in histograms:
         return _run_histogram(run, str(what), ax, tail)
+    what = run.model._output_name(what)
     if what in series and run.model.outputs[str(what)].key_columns:
         return over_time.plot(run, str(what), ax, _run_note(run))
     if what in series:

@@ -31,7 +31,7 @@ class Grid(NamedTuple):
 
 def grid_of(run: RunLike, column: str | None = None) -> Grid:
     """A column of a kept series, named by itself, by its output, or as OUTPUT_COLUMN; None: the first one."""
-    known = []
+    known, column = [], run.model._output_name(column)
     for name, rows in (run.series or {}).items():
         output = run.model.outputs[name]
         if len(output.key_columns) != 1:

@@ -10,6 +10,7 @@ import numpy as np
 
 from distlab._base import units as _units
 from distlab._base.descriptors import Column, Field
+from distlab._base.movement import Choice, telling_column
 
 if TYPE_CHECKING:
     from distlab._base.protocols import SweepLike
@@ -62,6 +63,7 @@ class Plan(NamedTuple):
     hues: list[str]
     logx: bool
     fixed: list[str]
+    choice: Choice | None = None  # if the caller named no column
 
 
 def _names(items: Iterable[object]) -> str:
@@ -137,6 +139,7 @@ def make_plan(
     hues = [_units.value_text(v, hue_field, unit=False) for v in sweep.coords[hue]] if hue else []
     fixed = [f"{_units.words(d)} {_units.value_text(sweep.coords[d][0], dim_field(sweep, d))}" for d in rest]
     others = {**sweep.picked, **sweep.changed}
+    choice = telling_column(sweep, x) if y is None else None
     fixed += [
         f"{_units.words(d)} {_units.value_text(v, dim_field(sweep, d))}" for d, v in list(others.items())[:5]
     ]
@@ -145,14 +148,37 @@ def make_plan(
         field,
         hue,
         hue_field,
-        _columns(sweep, y),
+        _columns(sweep, choice.name if choice else y),
         at,
         numeric,
         Ticks(values, field),
         hues,
         numeric and _log_x(field, at, logx),
         fixed,
+        choice,
     )
+
+
+def in_fitting_units(sweep: SweepLike, plan: Plan) -> Plan:
+    """The plan with other display units where those of the model give very large or very small numbers."""
+    means = [np.ravel(sweep.stats(c.name)["mean"]) for c in plan.columns if c.unit]
+    display = _units.fitting_display(plan.columns[0], _typical(np.concatenate([[], *means])))
+    plan = plan._replace(columns=[column | {"display": display} for column in plan.columns])
+    if not plan.numeric:
+        return plan
+    values = np.asarray(sweep.coords[plan.x], float)
+    field = plan.field | {"display": _units.fitting_display(plan.field, _typical(values))}
+    at = values * _units.field_factor(field)
+    return plan._replace(field=field, at=at, ticks=Ticks(list(values), field))
+
+
+def _typical(values: np.ndarray) -> float:
+    """The size that decides the unit of an axis: the largest, or the middle of several decades."""
+    sizes = np.abs(values[np.isfinite(values) & (values != 0)])
+    if not sizes.size:
+        return 0.0
+    low, high = float(sizes.min()), float(sizes.max())
+    return math.sqrt(low) * math.sqrt(high) if high > 1e4 * low and values.min() > 0 else high
 
 
 def _literal(value: object) -> str:
@@ -160,9 +186,9 @@ def _literal(value: object) -> str:
 
 
 def _columns(sweep: SweepLike, y: str | Sequence[str] | None) -> list[Column]:
-    if y is not None and not isinstance(y, (str, list, tuple)):
+    if not isinstance(y, (str, list, tuple)):
         raise TypeError(f"y must be the name of a column or a list of names, not {y!r:.60}")
-    names = [y] if isinstance(y, str) else list(y) if y is not None else [sweep.main_column]
+    names = [y] if isinstance(y, str) else list(y)
     if not names:
         raise ValueError("y must name at least one column")
     columns = [sweep.column(name) for name in names]

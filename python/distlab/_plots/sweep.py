@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, overload
 
@@ -10,7 +11,9 @@ import numpy as np
 from distlab._base import style as _style
 from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._plots.plan import Line, Plan, make_lines, make_plan
+from distlab._base.checks import warn
+from distlab._plots import idle
+from distlab._plots.plan import Line, Plan, in_fitting_units, make_lines, make_plan
 
 if TYPE_CHECKING:
     from distlab._base.protocols import SweepLike
@@ -60,6 +63,8 @@ def plot_sweep(
     """Plot columns of a sweep against one of its dimensions, with a colour for each value of a second one."""
     _style.require()
     plan = make_plan(sweep, x, y, hue, logx)
+    if ax is None:  # the caller's axes may get several sweeps, which must agree in their units
+        plan = in_fitting_units(sweep, plan)
     lines = make_lines(sweep, plan, theory)
     stochastic = not sweep.model.exact
     figure, ax = _style.canvas(ax)
@@ -71,6 +76,10 @@ def plot_sweep(
     with_theory = _draw_theory(ax, plan, lines)
     _scale(ax, plan, lines, logy)
     _label(ax, plan, with_theory, sweep.model.exact)
+    if plan.choice and plan.choice.idle:
+        reason = idle.reason(sweep, plan.x)
+        warn(f"{sweep.model.name}: {reason}" + idle.advice(sweep, " "))
+        idle.write(ax, reason, sweep)
     if figure is not None:
         for marked in (
             line for line in ax.lines if line.get_marker() in _style.MARKERS and np.size(line.get_xdata())
@@ -208,13 +217,13 @@ def _scale(ax: Axes, plan: Plan, lines: list[Line], logy: bool | None) -> None:
         ax.set_ylim(-0.5, max(values.max(initial=0), 1) + 0.5)
     else:
         _style.plain_ticks(ax.yaxis)
-        if values.size and values.min() >= 0:
+        if values.size and values.min() >= 0 and not (plan.choice and plan.choice.slight):
             ax.set_ylim(bottom=0)
             if values.max() == 0:
                 ax.set_ylim(top=1)
     if plan.logx:
         ax.set_xscale("log")
-        if len(plan.at) <= 9:
+        if _are_good_ticks(plan.at):
             from matplotlib.ticker import NullLocator
 
             ax.set_xticks(plan.at, plan.ticks)
@@ -229,6 +238,15 @@ def _scale(ax: Axes, plan: Plan, lines: list[Line], logy: bool | None) -> None:
         _name_categories(ax, plan)
         ax.set_xlim(-0.5, len(plan.at) - 0.5)
         ax.grid(False, axis="x")
+
+
+def _are_good_ticks(at: np.ndarray) -> bool:
+    """Whether the points of a logarithmic axis are few, round and far enough apart to be its ticks."""
+    if len(at) > 9 or at.min() < 1e-4 or at.max() >= _style.PLAIN[1]:
+        return False
+    places = np.log(np.unique(at))
+    short = all(math.isclose(float(f"{value:.4g}"), value) for value in at)
+    return short and bool(np.all(np.diff(places) >= 0.06 * np.ptp(places)))
 
 
 def _name_categories(ax: Axes, plan: Plan) -> None:
@@ -300,6 +318,8 @@ def _note(sweep: SweepLike, plan: Plan, lines: list[Line], drawn: bool, infinite
     seed = dict(sweep.provenance or {}).get("seed")
     if seed is not None and not sweep.model.exact:
         parts.append(f"seed {seed}")
+    if plan.choice and plan.choice.instead_of:
+        parts.append(f"{plan.x} does not move {plan.choice.instead_of}")
     if infinite:
         parts.append(f"△ {infinite} infinite point{'s' if infinite != 1 else ''}")
     missing = sum(int(np.isnan(line.mean).sum()) for line in lines)

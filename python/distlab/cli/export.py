@@ -32,7 +32,6 @@ from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mis
 if TYPE_CHECKING:
     from pandas import DataFrame
 
-    from distlab._base.aliases import Array
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
 
@@ -43,14 +42,19 @@ EXAMPLE = f"for example: {PROG} export sweep.npz sweep.csv"
 class Rows:
     """A table of a result, with what the writers of results ask for."""
 
-    def __init__(self, array: Array) -> None:
-        self.array = array
+    def __init__(self, result: Run | Sweep, name: str) -> None:
+        self.array, self._result, self._name = result.tables[name], result, name
 
     def frame(self) -> DataFrame:
-        """The rows as a pandas DataFrame."""
-        frame = need("pandas", "sweep").DataFrame(self.array)
-        for name in self.array.dtype.names or ():
-            if self.array.dtype[name].kind == "S":  # texts of the core are UTF-8
+        """The rows as a pandas DataFrame; a ratio or a histogram becomes plain columns."""
+        rows = self.array
+        if any(rows.dtype[name].names for name in rows.dtype.names or ()):
+            if not isinstance(self._result, Run):
+                raise Mistake(f"the table {self._name} has ratios or histograms: pick a row with --point P")
+            rows = self._result.table(self._name)
+        frame = need("pandas", "sweep").DataFrame(rows)
+        for name in rows.dtype.names or ():
+            if rows.dtype[name].kind == "S":  # texts of the core are UTF-8
                 frame[name] = frame[name].str.decode("utf-8")
         return frame
 
@@ -196,7 +200,7 @@ def _of_line(words: list[str], args: argparse.Namespace) -> Any:
     _check_table(_model.find(name), args)
     keep = None if args.table is None else [args.table]
     run = run_recipe(recipe, read=from_file.taken, trace=args.trace, keep=keep)
-    return run.trace if args.trace else run if keep is None else Rows(run.tables[args.table])
+    return run.trace if args.trace else run if keep is None else Rows(run, args.table)
 
 
 def _of_file(path: str, args: argparse.Namespace) -> tuple[Any, int]:
@@ -224,7 +228,7 @@ def _of_file(path: str, args: argparse.Namespace) -> tuple[Any, int]:
         return saved, EXIT_DONE
     _check_table(saved.model, args)
     if args.table in saved.tables and not picks:
-        return Rows(saved.tables[args.table]), EXIT_DONE
+        return Rows(saved, args.table), EXIT_DONE
     if not one and not picks:
         kept = ", ".join(saved.tables) or "none"
         raise Mistake(
@@ -232,11 +236,11 @@ def _of_file(path: str, args: argparse.Namespace) -> tuple[Any, int]:
             "one row again"
         )
     run, code = _row(saved, args, keep=[args.table])
-    return Rows(run.tables[args.table]), code
+    return Rows(run, args.table), code
 
 
 def _check_table(model: Model, args: argparse.Namespace) -> None:
-    if args.table is not None and args.table not in model.outputs:
+    if args.table is not None and model._output_name(args.table) not in model.outputs:
         raise unknown(f"--table: output of {model.name}", args.table, model.outputs.names)
 
 

@@ -117,7 +117,7 @@ def _parser(name: str, model: Model | None) -> Parser:
     if name == "sweep":
         _sweep_options(call)
     elif model is None or model.outputs:
-        tables = [table.name for table in model.outputs] if model else None
+        tables = list(dict.fromkeys([*model.outputs.names, *model._roles])) if model else None
         call.add_argument("--table", choices=tables, help="print this output table in place of the metrics")
     if model:
         _model_options(parser, model, name)
@@ -306,7 +306,8 @@ def _print_table(model: Model, call: dict[str, Any], args: argparse.Namespace) -
     for name in head:
         if name not in known:
             raise Mistake(f"the table {args.table} has no column {name}{_near(name, known)}")
-    choices = {c.name: c.choices for c in model.outputs[args.table].columns if c.type == "choice"}
+    columns = model.outputs[model._output_name(args.table)].columns
+    choices = {c.name: c.choices for c in columns if c.type == "choice"}
 
     def cell(name: str, value: Any) -> object:
         if name in choices and 0 <= value < len(choices[name]):

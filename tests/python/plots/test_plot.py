@@ -74,22 +74,22 @@ def test_no_picture_touches_pyplot():
 
 def test_axes_carry_display_units(sweep):
     ax = sweep.plot().axes
-    assert (ax.get_xlabel(), ax.get_ylabel()) == ("Arrival rate (1/s)", "Mean latency (ms)")
-    assert sweep.plot(y="latency_p99").axes.get_ylabel() == "Latency p99 (ms)"
+    assert (ax.get_xlabel(), ax.get_ylabel()) == ("Arrival rate (1/s)", "Latency p99 (ms)")
+    assert sweep.plot(y="latency_mean").axes.get_ylabel() == "Mean latency (ms)"
     assert sweep.plot(y=["latency_p50", "latency_p999"]).axes.get_ylabel() == "Latency (ms)"
     assert sweep.plot(y="utilisation").axes.get_ylabel() == "Utilisation"
 
 
 def test_values_are_in_display_units(sweep):
     one = sweep.sel(servers=1)
-    line = one.plot(theory=False).axes.lines[0]
+    line = one.plot(y="latency_mean", theory=False).axes.lines[0]
     assert np.allclose(line.get_xdata(), RATES)
     assert np.allclose(line.get_ydata(), 1e3 * one.mean("latency_mean"))
 
 
 def test_band_is_the_interval(sweep):
     one = sweep.sel(servers=1)
-    (band,) = bands(one.plot().axes)
+    (band,) = bands(one.plot(y="latency_mean").axes)
     s, corners = one.stats("latency_mean"), band.get_paths()[0].vertices
     assert np.isclose(corners[:, 1].max(), 1e3 * s["high"].max())
     assert np.isclose(corners[:, 1].min(), 1e3 * s["low"].min())
@@ -132,7 +132,7 @@ def test_few_points_have_bars():
 
 def test_closed_form_is_dashed_dark_and_right(sweep):
     one = sweep.sel(servers=1)
-    ax = one.plot().axes
+    ax = one.plot(y="latency_mean").axes
     assert labels(ax) == ["simulation", "closed form"]
     dashed = [
         line
@@ -196,7 +196,7 @@ def test_masked_points_are_gaps_that_are_named():
         STATION, jobs=[1000, 2000, 4000, 100_000, 200_000, 500_000], reps=2, errors="mask", budget=50_000
     )
     assert np.isnan(s.mean("latency_mean")).any()
-    picture = s.plot()
+    picture = s.plot(y="latency_mean")
     note = footnote(picture)
     assert "without a value" in note and "failed runs left out" in note
     assert np.isnan(picture.axes.lines[0].get_ydata()).sum() == np.isnan(s.mean("latency_mean")).sum()

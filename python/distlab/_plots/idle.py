@@ -1,0 +1,54 @@
+"""What the plot of a sweep says if the dimension along x moves no metric."""
+
+from __future__ import annotations
+
+import textwrap
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from distlab import _core
+from distlab._base import style
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import Axes
+    from distlab._base.protocols import SweepLike
+
+WIDTH = 72  # characters of the text in the picture
+POINTS_MAX = 1000  # at which the condition of the parameter is tested
+
+
+def reason(sweep: SweepLike, dim: str) -> str:
+    """Why no metric moves, as a sentence."""
+    field = sweep.model.fields.get(dim)
+    if field is not None and field.applies and not sweep._failed and sweep.points <= POINTS_MAX:
+        rows, metrics = (np.ascontiguousarray(a.reshape(-1)) for a in (sweep._rows, sweep._metrics))
+        for _, condition, _ in _core.inapplicable(sweep.model.name, rows, sweep._pool, (dim,), [], metrics):
+            return f"{dim} moves no metric: it applies only if {condition}."
+    if sweep.model.exact:
+        return f"{dim} moves no result. Try a wider range, or settings under which it matters."
+    return (
+        f"{dim} moves no result beyond the noise. Try a wider range, settings under which it matters, or "
+        "more repetitions."
+    )
+
+
+def advice(sweep: SweepLike, separator: str) -> str:
+    """The model's example, to follow the reason; nothing if it has none."""
+    example = sweep.model.example
+    return f"{separator}This shows what the model is for:{separator}{example}" if example else ""
+
+
+def write(ax: Axes, text: str, sweep: SweepLike) -> None:
+    """Write the reason and the example above the lines."""
+    low, high = ax.get_ylim()
+    if ax.get_yscale() == "linear":
+        ax.set_yticks([tick for tick in ax.get_yticks() if low <= tick <= high])
+        ax.set_ylim(low, low + 2.6 * (high - low))
+    lines = [textwrap.fill(line, WIDTH) for line in (text + advice(sweep, "\n")).split("\n")]
+    box = {"facecolor": "white", "edgecolor": style.GRID, "pad": 6}
+    made = ax.text(
+        0.03, 0.96, "\n".join(lines), transform=ax.transAxes, va="top", fontsize=9, color=style.INK, bbox=box,
+        zorder=6, parse_math=False,
+    )  # fmt: skip
+    made.set_in_layout(False)

@@ -1,0 +1,122 @@
+"""The plot and the text of a sweep when nobody names a column; ticks and names of axes."""
+
+import numpy as np
+import pytest
+
+import distlab as dl
+from distlab._base import style, units
+from distlab._base.movement import telling_column
+
+Figure = pytest.importorskip("matplotlib.figure").Figure
+STATION = "queueing.station"
+
+
+def ticks(picture, axis):
+    picture.png()
+    axis = getattr(picture.axes, axis)
+    low, high = axis.get_view_interval()
+    return [tick.label1.get_text() for tick in axis.get_major_ticks() if low <= tick.get_loc() <= high]
+
+
+def test_the_headline_is_drawn_where_the_axis_moves_it():
+    s = dl.sweep("quorum.probabilistic_staleness", t=[0, 0.01, 0.05], trials=5000, reps=2)
+    ax = s.plot().axes
+    assert ax.get_ylabel() == units.column_label(s.column(s.model.headline[1]))
+    assert np.ptp(ax.lines[0].get_ydata()) > 0
+    assert ax.get_xlabel() == "Time from the acknowledgement of a write to the start of the read, t (ms)"
+    assert s.main_column == s.model.main_column != s.model.headline[1]
+
+
+def test_another_metric_is_drawn_where_it_does_not():
+    s = dl.sweep(STATION, deadline=[0.01, 0.05, 0.2], jobs=2000, reps=3)
+    picture = s.plot()
+    assert np.ptp(s.mean("latency_p99")) == 0 and picture.axes.get_ylabel() == "Goodput (1/s)"
+    assert "deadline does not move latency_p99" in picture.figure.get_supxlabel()
+    assert "goodput" in str(s)
+
+
+def test_what_restates_the_axis_is_passed_over():
+    """With many servers nobody waits: the offered load and the throughput are the arrival rate."""
+    s = dl.sweep(STATION, arrival_rate=[10, 20, 40], servers=64, jobs=20_000, reps=3)
+    assert np.allclose(s.mean("throughput"), [10, 20, 40], rtol=0.05)
+    choice = telling_column(s, "arrival_rate")
+    assert choice.name not in ("offered", "throughput", "goodput", "latency_p99")
+    assert s.mean(choice.name)[2] > 2 * s.mean(choice.name)[0]
+
+
+def test_noise_is_not_a_movement():
+    """Independent runs of the same setting."""
+    same = dl.axis("copy", [1, 2, 3, 4], lambda _: {"arrival_rate": 50})
+    sweeps = [dl.sweep(STATION, same, jobs=1000, reps=10, crn=False, seed=seed) for seed in range(10)]
+    assert all(telling_column(s, "copy").idle for s in sweeps)
+    with pytest.warns(dl.DistlabWarning, match="copy moves no result beyond the noise") as said:
+        picture = sweeps[0].plot()
+    example = dl.queueing.station.example
+    assert example in str(said[0].message) and picture.clashes() == []
+    assert example.replace(" ", "") in "".join(picture.axes.texts[0].get_text().split())
+
+
+def test_the_picture_names_the_switch_that_is_off():
+    with pytest.warns(dl.DistlabWarning, match="has no effect"):
+        s = dl.sweep("services.graph", retry_tokens=[5, 50], jobs=200, reps=2)
+    with pytest.warns(dl.DistlabWarning, match="retry_tokens moves no metric: it applies only if"):
+        assert "applies only if" in " ".join(s.plot().axes.texts[0].get_text().split())
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_named_column_is_drawn_without_comment():
+    s = dl.sweep(STATION, deadline=[0.01, 0.05], jobs=200, reps=2)
+    assert not s.plot(y="latency_p99").axes.texts
+
+
+def test_a_slight_movement_fills_the_axis():
+    s = dl.sweep("queueing.analytic", arrival_rate=[1, 2, 3, 4])
+    assert s.plot().axes.get_ylim()[0] > 9 and s.plot(y="latency_mean").axes.get_ylim()[0] == 0
+
+
+def test_units_fit_the_numbers_unless_the_axes_are_the_callers():
+    s = dl.sweep("queueing.analytic", service_rate=[0.01, 0.005, 0.002], arrival_rate=1e-4)
+    ax, own = s.plot(y="latency_mean").axes, s.plot(y="latency_mean", ax=Figure().add_subplot())
+    assert (ax.get_ylabel(), own.get_ylabel()) == ("Mean latency (min)", "Mean latency (ms)")
+    assert np.allclose(60_000 * ax.lines[0].get_ydata(), own.lines[0].get_ydata())
+    assert units.fitting_display({"unit": "byte"}, 3e9) == "GB"
+    assert units.fitting_display({"unit": "s", "display": "ms"}, 3e-6) == "us"
+
+
+def test_all_ticks_of_an_axis_are_written_alike():
+    s = dl.sweep("clocks.id_generator", rows=[1e4, 1e6, 1e8, 1e10], scheme="uuid4", ids=500, reps=2)
+    shown = ticks(s.plot(y="pages_dirtied"), "xaxis")
+    assert "10⁸" in shown and all(text.startswith("10") and not text.isascii() for text in shown)
+
+
+@pytest.mark.parametrize(
+    ("value", "view", "text"),
+    [
+        (2e8, (0, 1e9), "2×10⁸"), (1e9, (0, 1e9), "1×10⁹"), (0, (0, 1e9), "0"),
+        (5e-5, (0, 3e-4), "0.00005"), (20_000, (0, 1e5), "20\u202f000"), (-3e8, (-1e9, 0), "−3×10⁸"),
+        (0.99999925, (0.999999, 1), "0.99999925"), (0.1 + 0.2, (0, 1), "0.3"),
+        (2.5e-7, (0, 1e-6), "2.5×10⁻⁷"),
+    ],
+)  # fmt: skip
+def test_ticks(value, view, text):
+    assert style.tick_text(value, *view) == text
+
+
+def test_print_shows_the_numbers():
+    s = dl.sweep("queueing.analytic", arrival_rate=[50, 90])
+    title, head, first, second, note = str(s).split("\n")
+    assert title == repr(s)[1:-1] and head.startswith("arrival_rate  latency_mean (ms)") and "frame()" in note
+    assert first.split()[:2] == ["50/s", "20"] and second.split()[:2] == ["90/s", "100"]  # 1 / (100 - rate)
+    assert "±" in str(dl.sweep(STATION, jobs=5000, reps=10))
+
+
+def test_print_shows_the_parameters_of_a_design():
+    s = dl.sweep("queueing.analytic", design=[{"arrival_rate": 50}, {"arrival_rate": 90}])
+    assert str(s).split("\n")[3].split()[:3] == ["1", "90/s", "100"]
+
+
+def test_print_of_a_large_sweep_is_short():
+    s = dl.sweep("queueing.analytic", arrival_rate=np.linspace(1, 90, 2000), service_rate=[100, 200, 300])
+    lines = str(s).split("\n")
+    assert len(lines) == 19 and max(map(len, lines)) <= 100 and "16 of 6000 points" in lines[-1]
+    assert lines[-2].split()[:2] == ["90/s", "300/s"]
