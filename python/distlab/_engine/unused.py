@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 SAMPLE = 16  # rows that are compared first
 BYTES_AT_ONCE = 1 << 18
 _collected: ContextVar[list[str] | None] = ContextVar("collected", default=None)
+_standing: ContextVar[Collection[str]] = ContextVar("standing", default=())
 
 
 @contextmanager
@@ -38,6 +39,16 @@ def collected() -> Iterator[list[str]]:
         yield sentences
     finally:
         _collected.reset(token)
+
+
+@contextmanager
+def standing(names: Collection[str]) -> Iterator[None]:
+    """Do not warn about these parameters only because no run needed them: they describe a real system."""
+    token = _standing.set(names)
+    try:
+        yield
+    finally:
+        _standing.reset(token)
 
 
 def warn(text: str) -> None:
@@ -69,7 +80,7 @@ class Unused:
 
     def after(self, metrics: np.ndarray) -> None:
         """Test the conditions on metrics, which have a row for each point and repetition."""
-        names = (name for name in self.open if name not in self.named)
+        names = (name for name in self.open if name not in self.named and name not in _standing.get())
         self._warn(tuple(n for n in names if self.plan.model.field(self.like[n]).applies_by_result), metrics)
 
     def of_axes(self, sweep: Sweep) -> None:

@@ -10,6 +10,7 @@ import math
 import warnings
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import cache
+from itertools import chain
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -18,6 +19,7 @@ from distlab._base import intervals
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import integer, naming, one_of, real, unknown, warn
 from distlab._engine.sweep import sweep
+from distlab._engine.unused import unmet, warn_unused
 from distlab._gate import system as _system
 from distlab._gate.lines import WEIGHTS, Line
 from distlab._gate.report import Evidence, GateResult, ReadinessGate
@@ -108,6 +110,7 @@ def readiness_gate(
     cases_of = cache(_cases)
     planned = [(label, *one) for label, design in setups.items() for one in _plan(design, listed, cases_of)]
     _check_idle(planned, parts, listed, bounds, only)
+    _warn_of_unused(setups, planned)
     experiments = list(dict.fromkeys(case.experiment for *_, cases in planned for case in cases))
     found = _run(experiments, runs=reps, seed=root, threads=threads, progress=progress)
     evidence_of = cache(lambda case: _evidence(case, *found[case.experiment], level))
@@ -174,6 +177,22 @@ def _check_idle(
             warn(f"no line of the gate examines the part {part}: add a line with a fault and a bound")
 
 
+def _warn_of_unused(
+    setups: dict[str, dict[str, str]], planned: list[tuple[str, str, Line, list[Case]]]
+) -> None:
+    """Name the settings of a part that apply in no design and under no injection."""
+    designs: dict[tuple[str, str], dict[str, list[Experiment]]] = {}
+    for label, part, _, cases in planned:
+        text = setups[label][part]
+        texts = designs.setdefault((part, _system.model_of(text)), {})
+        texts.setdefault(text, []).extend(case.experiment for case in cases)
+    for texts in designs.values():
+        own = [read(text) for text in texts]
+        names = [name for point in own for name, why in unmet(point, point[0].fields.names).items() if why]
+        injected = (read(_appended(one.subject, one.fault)) for one in chain(*texts.values()))
+        warn_unused(chain(own, injected), names)
+
+
 def _appended(text: str, more: str) -> str:
     """A setup with changes at its end, checked. `setup` would write all rows of its tables again."""
     name, _, rest = text.partition("(")
@@ -210,8 +229,9 @@ def _run(experiments: list[Experiment], **call: Any) -> dict[Experiment, tuple[n
     """The finding and the runs of each experiment."""
     points = {str(k): one._asdict() | {"fault": one.fault or None} for k, one in enumerate(experiments)}
     every = axis("experiment", list(points), points.__getitem__)
-    with warnings.catch_warnings():  # the report names each fault that changed nothing
-        warnings.filterwarnings("ignore", ".*the axis experiment changed nothing")
+    with warnings.catch_warnings():
+        # The report names each fault that changed nothing, and one experiment needs only some settings.
+        warnings.filterwarnings("ignore", ".*(the axis experiment changed nothing|no effect: it applies)")
         swept = sweep(CAMPAIGN, every, **ANY_VALUE, **call, reps=1, keep=["matrix", "evidence"])
     findings, runs = swept.tables["matrix"], swept.tables["evidence"]
     return {

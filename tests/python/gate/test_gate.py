@@ -285,3 +285,11 @@ def test_the_page_of_the_manual(monkeypatch, capsys):
     code, shown = re.search(r"```python\n(.*?)```\n\n```text\n(.*?)```", text, re.DOTALL).groups()
     exec(code, {})  # noqa: S102 - the page is ours
     assert capsys.readouterr().out == shown
+
+
+@pytest.mark.filterwarnings("error::distlab.DistlabWarning")
+def test_a_setting_is_named_only_if_no_line_can_use_it():
+    probed = "services.graph(replicas=2, health_check=shallow{})"
+    dl.readiness_gate(probed.format(""), only=["overload", "replica_crash"], reps=2)
+    with pytest.warns(dl.DistlabWarning, match="^services.graph: breaker_window has no effect: [^;]*$"):
+        dl.readiness_gate(probed.format(", breaker_window=5"), only=["overload", "replica_crash"], reps=2)

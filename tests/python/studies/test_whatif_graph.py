@@ -197,3 +197,12 @@ def test_a_mistake_has_its_line(write, more, text):
 def test_what_is_probably_not_meant(write, more, text):
     with pytest.warns(UserWarning, match=text):
         dl.whatif(write(SHOP + more))
+
+
+@pytest.mark.filterwarnings("error::distlab.DistlabWarning")
+def test_retries_that_are_never_needed_are_named_only_if_a_variant_changes_them(write):
+    file = write(SHOP.replace("jobs = 300", "jobs = 300\nmax_attempts = 2"))
+    assert not dl.whatif(file, {"order-db.workers": 2}).warnings
+    with pytest.warns(dl.DistlabWarning, match="max_attempts has no effect|changed nothing") as said:
+        dl.whatif(file, {"max_attempts": 4})
+    assert "max_attempts has no effect" in str(said[0].message)

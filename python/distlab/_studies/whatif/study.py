@@ -19,6 +19,7 @@ from distlab._base.aliases import Array, Axes, FilePath, JsonObject
 from distlab._base.checks import need, short, text_table, unknown, warn
 from distlab._base.files import check_ending, write_text
 from distlab._engine.sweep import sweep
+from distlab._engine.unused import standing
 from distlab._inputs.design import axis
 from distlab._outputs.compare import compare
 from distlab._studies.whatif import assertion, service_graph, service_results
@@ -466,7 +467,7 @@ def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> t
     fixed = {k: v for k, v in points[BASE].items() if k not in names}
     points = {label: {n: p.get(n, model.field(n).default) for n in names} for label, p in points.items()}
     call = {k: v for k, v in call.items() if v is not None}
-    with warnings.catch_warnings(record=True) as said:
+    with warnings.catch_warnings(record=True) as said, standing(fixed):
         warnings.simplefilter("always")
         try:
             axes = [axis("variant", list(points), points.__getitem__)] if changes else []
