@@ -288,6 +288,7 @@ static PyObject *describe_output(dlab_py_state *state, dlab_py_model_info *info,
     if (PyErr_Occurred()) return NULL;
     PyObject *dict = describe_table(state, table, info->outputs[k], 0);
     if (dict != NULL && put(dict, "expanded", describe_columns(view)) < 0) Py_CLEAR(dict);
+    if (dict != NULL && table->events && put(dict, "events", Py_NewRef(Py_True)) < 0) Py_CLEAR(dict);
     return dict;
 }
 

@@ -56,8 +56,8 @@ static int check_service(const dlab_service_row *s, const dlab_service_row *firs
     return dlab_scaler_check(&o->scaler, err);
 }
 
-/* Whether a fault can strike this service, whose nodes are first .. end - 1. "db.2" is a replica of db. */
-static bool can_strike(const dlab_fault_row *f, const dlab_service_row *s, int64_t first, int64_t end,
+/* Whether a fault can affect this service, whose nodes are first .. end - 1. "db.2" is a replica of db. */
+static bool can_affect(const dlab_fault_row *f, const dlab_service_row *s, int64_t first, int64_t end,
                        const dlab_pool *pool)
 {
     if (f->node_name.count == 0) return f->node < 0 || (first <= f->node && f->node < end);
@@ -78,7 +78,7 @@ static bool hangs(const dlab_fault_row *f, const dlab_service_row *services, siz
     for (size_t i = 0; i < count; i++) {
         const int64_t first = end;
         end += dlab_fault_nodes(&services[i].has);
-        if (!gives_up(&services[i]) && can_strike(f, &services[i], first, end, pool)) return true;
+        if (!gives_up(&services[i]) && can_affect(f, &services[i], first, end, pool)) return true;
     }
     return false;
 }

@@ -142,7 +142,7 @@ int dlab_faults_open(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, 
 static dlab_blow set_of(int64_t node)
 {
     dlab_blow set = { .nodes = 0 };
-    if (node >= 0) dlab_blow_add_member(&set, (uint32_t)node);
+    if (node >= 0) dlab_side_add(&set, (uint32_t)node);
     return set;
 }
 
@@ -155,9 +155,9 @@ static uint32_t draw_follower(const dlab_faults *f, dlab_blow spared, dlab_rng *
     uint32_t count = 0;
     for (const dlab_fault *q = f->processes; host->follows == NULL && q < f->processes + f->count; q++)
         if (q->active && (q->blow.kind == DLAB_FAULT_CRASH || q->blow.kind == DLAB_FAULT_PAUSE))
-            dlab_blow_add_member(&spared, q->blow.victim);
+            dlab_side_add(&spared, q->blow.victim);
     for (uint32_t node = 0; node < host->nodes && node < DLAB_NODES_MAX; node++)
-        if (node != leader && !dlab_blow_has_member(&spared, node) &&
+        if (node != leader && !dlab_side_has(&spared, node) &&
             (host->follows == NULL || host->follows(host->self, node)))
             eligible[count++] = (uint16_t)node;
     (void)dlab_step(host->ctx, (f->count + host->nodes) / 64);
@@ -188,7 +188,7 @@ static bool add_roles(const dlab_faults *f, const dlab_fault_roles *roles, dlab_
     for (uint32_t k = roles->leader_is_member ? 0 : 1; k <= roles->followers; k++) {
         const uint32_t node = k == 0 ? f->host.leader(f->host.self) : draw_follower(f, *b, rng);
         if (node == DLAB_NO_NODE) return false;
-        dlab_blow_add_member(b, node);
+        dlab_side_add(b, node);
     }
     return true;
 }

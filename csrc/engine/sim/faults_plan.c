@@ -239,7 +239,7 @@ static void draw_minority(dlab_blow *b, dlab_rng *rng)
         const uint16_t id = ids[pick];
         ids[pick] = ids[i];
         ids[i] = id;
-        dlab_blow_add_member(b, id);
+        dlab_side_add(b, id);
     }
 }
 
@@ -252,7 +252,7 @@ void dlab_fault_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uin
     else if (row->kind == DLAB_FAULT_BRIDGE)
         for (uint32_t i = 0, joined = 0; joined < nodes / 2; i++)
             if (i != victim) {
-                dlab_blow_add_member(b, i);
+                dlab_side_add(b, i);
                 joined++;
             }
     if (row->kind == DLAB_FAULT_PARTIAL && b->peer == DLAB_NO_NODE) {
@@ -272,12 +272,11 @@ bool dlab_fault_affects(const dlab_blow *b, uint32_t from, uint32_t to)
     const uint32_t n = b->nodes, v = b->victim, majority = n / 2 + 1;
     if (from == to) return false;
     switch (b->kind) {
-    case DLAB_FAULT_PARTITION: return dlab_blow_has_member(b, from) != dlab_blow_has_member(b, to);
+    case DLAB_FAULT_PARTITION: return dlab_side_has(b, from) != dlab_side_has(b, to);
     case DLAB_FAULT_ISOLATE:
     case DLAB_FAULT_FLAPPING: return from == v || to == v;
     case DLAB_FAULT_PARTIAL: return (from == v && to == b->peer) || (from == b->peer && to == v);
-    case DLAB_FAULT_BRIDGE:
-        return from != v && to != v && dlab_blow_has_member(b, from) != dlab_blow_has_member(b, to);
+    case DLAB_FAULT_BRIDGE: return from != v && to != v && dlab_side_has(b, from) != dlab_side_has(b, to);
     case DLAB_FAULT_MAJORITY_RING: return (from + n - to + majority / 2) % n >= majority;
     case DLAB_FAULT_ONE_WAY:
     case DLAB_FAULT_CLOG:

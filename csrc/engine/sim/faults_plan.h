@@ -18,12 +18,12 @@ typedef struct dlab_fault_roles {
 /* Replace the names in f->rows by numbers, and set f->roles. The rows must have been checked. */
 int dlab_faults_resolve_names(dlab_faults *f);
 
-static inline void dlab_blow_add_member(dlab_blow *b, uint32_t node)
+static inline void dlab_side_add(dlab_blow *b, uint32_t node)
 {
     b->side[node / 64] |= UINT64_C(1) << node % 64;
 }
 
-static inline bool dlab_blow_has_member(const dlab_blow *b, uint32_t node)
+static inline bool dlab_side_has(const dlab_blow *b, uint32_t node)
 {
     return (b->side[node / 64] >> node % 64 & 1) != 0;
 }

@@ -157,7 +157,7 @@ def parameters(model: DescribedModel, names: Iterable[str]) -> list[str]:
 
 def has_parts(output: TableSchema) -> bool:
     """Whether an output table has one row for each service, station or the like."""
-    if output.series or len(output.columns) < 2 or output.columns[0].type not in ("int", "choice"):
+    if output.series or output.get("events") or output.columns[0].type not in ("int", "choice"):
         return False
     if output.key_columns:
         return len(output.key_columns) == 1

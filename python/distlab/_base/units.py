@@ -96,9 +96,16 @@ def _word(word: str) -> str:
 
 
 def title(name: str) -> str:
-    """`arrival_rate` as a heading: "Arrival rate"."""
-    text = words(name)
-    return text[:1].upper() + text[1:]
+    """`arrival_rate` as a heading: "Arrival rate". `db.workers` is "db: Workers"."""
+    part, key = _part_and_key(name)
+    text = words(key)
+    return part + text[:1].upper() + text[1:]
+
+
+def _part_and_key(name: str) -> tuple[str, str]:
+    """A name with dots as a prefix and a plain name: ("db: ", "mean_service") for `db.service.mean`."""
+    row, dot, key = name.removesuffix(".mean").rpartition(".")
+    return row + dot.replace(".", ": "), f"mean_{key}" if name.endswith(".mean") else key
 
 
 def base_and_part(column: Mapping[str, Any]) -> tuple[str, str]:
@@ -125,6 +132,9 @@ def part_text(column: Mapping[str, Any]) -> str:
 
 def column_title(column: Mapping[str, Any]) -> str:
     """A column as a heading: "Latency p99", "Mean latency", "Throughput"."""
+    prefix, key = _part_and_key(str(column["name"]))
+    if prefix:
+        return prefix + column_title({**column, "name": key})
     base, part = base_and_part(column)
     if part == "mean":
         return f"Mean {words(base)}"

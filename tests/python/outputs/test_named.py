@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._base import dotted
 
 GRAPH = "services.graph"
 CALL = {"topology": "name=web, calls=db; name=db", "jobs": 400, "reps": 4, "threads": 1, "db.workers": [1, 3]}
@@ -80,6 +81,8 @@ def test_comparisons(sweep):
 
 def test_plots(sweep):
     ax = sweep.plot(y=["db.utilisation", "web.utilisation"]).figure.axes[0]
+    assert ax.get_xlabel() == "db: Workers"
+    assert sweep.plot(y="db.latency").figure.axes[0].get_ylabel() == "db: Mean latency (ms)"
     assert any(
         np.allclose(line.get_ydata(), sweep["db.utilisation"]) for line in ax.lines if len(line.get_ydata())
     )
@@ -117,3 +120,10 @@ def test_a_table_of_plain_numbers():
 def test_mistakes(sweep, name, text):
     with pytest.raises((KeyError, ValueError), match=re.escape(text)):
         sweep.mean(name)
+
+
+def test_every_table_of_parts_has_one_row_for_each():
+    """Otherwise a column of a part would mix unrelated rows, such as events."""
+    for model in dl.models():
+        for output in filter(dotted.has_parts, model.outputs):
+            assert output.key_columns or (model.name, output.name) == ("batch.dag", "stage_totals")

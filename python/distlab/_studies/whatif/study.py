@@ -150,8 +150,7 @@ class WhatIf(Judged):
 
     def title(self, name: str) -> str:
         """A column as a heading: "Latency p99", or "db: Latency p99"."""
-        service, dot, key = self.column(name).name.rpartition(".")
-        return service + dot.replace(".", ": ") + units.column_title(self.column(name) | {"name": key})
+        return units.column_title(self.column(name))
 
     def value(self, column: str, label: str = BASE) -> tuple[float, ...]:
         """(mean, low, high) of a column of one variant, SI units."""
