@@ -44,6 +44,7 @@ from distlab._outputs.block import parse_keep
 MODELS = Path(__file__).resolve().parents[1] / "models"
 BUDGET = {"steps": 30_000_000}
 NEVER = "never the case in this model"  # the words for a condition "never: ..."
+SEARCH = "schedules are searched instead of simulated"  # and for the condition "search"
 DRAWS, SWITCHED = 150, 4  # tries to meet a condition from one setting, and how many of those that do are run
 # Parameters that apply at the defaults without moving a metric there, and for which no condition can tell.
 SILENT = {
@@ -184,7 +185,7 @@ class Walk:
             return
         if field["type"] != "table" and (self.model.name, name) not in SILENT and self.is_silent(field):
             yield f"silent: {name} (applies if {field['applies'] or 'anything'})"
-        elif NEVER in (field["applies"] or ""):
+        elif NEVER in (field["applies"] or "") or field["applies"] == SEARCH:
             return  # no_effect checks this claim
         elif (changed := self.witness(field)) is None:
             yield f"no witness: {name} (applies if {field['applies'] or 'anything'})"
