@@ -123,7 +123,8 @@ static int start(queue_run *q)
         dlab_queue_produce(q);
     if (p->mode != QUEUE_RPC) connect_all(q);
     draw_arrival(q);
-    (void)after(q, p->redrive_at, REDRIVE, q->broker, NULL);
+    if (p->dead_letter && p->max_deliveries > 0 && p->ack == QUEUE_AFTER)
+        (void)after(q, p->redrive_at, REDRIVE, q->broker, NULL);
     (void)after(q, p->duration, END, q->broker, NULL);
     return q->ctx->err.code ? q->ctx->err.code : dlab_queue_open_faults(q);
 }

@@ -35,7 +35,7 @@ const dlab_field dlab_consumers_fields[] = {
           .doc = "Largest number of records that one poll returns."),
     PARAM(poll_cost, DLAB_TIME, .high = 0.1,
           .doc = "Time that a consumer spends on each batch, in addition to the time for its records."),
-    PARAM(service, DLAB_TIME, .text = "0.1ms",
+    PARAM(service, DLAB_TIME, .text = "0.1ms", .low = 1e-5, .high = 0.1,
           .doc = "Time that a consumer spends on one attempt at a record."),
     PARAM(commit, .choices = DLAB_NAMES(DLAB_GROUP_COMMITS),
           .doc = "When offsets are committed: in a later poll (auto), before or after each batch is "
