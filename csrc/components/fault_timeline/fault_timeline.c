@@ -50,6 +50,11 @@ static int record_change(void *self, dlab_faults *faults, const dlab_fault *faul
 
 static int64_t timeline_now(void *self) { return ((const dlab_fault_timeline *)self)->now; }
 
+static const char *timeline_name(void *self, uint32_t node)
+{
+    return ((const dlab_fault_timeline *)self)->names[node];
+}
+
 /* A process has at most one pending change. The id of its entry is twice its number, plus 1 for an end. */
 static int plan_change(void *self, int64_t time, bool ends, uint32_t node, size_t process)
 {
@@ -84,6 +89,7 @@ int dlab_fault_timeline_open(dlab_fault_timeline *t, const dlab_timeline_plan *p
         if (add_state(&t->histories[node], (dlab_node_state){ .slow = 1 }, ctx)) return ctx->err.code;
     }
     t->nodes = (uint32_t)plan->nodes;
+    t->names = plan->names;
     const dlab_fault_host host = { .self = t,
                                    .ctx = ctx,
                                    .name = ctx->model->name,
@@ -91,7 +97,8 @@ int dlab_fault_timeline_open(dlab_fault_timeline *t, const dlab_timeline_plan *p
                                    .kinds = plan->only_crashes ? 1u << DLAB_FAULT_CRASH : DLAB_TIMELINE_KINDS,
                                    .now = timeline_now,
                                    .at = plan_change,
-                                   .strike = record_change };
+                                   .strike = record_change,
+                                   .node_name = plan->names != NULL ? timeline_name : NULL };
     (void)dlab_faults_open(&t->faults, plan->faults, plan->more, plan->more_count, &host);
     return find_next(t);
 }

@@ -33,6 +33,7 @@ typedef struct dlab_timeline_plan {
     bool only_crashes;          /* other kinds are refused */
     const dlab_fault_row *more; /* rows of the model's own, which count only if `faults` has rows too */
     size_t more_count;
+    const char *const *names; /* of each node, or NULL; NULL: nodes have only numbers */
 } dlab_timeline_plan;
 
 typedef struct dlab_fault_timeline {
@@ -41,6 +42,7 @@ typedef struct dlab_fault_timeline {
     uint32_t struck; /* the node of the latest change */
     int64_t now, until;
     dlab_node_history *histories;
+    const char *const *names;
     dlab_heap_entry *pending; /* the next beginning or end of each process */
     size_t pending_count;
     uint32_t sequence;

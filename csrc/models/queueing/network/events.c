@@ -293,10 +293,14 @@ static int change_stations(simulation *v)
 
 static int open_faults(simulation *v)
 {
-    const dlab_timeline_plan plan = { .faults = v->how->faults,
-                                      .nodes = v->net->stations,
-                                      .until = v->until };
-    for (int k = 0; k < v->net->stations; k++) v->stations[k].pace = 1;
+    const dlab_timeline_plan plan = {
+        .faults = v->how->faults, .nodes = v->net->stations, .until = v->until, .names = v->names
+    };
+    for (int k = 0; k < v->net->stations; k++) {
+        const char *name = v->net->station[k].name.text;
+        v->names[k] = *name != '\0' ? name : NULL;
+        v->stations[k].pace = 1;
+    }
     return dlab_fault_timeline_open(&v->faults, &plan, v->ctx) ? v->ctx->err.code : plan_fault(v);
 }
 

@@ -49,9 +49,9 @@ static const dlab_field param_fields[] = {
                "is only one."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 1, .low = 0.1, .high = 10, .group = "Series"),
     DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults", .when = SIMULATED,
-               .doc = "Faults of the kinds crash, pause and slow; node i is station i. Requests that are at "
-                      "a crashed station or reach it fail, and a closed client then waits for at least its "
-                      "mean service demand. All faults end at `duration`."),
+               .doc = "Faults of the kinds crash, pause and slow; a node is a station, by name or row. "
+                      "Requests that are at a crashed station or reach it fail, and a closed client then "
+                      "waits for at least its mean service demand. All faults end at `duration`."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };

@@ -1,0 +1,48 @@
+"""Faults of the servers, and the table of requests."""
+
+import numpy as np
+import pytest
+
+import distlab as dl
+
+MODEL = "queueing.quantile_pipeline"
+STEADY = {"service": "1ms", "servers": 2, "slow_servers": 0, "jobs": 2000, "scrape_interval": 5}
+
+
+def test_a_crash_delays_requests_and_loses_the_records_of_its_window():
+    run = dl.run(MODEL, **STEADY, faults="kind=crash, node=0, time=7s, duration=2s", keep="events")
+    rows = run.tables["events"]
+    own, due = rows["server"] == 0, rows["due"].round(6)
+    assert (np.isnan(rows["latency"]) == (own & (due >= 5) & (due < 7))).all()
+    assert rows["true_latency"] == pytest.approx(np.where(own & (due >= 7) & (due < 9), 9 - due, 0) + 0.001)
+    assert run.recorded == 0.95 and run.true_latency_mean == pytest.approx(rows["true_latency"].mean())
+
+
+@pytest.mark.parametrize("load", ["open", "paced", "skipping"])
+def test_the_timeline_of_a_plan_carries_out_the_same_freezes(load):
+    frozen = {
+        "jobs": 2000,
+        "stall": 1.5,
+        "stalls": 3,
+        "load": load,
+        "measure": "service_start",
+        "keep": "events",
+    }
+    plain = dl.run(MODEL, **frozen).tables["events"]
+    planned = dl.run(MODEL, **frozen, faults="kind=crash, node=0, time=1000s").tables["events"]
+    for column in ("true_latency", "latency"):
+        assert planned[column] == pytest.approx(plain[column], nan_ok=True)
+
+
+def test_work_goes_on_at_normal_speed_when_slowness_ends():
+    long = STEADY | {"service": "1s", "keep": "events"}
+    rows = dl.run(MODEL, **long, faults="kind=slow, node=0, time=0.5s, duration=1s, amount=4").tables[
+        "events"
+    ]
+    assert rows["true_latency"][:2] == pytest.approx([1.75, 1])
+
+
+def test_all_faults_end_with_the_schedule():
+    assert dl.run(
+        MODEL, **STEADY, faults="kind=crash, target=each, time=0"
+    ).true_latency_max == pytest.approx(20.001)
