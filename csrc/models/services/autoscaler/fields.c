@@ -75,7 +75,7 @@ const dlab_field dlab_autoscaler_fields[] = {
       .doc = "Length of the intervals in the output table and in `slo_miss_time`."),
     F(deadline, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = 1, .low = 0.1, .high = 60,
       .doc = "Requests that take longer are late; they are still served. None: no limit."),
-    F(late_limit, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.5, .when = "deadline or queue",
+    F(late_limit, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.6, .when = "deadline or queue",
       .doc = "Share of late or rejected requests above which an interval misses the objective."),
     F(unit_price, .dflt = 1, .min = 0, .max = 1e9, .low = 0.1, .high = 10, .log_scale = true,
       .doc = "Price per hour of a replica, ready or starting, in any currency."),

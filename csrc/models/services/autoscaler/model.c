@@ -44,8 +44,10 @@ static const dlab_when conditions[] = {
     /* It also sizes the first fleet and defines `overshoot`, whatever the autoscaler reads. */
     DLAB_WHEN_INSTEAD("target_utilisation", ""),
     /* Otherwise the fleet at most doubles in 15 s, which the growth limit allows anyway. */
-    DLAB_WHEN("scale_step", "autoscaler != target or scale_signal = queue|concurrency or scale_growth < 1 or "
-                            "target_utilisation < 0.5 or scale_period < 15s"),
+    DLAB_WHEN_INSTEAD(
+        "scale_step",
+        "autoscaler = step|integral|predictive or (autoscaler = target and (scale_growth < 1 or "
+        "target_utilisation < 0.5 or scale_period < 15s or scale_signal = queue|concurrency))"),
     DLAB_WHEN_END,
 };
 
