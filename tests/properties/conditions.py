@@ -51,6 +51,8 @@ SILENT = {
     ("lab.incident_drill", "noise"),  # it changes the telemetry, but the default triage is right at any noise
     ("services.container_pod", "quota_burst"),  # it can act in the run without proxies, which has no metrics
 }
+# Parameters that choose between two ways to compute the same results. They must change nothing.
+EQUIVALENT = {("queueing.station", "method")}
 
 
 def call(model: dl.Model, setting: Setting) -> str:
@@ -179,6 +181,10 @@ class Walk:
         name = field["name"]
         defaults = {"seed": self.seeds[name]} if name in self.seeds else {}
         changed = self.changes(defaults, name, self.moves(field))
+        if (self.model.name, name) in EQUIVALENT:
+            if changed is not None:
+                yield f"not equivalent: {name}: {call(self.model, changed)}"
+            return
         if changed is not None:
             if not self.applies(defaults, name) and not self.applies(changed, name):
                 yield f"applies after all: {name}: {call(self.model, changed)}"
