@@ -9,7 +9,8 @@ from pathlib import Path
 from typing import Any
 
 from distlab._base import units
-from distlab._base.descriptors import Field, ModelDescriptor
+from distlab._base.descriptors import Column, Field, ModelDescriptor, sections
+from distlab._base.vocabulary import caution
 from distlab._inputs import example
 from distlab.cli.new_model import FAMILIES
 from distlab.lesson import _sources
@@ -20,7 +21,8 @@ HEAD = """\
 <!-- Generated from the descriptors by tools/generate.py: do not edit. -->
 # Models
 
-The page of a model lists its parameters and metrics. The tables use display units, such as ms. In code, pass
+The page of a model lists its parameters, those that matter most first, and its metrics.
+The tables use display units, such as ms. In code, pass
 numbers in SI units or text with a unit, such as `"10ms"`; results are in SI units. `off` means `None`.
 
 """
@@ -138,27 +140,27 @@ def _model(model: ModelDescriptor, links: str, level: int = 2) -> str:
         parts.append(f"\n{links}")
     if shown := example.code(model):
         parts.append(f"\nFor a first look:\n\n```python\n{shown}\n```\n")
-    parts.append(
-        "\n### Parameters\n\n"
-        + _table(
-            ["name", "type", "unit", "default", "valid", "typical", "description"],
-            [_parameter(f) for f in model.params],
-        )
-    )
+    parts.append("\n### Parameters\n")
+    for group, fields in sections(model.params, model.essentials.split()):
+        head = ["name", "type", "unit", "default", "valid", "typical", "description"]
+        parts.append(f"\n**{group[:1].upper()}{group[1:]}**\n" if group else "")
+        parts.append("\n" + _table(head, [_parameter(f) for f in fields]))
     for field in model.params:
         if field.type == "table":
             parts.append(f"\nColumns of the table `{field.name}`:\n\n" + _columns(field.table.columns))
     closed = set(model.theory_columns)
     rows = [
-        [f"`{c.name}`", units.field_unit(c), "yes" if c.name in closed else "", _escape(c.doc)]
+        [f"`{c.name}`", units.field_unit(c), "yes" if c.name in closed else "", _described("metric", c)]
         for c in model.columns
     ]
     parts.append("\n### Metrics\n\n" + _table(["name", "unit", "closed form", "description"], rows))
     for output in model.outputs or ():
         kind = "time series" if output.series else "table"
+        names = dict.fromkeys([output.name, *(role for role, to in model.roles.items() if to == output.name)])
+        asked = " or ".join(f'`keep="{name}"`' for name in names)
         parts.append(
-            f"\n### Output `{output.name}`\n\n{output.doc} This {kind} is returned with "
-            f'`keep="{output.name}"`.\n\n' + _columns(output.columns)
+            f"\n### Output `{output.name}`\n\n{output.doc} This {kind} is returned with {asked}.\n\n"
+            + _columns(output.columns)
         )
     bugs = [b for b in model.bugs or () if b.name != "none"]
     if bugs:
@@ -181,8 +183,12 @@ def _parameter(field: Field) -> list[str]:
         _escape(units.value_text(field.default, field, unit=False)),
         _accepts(field),
         _typical(field),
-        _escape(field.doc),
+        _described("parameter", field) + (f" Applies if {_escape(field.applies)}." if field.applies else ""),
     ]
+
+
+def _described(kind: str, field: Field | Column) -> str:
+    return _escape(field.doc + caution(kind, field.name))
 
 
 def _span(field: Field, low: Any, high: Any) -> str:

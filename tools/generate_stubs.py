@@ -171,6 +171,9 @@ ARGUMENTS = {
     "shrink": "bool",
     "independent": "bool",
     "order": 'Literal["auto", "strict", "lines", "times"]',
+    "find.text": "str",
+    "find.kind": 'Literal["model", "parameter", "metric", "preset", "lesson", "term"]',
+    "find.limit": "int | None",
     "generate_history.values": "int",
     "ops": "int",
     "clients": "int",
@@ -203,6 +206,7 @@ NUMBERS = {
 RETURNS = {
     "run": "Run",
     "sweep": "Sweep",
+    "find": "Hits",
     "models": "Catalogue",
     "register": "Model",
     "axis": "Axis",

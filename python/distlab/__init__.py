@@ -1,7 +1,8 @@
 """distlab: a laboratory for distributed systems.
 
-After ``import distlab as dl``, ``dl.models()`` lists the models, ``dl.run`` runs a model once, ``dl.sweep``
-runs it over a grid of parameters, and ``help(dl.queueing.station)`` describes one model.
+After ``import distlab as dl``, ``dl.find("retry storm")`` searches for a subject, ``dl.models()`` lists the
+models, ``dl.run`` runs a model once, ``dl.sweep`` runs it over a grid of parameters, and
+``help(dl.queueing.station)`` describes one model.
 
 Importing distlab loads only NumPy and the C core. Functions, families of models, signatures and docstrings
 are created on first use.
@@ -28,6 +29,8 @@ _MODULES = {
     "_inputs.presets": "preset",
     "_inputs.setup": "setup changes",
     "_inputs.choices": "Choices",
+    "_find.hits": "Hit Hits",
+    "_find.search": "find",
     "_samples.empirical": "empirical",
     "_samples.scalability": "Estimate ScalabilityFit fit_scalability",
     "_samples.arrivals": "arrivals",
@@ -81,18 +84,18 @@ _SUBMODULES = ["exercises", "formulas", "lesson", "plots"]
 __all__ = [
     "AnomalyMatrix", "Axis", "BrokenInvariantError", "BudgetError", "Cancelled", "Catalogue", "Choices",
     "Cluster", "ClusterRun", "Comparison", "DistlabWarning", "Distribution", "Drill", "DrillChecklist",
-    "DrillReport", "Enumeration", "Estimate", "Explorer", "History", "IsolationVerdict", "KafkaWhatIf",
-    "Message", "MissRatios", "Model", "Node", "NodeError", "PolicyScore", "Program", "ProgramError",
-    "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run", "ScalabilityFit", "ScheduleSearch",
-    "SchemaReport", "SessionVerdict", "Solution", "Sweep", "Table", "Token", "Trace", "UnknownNameError",
-    "Verdict", "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis", "bimodal", "changes",
-    "check_isolation", "check_linearizable", "check_schemas", "check_sequential", "check_session", "compare",
-    "constant", "distribution", "drill_checklist", "empirical", "enumerate", "erlang", "estimate", "explore",
-    "exponential", "fault", "faults", "fit_scalability", "formulas", "gamma", "generate_history", "grow",
-    "hyperexponential", "join", "lesson", "load", "lognormal", "miss_ratios", "mixture", "models", "normal",
-    "pareto", "plots", "preset", "quorums", "read_history", "read_requests", "readiness_gate", "register",
-    "run", "run_setup", "score_policy", "search_quorums", "search_schedules", "setup", "solve", "sweep",
-    "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
+    "DrillReport", "Enumeration", "Estimate", "Explorer", "History", "Hit", "Hits", "IsolationVerdict",
+    "KafkaWhatIf", "Message", "MissRatios", "Model", "Node", "NodeError", "PolicyScore", "Program",
+    "ProgramError", "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run", "ScalabilityFit",
+    "ScheduleSearch", "SchemaReport", "SessionVerdict", "Solution", "Sweep", "Table", "Token", "Trace",
+    "UnknownNameError", "Verdict", "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis", "bimodal",
+    "changes", "check_isolation", "check_linearizable", "check_schemas", "check_sequential", "check_session",
+    "compare", "constant", "distribution", "drill_checklist", "empirical", "enumerate", "erlang", "estimate",
+    "explore", "exponential", "fault", "faults", "find", "fit_scalability", "formulas", "gamma",
+    "generate_history", "grow", "hyperexponential", "join", "lesson", "load", "lognormal", "miss_ratios",
+    "mixture", "models", "normal", "pareto", "plots", "preset", "quorums", "read_history", "read_requests",
+    "readiness_gate", "register", "run", "run_setup", "score_policy", "search_quorums", "search_schedules",
+    "setup", "solve", "sweep", "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
 ]  # fmt: skip
 
 

@@ -245,7 +245,7 @@ def test_the_skill_map_shows_every_lesson_and_every_need(book, pages):
 
 @pytest.mark.release
 def test_topics_and_terms_are_complete(book, pages):
-    titles = tomllib.loads((ROOT / "docs/topics.toml").read_text())
+    titles = tomllib.loads((ROOT / "notebooks/topics.toml").read_text())
     sources = CURRICULUM["sources"]
     tags = {tag for kind in ("topics", "subtopics") for listed in sources[kind].values() for tag in listed}
     assert set(titles) == tags

@@ -144,7 +144,7 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
         "lessons/index.md": book.lessons(),
         "gallery.md": book.gallery(),
         "map.md": book.map(),
-        "topics.md": book.topics(load("docs/topics.toml")),
+        "topics.md": book.topics(load("notebooks/topics.toml")),
         "terms.md": book.terms(_sources.glossary(notebooks)),
     }.items():
         (source / name).write_text(text, encoding="utf-8")

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 ORDER = (
+    "Searching",
     "Running",
     "Results",
     "Models as parameters",
@@ -24,6 +25,7 @@ GROUPS = {
     "Results": ("Run", "Sweep", "Comparison", "Solution", "Enumeration", "Trace", "Choices",
                 "Explorer", "plots"),
     "Models as parameters": ("setup", "changes", "run_setup"),
+    "Searching": ("find", "Hits", "Hit"),
     "Values": ("models", "Model", "Catalogue", "axis", "Axis", "table", "Table", "register", "Token"),
     "Networks and faults": ("topology", "fault", "faults", "preset"),
     "Histories and checks": (

@@ -10,13 +10,14 @@ import importlib
 import os
 import sys
 import warnings
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from types import ModuleType
 from typing import Any, Literal, Self
 
 import numpy as np
 
 from distlab import _core
+from distlab._base.vocabulary import Idea, synonym
 from distlab._core import UnknownNameError
 
 HERE = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep  # of the package
@@ -64,11 +65,16 @@ def nearest(name: object, known: Iterable[str]) -> str | None:
         return None
 
 
-def unknown(what: str, name: object, known: Iterable[str]) -> UnknownNameError:
-    """An UnknownNameError that suggests the nearest known name, and lists all names if there are few."""
+def suggestion(name: object, known: Collection[str], ideas: Sequence[Idea] = ()) -> str:
+    """The end of a message about an unknown name: the known name for the same idea, or the nearest one."""
+    near, meaning = (ideas and synonym(name, known, ideas)) or (nearest(name, known), "")
+    return (f"; did you mean {near!r}?" if near else "") + (f" It is {meaning}." if meaning else "")
+
+
+def unknown(what: str, name: object, known: Iterable[str], ideas: Sequence[Idea] = ()) -> UnknownNameError:
+    """An UnknownNameError that suggests a known name, and lists all names if there are few."""
     known = list(known)
-    near = nearest(name, known)
-    hint = f"; did you mean {near!r}?" if near else ""
+    hint = suggestion(name, known, ideas)
     every = f" (known: {', '.join(known)})" if 0 < len(known) <= 12 else ""
     return UnknownNameError(f"{what} {short(name)} is not known{hint}{every}")
 

@@ -226,6 +226,15 @@ class Fields(tuple[Row, ...], Generic[Row]):
 _name: Callable[[Any], str] = itemgetter("name")  # by key, because the rows in older pickles are plain dicts
 
 
+def sections(fields: Sequence[Field], essentials: Sequence[str]) -> list[tuple[str, list[Field]]]:
+    """Parameters as help shows them: first, without a heading, those that matter most; then each group."""
+    by_name = {field.name: field for field in fields}
+    found = {"": [by_name.pop(name) for name in essentials]}
+    for field in by_name.values():
+        found.setdefault(field.group or ("other" if essentials else ""), []).append(field)
+    return [(heading, rows) for heading, rows in found.items() if rows]
+
+
 class DescribedModel(Protocol):
     """A `Model`, for the packages below `_inputs`, which cannot import that class."""
 
@@ -240,6 +249,8 @@ class DescribedModel(Protocol):
     outputs: Fields[TableSchema]
     bugs: Fields[Bug]
     theory_columns: tuple[str, ...]
+    essentials: tuple[str, ...]
+    _roles: dict[str, str]
 
     @property
     def doc(self) -> str: ...

@@ -16,17 +16,10 @@ from typing import NamedTuple
 
 from distlab._base.checks import short, unknown
 from distlab._base.descriptors import Column, DescribedModel, Field, TableSchema
+from distlab._base.vocabulary import METRICS, SETTINGS, synonym
 
 MEAN = ".mean"
 NOUNS = {"topology": ("service", "graph")}  # what a row of a table is, and what they are together
-USUAL = {  # what other tools call a setting: the column, and a remark
-    **dict.fromkeys(("latency", "service_time", "duration"), ("service", ", the time of its own work")),
-    **dict.fromkeys(("depends_on", "dependencies", "upstreams"), ("calls", "")),
-    **dict.fromkeys(("retries", "max_retries"), ("max_attempts", ", which counts the first attempt too")),
-    **dict.fromkeys(("threads", "pool_size"), ("workers", "")),
-    **dict.fromkeys(("instances", "pods"), ("replicas", "")),
-    "error_rate": ("error_probability", ""),
-}
 
 
 class Setting(NamedTuple):
@@ -97,8 +90,9 @@ def column_of(model: DescribedModel, tables: Sequence[Field], key: str) -> tuple
     if found:
         return tuple(found), next(iter(found.values()))
     known, where = [name for t in tables for name in settings_of(t)], " or ".join(t.name for t in tables)
-    if key in USUAL and USUAL[key][0] in known:
-        raise ValueError(f"a {noun(where)} has no setting {key}; use {''.join(USUAL[key])}")
+    if key not in model.fields and (own := synonym(key, known, SETTINGS)):
+        meaning = f", which is {own[1]}" if own[1] else ""
+        raise ValueError(f"a {noun(where)} has no setting {key}; use {own[0]}{meaning}")
     if key in model.fields:
         whole = NOUNS[where][1] if where in NOUNS else "model"
         raise ValueError(f"{key} is a parameter of the whole {whole}, not of one {noun(where)}")
@@ -196,7 +190,7 @@ def result(model: DescribedModel, name: str) -> Result:
         found = {o.name: columns[wanted] for o in outputs if wanted in (columns := results_of(o))}
         if found:
             return Result(tuple(found), row, next(iter(found.values())))
-    raise unknown(f"{row}: column", key, [name for output in outputs for name in results_of(output)])
+    raise unknown(f"{row}: column", key, [name for output in outputs for name in results_of(output)], METRICS)
 
 
 def column(model: DescribedModel, name: str) -> Column:

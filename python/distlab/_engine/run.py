@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
+from distlab._base.vocabulary import PARAMETERS
 from distlab._engine.unused import Unused
 from distlab._inputs import design
 from distlab._inputs import params as _params
@@ -147,7 +148,7 @@ def run_recipe(
     how = {word: given.pop(word) for word in WORDS if word in given and word not in model.fields}
     for word in given:
         if word not in model.fields and "." not in word:
-            raise unknown(f"recipe: {model.name}: parameter", word, [*model.fields.names, *WORDS])
+            raise unknown(f"recipe: {model.name}: parameter", word, [*model.fields.names, *WORDS], PARAMETERS)
     given, values = read(model, given) if read else (given, {})
     values |= {word: value_of(model, word, text) for word, text in given.items()}
     plan = design.plan(model, (), values)

@@ -6,7 +6,7 @@ descriptors.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import cached_property
 from inspect import Signature
 from typing import Any, SupportsIndex, overload
@@ -14,12 +14,15 @@ from typing import Any, SupportsIndex, overload
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, dotted, intervals, units
+from distlab._base import codes, dotted, intervals
 from distlab._base.aliases import Records
 from distlab._base.checks import RESERVED, integer, short, text_table, unknown, warn
 from distlab._base.descriptors import Column, Field, Fields, describe
 from distlab._base.late import public
+from distlab._base.vocabulary import METRICS, PARAMETERS, synonym
 from distlab._core import UnknownNameError
+from distlab._inputs.help_text import accepted as accepted  # noqa: PLC0414
+from distlab._inputs.help_text import default_of, docstring
 
 RUN_WORDS = ("seed", "keep", "trace", "budget", "token")
 ONE_RUN_WORDS = ("choices", "record", "ask")
@@ -33,8 +36,6 @@ OF_OTHERS = {  # arguments that people know from other libraries
     "random_state": "use seed=",
 }
 _cache: dict[str, Model] = {}
-
-_KINDS = {"double": "float", "table": "dl.table(...)", "flags": "set of names", "phrase": "str"}
 
 
 class _Doc:
@@ -150,8 +151,10 @@ class Model:
                 call = "dl.run" if name in ONE_RUN_WORDS else "dl.enumerate" if name == "runs_max" else call
                 raise UnknownNameError(f"{name} is an argument of {call}, not a parameter of {self.name}")
             if name in OF_OTHERS:
-                raise UnknownNameError(f"{self.name} has no parameter {name}; {OF_OTHERS[name]}")
-            raise unknown(f"{self.name}: parameter", name, self._by_name)
+                own = synonym(name, self._by_name, PARAMETERS)
+                hint = f" (did you mean {own[0]!r}?)" if own else ""
+                raise UnknownNameError(f"{self.name} has no parameter {name}{hint}; {OF_OTHERS[name]}")
+            raise unknown(f"{self.name}: parameter", name, self._by_name, PARAMETERS)
         return found
 
     def column(self, name: str) -> Column:
@@ -165,7 +168,7 @@ class Model:
             for wanted in (name, f"{name}_mean"):
                 if wanted in self._columns:
                     return self._columns[wanted]
-        raise unknown(f"{self.name}: column", name, self._columns)
+        raise unknown(f"{self.name}: column", name, self._columns, METRICS)
 
     def _output_name(self, name: Any) -> Any:
         """The name of the output table that "series" or "events" selects; any other name as it is."""
@@ -218,13 +221,13 @@ class Model:
 
         kind = Parameter.KEYWORD_ONLY
         call = [("seed", 1), ("keep", None), ("trace", False), ("budget", None), ("token", None)]
-        known = [(row.name, _default(row)) for row in self.fields]
+        known = [(row.name, default_of(row)) for row in self.fields]
         return Signature([Parameter(name, kind, default=value) for name, value in known + call])
 
     def docstring(self) -> str:
         """The help text: parameters with units, ranges and defaults, metrics, output tables, bugs,
         references."""
-        return _docstring(self)
+        return docstring(self)
 
     def __reduce__(self) -> tuple[object, ...]:
         return (_find_exact if self._exactly is self else find), (self.name,)
@@ -236,104 +239,6 @@ class Model:
         from distlab._pages.models import model_html
 
         return model_html(self)
-
-
-def _default(row: Field) -> Any:
-    value = row.default
-    if isinstance(value, list):
-        return frozenset(value)
-    return int(value) if row.type == "int" and value is not None else value
-
-
-def accepted(row: Field) -> str:
-    """The values that a parameter accepts, in words: type, unit and range, or choices, and None."""
-    kind, unit = row.type, row.unit
-    if kind == "choice":
-        text = "one of " + ", ".join(row.choices)
-    elif kind == "flags":
-        text = "a set of names from " + ", ".join(row.choices)
-    elif kind == "bool":
-        text = "True or False"
-    elif kind == "table":
-        columns = ", ".join(c.name for c in row.table.columns)
-        text = f"dl.table(...) or rows as text, with the columns {columns}"
-    elif kind == "model":
-        text = 'a model with its parameters: dl.setup(...) or text such as "queueing.station(servers=2)"'
-    elif kind == "phrase":
-        text = "text"
-    elif kind == "name":
-        text = "the name of the row"
-    elif kind == "list":
-        text = f'names or numbers of rows of {row.rows_of}, such as "a|b" or ["a", "b"]'
-    else:
-        what = {"int": "an integer", "double": "a number"}.get(kind, "a distribution")
-        text = what + (f" in {unit}" if unit else "")
-        if not np.isnan(row.min):
-            mean = "with a mean " if kind == "distribution" else ""
-            text += f" {mean}from {row.min:g} to {row.max:g}"
-    return text + (", or None (off)" if row.optional else "")
-
-
-def _show(value: float, row: Field) -> str:
-    return units.quantity(value, row.unit, row.display)
-
-
-def _field_lines(row: Field, wrap: Callable[[str, str, str], list[str]]) -> list[str]:
-    kind = "{" + ", ".join(row.choices) + "}" if row.type == "choice" else _KINDS.get(row.type, row.type)
-    default = _default(row)
-    if row.type in ("double", "int") and default is not None:
-        default = _show(default, row)
-    head = f"{row.name} : {kind}" + (f" [{row.unit}]" if row.unit else "")
-    lines = wrap(f"{head}, default {default}", "", "    ")
-    text = row.doc
-    if row.type not in ("choice", "bool"):
-        text += f" Accepts {accepted(row)}."
-    elif row.optional:
-        text += " None switches it off."
-    if row.applies:
-        text += f" Applies if {row.applies}."
-    if row.type in ("double", "int") and row.low < row.high:
-        text += f" Typical: {_show(row.low, row)} to {_show(row.high, row)}."
-    return lines + wrap(text, "    ", "    ")
-
-
-def _docstring(model: Model) -> str:
-    from textwrap import wrap as fold
-
-    def wrap(text: str, first: str, rest: str) -> list[str]:
-        return fold(text, 88, initial_indent=first, subsequent_indent=rest) or [first.rstrip()]
-
-    missing = f" Leaves out {model.leaves_out}." if model.leaves_out else ""
-    lines = [model.title.rstrip(".") + ".", "", *wrap(model.doc + missing, "", "")]
-    lines += ["", "Parameters", "----------"]
-    group = None
-    for row in model.fields:
-        if row.group and row.group != group:
-            group = row.group
-        lines += _field_lines(row, wrap)
-    lines += [
-        "",
-        "Returns",
-        "-------",
-        "Run",
-        "    With these columns, in SI units (*: a closed form is known):",
-        "",
-    ]
-    for metric in model.metrics:
-        every = [row.name for row in model.columns if row.metric == metric.name]
-        names = ", ".join(name + ("*" if name in model.theory_columns else "") for name in every)
-        unit = f" [{metric.unit}]" if metric.unit else ""
-        lines += wrap(f"{names}{unit}: {metric.doc}", "    ", "        ")
-    for title, rows in (("Output tables (keep=)", model.outputs), ("Planted bugs (bug=)", model.bugs)):
-        if rows:
-            lines += ["", "    " + title + ":", ""]
-        for one in rows:
-            lines += wrap(f"{one.name}: {one.doc}", "    ", "        ")
-    if model.example:
-        lines += ["", "Examples", "--------", *wrap(f">>> {model.example}", "", "...     ")]
-    if model.source:
-        lines += ["", "References", "----------", *wrap(model.source, "", "")]
-    return "\n".join(lines)
 
 
 class Family:
@@ -427,7 +332,8 @@ def models(text: str | None = None, /) -> Catalogue:
     Parameters
     ----------
     text : str, optional
-        Lists only models whose name or title contains this text.
+        Lists the models whose name or title contains this text, then the others that ``dl.find`` finds for
+        it. Part of a name with its dot, such as ``"queueing."``, lists only the former.
 
     Returns
     -------
@@ -438,9 +344,10 @@ def models(text: str | None = None, /) -> Catalogue:
         raise TypeError(f"dl.models: the text to search for must be a string, not {short(text)}")
     every = (find(name) for name in _core.models())
     wanted = (text or "").lower()
-    return Catalogue(
-        model for model in every if wanted in model.name.lower() or wanted in model.title.lower()
-    )
+    names = [model.name for model in every if wanted in model.name.lower() or wanted in model.title.lower()]
+    if wanted.strip() and not ("." in wanted and names):
+        names += [hit.name for hit in public("find")(text, kind="model", limit=None)]
+    return Catalogue(map(find, dict.fromkeys(names)))
 
 
 def register(address: int, /) -> Model:

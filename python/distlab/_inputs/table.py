@@ -16,6 +16,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import is_nan, pieces, short, unknown
 from distlab._base.descriptors import Field
+from distlab._base.vocabulary import SETTINGS
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -222,4 +223,4 @@ def check_columns(owner: str, columns: Mapping[str, object], known: Iterable[str
     """Check that the model knows every column of the table."""
     for name in columns:
         if name not in known:
-            raise unknown(f"{owner}: column", name, known)
+            raise unknown(f"{owner}: column", name, known, SETTINGS)

@@ -15,10 +15,12 @@ from distlab._base.checks import (
     boolean,
     check_budget,
     short,
+    suggestion,
     text_table,
     unknown,
     warn,
 )
+from distlab._base.vocabulary import METRICS
 from distlab._inputs import params as _params
 from distlab._inputs.choices import Choices
 from distlab._inputs.distribution import _numbers
@@ -57,7 +59,7 @@ class Metrics(dict):
         return self[name]
 
     def __missing__(self, name):
-        raise unknown(f"{self._model.name}: column", name, list(self))
+        raise unknown(f"{self._model.name}: column", name, list(self), METRICS)
 
     def __reduce__(self):
         return Metrics, (self._model, dict(self))
@@ -157,10 +159,7 @@ class Run(OneRow):
             raise AttributeError(name)
         if name in metrics:
             return metrics[name]
-        near = _core.nearest(name, list(metrics))
-        raise AttributeError(
-            f"run has no attribute or column {name!r}" + (f"; did you mean {near!r}?" if near else "")
-        )
+        raise AttributeError(f"run has no attribute or column {name!r}{suggestion(name, metrics, METRICS)}")
 
     def __getitem__(self, name):
         name = self.model.column(name).name

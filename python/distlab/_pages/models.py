@@ -6,7 +6,8 @@ import math
 from collections.abc import Iterable
 
 from distlab._base import units
-from distlab._base.descriptors import DescribedModel, Field
+from distlab._base.descriptors import DescribedModel, Field, sections
+from distlab._base.vocabulary import caution
 from distlab._pages.markup import Number, block, code, escape, fit, prose, quiet, table, unit_note
 
 
@@ -60,52 +61,75 @@ def _range(field: Field) -> str:
 def model_html(model: DescribedModel) -> str:
     """A model: description, parameters with unit, default and range, metrics, output tables, bugs and source.
 
-    If this is too long, the following is left out, in this order: descriptions of metrics, long descriptions
-    of parameters, all descriptions of parameters, and parameters after the fortieth.
+    The parameters that matter most come first, and keep their descriptions. If the whole is too long, the
+    following is left out, in this order: descriptions of metrics, descriptions of the other parameters, their
+    defaults and ranges, their conditions, and finally all but the first of each group.
     """
+    groups = sections(model.fields, model.essentials)
+    first = groups.pop(0)[1] if model.essentials else []
 
     def build(level: int) -> str:
-        docs = (10_000, 10_000, 100, 70, 45, 0, 0)[level]
-        story = (10_000, 900, 600, 500, 400, 300, 200)[level]
-        shown = list(model.fields)[: 40 if level == 6 else None]
-        rows, group = [], None
-        for field in shown:
-            if field.group and field.group != group:
-                group = field.group
-                if level < 5:
-                    rows.append((f"<i>{escape(group)}</i>", "", "", "")[: 4 if docs else 3])
-            default = units.value_text(field.default, field)
-            row = [code(field.name), escape(default, 60), _range(field) + unit_note(field)]
-            rows.append((*row, prose(field.doc, docs)) if docs else tuple(row))
-        head = ("parameter", "default", "accepts", "meaning")[: 4 if docs else 3]
-        more = len(model.fields) - len(shown)
-        rest = f"and {more} more parameters; " if more > 0 else ""
+        docs = (10_000, 10_000, 100, 60, 0, 0, 0, 0, 0)[level]
+        story = (10_000, 900, 600, 500, 400, 300, 300, 200, 200)[level]
+        rows = [_parameter(field, max(docs, 120)) for field in first]
+        listed = ""
+        for heading, fields in groups:
+            if level < 5:
+                rows += [(f"<i>{escape(heading)}</i>", "", "", "")] if heading else []
+                rows += [_parameter(field, docs) for field in fields]
+            else:
+                listed += _group(heading, fields, level == 5, (None, None, 8, 2)[level - 5])
         return block(
             f"<p><b>{escape(model.name)}</b>: {escape(model.title)}</p>",
             f"<p>{prose(model.doc, story)}.</p>",
-            table(head, rows),
+            table(("parameter", "default", "accepts", "meaning"), rows),
+            listed,
             _metrics(model, docs if level == 0 else 0),
             _extras(model, docs if level == 0 else 0),
-            quiet(f"for a first look: <code>{escape(model.example, 300)}</code>") if model.example else "",
+            quiet(f"for a first look: <code>{escape(model.example, 400)}</code>") if model.example else "",
             quiet(
-                f"{rest}full description: <code>help(dl.{escape(model.name)})</code>"
+                f"full description: <code>help(dl.{escape(model.name)})</code>"
                 + (f" · source: {escape(model.source, 300)}" if model.source and level < 5 else "")
             ),
         )
 
-    return fit(build, range(7))
+    return fit(build, range(9))
+
+
+def _parameter(field: Field, docs: int) -> tuple[str, ...]:
+    """The row of a parameter, with so many characters of its description."""
+    notes = caution("parameter", field.name) + (f" Applies if {field.applies}." if field.applies else "")
+    meaning = prose(field.doc, docs) + ("." if notes else "") if docs else ""
+    default = escape(units.value_text(field.default, field), 60)
+    return code(field.name), default, _range(field) + unit_note(field), meaning + escape(notes)
+
+
+def _group(heading: str, fields: list[Field], conditions: bool, most: int | None) -> str:
+    """The names of a group of parameters; with conditions, those that share one are listed together."""
+    names: dict[str | None, list[str]] = {}
+    for field in fields[:most]:
+        names.setdefault(field.applies if conditions else None, []).append(field.name)
+    parts = [
+        escape(", ".join(some)) + (f" <span class=q>(applies if {escape(when)})</span>" if when else "")
+        for when, some in names.items()
+    ]
+    more = len(fields) - len(fields[:most])
+    rest = f" and {more} more" if more else ""
+    return f"<p><i>{escape(heading or 'parameters')}</i>: {'; '.join(parts)}{rest}</p>"
 
 
 def _metrics(model: DescribedModel, docs: int) -> str:
     if not docs:
         names = ", ".join(code(m.name) for m in list(model.metrics)[:40])
-        return f"<p>metrics: {names}</p>"
+        notes = (f"{code(m.name)}:{text}" for m in model.metrics if (text := caution("metric", m.name)))
+        return f"<p>metrics: {names}</p>" + "".join(map(quiet, notes))
     closed = set(model.theory_columns)
     rows = [
         (
             code(m.name) + unit_note(m),
             escape(m.type) if m.type in ("histogram", "estimate") else "",
-            prose(m.doc, docs) + (" <i>closed form</i>" if _known(m.name, closed) else ""),
+            prose(m.doc + caution("metric", m.name), docs)
+            + (" <i>closed form</i>" if _known(m.name, closed) else ""),
         )
         for m in model.metrics
     ]
@@ -127,4 +151,7 @@ def _extras(model: DescribedModel, docs: int) -> str:
         ]
         if items:
             text += quiet(f"<code>{word}=</code> " + "; ".join(items))
+        if word == "keep":
+            roles = model._roles.items()
+            text += quiet("; ".join(f'<code>keep="{role}"</code> selects {code(one)}' for role, one in roles))
     return text

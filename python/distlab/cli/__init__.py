@@ -1,5 +1,5 @@
-"""The command line: `python -m distlab COMMAND`: list, describe, run, sweep, solve, whatif, gate,
-fit-scalability, miss-ratios, replay, check, check-schemas, search-schedules, maelstrom, drill, export,
+"""The command line: `python -m distlab COMMAND`: find, list, describe, run, sweep, solve, whatif,
+gate, fit-scalability, miss-ratios, replay, check, check-schemas, search-schedules, maelstrom, drill, export,
 config, doctor, notebooks, playground, guesses, new-model.
 
 Names and values are those of the library: `--arrival-rate 90` and `arrival_rate=90` set the same parameter,
@@ -67,6 +67,7 @@ def _show_warning(message: object, *_rest: object, **_more: object) -> None:
 
 
 COMMANDS = {
+    "find": "search models, parameters, metrics, presets, lessons and the glossary",
     "list": "the models",
     "describe": "a model: parameters with units, ranges and defaults, metrics, source",
     "run": "one run of a model",
@@ -148,6 +149,7 @@ def _dispatch(argv: list[str]) -> int:
             f"unknown command {command!r}{_near(command, COMMANDS)}; there are {', '.join(COMMANDS)}"
         )
     return {
+        "find": _find,
         "list": _list,
         "describe": _describe,
         "config": _config,
@@ -170,6 +172,7 @@ def _overview() -> None:
         f"usage: python -m distlab COMMAND ...\n\n{lines}\n\n"
         "Each command has --help; `run MODEL --help` lists the parameters of a model.\n\n"
         "examples:\n"
+        "  python -m distlab find retry storm\n"
         "  python -m distlab run queueing.station --arrival-rate 90\n"
         "  python -m distlab sweep queueing.station arrival_rate=10:95:18 servers=1,2 --plot wait.png"
     )
@@ -180,6 +183,12 @@ def _model_argument(text: str) -> Model:
     from distlab._inputs import model as _model
 
     return _model.find(text)
+
+
+def _find(argv: list[str]) -> int:
+    from distlab.cli import find
+
+    return find.command(argv)
 
 
 def _list(argv: list[str]) -> int:
@@ -194,7 +203,8 @@ def _list(argv: list[str]) -> int:
     models = [m for m in _model.models() if args.text.lower() in f"{m.name} {m.title}".lower()]
     if not models:
         raise Mistake(
-            f"no model has {args.text!r} in its name or title{_near(args.text, _model.models().names)}"
+            f"no model has {args.text!r} in its name or title (`{PROG} find` searches everything)"
+            f"{_near(args.text, _model.models().names)}"
         )
     write_rows(
         args.format,
@@ -218,6 +228,7 @@ def _describe(argv: list[str]) -> int:
                 "doc": model.doc,
                 "source": model.source,
                 "exact": model.exact,
+                "essentials": list(model.essentials),
                 "parameters": [_plain(f) for f in model.fields],
                 "metrics": [_plain(f) for f in model.metrics],
                 "columns": [_plain(f) for f in model.columns],

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import math
 import os
 from collections.abc import Mapping
@@ -15,7 +16,8 @@ from distlab import _core
 from distlab._base import cells, codes, dotted
 from distlab._base import units as _units
 from distlab._base.checks import is_nan, pieces
-from distlab._base.descriptors import Field
+from distlab._base.descriptors import Field, sections
+from distlab._base.vocabulary import PARAMETERS, caution, synonym
 from distlab._inputs import design, presets
 from distlab._inputs import model as _model
 from distlab._inputs.recipe import value_of
@@ -59,7 +61,9 @@ def command(name: str, argv: list[str]) -> int:
     if unknown:
         known = [s for a in parser._actions for s in a.option_strings]
         word = unknown[0].partition("=")[0]
-        raise Mistake(f"{name} {model.name} has no option {word}{_near(word, known)}")
+        own, meaning = synonym(word.lstrip("-"), model.fields.names, PARAMETERS) or ("", "")
+        hint = f", did you mean {_flag(own)!r}?" + (f" It is {meaning}." if meaning else "")
+        raise Mistake(f"{name} {model.name} has no option {word}{hint if own else _near(word, known)}")
     given = _given(model, args)
     _check_files(args)
     return (_run if name == "run" else _sweep)(model, given, args)
@@ -144,26 +148,24 @@ def _sweep_options(call: argparse._ArgumentGroup) -> None:
 
 
 def _model_options(parser: Parser, model: Model, name: str) -> None:
-    groups: dict[str, argparse._ArgumentGroup] = {}
-    for field in model.fields:
-        heading = field.group or "parameters"
-        if heading not in groups:
-            groups[heading] = parser.add_argument_group(heading)
-        unit = f" [{_units.field_unit(field)}]" if _units.field_unit(field) else ""
-        default = _units.value_text(field.default, field)
-        text = f"{field.doc}{unit} (default {default})".replace("%", "%%")
-        shape = "{" + ",".join(field.choices) + "}" if field.type == "choice" else "VALUE"
-        shape = "ROWS" if field.type == "table" else shape
-        shape += "[,...]" if name == "sweep" and shape != "ROWS" else ""
-        try:
-            groups[heading].add_argument(
-                "--" + field.name.replace("_", "-"),
-                dest=f"param {field.name}",
-                metavar=shape,
-                help=text,
-            )
-        except argparse.ArgumentError:
-            continue  # the flag is taken; name=value still sets it
+    for heading, fields in sections(model.fields, model.essentials):
+        group = parser.add_argument_group(heading or "parameters")
+        for field in fields:
+            unit = f" [{_units.field_unit(field)}]" if _units.field_unit(field) else ""
+            default = _units.value_text(field.default, field)
+            text = f"{field.doc}{unit} (default {default}){caution('parameter', field.name)}"
+            text += f" Applies if {field.applies}." if field.applies else ""
+            shape = "{" + ",".join(field.choices) + "}" if field.type == "choice" else "VALUE"
+            shape = "ROWS" if field.type == "table" else shape
+            shape += "[,...]" if name == "sweep" and shape != "ROWS" else ""
+            with contextlib.suppress(argparse.ArgumentError):  # the flag is taken; name=value still sets it
+                group.add_argument(
+                    _flag(field.name), dest=f"param {field.name}", metavar=shape, help=text.replace("%", "%%")
+                )
+
+
+def _flag(name: str) -> str:
+    return "--" + name.replace("_", "-")
 
 
 def _name(text: str) -> str:

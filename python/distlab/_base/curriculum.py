@@ -1,0 +1,83 @@
+"""The curriculum, the glossary, the titles of topics and the dictionary of settings, read from their files.
+
+A lesson may add to them in a file of its own beside the notebook: notebooks/curriculum.toml says how.
+"""
+
+from __future__ import annotations
+
+import functools
+import os
+import tomllib
+from pathlib import Path
+
+from distlab._base.aliases import JsonObject
+
+
+def folder() -> Path:
+    """The folder of notebooks: shipped inside the package, or the source tree around it."""
+    package = Path(__file__).resolve().parent.parent
+    tried = [package / "_notebooks", package.parent.parent / "notebooks"]
+    if os.environ.get("DISTLAB_NOTEBOOKS"):
+        tried.insert(0, Path(os.environ["DISTLAB_NOTEBOOKS"]))
+    for place in tried:
+        if (place / "curriculum.toml").is_file():
+            return place
+    names = " or ".join(str(place) for place in tried)
+    raise FileNotFoundError(
+        f"curriculum.toml is not in {names}; set DISTLAB_NOTEBOOKS to the folder that has it"
+    )
+
+
+@functools.lru_cache(maxsize=8)
+def _read(path: Path) -> JsonObject:
+    with path.open("rb") as file:
+        return tomllib.load(file)
+
+
+@functools.lru_cache(maxsize=8)
+def _own(home: Path) -> dict[str, JsonObject]:
+    """What lessons say in files of their own, by the path of the notebook."""
+    files = [path for path in sorted(home.glob("*/*.toml")) if path.with_suffix(".ipynb").is_file()]
+    return {path.with_suffix(".ipynb").relative_to(home).as_posix(): _read(path) for path in files}
+
+
+def lessons(home: Path | None = None) -> dict[str, JsonObject]:
+    """All lessons in their order, by id."""
+    return {name: dict(entry) for name, entry in _lessons(home or folder()).items()}
+
+
+@functools.lru_cache(maxsize=8)
+def _lessons(home: Path) -> dict[str, JsonObject]:
+    found = {}
+    for entry in _read(home / "curriculum.toml")["lesson"]:
+        own = _own(home).get(entry["path"], {})
+        entry = entry | own.get("lesson", {})
+        entry["terms"] = list(dict.fromkeys([*entry["terms"], *own.get("terms", {})]))
+        found[entry["id"]] = entry
+    return found
+
+
+def extras(home: Path | None = None) -> dict[str, JsonObject]:
+    """The guided notebooks that stand beside the lessons, by id."""
+    listed = _read((home or folder()) / "curriculum.toml").get("extra", [])
+    return {entry["id"]: dict(entry) for entry in listed}
+
+
+def glossary(home: Path | None = None) -> dict[str, JsonObject]:
+    """Every term by its key, in order."""
+    home = home or folder()
+    found = dict(_read(home / "glossary.toml"))
+    for own in _own(home).values():
+        found |= own.get("terms", {})
+    return dict(sorted(found.items()))
+
+
+def topics(home: Path) -> dict[str, str]:
+    """The title of each topic that lessons carry, by its tag."""
+    return _read(home / "topics.toml") if (home / "topics.toml").is_file() else {}
+
+
+def all_settings(home: Path) -> list[JsonObject]:
+    """The dictionaries of settings: the shared one, and those of single lessons."""
+    shared = [_read(home / "settings.toml")] if (home / "settings.toml").is_file() else []
+    return [*shared, *(own["settings"] for own in _own(home).values() if "settings" in own)]

@@ -1,0 +1,160 @@
+"""The names that models and other tools use for the same idea, and the names that have two meanings."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+
+# An idea maps each of its meanings to the names that have it, the most usual name first. A meaning completes
+# "NAME is ...". Names after a bar are never suggested, because no model uses them in this sense.
+Idea = Mapping[str, str]
+
+_RUN_LENGTH = {
+    "the length of the run in seconds": "duration | horizon runtime run_time sim_time seconds time until",
+    "the length of the run as a count, not a time": "jobs trials commands sagas transaction_count ops events "
+    "calls ids | requests transactions operations messages samples",
+}
+
+PARAMETERS: Sequence[Idea] = (
+    {
+        "the number of arrivals per second": "arrival_rate offered event_rate command_rate | request_rate "
+        "message_rate rate rps qps throughput traffic load",
+        "the number of operations per second if replies took no time": "client_rate",
+        "the number of writes per second": "write_rate",
+        "the number of reads per second": "read_rate",
+        "the number of requests per second at the peak": "peak_rate",
+        "a share of the capacity, not a rate": "offered_load utilisation | utilization rho",
+    },
+    _RUN_LENGTH,
+    {
+        "the unmeasured time at the start, in seconds": "warmup | warm_up warmup_time",
+        "the unmeasured share of the run, not a time": "warmup_fraction",
+    },
+    {
+        "the number of machines": "nodes servers brokers processes acceptors participants | members hosts "
+        "machines instances pods cluster_size num_nodes num_servers",
+        "a number of servers, or of copies of a key": "replicas",
+        "the number of copies of each key": "n replication_factor | rf copies",
+        "the number of followers, without the leader": "followers",
+        "the number of sites": "sites regions | datacenters",
+        "the number of shards": "shards",
+        "the number of jobs that can be in progress at once": "workers concurrency | pool_size",
+    },
+    {
+        "the number of attempts including the first, so one more than the retries": "max_attempts | attempts "
+        "tries max_tries",
+        "the number of attempts after the first": "retries | max_retries num_retries retry retry_count",
+        "the number of deliveries including the first": "max_deliveries | max_receive_count",
+    },
+    {"the wait before a retry": "backoff retry_delay redelivery_delay flush_retry_wait | retry_backoff"},
+    {
+        "the number of crashes per second": "crash_rate | failure_rate",
+        "the mean time to a crash, the inverse of a rate": "mttf crash_mttf container_mttf | mtbf",
+        "a probability, not a rate": "crash_probability step_crash",
+        "the time of one crash": "crash_at crash_time",
+    },
+    {"the time until a crashed node is back": "restart restart_time repair_time mttr | recovery_time"},
+    {"the time that the work takes": "service | service_time processing_time latency"},
+    {
+        "the time that a message takes in one direction": "delay | network_delay network_latency latency",
+        "the time there and back": "rtt | round_trip ping",
+    },
+    {"the probability that a message is lost": "loss request_loss | packet_loss loss_rate drop_rate"},
+    {"the probability that a call fails": "error_probability error_ratio | error_rate failure_probability"},
+    {"the time to wait for a reply": "timeout op_timeout | request_timeout"},
+    {"the number of clients": "clients producers writers | users vus"},
+    {
+        "the number of items that can wait": "queue buffer | queue_size queue_length queue_limit max_queue",
+        "the number of items that fit in all": "capacity | cache_size size",
+    },
+    {"the exponent of the popularity of keys": "zipf | key_skew zipf_exponent popularity"},
+    {"the lifetime of an entry": "ttl | time_to_live expiry max_age"},
+    {"the number of parts": "shards partitions | num_partitions"},
+    {"the number of replies that a read waits for": "r read_quorum"},
+    {"the number of replies that a write waits for": "w write_quorum"},
+    {"the share of reads": "read_fraction", "the share of writes, not of reads": "write_fraction"},
+)
+
+SETTINGS: Sequence[Idea] = (  # of a row of a table, such as a service
+    {"the time of its own work": "service", "the time of a whole call": "| latency duration"},
+    {"the services that it calls": "calls | depends_on dependencies upstreams"},
+    {"the number of its machines": "replicas | instances pods nodes servers"},
+    {"the number of calls that it serves at once": "workers | threads pool_size"},
+    *(idea for idea in PARAMETERS if idea is not _RUN_LENGTH),
+)
+
+METRICS: Sequence[Idea] = (
+    {
+        "the time from request to reply": "latency completion_time | response_time response sojourn duration",
+        "the latency of reads alone": "read_latency",
+        "the latency of writes alone": "write_latency",
+    },
+    {"the time spent waiting": "wait | waiting_time queue_time queueing_delay"},
+    {
+        "the work completed per second": "throughput transfer_rate | rps qps tps",
+        "the useful work completed per second": "goodput",
+    },
+    {
+        "the share that succeeds": "success_ratio availability | success_rate success",
+        "the share that fails": "error_ratio | error_rate errors failure_rate",
+    },
+    {"the share of time that is busy": "utilisation | utilization cpu busy"},
+    {"the share that hits": "hit_ratio | hit_rate hits", "the share that misses": "miss_ratio | miss_rate"},
+    {"the number of items that wait": "queue_length backlog | queue_depth queue"},
+    {"how far a replica is behind": "lag | replication_lag", "the age of what reads return": "staleness"},
+    {"the share of reads that are stale": "stale_fraction", "a number of reads, not a share": "stale_reads"},
+    {"the number of duplicates": "duplicates duplicated"},
+    {
+        "a count that includes first attempts": "attempts_per_request attempts amplification",
+        "a count without first attempts": "| retries",
+    },
+)
+
+SHARES = ("share", "fraction", "probability", "chance", "ratio")
+PART = re.compile(r"(?:(\w+)_)?(mean|max|p\d{2,3})|(mean|max|p\d{2,3})_(\w+)")
+
+TWO_MEANINGS = {
+    ("metric", "lost"): "a share of calls in links.rpc_ambiguity, and a count in other models",
+    ("metric", "admitted"): "requests per second in services.rate_limiter, and a count of interleavings in "
+    "transactions.engine",
+    ("metric", "linearizable"): "the share of histories that pass in check.linearizability, and a code in "
+    "other models, where 0 is yes",
+    ("parameter", "replicas"): "the copies of a key in caching.tier and sharding.hash_placement, and a "
+    "number of servers in other models",
+    ("parameter", "crashes"): "a limit on crashes in messaging.queue and lab.schedule_explorer, and their "
+    "number in other models",
+}
+
+
+def caution(kind: str, name: str) -> str:
+    """A sentence, after a space, for a parameter or metric whose name means something else in some models."""
+    meanings = TWO_MEANINGS.get((kind, name))
+    return f" The name has two meanings: {meanings}." if meanings else ""
+
+
+def synonym(name: object, known: Collection[str], ideas: Sequence[Idea]) -> tuple[str, str] | None:
+    """The known name for the idea of an unknown one, and its meaning if that is another (or else "")."""
+    if not isinstance(name, str) or len(name) > 200:
+        return None
+    name = name.lower().replace("-", "_")
+    parted = PART.fullmatch(name) if ideas is METRICS else None
+    base, endings = name, ["", "_mean"] if ideas is METRICS else [""]
+    if parted:
+        base, endings = parted[1] or parted[4] or "latency", [f"_{parted[2] or parted[3]}"]
+    for idea in ideas:
+        own = next((meaning for meaning, names in idea.items() if base in names.split()), None)
+        for meaning in dict.fromkeys([own, *idea]) if own else ():
+            names = idea[meaning].partition("|")[0].split()
+            if found := [one + end for one in names for end in endings if one + end in known]:
+                return found[0], "" if meaning == own else meaning
+    return next(((other, "") for other in _respelled(name) if other in known), None)
+
+
+def _respelled(name: str) -> list[str]:
+    """The other usual ways to name a share or a limit."""
+    stem, _, last = name.rpartition("_")
+    if last in SHARES:
+        return [f"{stem}_{word}" for word in SHARES]
+    if name.startswith("max_"):
+        return [f"{name[4:]}_max", f"{name[4:]}_limit"]
+    return [f"max_{stem}", f"{stem}_max", f"{stem}_limit"] if last in ("max", "limit") else []

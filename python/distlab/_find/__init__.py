@@ -1,0 +1,1 @@
+"""The search through models, parameters, metrics, presets, lessons and the glossary."""

@@ -1,0 +1,144 @@
+"""What `dl.find` returns: hits with a line that runs, as text and as HTML."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import json
+import textwrap
+from collections.abc import Callable, Iterator, Sequence
+from typing import overload
+
+from distlab._base.checks import short
+from distlab._find import switches
+from distlab._find.index import Entry
+from distlab._inputs.model import find
+from distlab._pages import markup
+
+KINDS = ("model", "parameter", "metric", "preset", "lesson", "term")
+WIDTH, TEXT_MAX = 100, 280  # characters of a line, and of a description
+ADVICE = 'Try fewer or more general words, such as "retry", "quorum" or "cache", or the name of a product.'
+
+
+class Hit:
+    """One thing that ``dl.find`` found.
+
+    Attributes
+    ----------
+    kind : str
+        "model", "parameter", "metric", "preset", "lesson" or "term".
+    name : str
+        Of a lesson, its id.
+    model : str or None
+        The name of the model that it belongs to, or of a lesson's main model.
+    text : str
+        Its title, description or definition.
+    """
+
+    def __init__(self, entry: Entry, words: frozenset[str]) -> None:
+        self.kind, self.name, self.text = entry.kind, entry.name, entry.text
+        self.model = entry.models[0] if entry.models else None
+        self._place, self._words = entry.place, words
+
+    @functools.cached_property
+    def line(self) -> str:
+        """A line of Python to start from, after ``import distlab as dl``.
+
+        For a parameter it is a run that changes it and sets the switches under which it applies.
+        """
+        if self.kind == "term":
+            return f'dl.find({_literal(self.name)}, kind="lesson")'
+        if self.kind == "lesson":
+            known = self.name.startswith("L")
+            return f'dl.lesson.start("{self.name}")' if known else f"dl.find({_literal(self.text)})"
+        run = f'dl.run("{self.model}"'
+        if self.kind == "model":
+            return find(self.name).example or f"{run})"
+        if self.kind == "preset":
+            return f'{run}, **dl.preset("{self.name}"))'
+        if self.kind == "metric":
+            return f'{run})["{self._column}"]'
+        if self._setting is None:
+            return f'dl.models()["{self.model}"].field("{self.name}")'
+        return run + "".join(f", {name}={_literal(value)}" for name, value in self._setting.items()) + ")"
+
+    @property
+    def _column(self) -> str:
+        return find(str(self.model)).column(self.name).name
+
+    @functools.cached_property
+    def _setting(self) -> switches.Setting | None:
+        return switches.setting_for(find(str(self.model)), self.name, self._words)
+
+    @property
+    def _title(self) -> str:
+        if self.kind in ("parameter", "metric", "preset"):
+            return f"{self.name} of {self.model}"
+        return f"{self.name} ({self._place})" if self.kind == "lesson" else self.name
+
+    @property
+    def _description(self) -> str:
+        applies = find(str(self.model)).field(self.name).applies if self.kind == "parameter" else None
+        unmet = f" Applies if {applies}." if applies and self._setting is None else ""
+        return textwrap.shorten(self.text, TEXT_MAX, placeholder=" ...") + unmet
+
+    def __repr__(self) -> str:
+        return f"<distlab hit: {self.kind} {self._title}>"
+
+
+def _literal(value: object) -> str:
+    return json.dumps(value, ensure_ascii=False) if isinstance(value, str) else repr(value)
+
+
+class Hits(Sequence[Hit]):
+    """The hits of ``dl.find``: by kind, the best of each kind first. Notebooks display them as a table."""
+
+    def __init__(self, hits: Sequence[Hit], text: str, notes: Sequence[str], more: int) -> None:
+        self._hits, self._text, self._notes, self._more = tuple(hits), text, list(notes), more
+
+    @property
+    def names(self) -> list[str]:
+        """The names of the hits."""
+        return [hit.name for hit in self]
+
+    def __len__(self) -> int:
+        return len(self._hits)
+
+    @overload
+    def __getitem__(self, key: int) -> Hit: ...
+    @overload
+    def __getitem__(self, key: slice) -> Sequence[Hit]: ...
+    def __getitem__(self, key: int | slice) -> Hit | Sequence[Hit]:
+        return self._hits[key]
+
+    def _groups(self) -> Iterator[tuple[str, Iterator[Hit]]]:
+        for kind, hits in itertools.groupby(self, lambda hit: hit.kind):
+            yield "Glossary" if kind == "term" else f"{kind.title()}s", hits
+
+    def _remarks(self, option: str = "limit=", listing: str = "dl.models()") -> list[str]:
+        if not self:
+            return [f"Nothing was found for {short(self._text)}.", ADVICE, f"{listing} lists all models."]
+        return self._notes + ([f"There are {self._more} more hits; see {option}."] if self._more else [])
+
+    def _as_text(self, line: Callable[[Hit], str], *names: str) -> str:
+        parts = []
+        for heading, hits in self._groups():
+            rows = [heading]
+            for hit in hits:
+                text = f"{hit._title}: {hit._description}"
+                rows += textwrap.wrap(text, WIDTH, initial_indent="  ", subsequent_indent="    ")
+                rows.append(f"      {line(hit)}")
+            parts.append("\n".join(rows))
+        return "\n\n".join(filter(None, [*parts, "\n".join(self._remarks(*names))]))
+
+    def __repr__(self) -> str:
+        return self._as_text(lambda hit: hit.line)
+
+    def _repr_html_(self) -> str:
+        rows = []
+        for heading, hits in self._groups():
+            for k, hit in enumerate(hits):
+                about = f"<b>{markup.escape(hit._title)}</b>: {markup.prose(hit._description)}"
+                line = f'<code style="white-space:pre-wrap">{markup.escape(hit.line)}</code>'
+                rows.append(("" if k else heading, f"{about}<br>{line}"))
+        return markup.block(markup.table((), rows), markup.quiet(markup.escape(" ".join(self._remarks()))))

@@ -1,0 +1,148 @@
+"""Everything that can be found, with the texts that describe it."""
+
+from __future__ import annotations
+
+import functools
+import tomllib
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+from distlab import _core
+from distlab._base import curriculum
+from distlab._find.words import Corpus, stems
+from distlab._inputs import presets
+from distlab._inputs.model import Model, find
+
+# How much a word counts, by where it stands.
+NAME, ALIAS, RELATED, PROSE = 1.0, 0.85, 0.6, 0.35
+WORDS = Path(__file__).with_name("words.toml")
+
+
+class Entry(NamedTuple):
+    """Something that can be found."""
+
+    kind: str
+    name: str
+    models: tuple[str, ...]  # that it belongs to, or that a lesson uses
+    text: str
+    place: str = ""  # of a lesson, its notebook; of a term, the lessons that use it
+
+
+Scores = dict[int, float]  # by the number of the entry
+Texts = Iterable[tuple[float, str]]
+
+
+class Index:
+    """The entries, and for each text the entries that it describes."""
+
+    def __init__(self, models: Iterable[Model], home: Path | None) -> None:
+        self.home = home
+        self.data = tomllib.loads(WORDS.read_text(encoding="utf-8"))
+        self.entries: list[Entry] = []
+        self.of_model: dict[str, int] = {}
+        self._uses: defaultdict[str, list[tuple[int, float]]] = defaultdict(list)
+        self._settings = _real_settings(home) if home else {}
+        for model in models:
+            self._add_model(model)
+        for entry, texts in (*self._presets(), *(_course(home) if home else ())):
+            self._add(entry, texts)
+        self.synonyms: dict[tuple[str, ...], list[tuple[str, ...]]] = {}
+        for line in self.data["synonyms"]:
+            asked, arrow, meant = line.partition("->")
+            others = list(map(stems, (meant if arrow else asked).split(",")))
+            for phrase in asked.split(","):
+                self.synonyms.setdefault(stems(phrase), []).extend(others)
+        self._texts = [*self._uses, *self.data["synonyms"]]
+        self.corpus = Corpus(self._texts)
+
+    def having(self, word: str) -> Scores:
+        """The entries that have a stem, each with the weight of the best place where it stands."""
+        return self._entries_of(self.corpus.containing(word), PROSE)
+
+    def called(self, words: tuple[str, ...]) -> Scores:
+        """The entries of which a name, title or the like consists of these stems."""
+        texts = frozenset.intersection(*map(self.corpus.containing, words)) if words else frozenset()
+        short = (k for k in texts if len(self._texts[k]) <= 30 * len(words))
+        return self._entries_of((k for k in short if stems(self._texts[k]) == words), RELATED)
+
+    def _entries_of(self, texts: Iterable[int], least: float) -> Scores:
+        uses = (use for k in texts for use in self._uses.get(self._texts[k], ()) if use[1] >= least)
+        return dict(sorted(uses))
+
+    def _add(self, entry: Entry, texts: Texts) -> None:
+        number = len(self.entries)
+        self.entries.append(entry)
+        for weight, text in texts:
+            self._uses[text].append((number, weight))
+
+    def _add_model(self, model: Model) -> None:
+        own = (model.name,)
+        self.of_model[model.name] = len(self.entries)
+        aliases = self.data["models"].get(model.name, "").split(",")
+        texts = [(NAME, model.leaf), (ALIAS, model.title), (RELATED, model.family), (PROSE, model.doc)]
+        self._add(Entry("model", model.name, own, model.title), texts + [(ALIAS, one) for one in aliases])
+        for field in model.fields:
+            choices = [(ALIAS, choice) for choice in field.choices if choice not in ("none", "off")]
+            real = [(RELATED, name) for name in self._settings.get((model.name, field.name), ())]
+            texts = [(NAME, field.name), (PROSE, field.doc), (PROSE, field.group or ""), *choices, *real]
+            if field.name == "bug":
+                texts = [(min(weight, RELATED), text) for weight, text in texts]
+            self._add(Entry("parameter", field.name, own, field.doc), texts)
+        for field in model.metrics:
+            self._add(Entry("metric", field.name, own, field.doc), [(NAME, field.name), (PROSE, field.doc)])
+
+    def _presets(self) -> Iterator[tuple[Entry, Texts]]:
+        for model, names in presets.BY_MODEL.items():
+            for name in names:
+                level = name.partition("_")[2].replace("_", " ")
+                text = self.data["presets"].get(name) or f"The isolation level {level} of this database."
+                yield Entry("preset", name, (model,), text), [(NAME, name), (RELATED, text)]
+
+
+def _real_settings(home: Path) -> dict[tuple[str, str], list[str]]:
+    """For a model and a parameter: the real systems that have such a setting, and their names for it."""
+    found: dict[tuple[str, str], list[str]] = {}
+    for source in curriculum.all_settings(home):
+        for family in source.keys() - {"call"}:
+            for leaf, parameters in source[family].items():
+                for name, rows in parameters.items():
+                    names = [text for row in rows for text in (row["system"], row["setting"])]
+                    found.setdefault((f"{family}.{leaf}", name), []).extend(names)
+    return found
+
+
+def _course(home: Path) -> Iterator[tuple[Entry, Texts]]:
+    """The lessons and the terms of the glossary."""
+    glossary, topics = curriculum.glossary(home), curriculum.topics(home)
+    lessons = curriculum.lessons(home) | curriculum.extras(home)
+    users: dict[str, list[str]] = {}
+    for name, lesson in lessons.items():
+        terms = [key for key in lesson.get("terms", ()) if key in glossary]
+        texts = [(NAME, lesson["title"]), (PROSE, lesson["question"]), (PROSE, lesson.get("decide", ""))]
+        texts += [(PROSE, text) for text in lesson.get("misconceptions", ())]
+        texts += [(RELATED, topics.get(tag, "")) for tag in lesson.get("topics", ())]
+        parents = {tag.rpartition(".")[0] for tag in lesson.get("topics", ()) if tag[-1].isalpha()}
+        texts += [(RELATED, topics[tag]) for tag in sorted(parents) if tag in topics]
+        for k, key in enumerate(terms):  # a lesson lists its main terms first
+            texts += [(max(ALIAS - 0.07 * k, RELATED), text) for text in (key, glossary[key]["name"])]
+            users.setdefault(key, []).append(name)
+        text = f"{lesson['title']}. {lesson['question']}".replace("?.", "?")
+        yield Entry("lesson", name, tuple(lesson.get("models", ())), text, lesson["path"]), texts
+    for key, term in glossary.items():
+        definition = " ".join(term["definition"].split())
+        entry = Entry("term", term["name"], (), definition, " ".join(users.get(key, ())))
+        yield entry, [(NAME, term["name"]), (NAME, key), (PROSE, definition)]
+
+
+def current() -> Index:
+    """The index of the models that are registered now, and of the lessons if the installation has them."""
+    try:
+        home = curriculum.folder()
+    except FileNotFoundError:
+        home = None
+    return _cached(tuple(map(find, _core.models())), home)
+
+
+_cached = functools.lru_cache(maxsize=1)(Index)

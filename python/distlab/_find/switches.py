@@ -1,0 +1,142 @@
+"""Find a short setting in which a parameter is changed and applies, and which gives no warning.
+
+The core says in words what is still wrong with a setting. Those words name the parameters to try next. A
+condition on a metric needs a run to tell, and a setting of causes.toml to make it hold.
+"""
+
+from __future__ import annotations
+
+import functools
+import heapq
+import itertools
+import re
+import tomllib
+from collections.abc import Collection, Iterator
+from fnmatch import fnmatchcase
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.descriptors import Field
+from distlab._engine import unused
+from distlab._engine.run import run
+from distlab._find.words import stems
+from distlab._inputs import design, example
+from distlab._inputs.model import Model
+
+Setting = dict[str, Any]
+CAUSES = Path(__file__).with_name("causes.toml")
+STEPS_MAX = 5_000_000  # of a run that tests a condition
+TRIES_MAX = 250  # settings that are tested for one parameter
+REFUSED, SWITCH = 300, 12  # a refusal and one more switch cost as much as so many characters of a complaint
+FAULTS = {
+    "crash": "kind=crash, target=random, time=1s, duration=1s",
+    "slow": "kind=slow, target=random, time=1s, duration=1s, amount=4",
+}
+
+
+def setting_for(model: Model, name: str, words: Collection[str]) -> Setting | None:
+    """Arguments of dl.run, or None if none were found. A choice that has one of the words is preferred."""
+    field = model.field(name)
+    values = list(_values(field, ""))
+    values.sort(key=lambda value: -sum(word in words for word in stems(str(value))))
+    listed = _causes().get(model.name, {}).items()
+    causes = [cause for names, cause in listed if any(fnmatchcase(name, one) for one in names.split())]
+    for base in (*causes[:1], {}):
+        starts = [base] if name in base else [{name: value} | base for value in values[:3]]
+        setting = _completed(model, starts)
+        if setting is not None and _holds(model, setting):
+            return setting
+    return None
+
+
+@functools.cache
+def _causes() -> dict[str, dict[str, Setting]]:
+    return tomllib.loads(CAUSES.read_text(encoding="utf-8"))
+
+
+def _holds(model: Model, setting: Setting) -> bool:
+    """Whether the conditions on metrics hold in a run."""
+    if not any(model.field(name).applies_by_result for name in setting if name != "keep"):
+        return True
+    with unused.collected() as complaints:
+        try:
+            run(model, budget=STEPS_MAX, **setting)
+        except _core.BudgetError:
+            return False
+    return not complaints
+
+
+def _completed(model: Model, starts: list[Setting]) -> Setting | None:
+    """One of these settings with the switches that it needs; the most promising one is extended first."""
+    order = itertools.count()
+    waiting = [(k, next(order), start) for k, start in enumerate(starts)]
+    for _ in range(TRIES_MAX):
+        if not waiting:
+            break
+        *_, setting = heapq.heappop(waiting)
+        complaint, cost = _complaint(model, setting)
+        if not complaint:
+            return setting
+        cost += SWITCH * len(setting)
+        for change in _changes(model, complaint, setting):
+            heapq.heappush(waiting, (cost, next(order), setting | change))
+    return None
+
+
+def _complaint(model: Model, setting: Setting) -> tuple[str, int]:
+    """What a run with this setting would be told before it starts, and how bad that is."""
+    params = {name: value for name, value in setting.items() if name != "keep"}
+    try:
+        plan = design.plan(model, (), params)
+    except ValueError as error:
+        return str(error), REFUSED
+    rows, kept = plan.rows.reshape(1), [setting["keep"]] if "keep" in setting else []
+    names = tuple(name for name in params if name in model._conditional)
+    texts = [condition for _, condition, _ in _core.inapplicable(model.name, rows, plan.pool, names, kept)]
+    texts += [text for text, _ in _core.warnings(model.name, rows, plan.pool)]
+    text = "; ".join(dict.fromkeys(texts))
+    return text, len(text)
+
+
+def _changes(model: Model, complaint: str, setting: Setting) -> Iterator[Setting]:
+    """Values for the parameters that a complaint names."""
+    named = dict.fromkeys(re.findall(r"\w+", re.sub(r"the measured \w+", "", complaint)))
+    for word in (word for word in named if word not in setting):
+        if word == "keep":
+            yield from ({"keep": name} for name in named if name in model.outputs)
+        elif word in model._by_name:
+            yield from ({word: value} for value in _values(model.field(word), complaint))
+
+
+def _values(field: Field, complaint: str) -> Iterator[Any]:
+    """Values of a parameter other than its default; those that the complaint names come first."""
+    named = re.findall(r"\w+", complaint)
+    values: list[Any] = []
+    if field.type == "bool":
+        values = [False, True]
+    elif field.type in ("choice", "flags"):
+        values = sorted(field.choices, key=lambda c: named.index(c) if c in named else len(named))
+        values = values[: max(3, sum(c in named for c in values))] if complaint else values
+    elif field.type == "table" and field.name == "faults":
+        kinds = next(column.choices for column in field.table.columns if column.name == "kind")
+        for kind in dict.fromkeys([*(kind for kind in named if kind in kinds), "crash", "slow"]):
+            values.append(FAULTS.get(kind, f"kind={kind}, target=random, time=1s, duration=1s"))
+    elif field.type in ("double", "int", "distribution"):
+        values = _numbers(field) + ([0] if complaint and field.min <= 0 else [])
+    if field.optional and complaint:
+        values.append(None)
+    return (value for value in dict.fromkeys(values) if value != field.default)
+
+
+def _numbers(field: Field) -> list[Any]:
+    """Values from the typical range, the middle first."""
+    if not np.isfinite([field.low, field.high]).all():
+        return []
+    points = example.values(field)
+    points = [points[k] for k in (len(points) // 2, len(points) // 4, -1, 0)]
+    if field.type == "distribution":
+        return [f"exponential({value:g})" for value in points if value > 0]
+    return [int(value) if value == int(value) else value for value in points]

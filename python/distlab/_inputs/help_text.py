@@ -1,0 +1,115 @@
+"""The help text of a model, and what each of its parameters accepts, in words."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.descriptors import DescribedModel, Field, sections
+from distlab._base.vocabulary import caution
+
+_KINDS = {"double": "float", "table": "dl.table(...)", "flags": "set of names", "phrase": "str"}
+
+
+def default_of(row: Field) -> Any:
+    """The default of a parameter as a call would give it."""
+    value = row.default
+    if isinstance(value, list):
+        return frozenset(value)
+    return int(value) if row.type == "int" and value is not None else value
+
+
+def accepted(row: Field) -> str:
+    """The values that a parameter accepts, in words: type, unit and range, or choices, and None."""
+    kind, unit = row.type, row.unit
+    if kind == "choice":
+        text = "one of " + ", ".join(row.choices)
+    elif kind == "flags":
+        text = "a set of names from " + ", ".join(row.choices)
+    elif kind == "bool":
+        text = "True or False"
+    elif kind == "table":
+        columns = ", ".join(c.name for c in row.table.columns)
+        text = f"dl.table(...) or rows as text, with the columns {columns}"
+    elif kind == "model":
+        text = 'a model with its parameters: dl.setup(...) or text such as "queueing.station(servers=2)"'
+    elif kind == "phrase":
+        text = "text"
+    elif kind == "name":
+        text = "the name of the row"
+    elif kind == "list":
+        text = f'names or numbers of rows of {row.rows_of}, such as "a|b" or ["a", "b"]'
+    else:
+        what = {"int": "an integer", "double": "a number"}.get(kind, "a distribution")
+        text = what + (f" in {unit}" if unit else "")
+        if not np.isnan(row.min):
+            mean = "with a mean " if kind == "distribution" else ""
+            text += f" {mean}from {row.min:g} to {row.max:g}"
+    return text + (", or None (off)" if row.optional else "")
+
+
+def _show(value: float, row: Field) -> str:
+    return units.quantity(value, row.unit, row.display)
+
+
+def _field_lines(row: Field, wrap: Callable[[str, str, str], list[str]]) -> list[str]:
+    kind = "{" + ", ".join(row.choices) + "}" if row.type == "choice" else _KINDS.get(row.type, row.type)
+    default = default_of(row)
+    if row.type in ("double", "int") and default is not None:
+        default = _show(default, row)
+    head = f"{row.name} : {kind}" + (f" [{row.unit}]" if row.unit else "")
+    lines = wrap(f"{head}, default {default}", "", "    ")
+    text = row.doc + caution("parameter", row.name)
+    if row.type not in ("choice", "bool"):
+        text += f" Accepts {accepted(row)}."
+    elif row.optional:
+        text += " None switches it off."
+    if row.applies:
+        text += f" Applies if {row.applies}."
+    if row.type in ("double", "int") and row.low < row.high:
+        text += f" Typical: {_show(row.low, row)} to {_show(row.high, row)}."
+    return lines + wrap(text, "    ", "    ")
+
+
+def docstring(model: DescribedModel) -> str:
+    """The whole help text."""
+    from textwrap import wrap as fold
+
+    def wrap(text: str, first: str, rest: str) -> list[str]:
+        return fold(text, 88, initial_indent=first, subsequent_indent=rest) or [first.rstrip()]
+
+    missing = f" Leaves out {model.leaves_out}." if model.leaves_out else ""
+    lines = [model.title.rstrip(".") + ".", "", *wrap(model.doc + missing, "", "")]
+    for group, rows in sections(model.fields, model.essentials):
+        heading = f"Parameters: {group}" if group else "Parameters"
+        lines += ["", heading, "-" * len(heading)]
+        lines += [line for row in rows for line in _field_lines(row, wrap)]
+    lines += [
+        "",
+        "Returns",
+        "-------",
+        "Run",
+        "    With these columns, in SI units (*: a closed form is known):",
+        "",
+    ]
+    for metric in model.metrics:
+        every = [row.name for row in model.columns if row.metric == metric.name]
+        names = ", ".join(name + ("*" if name in model.theory_columns else "") for name in every)
+        unit = f" [{metric.unit}]" if metric.unit else ""
+        lines += wrap(f"{names}{unit}: {metric.doc}{caution('metric', metric.name)}", "    ", "        ")
+    for title, rows in (("Output tables (keep=)", model.outputs), ("Planted bugs (bug=)", model.bugs)):
+        if rows:
+            lines += ["", "    " + title + ":", ""]
+        for one in rows:
+            lines += wrap(f"{one.name}: {one.doc}", "    ", "        ")
+        if rows is model.outputs and model._roles:
+            selected = (f'keep="{role}" selects {name}' for role, name in model._roles.items())
+            lines += ["", *wrap(", and ".join(selected) + ".", "    ", "    ")]
+    if model.example:
+        lines += ["", "Examples", "--------", *wrap(f">>> {model.example}", "", "...     ")]
+    if model.source:
+        lines += ["", "References", "----------", *wrap(model.source, "", "")]
+    return "\n".join(lines)
