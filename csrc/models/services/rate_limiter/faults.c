@@ -46,7 +46,7 @@ static void count_pairs(simulation *s, int64_t now)
     o->counted = now;
 }
 
-static int strike(void *self, dlab_faults *plan, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *plan, const dlab_fault *fault, bool begins)
 {
     simulation *s = self;
     outages *o = s->outages;
@@ -92,7 +92,7 @@ int dlab_rate_limiter_open_faults(simulation *s)
                                    .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_ISOLATE,
                                    .now = fault_time,
                                    .at = schedule_fault,
-                                   .strike = strike };
+                                   .strike = inject };
     outages *o = s->outages = dlab_alloc(ctx, 1, sizeof *o);
     if (o == NULL || dlab_scheduler_open(&o->scheduler, ctx->arena.memory, &ctx->err)) return ctx->err.code;
     o->of = dlab_alloc(ctx, nodes + 1, sizeof *o->of);

@@ -84,8 +84,7 @@ typedef struct simulation {
     dlab_intervals intervals;
     load_row load;
     struct outages *outages; /* NULL: there are no faults */
-    double
-        pair_time; /* with faults: measured time that ordered pairs of nodes can gossip */
+    double pair_time;        /* with faults: measured time that ordered pairs of nodes can gossip */
 } simulation;
 
 /* The nodes of a fault plan. A store comes last. */
