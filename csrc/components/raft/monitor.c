@@ -29,9 +29,11 @@ const dlab_field dlab_raft_metric_fields[] = {
     DLAB_FIELD(dlab_raft_metrics, leaders, DLAB_COUNTED, .doc = "Number of times a server became leader."),
     DLAB_FIELD(dlab_raft_metrics, terms, DLAB_COUNTED, .doc = "Highest term."),
     DLAB_FIELD(dlab_raft_metrics, commits, DLAB_COUNTED, .doc = "Highest commit index."),
-    DLAB_FIELD(dlab_raft_metrics, lost, DLAB_COUNTED,
-               .doc = "Clients whose last acknowledged write is missing at the end from the most up-to-date "
-                      "log, in memory or on the disk of a stopped server."),
+    DLAB_FIELD(
+        dlab_raft_metrics, lost, DLAB_COUNTED,
+        .doc =
+            "Number of clients whose last acknowledged write is missing at the end from the most up-to-date "
+            "log, in memory or on the disk of a stopped server."),
     DLAB_FIELD(dlab_raft_metrics, stale_reads, DLAB_COUNTED,
                .doc =
                    "Reads that missed a write that had been acknowledged, to any client, before they began."),

@@ -27,8 +27,10 @@ const dlab_field dlab_staleness_fields[] = {
                .doc =
                    "Fraction of reads that missed a write that had been acknowledged, to any client, before "
                    "they began. Reads without such a write do not count."),
-    DLAB_FIELD(dlab_staleness, lost, DLAB_COUNTED,
-               .doc = "Acknowledged writes that no read can return: an older write has the newer version."),
+    DLAB_FIELD(
+        dlab_staleness, lost, DLAB_COUNTED,
+        .doc =
+            "Number of acknowledged writes that no read can return: an older write has the newer version."),
     DLAB_END,
 };
 

@@ -73,7 +73,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("drift", "protocol != single or backoff or result.timeouts"),
     DLAB_WHEN_INSTEAD("skew clock_error", DLAB_READS_NO_WALL_CLOCK),
     DLAB_WHEN_INSTEAD("clock_spread", "drift"),
-    DLAB_WHEN("stop_on_violation", "result.violations"),
+    DLAB_WHEN("stop_on_violation", "result.violations or bug != none or result.fault_count"),
     DLAB_WHEN("check_history", "protocol != single"),
     DLAB_WHEN_END,
 };

@@ -74,7 +74,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("recoverable", "misdirect or crash_corrupt or faults.kind = disk_rot"),
     DLAB_WHEN_INSTEAD("skew clock_error", DLAB_READS_NO_WALL_CLOCK),
     DLAB_WHEN_INSTEAD("clock_spread", "drift"),
-    DLAB_WHEN("stop_on_violation", "result.violations"),
+    DLAB_WHEN("stop_on_violation", "result.violations or bug != none or " DISTURBED),
     DLAB_WHEN_END,
 };
 
