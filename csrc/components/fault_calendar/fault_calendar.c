@@ -136,7 +136,7 @@ static bool is_one_of(const dlab_fault_change *fault, uint32_t kinds)
     return (kinds >> fault->blow.kind & 1u) != 0;
 }
 
-bool dlab_cursor_strikes(const dlab_fault_cursor *c, uint32_t kinds, uint32_t node)
+bool dlab_cursor_has_fault(const dlab_fault_cursor *c, uint32_t kinds, uint32_t node)
 {
     for (size_t k = 0; k < c->count; k++)
         if (active(c, k)->blow.victim == node && is_one_of(active(c, k), kinds)) return true;

@@ -79,12 +79,12 @@ static inline void dlab_cursor_seek(dlab_fault_cursor *c, int64_t now)
 }
 
 /* Is the node the victim of a fault of one of these kinds? */
-bool dlab_cursor_strikes(const dlab_fault_cursor *c, uint32_t kinds, uint32_t node);
+bool dlab_cursor_has_fault(const dlab_fault_cursor *c, uint32_t kinds, uint32_t node);
 
 /* Is the node crashed or paused? */
 static inline bool dlab_cursor_stops(const dlab_fault_cursor *c, uint32_t node)
 {
-    return c->count > 0 && dlab_cursor_strikes(c, DLAB_KINDS_STOP, node);
+    return c->count > 0 && dlab_cursor_has_fault(c, DLAB_KINDS_STOP, node);
 }
 
 /* Is it crashed or paused until the end of the run? */

@@ -224,7 +224,7 @@ const dlab_model dlab_clocks_id_generator = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.id_generator",
-    .headline = "x=rows:10000:100000000 y=pages_dirtied by=scheme:uuid4|uuid7 ids=10000 reps=3",
+    .headline = "x=rows:10000:100000000 y=pages_dirtied by=scheme:uuid4|uuid7 scheme=uuid4 ids=10000 reps=3",
     .essentials = "scheme generators arrival_rate skew rollback rows",
     .title = "Ids from many generators: unique, in order, and cheap to index",
     .doc = "Snowflake, ULID, UUIDv4, UUIDv7, a database sequence or plain random bits, from many generators "

@@ -234,7 +234,7 @@ static void arrive(machine *m, uint32_t at, uint32_t message)
 {
     computation_process *p = &m->processes[at];
     const bool stopped = dlab_cursor_stops(&m->c->faults, at);
-    if (stopped && dlab_cursor_strikes(&m->c->faults, DLAB_KINDS_CRASH, at)) {
+    if (stopped && dlab_cursor_has_fault(&m->c->faults, DLAB_KINDS_CRASH, at)) {
         drop_message(m, m->scheduler.now, message, DLAB_DROP_DOWN);
         return;
     }

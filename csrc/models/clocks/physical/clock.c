@@ -126,7 +126,7 @@ static int finish(dlab_synced_clock *k, int64_t now)
     k->ends_at = INT64_MAX;
     k->begins_at = dlab_clock_after(&k->clock, k->began, d->interval);
     if (k->begins_at <= now) k->begins_at = now + 1;
-    if (dlab_cursor_strikes(&k->faults, DLAB_KINDS_STOP | 1u << DLAB_FAULT_ISOLATE, k->node))
+    if (dlab_cursor_has_fault(&k->faults, DLAB_KINDS_STOP | 1u << DLAB_FAULT_ISOLATE, k->node))
         return DLAB_CLOCK_CHANGED;
     if (d->p->sync == DLAB_SYNC_GPS) {
         const int64_t left = dlab_clock_leftover(clocks, d->ctx, k->node, ++k->syncs);

@@ -29,12 +29,16 @@ int dlab_clocks_physical_theory(const params *p, double *values, dlab_ctx *ctx)
         dlab_explain_nan(ctx, "inversions",
                          "several clocks with constant offsets (no drift, jumps, loss or random queueing), "
                          "and writes that take a constant time");
+        /* A timestamp from before the first synchronisation beats all others until true time has passed
+         * it. */
+        const bool passed = isinf(interval) || p->warmup > interval + fabs(p->discipline.clocks.skew);
+        dlab_assume(ctx, passed, "lost_updates", "a warmup longer than sync_interval and skew together");
         dlab_explain_nan(ctx, "lost_updates",
                          "clocks with constant offsets (no drift, jumps, loss, random queueing or GPS), an "
                          "exponential write_gap, and writes that take no time");
         const dlab_order_theory exact = dlab_order_theory_of(&p->order, &p->discipline, p->nodes, ctx->pool);
         values[3] = exact.inversions;
-        values[4] = exact.lost_updates;
+        values[4] = passed ? exact.lost_updates : NAN;
         values[5] = exact.latency;
         values[6] = exact.throughput;
     }

@@ -10,8 +10,8 @@ static bool is_troubled(const dlab_fault_cursor *faults, int32_t kind, uint32_t 
     if (kind == TROUBLE_LINK_CUT)
         return dlab_cursor_cuts(faults, PROCESS_NODE, node_of(observer)) ||
                dlab_cursor_stops(faults, node_of(observer));
-    return dlab_cursor_strikes(faults, kind == TROUBLE_CRASH ? DLAB_KINDS_CRASH : DLAB_KINDS_PAUSE,
-                               PROCESS_NODE);
+    return dlab_cursor_has_fault(faults, kind == TROUBLE_CRASH ? DLAB_KINDS_CRASH : DLAB_KINDS_PAUSE,
+                                 PROCESS_NODE);
 }
 
 int dlab_failure_detector_planned(run_state *w, int32_t kind, uint32_t observer, spans *found)

@@ -60,7 +60,7 @@ static const dlab_field event_columns[] = {
 
 static const dlab_table output_tables[] = {
     { .name = "informed",
-      .doc = "Share of the nodes that know the rumour, after each round.",
+      .doc = "Share of the nodes that know the rumour, after each round. For membership, keep views.",
       .columns = dlab_informed_columns,
       .row_size = sizeof(dlab_informed_row),
       .series = true },

@@ -47,7 +47,7 @@ int dlab_swim_release(dlab_swim *s, uint32_t node)
 static int change_node(dlab_swim *s, uint32_t node)
 {
     dlab_swim_node *n = &s->nodes[node];
-    const bool crashed = dlab_cursor_strikes(&s->faults, DLAB_KINDS_CRASH, node);
+    const bool crashed = dlab_cursor_has_fault(&s->faults, DLAB_KINDS_CRASH, node);
     if (s->running[node]) dlab_swim_count_questions(s, node);
     n->paused = dlab_cursor_stops(&s->faults, node);
     if (crashed && s->running[node]) {

@@ -279,6 +279,11 @@ static uint32_t role(const dlab_core *core, uint32_t node)
     return node;
 }
 
+static const char *node_name(const dlab_core *core, uint32_t node)
+{
+    return core->schema->roles[role(core, node)];
+}
+
 dlab_core dlab_reliable_channel_core(dlab_reliable_channel *c)
 {
     for (c->capacity = 16; c->capacity < 4 * c->window;) c->capacity *= 2;
@@ -297,5 +302,6 @@ dlab_core dlab_reliable_channel_core(dlab_reliable_channel *c)
         .observe = observe,
         .check = check_invariants,
         .role = role,
+        .node_name = node_name,
     };
 }

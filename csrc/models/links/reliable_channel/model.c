@@ -63,10 +63,10 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, exchange, .dflt = 4, .min = 1, .max = DLAB_GENERALS_MESSAGES_MAX, .low = 1, .high = 8,
                .group = "Two generals", .when = "protocol = two_generals",
                .doc = "Number of messages: the plan, its confirmation, the confirmation of that, and so on."),
-    DLAB_FIELD(
-        params, faults, .table = &dlab_faults_table, .group = "Faults", .when = TRANSFERS,
-        .doc = "Crashes, pauses and faults of the link. The sender is node 0 and the receiver node 1. Both "
-               "resume after a crash; the transfer is given up after 10,000 timeouts without progress."),
+    DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults", .when = TRANSFERS,
+               .doc =
+                   "Crashes, pauses and faults of the link. Node 0 is `sender` and node 1 `receiver`. Both "
+                   "resume after a crash; the transfer is given up after 10,000 timeouts without progress."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.05, .low = 0.01, .high = 1, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,

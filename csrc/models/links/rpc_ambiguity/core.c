@@ -22,6 +22,11 @@ static uint32_t role(const dlab_core *core, uint32_t node)
     return node == 1 ? DLAB_RPC_ROLE_BROKER : DLAB_RPC_ROLE_WORKER;
 }
 
+static const char *node_name(const dlab_core *core, uint32_t node)
+{
+    return core->schema->roles[role(core, node)];
+}
+
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
     const dlab_rpc *rpc = core->config;
@@ -138,6 +143,7 @@ int dlab_rpc_open(dlab_rpc *rpc, const dlab_rpc_params *params, int64_t calls, d
                          .observe = observe,
                          .check = check_invariants,
                          .role = role,
+                         .node_name = node_name,
                          .lane = lane };
     return DLAB_OK;
 }

@@ -30,7 +30,10 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, think_time, DLAB_TIME, .text = "1s", .low = 0.01, .high = 10,
                .doc = "Time from the end of a call to the next one."),
     DLAB_GROUP(params, rpc, dlab_rpc_fields),
-    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults",
+               .doc =
+                   "What goes wrong and when. Node 0 is `client` and node 1 `server`; with a queue or log, "
+                   "node 1 is `broker` and node 2 `worker`."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 10, .low = 0.1, .high = 100, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,

@@ -1,4 +1,4 @@
-"""Fault plans of clocks.physical."""
+"""Fault plans of clocks.physical, and clocks that begin far off."""
 
 import pytest
 
@@ -25,3 +25,10 @@ def test_a_fault_moves_one_clock(fault, offset):
     plan = f"kind={fault}, node=1, time=200s"
     run = dl.run(MODEL, drift=0, sync_interval=None, duration=300, faults=plan, keep="series")
     assert list(run.table("series")["offset"][-5:]) == pytest.approx([0, offset, 0, 0, 0])
+
+
+def test_the_closed_form_of_lost_updates_needs_a_warmup_that_outlasts_the_skew():
+    how = {"drift": 0, "queueing": None, "path_asymmetry": 0.5, "skew": 250, "seed": 1}
+    assert "skew" in dl.run(MODEL, **how).why_no_theory("lost_updates")
+    run = dl.run(MODEL, **how, warmup=400)
+    assert run.lost_updates == pytest.approx(run.theory["lost_updates"], rel=0.15)

@@ -19,7 +19,9 @@ def test_the_series_adds_up_to_the_metrics():
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS[:3])
-@pytest.mark.parametrize("fault", ["crash, node=0", "crash, node=1", "pause, node=1", "partition"])
+@pytest.mark.parametrize(
+    "fault", ["crash, node=sender", "crash, node=receiver", "pause, node=1", "partition"]
+)
 @pytest.mark.parametrize("time", [0, 0.2])
 def test_an_outage_of_two_seconds_costs_two_seconds(protocol, fault, time):
     how = {"protocol": protocol, "loss": 0, "payload": 5e5}

@@ -5,7 +5,7 @@ static void change_worker(job *j, uint32_t worker)
 {
     job_worker *w = &j->workers[worker];
     w->stopped = dlab_cursor_stops(&j->planned, worker);
-    if (w->task != NOBODY && dlab_cursor_strikes(&j->planned, DLAB_KINDS_CRASH, worker))
+    if (w->task != NOBODY && dlab_cursor_has_fault(&j->planned, DLAB_KINDS_CRASH, worker))
         dlab_dag_crash(j, worker);
     dlab_dag_set_speed(j, worker, w->stopped ? 0 : 1 / dlab_cursor_slowdown(&j->planned, worker));
     if (w->stopped && w->idle) dlab_dag_set_idle(j, worker, false);
