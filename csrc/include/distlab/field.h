@@ -113,7 +113,7 @@ typedef struct dlab_field {
                               to a name, the value decides: a number, one of the choices, or other text */
 } dlab_field;
 
-/* A parameter applies if it can change a result. Its condition, such as "breaker != off and (faults or
+/* A parameter applies if it can change a result. Its condition, such as "breaker != none and (faults or
  * loss)", gives the sentence in the help, the warning, and the controls that pages hide. Tests are joined by
  * `and`, `or` and parentheses, and `not` may stand before a test:
  *
@@ -125,6 +125,10 @@ typedef struct dlab_field {
  *     faults.kind = crash     the test holds for a row of this table; after `not`, for no row
  *     keep = series           this output table is kept
  *     result.retries          a test of a metric, for what depends on the course of a run
+ *
+ * Two whole conditions are false in every run: "search", of a field that only a search of schedules reads,
+ * and "never: WORDS", of a component's field that this model has no use for; the words say what it would
+ * need.
  *
  * A test of a parameter also holds if it holds for a table row that has a column of that name. In a
  * component, names are written without its prefix. */

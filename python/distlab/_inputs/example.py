@@ -22,14 +22,20 @@ def headline(about: ModelDescriptor) -> tuple[str | None, str | None, dict[str, 
     return pairs.pop("x", "").partition(":")[0] or None, pairs.pop("y", None), pairs
 
 
-def values(field: Field, span: str = "") -> list[float]:
-    """Points over `span` (low:high) or the typical range of a parameter, with two significant digits."""
-    low, high = map(float, span.split(":")) if span else (float(field.low), float(field.high))
+def values(field: Field, ends: str = "") -> list[float]:
+    """Points over `ends` (low:high) or the typical range of a parameter, with two significant digits."""
+    low, high = map(float, ends.split(":")) if ends else (float(field.low), float(field.high))
     spread = np.geomspace if field.log_scale and low > 0 else np.linspace
     points = [float(f"{value:.2g}") for value in spread(low, high, POINTS)]
     if field.type == "int":
         points = [round(value) for value in points]
     return sorted({min(max(value, low), high) for value in points})
+
+
+def span(about: ModelDescriptor, name: str) -> str:
+    """The range (low:high) that the headline gives this parameter as its axis; empty if it gives none."""
+    axis, _, ends = _parts(about).get("x", "").partition(":")
+    return ends if axis == name else ""
 
 
 def code(about: ModelDescriptor) -> str:
@@ -38,7 +44,7 @@ def code(about: ModelDescriptor) -> str:
     if x is None:
         return ""
     fields = {field.name: field for field in about.params}
-    listed = ", ".join(f"{value:g}" for value in values(fields[x], _parts(about)["x"].partition(":")[2]))
+    listed = ", ".join(f"{value:g}" for value in values(fields[x], span(about, x)))
     by, _, lines = _parts(about).get("by", "").partition(":")
     more = f", {by}=[{', '.join(map(_literal, lines.split('|')))}]" if by else ""
     more += "".join(f", {name}={_literal(text)}" for name, text in rest.items() if name != by)

@@ -9,7 +9,7 @@ from distlab import _core
 from distlab._base import codes, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column, Field
-from distlab._inputs.example import values
+from distlab._inputs.example import span, values
 from distlab._inputs.model import Model, accepted
 
 NUMBERS = ("double", "int")
@@ -85,7 +85,7 @@ def entry(model: Model) -> JsonObject:
         "columns": [_column(c) for c in model.columns if c.part != "se"],
         "theory": list(model.theory_columns),
         "x": x,
-        "xs": values(model.field(x)) if x else [],
+        "xs": values(model.field(x), span(model._about, x)) if x else [],
         "y": model.column(y).name,
         "set": better,
         "trace": {k: v for k, v in schema.items() if v} if schema else None,

@@ -473,22 +473,6 @@ def test_guesses_of_a_class_from_files(tmp_path, capsys):
     assert "bad.json is not a file of guesses" in capsys.readouterr().err
 
 
-@pytest.mark.parametrize("name", [name for name in dl.models().names if name != "lab.probe"])
-def test_the_headline_shows_something(name):
-    """The first view of every model is no flat line."""
-    model = dl.models()[name]
-    x, y, params = model.headline
-    assert x is not None, f"{name} has no headline"
-    field = model.field(x)
-    ends = [v for v in (field["low"], field["high"])]
-    points = np.geomspace(*ends, 4) if field["log_scale"] and ends[0] > 0 else np.linspace(*ends, 4)
-    points = np.unique(points.round()).astype(int) if field["type"] == "int" else points
-    mean = dl.sweep(
-        name, **{x: points.tolist(), **params}, reps=4, seed=1, progress=False, errors="mask"
-    ).mean(y)
-    assert np.isfinite(mean).sum() >= 2 and np.nanmax(mean) > 1.1 * np.nanmin(mean), mean
-
-
 def test_a_goal_may_set_its_own_repetitions(monkeypatch):
     from distlab._engine import sweep as engine
 

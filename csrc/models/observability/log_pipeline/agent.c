@@ -111,7 +111,8 @@ void dlab_log_agent_advance(dlab_log_agent *a, double time)
     }
 }
 
-void dlab_log_agent_strike(dlab_log_agent *a, const dlab_faults *faults, const dlab_fault *fault, bool begins)
+void dlab_log_agent_apply_fault(dlab_log_agent *a, const dlab_faults *faults, const dlab_fault *fault,
+                                bool begins)
 {
     const bool changed = dlab_node_faults_apply(&a->nodes[fault->blow.victim], faults, fault, begins);
     if (!changed || !begins) return;

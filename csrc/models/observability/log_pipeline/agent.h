@@ -35,8 +35,8 @@ typedef struct dlab_log_agent {
 void dlab_log_agent_advance(dlab_log_agent *a, double time);
 
 /* Let a fault begin or end at the agent's current time. */
-void dlab_log_agent_strike(dlab_log_agent *a, const dlab_faults *faults, const dlab_fault *fault,
-                           bool begins);
+void dlab_log_agent_apply_fault(dlab_log_agent *a, const dlab_faults *faults, const dlab_fault *fault,
+                                bool begins);
 
 /* Hand over the lines that a request has kept, at the agent's current time. */
 void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *batch);

@@ -42,7 +42,7 @@ static int schedule_fault(void *self, int64_t time, bool ends, uint32_t node, si
 
 static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
-    dlab_log_agent_strike(&((host *)self)->agent, faults, fault, begins);
+    dlab_log_agent_apply_fault(&((host *)self)->agent, faults, fault, begins);
     return DLAB_OK;
 }
 

@@ -290,7 +290,7 @@ static __attribute__((noinline, cold)) int change_server(events *v)
     return !v->servers.shares && serve_waiting(v) ? v->ctx->err.code : plan_fault(v);
 }
 
-static __attribute__((noinline)) int watch_event(events *v)
+static __attribute__((noinline)) int record_event(events *v)
 {
     if (v->faults != NULL && dlab_server_faults_follow(v->faults)) return v->ctx->err.code;
     return v->series != NULL ? update_series(v) : DLAB_OK;
@@ -401,7 +401,7 @@ static int events_run(events *v)
 {
     dlab_ctx *const ctx = v->ctx;
     while (v->unfinished > 0)
-        if (dlab_step(ctx, 1) || one_event(v) || (v->watched && watch_event(v))) return ctx->err.code;
+        if (dlab_step(ctx, 1) || one_event(v) || (v->watched && record_event(v))) return ctx->err.code;
     measure_served(v);
     v->m->arrivals = v->m->measured;
     return v->series != NULL ? dlab_queue_series_close(v->series, ctx) : DLAB_OK;
