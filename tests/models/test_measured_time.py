@@ -42,7 +42,7 @@ def models_with(*fields: str) -> list[tuple[str, dict[str, Any]]]:
 def differing(name: str, **params: Any) -> list[str]:
     """Columns that heal_time changes, besides those that are about it."""
     plain, healed = (dl.run(name, heal_time=time, **params) for time in (0, 4))
-    followed = tuple(FOLLOWED.get(name, "").split())
+    followed = (*FOLLOWED.get(name, "").split(), "heal_commits")
     columns = [c["name"] for c in plain.model.columns if not c["name"].startswith(followed)]
     return [c for c in columns if not np.array_equal(plain[c], healed[c], equal_nan=True)]
 
