@@ -226,7 +226,7 @@ def _name_the_switches(
     for name in unmet(point, given) if more["replay"] is not None else ():
         without = wanted._replace(params={k: v for k, v in wanted.params.items() if k != name})
         with contextlib.suppress(ValueError):
-            again = _search(without, {}, more | {"radius": 1})
+            again = _search(without, {}, {**more, "radius": 1})
             names += [name] if all(again[key] == found[key] for key in COMPARED) else []
     warn_unused([point], names)
 
