@@ -231,7 +231,7 @@ def sections(fields: Sequence[Field], essentials: Sequence[str]) -> list[tuple[s
     by_name = {field.name: field for field in fields}
     found = {"": [by_name.pop(name) for name in essentials]}
     for field in by_name.values():
-        found.setdefault(field.group or ("other" if essentials else ""), []).append(field)
+        found.setdefault(field.group or ("Other" if essentials else ""), []).append(field)
     return [(heading, rows) for heading, rows in found.items() if rows]
 
 

@@ -63,7 +63,9 @@ class _Sample:
             return noise
         runs = self.part.array[name].reshape(*self.shape, self.reps)[..., :REPS_MAX]
         differences = runs[:, :, None] - runs[:, None, :]
-        paired = differences.std(axis=-1, ddof=1) / np.sqrt(self.reps)
+        factors = np.log(runs[:, :, None] / runs[:, None, :])  # of latencies, these vary less
+        scaled = factors * np.abs(differences.mean(axis=-1) / factors.mean(axis=-1))[..., None]
+        paired = np.fmin(differences.std(axis=-1, ddof=1), scaled.std(axis=-1, ddof=1)) / np.sqrt(self.reps)
         return np.fmin(noise, paired * (2 if self.reps == 2 else 1))  # two differences often agree by chance
 
     def is_proportional(self, name: str) -> bool:
@@ -78,8 +80,9 @@ class _Sample:
         column = self.part.column(name)
         if column.metric in (self.dim, *INPUTS):
             return True
-        same = self.x is not None and column.unit == self.unit
-        return same and bool(np.allclose(self.means(name), self.x, rtol=CLEAR / 2, atol=0))
+        if self.x is None or column.unit != self.unit:
+            return False
+        return bool(np.allclose(self.means(name), self.x, rtol=CLEAR / 2, atol=0))
 
 
 def _spread(count: int, most: int) -> np.ndarray:

@@ -199,8 +199,9 @@ def _repeats(array: np.ndarray, ignored: Collection[str] = ()) -> bool:
     for member in _members(mask, ignored):
         member[...] = np.frombuffer(b"\xff" * member.nbytes, member.dtype).reshape(member.shape)
     word = np.uint8 if array.itemsize % 8 else np.uint64
-    words = np.ascontiguousarray(array).view(word).reshape(*array.shape, -1)
-    steps, left = [], max(1, BYTES_AT_ONCE // array.itemsize)
+    words: Array = np.ascontiguousarray(array).view(word).reshape(*array.shape, -1)
+    steps: list[int] = []
+    left = max(1, BYTES_AT_ONCE // array.itemsize)
     for size in reversed(array.shape):
         steps.insert(0, min(size, left))
         left = max(1, left // size)

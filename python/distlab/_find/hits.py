@@ -139,6 +139,5 @@ class Hits(Sequence[Hit]):
         for heading, hits in self._groups():
             for k, hit in enumerate(hits):
                 about = f"<b>{markup.escape(hit._title)}</b>: {markup.prose(hit._description)}"
-                line = f'<code style="white-space:pre-wrap">{markup.escape(hit.line)}</code>'
-                rows.append(("" if k else heading, f"{about}<br>{line}"))
+                rows.append(("" if k else heading, f"{about}<br>{markup.statement(hit.line)}"))
         return markup.block(markup.table((), rows), markup.quiet(markup.escape(" ".join(self._remarks()))))

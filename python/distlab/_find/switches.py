@@ -41,7 +41,7 @@ def setting_for(model: Model, name: str, words: Collection[str]) -> Setting | No
     """Arguments of dl.run, or None if none were found. A choice that has one of the words is preferred."""
     field = model.field(name)
     values = list(_values(field, ""))
-    values.sort(key=lambda value: -sum(word in words for word in stems(str(value))))
+    values.sort(key=lambda v: (-sum(word in words for word in stems(str(v))), v in ("none", "off")))
     listed = _causes().get(model.name, {}).items()
     causes = [cause for names, cause in listed if any(fnmatchcase(name, one) for one in names.split())]
     for base in (*causes[:1], {}):

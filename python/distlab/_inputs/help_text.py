@@ -83,10 +83,10 @@ def docstring(model: DescribedModel) -> str:
 
     missing = f" Leaves out {model.leaves_out}." if model.leaves_out else ""
     lines = [model.title.rstrip(".") + ".", "", *wrap(model.doc + missing, "", "")]
-    for group, rows in sections(model.fields, model.essentials):
+    for group, fields in sections(model.fields, model.essentials):
         heading = f"Parameters: {group}" if group else "Parameters"
         lines += ["", heading, "-" * len(heading)]
-        lines += [line for row in rows for line in _field_lines(row, wrap)]
+        lines += [line for row in fields for line in _field_lines(row, wrap)]
     lines += [
         "",
         "Returns",

@@ -49,7 +49,9 @@ def _inputs(sweep: StoredSweep, spots: list[int]) -> list[list[str]]:
     values = {dim: [point[dim] for point in points] for dim in sweep.dims}
     for name, (dim, listed) in list(sweep.aux.items())[:DESIGN_MAX]:
         if dim == "point":
-            values[name] = listed[np.unravel_index(spots, sweep.shape)[sweep.dims.index(dim)]].tolist()
+            chosen = listed[np.unravel_index(spots, sweep.shape)[sweep.dims.index(dim)]].tolist()
+            field = sweep.field(name)
+            values[name] = [None if field.optional and v == field.get("off") else v for v in chosen]
     texts = {name: [units.value_text(v, sweep.field(name)) for v in some] for name, some in values.items()}
     return [
         [name, *(text if len(text) <= CELL_MAX else text[: CELL_MAX - 3] + "..." for text in some)]

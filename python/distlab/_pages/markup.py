@@ -48,6 +48,11 @@ def code(value: object) -> str:
     return f"<code>{escape(value)}</code>"
 
 
+def statement(text: str) -> str:
+    """A line of code that may be longer than the page is wide."""
+    return f'<code style="white-space:pre-wrap;overflow-wrap:anywhere">{escape(text)}</code>'
+
+
 def quiet(content: str) -> str:
     """A paragraph that is less prominent than the others; nothing if it is empty."""
     return f'<p class="q">{content}</p>' if content else ""

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from distlab._base import units
 from distlab._base.descriptors import DescribedModel, Field, sections
 from distlab._base.vocabulary import caution
-from distlab._pages.markup import Number, block, code, escape, fit, prose, quiet, table, unit_note
+from distlab._pages.markup import Number, block, code, escape, fit, prose, quiet, statement, table, unit_note
 
 
 def models_html(models: Iterable[DescribedModel]) -> str:
@@ -86,7 +86,7 @@ def model_html(model: DescribedModel) -> str:
             listed,
             _metrics(model, docs if level == 0 else 0),
             _extras(model, docs if level == 0 else 0),
-            quiet(f"for a first look: <code>{escape(model.example, 400)}</code>") if model.example else "",
+            quiet(f"for a first look: {statement(model.example)}") if model.example else "",
             quiet(
                 f"full description: <code>help(dl.{escape(model.name)})</code>"
                 + (f" · source: {escape(model.source, 300)}" if model.source and level < 5 else "")

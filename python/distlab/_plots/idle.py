@@ -25,6 +25,8 @@ def reason(sweep: SweepLike, dim: str) -> str:
         rows, metrics = (np.ascontiguousarray(a.reshape(-1)) for a in (sweep._rows, sweep._metrics))
         for _, condition, _ in _core.inapplicable(sweep.model.name, rows, sweep._pool, (dim,), [], metrics):
             return f"{dim} moves no metric: it applies only if {condition}."
+    if sweep._failed:
+        return f"{dim} moves no result in the runs that did not fail; see sweep.failures for the others."
     if sweep.model.exact:
         return f"{dim} moves no result. Try a wider range, or settings under which it matters."
     return (

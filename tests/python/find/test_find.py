@@ -14,7 +14,7 @@ from distlab import cli
 from distlab._base import curriculum
 from distlab._find import hits as _hits
 from distlab._find import index, switches, words
-from distlab._inputs import presets
+from distlab._inputs import design, presets
 from distlab.cli.find import line_of
 
 HOME = curriculum.folder()
@@ -128,6 +128,24 @@ def test_the_line_of_a_parameter_sets_its_switches():
     for hit in sample:
         result = eval(hit.line, {"dl": dl})
         assert hit.name in result.changed if hit in runs else result.name == hit.name, hit.line
+
+
+def test_the_command_of_each_model_is_its_example(monkeypatch):
+    class Planned(Exception):
+        pass
+
+    def plan(model, reps=None, seed=1, crn=True, **params):
+        made = design.plan(dl.models()[getattr(model, "name", model)], (), params)
+        raise Planned(reps, made.dims, [repr(part.tolist()) for part in (made.rows, *made.pool)])
+
+    monkeypatch.setattr(dl, "sweep", plan)
+    for hit in (_hits.Hit(entry, frozenset()) for entry in index.current().entries if entry.kind == "model"):
+        if hit.line.startswith("dl.sweep("):
+            with pytest.raises(Planned) as python:
+                eval(hit.line, {"dl": dl})
+            with pytest.raises(Planned) as shell:
+                cli.main(shlex.split(line_of(hit))[3:])
+            assert python.value.args == shell.value.args, hit.name
 
 
 def test_each_cause_names_parameters_of_its_model():

@@ -44,6 +44,12 @@ def test_what_restates_the_axis_is_passed_over():
     assert s.mean(choice.name)[2] > 2 * s.mean(choice.name)[0]
 
 
+def test_a_noisy_latency_that_changes_by_a_factor_has_moved():
+    pools = {"topology": "name=web, calls=db; name=db", "db.workers": [1, 2, 4]}
+    s = dl.sweep("services.graph", **pools, jobs=500, reps=3)
+    assert telling_column(s, "db.workers").name.startswith("latency")
+
+
 def test_noise_is_not_a_movement():
     """Independent runs of the same setting."""
     same = dl.axis("copy", [1, 2, 3, 4], lambda _: {"arrival_rate": 50})
@@ -113,6 +119,8 @@ def test_print_shows_the_numbers():
 def test_print_shows_the_parameters_of_a_design():
     s = dl.sweep("queueing.analytic", design=[{"arrival_rate": 50}, {"arrival_rate": 90}])
     assert str(s).split("\n")[3].split()[:3] == ["1", "90/s", "100"]
+    s = dl.sweep(STATION, design=[{"capacity": None}, {"capacity": 5}], jobs=100, reps=2)
+    assert [line.split()[1] for line in str(s).split("\n")[1:4]] == ["capacity", "off", "5"]
 
 
 def test_print_of_a_large_sweep_is_short():
