@@ -155,10 +155,10 @@ static void measure(dlab_trial *t, bool stopped)
     dlab_client_watch *x = &t->watch;
     dlab_world *w = &t->world;
     dlab_trial_metrics *m = t->metrics;
-    const double measured = (double)(dlab_world_now(w) - x->from) * 1e-9;
-    x->until = dlab_world_now(w);
-    if (t->measured != NULL)
-        t->measured(t->arg, w, stopped ? x->until : dlab_ns(dlab_trial_measured_until(t->params)));
+    x->until = dlab_world_now(w); /* the time of the last event, which can be long before the end */
+    const int64_t end = stopped ? x->until : dlab_ns(dlab_trial_measured_until(t->params));
+    const double measured = (double)(end - x->from) * 1e-9;
+    if (t->measured != NULL) t->measured(t->arg, w, end);
     if (m == NULL) return;
     m->throughput = measured > 0 ? (double)x->answered / measured : 0;
     m->success_ratio = (dlab_ratio){ (double)x->answered, (double)(x->answered + x->given_up) };

@@ -78,7 +78,16 @@ def run(model, /, *, seed=1, keep=None, trace=False, budget=None, token=None, re
         mutant=plan.mutant, at=(0, 0), decide=decide,
     )  # fmt: skip
     unused.after(result._metrics)
+    if isinstance(keep, (str, list, tuple, dict)) and "series" in ([keep] if isinstance(keep, str) else keep):
+        _check_series(result)
     return result
+
+
+def _check_series(result: Run) -> None:
+    """Some models have a course over time only with certain settings, which the table's description names."""
+    table = result.model.outputs[result.model._roles["series"]]
+    if not len(result.tables[table.name]):
+        warn(f"{result.model.name}: the series is empty with these settings. {table.name}: {table.doc}")
 
 
 def check_one(model, params, call):

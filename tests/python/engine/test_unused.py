@@ -57,3 +57,8 @@ def test_explore_hides_a_control_until_it_applies_or_is_changed():
 def test_an_unknown_table_is_refused_by_its_name():
     with pytest.raises(dl.UnknownNameError, match="series"):
         dl.run("queueing.scalability_law", keep="series")
+
+
+def test_an_empty_series_says_what_it_needs():
+    (text,) = said(dl.run, "queueing.network", keep="series")
+    assert "the series is empty" in text and "simulation" in text

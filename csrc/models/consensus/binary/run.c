@@ -292,8 +292,7 @@ static bool run_phase(simulation *g, uint32_t i, unsigned phase)
         dlab_binary_timer(g->c, &g->s, i, &g->chance);
     }
     /* The leader proposes and finishes in one step, which a fault can delay. */
-    if (g->outages != NULL && g->c->protocol == DLAB_BINARY_LEADER && i == 0)
-        (void)trace_broadcast(g, i, DLAB_PROPOSAL, at);
+    if (g->c->protocol == DLAB_BINARY_LEADER && i == 0) (void)trace_broadcast(g, i, DLAB_PROPOSAL, at);
     if (undecided && g->s.process[i].decided != 0 && decides(g, i, at)) return false;
     if (dlab_binary_runs(g->c, &g->s, i)) (void)trace_broadcast(g, i, g->s.process[i].phase, at);
     return g->ctx->err.code == DLAB_OK;

@@ -74,7 +74,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_when conditions[] = {
-    DLAB_WHEN_INSTEAD("skew clock_error", DLAB_READS_NO_WALL_CLOCK),
+    DLAB_WHEN_INSTEAD("skew sync_interval clock_error", DLAB_READS_NO_WALL_CLOCK),
     DLAB_WHEN_INSTEAD("clock_spread", "drift"),
     DLAB_WHEN_END,
 };
@@ -188,7 +188,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "duration = %g s ends the run before all clients have had their rounds, which take more "
             "than %g s; duration = none gives them time",
             p->duration, needed);
-    else return dlab_unread_clocks_warn(&p->clocks, text, size);
+    else return false;
     return true;
 }
 

@@ -71,7 +71,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("duration warmup heal_time", "protocol != single or result.undecided"),
     DLAB_WHEN("crash_rate partition_rate pause_rate", "protocol != single or result.fault_count"),
     DLAB_WHEN("drift", "protocol != single or backoff or result.timeouts"),
-    DLAB_WHEN_INSTEAD("skew clock_error", DLAB_READS_NO_WALL_CLOCK),
+    DLAB_WHEN_INSTEAD("skew sync_interval clock_error", DLAB_READS_NO_WALL_CLOCK),
     DLAB_WHEN_INSTEAD("clock_spread", "drift"),
     DLAB_WHEN("stop_on_violation", "result.violations or bug != none or result.fault_count"),
     DLAB_WHEN("check_history", "protocol != single"),
@@ -240,7 +240,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        all->clients.retry_timeout, all->clients.basic.op_timeout);
     else
         return dlab_trial_warn(&all->trial, text, size) ||
-               dlab_unread_clocks_warn(&all->trial.clocks, text, size) ||
                ((p.protocol == DLAB_PAXOS_MULTI || p.protocol == DLAB_PAXOS_CAS) &&
                 dlab_clients_warn(&all->clients.basic, all->trial.warmup, all->trial.duration, text, size));
     return true;

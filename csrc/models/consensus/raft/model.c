@@ -72,7 +72,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("group_commit", "storage = async or result.snapshots"),
     DLAB_WHEN("fsync_lie misdirect crash_corrupt sector", CRASHES),
     DLAB_WHEN("recoverable", "misdirect or crash_corrupt or faults.kind = disk_rot"),
-    DLAB_WHEN_INSTEAD("skew clock_error", DLAB_READS_NO_WALL_CLOCK),
+    DLAB_WHEN_INSTEAD("skew sync_interval clock_error", DLAB_READS_NO_WALL_CLOCK),
     DLAB_WHEN_INSTEAD("clock_spread", "drift"),
     DLAB_WHEN("stop_on_violation", "result.violations or bug != none or " DISTURBED),
     DLAB_WHEN_END,
@@ -219,8 +219,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        p->disks.disk_capacity);
     else
         return dlab_trial_warn(&p->trial, text, size) ||
-               dlab_clients_warn(&p->clients.basic, p->trial.warmup, p->trial.duration, text, size) ||
-               dlab_unread_clocks_warn(&p->trial.clocks, text, size);
+               dlab_clients_warn(&p->clients.basic, p->trial.warmup, p->trial.duration, text, size);
     return true;
 }
 

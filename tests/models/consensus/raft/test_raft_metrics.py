@@ -202,8 +202,13 @@ def test_raft_says_that_it_reads_no_wall_clock():
     with pytest.warns(dl.DistlabWarning, match="skew has no effect: .* wall clock, which is never the case"):
         skewed = dl.run("consensus.raft", skew=1, **CALM)
     assert skewed.array.tobytes() == dl.run("consensus.raft", **CALM).array.tobytes()
-    with pytest.warns(dl.DistlabWarning, match="sync_interval sets wall clocks, which no node"):
-        dl.run("consensus.raft", sync_interval=1, **CALM)
+    with pytest.warns(dl.DistlabWarning, match="sync_interval has no effect"):
+        assert dl.run("consensus.raft", sync_interval=1, **CALM).array.tobytes() == skewed.array.tobytes()
+
+
+def test_throughput_is_measured_over_the_whole_duration():
+    run = dl.run("consensus.raft", client_rate=1, duration=10, warmup=0, heartbeat_interval=0.1, heal_time=0)
+    assert run.throughput * 10 == pytest.approx(round(run.throughput * 10), abs=1e-9) and run.throughput > 0
 
 
 def test_failed_swaps_are_those_of_the_history():
