@@ -18,6 +18,8 @@ from distlab._drills.checklist import DrillChecklist as DrillChecklist
 from distlab._drills.drill import Drill as Drill
 from distlab._drills.report import DrillReport as DrillReport
 from distlab._drills.score import PolicyScore as PolicyScore
+from distlab._find.hits import Hit as Hit
+from distlab._find.hits import Hits as Hits
 from distlab._gate.report import ReadinessGate as ReadinessGate
 from distlab._histories.history import History as History
 from distlab._histories.isolation import IsolationVerdict as IsolationVerdict
@@ -99,24 +101,24 @@ transactions: _Transactions
 __all__ = [
     "AnomalyMatrix", "Axis", "BrokenInvariantError", "BudgetError", "Cancelled", "Catalogue", "Choices",
     "Cluster", "ClusterRun", "Comparison", "DistlabWarning", "Distribution", "Drill", "DrillChecklist",
-    "DrillReport", "Enumeration", "Estimate", "Explorer", "History", "IsolationVerdict", "KafkaWhatIf",
-    "Message", "MissRatios", "Model", "Node", "NodeError", "PolicyScore", "Program", "ProgramError",
-    "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run", "ScalabilityFit", "ScheduleSearch",
-    "SchemaReport", "SessionVerdict", "Solution", "Sweep", "Table", "Token", "Trace", "UnknownNameError",
-    "Verdict", "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis", "bimodal", "changes",
-    "check_isolation", "check_linearizable", "check_schemas", "check_sequential", "check_session", "compare",
-    "constant", "distribution", "drill_checklist", "empirical", "enumerate", "erlang", "estimate", "explore",
-    "exponential", "fault", "faults", "fit_scalability", "formulas", "gamma", "generate_history", "grow",
-    "hyperexponential", "join", "lesson", "load", "lognormal", "miss_ratios", "mixture", "models", "normal",
-    "pareto", "plots", "preset", "quorums", "read_history", "read_requests", "readiness_gate", "register",
-    "run", "run_setup", "score_policy", "search_quorums", "search_schedules", "setup", "solve", "sweep",
-    "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
+    "DrillReport", "Enumeration", "Estimate", "Explorer", "History", "Hit", "Hits", "IsolationVerdict",
+    "KafkaWhatIf", "Message", "MissRatios", "Model", "Node", "NodeError", "PolicyScore", "Program",
+    "ProgramError", "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run", "ScalabilityFit",
+    "ScheduleSearch", "SchemaReport", "SessionVerdict", "Solution", "Sweep", "Table", "Token", "Trace",
+    "UnknownNameError", "Verdict", "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis", "bimodal",
+    "changes", "check_isolation", "check_linearizable", "check_schemas", "check_sequential", "check_session",
+    "compare", "constant", "distribution", "drill_checklist", "empirical", "enumerate", "erlang", "estimate",
+    "explore", "exponential", "fault", "faults", "find", "fit_scalability", "formulas", "gamma",
+    "generate_history", "grow", "hyperexponential", "join", "lesson", "load", "lognormal", "miss_ratios",
+    "mixture", "models", "normal", "pareto", "plots", "preset", "quorums", "read_history", "read_requests",
+    "readiness_gate", "register", "run", "run_setup", "score_policy", "search_quorums", "search_schedules",
+    "setup", "solve", "sweep", "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
 ]
 
 def anomaly_matrix(levels: Any = None) -> Any: ...
 def arrivals(
-    source: str | PathLike[str],
-    column: str | None = None,
+    source: Any,
+    column: str | int | None = None,
     *,
     unit: str | None = None,
     where: Mapping[str, Any] | None = None,
@@ -138,7 +140,7 @@ def bimodal(
     shift: _Real = 0,
     unit: str | None = None,
 ) -> Distribution: ...
-def changes(*texts: Any, **values: _Values) -> str: ...
+def changes(*texts: Any, **values: Any) -> str: ...
 def check_isolation(
     history: History | str | PathLike[str] | Iterable[Any],
     level: Any = "serializable",
@@ -263,15 +265,22 @@ def fault(
     every: _Real | None = None,
     rate: _Real | None = None,
     lasts: _DistributionLike | None = None,
-    peer: int | None = None,
-    members: Iterable[int] | None = None,
-    amount: float | None = None,
+    peer: int | str | None = None,
+    members: Iterable[int | str] | None = None,
+    amount: _Real | None = None,
     message: int | None = None,
     disk: Literal["kept", "lost", "torn", "cached"] | None = None,
 ) -> dict[str, Any]: ...
 def faults(*rows: Any, label: str | None = None) -> Table: ...
+def find(
+    text: str,
+    /,
+    *,
+    kind: Literal["model", "parameter", "metric", "preset", "lesson", "term"] | None = None,
+    limit: int | None = 3,
+) -> Hits: ...
 def fit_scalability(
-    nodes: Sequence[int | str],
+    nodes: Any,
     throughput: Any = None,
     *,
     columns: Any = ...,
@@ -314,8 +323,8 @@ def grow(
     token: Token | None = None,
     executor: Any = None,
     budget: _Budget = None,
-    **axes: Axis,
-) -> Any: ...
+    **axes: Any,
+) -> Sweep: ...
 def hyperexponential(
     mean: _Real | None = None,
     scv: _Real | None = None,
@@ -326,7 +335,7 @@ def hyperexponential(
     shift: _Real = 0,
     unit: str | None = None,
 ) -> Distribution: ...
-def join(*parts: tuple[float, _DistributionLike]) -> Any: ...
+def join(*parts: Sweep | Sequence[Sweep]) -> Sweep: ...
 def load(path: str | PathLike[str]) -> Sweep: ...
 def lognormal(
     median: _Real | None = None,
@@ -339,7 +348,7 @@ def lognormal(
     unit: str | None = None,
 ) -> Distribution: ...
 def miss_ratios(
-    source: str | PathLike[str] | None = None,
+    source: Any = None,
     /,
     *,
     policies: Any = ...,
@@ -381,7 +390,7 @@ def read_history(
     order: Literal["auto", "strict", "lines", "times"] = "auto",
 ) -> History: ...
 def read_requests(
-    source: str | PathLike[str],
+    source: Any,
     *,
     key: Any = None,
     time: Any = None,
@@ -410,7 +419,7 @@ def readiness_gate(
 ) -> ReadinessGate: ...
 def register(address: int, /) -> Model: ...
 def run(
-    model: str | Model,
+    model: str | Model | Cluster,
     /,
     *,
     seed: int | None = 1,
@@ -445,11 +454,11 @@ def score_policy(
     confidence: float = 0.95,
 ) -> Any: ...
 def search_quorums(
-    nodes: Sequence[int | str],
+    nodes: int | Sequence[str],
     /,
     *,
     resilience: Any = 1,
-    read_fraction: float = 0.5,
+    read_fraction: float | Mapping[float, float] = 0.5,
     read_capacity: Any = 1000,
     write_capacity: Any = 1000,
     reply_time: Any = 0.01,
@@ -469,7 +478,7 @@ def search_schedules(
     token: Token | None = None,
     **settings: Any,
 ) -> Any: ...
-def setup(model: str | Model, /, *texts: Any, **values: _Values) -> str: ...
+def setup(model: str | Model, /, *texts: Any, **values: Any) -> str: ...
 def solve(
     model: str | Model,
     /,
@@ -485,7 +494,7 @@ def solve(
     **params: Any,
 ) -> Solution: ...
 def sweep(
-    model: str | Model,
+    model: str | Model | Cluster,
     /,
     *axes: Axis,
     reps: int | None = None,
@@ -541,7 +550,7 @@ def whatif(
     reps: int | None = None,
     seed: int | None = None,
     confidence: float | None = None,
-    metrics: Sequence[str] | None = None,
+    metrics: str | Sequence[str] | None = None,
     threads: int | None = None,
     progress: _Progress = None,
 ) -> WhatIf: ...

@@ -125,6 +125,10 @@ typedef struct dlab_batch_dag_params {
     double merge_time;
     /* [s, 0 .. 1e+06] Time that a mapper, a reducer or a merge task needs to start. */
     double task_overhead;
+    /* Crashes, pauses and slowdowns; the workers are the nodes. Every job meets the same faults. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_batch_dag_params;
@@ -173,8 +177,10 @@ _Static_assert(offsetof(dlab_batch_dag_params, map_time) == 416, "map_time");
 _Static_assert(offsetof(dlab_batch_dag_params, reduce_time) == 424, "reduce_time");
 _Static_assert(offsetof(dlab_batch_dag_params, merge_time) == 432, "merge_time");
 _Static_assert(offsetof(dlab_batch_dag_params, task_overhead) == 440, "task_overhead");
-_Static_assert(offsetof(dlab_batch_dag_params, bug) == 448, "bug");
-_Static_assert(sizeof(dlab_batch_dag_params) == 456, "dlab_batch_dag_params");
+_Static_assert(offsetof(dlab_batch_dag_params, faults) == 448, "faults");
+_Static_assert(offsetof(dlab_batch_dag_params, interval) == 464, "interval");
+_Static_assert(offsetof(dlab_batch_dag_params, bug) == 472, "bug");
+_Static_assert(sizeof(dlab_batch_dag_params) == 480, "dlab_batch_dag_params");
 typedef struct dlab_batch_dag_metrics {
     /* [s, 0 .. inf] Time until all stages have ended. */
     dlab_histogram makespan;
@@ -223,11 +229,11 @@ typedef struct dlab_batch_dag_metrics {
     dlab_ratio out_of_order;
     /* [0 .. 9e+15] Attempts in all jobs. */
     int64_t attempts;
-    /* [0 .. 9e+15] Crashes of workers in all jobs. */
+    /* [0 .. 9e+15] Number of attempts that a crash ended, in all jobs. */
     int64_t crashes;
     /* [0 .. 9e+15] Tasks given up in all jobs; the others go on. */
     int64_t dead_letters;
-    /* [0 .. 9e+15] Items that stages lost silently in all jobs. */
+    /* [0 .. 9e+15] Number of items that stages lost silently in all jobs. */
     int64_t lost;
     /* [0 .. 9e+15] Commits of tasks that had already committed. */
     int64_t duplicates;
@@ -384,6 +390,24 @@ _Static_assert(offsetof(dlab_batch_dag_flows_row, sender) == 0, "sender");
 _Static_assert(offsetof(dlab_batch_dag_flows_row, receiver) == 8, "receiver");
 _Static_assert(offsetof(dlab_batch_dag_flows_row, items) == 16, "items");
 _Static_assert(sizeof(dlab_batch_dag_flows_row) == 24, "dlab_batch_dag_flows_row");
+typedef struct dlab_batch_dag_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Tasks that commit per second, in all stages. */
+    dlab_ratio throughput;
+    /* [0 .. 9e+15] Number of tasks that wait for their first attempt at its end. */
+    int64_t queue_length;
+    /* [0 .. 9e+15] Number of attempts that run at its end. */
+    int64_t running;
+    /* [0 .. 9e+15] Number of workers that are neither crashed nor paused at its end. */
+    int64_t nodes_up;
+} dlab_batch_dag_series_row;
+_Static_assert(offsetof(dlab_batch_dag_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_batch_dag_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_batch_dag_series_row, queue_length) == 24, "queue_length");
+_Static_assert(offsetof(dlab_batch_dag_series_row, running) == 32, "running");
+_Static_assert(offsetof(dlab_batch_dag_series_row, nodes_up) == 40, "nodes_up");
+_Static_assert(sizeof(dlab_batch_dag_series_row) == 48, "dlab_batch_dag_series_row");
 typedef struct dlab_batch_dag_task_list_cell {
     /* [s, 0 .. 1e+07] Time of the task without slowdown. */
     double work;
@@ -431,6 +455,55 @@ _Static_assert(offsetof(dlab_batch_dag_graph_cell, task_time) == 96, "task_time"
 _Static_assert(offsetof(dlab_batch_dag_graph_cell, wait_for) == 152, "wait_for");
 _Static_assert(offsetof(dlab_batch_dag_graph_cell, error_probability) == 160, "error_probability");
 _Static_assert(sizeof(dlab_batch_dag_graph_cell) == 168, "dlab_batch_dag_graph_cell");
+typedef struct dlab_batch_dag_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_batch_dag_faults_cell;
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_batch_dag_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_batch_dag_faults_cell) == 160, "dlab_batch_dag_faults_cell");
 extern const dlab_model dlab_batch_dag;
 
 #endif

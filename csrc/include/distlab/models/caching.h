@@ -21,13 +21,13 @@ typedef struct dlab_caching_eviction_params {
     /* Which key is evicted. Two policies are yardsticks: min knows all future requests, and popular stores
      * only the most popular keys. */
     int32_t policy;
-    /* [1 .. 1e+10] Number of keys that the cache holds, unless memory is set. */
+    /* [1 .. 1e+10] Number of keys that the cache holds. */
     int64_t capacity;
     /* [byte, 1 .. 1e+15, 0: off] Bytes that the cache holds, for objects with sizes. */
     double memory;
     /* [s, 1e-06 .. 1e+09, inf: off] Time to live: an entry expires this long after it was stored. */
     double ttl;
-    /* [1 .. 64] Random keys examined for each eviction (policy=sampled_lru). */
+    /* [1 .. 64] Random keys examined for each eviction. */
     int64_t lru_samples;
     /* [1 .. 1e+10] Number of keys. */
     int64_t keys;
@@ -51,6 +51,8 @@ typedef struct dlab_caching_eviction_params {
     /* [0 .. 0.99, -1: off] Share of the requests, at the start, that are not counted; none: 0.2 of drawn
      * requests and 0 of your own. */
     double warmup_fraction;
+    /* Crashes of the cache, which is node 0. All requests miss until it restarts, empty. */
+    dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_caching_eviction_params;
@@ -69,8 +71,9 @@ _Static_assert(offsetof(dlab_caching_eviction_params, scan_length) == 136, "scan
 _Static_assert(offsetof(dlab_caching_eviction_params, scan_keys) == 144, "scan_keys");
 _Static_assert(offsetof(dlab_caching_eviction_params, requests) == 152, "requests");
 _Static_assert(offsetof(dlab_caching_eviction_params, warmup_fraction) == 168, "warmup_fraction");
-_Static_assert(offsetof(dlab_caching_eviction_params, bug) == 176, "bug");
-_Static_assert(sizeof(dlab_caching_eviction_params) == 184, "dlab_caching_eviction_params");
+_Static_assert(offsetof(dlab_caching_eviction_params, faults) == 176, "faults");
+_Static_assert(offsetof(dlab_caching_eviction_params, bug) == 188, "bug");
+_Static_assert(sizeof(dlab_caching_eviction_params) == 192, "dlab_caching_eviction_params");
 typedef struct dlab_caching_eviction_metrics {
     /* [0 .. 1] Share of the requests that the cache answers. */
     dlab_ratio hit_ratio;
@@ -155,6 +158,55 @@ _Static_assert(offsetof(dlab_caching_eviction_requests_cell, key) == 0, "key");
 _Static_assert(offsetof(dlab_caching_eviction_requests_cell, time) == 8, "time");
 _Static_assert(offsetof(dlab_caching_eviction_requests_cell, size) == 16, "size");
 _Static_assert(sizeof(dlab_caching_eviction_requests_cell) == 24, "dlab_caching_eviction_requests_cell");
+typedef struct dlab_caching_eviction_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_caching_eviction_faults_cell;
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_caching_eviction_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_caching_eviction_faults_cell) == 160, "dlab_caching_eviction_faults_cell");
 extern const dlab_model dlab_caching_eviction;
 
 /* caching.tier: Caches in front of an origin */
@@ -206,9 +258,9 @@ typedef struct dlab_caching_tier_params {
     /* [s, 1e-06 .. 1e+06, 0: off] For this long, only the reader that missed first may fill the entry, and
      * others wait for it. A write cancels the lease. */
     double lease;
-    /* [s, 1e-06 .. 1e+06] Time between writes of the buffer to the origin (pattern=write_behind). */
+    /* [s, 1e-06 .. 1e+06] Time between writes of the buffer to the origin. */
     double flush_interval;
-    /* [0 .. 1] A hit in this last share of the ttl starts a refresh (pattern=refresh_ahead). */
+    /* [0 .. 1] A hit in this last share of the ttl starts a refresh. */
     double refresh_share;
     /* A cache refuses values that are older than its entry, or than the tombstone of a delete. */
     bool version_check;
@@ -240,7 +292,7 @@ typedef struct dlab_caching_tier_params {
     int64_t levels;
     /* [1 .. 1023] Number of independent caches in the outermost level. */
     int64_t edges;
-    /* [1 .. 1023] Number of caches in each level between the edges and the innermost one (levels > 2). */
+    /* [1 .. 1023] Number of caches in each level between the edges and the innermost one. */
     int64_t shields;
     /* [1 .. 1e+08, 0: off] Number of entries that each cache or shard holds. */
     int64_t capacity;
@@ -248,7 +300,8 @@ typedef struct dlab_caching_tier_params {
     int64_t shards;
     /* [1 .. 5000] Virtual nodes: points of each shard on the ring; maglev: table entries per shard. */
     int64_t vnodes;
-    /* [1 .. 16] Shards that may hold a key. A read asks a random one that is up; a write tells all. */
+    /* [1 .. 16] Number of shards that may hold a key. A read asks a random one that is up; a write tells
+     * all. */
     int64_t replicas;
     /* [1 .. 1e+07, 0: off] Only this many of the most popular keys have replicas; None: all keys. */
     int64_t hot_keys;
@@ -404,11 +457,11 @@ typedef struct dlab_caching_tier_metrics {
     int64_t lost_invalidations;
     /* [0 .. 9e+15] Entries that were evicted to make room. */
     int64_t evictions;
-    /* [0 .. 9e+15] Writes that a cache accepted and lost in a crash. */
+    /* [0 .. 9e+15] Number of writes that a cache accepted and lost in a crash. */
     int64_t lost;
     /* [0 .. 9e+15] Accepted writes that the origin does not have at the end. */
     int64_t unsaved;
-    /* [0 .. 9e+15] Crashes of caches. */
+    /* [0 .. 9e+15] Number of crashes of caches. */
     int64_t crashes;
     /* [s, 0 .. inf] Latency of reads that get a value, also of late ones. */
     dlab_histogram read_latency;
@@ -420,6 +473,9 @@ typedef struct dlab_caching_tier_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 9e+15] Number of times that news of a write reached a cache during a fetch of its key, or that
+     * a version reached it after a newer one. It includes the warm-up. */
+    int64_t races;
 } dlab_caching_tier_metrics;
 _Static_assert(offsetof(dlab_caching_tier_metrics, hit_ratio) == 0, "hit_ratio");
 _Static_assert(offsetof(dlab_caching_tier_metrics, edge_hit_ratio) == 16, "edge_hit_ratio");
@@ -449,7 +505,8 @@ _Static_assert(offsetof(dlab_caching_tier_metrics, write_latency) == 336, "write
 _Static_assert(offsetof(dlab_caching_tier_metrics, staleness) == 416, "staleness");
 _Static_assert(offsetof(dlab_caching_tier_metrics, violations) == 496, "violations");
 _Static_assert(offsetof(dlab_caching_tier_metrics, broken) == 504, "broken");
-_Static_assert(sizeof(dlab_caching_tier_metrics) == 512, "dlab_caching_tier_metrics");
+_Static_assert(offsetof(dlab_caching_tier_metrics, races) == 512, "races");
+_Static_assert(sizeof(dlab_caching_tier_metrics) == 520, "dlab_caching_tier_metrics");
 typedef struct dlab_caching_tier_load_row {
     /* [s, 0 .. inf] Start of the interval. */
     double time;
@@ -554,8 +611,8 @@ typedef struct dlab_caching_tier_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -574,6 +631,12 @@ typedef struct dlab_caching_tier_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_caching_tier_faults_cell;
 _Static_assert(offsetof(dlab_caching_tier_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_caching_tier_faults_cell, rate) == 8, "rate");
@@ -586,7 +649,10 @@ _Static_assert(offsetof(dlab_caching_tier_faults_cell, duration) == 48, "duratio
 _Static_assert(offsetof(dlab_caching_tier_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_caching_tier_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_caching_tier_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_caching_tier_faults_cell) == 128, "dlab_caching_tier_faults_cell");
+_Static_assert(offsetof(dlab_caching_tier_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_caching_tier_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_caching_tier_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_caching_tier_faults_cell) == 160, "dlab_caching_tier_faults_cell");
 extern const dlab_model dlab_caching_tier;
 
 #endif

@@ -54,7 +54,7 @@ typedef struct dlab_clocks_id_generator_params {
     int64_t sequence_cache;
     /* [s, 0 .. 10] Round-trip time to the database. */
     double rtt;
-    /* [1 .. 128] Random bits of an id; used when scheme = random. */
+    /* [1 .. 128] Random bits of an id. */
     int64_t id_bits;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
      * clock_spread=worst, and not for the leases of the consensus models. */
@@ -92,6 +92,11 @@ typedef struct dlab_clocks_id_generator_params {
     int64_t lifetime_ids;
     /* [1e-15 .. 0.999999] Probability of a duplicate that is accepted, for ids_at_risk. */
     double risk;
+    /* Crashes, pauses, and jumps and drifts of clocks; the generators are the nodes. Requests go to those
+     * that are up. One that crashes forgets its last id and its cached numbers. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_clocks_id_generator_params;
@@ -120,8 +125,10 @@ _Static_assert(offsetof(dlab_clocks_id_generator_params, fill_factor) == 168, "f
 _Static_assert(offsetof(dlab_clocks_id_generator_params, flush_inserts) == 176, "flush_inserts");
 _Static_assert(offsetof(dlab_clocks_id_generator_params, lifetime_ids) == 184, "lifetime_ids");
 _Static_assert(offsetof(dlab_clocks_id_generator_params, risk) == 192, "risk");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, bug) == 200, "bug");
-_Static_assert(sizeof(dlab_clocks_id_generator_params) == 208, "dlab_clocks_id_generator_params");
+_Static_assert(offsetof(dlab_clocks_id_generator_params, faults) == 200, "faults");
+_Static_assert(offsetof(dlab_clocks_id_generator_params, interval) == 216, "interval");
+_Static_assert(offsetof(dlab_clocks_id_generator_params, bug) == 224, "bug");
+_Static_assert(sizeof(dlab_clocks_id_generator_params) == 232, "dlab_clocks_id_generator_params");
 typedef struct dlab_clocks_id_generator_metrics {
     /* [0 .. 9e+15] Ids that equal an earlier one. */
     int64_t duplicates;
@@ -158,6 +165,9 @@ typedef struct dlab_clocks_id_generator_metrics {
     double ids_at_risk;
     /* [s, 0 .. inf] Time from 2026 until the timestamps run out (snowflake). */
     double time_left;
+    /* [0 .. 9e+15] Number of times that a generator finds its clock behind its last id, or its sequence
+     * used up (snowflake). */
+    int64_t exhausted;
 } dlab_clocks_id_generator_metrics;
 _Static_assert(offsetof(dlab_clocks_id_generator_metrics, duplicates) == 0, "duplicates");
 _Static_assert(offsetof(dlab_clocks_id_generator_metrics, collision) == 8, "collision");
@@ -175,7 +185,8 @@ _Static_assert(offsetof(dlab_clocks_id_generator_metrics, page_fill) == 312, "pa
 _Static_assert(offsetof(dlab_clocks_id_generator_metrics, lifetime_collision) == 328, "lifetime_collision");
 _Static_assert(offsetof(dlab_clocks_id_generator_metrics, ids_at_risk) == 336, "ids_at_risk");
 _Static_assert(offsetof(dlab_clocks_id_generator_metrics, time_left) == 344, "time_left");
-_Static_assert(sizeof(dlab_clocks_id_generator_metrics) == 352, "dlab_clocks_id_generator_metrics");
+_Static_assert(offsetof(dlab_clocks_id_generator_metrics, exhausted) == 352, "exhausted");
+_Static_assert(sizeof(dlab_clocks_id_generator_metrics) == 360, "dlab_clocks_id_generator_metrics");
 typedef struct dlab_clocks_id_generator_ids_row {
     /* [s, 0 .. inf] When the id was issued. */
     double time;
@@ -194,6 +205,73 @@ _Static_assert(offsetof(dlab_clocks_id_generator_ids_row, id) == 16, "id");
 _Static_assert(offsetof(dlab_clocks_id_generator_ids_row, rank) == 56, "rank");
 _Static_assert(offsetof(dlab_clocks_id_generator_ids_row, page) == 64, "page");
 _Static_assert(sizeof(dlab_clocks_id_generator_ids_row) == 72, "dlab_clocks_id_generator_ids_row");
+typedef struct dlab_clocks_id_generator_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Ids issued per second. */
+    dlab_ratio throughput;
+    /* [0 .. 1] Share of the ids that sort before an id issued earlier. */
+    dlab_ratio inversions;
+    /* [0 .. 9e+15] Number of ids up to its end that equal an earlier one. */
+    int64_t duplicates;
+    /* [0 .. 9e+15] Number of generators that the fault plan leaves running at its end. */
+    int64_t nodes_up;
+} dlab_clocks_id_generator_series_row;
+_Static_assert(offsetof(dlab_clocks_id_generator_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_clocks_id_generator_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_clocks_id_generator_series_row, inversions) == 24, "inversions");
+_Static_assert(offsetof(dlab_clocks_id_generator_series_row, duplicates) == 40, "duplicates");
+_Static_assert(offsetof(dlab_clocks_id_generator_series_row, nodes_up) == 48, "nodes_up");
+_Static_assert(sizeof(dlab_clocks_id_generator_series_row) == 56, "dlab_clocks_id_generator_series_row");
+typedef struct dlab_clocks_id_generator_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_clocks_id_generator_faults_cell;
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_clocks_id_generator_faults_cell) == 160, "dlab_clocks_id_generator_faults_cell");
 extern const dlab_model dlab_clocks_id_generator;
 
 /* clocks.logical: What timestamps know about cause and effect */
@@ -253,7 +331,7 @@ typedef struct dlab_clocks_logical_params {
      * not 0, with their ids; changes: those changed since the last message to the same process; pruned:
      * the latest vector_entries, the others are forgotten. */
     int32_t vector;
-    /* [1 .. 10000] Entries that are kept if vector = pruned. */
+    /* [1 .. 10000] Number of entries that are kept. */
     int64_t vector_entries;
     /* [0 .. 10000] Number of clients that read and write one replicated value in local events. Each uses
      * one process. */
@@ -263,6 +341,11 @@ typedef struct dlab_clocks_logical_params {
      * entry for each client; dvv: dotted version vectors. */
     int32_t siblings_policy;
     unsigned char padding_0[4];
+    /* Crashes, pauses, and faults of links and clocks; the processes are the nodes. A crash loses
+     * messages, but neither clocks nor versions. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_clocks_logical_params;
@@ -283,8 +366,10 @@ _Static_assert(offsetof(dlab_clocks_logical_params, vector) == 148, "vector");
 _Static_assert(offsetof(dlab_clocks_logical_params, vector_entries) == 152, "vector_entries");
 _Static_assert(offsetof(dlab_clocks_logical_params, clients) == 160, "clients");
 _Static_assert(offsetof(dlab_clocks_logical_params, siblings_policy) == 168, "siblings_policy");
-_Static_assert(offsetof(dlab_clocks_logical_params, bug) == 176, "bug");
-_Static_assert(sizeof(dlab_clocks_logical_params) == 184, "dlab_clocks_logical_params");
+_Static_assert(offsetof(dlab_clocks_logical_params, faults) == 176, "faults");
+_Static_assert(offsetof(dlab_clocks_logical_params, interval) == 192, "interval");
+_Static_assert(offsetof(dlab_clocks_logical_params, bug) == 200, "bug");
+_Static_assert(sizeof(dlab_clocks_logical_params) == 208, "dlab_clocks_logical_params");
 typedef struct dlab_clocks_logical_metrics {
     /* [0 .. 1] Share of the pairs of events put in order by their timestamps that are concurrent. */
     dlab_ratio false_order;
@@ -430,6 +515,73 @@ _Static_assert(offsetof(dlab_clocks_logical_gets_row, client) == 16, "client");
 _Static_assert(offsetof(dlab_clocks_logical_gets_row, siblings) == 24, "siblings");
 _Static_assert(offsetof(dlab_clocks_logical_gets_row, false_siblings) == 32, "false_siblings");
 _Static_assert(sizeof(dlab_clocks_logical_gets_row) == 40, "dlab_clocks_logical_gets_row");
+typedef struct dlab_clocks_logical_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Events per second. */
+    dlab_ratio throughput;
+    /* [s, 0 .. inf] How far a hybrid clock is ahead of its wall clock, at each event. */
+    dlab_histogram hlc_lead;
+    /* [0 .. 9e+15] Number of messages that are under way or wait to be received at its end. */
+    int64_t queue_length;
+    /* [0 .. 9e+15] Number of processes that the fault plan leaves running at its end. */
+    int64_t nodes_up;
+} dlab_clocks_logical_series_row;
+_Static_assert(offsetof(dlab_clocks_logical_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_clocks_logical_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_clocks_logical_series_row, hlc_lead) == 24, "hlc_lead");
+_Static_assert(offsetof(dlab_clocks_logical_series_row, queue_length) == 104, "queue_length");
+_Static_assert(offsetof(dlab_clocks_logical_series_row, nodes_up) == 112, "nodes_up");
+_Static_assert(sizeof(dlab_clocks_logical_series_row) == 120, "dlab_clocks_logical_series_row");
+typedef struct dlab_clocks_logical_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_clocks_logical_faults_cell;
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_clocks_logical_faults_cell) == 160, "dlab_clocks_logical_faults_cell");
 extern const dlab_model dlab_clocks_logical;
 
 /* clocks.physical: Clocks that drift, and writes ordered by them */
@@ -467,7 +619,7 @@ typedef struct dlab_clocks_physical_params {
      * bound is claimed. */
     double sync_interval;
     /* [s, 0 .. 1000] Largest error of a clock after a synchronisation, and the error bound that it then
-     * claims (sync=gps). */
+     * claims. */
     double clock_error;
     /* How nodes learn the time. cristian: server's time plus half the round trip; ntp: the server's
      * processing time is left out; ptp: queueing is left out too; gps: a receiver in each node. */
@@ -519,6 +671,9 @@ typedef struct dlab_clocks_physical_params {
     double warmup;
     /* [s, 0.001 .. 1e+06] Time between two readings of all clocks. */
     double sample_interval;
+    /* Crashes, pauses, isolation, and jumps and drifts of clocks. A node that is down or isolated is not
+     * synchronised, but its clock runs on. Writes go to nodes that are up. */
+    dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_clocks_physical_params;
@@ -549,8 +704,9 @@ _Static_assert(offsetof(dlab_clocks_physical_params, wait_factor) == 376, "wait_
 _Static_assert(offsetof(dlab_clocks_physical_params, duration) == 384, "duration");
 _Static_assert(offsetof(dlab_clocks_physical_params, warmup) == 392, "warmup");
 _Static_assert(offsetof(dlab_clocks_physical_params, sample_interval) == 400, "sample_interval");
-_Static_assert(offsetof(dlab_clocks_physical_params, bug) == 408, "bug");
-_Static_assert(sizeof(dlab_clocks_physical_params) == 416, "dlab_clocks_physical_params");
+_Static_assert(offsetof(dlab_clocks_physical_params, faults) == 408, "faults");
+_Static_assert(offsetof(dlab_clocks_physical_params, bug) == 420, "bug");
+_Static_assert(sizeof(dlab_clocks_physical_params) == 424, "dlab_clocks_physical_params");
 typedef struct dlab_clocks_physical_metrics {
     /* [s, 0 .. inf] Distance of a clock from true time. */
     dlab_histogram offset;
@@ -672,6 +828,55 @@ _Static_assert(offsetof(dlab_clocks_physical_history_row, key) == 24, "key");
 _Static_assert(offsetof(dlab_clocks_physical_history_row, value) == 32, "value");
 _Static_assert(offsetof(dlab_clocks_physical_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_clocks_physical_history_row) == 48, "dlab_clocks_physical_history_row");
+typedef struct dlab_clocks_physical_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_clocks_physical_faults_cell;
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_clocks_physical_faults_cell) == 160, "dlab_clocks_physical_faults_cell");
 extern const dlab_model dlab_clocks_physical;
 
 #endif

@@ -36,7 +36,7 @@ typedef struct dlab_consensus_binary_params {
     /* [2 .. 16] Number of processes. */
     int64_t processes;
     /* [0 .. 7, -1: off] Number of crashes that the protocol must survive: a process waits for the messages
-     * of all but this many. None: as many as leave a majority. Not used by protocol=leader. */
+     * of all but this many. None: as many as leave a majority. */
     int64_t crashes_tolerated;
     /* [0 .. 15] Number of processes that have crashed before the start. Process 0 crashes first. */
     int64_t crashed;
@@ -48,8 +48,8 @@ typedef struct dlab_consensus_binary_params {
     int32_t adversary;
     /* [1 .. 1e+06] Number of rounds after which a run ends undecided. */
     int64_t rounds_max;
-    /* [0 .. 1000] Number of steps for which method=exact follows the adversary. A step is one message that
-     * a process receives, or a timeout. */
+    /* [0 .. 1000] Number of steps for which the search follows the adversary. A step is one message that a
+     * process receives, or a timeout. */
     int64_t depth;
     /* [s, 1e-06 .. 1000] Longest delay of a message, once the network is stable. */
     double delay_max;
@@ -59,8 +59,12 @@ typedef struct dlab_consensus_binary_params {
     /* Whether the timeout stays the same or doubles in every round. */
     int32_t timeout_growth;
     /* [s, 0 .. 1e+06, inf: off] Global stabilisation time: until then, messages can be held back. None:
-     * always. Used with a timeout. */
+     * always. */
     double gst;
+    /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09, 0: off] Length of one interval of the series. None: a hundredth of the run. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_binary_params;
@@ -77,8 +81,10 @@ _Static_assert(offsetof(dlab_consensus_binary_params, delay_max) == 64, "delay_m
 _Static_assert(offsetof(dlab_consensus_binary_params, timeout) == 72, "timeout");
 _Static_assert(offsetof(dlab_consensus_binary_params, timeout_growth) == 80, "timeout_growth");
 _Static_assert(offsetof(dlab_consensus_binary_params, gst) == 88, "gst");
-_Static_assert(offsetof(dlab_consensus_binary_params, bug) == 96, "bug");
-_Static_assert(sizeof(dlab_consensus_binary_params) == 104, "dlab_consensus_binary_params");
+_Static_assert(offsetof(dlab_consensus_binary_params, faults) == 96, "faults");
+_Static_assert(offsetof(dlab_consensus_binary_params, interval) == 112, "interval");
+_Static_assert(offsetof(dlab_consensus_binary_params, bug) == 120, "bug");
+_Static_assert(sizeof(dlab_consensus_binary_params) == 128, "dlab_consensus_binary_params");
 typedef struct dlab_consensus_binary_metrics {
     /* [0 .. inf] Rounds until the first process decides; rounds_max if none does. */
     dlab_histogram rounds;
@@ -196,6 +202,76 @@ _Static_assert(offsetof(dlab_consensus_binary_moves_row, from) == 0, "from");
 _Static_assert(offsetof(dlab_consensus_binary_moves_row, to) == 8, "to");
 _Static_assert(offsetof(dlab_consensus_binary_moves_row, action) == 16, "action");
 _Static_assert(sizeof(dlab_consensus_binary_moves_row) == 56, "dlab_consensus_binary_moves_row");
+typedef struct dlab_consensus_binary_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [0 .. inf] Mean number of undecided processes whose latest report is 0. */
+    dlab_ratio zeros;
+    /* [0 .. inf] Mean number of undecided processes whose latest report is 1. */
+    dlab_ratio ones;
+    /* [0 .. inf] Mean number of processes that have decided. */
+    dlab_ratio finished;
+    /* [1/s, 0 .. inf] Messages sent per second. */
+    dlab_ratio message_rate;
+    /* [0 .. inf] Mean number of processes that are neither down nor paused. */
+    dlab_ratio nodes_up;
+} dlab_consensus_binary_series_row;
+_Static_assert(offsetof(dlab_consensus_binary_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_consensus_binary_series_row, zeros) == 8, "zeros");
+_Static_assert(offsetof(dlab_consensus_binary_series_row, ones) == 24, "ones");
+_Static_assert(offsetof(dlab_consensus_binary_series_row, finished) == 40, "finished");
+_Static_assert(offsetof(dlab_consensus_binary_series_row, message_rate) == 56, "message_rate");
+_Static_assert(offsetof(dlab_consensus_binary_series_row, nodes_up) == 72, "nodes_up");
+_Static_assert(sizeof(dlab_consensus_binary_series_row) == 88, "dlab_consensus_binary_series_row");
+typedef struct dlab_consensus_binary_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_consensus_binary_faults_cell;
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_consensus_binary_faults_cell) == 160, "dlab_consensus_binary_faults_cell");
 extern const dlab_model dlab_consensus_binary;
 
 /* consensus.coordination_service: Locks, leaders and configuration with ZooKeeper or etcd */
@@ -259,11 +335,10 @@ typedef struct dlab_consensus_coordination_service_params {
      * after it has caught up with the leader; linearizable: after the leader has heard from a majority.
      * ZooKeeper offers the first two, etcd the first and the last. */
     int32_t read;
-    /* What clients do in one transaction with recipe=transfer. all: change both keys, and read both;
-     * writes: change both, but read one after the other; none: change and read one after the other. */
+    /* What clients do in one transaction. all: change both keys, and read both; writes: change both, but
+     * read one after the other; none: change and read one after the other. */
     int32_t transactions;
-    /* [1 .. 1e+06, 0: off] Number of times each client takes part. None: until duration ends. Leaders and
-     * config always go on. */
+    /* [1 .. 1e+06, 0: off] Number of times each client takes part. None: until duration ends. */
     int64_t rounds;
     /* [s, 0 .. 1e+06] Time for which a client holds the lock, leads, or stays behind the barrier. */
     dlab_distribution hold;
@@ -271,10 +346,10 @@ typedef struct dlab_consensus_coordination_service_params {
      * multiples of it, so that all clients read before one writes. With recipe=transfer, mean time until a
      * client reads the keys and tries to move a unit. */
     double interval;
-    /* [s, 0.001 .. 1e+06, inf: off] Time between reads of a watching client, with recipe=config. None: it
-     * reads only when its watch fires. */
+    /* [s, 0.001 .. 1e+06, inf: off] Time between reads of a watching client. None: it reads only when its
+     * watch fires. */
     double poll_interval;
-    /* [s, 0 .. 1e+06] Time until a leader that crashed is back, with recipe=leader. */
+    /* [s, 0 .. 1e+06] Time until a leader that crashed is back. */
     double client_restart;
     /* [s, 0.001 .. 1e+06] Requested time after which the session, or lease, of a silent client ends. */
     double session_timeout;
@@ -286,8 +361,8 @@ typedef struct dlab_consensus_coordination_service_params {
     double election_timeout;
     /* [s, 0.001 .. 1e+06] Time between heartbeats of the leading server. */
     double heartbeat_interval;
-    /* [s, 0.001 .. 1e+06, inf: off] Time between compactions with system=etcd. Each removes the history
-     * before the previous one, as Kubernetes does. None: never. */
+    /* [s, 0.001 .. 1e+06, inf: off] Time between compactions. Each removes the history before the previous
+     * one, as Kubernetes does. None: never. */
     double compaction;
     /* [s, 0.001 .. 1e+06, inf: off] Time from the alarm until an operator compacts, defragments and clears
      * it. None: never. */
@@ -297,8 +372,8 @@ typedef struct dlab_consensus_coordination_service_params {
     /* [byte, 0 .. 1e+12] Database size above which etcd raises an alarm and refuses writes other than
      * deletes. */
     double space_quota;
-    /* [1 .. 1e+06, 0: off] Number of watchers that each change notifies, with recipe=config. They are
-     * spread evenly over all clients but the one that writes. None: one for each of these clients. */
+    /* [1 .. 1e+06, 0: off] Number of watchers that each change notifies. They are spread evenly over all
+     * clients but the one that writes. None: one for each of these clients. */
     int64_t watch_fanout;
     /* [s, 0 .. 1] Time that a server takes to notify one watcher. It notifies them one after another. */
     double notify_time;
@@ -351,6 +426,8 @@ typedef struct dlab_consensus_coordination_service_params {
     /* [s, 0 .. 1e+06] Time before the clients start their recipe together. Servers elect a leader and
      * sessions are opened in it. */
     double warmup;
+    /* [s, 1e-06 .. 1e+09, 0: off] Length of one interval of the series. None: a hundredth of duration. */
+    double sample_interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_coordination_service_params;
@@ -395,8 +472,9 @@ _Static_assert(offsetof(dlab_consensus_coordination_service_params, crash_disk) 
 _Static_assert(offsetof(dlab_consensus_coordination_service_params, faults) == 624, "faults");
 _Static_assert(offsetof(dlab_consensus_coordination_service_params, duration) == 640, "duration");
 _Static_assert(offsetof(dlab_consensus_coordination_service_params, warmup) == 648, "warmup");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, bug) == 656, "bug");
-_Static_assert(sizeof(dlab_consensus_coordination_service_params) == 664, "dlab_consensus_coordination_service_params");
+_Static_assert(offsetof(dlab_consensus_coordination_service_params, sample_interval) == 656, "sample_interval");
+_Static_assert(offsetof(dlab_consensus_coordination_service_params, bug) == 664, "bug");
+_Static_assert(sizeof(dlab_consensus_coordination_service_params) == 672, "dlab_consensus_coordination_service_params");
 typedef struct dlab_consensus_coordination_service_metrics {
     /* [0 .. 9e+15] Times that a client got the lock or leadership, passed the barrier, incremented the
      * counter, or moved a unit. */
@@ -458,7 +536,8 @@ typedef struct dlab_consensus_coordination_service_metrics {
     /* [0 .. 1] Fraction of reads that missed a write that had been acknowledged, to any client, before
      * they began. Reads without such a write do not count. */
     dlab_ratio stale_fraction;
-    /* [0 .. 9e+15] Acknowledged writes that no read can return: an older write has the newer version. */
+    /* [0 .. 9e+15] Number of acknowledged writes that no read can return: an older write has the newer
+     * version. */
     int64_t lost;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
@@ -547,6 +626,30 @@ _Static_assert(offsetof(dlab_consensus_coordination_service_history_row, key) ==
 _Static_assert(offsetof(dlab_consensus_coordination_service_history_row, value) == 32, "value");
 _Static_assert(offsetof(dlab_consensus_coordination_service_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_consensus_coordination_service_history_row) == 48, "dlab_consensus_coordination_service_history_row");
+typedef struct dlab_consensus_coordination_service_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Times per second that a client got what it wanted, as in the metric acquired. */
+    dlab_ratio acquire_rate;
+    /* [1/s, 0 .. inf] Watch events that clients received per second. */
+    dlab_ratio notification_rate;
+    /* [1/s, 0 .. inf] Sessions that expired per second. */
+    dlab_ratio expiry_rate;
+    /* [1/s, 0 .. inf] Messages sent per second. */
+    dlab_ratio message_rate;
+    /* [0 .. inf] Mean number of clients that believe that they hold the lock, or lead. */
+    dlab_ratio holders;
+    /* [0 .. inf] Mean number of servers that are neither down nor paused. */
+    dlab_ratio nodes_up;
+} dlab_consensus_coordination_service_series_row;
+_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, acquire_rate) == 8, "acquire_rate");
+_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, notification_rate) == 24, "notification_rate");
+_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, expiry_rate) == 40, "expiry_rate");
+_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, message_rate) == 56, "message_rate");
+_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, holders) == 72, "holders");
+_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, nodes_up) == 88, "nodes_up");
+_Static_assert(sizeof(dlab_consensus_coordination_service_series_row) == 104, "dlab_consensus_coordination_service_series_row");
 typedef struct dlab_consensus_coordination_service_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
     double time;
@@ -554,8 +657,8 @@ typedef struct dlab_consensus_coordination_service_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -574,6 +677,12 @@ typedef struct dlab_consensus_coordination_service_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_consensus_coordination_service_faults_cell;
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, rate) == 8, "rate");
@@ -586,7 +695,10 @@ _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, duratio
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_consensus_coordination_service_faults_cell) == 128, "dlab_consensus_coordination_service_faults_cell");
+_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_consensus_coordination_service_faults_cell) == 160, "dlab_consensus_coordination_service_faults_cell");
 extern const dlab_model dlab_consensus_coordination_service;
 
 /* consensus.leader_election: Electing a leader: messages, time without one, time with two */
@@ -627,14 +739,12 @@ typedef struct dlab_consensus_leader_election_params {
     int32_t algorithm;
     /* [s, 1e-06 .. 1e+06] Time a node waits for an answer; on a ring, this long for each of its nodes. */
     double timeout;
-    /* [s, 1e-06 .. 1e+06] lease, lock: time without a renewal after which the store gives leadership to
-     * another node. */
+    /* [s, 1e-06 .. 1e+06] Time without a renewal after which the store gives leadership to another node. */
     double ttl;
-    /* [s, 1e-06 .. 1e+06] lease, lock: time between renewals, and before an unanswered request is
-     * repeated. */
+    /* [s, 1e-06 .. 1e+06] Time between renewals, and before an unanswered request is repeated. */
     double renew;
-    /* [0 .. 1] lease: fraction of ttl by which the holder stops earlier than the store, to allow for
-     * clocks that drift. */
+    /* [0 .. 1] Fraction of ttl by which the holder stops earlier than the store, to allow for clocks that
+     * drift. */
     double lease_margin;
     /* [s, 0 .. 1e+06] One-way delay of a message. */
     dlab_distribution delay;
@@ -676,6 +786,8 @@ typedef struct dlab_consensus_leader_election_params {
     double duration;
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09, 0: off] Length of one interval of the series. None: a hundredth of duration. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_leader_election_params;
@@ -702,8 +814,9 @@ _Static_assert(offsetof(dlab_consensus_leader_election_params, sync_interval) ==
 _Static_assert(offsetof(dlab_consensus_leader_election_params, clock_error) == 392, "clock_error");
 _Static_assert(offsetof(dlab_consensus_leader_election_params, duration) == 400, "duration");
 _Static_assert(offsetof(dlab_consensus_leader_election_params, faults) == 408, "faults");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, bug) == 420, "bug");
-_Static_assert(sizeof(dlab_consensus_leader_election_params) == 424, "dlab_consensus_leader_election_params");
+_Static_assert(offsetof(dlab_consensus_leader_election_params, interval) == 424, "interval");
+_Static_assert(offsetof(dlab_consensus_leader_election_params, bug) == 432, "bug");
+_Static_assert(sizeof(dlab_consensus_leader_election_params) == 440, "dlab_consensus_leader_election_params");
 typedef struct dlab_consensus_leader_election_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -764,6 +877,24 @@ _Static_assert(offsetof(dlab_consensus_leader_election_trace_row, id) == 40, "id
 _Static_assert(offsetof(dlab_consensus_leader_election_trace_row, a) == 48, "a");
 _Static_assert(offsetof(dlab_consensus_leader_election_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_consensus_leader_election_trace_row) == 64, "dlab_consensus_leader_election_trace_row");
+typedef struct dlab_consensus_leader_election_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [0 .. inf] Mean number of nodes that lead. */
+    dlab_ratio leaders;
+    /* [0 .. inf] Fraction of the time in which most nodes can reach a leader. */
+    dlab_ratio availability;
+    /* [1/s, 0 .. inf] Messages sent per second. */
+    dlab_ratio message_rate;
+    /* [0 .. inf] Mean number of nodes that are neither down nor paused. */
+    dlab_ratio nodes_up;
+} dlab_consensus_leader_election_series_row;
+_Static_assert(offsetof(dlab_consensus_leader_election_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_consensus_leader_election_series_row, leaders) == 8, "leaders");
+_Static_assert(offsetof(dlab_consensus_leader_election_series_row, availability) == 24, "availability");
+_Static_assert(offsetof(dlab_consensus_leader_election_series_row, message_rate) == 40, "message_rate");
+_Static_assert(offsetof(dlab_consensus_leader_election_series_row, nodes_up) == 56, "nodes_up");
+_Static_assert(sizeof(dlab_consensus_leader_election_series_row) == 72, "dlab_consensus_leader_election_series_row");
 typedef struct dlab_consensus_leader_election_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
     double time;
@@ -771,8 +902,8 @@ typedef struct dlab_consensus_leader_election_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -791,6 +922,12 @@ typedef struct dlab_consensus_leader_election_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_consensus_leader_election_faults_cell;
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, rate) == 8, "rate");
@@ -803,7 +940,10 @@ _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, duration) ==
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_consensus_leader_election_faults_cell) == 128, "dlab_consensus_leader_election_faults_cell");
+_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_consensus_leader_election_faults_cell) == 160, "dlab_consensus_leader_election_faults_cell");
 extern const dlab_model dlab_consensus_leader_election;
 
 /* consensus.lease_lock: Locks that expire, and fencing tokens */
@@ -841,14 +981,14 @@ typedef struct dlab_consensus_lease_lock_params {
     int32_t recovery;
     /* [1 .. 200] Number of clients that want the lock. */
     int64_t clients;
-    /* [1 .. 15] redlock: number of independent servers. */
+    /* [1 .. 15] Number of independent servers. */
     int64_t stores;
     /* [s, 1e-06 .. 1e+06] Time after which a lock that was neither released nor renewed is free again. */
     double lease;
     /* [s, 1e-06 .. 1e+06, inf: off] Time between renewals by the holder. None: the lease is not renewed. */
     double renew;
     /* [0 .. 1] Fraction of the lease by which a client stops relying on it earlier, to allow for clocks
-     * that drift. Not used by session, whose holder has no clock. */
+     * that drift. */
     double lease_margin;
     /* [s, 1e-06 .. 1e+06] Average time after which a client asks again because the lock was taken, or no
      * reply came. */
@@ -887,6 +1027,8 @@ typedef struct dlab_consensus_lease_lock_params {
     dlab_ref faults;
     /* [s, 0.001 .. 1e+06] Simulated time. */
     double duration;
+    /* [s, 1e-06 .. 1e+09, 0: off] Length of one interval of the series. None: a hundredth of duration. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_lease_lock_params;
@@ -912,8 +1054,9 @@ _Static_assert(offsetof(dlab_consensus_lease_lock_params, sync_interval) == 376,
 _Static_assert(offsetof(dlab_consensus_lease_lock_params, clock_error) == 384, "clock_error");
 _Static_assert(offsetof(dlab_consensus_lease_lock_params, faults) == 392, "faults");
 _Static_assert(offsetof(dlab_consensus_lease_lock_params, duration) == 408, "duration");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, bug) == 416, "bug");
-_Static_assert(sizeof(dlab_consensus_lease_lock_params) == 424, "dlab_consensus_lease_lock_params");
+_Static_assert(offsetof(dlab_consensus_lease_lock_params, interval) == 416, "interval");
+_Static_assert(offsetof(dlab_consensus_lease_lock_params, bug) == 424, "bug");
+_Static_assert(sizeof(dlab_consensus_lease_lock_params) == 432, "dlab_consensus_lease_lock_params");
 typedef struct dlab_consensus_lease_lock_metrics {
     /* [0 .. 9e+15] Number of times a client got the lock. */
     int64_t holds;
@@ -986,6 +1129,28 @@ _Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, id) == 40, "id");
 _Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, a) == 48, "a");
 _Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_consensus_lease_lock_trace_row) == 64, "dlab_consensus_lease_lock_trace_row");
+typedef struct dlab_consensus_lease_lock_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Accepted writes per second. */
+    dlab_ratio throughput;
+    /* [1/s, 0 .. inf] Accepted writes per second that replaced a value their client had not read. */
+    dlab_ratio corruption_rate;
+    /* [0 .. inf] Mean number of clients that have got the lock and are not done with it, even if it has
+     * expired. */
+    dlab_ratio holders;
+    /* [0 .. inf] Mean number of clients that ask for the lock. */
+    dlab_ratio waiting;
+    /* [0 .. inf] Mean number of stores, clients and resources that are neither down nor paused. */
+    dlab_ratio nodes_up;
+} dlab_consensus_lease_lock_series_row;
+_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, corruption_rate) == 24, "corruption_rate");
+_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, holders) == 40, "holders");
+_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, waiting) == 56, "waiting");
+_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, nodes_up) == 72, "nodes_up");
+_Static_assert(sizeof(dlab_consensus_lease_lock_series_row) == 88, "dlab_consensus_lease_lock_series_row");
 typedef struct dlab_consensus_lease_lock_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
     double time;
@@ -993,8 +1158,8 @@ typedef struct dlab_consensus_lease_lock_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -1013,6 +1178,12 @@ typedef struct dlab_consensus_lease_lock_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_consensus_lease_lock_faults_cell;
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, rate) == 8, "rate");
@@ -1025,7 +1196,10 @@ _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, duration) == 48, 
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_consensus_lease_lock_faults_cell) == 128, "dlab_consensus_lease_lock_faults_cell");
+_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_consensus_lease_lock_faults_cell) == 160, "dlab_consensus_lease_lock_faults_cell");
 extern const dlab_model dlab_consensus_lease_lock;
 
 /* consensus.paxos: Paxos: one value, whoever fails */
@@ -1061,7 +1235,7 @@ typedef struct dlab_consensus_paxos_params {
     int32_t retry;
     /* [1 .. 16] Number of proposers. With protocol=single each wants a value of its own. */
     int64_t proposers;
-    /* [1 .. 32] Number of acceptors. */
+    /* [1 .. 32] Number of acceptors. In a fault plan they are numbered after the proposers. */
     int64_t acceptors;
     /* [1 .. 32, 0: off] Number of acceptors that must promise a ballot before its proposer proposes a
      * value. None: a majority. */
@@ -1074,17 +1248,17 @@ typedef struct dlab_consensus_paxos_params {
     /* [s, 1e-06 .. 1e+06] Time without a quorum, or without a heartbeat of the leader, after which a
      * proposer starts a higher ballot. */
     double timeout;
-    /* [s, 1e-06 .. 1e+06] multi: time between heartbeats of the leader. */
+    /* [s, 1e-06 .. 1e+06] Time between heartbeats of the leader. */
     double heartbeat_interval;
-    /* [s, 1e-06 .. 1e+06, 0: off] multi: time for which acceptors promise nothing to others after a
-     * heartbeat, so that the leader can answer reads by itself. None: reads are entries of the log. */
+    /* [s, 1e-06 .. 1e+06, 0: off] Time for which acceptors promise nothing to others after a heartbeat, so
+     * that the leader can answer reads by itself. None: reads are entries of the log. */
     double lease;
-    /* [0 .. 1] multi: fraction of lease by which the leader stops earlier, to allow for clocks that drift. */
+    /* [0 .. 1] Fraction of lease by which the leader stops earlier, to allow for clocks that drift. */
     double lease_margin;
-    /* cas: an accept also asks for the promise of the next ballot, so that a proposer whose register no
-     * other one has changed in between needs one round trip instead of two. */
+    /* An accept also asks for the promise of the next ballot, so that a proposer whose register no other
+     * one has changed in between needs one round trip instead of two. */
     bool one_round_trip;
-    /* [s, 0 .. 1e+06] single: time between the start of one proposer and the next. */
+    /* [s, 0 .. 1e+06] Time between the start of one proposer and the next. */
     double stagger;
     /* [0 .. 1000] Number of clients. Each has at most one operation in progress. */
     int64_t clients;
@@ -1170,7 +1344,9 @@ typedef struct dlab_consensus_paxos_params {
     bool stop_on_violation;
     /* Check whether the history that clients saw is linearizable. */
     bool check_history;
-    unsigned char padding_1[6];
+    /* [s, 1e-06 .. 1e+09, 0: off] Length of one interval of the series. None: a hundredth of duration;
+     * with protocol=single, half the mean delay. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_paxos_params;
@@ -1222,8 +1398,9 @@ _Static_assert(offsetof(dlab_consensus_paxos_params, warmup) == 592, "warmup");
 _Static_assert(offsetof(dlab_consensus_paxos_params, heal_time) == 600, "heal_time");
 _Static_assert(offsetof(dlab_consensus_paxos_params, stop_on_violation) == 608, "stop_on_violation");
 _Static_assert(offsetof(dlab_consensus_paxos_params, check_history) == 609, "check_history");
-_Static_assert(offsetof(dlab_consensus_paxos_params, bug) == 616, "bug");
-_Static_assert(sizeof(dlab_consensus_paxos_params) == 624, "dlab_consensus_paxos_params");
+_Static_assert(offsetof(dlab_consensus_paxos_params, interval) == 616, "interval");
+_Static_assert(offsetof(dlab_consensus_paxos_params, bug) == 624, "bug");
+_Static_assert(sizeof(dlab_consensus_paxos_params) == 632, "dlab_consensus_paxos_params");
 typedef struct dlab_consensus_paxos_metrics {
     /* [0 .. inf] single: number of ballots that were started, by anybody, up to the first one that
      * succeeded. */
@@ -1236,6 +1413,12 @@ typedef struct dlab_consensus_paxos_metrics {
     int64_t leaders;
     /* [0 .. 9e+15] multi: entries without a command with which new leaders filled holes in the log. */
     int64_t holes;
+    /* [0 .. 9e+15] single: number of proposers that have not learned the value within duration. */
+    int64_t undecided;
+    /* [0 .. 9e+15] single: number of ballots that were given up because timeout had passed. */
+    int64_t timeouts;
+    /* [0 .. 9e+15] Number of faults that began before the run ended. */
+    int64_t fault_count;
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
     /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
@@ -1269,19 +1452,22 @@ _Static_assert(offsetof(dlab_consensus_paxos_metrics, livelock) == 8, "livelock"
 _Static_assert(offsetof(dlab_consensus_paxos_metrics, ballots) == 24, "ballots");
 _Static_assert(offsetof(dlab_consensus_paxos_metrics, leaders) == 32, "leaders");
 _Static_assert(offsetof(dlab_consensus_paxos_metrics, holes) == 40, "holes");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, throughput) == 48, "throughput");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, latency) == 56, "latency");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, read_latency) == 136, "read_latency");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, success_ratio) == 216, "success_ratio");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, messages) == 232, "messages");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, stuck) == 240, "stuck");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, bytes) == 248, "bytes");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, broken_at) == 256, "broken_at");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, linearizable) == 264, "linearizable");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, is_linearizable) == 272, "is_linearizable");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, violations) == 288, "violations");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, broken) == 296, "broken");
-_Static_assert(sizeof(dlab_consensus_paxos_metrics) == 304, "dlab_consensus_paxos_metrics");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, undecided) == 48, "undecided");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, timeouts) == 56, "timeouts");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, fault_count) == 64, "fault_count");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, throughput) == 72, "throughput");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, latency) == 80, "latency");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, read_latency) == 160, "read_latency");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, success_ratio) == 240, "success_ratio");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, messages) == 256, "messages");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, stuck) == 264, "stuck");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, bytes) == 272, "bytes");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, broken_at) == 280, "broken_at");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, linearizable) == 288, "linearizable");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, is_linearizable) == 296, "is_linearizable");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, violations) == 312, "violations");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, broken) == 320, "broken");
+_Static_assert(sizeof(dlab_consensus_paxos_metrics) == 328, "dlab_consensus_paxos_metrics");
 typedef struct dlab_consensus_paxos_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1334,6 +1520,28 @@ _Static_assert(offsetof(dlab_consensus_paxos_history_row, key) == 24, "key");
 _Static_assert(offsetof(dlab_consensus_paxos_history_row, value) == 32, "value");
 _Static_assert(offsetof(dlab_consensus_paxos_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_consensus_paxos_history_row) == 48, "dlab_consensus_paxos_history_row");
+typedef struct dlab_consensus_paxos_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Operations completed per second; single: proposers that learn the value, per second. */
+    dlab_ratio throughput;
+    /* [1/s, 0 .. inf] Ballots started per second. */
+    dlab_ratio ballot_rate;
+    /* [1/s, 0 .. inf] Messages sent per second. */
+    dlab_ratio message_rate;
+    /* [0 .. inf] Mean number of clients that wait for a reply; single: of proposers that do not know the
+     * value. */
+    dlab_ratio waiting;
+    /* [0 .. inf] Mean number of proposers and acceptors that are neither down nor paused. */
+    dlab_ratio nodes_up;
+} dlab_consensus_paxos_series_row;
+_Static_assert(offsetof(dlab_consensus_paxos_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_consensus_paxos_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_consensus_paxos_series_row, ballot_rate) == 24, "ballot_rate");
+_Static_assert(offsetof(dlab_consensus_paxos_series_row, message_rate) == 40, "message_rate");
+_Static_assert(offsetof(dlab_consensus_paxos_series_row, waiting) == 56, "waiting");
+_Static_assert(offsetof(dlab_consensus_paxos_series_row, nodes_up) == 72, "nodes_up");
+_Static_assert(sizeof(dlab_consensus_paxos_series_row) == 88, "dlab_consensus_paxos_series_row");
 typedef struct dlab_consensus_paxos_links_cell {
     /* [0 .. 1023, -1: off] Sending node; blank: any. */
     int64_t from;
@@ -1374,8 +1582,8 @@ typedef struct dlab_consensus_paxos_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -1394,6 +1602,12 @@ typedef struct dlab_consensus_paxos_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_consensus_paxos_faults_cell;
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, rate) == 8, "rate");
@@ -1406,7 +1620,10 @@ _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, duration) == 48, "dura
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_consensus_paxos_faults_cell) == 128, "dlab_consensus_paxos_faults_cell");
+_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_consensus_paxos_faults_cell) == 160, "dlab_consensus_paxos_faults_cell");
 extern const dlab_model dlab_consensus_paxos;
 
 /* consensus.raft: Raft under every fault */
@@ -1556,7 +1773,7 @@ typedef struct dlab_consensus_raft_params {
     /* [s, 0 .. 1e+06, inf: off] Time at which the leader crashes, plus up to one heartbeat interval. It
      * restarts when the faults end. */
     double leader_crash;
-    /* [s, 0.0001 .. 1000] Time between rows of the output tables cluster and servers. */
+    /* [s, 0.0001 .. 1000] Time between rows of the output tables cluster, servers and series. */
     double sample_interval;
     /* [0 .. 16] Number of followers that miss entries before leader_crash, each one more than the next, so
      * that logs differ. */
@@ -1764,8 +1981,8 @@ typedef struct dlab_consensus_raft_metrics {
     int64_t terms;
     /* [0 .. 9e+15] Highest commit index. */
     int64_t commits;
-    /* [0 .. 9e+15] Clients whose last acknowledged write is missing at the end from the most up-to-date
-     * log, in memory or on the disk of a stopped server. */
+    /* [0 .. 9e+15] Number of clients whose last acknowledged write is missing at the end from the most up-
+     * to-date log, in memory or on the disk of a stopped server. */
     int64_t lost;
     /* [0 .. 9e+15] Reads that missed a write that had been acknowledged, to any client, before they began. */
     int64_t stale_reads;
@@ -1775,6 +1992,17 @@ typedef struct dlab_consensus_raft_metrics {
     /* [0 .. 1] Fraction of the time without a leader that runs and reaches a quorum. The first election
      * counts only with warmup=0. */
     dlab_ratio leaderless;
+    /* [0 .. 9e+15] Number of snapshots that servers took in the whole run, including warmup and heal_time. */
+    int64_t snapshots;
+    /* [0 .. 9e+15] Number of entries committed after the measurement, which shows progress in heal_time. */
+    int64_t heal_commits;
+    /* [0 .. 9e+15] Number of times a follower began to ask for votes or pre-votes, in the whole run. */
+    int64_t campaigns;
+    /* [0 .. 9e+15] Largest number of entries that a leader had not sent to a follower when it had just
+     * appended one, in the whole run. */
+    int64_t max_backlog;
+    /* [0 .. 1] Fraction of the compare-and-sets that found another value than they expected. */
+    dlab_ratio cas_failures;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
@@ -1804,9 +2032,14 @@ _Static_assert(offsetof(dlab_consensus_raft_metrics, lost) == 464, "lost");
 _Static_assert(offsetof(dlab_consensus_raft_metrics, stale_reads) == 472, "stale_reads");
 _Static_assert(offsetof(dlab_consensus_raft_metrics, leader_losses) == 480, "leader_losses");
 _Static_assert(offsetof(dlab_consensus_raft_metrics, leaderless) == 496, "leaderless");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, violations) == 512, "violations");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, broken) == 520, "broken");
-_Static_assert(sizeof(dlab_consensus_raft_metrics) == 528, "dlab_consensus_raft_metrics");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, snapshots) == 512, "snapshots");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, heal_commits) == 520, "heal_commits");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, campaigns) == 528, "campaigns");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, max_backlog) == 536, "max_backlog");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, cas_failures) == 544, "cas_failures");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, violations) == 560, "violations");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, broken) == 568, "broken");
+_Static_assert(sizeof(dlab_consensus_raft_metrics) == 576, "dlab_consensus_raft_metrics");
 typedef struct dlab_consensus_raft_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1910,6 +2143,27 @@ _Static_assert(offsetof(dlab_consensus_raft_servers_row, last) == 48, "last");
 _Static_assert(offsetof(dlab_consensus_raft_servers_row, match) == 56, "match");
 _Static_assert(offsetof(dlab_consensus_raft_servers_row, next) == 64, "next");
 _Static_assert(sizeof(dlab_consensus_raft_servers_row) == 72, "dlab_consensus_raft_servers_row");
+typedef struct dlab_consensus_raft_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Operations completed per second; with local reads, only writes. */
+    dlab_ratio throughput;
+    /* [0 .. inf] Mean number of clients that wait for a reply. */
+    dlab_ratio waiting;
+    /* [0 .. inf] Fraction of the time in which a server that runs is the leader. */
+    dlab_ratio has_leader;
+    /* [1/s, 0 .. inf] Messages sent per second. */
+    dlab_ratio message_rate;
+    /* [0 .. inf] Mean number of servers that are neither down nor paused. */
+    dlab_ratio nodes_up;
+} dlab_consensus_raft_series_row;
+_Static_assert(offsetof(dlab_consensus_raft_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_consensus_raft_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_consensus_raft_series_row, waiting) == 24, "waiting");
+_Static_assert(offsetof(dlab_consensus_raft_series_row, has_leader) == 40, "has_leader");
+_Static_assert(offsetof(dlab_consensus_raft_series_row, message_rate) == 56, "message_rate");
+_Static_assert(offsetof(dlab_consensus_raft_series_row, nodes_up) == 72, "nodes_up");
+_Static_assert(sizeof(dlab_consensus_raft_series_row) == 88, "dlab_consensus_raft_series_row");
 typedef struct dlab_consensus_raft_changes_cell {
     /* [s, 0 .. 1e+06] When. */
     double time;
@@ -1966,8 +2220,8 @@ typedef struct dlab_consensus_raft_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -1986,6 +2240,12 @@ typedef struct dlab_consensus_raft_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_consensus_raft_faults_cell;
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, rate) == 8, "rate");
@@ -1998,7 +2258,10 @@ _Static_assert(offsetof(dlab_consensus_raft_faults_cell, duration) == 48, "durat
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_consensus_raft_faults_cell) == 128, "dlab_consensus_raft_faults_cell");
+_Static_assert(offsetof(dlab_consensus_raft_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_consensus_raft_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_consensus_raft_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_consensus_raft_faults_cell) == 160, "dlab_consensus_raft_faults_cell");
 extern const dlab_model dlab_consensus_raft;
 
 #endif

@@ -77,8 +77,7 @@ typedef struct dlab_lab_fault_campaign_params {
     bool bonferroni;
     /* [0.5 .. 0.9999] Probability of detection for which the needed size is computed. */
     double power;
-    /* [0 .. 1, inf: off] Value of the metric without the fault that they assume; used when
-     * `test=requests`. */
+    /* [0 .. 1, inf: off] Value of the metric without the fault that they assume. */
     double planned_baseline;
     /* [-1e+15 .. 1e+15, inf: off] Change of the metric that the needed size and the power formula assume.
      * None: as measured. */
@@ -425,11 +424,11 @@ typedef struct dlab_lab_incident_drill_params {
     /* Who plays. reference: the playbook's triage, from telemetry only; given: `moves`, `cause` and
      * `place`; random: guesses; none: nobody; oracle: reads the full trace. */
     int32_t policy;
-    /* The moves, if policy = given. */
+    /* The moves. */
     dlab_ref moves;
-    /* The diagnosed cause, if policy = given. */
+    /* The diagnosed cause. */
     dlab_phrase cause;
-    /* The diagnosed place, if policy = given. */
+    /* The diagnosed place. */
     dlab_phrase place;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
@@ -687,16 +686,16 @@ typedef struct dlab_lab_schedule_explorer_params {
     /* [2 .. 16, -1: off] Number of managers, acceptors, philosophers, nodes, threads or servers. None: a
      * number that suits the system. */
     int64_t processes;
-    /* [1 .. 255] threads: number of steps that each thread takes. */
+    /* [1 .. 255] Number of steps that each thread takes. */
     int64_t steps;
-    /* [1 .. 4] threads: number of steps that must come in a certain order to show the planted bug. */
+    /* [1 .. 4] Number of steps that must come in a certain order to show the planted bug. */
     int64_t constraints;
-    /* [1 .. 4] paxos: number of ballots. */
+    /* [1 .. 4] Number of ballots. */
     int64_t ballots;
-    /* [1 .. 255] bounded_buffer: number of items that the buffer holds. */
+    /* [1 .. 255] Number of items that the buffer holds. */
     int64_t capacity;
-    /* [0 .. 254, -1: off] threads: number of steps that one thread must be ahead of another before the two
-     * take the steps of the bug in turn. None: these steps are spread over the run. */
+    /* [0 .. 254, -1: off] Number of steps that one thread must be ahead of another before the two take the
+     * steps of the bug in turn. None: these steps are spread over the run. */
     int64_t head_start;
     /* [0 .. 200] Number of timers that may fire. */
     int64_t timeouts;

@@ -31,17 +31,17 @@ typedef struct dlab_links_failure_detector_params {
     /* fixed: a constant timeout; chen: adapts to the mean delay; phi: adapts to the mean and deviation of
      * the intervals between arrivals. */
     int32_t detector;
-    /* Start of the timeout, if detector = fixed: when a heartbeat was due, or the last arrival. */
+    /* Start of the timeout: when a heartbeat was due, or the last arrival. */
     int32_t timer_from;
-    /* [s, 1e-06 .. 1e+06] How long to wait for a heartbeat, if detector = fixed. */
+    /* [s, 1e-06 .. 1e+06] How long to wait for a heartbeat. */
     double timeout;
-    /* [s, 1e-06 .. 1e+06] How long to wait after the next heartbeat is expected, if detector = chen. */
+    /* [s, 1e-06 .. 1e+06] How long to wait after the next heartbeat is expected. */
     double margin;
-    /* [0.5 .. 100] Suspect once a silence this long has a probability below 10^-phi, if detector = phi. */
+    /* [0.5 .. 100] Suspect once a silence this long has a probability below 10^-phi. */
     double phi;
-    /* [s, 0 .. 1e+06] Smallest standard deviation that is assumed, if detector = phi. */
+    /* [s, 0 .. 1e+06] Smallest standard deviation that is assumed. */
     double deviation_min;
-    /* [1 .. 1000] Number of recent arrivals to learn from, if detector = chen or phi. */
+    /* [1 .. 1000] Number of recent arrivals to learn from. */
     int64_t window;
     /* [1/s, 0 .. 1000] Pauses of the process per second of running time. */
     double pause_rate;
@@ -61,6 +61,11 @@ typedef struct dlab_links_failure_detector_params {
     double duration;
     /* [s, 0 .. 1e+06] Time before mistakes are counted. */
     double warmup;
+    /* Crashes, pauses and faults of links. Node 0 is `process`, and node k + 1 is `observer.k`. A node
+     * that is down neither sends nor hears heartbeats. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_failure_detector_params;
@@ -85,8 +90,10 @@ _Static_assert(offsetof(dlab_links_failure_detector_params, gray) == 272, "gray"
 _Static_assert(offsetof(dlab_links_failure_detector_params, gray_loss) == 328, "gray_loss");
 _Static_assert(offsetof(dlab_links_failure_detector_params, duration) == 336, "duration");
 _Static_assert(offsetof(dlab_links_failure_detector_params, warmup) == 344, "warmup");
-_Static_assert(offsetof(dlab_links_failure_detector_params, bug) == 352, "bug");
-_Static_assert(sizeof(dlab_links_failure_detector_params) == 360, "dlab_links_failure_detector_params");
+_Static_assert(offsetof(dlab_links_failure_detector_params, faults) == 352, "faults");
+_Static_assert(offsetof(dlab_links_failure_detector_params, interval) == 368, "interval");
+_Static_assert(offsetof(dlab_links_failure_detector_params, bug) == 376, "bug");
+_Static_assert(sizeof(dlab_links_failure_detector_params) == 384, "dlab_links_failure_detector_params");
 typedef struct dlab_links_failure_detector_metrics {
     /* [s, 0 .. inf] Time from the crash to the suspicion that lasts. */
     dlab_histogram detection_time;
@@ -107,6 +114,8 @@ typedef struct dlab_links_failure_detector_metrics {
     dlab_ratio gray_hidden;
     /* [0 .. 9e+15] Heartbeats and replies sent, including lost ones. */
     int64_t messages;
+    /* [0 .. 9e+15] Number of pauses that pause_rate caused, also in the warm-up. */
+    int64_t pauses;
 } dlab_links_failure_detector_metrics;
 _Static_assert(offsetof(dlab_links_failure_detector_metrics, detection_time) == 0, "detection_time");
 _Static_assert(offsetof(dlab_links_failure_detector_metrics, false_suspicion) == 80, "false_suspicion");
@@ -117,7 +126,8 @@ _Static_assert(offsetof(dlab_links_failure_detector_metrics, disagreement) == 20
 _Static_assert(offsetof(dlab_links_failure_detector_metrics, suspected_by_all) == 224, "suspected_by_all");
 _Static_assert(offsetof(dlab_links_failure_detector_metrics, gray_hidden) == 240, "gray_hidden");
 _Static_assert(offsetof(dlab_links_failure_detector_metrics, messages) == 256, "messages");
-_Static_assert(sizeof(dlab_links_failure_detector_metrics) == 264, "dlab_links_failure_detector_metrics");
+_Static_assert(offsetof(dlab_links_failure_detector_metrics, pauses) == 264, "pauses");
+_Static_assert(sizeof(dlab_links_failure_detector_metrics) == 272, "dlab_links_failure_detector_metrics");
 typedef struct dlab_links_failure_detector_beats_row {
     /* [0 .. inf] Number of the observer. */
     int64_t observer;
@@ -160,6 +170,70 @@ _Static_assert(offsetof(dlab_links_failure_detector_suspicions_row, observer) ==
 _Static_assert(offsetof(dlab_links_failure_detector_suspicions_row, start) == 8, "start");
 _Static_assert(offsetof(dlab_links_failure_detector_suspicions_row, end) == 16, "end");
 _Static_assert(sizeof(dlab_links_failure_detector_suspicions_row) == 24, "dlab_links_failure_detector_suspicions_row");
+typedef struct dlab_links_failure_detector_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Heartbeats that arrive per second, at all observers together. */
+    dlab_ratio throughput;
+    /* [0 .. 1] Share of the time in which an observer suspects the process. */
+    dlab_ratio suspected;
+    /* [0 .. 9e+15] Number of nodes that the fault plan leaves running at its end. */
+    int64_t nodes_up;
+} dlab_links_failure_detector_series_row;
+_Static_assert(offsetof(dlab_links_failure_detector_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_failure_detector_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_links_failure_detector_series_row, suspected) == 24, "suspected");
+_Static_assert(offsetof(dlab_links_failure_detector_series_row, nodes_up) == 40, "nodes_up");
+_Static_assert(sizeof(dlab_links_failure_detector_series_row) == 48, "dlab_links_failure_detector_series_row");
+typedef struct dlab_links_failure_detector_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_links_failure_detector_faults_cell;
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_links_failure_detector_faults_cell) == 160, "dlab_links_failure_detector_faults_cell");
 extern const dlab_model dlab_links_failure_detector;
 
 /* links.gossip_membership: Gossip: rumours, and who is alive */
@@ -257,6 +331,12 @@ typedef struct dlab_links_gossip_membership_params {
     double duration;
     /* [s, 0 .. 1e+06] Time before the first crash or partition, in which nothing is measured. */
     double warmup;
+    /* [0 .. 10000] Number of new members that arrive in the first half of the measured time. Each gets the
+     * list of a random member, and both spread the news. */
+    int64_t joins;
+    /* Crashes, pauses and faults of links in the membership service; the rumour does not meet them. New
+     * members are numbered after the `nodes`. */
+    dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_gossip_membership_params;
@@ -289,8 +369,10 @@ _Static_assert(offsetof(dlab_links_gossip_membership_params, slow_rate) == 288, 
 _Static_assert(offsetof(dlab_links_gossip_membership_params, slow) == 296, "slow");
 _Static_assert(offsetof(dlab_links_gossip_membership_params, duration) == 352, "duration");
 _Static_assert(offsetof(dlab_links_gossip_membership_params, warmup) == 360, "warmup");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, bug) == 368, "bug");
-_Static_assert(sizeof(dlab_links_gossip_membership_params) == 376, "dlab_links_gossip_membership_params");
+_Static_assert(offsetof(dlab_links_gossip_membership_params, joins) == 368, "joins");
+_Static_assert(offsetof(dlab_links_gossip_membership_params, faults) == 376, "faults");
+_Static_assert(offsetof(dlab_links_gossip_membership_params, bug) == 388, "bug");
+_Static_assert(sizeof(dlab_links_gossip_membership_params) == 392, "dlab_links_gossip_membership_params");
 typedef struct dlab_links_gossip_membership_metrics {
     /* [0 .. inf] Rounds until the last node learns the rumour. */
     dlab_histogram rounds;
@@ -318,10 +400,12 @@ typedef struct dlab_links_gossip_membership_metrics {
     /* [0 .. 1] Probability that two running nodes disagree whether a third one is dead, over time. */
     dlab_ratio divergence;
     /* [0 .. 1] Share of wrong entries in the lists of the running nodes: the dead held alive, the living
-     * held dead. */
+     * held dead or not known. */
     dlab_ratio wrong_views;
     /* [1/s, 0 .. inf] Messages that a running node sends per second. */
     dlab_ratio message_rate;
+    /* [s, 0 .. inf] Time from the arrival of a new member until all running nodes have heard of it. */
+    dlab_histogram join_time;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
@@ -340,9 +424,10 @@ _Static_assert(offsetof(dlab_links_gossip_membership_metrics, failed_probes) == 
 _Static_assert(offsetof(dlab_links_gossip_membership_metrics, divergence) == 328, "divergence");
 _Static_assert(offsetof(dlab_links_gossip_membership_metrics, wrong_views) == 344, "wrong_views");
 _Static_assert(offsetof(dlab_links_gossip_membership_metrics, message_rate) == 360, "message_rate");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, violations) == 376, "violations");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, broken) == 384, "broken");
-_Static_assert(sizeof(dlab_links_gossip_membership_metrics) == 392, "dlab_links_gossip_membership_metrics");
+_Static_assert(offsetof(dlab_links_gossip_membership_metrics, join_time) == 376, "join_time");
+_Static_assert(offsetof(dlab_links_gossip_membership_metrics, violations) == 456, "violations");
+_Static_assert(offsetof(dlab_links_gossip_membership_metrics, broken) == 464, "broken");
+_Static_assert(sizeof(dlab_links_gossip_membership_metrics) == 472, "dlab_links_gossip_membership_metrics");
 typedef struct dlab_links_gossip_membership_informed_row {
     /* [s, 0 .. inf] End of the round. */
     double time;
@@ -365,7 +450,7 @@ typedef struct dlab_links_gossip_membership_views_row {
     double divergence;
     /* [0 .. 1] Share of wrong entries in the lists of the running nodes. */
     double wrong_views;
-    /* [0 .. inf] Number of running nodes. */
+    /* [0 .. inf] Number of running nodes, paused ones included. */
     int64_t running;
     /* [0 .. inf] Number of members that a running node suspects. */
     int64_t suspected;
@@ -379,6 +464,71 @@ _Static_assert(offsetof(dlab_links_gossip_membership_views_row, running) == 24, 
 _Static_assert(offsetof(dlab_links_gossip_membership_views_row, suspected) == 32, "suspected");
 _Static_assert(offsetof(dlab_links_gossip_membership_views_row, declared_dead) == 40, "declared_dead");
 _Static_assert(sizeof(dlab_links_gossip_membership_views_row) == 48, "dlab_links_gossip_membership_views_row");
+typedef struct dlab_links_gossip_membership_events_row {
+    /* [s, 0 .. inf] When it happened. */
+    double time;
+    /* [0 .. 9e+15] The node that acts, or that all nodes agree about. */
+    int64_t node;
+    /* What happened. suspects: after a probe of its own; declares_dead: when its own timer runs out;
+     * dead_to_all, known_to_all: the news of a crash or join has reached every running node. */
+    int32_t kind;
+    /* [0 .. 9e+15] The member that is suspected or declared dead; otherwise the node itself. */
+    int64_t member;
+} dlab_links_gossip_membership_events_row;
+_Static_assert(offsetof(dlab_links_gossip_membership_events_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_gossip_membership_events_row, node) == 8, "node");
+_Static_assert(offsetof(dlab_links_gossip_membership_events_row, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_links_gossip_membership_events_row, member) == 24, "member");
+_Static_assert(sizeof(dlab_links_gossip_membership_events_row) == 32, "dlab_links_gossip_membership_events_row");
+typedef struct dlab_links_gossip_membership_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_links_gossip_membership_faults_cell;
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_links_gossip_membership_faults_cell) == 160, "dlab_links_gossip_membership_faults_cell");
 extern const dlab_model dlab_links_gossip_membership;
 
 /* links.partition_probe: Which links are cut, and who can still work */
@@ -403,22 +553,22 @@ typedef struct dlab_links_partition_probe_params {
     /* complete: the zones split into two sides; partial: links are cut in both directions; one_way: in one
      * direction; flapping: they fail and recover periodically; mtu: they lose large messages. */
     int32_t kind;
-    /* [0 .. 4032, -1: off] Number of links that are cut (of directions, if kind = one_way); not used if
-     * kind = complete. None: each link is cut with cut_probability. */
+    /* [0 .. 4032, -1: off] Number of links that are cut (of directions, if kind = one_way). None: each
+     * link is cut with cut_probability. */
     int64_t cut_links;
-    /* [0 .. 1] Probability that a link is cut, if cut_links = None. */
+    /* [0 .. 1] Probability that a link is cut. */
     double cut_probability;
-    /* [s, 0.001 .. 1e+06] Period of a flapping link, which is down for half of it, if kind = flapping. */
+    /* [s, 0.001 .. 1e+06] Period of a flapping link, which is down for half of it. */
     double flap_period;
-    /* [byte, 1 .. 1e+09] Size of the largest message that a cut link delivers, if kind = mtu. */
+    /* [byte, 1 .. 1e+09] Size of the largest message that a cut link delivers. */
     int64_t mtu;
-    /* [byte, 1 .. 1e+09] Size of protocol messages, if kind = mtu. */
+    /* [byte, 1 .. 1e+09] Size of protocol messages. */
     int64_t message_size;
     /* [s, 0.001 .. 1e+06] Time between probes of one direction of a link. */
     double probe_interval;
     /* [0 .. 1] Probability that a probe is lost on a working link. */
     double probe_loss;
-    /* [byte, 1 .. 1e+09] Size of a probe, if kind = mtu. */
+    /* [byte, 1 .. 1e+09] Size of a probe. */
     int64_t probe_size;
     /* [1 .. 64] Number of consecutive lost probes that make the verdict "cut". */
     int64_t probes_per_verdict;
@@ -431,8 +581,13 @@ typedef struct dlab_links_partition_probe_params {
     double duration;
     /* sample: random cuts; exhaustive: every set of links once, at most 2^20 sets. */
     int32_t method;
-    /* [1 .. 1e+06] Number of random cuts, if method = sample. */
+    /* [1 .. 1e+06] Number of random cuts. */
     int64_t trials;
+    /* Crashes, pauses and faults of links, in addition to each cut that is tried. The links of a node that
+     * is down count as cut. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_partition_probe_params;
@@ -453,8 +608,10 @@ _Static_assert(offsetof(dlab_links_partition_probe_params, vantage_points) == 10
 _Static_assert(offsetof(dlab_links_partition_probe_params, duration) == 112, "duration");
 _Static_assert(offsetof(dlab_links_partition_probe_params, method) == 120, "method");
 _Static_assert(offsetof(dlab_links_partition_probe_params, trials) == 128, "trials");
-_Static_assert(offsetof(dlab_links_partition_probe_params, bug) == 136, "bug");
-_Static_assert(sizeof(dlab_links_partition_probe_params) == 144, "dlab_links_partition_probe_params");
+_Static_assert(offsetof(dlab_links_partition_probe_params, faults) == 136, "faults");
+_Static_assert(offsetof(dlab_links_partition_probe_params, interval) == 152, "interval");
+_Static_assert(offsetof(dlab_links_partition_probe_params, bug) == 160, "bug");
+_Static_assert(sizeof(dlab_links_partition_probe_params) == 168, "dlab_links_partition_probe_params");
 typedef struct dlab_links_partition_probe_metrics {
     /* [0 .. 1] Share of monitored directions with a correct verdict. */
     dlab_ratio verdict_accuracy;
@@ -562,6 +719,73 @@ _Static_assert(offsetof(dlab_links_partition_probe_cuts_row, majority) == 57, "m
 _Static_assert(offsetof(dlab_links_partition_probe_cuts_row, shape) == 60, "shape");
 _Static_assert(offsetof(dlab_links_partition_probe_cuts_row, diagnosis) == 64, "diagnosis");
 _Static_assert(sizeof(dlab_links_partition_probe_cuts_row) == 72, "dlab_links_partition_probe_cuts_row");
+typedef struct dlab_links_partition_probe_series_row {
+    /* [s, 0 .. inf] Time since the start of the cut. */
+    double time;
+    /* [0 .. 1] Share of monitored directions with a correct verdict. */
+    dlab_ratio verdict_accuracy;
+    /* [0 .. 1] Share of working, monitored directions reported as cut. */
+    dlab_ratio false_cut;
+    /* [0 .. 1] Share of cut, monitored directions reported as up. */
+    dlab_ratio missed_cut;
+    /* [0 .. 9e+15] Number of nodes that the fault plan leaves running. */
+    int64_t nodes_up;
+} dlab_links_partition_probe_series_row;
+_Static_assert(offsetof(dlab_links_partition_probe_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_partition_probe_series_row, verdict_accuracy) == 8, "verdict_accuracy");
+_Static_assert(offsetof(dlab_links_partition_probe_series_row, false_cut) == 24, "false_cut");
+_Static_assert(offsetof(dlab_links_partition_probe_series_row, missed_cut) == 40, "missed_cut");
+_Static_assert(offsetof(dlab_links_partition_probe_series_row, nodes_up) == 56, "nodes_up");
+_Static_assert(sizeof(dlab_links_partition_probe_series_row) == 64, "dlab_links_partition_probe_series_row");
+typedef struct dlab_links_partition_probe_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_links_partition_probe_faults_cell;
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_links_partition_probe_faults_cell) == 160, "dlab_links_partition_probe_faults_cell");
 extern const dlab_model dlab_links_partition_probe;
 
 /* links.reliable_channel: A transfer over a link that loses packets */
@@ -580,9 +804,9 @@ typedef struct dlab_links_reliable_channel_params {
     /* How lost packets are repeated. aimd: as TCP does; two_generals: no transfer, but the question
      * whether two sides can be sure to agree. */
     int32_t protocol;
-    /* [1 .. 65536] Largest number of packets under way (all but stop_and_wait). */
+    /* [1 .. 65536] Largest number of packets under way. */
     int64_t send_window;
-    /* [1 .. 32] Length of sequence numbers in bits (all but aimd, which has 32). */
+    /* [1 .. 32] Length of sequence numbers in bits. */
     int64_t sequence_bits;
     /* [s, 1e-06 .. 1e+06, inf: off] Time after which a packet without an acknowledgement is sent again.
      * None: as soon as the acknowledgement of a full window must have come. */
@@ -608,6 +832,11 @@ typedef struct dlab_links_reliable_channel_params {
     double reorder;
     /* [1 .. 8] Number of messages: the plan, its confirmation, the confirmation of that, and so on. */
     int64_t exchange;
+    /* Crashes, pauses and faults of the link. Node 0 is `sender` and node 1 `receiver`. Both resume after
+     * a crash; the transfer is given up after 10,000 timeouts without progress. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_reliable_channel_params;
@@ -625,15 +854,17 @@ _Static_assert(offsetof(dlab_links_reliable_channel_params, ack_loss) == 80, "ac
 _Static_assert(offsetof(dlab_links_reliable_channel_params, duplicate) == 88, "duplicate");
 _Static_assert(offsetof(dlab_links_reliable_channel_params, reorder) == 96, "reorder");
 _Static_assert(offsetof(dlab_links_reliable_channel_params, exchange) == 104, "exchange");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, bug) == 112, "bug");
-_Static_assert(sizeof(dlab_links_reliable_channel_params) == 120, "dlab_links_reliable_channel_params");
+_Static_assert(offsetof(dlab_links_reliable_channel_params, faults) == 112, "faults");
+_Static_assert(offsetof(dlab_links_reliable_channel_params, interval) == 128, "interval");
+_Static_assert(offsetof(dlab_links_reliable_channel_params, bug) == 136, "bug");
+_Static_assert(sizeof(dlab_links_reliable_channel_params) == 144, "dlab_links_reliable_channel_params");
 typedef struct dlab_links_reliable_channel_metrics {
     /* [byte/s, 0 .. inf] Payload divided by the completion time: the goodput of the link. */
     dlab_ratio transfer_rate;
     /* [0 .. 1] Transfer rate as a share of the bandwidth. */
     dlab_ratio utilisation;
     /* [s, 0 .. inf] Time from the first packet of the handshake until the sender knows that everything has
-     * arrived. */
+     * arrived; NaN if it is given up. */
     double completion_time;
     /* [0 .. inf] Mean number of transmissions of a packet. */
     dlab_ratio transmissions;
@@ -693,6 +924,76 @@ _Static_assert(offsetof(dlab_links_reliable_channel_trace_row, id) == 40, "id");
 _Static_assert(offsetof(dlab_links_reliable_channel_trace_row, a) == 48, "a");
 _Static_assert(offsetof(dlab_links_reliable_channel_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_links_reliable_channel_trace_row) == 64, "dlab_links_reliable_channel_trace_row");
+typedef struct dlab_links_reliable_channel_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Packets that the receiver delivers per second. */
+    dlab_ratio throughput;
+    /* [1/s, 0 .. inf] Packets sent per second, repeated ones included. */
+    dlab_ratio send_rate;
+    /* [0 .. inf] Window that the sender allows itself at the end of the interval (packets). */
+    double window;
+    /* [0 .. 9e+15] Number of packets from the oldest unacknowledged one to the newest, at its end. */
+    int64_t in_flight;
+    /* [0 .. 9e+15] Number of nodes that the fault plan leaves running at its end. */
+    int64_t nodes_up;
+} dlab_links_reliable_channel_series_row;
+_Static_assert(offsetof(dlab_links_reliable_channel_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_reliable_channel_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_links_reliable_channel_series_row, send_rate) == 24, "send_rate");
+_Static_assert(offsetof(dlab_links_reliable_channel_series_row, window) == 40, "window");
+_Static_assert(offsetof(dlab_links_reliable_channel_series_row, in_flight) == 48, "in_flight");
+_Static_assert(offsetof(dlab_links_reliable_channel_series_row, nodes_up) == 56, "nodes_up");
+_Static_assert(sizeof(dlab_links_reliable_channel_series_row) == 64, "dlab_links_reliable_channel_series_row");
+typedef struct dlab_links_reliable_channel_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_links_reliable_channel_faults_cell;
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_links_reliable_channel_faults_cell) == 160, "dlab_links_reliable_channel_faults_cell");
 extern const dlab_model dlab_links_reliable_channel;
 
 /* links.rpc_ambiguity: What really happened behind ok, error and timeout */
@@ -748,7 +1049,7 @@ typedef struct dlab_links_rpc_ambiguity_params {
     /* key: an operation whose key is known gets a reply but is not carried out again; key_ttl: the same,
      * but keys expire after dedup_ttl. */
     int32_t dedup;
-    /* [s, 1e-06 .. 1e+06] How long a key is remembered, if dedup = key_ttl. */
+    /* [s, 1e-06 .. 1e+06] How long a key is remembered. */
     double dedup_ttl;
     /* Whether keys are stored atomically with the effect; otherwise a crash loses them. */
     bool dedup_durable;
@@ -759,8 +1060,11 @@ typedef struct dlab_links_rpc_ambiguity_params {
     /* [1 .. 1000] Number of deliveries without acknowledgement after which a message becomes a dead
      * letter. */
     int64_t max_deliveries;
-    /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
+    /* What goes wrong and when. Node 0 is `client` and node 1 `server`; with a queue or log, node 1 is
+     * `broker` and node 2 `worker`. */
     dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_rpc_ambiguity_params;
@@ -786,8 +1090,9 @@ _Static_assert(offsetof(dlab_links_rpc_ambiguity_params, ack) == 380, "ack");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_params, visibility) == 384, "visibility");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_params, max_deliveries) == 392, "max_deliveries");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_params, faults) == 400, "faults");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, bug) == 412, "bug");
-_Static_assert(sizeof(dlab_links_rpc_ambiguity_params) == 416, "dlab_links_rpc_ambiguity_params");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, interval) == 416, "interval");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, bug) == 424, "bug");
+_Static_assert(sizeof(dlab_links_rpc_ambiguity_params) == 432, "dlab_links_rpc_ambiguity_params");
 typedef struct dlab_links_rpc_ambiguity_metrics {
     /* [0 .. 1] Share of timed-out calls whose operation was carried out. */
     dlab_ratio executed_given_timeout;
@@ -816,6 +1121,8 @@ typedef struct dlab_links_rpc_ambiguity_metrics {
     /* [0 .. 9e+15] Calls that violated an invariant. ok_means_executed: an operation reported ok is
      * carried out or becomes a dead letter; key_means_once: one with a durable key is carried out once. */
     int64_t violations;
+    /* [1/s, 0 .. inf] Calls that end ok per second, until the last call ends. */
+    dlab_ratio throughput;
 } dlab_links_rpc_ambiguity_metrics;
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, executed_given_timeout) == 0, "executed_given_timeout");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, executed_given_error) == 16, "executed_given_error");
@@ -830,7 +1137,8 @@ _Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, latency) == 272, "late
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, messages) == 352, "messages");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, set_aside) == 360, "set_aside");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, violations) == 368, "violations");
-_Static_assert(sizeof(dlab_links_rpc_ambiguity_metrics) == 376, "dlab_links_rpc_ambiguity_metrics");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, throughput) == 376, "throughput");
+_Static_assert(sizeof(dlab_links_rpc_ambiguity_metrics) == 392, "dlab_links_rpc_ambiguity_metrics");
 typedef struct dlab_links_rpc_ambiguity_trace_row {
     /* [s] When (true time). */
     double time;
@@ -879,6 +1187,27 @@ _Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, outcome) == 24, "out
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, attempts) == 32, "attempts");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, executions) == 40, "executions");
 _Static_assert(sizeof(dlab_links_rpc_ambiguity_calls_row) == 48, "dlab_links_rpc_ambiguity_calls_row");
+typedef struct dlab_links_rpc_ambiguity_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Calls that end ok per second. */
+    dlab_ratio throughput;
+    /* [0 .. 1] Share of calls that ended ok. */
+    dlab_ratio success_ratio;
+    /* [0 .. 1] Share of calls whose operation was never carried out. */
+    dlab_ratio lost;
+    /* [0 .. 1] Share of calls whose operation was carried out more than once. */
+    dlab_ratio duplicated;
+    /* [s, 0 .. inf] Duration of a call that ended ok. */
+    dlab_histogram latency;
+} dlab_links_rpc_ambiguity_series_row;
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, success_ratio) == 24, "success_ratio");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, lost) == 40, "lost");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, duplicated) == 56, "duplicated");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, latency) == 72, "latency");
+_Static_assert(sizeof(dlab_links_rpc_ambiguity_series_row) == 152, "dlab_links_rpc_ambiguity_series_row");
 typedef struct dlab_links_rpc_ambiguity_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
     double time;
@@ -886,8 +1215,8 @@ typedef struct dlab_links_rpc_ambiguity_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -906,6 +1235,12 @@ typedef struct dlab_links_rpc_ambiguity_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_links_rpc_ambiguity_faults_cell;
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, rate) == 8, "rate");
@@ -918,7 +1253,10 @@ _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, duration) == 48, "
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_links_rpc_ambiguity_faults_cell) == 128, "dlab_links_rpc_ambiguity_faults_cell");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_links_rpc_ambiguity_faults_cell) == 160, "dlab_links_rpc_ambiguity_faults_cell");
 extern const dlab_model dlab_links_rpc_ambiguity;
 
 #endif

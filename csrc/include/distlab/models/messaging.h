@@ -52,7 +52,7 @@ typedef struct dlab_messaging_event_store_params {
     double replay_rate;
     /* [0 .. 100] Number of conversions that bring each initial event to the present schema. */
     int64_t upcasters;
-    /* [s, 0 .. 1e+06] Time of one conversion of one event, if there are upcasters. */
+    /* [s, 0 .. 1e+06] Time of one conversion of one event. */
     double upcast_time;
     /* [byte, 0 .. 1e+12] Size of an event. */
     double event_bytes;
@@ -85,8 +85,14 @@ typedef struct dlab_messaging_event_store_params {
     double checkpoint_cost;
     /* [s, 0 .. 1e+06] Time to restart and load the last checkpoint. It can crash again meanwhile. */
     double restart_time;
-    /* [0 .. 1e+07] Number of crashes that are simulated. */
+    /* [0 .. 1e+07] Number of crashes of this process that are simulated. */
     int64_t crashes;
+    /* Crashes, pauses and slowness of the nodes `store` (0) and `projection` (from 1). Calls wait for a
+     * node that is down, and a crash makes them begin again. Faults end after commands / command_rate
+     * seconds. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_event_store_params;
@@ -121,8 +127,10 @@ _Static_assert(offsetof(dlab_messaging_event_store_params, checkpoint_interval) 
 _Static_assert(offsetof(dlab_messaging_event_store_params, checkpoint_cost) == 464, "checkpoint_cost");
 _Static_assert(offsetof(dlab_messaging_event_store_params, restart_time) == 472, "restart_time");
 _Static_assert(offsetof(dlab_messaging_event_store_params, crashes) == 480, "crashes");
-_Static_assert(offsetof(dlab_messaging_event_store_params, bug) == 488, "bug");
-_Static_assert(sizeof(dlab_messaging_event_store_params) == 496, "dlab_messaging_event_store_params");
+_Static_assert(offsetof(dlab_messaging_event_store_params, faults) == 488, "faults");
+_Static_assert(offsetof(dlab_messaging_event_store_params, interval) == 504, "interval");
+_Static_assert(offsetof(dlab_messaging_event_store_params, bug) == 512, "bug");
+_Static_assert(sizeof(dlab_messaging_event_store_params) == 520, "dlab_messaging_event_store_params");
 typedef struct dlab_messaging_event_store_metrics {
     /* [s, 0 .. inf] Time until a command succeeds, with its retries. */
     dlab_histogram latency;
@@ -251,6 +259,82 @@ _Static_assert(offsetof(dlab_messaging_event_store_history_row, key) == 24, "key
 _Static_assert(offsetof(dlab_messaging_event_store_history_row, value) == 32, "value");
 _Static_assert(offsetof(dlab_messaging_event_store_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_messaging_event_store_history_row) == 48, "dlab_messaging_event_store_history_row");
+typedef struct dlab_messaging_event_store_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] New commands per second. */
+    dlab_ratio offered;
+    /* [1/s, 0 .. inf] Events appended per second. */
+    dlab_ratio throughput;
+    /* [s, 0 .. inf] Mean latency of the commands that succeed. */
+    dlab_ratio latency;
+    /* [0 .. 1] Share of attempts that end in a conflict. */
+    dlab_ratio conflict_fraction;
+    /* [0 .. 1] Share of reads that miss an earlier event. */
+    dlab_ratio stale_fraction;
+    /* [0 .. 9e+15] Commands in progress at the end of the interval. */
+    int64_t queue_length;
+    /* [0 .. 9e+15] Running nodes, store and projections, at its end. */
+    int64_t nodes_up;
+} dlab_messaging_event_store_series_row;
+_Static_assert(offsetof(dlab_messaging_event_store_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_event_store_series_row, offered) == 8, "offered");
+_Static_assert(offsetof(dlab_messaging_event_store_series_row, throughput) == 24, "throughput");
+_Static_assert(offsetof(dlab_messaging_event_store_series_row, latency) == 40, "latency");
+_Static_assert(offsetof(dlab_messaging_event_store_series_row, conflict_fraction) == 56, "conflict_fraction");
+_Static_assert(offsetof(dlab_messaging_event_store_series_row, stale_fraction) == 72, "stale_fraction");
+_Static_assert(offsetof(dlab_messaging_event_store_series_row, queue_length) == 88, "queue_length");
+_Static_assert(offsetof(dlab_messaging_event_store_series_row, nodes_up) == 96, "nodes_up");
+_Static_assert(sizeof(dlab_messaging_event_store_series_row) == 104, "dlab_messaging_event_store_series_row");
+typedef struct dlab_messaging_event_store_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_messaging_event_store_faults_cell;
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_messaging_event_store_faults_cell) == 160, "dlab_messaging_event_store_faults_cell");
 extern const dlab_model dlab_messaging_event_store;
 
 /* messaging.idempotent_consumer: A consumer that must apply each command once */
@@ -292,11 +376,9 @@ typedef struct dlab_messaging_idempotent_consumer_params {
     bool external_effect;
     /* Whether a 16-byte digest is stored with each key, so that a reused key is an error. */
     bool compare_payload;
-    /* [s, 1e-06 .. 1e+06] Time until a claim expires if guard = lease; a duplicate that meets it waits
-     * until then. */
+    /* [s, 1e-06 .. 1e+06] Time until a claim expires; a duplicate that meets it waits until then. */
     double lease;
-    /* [s, 0.001 .. 1e+08] Time until a key expires if store = window; for filters, time until a new one is
-     * begun. */
+    /* [s, 0.001 .. 1e+08] Time until a key expires; for filters, time until a new one is begun. */
     double dedup_window;
     /* [byte, 0 .. 1e+12] Size of a key in a table, including any overhead. */
     double key_bytes;
@@ -310,7 +392,7 @@ typedef struct dlab_messaging_idempotent_consumer_params {
     int64_t commands;
     /* [1 .. 1e+06] Number of accounts; each command picks one uniformly. */
     int64_t accounts;
-    /* [0 .. 100] Largest number of crashes for one command. */
+    /* [0 .. 100] Largest number of crashes for one command; further crashes in faults only delay it. */
     int64_t crashes_max;
     /* [1/s, 0.01 .. 1e+06] Commands per second, evenly spaced. */
     double arrival_rate;
@@ -334,6 +416,12 @@ typedef struct dlab_messaging_idempotent_consumer_params {
     dlab_distribution service;
     /* [s, 0 .. 1e+06] Time of one call to the store of keys, or to the source. */
     dlab_distribution store_delay;
+    /* Crashes, pauses and slowness of the two instances of the consumer, nodes 0 and 1. They take turns
+     * with the commands, and a duplicate goes to the other one. A crash interrupts all deliveries of its
+     * instance. Faults end when all commands have been sent. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_idempotent_consumer_params;
@@ -362,8 +450,10 @@ _Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, duplicate_del
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, reorder_delay) == 248, "reorder_delay");
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, service) == 304, "service");
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, store_delay) == 360, "store_delay");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, bug) == 416, "bug");
-_Static_assert(sizeof(dlab_messaging_idempotent_consumer_params) == 424, "dlab_messaging_idempotent_consumer_params");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, faults) == 416, "faults");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, interval) == 432, "interval");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, bug) == 440, "bug");
+_Static_assert(sizeof(dlab_messaging_idempotent_consumer_params) == 448, "dlab_messaging_idempotent_consumer_params");
 typedef struct dlab_messaging_idempotent_consumer_metrics {
     /* [0 .. 1] Share of repeated deliveries that run the operation again. */
     dlab_ratio missed_duplicates;
@@ -377,8 +467,8 @@ typedef struct dlab_messaging_idempotent_consumer_metrics {
     int64_t deliveries;
     /* [0 .. 9e+15] Changes of a balance by a command that had already changed it. */
     int64_t double_effects;
-    /* [0 .. 9e+15] Commands acknowledged without an effect, an error or a later balance that includes
-     * them. */
+    /* [0 .. 9e+15] Number of commands acknowledged without an effect, an error or a later balance that
+     * includes them. */
     int64_t lost;
     /* [0 .. 9e+15] Commands rejected because their key was stored with another payload. */
     int64_t mismatches;
@@ -434,6 +524,79 @@ _Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, account) =
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, step) == 32, "step");
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, balance) == 40, "balance");
 _Static_assert(sizeof(dlab_messaging_idempotent_consumer_steps_row) == 48, "dlab_messaging_idempotent_consumer_steps_row");
+typedef struct dlab_messaging_idempotent_consumer_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Commands sent per second. */
+    dlab_ratio offered;
+    /* [1/s, 0 .. inf] Deliveries acknowledged per second. */
+    dlab_ratio throughput;
+    /* [1/s, 0 .. inf] Deliveries per second that find their key and are skipped. */
+    dlab_ratio skip_rate;
+    /* [0 .. 9e+15] Deliveries that are on their way or in progress at the end of the interval. */
+    int64_t queue_length;
+    /* [0 .. 9e+15] Repeated changes of a balance so far. */
+    int64_t double_effects;
+    /* [0 .. 9e+15] Running instances at the end of the interval. */
+    int64_t nodes_up;
+} dlab_messaging_idempotent_consumer_series_row;
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, offered) == 8, "offered");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, throughput) == 24, "throughput");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, skip_rate) == 40, "skip_rate");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, queue_length) == 56, "queue_length");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, double_effects) == 64, "double_effects");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, nodes_up) == 72, "nodes_up");
+_Static_assert(sizeof(dlab_messaging_idempotent_consumer_series_row) == 80, "dlab_messaging_idempotent_consumer_series_row");
+typedef struct dlab_messaging_idempotent_consumer_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_messaging_idempotent_consumer_faults_cell;
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_messaging_idempotent_consumer_faults_cell) == 160, "dlab_messaging_idempotent_consumer_faults_cell");
 extern const dlab_model dlab_messaging_idempotent_consumer;
 
 /* messaging.outbox_relay: Dual writes, the outbox and change data capture */
@@ -552,7 +715,7 @@ typedef struct dlab_messaging_outbox_relay_params {
     /* [s, 1e-06 .. 1e+07] The table `progress` gets a row at the first step in each interval of this
      * length. */
     double progress_interval;
-    /* Which processes can crash. A connector is a relay. */
+    /* Which processes crash_rate and step_crash apply to. A connector is a relay. */
     uint32_t crashing;
     /* The client repeats a request whose writer crashed or gave up. The database commits it only once. */
     bool client_retry;
@@ -561,6 +724,12 @@ typedef struct dlab_messaging_outbox_relay_params {
     bool schema_history;
     /* A delete comes with a tombstone, which removes the row from the sink. */
     bool tombstones;
+    /* Crashes, pauses and slowness of the nodes `database`, `writer`, `relay`, `broker` and `sink`,
+     * numbered from 0 in this order. A crashed broker refuses requests; otherwise they wait for a store
+     * that is down. Faults end after events / event_rate seconds, or the time that a snapshot needs if
+     * that is longer. */
+    dlab_ref faults;
+    unsigned char padding_0[4];
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_outbox_relay_params;
@@ -606,8 +775,9 @@ _Static_assert(offsetof(dlab_messaging_outbox_relay_params, crashing) == 480, "c
 _Static_assert(offsetof(dlab_messaging_outbox_relay_params, client_retry) == 484, "client_retry");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_params, schema_history) == 485, "schema_history");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_params, tombstones) == 486, "tombstones");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, bug) == 488, "bug");
-_Static_assert(sizeof(dlab_messaging_outbox_relay_params) == 496, "dlab_messaging_outbox_relay_params");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_params, faults) == 488, "faults");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_params, bug) == 504, "bug");
+_Static_assert(sizeof(dlab_messaging_outbox_relay_params) == 512, "dlab_messaging_outbox_relay_params");
 typedef struct dlab_messaging_outbox_relay_metrics {
     /* [s, 0 .. inf] Time from a commit until its event is in the broker; 0 if the event came first. */
     dlab_histogram publish_latency;
@@ -645,7 +815,7 @@ typedef struct dlab_messaging_outbox_relay_metrics {
     int64_t snapshots;
     /* [0 .. 9e+15] Number of times that the connector found its position purged. */
     int64_t purges;
-    /* [0 .. 9e+15] Number of crashes. */
+    /* [0 .. 9e+15] Number of crashes of relays and tasks, and of requests whose writer crashed. */
     int64_t crashes;
     /* [1/s, 0 .. inf] Queries of relays to the database per second while changes arrive: polls, marks and
      * chunks. */
@@ -660,6 +830,8 @@ typedef struct dlab_messaging_outbox_relay_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 9e+15] Number of requests that the broker refused, or whose reply was lost. */
+    int64_t failed_requests;
 } dlab_messaging_outbox_relay_metrics;
 _Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, publish_latency) == 0, "publish_latency");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, sink_latency) == 80, "sink_latency");
@@ -686,7 +858,8 @@ _Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, retention_needed) =
 _Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, crash_point) == 336, "crash_point");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, violations) == 344, "violations");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, broken) == 352, "broken");
-_Static_assert(sizeof(dlab_messaging_outbox_relay_metrics) == 360, "dlab_messaging_outbox_relay_metrics");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, failed_requests) == 360, "failed_requests");
+_Static_assert(sizeof(dlab_messaging_outbox_relay_metrics) == 368, "dlab_messaging_outbox_relay_metrics");
 typedef struct dlab_messaging_outbox_relay_trace_row {
     /* [s] When (true time). */
     double time;
@@ -750,6 +923,55 @@ _Static_assert(offsetof(dlab_messaging_outbox_relay_changes_row, committed_at) =
 _Static_assert(offsetof(dlab_messaging_outbox_relay_changes_row, published_at) == 24, "published_at");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_changes_row, copies) == 32, "copies");
 _Static_assert(sizeof(dlab_messaging_outbox_relay_changes_row) == 40, "dlab_messaging_outbox_relay_changes_row");
+typedef struct dlab_messaging_outbox_relay_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_messaging_outbox_relay_faults_cell;
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_messaging_outbox_relay_faults_cell) == 160, "dlab_messaging_outbox_relay_faults_cell");
 extern const dlab_model dlab_messaging_outbox_relay;
 
 /* messaging.partitioned_log: A partitioned log like Kafka */
@@ -883,14 +1105,14 @@ typedef struct dlab_messaging_partitioned_log_params {
      * after flush_messages records, and the write waits; interval: also after flush_interval, in the
      * background. */
     int32_t flush;
-    /* [1 .. 1e+09] Number of unflushed records of a partition that cause a flush (messages). */
+    /* [1 .. 1e+09] Number of unflushed records of a partition that cause a flush. */
     int64_t flush_messages;
-    /* [s, 0.001 .. 1e+07] Age of the oldest unflushed record that causes a flush (interval). */
+    /* [s, 0.001 .. 1e+07] Age of the oldest unflushed record that causes a flush. */
     double flush_interval;
     /* [s, 0.001 .. 1e+07] Age of the oldest unflushed record at which the operating system writes a log to
      * disk. */
     double writeback;
-    /* [s, 0 .. 1e+06] Time that a write waits for a flush (messages). */
+    /* [s, 0 .. 1e+06] Time that a write waits for a flush. */
     dlab_distribution fsync;
     unsigned char padding_0[4];
     /* How the arrival rate changes. ramp: it grows to peak_factor times arrival_rate in one period;
@@ -939,8 +1161,7 @@ typedef struct dlab_messaging_partitioned_log_params {
     double batch_bytes;
     /* [1 .. 1e+06] Most requests without a reply from one producer to one broker. */
     int64_t max_in_flight;
-    /* Whether batches have sequence numbers, so that a leader stores them once and in order. It takes
-     * effect only with acks = all and retries. */
+    /* Whether batches have sequence numbers, so that a leader stores them once and in order. */
     bool idempotence;
     /* [0 .. 2.14748e+09] Most times that a producer sends a batch again. */
     int64_t producer_retries;
@@ -1716,8 +1937,8 @@ typedef struct dlab_messaging_partitioned_log_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -1736,6 +1957,12 @@ typedef struct dlab_messaging_partitioned_log_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_messaging_partitioned_log_faults_cell;
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, rate) == 8, "rate");
@@ -1748,7 +1975,10 @@ _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, duration) ==
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_messaging_partitioned_log_faults_cell) == 128, "dlab_messaging_partitioned_log_faults_cell");
+_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_messaging_partitioned_log_faults_cell) == 160, "dlab_messaging_partitioned_log_faults_cell");
 typedef struct dlab_messaging_partitioned_log_group_plan_cell {
     /* [s, 0 .. 1e+07] When the step is taken. */
     double time;
@@ -1868,19 +2098,19 @@ typedef struct dlab_messaging_queue_params {
      * (gRPC); quota: a token bucket drained by retries (AWS SDKs); concurrency: a share of the calls in
      * progress (Envoy); rate: a share of the calls made (Finagle). */
     int32_t retry_budget;
-    /* [1 .. 1e+06] Size of the token bucket (throttle, quota). */
+    /* [1 .. 1e+06] Size of the token bucket. */
     double retry_tokens;
     /* [0 .. 1e+06] Tokens that a failure (throttle) or a retry (quota) takes. */
     double retry_cost;
-    /* [0 .. 1e+06] Tokens that a success gives back (throttle, quota). */
+    /* [0 .. 1e+06] Tokens that a success gives back. */
     double retry_credit;
-    /* [0 .. 1] Retries allowed as a share of calls (concurrency, rate). */
+    /* [0 .. 1] Retries allowed as a share of calls. */
     double retry_share;
-    /* [1/s, 0 .. 1e+07] Retries per second that are always allowed (rate). */
+    /* [1/s, 0 .. 1e+07] Retries per second that are always allowed. */
     double retry_rate;
-    /* [0 .. 1e+06] Concurrent retries that are always allowed (concurrency). */
+    /* [0 .. 1e+06] Concurrent retries that are always allowed. */
     int64_t retry_floor;
-    /* [1 .. 1000] Number of subscriptions of the topic (pubsub). */
+    /* [1 .. 1000] Number of subscriptions of the topic. */
     int64_t subscriptions;
     /* [1 .. 1e+08, 0: off] Places in each queue, including locked messages; further messages are refused.
      * One full subscription refuses for all. None: no limit. */
@@ -1888,7 +2118,7 @@ typedef struct dlab_messaging_queue_params {
     /* [1 .. 1e+06, 0: off] Number of unsuccessful deliveries after which a message leaves the queue. None:
      * no limit. */
     int64_t max_deliveries;
-    /* [0 .. 1] Probability that a message passes the filter of a subscription (pubsub). */
+    /* [0 .. 1] Probability that a message passes the filter of a subscription. */
     double match_share;
     /* [s, 1e-06 .. 1e+07, inf: off] Time from a delivery until its lock expires and the message can be
      * delivered again. None: until the connection closes, as in RabbitMQ. */
@@ -1971,7 +2201,8 @@ typedef struct dlab_messaging_queue_params {
     /* [0 .. 1] Probability of a crash at each point between two steps of a consumer or the broker.
      * dl.enumerate tries all these points. */
     double crash_probability;
-    /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
+    /* Crashes, pauses and slowness of the consumers, numbered from 0, one subscription after the other.
+     * The broker has broker_crash_at and broker_crash_rate. */
     dlab_ref faults;
     /* [s, 0.001 .. 1e+06] Simulated time in which messages are sent. */
     double duration;
@@ -2146,6 +2377,9 @@ typedef struct dlab_messaging_queue_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 9e+15] Number of locks in the whole run that lasted for visibility_timeout, and so expired
+     * unless they were renewed. */
+    int64_t overdue_locks;
 } dlab_messaging_queue_metrics;
 _Static_assert(offsetof(dlab_messaging_queue_metrics, latency) == 0, "latency");
 _Static_assert(offsetof(dlab_messaging_queue_metrics, wait) == 80, "wait");
@@ -2186,7 +2420,8 @@ _Static_assert(offsetof(dlab_messaging_queue_metrics, drain_time) == 760, "drain
 _Static_assert(offsetof(dlab_messaging_queue_metrics, crash_point) == 768, "crash_point");
 _Static_assert(offsetof(dlab_messaging_queue_metrics, violations) == 776, "violations");
 _Static_assert(offsetof(dlab_messaging_queue_metrics, broken) == 784, "broken");
-_Static_assert(sizeof(dlab_messaging_queue_metrics) == 792, "dlab_messaging_queue_metrics");
+_Static_assert(offsetof(dlab_messaging_queue_metrics, overdue_locks) == 792, "overdue_locks");
+_Static_assert(sizeof(dlab_messaging_queue_metrics) == 800, "dlab_messaging_queue_metrics");
 typedef struct dlab_messaging_queue_load_row {
     /* [s, 0 .. inf] Start of the interval. */
     double time;
@@ -2296,8 +2531,8 @@ typedef struct dlab_messaging_queue_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -2316,6 +2551,12 @@ typedef struct dlab_messaging_queue_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_messaging_queue_faults_cell;
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, rate) == 8, "rate");
@@ -2328,7 +2569,10 @@ _Static_assert(offsetof(dlab_messaging_queue_faults_cell, duration) == 48, "dura
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_messaging_queue_faults_cell) == 128, "dlab_messaging_queue_faults_cell");
+_Static_assert(offsetof(dlab_messaging_queue_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_messaging_queue_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_messaging_queue_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_messaging_queue_faults_cell) == 160, "dlab_messaging_queue_faults_cell");
 extern const dlab_model dlab_messaging_queue;
 
 /* messaging.schema_evolution: Schema evolution with a registry */
@@ -2402,7 +2646,7 @@ typedef struct dlab_messaging_schema_evolution_params {
     int32_t upgrade_order;
     /* A series of changes, in place of schema_change. A rejected one stays in the later versions. */
     dlab_ref changes;
-    /* [2 .. 32] Number of versions with schema_change = random. Each changes the latest accepted one. */
+    /* [2 .. 32] Number of random versions. Each changes the latest accepted one. */
     int64_t versions;
     /* [1 .. 12] Number of random changes in each version. */
     int64_t changes_per_version;
@@ -2430,7 +2674,9 @@ typedef struct dlab_messaging_schema_evolution_params {
     double registry_outage_at;
     /* Whether an instance keeps the schemas that it has looked up, until its next upgrade. */
     bool registry_cache;
-    unsigned char padding_0[7];
+    /* Crashes and pauses of the nodes `registry` (0), `producer` (from 1) and then `consumer`. A producer
+     * that is down sends nothing, and a consumer reads later. A crash empties the cache. */
+    dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_schema_evolution_params;
@@ -2452,8 +2698,9 @@ _Static_assert(offsetof(dlab_messaging_schema_evolution_params, retention) == 10
 _Static_assert(offsetof(dlab_messaging_schema_evolution_params, registry_outage) == 112, "registry_outage");
 _Static_assert(offsetof(dlab_messaging_schema_evolution_params, registry_outage_at) == 120, "registry_outage_at");
 _Static_assert(offsetof(dlab_messaging_schema_evolution_params, registry_cache) == 128, "registry_cache");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, bug) == 136, "bug");
-_Static_assert(sizeof(dlab_messaging_schema_evolution_params) == 144, "dlab_messaging_schema_evolution_params");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_params, faults) == 132, "faults");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_params, bug) == 144, "bug");
+_Static_assert(sizeof(dlab_messaging_schema_evolution_params) == 152, "dlab_messaging_schema_evolution_params");
 typedef struct dlab_messaging_schema_evolution_metrics {
     /* [0 .. 9e+15] Number of reads that could not decode their record. */
     int64_t undecodable;
@@ -2619,6 +2866,27 @@ _Static_assert(offsetof(dlab_messaging_schema_evolution_progress_row, new_consum
 _Static_assert(offsetof(dlab_messaging_schema_evolution_progress_row, undecodable) == 24, "undecodable");
 _Static_assert(offsetof(dlab_messaging_schema_evolution_progress_row, wrong_values) == 32, "wrong_values");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_progress_row) == 40, "dlab_messaging_schema_evolution_progress_row");
+typedef struct dlab_messaging_schema_evolution_events_row {
+    /* [s, 0 .. inf] Time at which the record was sent. */
+    double time;
+    /* [0 .. 9e+15] Its producer, from 0. */
+    int64_t producer;
+    /* [0 .. 9e+15] Version of its schema, from 1. */
+    int64_t version;
+    /* [0 .. 9e+15] Consumers that got the record and its schema. */
+    int64_t reads;
+    /* [0 .. 9e+15] Those of them that could not decode it. */
+    int64_t undecodable;
+    /* [0 .. 9e+15] Those that read a wrong value without an error. */
+    int64_t wrong_values;
+} dlab_messaging_schema_evolution_events_row;
+_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, producer) == 8, "producer");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, version) == 16, "version");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, reads) == 24, "reads");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, undecodable) == 32, "undecodable");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, wrong_values) == 40, "wrong_values");
+_Static_assert(sizeof(dlab_messaging_schema_evolution_events_row) == 48, "dlab_messaging_schema_evolution_events_row");
 typedef struct dlab_messaging_schema_evolution_changes_cell {
     /* Kind of change. */
     int32_t schema_change;
@@ -2634,6 +2902,55 @@ _Static_assert(offsetof(dlab_messaging_schema_evolution_changes_cell, field) == 
 _Static_assert(offsetof(dlab_messaging_schema_evolution_changes_cell, type) == 8, "type");
 _Static_assert(offsetof(dlab_messaging_schema_evolution_changes_cell, together) == 12, "together");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_changes_cell) == 16, "dlab_messaging_schema_evolution_changes_cell");
+typedef struct dlab_messaging_schema_evolution_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_messaging_schema_evolution_faults_cell;
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_messaging_schema_evolution_faults_cell) == 160, "dlab_messaging_schema_evolution_faults_cell");
 extern const dlab_model dlab_messaging_schema_evolution;
 
 /* messaging.stream_processor: Windows, watermarks and joins in event time */
@@ -2760,6 +3077,11 @@ typedef struct dlab_messaging_stream_processor_params {
     double restore_rate;
     /* [s, 0 .. 1e+06] Time from a crash until the job begins to restore its state. */
     dlab_distribution restart;
+    /* Crashes, pauses and slowness of the job, which is node 0. After a crash it restores its last
+     * checkpoint. Faults end at `duration`. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_stream_processor_params;
@@ -2805,8 +3127,10 @@ _Static_assert(offsetof(dlab_messaging_stream_processor_params, crash_rate) == 3
 _Static_assert(offsetof(dlab_messaging_stream_processor_params, crash_at) == 352, "crash_at");
 _Static_assert(offsetof(dlab_messaging_stream_processor_params, restore_rate) == 360, "restore_rate");
 _Static_assert(offsetof(dlab_messaging_stream_processor_params, restart) == 368, "restart");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, bug) == 424, "bug");
-_Static_assert(sizeof(dlab_messaging_stream_processor_params) == 432, "dlab_messaging_stream_processor_params");
+_Static_assert(offsetof(dlab_messaging_stream_processor_params, faults) == 424, "faults");
+_Static_assert(offsetof(dlab_messaging_stream_processor_params, interval) == 440, "interval");
+_Static_assert(offsetof(dlab_messaging_stream_processor_params, bug) == 448, "bug");
+_Static_assert(sizeof(dlab_messaging_stream_processor_params) == 456, "dlab_messaging_stream_processor_params");
 typedef struct dlab_messaging_stream_processor_metrics {
     /* [0 .. 1] Share of events that came too late to be used; for tumbling and hopping windows, per event
      * and window. Only what the watermark expired before the end of the input counts. */
@@ -2852,7 +3176,7 @@ typedef struct dlab_messaging_stream_processor_metrics {
     double changelog_bytes;
     /* [byte, 0 .. inf] Bytes sent through the shuffle. */
     double shuffled_bytes;
-    /* [0 .. 9e+15] Number of crashes. */
+    /* [0 .. 9e+15] Number of crashes of the job. */
     int64_t crashes;
     /* [0 .. 9e+15] Events that were read again after crashes. */
     int64_t events_replayed;
@@ -2974,6 +3298,79 @@ _Static_assert(offsetof(dlab_messaging_stream_processor_funnel_row, seen) == 8, 
 _Static_assert(offsetof(dlab_messaging_stream_processor_funnel_row, in_window) == 16, "in_window");
 _Static_assert(offsetof(dlab_messaging_stream_processor_funnel_row, actual) == 24, "actual");
 _Static_assert(sizeof(dlab_messaging_stream_processor_funnel_row) == 32, "dlab_messaging_stream_processor_funnel_row");
+typedef struct dlab_messaging_stream_processor_series_row {
+    /* [s, 0 .. inf] Start of the interval, in processing time. */
+    double time;
+    /* [1/s, 0 .. inf] Events that reach the log per second. */
+    dlab_ratio offered;
+    /* [1/s, 0 .. inf] Events read per second, replays included. */
+    dlab_ratio throughput;
+    /* [1/s, 0 .. inf] Results inserted into the sink per second. */
+    dlab_ratio result_rate;
+    /* [0 .. 9e+15] Events in the log that the job has yet to read, at the end of the interval. */
+    int64_t queue_length;
+    /* [0 .. 9e+15] Entries of the keyed state at its end. */
+    int64_t state_entries;
+    /* [0 .. 1] 1 if the job runs at its end. */
+    int64_t nodes_up;
+} dlab_messaging_stream_processor_series_row;
+_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, offered) == 8, "offered");
+_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, throughput) == 24, "throughput");
+_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, result_rate) == 40, "result_rate");
+_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, queue_length) == 56, "queue_length");
+_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, state_entries) == 64, "state_entries");
+_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, nodes_up) == 72, "nodes_up");
+_Static_assert(sizeof(dlab_messaging_stream_processor_series_row) == 80, "dlab_messaging_stream_processor_series_row");
+typedef struct dlab_messaging_stream_processor_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_messaging_stream_processor_faults_cell;
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_messaging_stream_processor_faults_cell) == 160, "dlab_messaging_stream_processor_faults_cell");
 extern const dlab_model dlab_messaging_stream_processor;
 
 #endif

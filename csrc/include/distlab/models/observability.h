@@ -45,7 +45,7 @@ typedef struct dlab_observability_alert_policy_params {
     /* [s, 0.001 .. 1e+08, 0: off] Window of the mean or the quantile, or time constant of ewma. None: one
      * interval. */
     double alert_window;
-    /* [0 .. 1] Quantile of the readings in the window, if policy is quantile. */
+    /* [0 .. 1] Quantile of the readings in the window. */
     double quantile;
     /* [1e-15 .. 1e+15] Cumulative excess of the readings over `threshold` above which cusum fires. The sum
      * stops at twice this value, so that the alert can clear. */
@@ -654,7 +654,7 @@ typedef struct dlab_observability_log_pipeline_params {
     int64_t error_lines;
     /* [1 .. 100000] Number of keys, such as endpoints or tenants. Each request has one. */
     int64_t log_keys;
-    /* [1 .. 1e+06] Requests of each key that a host always keeps in each second, when `sample_by=key`. */
+    /* [1 .. 1e+06] Requests of each key that a host always keeps in each second. */
     int64_t key_quota;
     /* [0 .. 1000, -1: off] Retries before the agent abandons a chunk, the lines read in one second. None:
      * no limit. */
@@ -725,6 +725,10 @@ typedef struct dlab_observability_log_pipeline_params {
     double index_price;
     /* [0 .. 1e+06] Price of converting 1 GB of lines to columns. */
     double column_price;
+    /* Fault plan with crash and slow. Node 0 is the agent, which loses its buffer in a crash; node 1 is
+     * the store. */
+    dlab_ref faults;
+    unsigned char padding_0[4];
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_observability_log_pipeline_params;
@@ -772,8 +776,9 @@ _Static_assert(offsetof(dlab_observability_log_pipeline_params, storage_price) =
 _Static_assert(offsetof(dlab_observability_log_pipeline_params, scan_price) == 320, "scan_price");
 _Static_assert(offsetof(dlab_observability_log_pipeline_params, index_price) == 328, "index_price");
 _Static_assert(offsetof(dlab_observability_log_pipeline_params, column_price) == 336, "column_price");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, bug) == 344, "bug");
-_Static_assert(sizeof(dlab_observability_log_pipeline_params) == 352, "dlab_observability_log_pipeline_params");
+_Static_assert(offsetof(dlab_observability_log_pipeline_params, faults) == 344, "faults");
+_Static_assert(offsetof(dlab_observability_log_pipeline_params, bug) == 360, "bug");
+_Static_assert(sizeof(dlab_observability_log_pipeline_params) == 368, "dlab_observability_log_pipeline_params");
 typedef struct dlab_observability_log_pipeline_metrics {
     /* [0 .. 1] Share of the lines kept by the sampler that the agent reports as lost. */
     dlab_ratio lost_line_share;
@@ -808,7 +813,8 @@ typedef struct dlab_observability_log_pipeline_metrics {
     int64_t lines_sampled_out;
     /* [0 .. 9e+15] Number of lines that the agent reports as sent. */
     int64_t lines_sent;
-    /* [0 .. 9e+15] Number of lines from a socket that found the buffer full. */
+    /* [0 .. 9e+15] Number of lines from a socket that found the buffer full, or lost in a crash of the
+     * agent. */
     int64_t lines_dropped;
     /* [0 .. 9e+15] Number of lines that were lost unread with a rotated file. */
     int64_t lines_rotated;
@@ -935,6 +941,55 @@ _Static_assert(offsetof(dlab_observability_log_pipeline_feed_cell, time) == 0, "
 _Static_assert(offsetof(dlab_observability_log_pipeline_feed_cell, offered) == 8, "offered");
 _Static_assert(offsetof(dlab_observability_log_pipeline_feed_cell, failures) == 16, "failures");
 _Static_assert(sizeof(dlab_observability_log_pipeline_feed_cell) == 24, "dlab_observability_log_pipeline_feed_cell");
+typedef struct dlab_observability_log_pipeline_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_observability_log_pipeline_faults_cell;
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_observability_log_pipeline_faults_cell) == 160, "dlab_observability_log_pipeline_faults_cell");
 extern const dlab_model dlab_observability_log_pipeline;
 
 /* observability.metric_store: A store of metrics: cardinality, cost, rates and quantiles */
@@ -1312,15 +1367,15 @@ enum {
 typedef struct dlab_observability_trace_pipeline_params {
     /* [1 .. 1e+08] Number of requests. */
     int64_t jobs;
-    /* [1 .. 64] Number of hops from the client to the innermost service, without a topology. Each service
-     * above the last level calls `fanout` others. */
+    /* [1 .. 64] Number of hops from the client to the innermost service. Each service above the last level
+     * calls `fanout` others. */
     int64_t depth;
-    /* [0 .. 1] Share of requests in which one service fails, without a topology. */
+    /* [0 .. 1] Share of requests in which one service fails. */
     double error_share;
     /* [0 .. 1] Share of hops that go through a message queue. Their callers do not wait for the work; with
      * a topology they do, and only the propagation differs. */
     double async_share;
-    /* [s, 0 .. 1e+06] Time that a message waits in such a queue, without a topology. */
+    /* [s, 0 .. 1e+06] Time that a message waits in such a queue. */
     dlab_distribution async_delay;
     /* [0 .. 1] Probability that a hop passes the trace headers on. */
     double propagate;
@@ -1403,8 +1458,7 @@ typedef struct dlab_observability_trace_pipeline_params {
      * diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst at the end of the
      * first period. */
     int32_t profile;
-    /* [1/s, 1e-06 .. 1e+07] Mean number of jobs that arrive per second (partly_open: sessions; not used if
-     * closed). */
+    /* [1/s, 1e-06 .. 1e+07] Mean number of jobs that arrive per second (partly_open: sessions). */
     double arrival_rate;
     /* [s, 1e-09 .. 1e+09] Distribution of the time between arrivals. Only its shape matters: it is scaled
      * to 1/arrival_rate. */
@@ -1417,29 +1471,31 @@ typedef struct dlab_observability_trace_pipeline_params {
     double period;
     /* [1e-06 .. 0.999] Share of time spent in bursts, or share of the period that the pulse takes. */
     double burst_share;
-    /* [1 .. 1e+06] Number of clients (closed, paced). */
+    /* [1 .. 1e+06] Number of clients. */
     int64_t clients;
-    /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client (closed, partly_open). */
+    /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client. */
     dlab_distribution think_time;
-    /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed (partly_open). */
+    /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed. */
     double session_jobs;
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
      * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
     dlab_ref arrival_times;
     unsigned char padding_1[4];
-    /* Services and whom they call, simulated as in services.graph. None: synthetic trees. */
+    /* Services and whom they call, simulated as in services.graph; their service, delay, fanout and
+     * call_order are columns. None: synthetic trees. */
     dlab_ref topology;
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
-    /* [s, 0 .. 1e+06] Time that a service works before it makes its calls, without a topology. */
+    /* [s, 0 .. 1e+06] Time that a service works before it makes its calls. */
     dlab_distribution service;
-    /* [s, 0 .. 1e+06] One-way delay of a message, without a topology. None: messages take no time. */
+    /* [s, 0 .. 1e+06] One-way delay of a message. None: messages take no time. */
     dlab_distribution delay;
-    /* [1 .. 10000] Number of calls that each caller makes, without a topology. */
+    /* [1 .. 10000] Number of calls that each caller makes. */
     int64_t fanout;
     /* Whether it makes these calls one after the other or all at once. */
     int32_t call_order;
-    unsigned char padding_2[4];
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_observability_trace_pipeline_params;
@@ -1495,8 +1551,9 @@ _Static_assert(offsetof(dlab_observability_trace_pipeline_params, service) == 52
 _Static_assert(offsetof(dlab_observability_trace_pipeline_params, delay) == 584, "delay");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_params, fanout) == 640, "fanout");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_params, call_order) == 648, "call_order");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, bug) == 656, "bug");
-_Static_assert(sizeof(dlab_observability_trace_pipeline_params) == 664, "dlab_observability_trace_pipeline_params");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_params, interval) == 656, "interval");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_params, bug) == 664, "bug");
+_Static_assert(sizeof(dlab_observability_trace_pipeline_params) == 672, "dlab_observability_trace_pipeline_params");
 typedef struct dlab_observability_trace_pipeline_metrics {
     /* [0 .. 1] Share of requests whose trace id reaches every service, whether they are sampled or not. */
     dlab_ratio intact_ratio;
@@ -1563,6 +1620,11 @@ typedef struct dlab_observability_trace_pipeline_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [s, 0 .. inf] Mean time from the end of a span to the end of its export. */
+    dlab_ratio export_delay;
+    /* [0 .. 1] Share of exports that carry export_batch spans. Only a host with a full batch can drop
+     * spans. */
+    dlab_ratio full_batches;
 } dlab_observability_trace_pipeline_metrics;
 _Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, intact_ratio) == 0, "intact_ratio");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, complete_ratio) == 16, "complete_ratio");
@@ -1595,7 +1657,9 @@ _Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, latency) == 4
 _Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, completion_time) == 496, "completion_time");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, violations) == 576, "violations");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, broken) == 584, "broken");
-_Static_assert(sizeof(dlab_observability_trace_pipeline_metrics) == 592, "dlab_observability_trace_pipeline_metrics");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, export_delay) == 592, "export_delay");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, full_batches) == 608, "full_batches");
+_Static_assert(sizeof(dlab_observability_trace_pipeline_metrics) == 624, "dlab_observability_trace_pipeline_metrics");
 typedef struct dlab_observability_trace_pipeline_spans_row {
     /* [0 .. 9e+15] Number of the trace: that of the request, or a higher one if the trace was restarted. */
     int64_t trace;
@@ -1665,6 +1729,36 @@ _Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, side) == 14
 _Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, critical_time) == 152, "critical_time");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, critical_seen) == 160, "critical_seen");
 _Static_assert(sizeof(dlab_observability_trace_pipeline_spans_row) == 168, "dlab_observability_trace_pipeline_spans_row");
+typedef struct dlab_observability_trace_pipeline_series_row {
+    /* [s, 0 .. inf] Beginning of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Requests per second that begin. */
+    dlab_ratio offered;
+    /* [1/s, 0 .. inf] Stored spans of these requests, per second. */
+    dlab_ratio throughput;
+    /* [0 .. 1] Share of these requests whose trace id reaches every service. */
+    dlab_ratio intact_ratio;
+    /* [0 .. 1] Share of these requests of which any span is stored. */
+    dlab_ratio kept_ratio;
+    /* [0 .. 1] Share of these requests whose spans are all stored, in one trace. */
+    dlab_ratio complete_ratio;
+    /* [0 .. 1] Share of the recorded spans that end in the interval and find the export queue full. */
+    dlab_ratio dropped_spans;
+    /* [0 .. 1] Share of these requests that succeed. */
+    dlab_ratio success_ratio;
+    /* [s, 0 .. inf] True mean latency of the successful ones. */
+    dlab_ratio latency_mean;
+} dlab_observability_trace_pipeline_series_row;
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, offered) == 8, "offered");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, throughput) == 24, "throughput");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, intact_ratio) == 40, "intact_ratio");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, kept_ratio) == 56, "kept_ratio");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, complete_ratio) == 72, "complete_ratio");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, dropped_spans) == 88, "dropped_spans");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, success_ratio) == 104, "success_ratio");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, latency_mean) == 120, "latency_mean");
+_Static_assert(sizeof(dlab_observability_trace_pipeline_series_row) == 136, "dlab_observability_trace_pipeline_series_row");
 typedef struct dlab_observability_trace_pipeline_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
@@ -1701,28 +1795,28 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
      * (gRPC); quota: a token bucket drained by retries (AWS SDKs); concurrency: a share of the calls in
      * progress (Envoy); rate: a share of the calls made (Finagle). */
     int32_t retry_budget;
-    /* [1 .. 1e+06] Size of the token bucket (throttle, quota). */
+    /* [1 .. 1e+06] Size of the token bucket. */
     double retry_tokens;
     /* [0 .. 1e+06] Tokens that a failure (throttle) or a retry (quota) takes. */
     double retry_cost;
-    /* [0 .. 1e+06] Tokens that a success gives back (throttle, quota). */
+    /* [0 .. 1e+06] Tokens that a success gives back. */
     double retry_credit;
-    /* [0 .. 1] Retries allowed as a share of calls (concurrency, rate). */
+    /* [0 .. 1] Retries allowed as a share of calls. */
     double retry_share;
-    /* [1/s, 0 .. 1e+07] Retries per second that are always allowed (rate). */
+    /* [1/s, 0 .. 1e+07] Retries per second that are always allowed. */
     double retry_rate;
-    /* [0 .. 1e+06] Concurrent retries that are always allowed (concurrency). */
+    /* [0 .. 1e+06] Concurrent retries that are always allowed. */
     int64_t retry_floor;
     /* Circuit breaker from one caller to one service, by what it looks at: the last calls, or the calls of
      * the last seconds. */
     int32_t breaker;
-    /* [1 .. 10000] Number of calls it looks at (breaker=calls). */
+    /* [1 .. 10000] Number of calls it looks at. */
     int64_t breaker_window;
     /* [1 .. 10000] It never opens before this many calls have ended; at most breaker_window. */
     int64_t breaker_min_calls;
     /* [1 .. 10000] Number of trial calls that then decide whether it closes. */
     int64_t breaker_trials;
-    /* [s, 0.001 .. 1e+06] Time it looks back (breaker=time). */
+    /* [s, 0.001 .. 1e+06] Time it looks back. */
     double breaker_period;
     /* [1e-06 .. 1] Share of failed calls at which it opens. */
     double breaker_threshold;
@@ -1747,7 +1841,7 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     /* [s, 1e-06 .. 1e+06, inf: off] Time after which a caller gives up on a call with all its attempts and
      * back-offs. None: only `timeout` applies, to each attempt. */
     double deadline;
-    /* [s, 0 .. 1e+06] Wait that replaces the back-off after a rejection (pushback=delay). */
+    /* [s, 0 .. 1e+06] Wait that replaces the back-off after a rejection. */
     double pushback_delay;
     /* [s, 0 .. 1e+06, inf: off] Send a copy to another replica if an attempt has no reply after this time,
      * or fails earlier. None: no copies. */
@@ -1758,7 +1852,7 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     /* [1 .. 10] Largest number of copies of one attempt, sent hedge_after apart. Each avoids only the
      * replica of the previous one. */
     int64_t hedge_copies;
-    /* [1 .. 100000, 0: off] Number of replies that a service waits for (call_order=parallel). None: all. */
+    /* [1 .. 100000, 0: off] Number of replies that a service waits for. None: all. */
     int64_t wait_for;
     /* [1 .. 10000] Number of calls that a caller makes each time it needs the service. */
     int64_t fanout;
@@ -1810,15 +1904,15 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
      * reported queue; least_request, power_of_d: the same two among a few random hosts; peak_ewma: by
      * recent latency; ring, maglev, bounded: by key. */
     int32_t balancer;
-    /* [1 .. 16] Number of random hosts that are compared (least_request, power_of_d, peak_ewma). */
+    /* [1 .. 16] Number of random hosts that are compared. */
     int64_t balancer_choices;
     /* Whether the compared hosts are all different. Envoy may draw the same host twice. */
     bool balancer_distinct;
-    /* [s, 1e-06 .. 1e+06] Time in which the weight of a measured latency falls to 1/e (peak_ewma). */
+    /* [s, 1e-06 .. 1e+06] Time in which the weight of a measured latency falls to 1/e. */
     double balancer_decay;
     /* [1 .. 10000] Points on the ring, or entries of the Maglev table, per host. */
     int64_t balancer_points;
-    /* [1 .. 100] Most requests under way on one host, as a multiple of the mean (bounded). */
+    /* [1 .. 100] Most requests under way on one host, as a multiple of the mean. */
     double balancer_bound;
     /* What a probe tests. shallow: the host replies; deep: its dependencies work too. */
     int32_t health_check;
@@ -1836,7 +1930,7 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     /* Which results of real requests eject a host. consecutive: failures in a row; success_rate: a rate
      * far below that of the others; both: either, as in Envoy. */
     int32_t outlier_detection;
-    /* [1 .. 1000] Number of failed requests in a row that eject a host (consecutive). */
+    /* [1 .. 1000] Number of failed requests in a row that eject a host. */
     int64_t outlier_failures;
     /* [s, 0.001 .. 1e+06] Time between sweeps, which compare success rates and let ejected hosts return. */
     double outlier_interval;
@@ -1862,9 +1956,9 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     int64_t bulkhead_min;
     /* [1 .. 1e+06] Highest adaptive limit. Envoy uses 1000, Netflix 200. */
     int64_t bulkhead_max;
-    /* [s, 1e-06 .. 1e+06] Time between updates of the limit (gradient). */
+    /* [s, 1e-06 .. 1e+06] Time between updates of the limit. */
     double bulkhead_interval;
-    /* [s, 0.001 .. 1e+06] Time between measurements of the unloaded latency (gradient). */
+    /* [s, 0.001 .. 1e+06] Time between measurements of the unloaded latency. */
     double bulkhead_probe;
     /* Rule by which callers refuse calls at random while too few succeed: Google's client throttle or
      * Envoy's admission control. */
@@ -1881,24 +1975,22 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     int32_t limiter;
     /* [1/s, 0.001 .. 1e+07] Requests per second that the limiter admits in the long run. */
     double rate_limit;
-    /* [1 .. 1e+06] Requests admitted at once after a quiet time (token_bucket, leaky_bucket, gcra). */
+    /* [1 .. 1e+06] Requests admitted at once after a quiet time. */
     double rate_burst;
-    /* [s, 1e-06 .. 1e+06] Time over which requests are counted (fixed_window, sliding_window,
-     * sliding_log). */
+    /* [s, 1e-06 .. 1e+06] Time over which requests are counted. */
     double rate_window;
     /* Calls that are rejected before the queue is full. codel: the oldest, while waits stay long;
      * priority: those of low priority. */
     int32_t shed;
     /* Order of service. fifo: oldest first; lifo: newest first. */
     int32_t discipline;
-    /* [0 .. 1e+08] Number of waiting calls at which calls of low priority are rejected (shed=priority). */
+    /* [0 .. 1e+08] Number of waiting calls at which calls of low priority are rejected. */
     int64_t shed_threshold;
-    /* [0 .. 1e+08] Number of waiting calls above which the newest is served first
-     * (discipline=adaptive_lifo). */
+    /* [0 .. 1e+08] Number of waiting calls above which the newest is served first. */
     int64_t lifo_threshold;
-    /* [s, 1e-06 .. 1e+06] Wait in the queue that is acceptable (shed=codel). */
+    /* [s, 1e-06 .. 1e+06] Wait in the queue that is acceptable. */
     double codel_target;
-    /* [s, 1e-06 .. 1e+06] Time that waits may stay above codel_target (shed=codel). */
+    /* [s, 1e-06 .. 1e+06] Time that waits may stay above codel_target. */
     double codel_interval;
     /* [s, 0 .. 1000] Time that a worker spends on rejecting one call. */
     double reject_cost;
@@ -1907,16 +1999,16 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     int32_t dimmer;
     /* [0 .. 1] Share of the work of a call that the dimmer can leave out. */
     double optional_share;
-    /* [0 .. 1] Share of calls served in full (dimmer=fixed). */
+    /* [0 .. 1] Share of calls served in full. */
     double dimmer_level;
-    /* [s, 1e-06 .. 1e+06] Wait in the queue above which no call is served in full (dimmer=wait). */
+    /* [s, 1e-06 .. 1e+06] Wait in the queue above which no call is served in full. */
     double dimmer_wait;
-    /* [0.01 .. 0.999] Utilisation that the dimmer aims at (dimmer=utilisation). */
+    /* [0.01 .. 0.999] Utilisation that the dimmer aims at. */
     double dimmer_target;
     /* [0.001 .. 1000] Change in the share of calls served in full, per update and unit of distance from
-     * dimmer_target (dimmer=utilisation). */
+     * dimmer_target. */
     double dimmer_gain;
-    /* [s, 1e-06 .. 1e+06] Time between updates (dimmer=utilisation). */
+    /* [s, 1e-06 .. 1e+06] Time between updates. */
     double dimmer_interval;
     /* Rule for the number of replicas. target: in proportion to the signal (Kubernetes); step: a fixed
      * number at a time; integral: a share of the shortfall each period; predictive: target, and ahead of a
@@ -1927,9 +2019,9 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     uint32_t scale_signal;
     /* [0.01 .. 1] Share of busy workers that the autoscaler aims for (cpu, predictive). */
     double target_utilisation;
-    /* [0.01 .. 1e+09] Waiting requests per replica that the autoscaler aims for (queue). */
+    /* [0.01 .. 1e+09] Waiting requests per replica that the autoscaler aims for. */
     double target_queue;
-    /* [0.01 .. 1e+09] Requests in progress per replica that the autoscaler aims for (concurrency). */
+    /* [0.01 .. 1e+09] Requests in progress per replica that the autoscaler aims for. */
     double target_concurrency;
     /* [0 .. 1e+06] Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA. */
     int64_t min_replicas;
@@ -1956,10 +2048,10 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     double scale_growth;
     /* [1 .. 1e+06] Replicas that the growth limit always allows, and the size of a step (step). */
     int64_t scale_step;
-    /* [0 .. 10] Share of the shortfall of replicas that is added each period (integral). */
+    /* [0 .. 10] Share of the shortfall of replicas that is added each period. */
     double scale_gain;
-    /* [s, 1 .. 1e+06, 0: off] Time after which the forecast expects demand to repeat (predictive). None:
-     * it extends the recent trend. */
+    /* [s, 1 .. 1e+06, 0: off] Time after which the forecast expects demand to repeat. None: it extends the
+     * recent trend. */
     double scale_season;
 } dlab_observability_trace_pipeline_topology_cell;
 _Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, name) == 0, "name");
@@ -2094,8 +2186,8 @@ typedef struct dlab_observability_trace_pipeline_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -2114,6 +2206,12 @@ typedef struct dlab_observability_trace_pipeline_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_observability_trace_pipeline_faults_cell;
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, rate) == 8, "rate");
@@ -2126,7 +2224,10 @@ _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, duration)
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_observability_trace_pipeline_faults_cell) == 128, "dlab_observability_trace_pipeline_faults_cell");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_observability_trace_pipeline_faults_cell) == 160, "dlab_observability_trace_pipeline_faults_cell");
 extern const dlab_model dlab_observability_trace_pipeline;
 
 #endif

@@ -29,24 +29,24 @@ typedef struct dlab_queueing_analytic_params {
     double arrival_rate;
     /* [1/s, 1e-06 .. 1e+09] Jobs that a busy server completes per second. */
     double service_rate;
-    /* [1 .. 10000] Number of equal servers with a common queue (mmc, mmck, mmc_patience, mgcc, mdc, ggc). */
+    /* [1 .. 10000] Number of equal servers with a common queue. */
     int64_t servers;
-    /* [1 .. 1e+08, 0: off] Largest number of jobs in the system, including those in service (mmck, md1;
-     * for md1 at most 1e6). None: no limit. */
+    /* [1 .. 1e+08, 0: off] Largest number of jobs in the system, including those in service (for md1 at
+     * most 1e6). None: no limit. */
     int64_t capacity;
-    /* [0 .. 1000] Squared coefficient of variation of the time between arrivals (gim1, ggc). */
+    /* [0 .. 1000] Squared coefficient of variation of the time between arrivals. */
     double scv_arrival;
-    /* [0 .. 1000] Squared coefficient of variation of the service time, where service is general. */
+    /* [0 .. 1000] Squared coefficient of variation of the service time. */
     double scv_service;
     /* [1 .. 10000] Number of jobs that arrive together (batch_arrivals) or are served together
      * (batch_service). */
     int64_t batch;
-    /* [s, 0 .. 1e+06] Time that a batch takes in addition to the service of its jobs (batch_service). */
+    /* [s, 0 .. 1e+06] Time that a batch takes in addition to the service of its jobs. */
     double batch_overhead;
     /* [s, 1e-09 .. 1e+06, inf: off] Mean time that a job waits before it gives up, exponentially
-     * distributed (mmc_patience). None: jobs never give up. */
+     * distributed. None: jobs never give up. */
     double patience_mean;
-    /* Classes of jobs, for the priority systems. None: all jobs are alike. */
+    /* Classes of jobs. None: all jobs are alike. */
     dlab_ref classes;
     /* [s, 1e-09 .. 1e+06, inf: off] Time limit for wait_within, latency_within and goodput. None: no
      * limit. */
@@ -55,13 +55,13 @@ typedef struct dlab_queueing_analytic_params {
     int64_t state;
     /* [s, 1e-09 .. 1e+06, inf: off] Service time of the job for latency_of_size. None: not calculated. */
     double job_size;
-    /* [s, 0 .. 1e+06, inf: off] Time since the system was empty, for in_system_after and empty_after
-     * (mm1). None: the steady state. */
+    /* [s, 0 .. 1e+06, inf: off] Time since the system was empty, for in_system_after and empty_after.
+     * None: the steady state. */
     double elapsed;
     /* [1e-12 .. 0.999] Accepted loss (mgcc) or probability of waiting (mm1, mmc) for load_at_target and
      * servers_at_target. */
     double target;
-    /* [1e-06 .. 1] Half width of the 95 % confidence interval for run_time, as a share of the mean (mm1). */
+    /* [1e-06 .. 1] Half width of the 95 % confidence interval for run_time, as a share of the mean. */
     double relative_error;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
@@ -272,6 +272,8 @@ typedef struct dlab_queueing_availability_markov_params {
     double loss_window;
     /* [s, 0.001 .. 1e+09] Length of the simulated path, by default a year. */
     double duration;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_availability_markov_params;
@@ -288,8 +290,9 @@ _Static_assert(offsetof(dlab_queueing_availability_markov_params, blocks) == 72,
 _Static_assert(offsetof(dlab_queueing_availability_markov_params, sites) == 88, "sites");
 _Static_assert(offsetof(dlab_queueing_availability_markov_params, loss_window) == 96, "loss_window");
 _Static_assert(offsetof(dlab_queueing_availability_markov_params, duration) == 104, "duration");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, bug) == 112, "bug");
-_Static_assert(sizeof(dlab_queueing_availability_markov_params) == 120, "dlab_queueing_availability_markov_params");
+_Static_assert(offsetof(dlab_queueing_availability_markov_params, interval) == 112, "interval");
+_Static_assert(offsetof(dlab_queueing_availability_markov_params, bug) == 120, "bug");
+_Static_assert(sizeof(dlab_queueing_availability_markov_params) == 128, "dlab_queueing_availability_markov_params");
 typedef struct dlab_queueing_availability_markov_metrics {
     /* [0 .. 1] Share of time that the service is up. */
     double availability;
@@ -344,6 +347,39 @@ _Static_assert(offsetof(dlab_queueing_availability_markov_metrics, simulated_dow
 _Static_assert(offsetof(dlab_queueing_availability_markov_metrics, simulated_outages) == 120, "simulated_outages");
 _Static_assert(offsetof(dlab_queueing_availability_markov_metrics, outage_length) == 128, "outage_length");
 _Static_assert(sizeof(dlab_queueing_availability_markov_metrics) == 208, "dlab_queueing_availability_markov_metrics");
+typedef struct dlab_queueing_availability_markov_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [0 .. 1] Share of it in which the service is up. */
+    dlab_ratio availability;
+    /* [0 .. inf] Mean number of working units in all blocks and sites. */
+    dlab_ratio nodes_up;
+} dlab_queueing_availability_markov_series_row;
+_Static_assert(offsetof(dlab_queueing_availability_markov_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_availability_markov_series_row, availability) == 8, "availability");
+_Static_assert(offsetof(dlab_queueing_availability_markov_series_row, nodes_up) == 24, "nodes_up");
+_Static_assert(sizeof(dlab_queueing_availability_markov_series_row) == 40, "dlab_queueing_availability_markov_series_row");
+typedef struct dlab_queueing_availability_markov_events_row {
+    /* [s, 0 .. inf] Time of the event. */
+    double time;
+    /* [0 .. 10] Number of the site. */
+    int64_t site;
+    /* [0 .. 64] Row of the block. */
+    int64_t block;
+    /* [0 .. 9e+15] Units of the block that are down afterwards, apart from a common cause. */
+    int64_t failed_units;
+    /* A single unit fails or is repaired, or all of the block by a common cause. */
+    int32_t kind;
+    /* Whether the service is up afterwards. */
+    bool up;
+} dlab_queueing_availability_markov_events_row;
+_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, site) == 8, "site");
+_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, block) == 16, "block");
+_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, failed_units) == 24, "failed_units");
+_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, kind) == 32, "kind");
+_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, up) == 36, "up");
+_Static_assert(sizeof(dlab_queueing_availability_markov_events_row) == 40, "dlab_queueing_availability_markov_events_row");
 typedef struct dlab_queueing_availability_markov_blocks_cell {
     /* [1 .. 10000] Number of equal units: servers, disks, replicas or erasure-coded fragments. */
     int64_t units;
@@ -552,6 +588,24 @@ _Static_assert(offsetof(dlab_queueing_capacity_plan_forecast_row, peak_median) =
 _Static_assert(offsetof(dlab_queueing_capacity_plan_forecast_row, peak_high) == 24, "peak_high");
 _Static_assert(offsetof(dlab_queueing_capacity_plan_forecast_row, shortfall) == 32, "shortfall");
 _Static_assert(sizeof(dlab_queueing_capacity_plan_forecast_row) == 40, "dlab_queueing_capacity_plan_forecast_row");
+typedef struct dlab_queueing_capacity_plan_series_row {
+    /* [s, 0 .. inf] Time from today. */
+    double time;
+    /* [1/s, 0 .. inf] Daily peak at the quantile 1 - `plan_quantile`. */
+    double peak_low;
+    /* [1/s, 0 .. inf] Median of the daily peak. */
+    double peak_median;
+    /* [1/s, 0 .. inf] Daily peak at `plan_quantile`. */
+    double peak_high;
+    /* [0 .. 1] Probability that the daily peak is above `safe_rate`. */
+    double shortfall;
+} dlab_queueing_capacity_plan_series_row;
+_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, peak_low) == 8, "peak_low");
+_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, peak_median) == 16, "peak_median");
+_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, peak_high) == 24, "peak_high");
+_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, shortfall) == 32, "shortfall");
+_Static_assert(sizeof(dlab_queueing_capacity_plan_series_row) == 40, "dlab_queueing_capacity_plan_series_row");
 extern const dlab_model dlab_queueing_capacity_plan;
 
 /* queueing.fanout_latency: Requests that wait for many parallel calls */
@@ -604,8 +658,14 @@ typedef struct dlab_queueing_fanout_latency_params {
     double slow_share;
     /* [1 .. 1e+10] Number of requests. */
     int64_t jobs;
-    /* [0 .. 0.99] Share of `jobs` at the start that is simulated but not measured (utilisation > 0). */
+    /* [0 .. 0.99] Share of `jobs` at the start that is simulated but not measured. */
     double warmup_fraction;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
+    /* Faults of the kinds crash, pause and slow. Replica r of call c is node c * replicas + r. Calls to a
+     * crashed server fail, and so does a request that gets too few replies. */
+    dlab_ref faults;
+    unsigned char padding_0[4];
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_fanout_latency_params;
@@ -627,8 +687,10 @@ _Static_assert(offsetof(dlab_queueing_fanout_latency_params, deadline) == 160, "
 _Static_assert(offsetof(dlab_queueing_fanout_latency_params, slow_share) == 168, "slow_share");
 _Static_assert(offsetof(dlab_queueing_fanout_latency_params, jobs) == 176, "jobs");
 _Static_assert(offsetof(dlab_queueing_fanout_latency_params, warmup_fraction) == 184, "warmup_fraction");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, bug) == 192, "bug");
-_Static_assert(sizeof(dlab_queueing_fanout_latency_params) == 200, "dlab_queueing_fanout_latency_params");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_params, interval) == 192, "interval");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_params, faults) == 200, "faults");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_params, bug) == 216, "bug");
+_Static_assert(sizeof(dlab_queueing_fanout_latency_params) == 224, "dlab_queueing_fanout_latency_params");
 typedef struct dlab_queueing_fanout_latency_metrics {
     /* [s, 0 .. inf] Time until a request has the replies that it waits for. */
     dlab_histogram latency;
@@ -636,7 +698,7 @@ typedef struct dlab_queueing_fanout_latency_metrics {
     dlab_histogram call_latency;
     /* [0 .. 1] Share of requests that are slow, as slow_share defines it. */
     dlab_ratio slow;
-    /* [0 .. 1] Share of requests that meet the deadline. */
+    /* [0 .. 1] Share of requests that get their replies and meet the deadline. */
     dlab_ratio success_ratio;
     /* [0 .. 1] Share of the calls whose reply is there when the request ends, or at the deadline if that
      * is earlier. */
@@ -677,7 +739,8 @@ typedef struct dlab_queueing_fanout_latency_calls_row {
     double start;
     /* [s, 0 .. inf] When it was finished or cancelled. */
     double end;
-    /* Whether its reply came first, came later than that of the other copy, or never. */
+    /* Whether its reply came first, came later than that of the other copy, or never: it was cancelled, or
+     * its server crashed. */
     int32_t outcome;
 } dlab_queueing_fanout_latency_calls_row;
 _Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, request) == 0, "request");
@@ -690,6 +753,73 @@ _Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, start) == 48, "s
 _Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, end) == 56, "end");
 _Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, outcome) == 64, "outcome");
 _Static_assert(sizeof(dlab_queueing_fanout_latency_calls_row) == 72, "dlab_queueing_fanout_latency_calls_row");
+typedef struct dlab_queueing_fanout_latency_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Requests sent per second. */
+    dlab_ratio offered;
+    /* [0 .. 1] Share of them that get their replies and meet the deadline. */
+    dlab_ratio success_ratio;
+    /* [s, 0 .. inf] Latency of those that get their replies. */
+    dlab_histogram latency;
+    /* [0 .. 9e+15] Servers that are neither crashed nor paused at the start of the interval. */
+    int64_t nodes_up;
+} dlab_queueing_fanout_latency_series_row;
+_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, offered) == 8, "offered");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, success_ratio) == 24, "success_ratio");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, latency) == 40, "latency");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, nodes_up) == 120, "nodes_up");
+_Static_assert(sizeof(dlab_queueing_fanout_latency_series_row) == 128, "dlab_queueing_fanout_latency_series_row");
+typedef struct dlab_queueing_fanout_latency_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_queueing_fanout_latency_faults_cell;
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_queueing_fanout_latency_faults_cell) == 160, "dlab_queueing_fanout_latency_faults_cell");
 extern const dlab_model dlab_queueing_fanout_latency;
 
 /* queueing.flow_control_pipeline: Stages with buffers and flow control: push, pull, credits, drops */
@@ -748,7 +878,7 @@ typedef struct dlab_queueing_flow_control_pipeline_params {
     /* What happens to an item that the first stage does not take. wait: it waits at the source, and more
      * arrive; pause: it waits, and the source produces nothing until it is taken; refuse: it is lost. */
     int32_t when_blocked;
-    /* [1 .. 64] Number of equal stages (not used with `per_stage`). */
+    /* [1 .. 64] Number of equal stages. */
     int64_t stages;
     /* [s, 1e-08 .. 1e+06] Time that a server of a stage spends on an item. */
     dlab_distribution service;
@@ -759,26 +889,25 @@ typedef struct dlab_queueing_flow_control_pipeline_params {
      * drop_oldest: at once; a full buffer loses an item. pull: when an idle server has asked for it.
      * credits: while credit is left. request_n: the same, but credit is returned in portions. */
     int32_t mode;
-    /* [0 .. 1e+09, -1: off] Number of items that can wait at a stage (mode=block, drop_newest and
-     * drop_oldest). None: no limit. */
+    /* [0 .. 1e+09, -1: off] Number of items that can wait at a stage. None: no limit. */
     int64_t buffer;
-    /* [1 .. 1e+12] How much of one stream may be on the way to a stage and in its buffer (mode=credits and
-     * request_n). */
+    /* [1 .. 1e+12] How much of one stream may be on the way to a stage and in its buffer. */
     int64_t credits;
     /* [1 .. 1e+12, 0: off] A second limit, for all streams together. None: no such limit. */
     int64_t shared_credits;
     /* Unit of credits and shared_credits. With bytes, the last item may exceed the limit. */
     int32_t credit_unit;
-    /* [0 .. 1] Share of the credit that is used up before it is returned (mode=request_n). */
+    /* [0 .. 1] Share of the credit that is used up before it is returned. */
     double replenish;
     /* [s, 0 .. 10] Round-trip time between a stage and its sender. Items and credits take half of it each;
-     * with mode=block, stages share memory and it has no effect. */
+     * with mode=block, stages share memory. */
     double rtt;
     /* [1 .. 10000] Number of streams that items belong to in turn, each with its own credits. */
     int64_t streams;
     /* Stages that differ, in order. None: equal stages. */
     dlab_ref per_stage;
-    /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
+    /* Faults of the kinds crash, pause and slow. Node 0 is the source, node i is stage i. A crashed node
+     * loses the items that it has and those that reach it. */
     dlab_ref faults;
     /* [byte, 1 .. 1e+12] Memory that an item takes. */
     dlab_distribution item_size;
@@ -838,7 +967,7 @@ typedef struct dlab_queueing_flow_control_pipeline_metrics {
     dlab_ratio goodput;
     /* [0 .. 1] Share of items that meet the deadline. */
     dlab_ratio success_ratio;
-    /* [0 .. 1] Share of items that are dropped by a full buffer or refused at the source. */
+    /* [0 .. 1] Share of items that are dropped by a full buffer, refused at the source or lost to a crash. */
     dlab_ratio loss;
     /* [0 .. 1] Share of time that the source has an item which the first stage does not take. */
     dlab_ratio source_blocked;
@@ -856,6 +985,8 @@ typedef struct dlab_queueing_flow_control_pipeline_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 9e+15] Number of items that the first stage did not take at once, including the warm-up. */
+    int64_t blocked_arrivals;
 } dlab_queueing_flow_control_pipeline_metrics;
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, latency) == 0, "latency");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, offered) == 80, "offered");
@@ -871,7 +1002,8 @@ _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, out_of_memo
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, time_to_out_of_memory) == 232, "time_to_out_of_memory");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, violations) == 248, "violations");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, broken) == 256, "broken");
-_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_metrics) == 264, "dlab_queueing_flow_control_pipeline_metrics");
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, blocked_arrivals) == 264, "blocked_arrivals");
+_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_metrics) == 272, "dlab_queueing_flow_control_pipeline_metrics");
 typedef struct dlab_queueing_flow_control_pipeline_by_stage_row {
     /* [0 .. 64] Number of the stage, from 1 on; 0 is the source. */
     int64_t stage;
@@ -923,6 +1055,21 @@ _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, memor
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, throughput) == 80, "throughput");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, lost) == 96, "lost");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_occupancy_row) == 112, "dlab_queueing_flow_control_pipeline_occupancy_row");
+typedef struct dlab_queueing_flow_control_pipeline_events_row {
+    /* [s, 0 .. inf] Time at which the item arrived at the source. */
+    double arrival;
+    /* [s, 0 .. inf] Time at which it left the pipeline. */
+    double end;
+    /* [0 .. 64] Stage at which it left; 0 is the source. */
+    int64_t stage;
+    /* Whether it was lost instead of finished. */
+    bool lost;
+} dlab_queueing_flow_control_pipeline_events_row;
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_events_row, arrival) == 0, "arrival");
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_events_row, end) == 8, "end");
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_events_row, stage) == 16, "stage");
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_events_row, lost) == 24, "lost");
+_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_events_row) == 32, "dlab_queueing_flow_control_pipeline_events_row");
 typedef struct dlab_queueing_flow_control_pipeline_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
@@ -939,20 +1086,18 @@ typedef struct dlab_queueing_flow_control_pipeline_per_stage_cell {
      * drop_oldest: at once; a full buffer loses an item. pull: when an idle server has asked for it.
      * credits: while credit is left. request_n: the same, but credit is returned in portions. */
     int32_t mode;
-    /* [0 .. 1e+09, -1: off] Number of items that can wait at a stage (mode=block, drop_newest and
-     * drop_oldest). None: no limit. */
+    /* [0 .. 1e+09, -1: off] Number of items that can wait at a stage. None: no limit. */
     int64_t buffer;
-    /* [1 .. 1e+12] How much of one stream may be on the way to a stage and in its buffer (mode=credits and
-     * request_n). */
+    /* [1 .. 1e+12] How much of one stream may be on the way to a stage and in its buffer. */
     int64_t credits;
     /* [1 .. 1e+12, 0: off] A second limit, for all streams together. None: no such limit. */
     int64_t shared_credits;
     /* Unit of credits and shared_credits. With bytes, the last item may exceed the limit. */
     int32_t credit_unit;
-    /* [0 .. 1] Share of the credit that is used up before it is returned (mode=request_n). */
+    /* [0 .. 1] Share of the credit that is used up before it is returned. */
     double replenish;
     /* [s, 0 .. 10] Round-trip time between a stage and its sender. Items and credits take half of it each;
-     * with mode=block, stages share memory and it has no effect. */
+     * with mode=block, stages share memory. */
     double rtt;
 } dlab_queueing_flow_control_pipeline_per_stage_cell;
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, service) == 0, "service");
@@ -972,8 +1117,8 @@ typedef struct dlab_queueing_flow_control_pipeline_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -992,6 +1137,12 @@ typedef struct dlab_queueing_flow_control_pipeline_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_queueing_flow_control_pipeline_faults_cell;
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, rate) == 8, "rate");
@@ -1004,7 +1155,10 @@ _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, duratio
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_faults_cell) == 128, "dlab_queueing_flow_control_pipeline_faults_cell");
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_faults_cell) == 160, "dlab_queueing_flow_control_pipeline_faults_cell");
 extern const dlab_model dlab_queueing_flow_control_pipeline;
 
 /* queueing.network: A network of stations, exactly and simulated */
@@ -1030,11 +1184,11 @@ typedef struct dlab_queueing_network_params {
      * open: independent of replies; skipping: each client sends on a schedule, but skips what is due while
      * it waits for a reply, as many load generators do. */
     int32_t load;
-    /* [1 .. 1e+06] Number of clients (closed, skipping). */
+    /* [1 .. 1e+06] Number of clients. */
     int64_t clients;
-    /* [s, 0 .. 1e+06] Time between a reply and the next request of the same client (closed). */
+    /* [s, 0 .. 1e+06] Time between a reply and the next request of the same client. */
     dlab_distribution think_time;
-    /* [1/s, 1e-06 .. 1e+07] Requests due per second, from all clients together (open, skipping). */
+    /* [1/s, 1e-06 .. 1e+07] Requests due per second, from all clients together. */
     double arrival_rate;
     /* Stations that requests visit. None: a single one. */
     dlab_ref stations;
@@ -1056,7 +1210,7 @@ typedef struct dlab_queueing_network_params {
      * skip requests. */
     int32_t method;
     /* Start of the latency. intended_start: when a request was due, even if it was never sent; send: when
-     * it was sent, which hides what happens while clients wait (load=skipping; coordinated omission). */
+     * it was sent, which hides what happens while clients wait (coordinated omission). */
     int32_t measure;
     /* [s, 0 .. 1e+06] Simulated time. Requests that fall due before its end are measured. */
     double duration;
@@ -1070,6 +1224,12 @@ typedef struct dlab_queueing_network_params {
     /* [s, 1e-06 .. 1e+06, inf: off] Mean time from the end of a pause to the next one, exponentially
      * distributed. None: there is only one. */
     double pause_interval;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
+    /* Faults of the kinds crash, pause and slow; a node is a station, by name or row. Requests that are at
+     * a crashed station or reach it fail, and a closed client then waits for at least its mean service
+     * demand. All faults end at `duration`. */
+    dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_network_params;
@@ -1091,8 +1251,10 @@ _Static_assert(offsetof(dlab_queueing_network_params, warmup) == 216, "warmup");
 _Static_assert(offsetof(dlab_queueing_network_params, pause) == 224, "pause");
 _Static_assert(offsetof(dlab_queueing_network_params, pause_start) == 280, "pause_start");
 _Static_assert(offsetof(dlab_queueing_network_params, pause_interval) == 288, "pause_interval");
-_Static_assert(offsetof(dlab_queueing_network_params, bug) == 296, "bug");
-_Static_assert(sizeof(dlab_queueing_network_params) == 304, "dlab_queueing_network_params");
+_Static_assert(offsetof(dlab_queueing_network_params, interval) == 296, "interval");
+_Static_assert(offsetof(dlab_queueing_network_params, faults) == 304, "faults");
+_Static_assert(offsetof(dlab_queueing_network_params, bug) == 316, "bug");
+_Static_assert(sizeof(dlab_queueing_network_params) == 320, "dlab_queueing_network_params");
 typedef struct dlab_queueing_network_metrics {
     /* [1/s, 0 .. inf] Replies per second. */
     dlab_ratio throughput;
@@ -1120,6 +1282,8 @@ typedef struct dlab_queueing_network_metrics {
     /* [0 .. inf] Number of clients at which the two bounds of the throughput meet; additional clients
      * mostly wait (closed, one class). */
     double knee;
+    /* [0 .. 1] Share of the requests sent that no crash ends. */
+    dlab_ratio success_ratio;
 } dlab_queueing_network_metrics;
 _Static_assert(offsetof(dlab_queueing_network_metrics, throughput) == 0, "throughput");
 _Static_assert(offsetof(dlab_queueing_network_metrics, response) == 16, "response");
@@ -1132,7 +1296,8 @@ _Static_assert(offsetof(dlab_queueing_network_metrics, bottleneck) == 240, "bott
 _Static_assert(offsetof(dlab_queueing_network_metrics, throughput_bound) == 248, "throughput_bound");
 _Static_assert(offsetof(dlab_queueing_network_metrics, response_bound) == 256, "response_bound");
 _Static_assert(offsetof(dlab_queueing_network_metrics, knee) == 264, "knee");
-_Static_assert(sizeof(dlab_queueing_network_metrics) == 272, "dlab_queueing_network_metrics");
+_Static_assert(offsetof(dlab_queueing_network_metrics, success_ratio) == 272, "success_ratio");
+_Static_assert(sizeof(dlab_queueing_network_metrics) == 288, "dlab_queueing_network_metrics");
 typedef struct dlab_queueing_network_station_load_row {
     /* [0 .. 64] The station. */
     int64_t station;
@@ -1169,14 +1334,53 @@ _Static_assert(offsetof(dlab_queueing_network_class_load_row, job_class) == 0, "
 _Static_assert(offsetof(dlab_queueing_network_class_load_row, throughput) == 8, "throughput");
 _Static_assert(offsetof(dlab_queueing_network_class_load_row, response) == 16, "response");
 _Static_assert(sizeof(dlab_queueing_network_class_load_row) == 24, "dlab_queueing_network_class_load_row");
+typedef struct dlab_queueing_network_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Requests sent per second. */
+    dlab_ratio offered;
+    /* [1/s, 0 .. inf] Replies per second. */
+    dlab_ratio throughput;
+    /* [0 .. 1] Share of the requests that end in the interval with a reply. */
+    dlab_ratio success_ratio;
+    /* [s, 0 .. inf] Time from sending to the reply, for the replies of the interval. */
+    dlab_histogram latency;
+    /* [0 .. 9e+15] Requests in the network at the end of the interval. */
+    int64_t in_system;
+    /* [0 .. 9e+15] Stations that are neither crashed nor paused at the end of the interval. */
+    int64_t nodes_up;
+} dlab_queueing_network_series_row;
+_Static_assert(offsetof(dlab_queueing_network_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_network_series_row, offered) == 8, "offered");
+_Static_assert(offsetof(dlab_queueing_network_series_row, throughput) == 24, "throughput");
+_Static_assert(offsetof(dlab_queueing_network_series_row, success_ratio) == 40, "success_ratio");
+_Static_assert(offsetof(dlab_queueing_network_series_row, latency) == 56, "latency");
+_Static_assert(offsetof(dlab_queueing_network_series_row, in_system) == 136, "in_system");
+_Static_assert(offsetof(dlab_queueing_network_series_row, nodes_up) == 144, "nodes_up");
+_Static_assert(sizeof(dlab_queueing_network_series_row) == 152, "dlab_queueing_network_series_row");
+typedef struct dlab_queueing_network_events_row {
+    /* [0 .. 8] Class of the request. */
+    int64_t job_class;
+    /* [s, 0 .. inf] Time at which it was sent. */
+    double sent;
+    /* [s, 0 .. inf] Time of its reply or failure. */
+    double end;
+    /* Whether a crash ended it. */
+    bool failed;
+} dlab_queueing_network_events_row;
+_Static_assert(offsetof(dlab_queueing_network_events_row, job_class) == 0, "job_class");
+_Static_assert(offsetof(dlab_queueing_network_events_row, sent) == 8, "sent");
+_Static_assert(offsetof(dlab_queueing_network_events_row, end) == 16, "end");
+_Static_assert(offsetof(dlab_queueing_network_events_row, failed) == 24, "failed");
+_Static_assert(sizeof(dlab_queueing_network_events_row) == 32, "dlab_queueing_network_events_row");
 typedef struct dlab_queueing_network_classes_cell {
     /* Name of the class. */
     dlab_name name;
-    /* [1 .. 1e+06] Number of clients (closed, skipping). */
+    /* [1 .. 1e+06] Number of clients. */
     int64_t clients;
-    /* [s, 0 .. 1e+06] Time between a reply and the next request of the same client (closed). */
+    /* [s, 0 .. 1e+06] Time between a reply and the next request of the same client. */
     dlab_distribution think_time;
-    /* [1/s, 1e-06 .. 1e+07] Requests due per second, from all clients together (open, skipping). */
+    /* [1/s, 1e-06 .. 1e+07] Requests due per second, from all clients together. */
     double arrival_rate;
 } dlab_queueing_network_classes_cell;
 _Static_assert(offsetof(dlab_queueing_network_classes_cell, name) == 0, "name");
@@ -1229,6 +1433,55 @@ _Static_assert(offsetof(dlab_queueing_network_demands_cell, station) == 12, "sta
 _Static_assert(offsetof(dlab_queueing_network_demands_cell, visits) == 24, "visits");
 _Static_assert(offsetof(dlab_queueing_network_demands_cell, service_time) == 32, "service_time");
 _Static_assert(sizeof(dlab_queueing_network_demands_cell) == 88, "dlab_queueing_network_demands_cell");
+typedef struct dlab_queueing_network_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_queueing_network_faults_cell;
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_queueing_network_faults_cell) == 160, "dlab_queueing_network_faults_cell");
 extern const dlab_model dlab_queueing_network;
 
 /* queueing.quantile_pipeline: What monitoring makes of latency: sketches, averaged quantiles, coordinated omission */
@@ -1282,7 +1535,7 @@ typedef struct dlab_queueing_quantile_pipeline_params {
      * it still waits for a reply; skipping: instead of sending late, it skips what is due meanwhile, as
      * many load generators do. */
     int32_t load;
-    /* [1 .. 1e+06] Number of clients, which send in turn (paced, skipping). */
+    /* [1 .. 1e+06] Number of clients, which send in turn. */
     int64_t clients;
     /* Start of a recorded latency: when the request was due, when it was sent, or when a server began to
      * work on it. */
@@ -1291,21 +1544,19 @@ typedef struct dlab_queueing_quantile_pipeline_params {
     /* How a server summarises its latencies. hdr: a histogram with a relative error below 1 %; buckets:
      * the fixed buckets of Prometheus; exact: all values. */
     int32_t sketch;
-    /* [0.0001 .. 0.5] Largest relative error of a quantile, guaranteed by DDSketch (sketch=ddsketch). */
+    /* [0.0001 .. 0.5] Largest relative error of a quantile, guaranteed by DDSketch. */
     double relative_accuracy;
     /* [2 .. 1e+06] Largest number of buckets of DDSketch. If more are needed, the lowest ones are merged
      * and low quantiles lose their guarantee. */
     int64_t bins;
-    /* [10 .. 10000] About the largest number of centroids of a t-digest (sketch=tdigest). */
+    /* [10 .. 10000] About the largest number of centroids of a t-digest. */
     double compression;
-    /* Upper bounds of the fixed buckets (sketch=buckets). None: the defaults of Prometheus clients, 5 ms
-     * to 10 s. */
+    /* Upper bounds of the fixed buckets. None: the defaults of Prometheus clients, 5 ms to 10 s. */
     dlab_ref bounds;
-    /* [1.01 .. 100, 0: off] Ratio of neighbouring bounds, from 1 us to 1000 s (sketch=buckets). None: as
-     * in `bounds`. */
+    /* [1.01 .. 100, 0: off] Ratio of neighbouring bounds, from 1 us to 1000 s. None: as in `bounds`. */
     double bucket_ratio;
-    /* Where in its bucket a quantile is taken to be (sketch=buckets). linear: as Prometheus reads classic
-     * histograms; exponential: as it reads native ones; middle: the geometric mean of both bounds. */
+    /* Where in its bucket a quantile is taken to be. linear: as Prometheus reads classic histograms;
+     * exponential: as it reads native ones; middle: the geometric mean of both bounds. */
     int32_t interpolation;
     /* [0 .. 1] Quantile that is shown; 0.99: the p99. */
     double quantile;
@@ -1320,6 +1571,9 @@ typedef struct dlab_queueing_quantile_pipeline_params {
     bool corrected;
     /* [s, 1e-09 .. 1e+06, inf: off] Latency objective (SLO). None: no objective. */
     double deadline;
+    /* Faults of the kinds crash, pause and slow; node i is server i. A crash loses the sketch of the
+     * current window, and requests begin again after the restart. All faults end with the schedule. */
+    dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_quantile_pipeline_params;
@@ -1346,8 +1600,9 @@ _Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, aggregation) == 
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, scrape_interval) == 216, "scrape_interval");
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, corrected) == 224, "corrected");
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, deadline) == 232, "deadline");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, bug) == 240, "bug");
-_Static_assert(sizeof(dlab_queueing_quantile_pipeline_params) == 248, "dlab_queueing_quantile_pipeline_params");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, faults) == 240, "faults");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, bug) == 252, "bug");
+_Static_assert(sizeof(dlab_queueing_quantile_pipeline_params) == 256, "dlab_queueing_quantile_pipeline_params");
 typedef struct dlab_queueing_quantile_pipeline_metrics {
     /* [s, 0 .. inf] Quantile that the dashboard shows. */
     double shown_quantile;
@@ -1407,12 +1662,76 @@ _Static_assert(offsetof(dlab_queueing_quantile_pipeline_windows_row, replies) ==
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_windows_row, shown_quantile) == 16, "shown_quantile");
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_windows_row, true_quantile) == 24, "true_quantile");
 _Static_assert(sizeof(dlab_queueing_quantile_pipeline_windows_row) == 32, "dlab_queueing_quantile_pipeline_windows_row");
+typedef struct dlab_queueing_quantile_pipeline_events_row {
+    /* [s, 0 .. inf] Time at which the request was due. */
+    double due;
+    /* [0 .. 9e+15] Number of its server. */
+    int64_t server;
+    /* [s, 0 .. inf] Time that its user waits. */
+    double true_latency;
+    /* [s, 0 .. inf] Recorded latency; NaN if the request was skipped, or a crash lost the record. */
+    double latency;
+} dlab_queueing_quantile_pipeline_events_row;
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_events_row, due) == 0, "due");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_events_row, server) == 8, "server");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_events_row, true_latency) == 16, "true_latency");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_events_row, latency) == 24, "latency");
+_Static_assert(sizeof(dlab_queueing_quantile_pipeline_events_row) == 32, "dlab_queueing_quantile_pipeline_events_row");
 typedef struct dlab_queueing_quantile_pipeline_bounds_cell {
     /* [s, 1e-09 .. 1e+09] Largest value that the bucket holds. */
     double bound;
 } dlab_queueing_quantile_pipeline_bounds_cell;
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_bounds_cell, bound) == 0, "bound");
 _Static_assert(sizeof(dlab_queueing_quantile_pipeline_bounds_cell) == 8, "dlab_queueing_quantile_pipeline_bounds_cell");
+typedef struct dlab_queueing_quantile_pipeline_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_queueing_quantile_pipeline_faults_cell;
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_queueing_quantile_pipeline_faults_cell) == 160, "dlab_queueing_quantile_pipeline_faults_cell");
 extern const dlab_model dlab_queueing_quantile_pipeline;
 
 /* queueing.scalability_law: Scalability laws and the cost of scaling */
@@ -1429,11 +1748,11 @@ typedef struct dlab_queueing_scalability_law_params {
     int32_t law;
     /* [1 .. 10000] Number of machines that serve the load. */
     int64_t nodes;
-    /* [0 .. 1] Share of the work that waits for a resource which all machines share (usl). */
+    /* [0 .. 1] Share of the work that waits for a resource which all machines share. */
     double contention;
-    /* [0 .. 1] Cost of agreement between each pair of machines, as a share of the work of one (usl). */
+    /* [0 .. 1] Cost of agreement between each pair of machines, as a share of the work of one. */
     double coherency;
-    /* [0 .. 1] Share of the work that cannot run in parallel (amdahl, gustafson). */
+    /* [0 .. 1] Share of the work that cannot run in parallel. */
     double serial;
     /* [1/s, 1e-06 .. 1e+09] Requests per second that one machine of speed 1 serves alone. */
     double node_throughput;
@@ -1453,7 +1772,7 @@ typedef struct dlab_queueing_scalability_law_params {
     double elastic_price;
     /* [1 .. 10000] Number of machines that fail together, such as those of a rack. */
     int64_t failing_nodes;
-    /* [1 .. 10000] A load test measures 1, 2, ... up to this number of machines, once each (usl). */
+    /* [1 .. 10000] A load test measures 1, 2, ... up to this number of machines, once each. */
     int64_t measured_nodes;
     /* [0 .. 1] Relative standard deviation of one measured throughput. */
     double measurement_error;
@@ -1568,8 +1887,7 @@ typedef struct dlab_queueing_station_params {
      * diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst at the end of the
      * first period. */
     int32_t profile;
-    /* [1/s, 1e-06 .. 1e+07] Mean number of jobs that arrive per second (partly_open: sessions; not used if
-     * closed). */
+    /* [1/s, 1e-06 .. 1e+07] Mean number of jobs that arrive per second (partly_open: sessions). */
     double arrival_rate;
     /* [s, 1e-09 .. 1e+09] Distribution of the time between arrivals. Only its shape matters: it is scaled
      * to 1/arrival_rate. */
@@ -1582,11 +1900,11 @@ typedef struct dlab_queueing_station_params {
     double period;
     /* [1e-06 .. 0.999] Share of time spent in bursts, or share of the period that the pulse takes. */
     double burst_share;
-    /* [1 .. 1e+06] Number of clients (closed, paced). */
+    /* [1 .. 1e+06] Number of clients. */
     int64_t clients;
-    /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client (closed, partly_open). */
+    /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client. */
     dlab_distribution think_time;
-    /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed (partly_open). */
+    /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed. */
     double session_jobs;
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
      * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
@@ -1600,8 +1918,7 @@ typedef struct dlab_queueing_station_params {
     int64_t capacity;
     /* Order of service. */
     int32_t discipline;
-    /* [0 .. 1e+08] Number of waiting jobs above which the newest is served first
-     * (discipline=adaptive_lifo). */
+    /* [0 .. 1e+08] Number of waiting jobs above which the newest is served first. */
     int64_t lifo_threshold;
     /* Classes of jobs, for the priority disciplines. None: all jobs are alike. */
     dlab_ref classes;
@@ -1629,12 +1946,15 @@ typedef struct dlab_queueing_station_params {
     double warmup_fraction;
     /* [0 .. 1e+10] Number of arrivals before `jobs` that are simulated but not measured. */
     int64_t warmup_jobs;
-    /* Start of the latency: when a job was due to be sent (intended), or when it was sent. With load=paced
-     * the latter hides the delays of clients (coordinated omission). */
+    /* Start of the latency: when a job was due to be sent (intended), or when it was sent. The latter
+     * hides the delays of clients (coordinated omission). */
     int32_t measure_from;
     unsigned char padding_0[4];
     /* auto: the exact recursion where it applies, else events. The results are the same. */
     int32_t method;
+    /* Faults of the kinds crash, pause and slow; node i is server i. A crash loses the job in service.
+     * While all servers are crashed, waiting and arriving jobs are lost too. */
+    dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_station_params;
@@ -1667,8 +1987,9 @@ _Static_assert(offsetof(dlab_queueing_station_params, warmup_fraction) == 448, "
 _Static_assert(offsetof(dlab_queueing_station_params, warmup_jobs) == 456, "warmup_jobs");
 _Static_assert(offsetof(dlab_queueing_station_params, measure_from) == 464, "measure_from");
 _Static_assert(offsetof(dlab_queueing_station_params, method) == 472, "method");
-_Static_assert(offsetof(dlab_queueing_station_params, bug) == 476, "bug");
-_Static_assert(sizeof(dlab_queueing_station_params) == 480, "dlab_queueing_station_params");
+_Static_assert(offsetof(dlab_queueing_station_params, faults) == 476, "faults");
+_Static_assert(offsetof(dlab_queueing_station_params, bug) == 488, "bug");
+_Static_assert(sizeof(dlab_queueing_station_params) == 496, "dlab_queueing_station_params");
 typedef struct dlab_queueing_station_metrics {
     /* [s, 0 .. inf] Time from arrival to departure of served jobs. */
     dlab_histogram latency;
@@ -1688,7 +2009,7 @@ typedef struct dlab_queueing_station_metrics {
     dlab_ratio goodput;
     /* [0 .. 1] Share of arrivals that meet the deadline. */
     dlab_ratio success_ratio;
-    /* [0 .. 1] Share of arrivals that are lost because the station is full. */
+    /* [0 .. 1] Share of arrivals that are lost because the station is full, or to a crash. */
     dlab_ratio loss;
     /* [0 .. 1] Share of arrivals that give up waiting. */
     dlab_ratio abandonment;
@@ -1725,7 +2046,7 @@ typedef struct dlab_queueing_station_jobs_row {
     double start;
     /* [s, 0 .. inf] Time of departure; NaN if it was lost. */
     double departure;
-    /* How it left the station. */
+    /* How it left the station. lost: it was not let in; failed: a crash ended it. */
     int32_t outcome;
 } dlab_queueing_station_jobs_row;
 _Static_assert(offsetof(dlab_queueing_station_jobs_row, job) == 0, "job");
@@ -1762,6 +2083,55 @@ typedef struct dlab_queueing_station_classes_cell {
 _Static_assert(offsetof(dlab_queueing_station_classes_cell, share) == 0, "share");
 _Static_assert(offsetof(dlab_queueing_station_classes_cell, service) == 8, "service");
 _Static_assert(sizeof(dlab_queueing_station_classes_cell) == 64, "dlab_queueing_station_classes_cell");
+typedef struct dlab_queueing_station_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_queueing_station_faults_cell;
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_queueing_station_faults_cell) == 160, "dlab_queueing_station_faults_cell");
 extern const dlab_model dlab_queueing_station;
 
 #endif

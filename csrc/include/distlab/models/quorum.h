@@ -55,6 +55,8 @@ typedef struct dlab_quorum_probabilistic_staleness_params {
     double region_delay;
     /* [1 .. 1e+10] Number of simulated writes, each followed by one read. */
     int64_t trials;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_quorum_probabilistic_staleness_params;
@@ -74,8 +76,9 @@ _Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, read_round_t
 _Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, outbound_share) == 392, "outbound_share");
 _Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, region_delay) == 400, "region_delay");
 _Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, trials) == 408, "trials");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, bug) == 416, "bug");
-_Static_assert(sizeof(dlab_quorum_probabilistic_staleness_params) == 424, "dlab_quorum_probabilistic_staleness_params");
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, interval) == 416, "interval");
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, bug) == 424, "bug");
+_Static_assert(sizeof(dlab_quorum_probabilistic_staleness_params) == 432, "dlab_quorum_probabilistic_staleness_params");
 typedef struct dlab_quorum_probabilistic_staleness_metrics {
     /* [0 .. 1] Probability that a read that starts t after the acknowledgement returns the write. */
     dlab_ratio consistent;
@@ -135,6 +138,37 @@ _Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, write_
 _Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, write_latency_p99) == 72, "write_latency_p99");
 _Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, write_latency_p999) == 80, "write_latency_p999");
 _Static_assert(sizeof(dlab_quorum_probabilistic_staleness_settings_row) == 88, "dlab_quorum_probabilistic_staleness_settings_row");
+typedef struct dlab_quorum_probabilistic_staleness_series_row {
+    /* [s, 0 .. inf] Time from the acknowledgement of a write to the start of a read. */
+    double time;
+    /* [0 .. 1] Probability that such a read returns the write. */
+    dlab_ratio consistent;
+    /* [0 .. 1] Probability that it returns an older version. */
+    dlab_ratio stale_fraction;
+} dlab_quorum_probabilistic_staleness_series_row;
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_series_row, consistent) == 8, "consistent");
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_series_row, stale_fraction) == 24, "stale_fraction");
+_Static_assert(sizeof(dlab_quorum_probabilistic_staleness_series_row) == 40, "dlab_quorum_probabilistic_staleness_series_row");
+typedef struct dlab_quorum_probabilistic_staleness_events_row {
+    /* [0 .. inf] Number of the trial, from 0. */
+    int64_t trial;
+    /* [s, 0 .. inf] Time until the write is acknowledged. */
+    double write_latency;
+    /* [s, 0 .. inf] Time until the read has r replies. */
+    double read_latency;
+    /* [s, 0 .. inf] Shortest time after the acknowledgement at which the read can start and return the
+     * write. */
+    double visible_after;
+    /* Whether the read returns the write if it starts t after the acknowledgement. */
+    bool consistent;
+} dlab_quorum_probabilistic_staleness_events_row;
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, trial) == 0, "trial");
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, write_latency) == 8, "write_latency");
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, read_latency) == 16, "read_latency");
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, visible_after) == 24, "visible_after");
+_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, consistent) == 32, "consistent");
+_Static_assert(sizeof(dlab_quorum_probabilistic_staleness_events_row) == 40, "dlab_quorum_probabilistic_staleness_events_row");
 extern const dlab_model dlab_quorum_probabilistic_staleness;
 
 /* quorum.system: Quorum systems: availability, load and latency */
@@ -153,17 +187,17 @@ typedef struct dlab_quorum_system_params {
     int32_t system;
     /* [1 .. 20] Number of nodes. */
     int64_t nodes;
-    /* [1 .. 1000, 0: off] Votes that a read needs (majority). None: more than half. */
+    /* [1 .. 1000, 0: off] Votes that a read needs. None: more than half. */
     int64_t read_quorum;
-    /* [1 .. 1000, 0: off] Votes that a write needs (majority). None: more than half. */
+    /* [1 .. 1000, 0: off] Votes that a write needs. None: more than half. */
     int64_t write_quorum;
-    /* [0 .. 1000] Votes of the first node, where the others have 1 (majority). */
+    /* [0 .. 1000] Votes of the first node, where the others have 1. */
     int64_t first_votes;
     /* [0 .. 19] Number of witnesses: nodes that vote and store version numbers, but no data. Each quorum
      * also needs a full replica. In a system of a, b and c, one witness is c. */
     int64_t witnesses;
-    /* [1 .. 20, 0: off] Nodes in a column (grid). The last column may have fewer. None: the grid is as
-     * square as possible. */
+    /* [1 .. 20, 0: off] Nodes in a column of the grid. The last column may have fewer. None: the grid is
+     * as square as possible. */
     int64_t rows;
     /* Quorums of your own, such as `dl.quorums("a*b + c*d")`, instead of `system`. */
     dlab_ref quorums;

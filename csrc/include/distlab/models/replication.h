@@ -109,6 +109,8 @@ typedef struct dlab_replication_causal_store_params {
     /* Check what users saw: session guarantees, causality, and whether it is linearizable. Checking a read
      * takes longer the more clients have used its key, so in long runs the check takes most of the time. */
     bool check_history;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_replication_causal_store_params;
@@ -143,8 +145,9 @@ _Static_assert(offsetof(dlab_replication_causal_store_params, duration) == 496, 
 _Static_assert(offsetof(dlab_replication_causal_store_params, warmup) == 504, "warmup");
 _Static_assert(offsetof(dlab_replication_causal_store_params, heal_time) == 512, "heal_time");
 _Static_assert(offsetof(dlab_replication_causal_store_params, check_history) == 520, "check_history");
-_Static_assert(offsetof(dlab_replication_causal_store_params, bug) == 524, "bug");
-_Static_assert(sizeof(dlab_replication_causal_store_params) == 528, "dlab_replication_causal_store_params");
+_Static_assert(offsetof(dlab_replication_causal_store_params, interval) == 528, "interval");
+_Static_assert(offsetof(dlab_replication_causal_store_params, bug) == 536, "bug");
+_Static_assert(sizeof(dlab_replication_causal_store_params) == 544, "dlab_replication_causal_store_params");
 typedef struct dlab_replication_causal_store_metrics {
     /* [0 .. 1] Fraction of replies that a site showed before a message that they answer. Sites where one
      * of these was written do not count. */
@@ -284,6 +287,30 @@ _Static_assert(offsetof(dlab_replication_causal_store_history_row, key) == 24, "
 _Static_assert(offsetof(dlab_replication_causal_store_history_row, value) == 32, "value");
 _Static_assert(offsetof(dlab_replication_causal_store_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_replication_causal_store_history_row) == 48, "dlab_replication_causal_store_history_row");
+typedef struct dlab_replication_causal_store_series_row {
+    /* [s, 0 .. inf] Beginning of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Operations completed per second. */
+    dlab_ratio throughput;
+    /* [0 .. 1] Fraction of operations that were completed. */
+    dlab_ratio success_ratio;
+    /* [0 .. 1] Fraction of replies that a site showed before a message that they answer. */
+    dlab_ratio overtaken;
+    /* [s, 0 .. inf] Age of the writes of other sites when a site shows them. */
+    dlab_histogram visibility;
+    /* [0 .. 9e+15] Number of writes that all sites hold back at the end of the interval. */
+    int64_t writes_held;
+    /* [0 .. 9e+15] Number of sites that are neither crashed nor paused at its end. */
+    int64_t nodes_up;
+} dlab_replication_causal_store_series_row;
+_Static_assert(offsetof(dlab_replication_causal_store_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_replication_causal_store_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_replication_causal_store_series_row, success_ratio) == 24, "success_ratio");
+_Static_assert(offsetof(dlab_replication_causal_store_series_row, overtaken) == 40, "overtaken");
+_Static_assert(offsetof(dlab_replication_causal_store_series_row, visibility) == 56, "visibility");
+_Static_assert(offsetof(dlab_replication_causal_store_series_row, writes_held) == 136, "writes_held");
+_Static_assert(offsetof(dlab_replication_causal_store_series_row, nodes_up) == 144, "nodes_up");
+_Static_assert(sizeof(dlab_replication_causal_store_series_row) == 152, "dlab_replication_causal_store_series_row");
 typedef struct dlab_replication_causal_store_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
     double time;
@@ -291,8 +318,8 @@ typedef struct dlab_replication_causal_store_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -311,6 +338,12 @@ typedef struct dlab_replication_causal_store_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_replication_causal_store_faults_cell;
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, rate) == 8, "rate");
@@ -323,7 +356,10 @@ _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, duration) == 
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_replication_causal_store_faults_cell) == 128, "dlab_replication_causal_store_faults_cell");
+_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_replication_causal_store_faults_cell) == 160, "dlab_replication_causal_store_faults_cell");
 extern const dlab_model dlab_replication_causal_store;
 
 /* replication.crdt_replica: Data types that merge: their cost, and lost operations */
@@ -366,19 +402,17 @@ typedef struct dlab_replication_crdt_replica_params {
     /* What replicas send each other. state: all they have; delta: what has changed since the last
      * confirmed message; operation: the operations of their own users. */
     int32_t propagation;
-    /* Timestamps of an lww_register. clock: the wall clock of the replica; hybrid: the same, but always
-     * above the timestamp of the value that is replaced. */
+    /* Where timestamps come from. clock: the wall clock of the replica; hybrid: the same, but always above
+     * the timestamp of the value that is replaced. */
     int32_t timestamps;
     /* [1 .. 16] Number of replicas. Each has users of its own. */
     int64_t replicas;
-    /* [0 .. 1e+09] First value of a pn_counter or bounded_counter. Users decrement it only if they see
-     * more than 0. */
+    /* [0 .. 1e+09] First value of the counter. Users decrement it only if they see more than 0. */
     int64_t stock;
-    /* Garbage collection of an or_set or rga: forget what was removed once all replicas are known to have
-     * seen the removal. Other types keep what they need. */
+    /* Garbage collection: forget what was removed once all replicas are known to have seen the removal. */
     bool gc;
-    /* [0 .. 1] The rights to decrement a bounded_counter are split evenly at first. A replica shares its
-     * rights with one that has less than this fraction of them. 0: never. */
+    /* [0 .. 1] The rights to decrement the counter are split evenly at first. A replica shares its rights
+     * with one that has less than this fraction of them. 0: never. */
     double refill;
     /* [s, 1e-06 .. 1e+06] Time between two messages to a replica that has not confirmed everything. */
     double propagation_interval;
@@ -657,8 +691,8 @@ typedef struct dlab_replication_crdt_replica_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -677,6 +711,12 @@ typedef struct dlab_replication_crdt_replica_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_replication_crdt_replica_faults_cell;
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, rate) == 8, "rate");
@@ -689,7 +729,10 @@ _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, duration) == 
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_replication_crdt_replica_faults_cell) == 128, "dlab_replication_crdt_replica_faults_cell");
+_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_replication_crdt_replica_faults_cell) == 160, "dlab_replication_crdt_replica_faults_cell");
 extern const dlab_model dlab_replication_crdt_replica;
 
 /* replication.leader_follower_store: One leader and its followers: lag, failover and lost writes */
@@ -759,7 +802,7 @@ typedef struct dlab_replication_leader_follower_store_params {
     int64_t witnesses;
     /* [1 .. 10000] Number of registers that sessions read and write. */
     int64_t keys;
-    /* [1 .. 30] Number of followers that must confirm a write if ack is first or any. */
+    /* [1 .. 30] Number of followers that must confirm a write. */
     int64_t ack_count;
     /* [1 .. 64] Number of writes that a follower replays at the same time. They commit in order, so a slow
      * one holds up those behind it. */
@@ -793,7 +836,7 @@ typedef struct dlab_replication_leader_follower_store_params {
     /* [s, 1e-06 .. 1e+06, 0: off] Time after which the leader acknowledges writes without its followers,
      * until one has caught up. None: writes wait without a limit. */
     double ack_timeout;
-    /* [s, 1e-06 .. 1e+06] Time between writes of the log to disk if ack_level is memory. */
+    /* [s, 1e-06 .. 1e+06] Time between writes of the log to disk. */
     double flush_interval;
     /* [byte, 0 .. 1e+12] Size of a write in the log. */
     double write_size;
@@ -820,11 +863,9 @@ typedef struct dlab_replication_leader_follower_store_params {
     double replay_lock;
     /* [s, 0 .. 1e+06] Time at which long_txn is written and replay_lock begins. */
     double stall_start;
-    /* [s, 1e-06 .. 1e+06] Time after a write in which the session reads from the leader if read_routing is
-     * pinned. */
+    /* [s, 1e-06 .. 1e+06] Time after a write in which the session reads from the leader. */
     double pin_time;
-    /* [s, 1e-06 .. 1e+06] Age of the data above which a follower refuses a read if read_routing is
-     * bounded. */
+    /* [s, 1e-06 .. 1e+06] Age of the data above which a follower refuses a read. */
     double max_staleness;
     /* [s, 0.001 .. 1e+06] Time after which a session gives up an operation. Its outcome is then unknown. */
     double op_timeout;
@@ -997,8 +1038,8 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     dlab_ratio monotonic_reads;
     /* [0 .. 1] Fraction of reads that the leader answered. */
     dlab_ratio leader_reads;
-    /* [0 .. 9e+15] Acknowledged writes that the log of the last leader does not hold. If the run ends
-     * before a failover does: those that no server holds, and the failover may lose more. */
+    /* [0 .. 9e+15] Number of acknowledged writes that the log of the last leader does not hold. If the run
+     * ends before a failover does: those that no server holds, and the failover may lose more. */
     int64_t lost;
     /* [0 .. 9e+15] Lost writes whose key a later leader has written as well: to replay them would undo
      * newer data. */
@@ -1164,8 +1205,8 @@ typedef struct dlab_replication_leader_follower_store_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -1184,6 +1225,12 @@ typedef struct dlab_replication_leader_follower_store_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_replication_leader_follower_store_faults_cell;
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, rate) == 8, "rate");
@@ -1196,7 +1243,10 @@ _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, dura
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_replication_leader_follower_store_faults_cell) == 128, "dlab_replication_leader_follower_store_faults_cell");
+_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_replication_leader_follower_store_faults_cell) == 160, "dlab_replication_leader_follower_store_faults_cell");
 extern const dlab_model dlab_replication_leader_follower_store;
 
 /* replication.leaderless_quorum_kv: A leaderless store: what n, r and w guarantee */
@@ -1492,8 +1542,8 @@ typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     /* [0 .. 1] Fraction of reads that missed a write that had been acknowledged, to any client, before
      * they began. Reads without such a write do not count. */
     dlab_ratio stale_fraction;
-    /* [0 .. 9e+15] Acknowledged writes that no read can return: an older write has the newer version, or
-     * crashes took them from all servers that had them. */
+    /* [0 .. 9e+15] Number of acknowledged writes that no read can return: an older write has the newer
+     * version, or crashes took them from all servers that had them. */
     int64_t lost;
     /* [s, 0 .. inf] How long the value that a read returned had been out of date when the read began:
      * since the first newer write was acknowledged. 0 if it was up to date. */
@@ -1679,8 +1729,8 @@ typedef struct dlab_replication_leaderless_quorum_kv_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -1699,6 +1749,12 @@ typedef struct dlab_replication_leaderless_quorum_kv_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_replication_leaderless_quorum_kv_faults_cell;
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, rate) == 8, "rate");
@@ -1711,7 +1767,10 @@ _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, durat
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_faults_cell) == 128, "dlab_replication_leaderless_quorum_kv_faults_cell");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_faults_cell) == 160, "dlab_replication_leaderless_quorum_kv_faults_cell");
 extern const dlab_model dlab_replication_leaderless_quorum_kv;
 
 /* replication.merkle_sync: Finding and sending what a replica has missed */
@@ -1853,6 +1912,39 @@ _Static_assert(offsetof(dlab_replication_merkle_sync_levels_row, level) == 0, "l
 _Static_assert(offsetof(dlab_replication_merkle_sync_levels_row, nodes) == 8, "nodes");
 _Static_assert(offsetof(dlab_replication_merkle_sync_levels_row, differing) == 16, "differing");
 _Static_assert(sizeof(dlab_replication_merkle_sync_levels_row) == 24, "dlab_replication_merkle_sync_levels_row");
+typedef struct dlab_replication_merkle_sync_series_row {
+    /* [s, 0 .. inf] Time since the synchronisation began. */
+    double time;
+    /* [byte, 0 .. inf] Bytes sent so far. */
+    double bytes;
+    /* [0 .. inf] Number of round trips so far. */
+    double round_trips;
+    /* [0 .. inf] Number of keys that still differ. */
+    double divergent_keys;
+} dlab_replication_merkle_sync_series_row;
+_Static_assert(offsetof(dlab_replication_merkle_sync_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_replication_merkle_sync_series_row, bytes) == 8, "bytes");
+_Static_assert(offsetof(dlab_replication_merkle_sync_series_row, round_trips) == 16, "round_trips");
+_Static_assert(offsetof(dlab_replication_merkle_sync_series_row, divergent_keys) == 24, "divergent_keys");
+_Static_assert(sizeof(dlab_replication_merkle_sync_series_row) == 32, "dlab_replication_merkle_sync_series_row");
+typedef struct dlab_replication_merkle_sync_events_row {
+    /* [s, 0 .. inf] Beginning of the step. */
+    double time;
+    /* [s, 0 .. inf] Time that the step takes. */
+    double duration;
+    /* What is sent; hashing: nothing, the replicas hash their values. */
+    int32_t step;
+    /* [byte, 0 .. inf] Bytes sent. */
+    double bytes;
+    /* [0 .. 1] 1 if the step takes a round trip; 0 if it is local, or the reply to the step before. */
+    double round_trips;
+} dlab_replication_merkle_sync_events_row;
+_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, duration) == 8, "duration");
+_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, step) == 16, "step");
+_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, bytes) == 24, "bytes");
+_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, round_trips) == 32, "round_trips");
+_Static_assert(sizeof(dlab_replication_merkle_sync_events_row) == 40, "dlab_replication_merkle_sync_events_row");
 extern const dlab_model dlab_replication_merkle_sync;
 
 /* replication.multi_leader_store: A leader in every site: conflicts and lost writes */
@@ -1927,7 +2019,7 @@ typedef struct dlab_replication_multi_leader_store_params {
     /* [1 .. 1000] Number of clients, spread over the sites. Each has at most one operation in progress and
      * asks less often while it waits for another site. */
     int64_t clients;
-    /* [1 .. 15] Number of sites that a partition cuts off, if cut is sites. */
+    /* [1 .. 15] Number of sites that a partition cuts off. */
     int64_t cut_sites;
     /* [0 .. 3] Skew of the popularity of keys: the k-th most popular one has a share proportional to
      * k^-zipf. 0: all alike. */
@@ -2063,8 +2155,8 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     int64_t conflicts;
     /* [0 .. 9e+15] Number of keys with at least one conflict. */
     int64_t conflict_keys;
-    /* [0 .. 9e+15] Accepted writes on which the values at the end do not build. A counter that each client
-     * reads, raises by 1 and writes back would be too low by this number. */
+    /* [0 .. 9e+15] Number of accepted writes on which the values at the end do not build. A counter that
+     * each client reads, raises by 1 and writes back would be too low by this number. */
     int64_t lost;
     /* [0 .. 1] Fraction of reads that missed a write that had been acknowledged, to any client, before
      * they began. Reads without such a write do not count. */
@@ -2268,8 +2360,8 @@ typedef struct dlab_replication_multi_leader_store_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -2288,6 +2380,12 @@ typedef struct dlab_replication_multi_leader_store_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_replication_multi_leader_store_faults_cell;
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, rate) == 8, "rate");
@@ -2300,7 +2398,10 @@ _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, duratio
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_replication_multi_leader_store_faults_cell) == 128, "dlab_replication_multi_leader_store_faults_cell");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_replication_multi_leader_store_faults_cell) == 160, "dlab_replication_multi_leader_store_faults_cell");
 extern const dlab_model dlab_replication_multi_leader_store;
 
 /* replication.multi_region: Data in several regions: latency by place, and the loss of a region */
@@ -2340,7 +2441,7 @@ typedef struct dlab_replication_multi_region_params {
      * home_per_key: the region to which a key belongs; active_active: each region, the later write wins;
      * quorum: a majority of regions. */
     int32_t pattern;
-    /* [0 .. 7] Number of the region that takes writes with single_home and read_local, from 0. */
+    /* [0 .. 7] Number of the region that takes writes, from 0. */
     int64_t home;
     /* [0 .. 7] Number of other regions that must have a write before its home acknowledges it, as long as
      * that many are up. 0: replication is asynchronous. */
@@ -2445,7 +2546,7 @@ typedef struct dlab_replication_multi_region_params {
     double duration;
     /* [s, 0 .. 1e+06] Simulated time before measurements start. */
     double warmup;
-    /* [s, 0.001 .. 1e+06] Length of the intervals in the output table timeline. */
+    /* [s, 0.001 .. 1e+06] Length of one interval of the series, the output table timeline. */
     double interval;
     /* End the run at the first violation of an invariant. */
     bool stop_on_violation;
@@ -2514,8 +2615,8 @@ typedef struct dlab_replication_multi_region_metrics {
     /* [s, 0 .. inf] Time without service after the loss of a region, for an average user: operations fail,
      * or need retries for more than 2 s. */
     double downtime;
-    /* [0 .. 9e+15] Acknowledged writes that were gone after a failover (the recovery point). With
-     * active_active: those that only the lost region had. */
+    /* [0 .. 9e+15] Number of acknowledged writes that were gone after a failover (the recovery point).
+     * With active_active: those that only the lost region had. */
     int64_t lost;
     /* [0 .. 9e+15] Writes that met a write of another region to the same key, where neither knew of the
      * other. Each counts once. */
@@ -2556,6 +2657,8 @@ typedef struct dlab_replication_multi_region_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 9e+15] Number of automatic failovers that failed and were left to operators. */
+    int64_t failed_failovers;
 } dlab_replication_multi_region_metrics;
 _Static_assert(offsetof(dlab_replication_multi_region_metrics, write_latency) == 0, "write_latency");
 _Static_assert(offsetof(dlab_replication_multi_region_metrics, recovery_time) == 80, "recovery_time");
@@ -2577,7 +2680,8 @@ _Static_assert(offsetof(dlab_replication_multi_region_metrics, linearizable) == 
 _Static_assert(offsetof(dlab_replication_multi_region_metrics, is_linearizable) == 456, "is_linearizable");
 _Static_assert(offsetof(dlab_replication_multi_region_metrics, violations) == 472, "violations");
 _Static_assert(offsetof(dlab_replication_multi_region_metrics, broken) == 480, "broken");
-_Static_assert(sizeof(dlab_replication_multi_region_metrics) == 488, "dlab_replication_multi_region_metrics");
+_Static_assert(offsetof(dlab_replication_multi_region_metrics, failed_failovers) == 488, "failed_failovers");
+_Static_assert(sizeof(dlab_replication_multi_region_metrics) == 496, "dlab_replication_multi_region_metrics");
 typedef struct dlab_replication_multi_region_trace_row {
     /* [s] When (true time). */
     double time;
@@ -2739,8 +2843,8 @@ typedef struct dlab_replication_multi_region_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -2759,6 +2863,12 @@ typedef struct dlab_replication_multi_region_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_replication_multi_region_faults_cell;
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, rate) == 8, "rate");
@@ -2771,7 +2881,10 @@ _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, duration) == 
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_replication_multi_region_faults_cell) == 128, "dlab_replication_multi_region_faults_cell");
+_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_replication_multi_region_faults_cell) == 160, "dlab_replication_multi_region_faults_cell");
 extern const dlab_model dlab_replication_multi_region;
 
 #endif

@@ -44,9 +44,9 @@ typedef struct dlab_services_autoscaler_params {
     double burst_share;
     /* Recorded or planned arrival rates, which replace `arrival_rate` and `profile`. None: not used. */
     dlab_ref rate_curve;
-    /* [1 .. 1e+06, 0: off] Replicas at the start. None: enough for the first arrival rate at
-     * `target_utilisation`, within the autoscaler's limits; without an autoscaler, enough for the highest
-     * rate. */
+    /* [1 .. 1e+06, 0: off] Number of replicas of the service at the start. None: enough for the first
+     * arrival rate at `target_utilisation`, within the autoscaler's limits; without an autoscaler, enough
+     * for the highest rate. */
     int64_t replicas;
     /* [1 .. 100000] Requests that one replica serves at the same time. */
     int64_t workers;
@@ -70,9 +70,9 @@ typedef struct dlab_services_autoscaler_params {
     uint32_t scale_signal;
     /* [0.01 .. 1] Share of busy workers that the autoscaler aims for (cpu, predictive). */
     double target_utilisation;
-    /* [0.01 .. 1e+09] Waiting requests per replica that the autoscaler aims for (queue). */
+    /* [0.01 .. 1e+09] Waiting requests per replica that the autoscaler aims for. */
     double target_queue;
-    /* [0.01 .. 1e+09] Requests in progress per replica that the autoscaler aims for (concurrency). */
+    /* [0.01 .. 1e+09] Requests in progress per replica that the autoscaler aims for. */
     double target_concurrency;
     /* [0 .. 1e+06] Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA. */
     int64_t min_replicas;
@@ -99,10 +99,10 @@ typedef struct dlab_services_autoscaler_params {
     double scale_growth;
     /* [1 .. 1e+06] Replicas that the growth limit always allows, and the size of a step (step). */
     int64_t scale_step;
-    /* [0 .. 10] Share of the shortfall of replicas that is added each period (integral). */
+    /* [0 .. 10] Share of the shortfall of replicas that is added each period. */
     double scale_gain;
-    /* [s, 1 .. 1e+06, 0: off] Time after which the forecast expects demand to repeat (predictive). None:
-     * it extends the recent trend. */
+    /* [s, 1 .. 1e+06, 0: off] Time after which the forecast expects demand to repeat. None: it extends the
+     * recent trend. */
     double scale_season;
     /* fluid: difference equations, equally fast at any rate, with a queue only in overload; events: every
      * request, with Poisson arrivals. */
@@ -120,6 +120,10 @@ typedef struct dlab_services_autoscaler_params {
     double late_limit;
     /* [0 .. 1e+09] Price per hour of a replica, ready or starting, in any currency. */
     double unit_price;
+    /* Faults of the kinds crash, pause and slow. Node i is the i-th oldest ready replica, whenever there
+     * is one. A crashed or paused replica takes no new requests and gives no reading, but is paid for. */
+    dlab_ref faults;
+    unsigned char padding_0[4];
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_services_autoscaler_params;
@@ -161,8 +165,9 @@ _Static_assert(offsetof(dlab_services_autoscaler_params, interval) == 320, "inte
 _Static_assert(offsetof(dlab_services_autoscaler_params, deadline) == 328, "deadline");
 _Static_assert(offsetof(dlab_services_autoscaler_params, late_limit) == 336, "late_limit");
 _Static_assert(offsetof(dlab_services_autoscaler_params, unit_price) == 344, "unit_price");
-_Static_assert(offsetof(dlab_services_autoscaler_params, bug) == 352, "bug");
-_Static_assert(sizeof(dlab_services_autoscaler_params) == 360, "dlab_services_autoscaler_params");
+_Static_assert(offsetof(dlab_services_autoscaler_params, faults) == 352, "faults");
+_Static_assert(offsetof(dlab_services_autoscaler_params, bug) == 368, "bug");
+_Static_assert(sizeof(dlab_services_autoscaler_params) == 376, "dlab_services_autoscaler_params");
 typedef struct dlab_services_autoscaler_metrics {
     /* [s, 0 .. inf] Time from the arrival of a request to its reply; those still waiting at the end are
      * left out. */
@@ -272,6 +277,27 @@ _Static_assert(offsetof(dlab_services_autoscaler_fleet_row, replicas) == 176, "r
 _Static_assert(offsetof(dlab_services_autoscaler_fleet_row, starting) == 184, "starting");
 _Static_assert(offsetof(dlab_services_autoscaler_fleet_row, recommended) == 192, "recommended");
 _Static_assert(sizeof(dlab_services_autoscaler_fleet_row) == 200, "dlab_services_autoscaler_fleet_row");
+typedef struct dlab_services_autoscaler_events_row {
+    /* [s, 0 .. inf] Time of the change. */
+    double time;
+    /* A decision to add or to remove replicas, or the end of their start-up. */
+    int32_t kind;
+    /* [0 .. 9e+15] Number of replicas that it concerns. */
+    int64_t count;
+    /* [0 .. 9e+15] Ready replicas after the changes of that instant. */
+    int64_t replicas;
+    /* [0 .. 9e+15] Starting replicas after them. */
+    int64_t starting;
+    /* [0 .. inf] Waiting requests at that time. */
+    double backlog;
+} dlab_services_autoscaler_events_row;
+_Static_assert(offsetof(dlab_services_autoscaler_events_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_services_autoscaler_events_row, kind) == 8, "kind");
+_Static_assert(offsetof(dlab_services_autoscaler_events_row, count) == 16, "count");
+_Static_assert(offsetof(dlab_services_autoscaler_events_row, replicas) == 24, "replicas");
+_Static_assert(offsetof(dlab_services_autoscaler_events_row, starting) == 32, "starting");
+_Static_assert(offsetof(dlab_services_autoscaler_events_row, backlog) == 40, "backlog");
+_Static_assert(sizeof(dlab_services_autoscaler_events_row) == 48, "dlab_services_autoscaler_events_row");
 typedef struct dlab_services_autoscaler_rate_curve_cell {
     /* [s, 0 .. 1e+06] Time since the start of the run. */
     double time;
@@ -281,6 +307,55 @@ typedef struct dlab_services_autoscaler_rate_curve_cell {
 _Static_assert(offsetof(dlab_services_autoscaler_rate_curve_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_services_autoscaler_rate_curve_cell, rate) == 8, "rate");
 _Static_assert(sizeof(dlab_services_autoscaler_rate_curve_cell) == 16, "dlab_services_autoscaler_rate_curve_cell");
+typedef struct dlab_services_autoscaler_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_services_autoscaler_faults_cell;
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_services_autoscaler_faults_cell) == 160, "dlab_services_autoscaler_faults_cell");
 extern const dlab_model dlab_services_autoscaler;
 
 /* services.container_pod: Pods with a sidecar, an ambassador or an adapter */
@@ -423,6 +498,10 @@ typedef struct dlab_services_container_pod_params {
     double scrape_interval;
     /* [s, 0 .. 1e+06] CPU time of one scrape in the adapter. */
     double scrape_cpu;
+    /* Fault plan with crash and slow, for the time of the requests. Node k is pod k of the chain. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_services_container_pod_params;
@@ -479,14 +558,16 @@ _Static_assert(offsetof(dlab_services_container_pod_params, services) == 624, "s
 _Static_assert(offsetof(dlab_services_container_pod_params, monitors) == 632, "monitors");
 _Static_assert(offsetof(dlab_services_container_pod_params, scrape_interval) == 640, "scrape_interval");
 _Static_assert(offsetof(dlab_services_container_pod_params, scrape_cpu) == 648, "scrape_cpu");
-_Static_assert(offsetof(dlab_services_container_pod_params, bug) == 656, "bug");
-_Static_assert(sizeof(dlab_services_container_pod_params) == 664, "dlab_services_container_pod_params");
+_Static_assert(offsetof(dlab_services_container_pod_params, faults) == 656, "faults");
+_Static_assert(offsetof(dlab_services_container_pod_params, interval) == 672, "interval");
+_Static_assert(offsetof(dlab_services_container_pod_params, bug) == 680, "bug");
+_Static_assert(sizeof(dlab_services_container_pod_params) == 688, "dlab_services_container_pod_params");
 typedef struct dlab_services_container_pod_metrics {
     /* [s, 0 .. inf] Time of a successful request through all pods. */
     dlab_histogram latency;
     /* [s] Latency of a request minus that of the same request in pods without a proxy. */
     dlab_histogram added_latency;
-    /* [0 .. 1] Share of requests that no overload kill makes fail. */
+    /* [0 .. 1] Share of requests that no overload kill or fault makes fail. */
     dlab_ratio success_ratio;
     /* [1/s, 0 .. inf] Successful requests per second. */
     dlab_ratio throughput;
@@ -618,12 +699,82 @@ _Static_assert(offsetof(dlab_services_container_pod_failures_row, container) == 
 _Static_assert(offsetof(dlab_services_container_pod_failures_row, out_of_memory) == 20, "out_of_memory");
 _Static_assert(offsetof(dlab_services_container_pod_failures_row, wait) == 24, "wait");
 _Static_assert(sizeof(dlab_services_container_pod_failures_row) == 32, "dlab_services_container_pod_failures_row");
+typedef struct dlab_services_container_pod_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Requests that arrive per second. */
+    dlab_ratio offered;
+    /* [1/s, 0 .. inf] Requests that succeed per second. */
+    dlab_ratio throughput;
+    /* [0 .. 1] Share of the ending requests that succeed. */
+    dlab_ratio success_ratio;
+    /* [s, 0 .. inf] Latency of the requests that succeed. */
+    dlab_histogram latency;
+    /* [0 .. 9e+15] Number of requests in the pods at the end of the interval. */
+    int64_t in_system;
+} dlab_services_container_pod_series_row;
+_Static_assert(offsetof(dlab_services_container_pod_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_services_container_pod_series_row, offered) == 8, "offered");
+_Static_assert(offsetof(dlab_services_container_pod_series_row, throughput) == 24, "throughput");
+_Static_assert(offsetof(dlab_services_container_pod_series_row, success_ratio) == 40, "success_ratio");
+_Static_assert(offsetof(dlab_services_container_pod_series_row, latency) == 56, "latency");
+_Static_assert(offsetof(dlab_services_container_pod_series_row, in_system) == 136, "in_system");
+_Static_assert(sizeof(dlab_services_container_pod_series_row) == 144, "dlab_services_container_pod_series_row");
 typedef struct dlab_services_container_pod_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_services_container_pod_arrival_times_cell;
 _Static_assert(offsetof(dlab_services_container_pod_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_services_container_pod_arrival_times_cell) == 8, "dlab_services_container_pod_arrival_times_cell");
+typedef struct dlab_services_container_pod_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_services_container_pod_faults_cell;
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_services_container_pod_faults_cell) == 160, "dlab_services_container_pod_faults_cell");
 extern const dlab_model dlab_services_container_pod;
 
 /* services.graph: Services that call each other, with timeouts, retries and circuit breakers */
@@ -742,8 +893,7 @@ typedef struct dlab_services_graph_params {
      * diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst at the end of the
      * first period. */
     int32_t profile;
-    /* [1/s, 1e-06 .. 1e+07] Mean number of jobs that arrive per second (partly_open: sessions; not used if
-     * closed). */
+    /* [1/s, 1e-06 .. 1e+07] Mean number of jobs that arrive per second (partly_open: sessions). */
     double arrival_rate;
     /* [s, 1e-09 .. 1e+09] Distribution of the time between arrivals. Only its shape matters: it is scaled
      * to 1/arrival_rate. */
@@ -756,11 +906,11 @@ typedef struct dlab_services_graph_params {
     double period;
     /* [1e-06 .. 0.999] Share of time spent in bursts, or share of the period that the pulse takes. */
     double burst_share;
-    /* [1 .. 1e+06] Number of clients (closed, paced). */
+    /* [1 .. 1e+06] Number of clients. */
     int64_t clients;
-    /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client (closed, partly_open). */
+    /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client. */
     dlab_distribution think_time;
-    /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed (partly_open). */
+    /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed. */
     double session_jobs;
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
      * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
@@ -795,28 +945,28 @@ typedef struct dlab_services_graph_params {
      * (gRPC); quota: a token bucket drained by retries (AWS SDKs); concurrency: a share of the calls in
      * progress (Envoy); rate: a share of the calls made (Finagle). */
     int32_t retry_budget;
-    /* [1 .. 1e+06] Size of the token bucket (throttle, quota). */
+    /* [1 .. 1e+06] Size of the token bucket. */
     double retry_tokens;
     /* [0 .. 1e+06] Tokens that a failure (throttle) or a retry (quota) takes. */
     double retry_cost;
-    /* [0 .. 1e+06] Tokens that a success gives back (throttle, quota). */
+    /* [0 .. 1e+06] Tokens that a success gives back. */
     double retry_credit;
-    /* [0 .. 1] Retries allowed as a share of calls (concurrency, rate). */
+    /* [0 .. 1] Retries allowed as a share of calls. */
     double retry_share;
-    /* [1/s, 0 .. 1e+07] Retries per second that are always allowed (rate). */
+    /* [1/s, 0 .. 1e+07] Retries per second that are always allowed. */
     double retry_rate;
-    /* [0 .. 1e+06] Concurrent retries that are always allowed (concurrency). */
+    /* [0 .. 1e+06] Concurrent retries that are always allowed. */
     int64_t retry_floor;
     /* Circuit breaker from one caller to one service, by what it looks at: the last calls, or the calls of
      * the last seconds. */
     int32_t breaker;
-    /* [1 .. 10000] Number of calls it looks at (breaker=calls). */
+    /* [1 .. 10000] Number of calls it looks at. */
     int64_t breaker_window;
     /* [1 .. 10000] It never opens before this many calls have ended; at most breaker_window. */
     int64_t breaker_min_calls;
     /* [1 .. 10000] Number of trial calls that then decide whether it closes. */
     int64_t breaker_trials;
-    /* [s, 0.001 .. 1e+06] Time it looks back (breaker=time). */
+    /* [s, 0.001 .. 1e+06] Time it looks back. */
     double breaker_period;
     /* [1e-06 .. 1] Share of failed calls at which it opens. */
     double breaker_threshold;
@@ -849,7 +999,7 @@ typedef struct dlab_services_graph_params {
     /* [s, 1e-06 .. 1e+06, inf: off] Time after which a caller gives up on a call with all its attempts and
      * back-offs. None: only `timeout` applies, to each attempt. */
     double deadline;
-    /* [s, 0 .. 1e+06] Wait that replaces the back-off after a rejection (pushback=delay). */
+    /* [s, 0 .. 1e+06] Wait that replaces the back-off after a rejection. */
     double pushback_delay;
     /* [s, 0 .. 1e+06, inf: off] Send a copy to another replica if an attempt has no reply after this time,
      * or fails earlier. None: no copies. */
@@ -860,7 +1010,7 @@ typedef struct dlab_services_graph_params {
     /* [1 .. 10] Largest number of copies of one attempt, sent hedge_after apart. Each avoids only the
      * replica of the previous one. */
     int64_t hedge_copies;
-    /* [1 .. 100000, 0: off] Number of replies that a service waits for (call_order=parallel). None: all. */
+    /* [1 .. 100000, 0: off] Number of replies that a service waits for. None: all. */
     int64_t wait_for;
     /* [1 .. 10000] Number of calls that a caller makes each time it needs the service. */
     int64_t fanout;
@@ -912,15 +1062,15 @@ typedef struct dlab_services_graph_params {
      * reported queue; least_request, power_of_d: the same two among a few random hosts; peak_ewma: by
      * recent latency; ring, maglev, bounded: by key. */
     int32_t balancer;
-    /* [1 .. 16] Number of random hosts that are compared (least_request, power_of_d, peak_ewma). */
+    /* [1 .. 16] Number of random hosts that are compared. */
     int64_t balancer_choices;
     /* Whether the compared hosts are all different. Envoy may draw the same host twice. */
     bool balancer_distinct;
-    /* [s, 1e-06 .. 1e+06] Time in which the weight of a measured latency falls to 1/e (peak_ewma). */
+    /* [s, 1e-06 .. 1e+06] Time in which the weight of a measured latency falls to 1/e. */
     double balancer_decay;
     /* [1 .. 10000] Points on the ring, or entries of the Maglev table, per host. */
     int64_t balancer_points;
-    /* [1 .. 100] Most requests under way on one host, as a multiple of the mean (bounded). */
+    /* [1 .. 100] Most requests under way on one host, as a multiple of the mean. */
     double balancer_bound;
     /* What a probe tests. shallow: the host replies; deep: its dependencies work too. */
     int32_t health_check;
@@ -938,7 +1088,7 @@ typedef struct dlab_services_graph_params {
     /* Which results of real requests eject a host. consecutive: failures in a row; success_rate: a rate
      * far below that of the others; both: either, as in Envoy. */
     int32_t outlier_detection;
-    /* [1 .. 1000] Number of failed requests in a row that eject a host (consecutive). */
+    /* [1 .. 1000] Number of failed requests in a row that eject a host. */
     int64_t outlier_failures;
     /* [s, 0.001 .. 1e+06] Time between sweeps, which compare success rates and let ejected hosts return. */
     double outlier_interval;
@@ -964,9 +1114,9 @@ typedef struct dlab_services_graph_params {
     int64_t bulkhead_min;
     /* [1 .. 1e+06] Highest adaptive limit. Envoy uses 1000, Netflix 200. */
     int64_t bulkhead_max;
-    /* [s, 1e-06 .. 1e+06] Time between updates of the limit (gradient). */
+    /* [s, 1e-06 .. 1e+06] Time between updates of the limit. */
     double bulkhead_interval;
-    /* [s, 0.001 .. 1e+06] Time between measurements of the unloaded latency (gradient). */
+    /* [s, 0.001 .. 1e+06] Time between measurements of the unloaded latency. */
     double bulkhead_probe;
     /* Rule by which callers refuse calls at random while too few succeed: Google's client throttle or
      * Envoy's admission control. */
@@ -983,24 +1133,22 @@ typedef struct dlab_services_graph_params {
     int32_t limiter;
     /* [1/s, 0.001 .. 1e+07] Requests per second that the limiter admits in the long run. */
     double rate_limit;
-    /* [1 .. 1e+06] Requests admitted at once after a quiet time (token_bucket, leaky_bucket, gcra). */
+    /* [1 .. 1e+06] Requests admitted at once after a quiet time. */
     double rate_burst;
-    /* [s, 1e-06 .. 1e+06] Time over which requests are counted (fixed_window, sliding_window,
-     * sliding_log). */
+    /* [s, 1e-06 .. 1e+06] Time over which requests are counted. */
     double rate_window;
     /* Calls that are rejected before the queue is full. codel: the oldest, while waits stay long;
      * priority: those of low priority. */
     int32_t shed;
     /* Order of service. fifo: oldest first; lifo: newest first. */
     int32_t discipline;
-    /* [0 .. 1e+08] Number of waiting calls at which calls of low priority are rejected (shed=priority). */
+    /* [0 .. 1e+08] Number of waiting calls at which calls of low priority are rejected. */
     int64_t shed_threshold;
-    /* [0 .. 1e+08] Number of waiting calls above which the newest is served first
-     * (discipline=adaptive_lifo). */
+    /* [0 .. 1e+08] Number of waiting calls above which the newest is served first. */
     int64_t lifo_threshold;
-    /* [s, 1e-06 .. 1e+06] Wait in the queue that is acceptable (shed=codel). */
+    /* [s, 1e-06 .. 1e+06] Wait in the queue that is acceptable. */
     double codel_target;
-    /* [s, 1e-06 .. 1e+06] Time that waits may stay above codel_target (shed=codel). */
+    /* [s, 1e-06 .. 1e+06] Time that waits may stay above codel_target. */
     double codel_interval;
     /* [s, 0 .. 1000] Time that a worker spends on rejecting one call. */
     double reject_cost;
@@ -1009,16 +1157,16 @@ typedef struct dlab_services_graph_params {
     int32_t dimmer;
     /* [0 .. 1] Share of the work of a call that the dimmer can leave out. */
     double optional_share;
-    /* [0 .. 1] Share of calls served in full (dimmer=fixed). */
+    /* [0 .. 1] Share of calls served in full. */
     double dimmer_level;
-    /* [s, 1e-06 .. 1e+06] Wait in the queue above which no call is served in full (dimmer=wait). */
+    /* [s, 1e-06 .. 1e+06] Wait in the queue above which no call is served in full. */
     double dimmer_wait;
-    /* [0.01 .. 0.999] Utilisation that the dimmer aims at (dimmer=utilisation). */
+    /* [0.01 .. 0.999] Utilisation that the dimmer aims at. */
     double dimmer_target;
     /* [0.001 .. 1000] Change in the share of calls served in full, per update and unit of distance from
-     * dimmer_target (dimmer=utilisation). */
+     * dimmer_target. */
     double dimmer_gain;
-    /* [s, 1e-06 .. 1e+06] Time between updates (dimmer=utilisation). */
+    /* [s, 1e-06 .. 1e+06] Time between updates. */
     double dimmer_interval;
     /* Rule for the number of replicas. target: in proportion to the signal (Kubernetes); step: a fixed
      * number at a time; integral: a share of the shortfall each period; predictive: target, and ahead of a
@@ -1029,9 +1177,9 @@ typedef struct dlab_services_graph_params {
     uint32_t scale_signal;
     /* [0.01 .. 1] Share of busy workers that the autoscaler aims for (cpu, predictive). */
     double target_utilisation;
-    /* [0.01 .. 1e+09] Waiting requests per replica that the autoscaler aims for (queue). */
+    /* [0.01 .. 1e+09] Waiting requests per replica that the autoscaler aims for. */
     double target_queue;
-    /* [0.01 .. 1e+09] Requests in progress per replica that the autoscaler aims for (concurrency). */
+    /* [0.01 .. 1e+09] Requests in progress per replica that the autoscaler aims for. */
     double target_concurrency;
     /* [0 .. 1e+06] Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA. */
     int64_t min_replicas;
@@ -1058,10 +1206,10 @@ typedef struct dlab_services_graph_params {
     double scale_growth;
     /* [1 .. 1e+06] Replicas that the growth limit always allows, and the size of a step (step). */
     int64_t scale_step;
-    /* [0 .. 10] Share of the shortfall of replicas that is added each period (integral). */
+    /* [0 .. 10] Share of the shortfall of replicas that is added each period. */
     double scale_gain;
-    /* [s, 1 .. 1e+06, 0: off] Time after which the forecast expects demand to repeat (predictive). None:
-     * it extends the recent trend. */
+    /* [s, 1 .. 1e+06, 0: off] Time after which the forecast expects demand to repeat. None: it extends the
+     * recent trend. */
     double scale_season;
     /* [0 .. 1] An interval counts as healthy if at least this share of the requests that end in it
      * succeed. */
@@ -1293,6 +1441,11 @@ typedef struct dlab_services_graph_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 9e+15] Number of attempts in the whole run, to any service, that timed out, were rejected or
+     * refused, or got an error. */
+    int64_t failed_attempts;
+    /* [0 .. 9e+15] Number of attempts in the whole run that found all workers of their replica busy. */
+    int64_t queued_attempts;
 } dlab_services_graph_metrics;
 _Static_assert(offsetof(dlab_services_graph_metrics, latency) == 0, "latency");
 _Static_assert(offsetof(dlab_services_graph_metrics, offered) == 80, "offered");
@@ -1320,7 +1473,9 @@ _Static_assert(offsetof(dlab_services_graph_metrics, breaker_openings) == 400, "
 _Static_assert(offsetof(dlab_services_graph_metrics, ejections) == 408, "ejections");
 _Static_assert(offsetof(dlab_services_graph_metrics, violations) == 416, "violations");
 _Static_assert(offsetof(dlab_services_graph_metrics, broken) == 424, "broken");
-_Static_assert(sizeof(dlab_services_graph_metrics) == 432, "dlab_services_graph_metrics");
+_Static_assert(offsetof(dlab_services_graph_metrics, failed_attempts) == 432, "failed_attempts");
+_Static_assert(offsetof(dlab_services_graph_metrics, queued_attempts) == 440, "queued_attempts");
+_Static_assert(sizeof(dlab_services_graph_metrics) == 448, "dlab_services_graph_metrics");
 typedef struct dlab_services_graph_services_row {
     /* [0 .. 64] The service. */
     int64_t service;
@@ -1583,28 +1738,28 @@ typedef struct dlab_services_graph_topology_cell {
      * (gRPC); quota: a token bucket drained by retries (AWS SDKs); concurrency: a share of the calls in
      * progress (Envoy); rate: a share of the calls made (Finagle). */
     int32_t retry_budget;
-    /* [1 .. 1e+06] Size of the token bucket (throttle, quota). */
+    /* [1 .. 1e+06] Size of the token bucket. */
     double retry_tokens;
     /* [0 .. 1e+06] Tokens that a failure (throttle) or a retry (quota) takes. */
     double retry_cost;
-    /* [0 .. 1e+06] Tokens that a success gives back (throttle, quota). */
+    /* [0 .. 1e+06] Tokens that a success gives back. */
     double retry_credit;
-    /* [0 .. 1] Retries allowed as a share of calls (concurrency, rate). */
+    /* [0 .. 1] Retries allowed as a share of calls. */
     double retry_share;
-    /* [1/s, 0 .. 1e+07] Retries per second that are always allowed (rate). */
+    /* [1/s, 0 .. 1e+07] Retries per second that are always allowed. */
     double retry_rate;
-    /* [0 .. 1e+06] Concurrent retries that are always allowed (concurrency). */
+    /* [0 .. 1e+06] Concurrent retries that are always allowed. */
     int64_t retry_floor;
     /* Circuit breaker from one caller to one service, by what it looks at: the last calls, or the calls of
      * the last seconds. */
     int32_t breaker;
-    /* [1 .. 10000] Number of calls it looks at (breaker=calls). */
+    /* [1 .. 10000] Number of calls it looks at. */
     int64_t breaker_window;
     /* [1 .. 10000] It never opens before this many calls have ended; at most breaker_window. */
     int64_t breaker_min_calls;
     /* [1 .. 10000] Number of trial calls that then decide whether it closes. */
     int64_t breaker_trials;
-    /* [s, 0.001 .. 1e+06] Time it looks back (breaker=time). */
+    /* [s, 0.001 .. 1e+06] Time it looks back. */
     double breaker_period;
     /* [1e-06 .. 1] Share of failed calls at which it opens. */
     double breaker_threshold;
@@ -1629,7 +1784,7 @@ typedef struct dlab_services_graph_topology_cell {
     /* [s, 1e-06 .. 1e+06, inf: off] Time after which a caller gives up on a call with all its attempts and
      * back-offs. None: only `timeout` applies, to each attempt. */
     double deadline;
-    /* [s, 0 .. 1e+06] Wait that replaces the back-off after a rejection (pushback=delay). */
+    /* [s, 0 .. 1e+06] Wait that replaces the back-off after a rejection. */
     double pushback_delay;
     /* [s, 0 .. 1e+06, inf: off] Send a copy to another replica if an attempt has no reply after this time,
      * or fails earlier. None: no copies. */
@@ -1640,7 +1795,7 @@ typedef struct dlab_services_graph_topology_cell {
     /* [1 .. 10] Largest number of copies of one attempt, sent hedge_after apart. Each avoids only the
      * replica of the previous one. */
     int64_t hedge_copies;
-    /* [1 .. 100000, 0: off] Number of replies that a service waits for (call_order=parallel). None: all. */
+    /* [1 .. 100000, 0: off] Number of replies that a service waits for. None: all. */
     int64_t wait_for;
     /* [1 .. 10000] Number of calls that a caller makes each time it needs the service. */
     int64_t fanout;
@@ -1692,15 +1847,15 @@ typedef struct dlab_services_graph_topology_cell {
      * reported queue; least_request, power_of_d: the same two among a few random hosts; peak_ewma: by
      * recent latency; ring, maglev, bounded: by key. */
     int32_t balancer;
-    /* [1 .. 16] Number of random hosts that are compared (least_request, power_of_d, peak_ewma). */
+    /* [1 .. 16] Number of random hosts that are compared. */
     int64_t balancer_choices;
     /* Whether the compared hosts are all different. Envoy may draw the same host twice. */
     int8_t balancer_distinct;
-    /* [s, 1e-06 .. 1e+06] Time in which the weight of a measured latency falls to 1/e (peak_ewma). */
+    /* [s, 1e-06 .. 1e+06] Time in which the weight of a measured latency falls to 1/e. */
     double balancer_decay;
     /* [1 .. 10000] Points on the ring, or entries of the Maglev table, per host. */
     int64_t balancer_points;
-    /* [1 .. 100] Most requests under way on one host, as a multiple of the mean (bounded). */
+    /* [1 .. 100] Most requests under way on one host, as a multiple of the mean. */
     double balancer_bound;
     /* What a probe tests. shallow: the host replies; deep: its dependencies work too. */
     int32_t health_check;
@@ -1718,7 +1873,7 @@ typedef struct dlab_services_graph_topology_cell {
     /* Which results of real requests eject a host. consecutive: failures in a row; success_rate: a rate
      * far below that of the others; both: either, as in Envoy. */
     int32_t outlier_detection;
-    /* [1 .. 1000] Number of failed requests in a row that eject a host (consecutive). */
+    /* [1 .. 1000] Number of failed requests in a row that eject a host. */
     int64_t outlier_failures;
     /* [s, 0.001 .. 1e+06] Time between sweeps, which compare success rates and let ejected hosts return. */
     double outlier_interval;
@@ -1744,9 +1899,9 @@ typedef struct dlab_services_graph_topology_cell {
     int64_t bulkhead_min;
     /* [1 .. 1e+06] Highest adaptive limit. Envoy uses 1000, Netflix 200. */
     int64_t bulkhead_max;
-    /* [s, 1e-06 .. 1e+06] Time between updates of the limit (gradient). */
+    /* [s, 1e-06 .. 1e+06] Time between updates of the limit. */
     double bulkhead_interval;
-    /* [s, 0.001 .. 1e+06] Time between measurements of the unloaded latency (gradient). */
+    /* [s, 0.001 .. 1e+06] Time between measurements of the unloaded latency. */
     double bulkhead_probe;
     /* Rule by which callers refuse calls at random while too few succeed: Google's client throttle or
      * Envoy's admission control. */
@@ -1763,24 +1918,22 @@ typedef struct dlab_services_graph_topology_cell {
     int32_t limiter;
     /* [1/s, 0.001 .. 1e+07] Requests per second that the limiter admits in the long run. */
     double rate_limit;
-    /* [1 .. 1e+06] Requests admitted at once after a quiet time (token_bucket, leaky_bucket, gcra). */
+    /* [1 .. 1e+06] Requests admitted at once after a quiet time. */
     double rate_burst;
-    /* [s, 1e-06 .. 1e+06] Time over which requests are counted (fixed_window, sliding_window,
-     * sliding_log). */
+    /* [s, 1e-06 .. 1e+06] Time over which requests are counted. */
     double rate_window;
     /* Calls that are rejected before the queue is full. codel: the oldest, while waits stay long;
      * priority: those of low priority. */
     int32_t shed;
     /* Order of service. fifo: oldest first; lifo: newest first. */
     int32_t discipline;
-    /* [0 .. 1e+08] Number of waiting calls at which calls of low priority are rejected (shed=priority). */
+    /* [0 .. 1e+08] Number of waiting calls at which calls of low priority are rejected. */
     int64_t shed_threshold;
-    /* [0 .. 1e+08] Number of waiting calls above which the newest is served first
-     * (discipline=adaptive_lifo). */
+    /* [0 .. 1e+08] Number of waiting calls above which the newest is served first. */
     int64_t lifo_threshold;
-    /* [s, 1e-06 .. 1e+06] Wait in the queue that is acceptable (shed=codel). */
+    /* [s, 1e-06 .. 1e+06] Wait in the queue that is acceptable. */
     double codel_target;
-    /* [s, 1e-06 .. 1e+06] Time that waits may stay above codel_target (shed=codel). */
+    /* [s, 1e-06 .. 1e+06] Time that waits may stay above codel_target. */
     double codel_interval;
     /* [s, 0 .. 1000] Time that a worker spends on rejecting one call. */
     double reject_cost;
@@ -1789,16 +1942,16 @@ typedef struct dlab_services_graph_topology_cell {
     int32_t dimmer;
     /* [0 .. 1] Share of the work of a call that the dimmer can leave out. */
     double optional_share;
-    /* [0 .. 1] Share of calls served in full (dimmer=fixed). */
+    /* [0 .. 1] Share of calls served in full. */
     double dimmer_level;
-    /* [s, 1e-06 .. 1e+06] Wait in the queue above which no call is served in full (dimmer=wait). */
+    /* [s, 1e-06 .. 1e+06] Wait in the queue above which no call is served in full. */
     double dimmer_wait;
-    /* [0.01 .. 0.999] Utilisation that the dimmer aims at (dimmer=utilisation). */
+    /* [0.01 .. 0.999] Utilisation that the dimmer aims at. */
     double dimmer_target;
     /* [0.001 .. 1000] Change in the share of calls served in full, per update and unit of distance from
-     * dimmer_target (dimmer=utilisation). */
+     * dimmer_target. */
     double dimmer_gain;
-    /* [s, 1e-06 .. 1e+06] Time between updates (dimmer=utilisation). */
+    /* [s, 1e-06 .. 1e+06] Time between updates. */
     double dimmer_interval;
     /* Rule for the number of replicas. target: in proportion to the signal (Kubernetes); step: a fixed
      * number at a time; integral: a share of the shortfall each period; predictive: target, and ahead of a
@@ -1809,9 +1962,9 @@ typedef struct dlab_services_graph_topology_cell {
     uint32_t scale_signal;
     /* [0.01 .. 1] Share of busy workers that the autoscaler aims for (cpu, predictive). */
     double target_utilisation;
-    /* [0.01 .. 1e+09] Waiting requests per replica that the autoscaler aims for (queue). */
+    /* [0.01 .. 1e+09] Waiting requests per replica that the autoscaler aims for. */
     double target_queue;
-    /* [0.01 .. 1e+09] Requests in progress per replica that the autoscaler aims for (concurrency). */
+    /* [0.01 .. 1e+09] Requests in progress per replica that the autoscaler aims for. */
     double target_concurrency;
     /* [0 .. 1e+06] Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA. */
     int64_t min_replicas;
@@ -1838,10 +1991,10 @@ typedef struct dlab_services_graph_topology_cell {
     double scale_growth;
     /* [1 .. 1e+06] Replicas that the growth limit always allows, and the size of a step (step). */
     int64_t scale_step;
-    /* [0 .. 10] Share of the shortfall of replicas that is added each period (integral). */
+    /* [0 .. 10] Share of the shortfall of replicas that is added each period. */
     double scale_gain;
-    /* [s, 1 .. 1e+06, 0: off] Time after which the forecast expects demand to repeat (predictive). None:
-     * it extends the recent trend. */
+    /* [s, 1 .. 1e+06, 0: off] Time after which the forecast expects demand to repeat. None: it extends the
+     * recent trend. */
     double scale_season;
 } dlab_services_graph_topology_cell;
 _Static_assert(offsetof(dlab_services_graph_topology_cell, name) == 0, "name");
@@ -1976,8 +2129,8 @@ typedef struct dlab_services_graph_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -1996,6 +2149,12 @@ typedef struct dlab_services_graph_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_services_graph_faults_cell;
 _Static_assert(offsetof(dlab_services_graph_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_services_graph_faults_cell, rate) == 8, "rate");
@@ -2008,7 +2167,10 @@ _Static_assert(offsetof(dlab_services_graph_faults_cell, duration) == 48, "durat
 _Static_assert(offsetof(dlab_services_graph_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_services_graph_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_services_graph_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_services_graph_faults_cell) == 128, "dlab_services_graph_faults_cell");
+_Static_assert(offsetof(dlab_services_graph_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_services_graph_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_services_graph_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_services_graph_faults_cell) == 160, "dlab_services_graph_faults_cell");
 typedef struct dlab_services_graph_interventions_cell {
     /* [s, 0 .. 1e+06] Time at which the setting changes. */
     double time;
@@ -2089,8 +2251,7 @@ typedef struct dlab_services_load_balancer_params {
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
      * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
     dlab_ref arrival_times;
-    /* [1 .. 1e+07, 0: off] Number of keys, such as users, that requests belong to (l7). None: each has its
-     * own. */
+    /* [1 .. 1e+07, 0: off] Number of keys, such as users, that requests belong to. None: each has its own. */
     int64_t keys;
     /* [0 .. 3] Zipf exponent of the traffic of the keys (l7) or connections (l4); 0: equal. */
     double zipf;
@@ -2111,19 +2272,19 @@ typedef struct dlab_services_load_balancer_params {
      * reported queue; least_request, power_of_d: the same two among a few random hosts; peak_ewma: by
      * recent latency; ring, maglev, bounded: by key. */
     int32_t balancer;
-    /* [1 .. 16] Number of random hosts that are compared (least_request, power_of_d, peak_ewma). */
+    /* [1 .. 16] Number of random hosts that are compared. */
     int64_t balancer_choices;
     /* Whether the compared hosts are all different. Envoy may draw the same host twice. */
     bool balancer_distinct;
-    /* [s, 1e-06 .. 1e+06] Time in which the weight of a measured latency falls to 1/e (peak_ewma). */
+    /* [s, 1e-06 .. 1e+06] Time in which the weight of a measured latency falls to 1/e. */
     double balancer_decay;
     /* [1 .. 10000] Points on the ring, or entries of the Maglev table, per host. */
     int64_t balancer_points;
-    /* [1 .. 100] Most requests under way on one host, as a multiple of the mean (bounded). */
+    /* [1 .. 100] Most requests under way on one host, as a multiple of the mean. */
     double balancer_bound;
     /* [1 .. 1000] Number of balancers that share the traffic. Each counts only its own requests. */
     int64_t balancers;
-    /* [s, 0 .. 1e+06] Greatest age of the reported queue lengths (shortest_queue, power_of_d). */
+    /* [s, 0 .. 1e+06] Greatest age of the reported queue lengths. */
     double info_delay;
     /* How queue lengths are reported. periodic: all together, once per `info_delay`; lagged: each change
      * arrives after `info_delay`. */
@@ -2138,13 +2299,13 @@ typedef struct dlab_services_load_balancer_params {
     /* What a server is picked for. l7: each request; l4: each connection, which then stays there even if
      * the server is ejected. */
     int32_t layer;
-    /* [1 .. 1e+06] Number of open connections; each can carry many requests at once (l4). */
+    /* [1 .. 1e+06] Number of open connections; each can carry many requests at once. */
     int64_t connections;
     /* [1 .. 1e+12, inf: off] Mean number of requests after which a client reconnects, geometrically
-     * distributed (l4). None: no limit. */
+     * distributed. None: no limit. */
     double requests_per_connection;
-    /* [s, 1e-06 .. 1e+06, inf: off] Age, give or take 10 %, at which a connection is replaced (l4). None:
-     * no limit. */
+    /* [s, 1e-06 .. 1e+06, inf: off] Age, give or take 10 %, at which a connection is replaced. None: no
+     * limit. */
     double connection_age;
     /* [s, 0 .. 1000] Processor time of a balancer for each request (l7) or new connection (l4). */
     double proxy_cost;
@@ -2164,7 +2325,7 @@ typedef struct dlab_services_load_balancer_params {
     /* Which results of real requests eject a host. consecutive: failures in a row; success_rate: a rate
      * far below that of the others; both: either, as in Envoy. */
     int32_t outlier_detection;
-    /* [1 .. 1000] Number of failed requests in a row that eject a host (consecutive). */
+    /* [1 .. 1000] Number of failed requests in a row that eject a host. */
     int64_t outlier_failures;
     /* [s, 0.001 .. 1e+06] Time between sweeps, which compare success rates and let ejected hosts return. */
     double outlier_interval;
@@ -2464,6 +2625,27 @@ _Static_assert(offsetof(dlab_services_load_balancer_server_load_row, calls) == 2
 _Static_assert(offsetof(dlab_services_load_balancer_server_load_row, errors) == 40, "errors");
 _Static_assert(offsetof(dlab_services_load_balancer_server_load_row, healthy) == 56, "healthy");
 _Static_assert(sizeof(dlab_services_load_balancer_server_load_row) == 64, "dlab_services_load_balancer_server_load_row");
+typedef struct dlab_services_load_balancer_events_row {
+    /* [s, 0 .. inf] Arrival of the request. */
+    double time;
+    /* [s, 0 .. inf] Time until it succeeded or finally failed. */
+    double latency;
+    /* [0 .. 9e+15] Balancer that received it. */
+    int64_t balancer;
+    /* [-1 .. 10000] Server of its last attempt; -1: the balancer had none. */
+    int64_t server;
+    /* [0 .. 9e+15] Number of its attempts. */
+    int64_t attempts;
+    /* Whether it succeeded. */
+    bool success;
+} dlab_services_load_balancer_events_row;
+_Static_assert(offsetof(dlab_services_load_balancer_events_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_services_load_balancer_events_row, latency) == 8, "latency");
+_Static_assert(offsetof(dlab_services_load_balancer_events_row, balancer) == 16, "balancer");
+_Static_assert(offsetof(dlab_services_load_balancer_events_row, server) == 24, "server");
+_Static_assert(offsetof(dlab_services_load_balancer_events_row, attempts) == 32, "attempts");
+_Static_assert(offsetof(dlab_services_load_balancer_events_row, success) == 40, "success");
+_Static_assert(sizeof(dlab_services_load_balancer_events_row) == 48, "dlab_services_load_balancer_events_row");
 typedef struct dlab_services_load_balancer_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
@@ -2477,8 +2659,8 @@ typedef struct dlab_services_load_balancer_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -2497,6 +2679,12 @@ typedef struct dlab_services_load_balancer_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_services_load_balancer_faults_cell;
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, rate) == 8, "rate");
@@ -2509,7 +2697,10 @@ _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, duration) == 48
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_services_load_balancer_faults_cell) == 128, "dlab_services_load_balancer_faults_cell");
+_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_services_load_balancer_faults_cell) == 160, "dlab_services_load_balancer_faults_cell");
 extern const dlab_model dlab_services_load_balancer;
 
 /* services.overload_fluid: Loads at which retries or a cascade keep a pool down */
@@ -2539,15 +2730,15 @@ typedef struct dlab_services_overload_fluid_params {
     /* How load makes attempts fail. cliff: only above the capacity, by overload_goodput; queue: by
      * rejections and timeouts in one M/M/c/K queue, as in services.graph. */
     int32_t overload_law;
-    /* [0 .. 1] Share of the capacity that is still useful during an overload (cliff). */
+    /* [0 .. 1] Share of the capacity that is still useful during an overload. */
     double overload_goodput;
-    /* [1 .. 1000] Number of calls that a node works on at once (queue). */
+    /* [1 .. 1000] Number of calls that a node works on at once. */
     int64_t workers;
-    /* [1 .. 100000, 0: off] Number of calls that can wait in the queue that all nodes share (queue). None:
-     * no limit. */
+    /* [1 .. 100000, 0: off] Number of calls that can wait in the queue that all nodes share. None: no
+     * limit. */
     int64_t queue;
-    /* [s, 1e-06 .. 1e+06, inf: off] Time after which a caller gives up, while the pool finishes the work
-     * (queue). None: callers wait. */
+    /* [s, 1e-06 .. 1e+06, inf: off] Time after which a caller gives up, while the pool finishes the work.
+     * None: callers wait. */
     double timeout;
     /* [0 .. 1] Probability that an attempt fails regardless of the load. */
     double error_probability;
@@ -2562,11 +2753,11 @@ typedef struct dlab_services_overload_fluid_params {
      * that credit is spent evenly, which is the worst case: saved credit causes a burst of retries and
      * then a pause in which the pool can recover. */
     int32_t retry_budget;
-    /* [0 .. 1] Retries allowed as a share of calls (concurrency, rate). */
+    /* [0 .. 1] Retries allowed as a share of calls. */
     double retry_share;
     /* [0 .. 1e+06] Tokens that a failure (throttle) or a retry (quota) takes. */
     double retry_cost;
-    /* [0 .. 1e+06] Tokens that a success gives back (throttle, quota). */
+    /* [0 .. 1e+06] Tokens that a success gives back. */
     double retry_credit;
     /* [0.001 .. 1000] Mean load above which a node fails, as a multiple of its capacity. */
     double node_limit;
@@ -2732,10 +2923,9 @@ typedef struct dlab_services_rate_limiter_params {
     int32_t limiter;
     /* [1/s, 0.001 .. 1e+07] Requests per second that the limiter admits in the long run. */
     double rate_limit;
-    /* [1 .. 1e+06] Requests admitted at once after a quiet time (token_bucket, leaky_bucket, gcra). */
+    /* [1 .. 1e+06] Requests admitted at once after a quiet time. */
     double rate_burst;
-    /* [s, 1e-06 .. 1e+06] Time over which requests are counted (fixed_window, sliding_window,
-     * sliding_log). */
+    /* [s, 1e-06 .. 1e+06] Time over which requests are counted. */
     double rate_window;
     /* [1 .. 1000] Number of nodes that enforce the limit. */
     int64_t nodes;
@@ -2743,13 +2933,13 @@ typedef struct dlab_services_rate_limiter_params {
      * central: each request asks a store; gossip: nodes exchange their counts; leased: nodes take batches
      * of tokens from a store. */
     int32_t coordination;
-    /* [s, 1e-06 .. 1e+06] Interval at which each node reads the counts of all others (gossip). */
+    /* [s, 1e-06 .. 1e+06] Interval at which each node reads the counts of all others. */
     double gossip_interval;
-    /* [s, 0 .. 1e+06] Round-trip time to the store (central, leased). */
+    /* [s, 0 .. 1e+06] Round-trip time to the store. */
     double central_rtt;
-    /* [1 .. 100000] Number of tokens that a node asks for at once (leased). */
+    /* [1 .. 100000] Number of tokens that a node asks for at once. */
     int64_t lease_tokens;
-    /* [s, 1e-06 .. 1e+06] Time after which a node's unused tokens are lost (leased). */
+    /* [s, 1e-06 .. 1e+06] Time after which a node's unused tokens are lost. */
     double lease;
     /* [1/s, 1e-06 .. 1e+07] Requests per second, at all nodes together. */
     double arrival_rate;
@@ -2790,6 +2980,10 @@ typedef struct dlab_services_rate_limiter_params {
     double warmup;
     /* [s, 0.001 .. 1e+06] Length of the intervals in the output table of load. */
     double interval;
+    /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
+    dlab_ref faults;
+    /* Whether a node that cannot reach the store admits requests instead of rejecting them. */
+    bool fail_open;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_services_rate_limiter_params;
@@ -2818,8 +3012,10 @@ _Static_assert(offsetof(dlab_services_rate_limiter_params, per_tenant) == 304, "
 _Static_assert(offsetof(dlab_services_rate_limiter_params, duration) == 312, "duration");
 _Static_assert(offsetof(dlab_services_rate_limiter_params, warmup) == 320, "warmup");
 _Static_assert(offsetof(dlab_services_rate_limiter_params, interval) == 328, "interval");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, bug) == 336, "bug");
-_Static_assert(sizeof(dlab_services_rate_limiter_params) == 344, "dlab_services_rate_limiter_params");
+_Static_assert(offsetof(dlab_services_rate_limiter_params, faults) == 336, "faults");
+_Static_assert(offsetof(dlab_services_rate_limiter_params, fail_open) == 348, "fail_open");
+_Static_assert(offsetof(dlab_services_rate_limiter_params, bug) == 352, "bug");
+_Static_assert(sizeof(dlab_services_rate_limiter_params) == 360, "dlab_services_rate_limiter_params");
 typedef struct dlab_services_rate_limiter_metrics {
     /* [1/s, 0 .. inf] Admitted requests per second. */
     dlab_ratio admitted;
@@ -2916,6 +3112,55 @@ typedef struct dlab_services_rate_limiter_arrival_times_cell {
 } dlab_services_rate_limiter_arrival_times_cell;
 _Static_assert(offsetof(dlab_services_rate_limiter_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_services_rate_limiter_arrival_times_cell) == 8, "dlab_services_rate_limiter_arrival_times_cell");
+typedef struct dlab_services_rate_limiter_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_services_rate_limiter_faults_cell;
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_services_rate_limiter_faults_cell) == 160, "dlab_services_rate_limiter_faults_cell");
 extern const dlab_model dlab_services_rate_limiter;
 
 #endif

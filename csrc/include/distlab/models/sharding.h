@@ -29,14 +29,14 @@ typedef struct dlab_sharding_hash_placement_params {
     int64_t nodes;
     /* [1 .. 10000] Virtual nodes: points of each node on the ring; maglev: table entries per node. */
     int64_t vnodes;
-    /* [1 .. 100] Most keys that a node takes, in multiples of its fair share (algorithm=bounded). */
+    /* [1 .. 100] Most keys that a node takes, in multiples of its fair share. */
     double load_factor;
     /* Weights of the nodes; none: all are equal. Whole numbers for modulo and jump. */
     dlab_ref weights;
     /* [1 .. 10000] Zones (racks, data centres), which nodes join in turn. With more than one zone, copies
      * of a key are in different zones. */
     int64_t zones;
-    /* [1 .. 16] Copies of each key, on different nodes. */
+    /* [1 .. 16] Number of copies of each key, on different nodes. */
     int64_t replicas;
     /* [-10000 .. 10000] Number of nodes that join (positive) or leave (negative). */
     int64_t change;
@@ -56,7 +56,7 @@ typedef struct dlab_sharding_hash_placement_params {
     /* The nodes after the change, matched with `cluster` by name, in place of `change`. The order of the
      * rows matters for modulo, jump and maglev. */
     dlab_ref cluster_after;
-    /* [1 .. 1e+06] Number of fixed slots that the keys are hashed to (algorithm=slots). */
+    /* [1 .. 1e+06] Number of fixed slots that the keys are hashed to. */
     int64_t slots;
     /* Whether the copies of a key must be in different zones. */
     bool zone_aware;
@@ -342,12 +342,12 @@ typedef struct dlab_sharding_partitioned_store_params {
     /* [1 .. 10000] Authors that a reader follows, chosen by popularity. Every key is a user, and all users
      * write equally often. */
     int64_t fanout;
-    /* [0 .. 10000] Items that a page fetches by their ids (layout=wide_column). */
+    /* [0 .. 10000] Items that a page fetches by their ids. */
     int64_t page_items;
     /* [0 .. 1e+08] Number of most popular authors whose items are fetched by readers instead of being
-     * copied (layout=document or wide_column). */
+     * copied. */
     int64_t celebrities;
-    /* [0 .. 1] Share of the authors who are stored with the reader and need no call (layout=graph). */
+    /* [0 .. 1] Share of the authors who are stored with the reader and need no call. */
     double locality;
     /* [s, 0.001 .. 1e+06] Simulated time in which requests arrive and keys are copied. */
     double duration;
@@ -356,6 +356,10 @@ typedef struct dlab_sharding_partitioned_store_params {
     /* [s, 0.001 .. 1e+06] Length of the intervals of the detector, of splits and merges, and of the table
      * `load`. */
     double interval;
+    /* Faults of the kinds crash, pause and slow; node i is shard i. A crashed shard keeps its keys, but
+     * requests that call it fail. All faults end at `duration`. */
+    dlab_ref faults;
+    unsigned char padding_0[4];
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_sharding_partitioned_store_params;
@@ -404,8 +408,9 @@ _Static_assert(offsetof(dlab_sharding_partitioned_store_params, locality) == 312
 _Static_assert(offsetof(dlab_sharding_partitioned_store_params, duration) == 320, "duration");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_params, warmup) == 328, "warmup");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_params, interval) == 336, "interval");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, bug) == 344, "bug");
-_Static_assert(sizeof(dlab_sharding_partitioned_store_params) == 352, "dlab_sharding_partitioned_store_params");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_params, faults) == 344, "faults");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_params, bug) == 360, "bug");
+_Static_assert(sizeof(dlab_sharding_partitioned_store_params) == 368, "dlab_sharding_partitioned_store_params");
 typedef struct dlab_sharding_partitioned_store_metrics {
     /* [s, 0 .. inf] Time from the arrival of a request to its last reply. */
     dlab_histogram latency;
@@ -465,7 +470,7 @@ typedef struct dlab_sharding_partitioned_store_metrics {
     dlab_histogram freeze_time;
     /* [0 .. 9e+15] Keys compared with the ledger at the end; 0 if no chunk can move. */
     int64_t keys_audited;
-    /* [0 .. 9e+15] Keys whose owner did not have their last acknowledged write. */
+    /* [0 .. 9e+15] Number of keys whose owner did not have their last acknowledged write. */
     int64_t lost;
     /* [0 .. 9e+15] Keys that two shards served at the same time. */
     int64_t served_twice;
@@ -475,6 +480,8 @@ typedef struct dlab_sharding_partitioned_store_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 1] Share of the requests that no crash ends. Latencies and calls per request count only these. */
+    dlab_ratio success_ratio;
 } dlab_sharding_partitioned_store_metrics;
 _Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, latency) == 0, "latency");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, read_latency) == 80, "read_latency");
@@ -510,7 +517,8 @@ _Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, served_twice) =
 _Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, stale_reads) == 856, "stale_reads");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, violations) == 864, "violations");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, broken) == 872, "broken");
-_Static_assert(sizeof(dlab_sharding_partitioned_store_metrics) == 880, "dlab_sharding_partitioned_store_metrics");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, success_ratio) == 880, "success_ratio");
+_Static_assert(sizeof(dlab_sharding_partitioned_store_metrics) == 896, "dlab_sharding_partitioned_store_metrics");
 typedef struct dlab_sharding_partitioned_store_load_row {
     /* [s, 0 .. inf] Beginning of the interval. */
     double time;
@@ -580,6 +588,73 @@ _Static_assert(offsetof(dlab_sharding_partitioned_store_ledger_row, shard) == 16
 _Static_assert(offsetof(dlab_sharding_partitioned_store_ledger_row, version) == 24, "version");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_ledger_row, servers) == 32, "servers");
 _Static_assert(sizeof(dlab_sharding_partitioned_store_ledger_row) == 40, "dlab_sharding_partitioned_store_ledger_row");
+typedef struct dlab_sharding_partitioned_store_events_row {
+    /* [s, 0 .. inf] Arrival of the request. */
+    double start;
+    /* [s, 0 .. inf] Time of its last reply. */
+    double end;
+    /* [0 .. 9e+15] Its calls to shards. */
+    int64_t calls;
+    /* What it does. */
+    int32_t kind;
+    /* Whether a crash ended one of its calls. */
+    bool failed;
+} dlab_sharding_partitioned_store_events_row;
+_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, start) == 0, "start");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, end) == 8, "end");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, calls) == 16, "calls");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, kind) == 24, "kind");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, failed) == 28, "failed");
+_Static_assert(sizeof(dlab_sharding_partitioned_store_events_row) == 32, "dlab_sharding_partitioned_store_events_row");
+typedef struct dlab_sharding_partitioned_store_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_sharding_partitioned_store_faults_cell;
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_sharding_partitioned_store_faults_cell) == 160, "dlab_sharding_partitioned_store_faults_cell");
 extern const dlab_model dlab_sharding_partitioned_store;
 
 #endif

@@ -62,9 +62,9 @@ typedef struct dlab_transactions_atomic_commit_params {
      * presumed_commit: that outcome is not acknowledged; three_phase: participants finish without the
      * coordinator; paxos_commit: a majority of the coordinators stores the votes. */
     int32_t protocol;
-    /* Whom a participant in doubt asks after each timeout, in two-phase commit. coordinator: only the
-     * coordinator; cooperative: the other participants too; none: nobody, like a prepared transaction in
-     * PostgreSQL, which stays locked if the coordinator has forgotten it. */
+    /* Whom a participant in doubt asks after each timeout. coordinator: only the coordinator; cooperative:
+     * the other participants too; none: nobody, like a prepared transaction in PostgreSQL, which stays
+     * locked if the coordinator has forgotten it. */
     int32_t termination;
     /* [1 .. 32] Number of databases that take part in every transaction. They are the nodes from 1 on. */
     int64_t participants;
@@ -72,8 +72,8 @@ typedef struct dlab_transactions_atomic_commit_params {
      * new transactions in turn. In paxos_commit they are also the acceptors; otherwise there are no more
      * of them than transactions. */
     int64_t coordinators;
-    /* In paxos_commit, send votes only to a majority of the acceptors. This saves messages, but a
-     * transaction waits for a timeout if one of them is down. */
+    /* Send votes only to a majority of the acceptors. This saves messages, but a transaction waits for a
+     * timeout if one of them is down. */
     bool thrifty;
     /* [s, 1e-06 .. 1e+06] Time that a node waits for a message or for the lock on the hot row. */
     double timeout;
@@ -141,7 +141,9 @@ typedef struct dlab_transactions_atomic_commit_params {
     dlab_distribution partition;
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
-    unsigned char padding_2[4];
+    /* [s, 1e-06 .. 1e+09, 0: off] Length of one interval of the series. None: a hundredth of the time in
+     * which transactions arrive, and at least a tenth of timeout. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_transactions_atomic_commit_params;
@@ -179,8 +181,9 @@ _Static_assert(offsetof(dlab_transactions_atomic_commit_params, fault_limit) == 
 _Static_assert(offsetof(dlab_transactions_atomic_commit_params, restart) == 392, "restart");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_params, partition) == 448, "partition");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_params, faults) == 504, "faults");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, bug) == 520, "bug");
-_Static_assert(sizeof(dlab_transactions_atomic_commit_params) == 528, "dlab_transactions_atomic_commit_params");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_params, interval) == 520, "interval");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_params, bug) == 528, "bug");
+_Static_assert(sizeof(dlab_transactions_atomic_commit_params) == 536, "dlab_transactions_atomic_commit_params");
 typedef struct dlab_transactions_atomic_commit_metrics {
     /* [0 .. 1] Fraction of the transactions that committed. */
     dlab_ratio success_ratio;
@@ -225,6 +228,8 @@ typedef struct dlab_transactions_atomic_commit_metrics {
     int64_t fault_peer;
     /* [0 .. 9e+15] If that fault was a partition: bit i is set if it separated node i from node 0. */
     int64_t cut_off;
+    /* [0 .. 9e+15] Number of timers that fired: after a wait in vain, or to recover after a restart. */
+    int64_t timeouts;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
@@ -250,9 +255,10 @@ _Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, crash_point) ==
 _Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, fault_node) == 432, "fault_node");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, fault_peer) == 440, "fault_peer");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, cut_off) == 448, "cut_off");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, violations) == 456, "violations");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, broken) == 464, "broken");
-_Static_assert(sizeof(dlab_transactions_atomic_commit_metrics) == 472, "dlab_transactions_atomic_commit_metrics");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, timeouts) == 456, "timeouts");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, violations) == 464, "violations");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, broken) == 472, "broken");
+_Static_assert(sizeof(dlab_transactions_atomic_commit_metrics) == 480, "dlab_transactions_atomic_commit_metrics");
 typedef struct dlab_transactions_atomic_commit_trace_row {
     /* [s] When (true time). */
     double time;
@@ -295,6 +301,24 @@ _Static_assert(offsetof(dlab_transactions_atomic_commit_timeline_row, throughput
 _Static_assert(offsetof(dlab_transactions_atomic_commit_timeline_row, hot_throughput) == 16, "hot_throughput");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_timeline_row, in_doubt) == 24, "in_doubt");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_timeline_row) == 32, "dlab_transactions_atomic_commit_timeline_row");
+typedef struct dlab_transactions_atomic_commit_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Transactions that arrive per second. */
+    dlab_ratio arrival_rate;
+    /* [1/s, 0 .. inf] Commits per second. */
+    dlab_ratio throughput;
+    /* [0 .. inf] Mean number of transactions that are in doubt at one participant. */
+    dlab_ratio in_doubt;
+    /* [0 .. inf] Mean number of coordinators and participants that are neither down nor paused. */
+    dlab_ratio nodes_up;
+} dlab_transactions_atomic_commit_series_row;
+_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, arrival_rate) == 8, "arrival_rate");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, throughput) == 24, "throughput");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, in_doubt) == 40, "in_doubt");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, nodes_up) == 56, "nodes_up");
+_Static_assert(sizeof(dlab_transactions_atomic_commit_series_row) == 72, "dlab_transactions_atomic_commit_series_row");
 typedef struct dlab_transactions_atomic_commit_links_cell {
     /* [0 .. 1023, -1: off] Sending node; blank: any. */
     int64_t from;
@@ -335,8 +359,8 @@ typedef struct dlab_transactions_atomic_commit_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -355,6 +379,12 @@ typedef struct dlab_transactions_atomic_commit_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_transactions_atomic_commit_faults_cell;
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, rate) == 8, "rate");
@@ -367,7 +397,10 @@ _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, duration) =
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_transactions_atomic_commit_faults_cell) == 128, "dlab_transactions_atomic_commit_faults_cell");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_transactions_atomic_commit_faults_cell) == 160, "dlab_transactions_atomic_commit_faults_cell");
 extern const dlab_model dlab_transactions_atomic_commit;
 
 /* transactions.engine: Isolation levels and concurrency control */
@@ -423,10 +456,10 @@ typedef struct dlab_transactions_engine_params {
      * lock_timeout; wait_die: a transaction aborts rather than wait for an older one; wound_wait: it
      * aborts the younger ones in its way. */
     int32_t deadlock;
-    /* [s, 0 .. 1e+06] Time a transaction waits before it looks for a deadlock if deadlock is detect. */
+    /* [s, 0 .. 1e+06] Time a transaction waits before it looks for a deadlock. */
     double deadlock_timeout;
     /* [s, 1e-06 .. 1e+06, inf: off] Time after which a transaction that waits for a lock aborts. None: no
-     * limit. */
+     * limit. In a script it expires only after the last step, however long it is. */
     double lock_timeout;
     /* [1 .. 10000] Number of shards. Each has a clock, and coordinates the transactions of some clients. */
     int64_t shards;
@@ -440,9 +473,9 @@ typedef struct dlab_transactions_engine_params {
     /* [s, -1000 .. 1000] Distance by which the wall clock of shard 0 jumps ahead after a quarter of the
      * transactions; negative: back. */
     double jump;
-    /* [s, 1e-06 .. 1e+06, inf: off] Largest difference between two clocks that snapshot reads allow for if
-     * timestamps is hybrid. A transaction restarts if it meets a version that is newer than its snapshot,
-     * but within this time of its first start. None: no restarts. */
+    /* [s, 1e-06 .. 1e+06, inf: off] Largest difference between two clocks that snapshot reads allow for. A
+     * transaction restarts if it meets a version that is newer than its snapshot, but within this time of
+     * its first start. None: no restarts. */
     double uncertainty;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one
      * end, the others at the other. */
@@ -504,6 +537,12 @@ typedef struct dlab_transactions_engine_params {
     /* Orders in which the steps of the script are run. all: every order that keeps the steps of each
      * transaction in sequence; written: only the one given. */
     int32_t interleave;
+    /* What happens to the shards, from 0. crash: attempts that use the shard abort, also those of the
+     * clients that it coordinates; isolate: attempts between it and other shards abort; pause: statements
+     * wait; slow and disk_slow: they take longer. */
+    dlab_ref faults;
+    /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
+    double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_transactions_engine_params;
@@ -546,8 +585,10 @@ _Static_assert(offsetof(dlab_transactions_engine_params, backoff_max) == 512, "b
 _Static_assert(offsetof(dlab_transactions_engine_params, check_history) == 520, "check_history");
 _Static_assert(offsetof(dlab_transactions_engine_params, script) == 524, "script");
 _Static_assert(offsetof(dlab_transactions_engine_params, interleave) == 536, "interleave");
-_Static_assert(offsetof(dlab_transactions_engine_params, bug) == 540, "bug");
-_Static_assert(sizeof(dlab_transactions_engine_params) == 544, "dlab_transactions_engine_params");
+_Static_assert(offsetof(dlab_transactions_engine_params, faults) == 540, "faults");
+_Static_assert(offsetof(dlab_transactions_engine_params, interval) == 552, "interval");
+_Static_assert(offsetof(dlab_transactions_engine_params, bug) == 560, "bug");
+_Static_assert(sizeof(dlab_transactions_engine_params) == 568, "dlab_transactions_engine_params");
 typedef struct dlab_transactions_engine_metrics {
     /* [1/s, 0 .. inf] Transactions committed per second, until the last one starts. */
     double throughput;
@@ -567,7 +608,8 @@ typedef struct dlab_transactions_engine_metrics {
     dlab_ratio abort_fraction;
     /* [0 .. 9e+15] Transactions that committed. */
     int64_t committed;
-    /* [0 .. 9e+15] Attempts that the database aborted, for any of the next seven reasons. */
+    /* [0 .. 9e+15] Attempts that the database aborted, for any of the next seven reasons or because a
+     * shard was unavailable. */
     int64_t aborts;
     /* [0 .. 9e+15] Aborts because a deadlock was detected. */
     int64_t deadlocks;
@@ -622,7 +664,7 @@ typedef struct dlab_transactions_engine_metrics {
     int64_t interleavings;
     /* [0 .. 9e+15] Interleavings that are conflict-serializable as they stand, whatever the database does. */
     int64_t conflict_serializable;
-    /* [0 .. 9e+15] Interleavings in which no transaction had to wait or was aborted. */
+    /* [0 .. 9e+15] Number of interleavings in which no transaction had to wait or was aborted. */
     int64_t admitted;
     /* [0 .. 9e+15] Interleavings whose history is not serializable. */
     int64_t anomalous;
@@ -740,6 +782,76 @@ _Static_assert(offsetof(dlab_transactions_engine_interleavings_row, aborts) == 5
 _Static_assert(offsetof(dlab_transactions_engine_interleavings_row, waits) == 64, "waits");
 _Static_assert(offsetof(dlab_transactions_engine_interleavings_row, anomalies) == 72, "anomalies");
 _Static_assert(sizeof(dlab_transactions_engine_interleavings_row) == 80, "dlab_transactions_engine_interleavings_row");
+typedef struct dlab_transactions_engine_series_row {
+    /* [s, 0 .. inf] Start of the interval. */
+    double time;
+    /* [1/s, 0 .. inf] Transactions committed per second. */
+    dlab_ratio throughput;
+    /* [s, 0 .. inf] Mean latency of these transactions, short and long. */
+    dlab_ratio latency;
+    /* [0 .. 1] Share of aborts among the attempts that end. */
+    dlab_ratio abort_fraction;
+    /* [0 .. 9e+15] Clients that wait for a lock or a paused shard at the end of the interval. */
+    int64_t queue_length;
+    /* [0 .. 9e+15] Shards that are neither crashed nor paused at its end. */
+    int64_t nodes_up;
+} dlab_transactions_engine_series_row;
+_Static_assert(offsetof(dlab_transactions_engine_series_row, time) == 0, "time");
+_Static_assert(offsetof(dlab_transactions_engine_series_row, throughput) == 8, "throughput");
+_Static_assert(offsetof(dlab_transactions_engine_series_row, latency) == 24, "latency");
+_Static_assert(offsetof(dlab_transactions_engine_series_row, abort_fraction) == 40, "abort_fraction");
+_Static_assert(offsetof(dlab_transactions_engine_series_row, queue_length) == 56, "queue_length");
+_Static_assert(offsetof(dlab_transactions_engine_series_row, nodes_up) == 64, "nodes_up");
+_Static_assert(sizeof(dlab_transactions_engine_series_row) == 72, "dlab_transactions_engine_series_row");
+typedef struct dlab_transactions_engine_faults_cell {
+    /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
+    double time;
+    /* [1/s, 1e-12 .. 1e+06, -1: off] Faults per second of the time without it; blank: one fault, at time. */
+    double rate;
+    /* What goes wrong. */
+    int32_t kind;
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
+    int32_t target;
+    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    int64_t node;
+    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    int64_t peer;
+    /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
+     * minority (bridge: half of the others). */
+    int64_t members;
+    /* [s, 0 .. 1e+09] How long it lasts; blank: until the run ends. */
+    dlab_distribution duration;
+    /* [-1e+09 .. 1e+09, inf: off] How much: a factor (slow, slow_link, disk_slow), a share (degrade,
+     * gray), seconds (flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot). */
+    double amount;
+    /* [0 .. 65535, -1: off] Kind of message that a gray node loses; blank: all kinds. */
+    int64_t message;
+    /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
+     * written. */
+    int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
+} dlab_transactions_engine_faults_cell;
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, time) == 0, "time");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, rate) == 8, "rate");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, kind) == 16, "kind");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, target) == 20, "target");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, node) == 24, "node");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, peer) == 32, "peer");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, members) == 40, "members");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, duration) == 48, "duration");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, amount) == 104, "amount");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, message) == 112, "message");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, disk) == 120, "disk");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_transactions_engine_faults_cell) == 160, "dlab_transactions_engine_faults_cell");
 extern const dlab_model dlab_transactions_engine;
 
 /* transactions.saga: Sagas and asynchronous workflows */
@@ -973,7 +1085,7 @@ typedef struct dlab_transactions_saga_metrics {
     /* [0 .. 9e+15] Pairs to inspect to learn the flow: n for n services with an orchestrator, else n(n -
      * 1). */
     int64_t possible_couplings;
-    /* [0 .. 9e+15] Number of crashes. */
+    /* [0 .. 9e+15] Number of crashes of the orchestrator. */
     int64_t crashes;
     /* [0 .. 9e+15] Sagas that were under way at a crash, summed over the crashes. */
     int64_t interrupted;
@@ -1159,8 +1271,8 @@ typedef struct dlab_transactions_saga_faults_cell {
     double rate;
     /* What goes wrong. */
     int32_t kind;
-    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, or whoever
-     * leads at that moment. */
+    /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
+     * leads at that moment, or one that is up and does not lead. */
     int32_t target;
     /* [0 .. 1023, -1: off] The node; blank: the target says. */
     int64_t node;
@@ -1179,6 +1291,12 @@ typedef struct dlab_transactions_saga_faults_cell {
     /* What a crash leaves: exactly what was synced, nothing, also a random part of the rest, or everything
      * written. */
     int32_t disk;
+    /* The node by its name, such as that of a service; db.2 is the third replica of db. */
+    dlab_phrase node_name;
+    /* The peer by its name, or leader or follower. */
+    dlab_phrase peer_name;
+    /* The members by names, numbers or roles, such as leader|follower. */
+    dlab_phrase member_names;
 } dlab_transactions_saga_faults_cell;
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, rate) == 8, "rate");
@@ -1191,7 +1309,10 @@ _Static_assert(offsetof(dlab_transactions_saga_faults_cell, duration) == 48, "du
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, amount) == 104, "amount");
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, message) == 112, "message");
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, disk) == 120, "disk");
-_Static_assert(sizeof(dlab_transactions_saga_faults_cell) == 128, "dlab_transactions_saga_faults_cell");
+_Static_assert(offsetof(dlab_transactions_saga_faults_cell, node_name) == 124, "node_name");
+_Static_assert(offsetof(dlab_transactions_saga_faults_cell, peer_name) == 136, "peer_name");
+_Static_assert(offsetof(dlab_transactions_saga_faults_cell, member_names) == 148, "member_names");
+_Static_assert(sizeof(dlab_transactions_saga_faults_cell) == 160, "dlab_transactions_saga_faults_cell");
 extern const dlab_model dlab_transactions_saga;
 
 #endif
