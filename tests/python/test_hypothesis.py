@@ -180,6 +180,7 @@ def test_lines_and_choices(value):
 def test_models_names_and_families(name, value):
     attempt(lambda: dl.run(name), "model", "is not known")
     attempt(lambda: dl.models(value), "models")
+    attempt(lambda: repr(dl.find(value)), "find")
     attempt(lambda: dl.models()[name], "model", "indices", "integer", "out of range", also=(IndexError,))
     attempt(lambda: dl.queueing.station.field(name), "parameter", "argument")
     attempt(lambda: dl.queueing.station.column(name), "column")

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 POINTS_MAX, LINES_MAX = 24, 8  # that are looked at along the dimension, and across the other ones
 REPS_MAX = 200  # from which the spread of differences is estimated
-CLEAR, SLIGHT, ROUNDING = 0.1, 0.01, 1e-9  # changes, as shares of the largest value
+CLEAR, SLIGHT, NEGLIGIBLE, ROUNDING = 0.1, 0.01, 0.001, 1e-9  # changes, as shares of the largest value
 INPUTS = ("offered", "offered_load", "peak_rate")  # metrics that say what went in
 
 
@@ -117,10 +117,10 @@ def telling_column(sweep: SweepLike, dim: str) -> Choice:
         # Among many columns, some seem to move by chance, so they need more evidence.
         changes = {name: sample.change(name, 4) for name in others if not sample.restates(name)}
         changes = {headline: first} | changes
-        moved = [name for name, change in changes.items() if change > ROUNDING]
+        moved = [name for name, change in changes.items() if change > NEGLIGIBLE]
         if not moved:
             return Choice(headline, idle=True)
         best = min(
             moved, key=lambda n: (changes[n] < SLIGHT, sample.is_proportional(n), changes[n] < CLEAR)
         )
-    return Choice(best, headline if first <= ROUNDING else None, changes[best] < CLEAR)
+    return Choice(best, headline if first <= NEGLIGIBLE else None, changes[best] < CLEAR)

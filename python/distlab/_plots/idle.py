@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab import _core
-from distlab._base import style
+from distlab._base import movement, style
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes
     from distlab._base.protocols import SweepLike
 
 WIDTH = 72  # characters of the text in the picture
+LEAST = f"{100 * movement.NEGLIGIBLE:g} % or more"
 POINTS_MAX = 1000  # at which the condition of the parameter is tested
 
 
@@ -28,10 +29,10 @@ def reason(sweep: SweepLike, dim: str) -> str:
     if sweep._failed:
         return f"{dim} moves no result in the runs that did not fail; see sweep.failures for the others."
     if sweep.model.exact:
-        return f"{dim} moves no result. Try a wider range, or settings under which it matters."
+        return f"{dim} moves no result by {LEAST}. Try a wider range, or settings under which it matters."
     return (
-        f"{dim} moves no result beyond the noise. Try a wider range, settings under which it matters, or "
-        "more repetitions."
+        f"{dim} moves no result beyond the noise and by {LEAST}. Try a wider range, settings under which it "
+        "matters, or more repetitions."
     )
 
 

@@ -62,6 +62,11 @@ def test_noise_is_not_a_movement():
     assert example.replace(" ", "") in "".join(picture.axes.texts[0].get_text().split())
 
 
+def test_a_negligible_movement_is_none():
+    with pytest.warns(dl.DistlabWarning, match="moves no result by 0.1 % or more"):
+        dl.sweep("queueing.analytic", arrival_rate=[70, 70.0001]).plot()
+
+
 def test_the_picture_names_the_switch_that_is_off():
     with pytest.warns(dl.DistlabWarning, match="has no effect"):
         s = dl.sweep("services.graph", retry_tokens=[5, 50], jobs=200, reps=2)
