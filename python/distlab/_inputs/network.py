@@ -242,14 +242,7 @@ def fault(
     Returns a dict, a row for ``dl.faults``.
     """
     row = {"kind": one_of("kind", kind, KINDS), **_when(kind, at, every, rate)}
-    if isinstance(node, str) and node in TARGETS[1:]:
-        row["target"] = node
-    elif node is not None:
-        row |= _node("node", node)
-    if peer is not None:
-        row |= _node("peer", peer)
-    if members is not None:
-        row |= _side(members)
+    row |= _where(node, peer, members)
     if lasts is not None:
         with naming("lasts"):
             params.read_cell(_NOBODY, COLUMNS["duration"] | {"name": "lasts"}, lasts)
@@ -261,6 +254,20 @@ def fault(
     if disk is not None:
         row["disk"] = one_of("disk", disk, KEEPS)
     _check(row)
+    return row
+
+
+def _where(node: int | str | None, peer: int | str | None, members: object) -> dict[str, Any]:
+    """The cells of a fault that say which nodes it affects."""
+    row: dict[str, Any] = {}
+    if isinstance(node, str) and node in TARGETS[1:]:
+        row["target"] = node
+    elif node is not None:
+        row |= _node("node", node)
+    if peer is not None:
+        row |= _node("peer", peer)
+    if members is not None:
+        row |= _side(members)
     return row
 
 

@@ -115,20 +115,8 @@ def solve(
     >>> dl.solve("queueing.station", vary="servers", between=(1, 100), column="latency_p99", target="80ms",
     ...          arrival_rate=900, service="lognormal(median=5ms, sigma=1)")
     """
-    model = find(model)
-    fixed = {name: value for name, value in params.items() if not _params.is_axis(value)}
-    plan = design.plan(model, (), fixed, check=False)
-    model = model.for_rows(plan.rows)
-    if model.field(vary).type == "distribution":
-        vary += dotted.MEAN
-    field, name = model.field(vary), model.column(column).name
-    codes.warn_of_mean(model.column(name))
-    if dotted.is_dotted(name):
-        named.locate(model, name, plan.rows, plan.pool)
-    if field.type not in ("double", "int"):
-        raise ValueError(f"solve can vary numbers only, and {vary} is a {field.type}")
-    if vary in params:
-        raise ValueError(f"{vary} is what solve varies; it cannot be given too")
+    model, vary, name = _subject(find(model), vary, column, params)
+    field = model.field(vary)
     if isinstance(target, str):
         with naming("target"):
             target = _core.quantity(target, model.column(column).unit)
@@ -149,6 +137,24 @@ def solve(
     refine = _integers if field.type == "int" else _reals
     value = refine(_Column(model, field, name, params), target, low, high)
     return Solution(model, vary, name, target, value, run(model, **params, **{vary: value}))
+
+
+def _subject(model: Model, vary: str, column: str, params: dict[str, Any]) -> tuple[Model, str, str]:
+    """The model with the parts that `params` gives it, and the full names of `vary` and `column`."""
+    fixed = {name: value for name, value in params.items() if not _params.is_axis(value)}
+    plan = design.plan(model, (), fixed, check=False)
+    model = model.for_rows(plan.rows)
+    if model.field(vary).type == "distribution":
+        vary += dotted.MEAN
+    field, name = model.field(vary), model.column(column).name
+    codes.warn_of_mean(model.column(name))
+    if dotted.is_dotted(name):
+        named.locate(model, name, plan.rows, plan.pool)
+    if field.type not in ("double", "int"):
+        raise ValueError(f"solve can vary numbers only, and {vary} is a {field.type}")
+    if vary in params:
+        raise ValueError(f"{vary} is what solve varies; it cannot be given too")
+    return model, vary, name
 
 
 def _bounds(model: Model, field: Field, between: tuple[Quantity, Quantity]) -> tuple[float, float]:
