@@ -5,6 +5,7 @@
 #include "engine/frame/frame.h"
 
 enum { LISTED_MAX = 4 }; /* up to so many choices are listed, instead of those that are excluded */
+enum { SHARED_MIN = 3 }; /* so many alternatives share one predicate */
 
 static bool is_list(const dlab_test *t) { return t->kind == DLAB_TEST_ALL || t->kind == DLAB_TEST_ANY; }
 
@@ -100,6 +101,36 @@ static int children_of(const dlab_condition *c, int list, const dlab_situation *
     return count;
 }
 
+/* The words of a test that a parameter is on or off, which alternatives can share; NULL for other tests. */
+static const char *predicate(const dlab_test *t)
+{
+    if (t->kind != DLAB_TEST_ON || t->of != DLAB_OF_PARAM || t->member.field->type == DLAB_TABLE) return NULL;
+    return on_or_off(t->member.field, t->negated);
+}
+
+static bool same_predicate(const dlab_test *a, const dlab_test *b)
+{
+    return predicate(a) != NULL && predicate(b) != NULL && strcmp(predicate(a), predicate(b)) == 0;
+}
+
+/* Append the first of these alternatives with all that share its predicate, as "a, b or c is above 0", and
+ * take the others out of the array. Returns how many were taken out; 0 if too few share it. */
+static int append_shared(dlab_appender *to, const dlab_condition *c, int *tests, int count)
+{
+    const dlab_test *first = &c->tests[tests[0]];
+    int others = 0;
+    for (int i = 1; i < count; i++) others += same_predicate(first, &c->tests[tests[i]]);
+    if (others + 1 < SHARED_MIN) return 0;
+    dlab_append(to, "%s", first->member.name);
+    for (int i = 1, kept = 1, left = others; i < count; i++) {
+        const dlab_test *t = &c->tests[tests[i]];
+        if (same_predicate(first, t)) dlab_append(to, "%s%s", --left > 0 ? ", " : " or ", t->member.name);
+        else tests[kept++] = tests[i];
+    }
+    dlab_append(to, " is %s", predicate(first));
+    return others;
+}
+
 static void append_list(dlab_appender *to, const dlab_condition *c, int list, const dlab_situation *s)
 {
     int children[DLAB_TESTS_MAX];
@@ -118,7 +149,10 @@ static void append_list(dlab_appender *to, const dlab_condition *c, int list, co
         if (i > 0)
             dlab_append(to, "%s %s ", commas ? "," : "", c->tests[list].kind == DLAB_TEST_ALL ? "and" : "or");
         if (!is_list(t)) {
-            append_test(to, c->model, t);
+            const int taken =
+                c->tests[list].kind == DLAB_TEST_ANY ? append_shared(to, c, children + i, count - i) : 0;
+            if (taken == 0) append_test(to, c->model, t);
+            count -= taken;
             continue;
         }
         if (count > 1) dlab_append(to, "(");
