@@ -66,7 +66,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults", .when = TRANSFERS,
                .doc =
                    "Crashes, pauses and faults of the link. Node 0 is `sender` and node 1 `receiver`. Both "
-                   "resume after a crash; the transfer is given up after 10,000 timeouts without progress."),
+                   "resume after a crash; the transfer is given up after 10,000 times the timeout without "
+                   "progress."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.05, .low = 0.01, .high = 1, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,

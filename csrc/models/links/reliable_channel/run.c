@@ -24,7 +24,7 @@ static void run_generals(const params *p, metrics *m)
     m->completion_time = m->transfer_rate_limit = m->window_limit = NAN;
 }
 
-/* With faults, a transfer is given up when the window has not moved for this many timeouts. */
+/* With faults, a transfer is given up when the window has not moved for this multiple of the timeout. */
 enum { PATIENCE = 10000 };
 
 typedef struct progress {

@@ -123,8 +123,8 @@ const dlab_field dlab_log_pipeline_fields[] = {
     FIELD(column_price, PRICE, .dflt = 0.02, .when = "store_layout = columns",
           .doc = "Price of converting 1 GB of lines to columns."),
     FIELD(faults, .table = &dlab_faults_table, .group = "Faults",
-          .doc = "Fault plan with crash and slow. Node 0 is the agent, which loses its buffer in a crash; "
-                 "node 1 is the store."),
+          .doc = "Fault plan with crash and slow. Node 0 is `agent`, which loses its buffer in a crash; "
+                 "node 1 is `store`."),
     DLAB_END,
 };
 

@@ -208,6 +208,12 @@ static int finish(host *h)
     return dlab_log_pipeline_price(h->p, &m->bill, h->ctx);
 }
 
+static const char *node_name(void *self, uint32_t node)
+{
+    (void)self;
+    return node == LOG_PIPELINE_STORE ? "store" : "agent";
+}
+
 static int simulate(host *h, double length)
 {
     const dlab_fault_host nodes = { .self = h,
@@ -217,7 +223,8 @@ static int simulate(host *h, double length)
                                     .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_SLOW,
                                     .now = fault_time,
                                     .at = schedule_fault,
-                                    .strike = strike };
+                                    .strike = strike,
+                                    .node_name = node_name };
     if (h->p->faults.count > 0 && dlab_faults_open(&h->faults, h->p->faults, NULL, 0, &nodes))
         return h->ctx->err.code;
     for (size_t i = 0; i < dlab_log_pipeline_phases(h->p); i++) {

@@ -20,7 +20,7 @@ def test_a_crash_of_the_store_is_its_outage():
     assert crashed == counts(backend_down_at=55) and crashed[1] > 0
 
 
-@pytest.mark.parametrize("node", [0, 1])
+@pytest.mark.parametrize("node", [0, 1, "agent", "store"])
 def test_a_slow_node_is_like_less_bandwidth(node):
     assert counts(faults=f"kind=slow, node={node}, amount=4, time=0") == counts(agent_bandwidth=250_000)
 
