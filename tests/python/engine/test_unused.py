@@ -62,3 +62,30 @@ def test_an_unknown_table_is_refused_by_its_name():
 def test_an_empty_series_says_what_it_needs():
     (text,) = said(dl.run, "queueing.network", keep="series")
     assert "the series is empty" in text and "simulation" in text
+
+
+OUTBOX, FEW_EVENTS = "messaging.outbox_relay", {"events": 200}
+CRASHING = {"faults": "kind=crash, target=each, rate=50, duration=5ms", "transaction_count": 200}
+
+
+@pytest.mark.parametrize(
+    ("model", "base", "change"),
+    [
+        (OUTBOX, FEW_EVENTS | {"reply_loss": 0.113, "seed": 70}, {"crashing": "sink"}),
+        (OUTBOX, FEW_EVENTS | {"seed": 58}, {"offset_interval": 1}),
+        (OUTBOX, FEW_EVENTS | {"pattern": "log_tailing", "log_retention": 0.1}, {"delete_fraction": 1}),
+        (
+            "transactions.engine",
+            CRASHING | {"isolation": "two_phase_locking", "concurrency": 8, "keys": 100},
+            {"deadlock_timeout": 0.5},
+        ),
+    ],
+)
+def test_a_setting_that_prevents_what_its_condition_measures_has_an_effect(model, base, change):
+    assert not said(dl.run, model, **base, **change)
+    assert dl.run(model, **base, **change).array.tobytes() != dl.run(model, **base).array.tobytes()
+
+
+def test_alternatives_share_their_predicate():
+    applies = dl.models()["replication.leader_follower_store"].field("failover").applies
+    assert "there are faults, or crash_rate, partition_rate, pause_rate or loss is above 0, or " in applies

@@ -69,9 +69,12 @@ static const dlab_field param_fields[] = {
 static const dlab_when conditions[] = {
     DLAB_WHEN(
         "lease_margin",
-        "result.given_up or not result.holds or drift or loss or faults or delay varies or bug != none"),
+        "result.given_up or not result.holds or drift or loss or faults or delay varies or bug != none or "
+        "lease_margin < 0.01"),
     DLAB_WHEN("recovery", "faults.kind = crash or keep = trace"),
-    DLAB_WHEN("skew sync_interval clock_error", "bug = expiry_on_wall_clock"),
+    DLAB_WHEN("skew clock_error", "bug = expiry_on_wall_clock"),
+    /* A synchronisation can be the last event, at which drifting clocks are read and rounded. */
+    DLAB_WHEN("sync_interval", "bug = expiry_on_wall_clock or drift"),
     DLAB_WHEN("skew", "sync_interval"),
     DLAB_WHEN_END,
 };

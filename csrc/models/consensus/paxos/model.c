@@ -68,9 +68,10 @@ static const dlab_field param_fields[] = {
 
 /* A single-decree run ends as soon as every proposer knows the value, which is usually before any fault. */
 static const dlab_when conditions[] = {
-    DLAB_WHEN("duration warmup heal_time", "protocol != single or result.undecided"),
+    DLAB_WHEN("duration warmup heal_time",
+              "protocol != single or result.undecided or result.fault_count or keep = series"),
     DLAB_WHEN("crash_rate partition_rate pause_rate", "protocol != single or result.fault_count"),
-    DLAB_WHEN("drift", "protocol != single or backoff or result.timeouts"),
+    DLAB_WHEN("drift", "protocol != single or backoff or result.timeouts or keep = trace"),
     DLAB_WHEN_INSTEAD("skew sync_interval clock_error", DLAB_READS_NO_WALL_CLOCK),
     DLAB_WHEN_INSTEAD("clock_spread", "drift"),
     DLAB_WHEN("stop_on_violation", "result.violations or bug != none or result.fault_count"),
@@ -112,7 +113,8 @@ enum { BALLOTS = 100 };
 static double ballot_time(const params *p, const dlab_pool *pool)
 {
     const dlab_distribution *backoff = &p->paxos.backoff;
-    return p->paxos.timeout + p->paxos.lease + 4 * dlab_distribution_mean(&p->trial.network.delay, pool) +
+    const double lease = p->paxos.protocol == DLAB_PAXOS_MULTI ? p->paxos.lease : 0;
+    return p->paxos.timeout + lease + 4 * dlab_distribution_mean(&p->trial.network.delay, pool) +
            (dlab_takes_time(backoff) ? dlab_distribution_mean(backoff, pool) : 0);
 }
 

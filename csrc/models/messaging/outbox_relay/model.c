@@ -120,13 +120,14 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 #define DUAL_WRITE "pattern != polling|log_tailing"
 
 /* The default crash_rate and broker_error are so low that most runs have no fault. What acts only on a fault
- * therefore tests the metrics. Settings that prevent faults also apply wherever faults are frequent. */
+ * therefore tests the metrics. A value that can prevent what the default would have met must apply anyway. */
 #define HAD_FAULT "result.crashes or result.failed_requests"
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("writer_gap", "writers > 1"),
     DLAB_WHEN("delete_fraction", DUAL_WRITE
-              " or not tombstones or snapshot_mode != never or result.divergent_keys or keep = progress"),
+              " or not tombstones or snapshot_mode != never or log_retention or result.lost_events or "
+              "result.divergent_keys or keep = progress"),
     DLAB_WHEN("retries",
               "(" DUAL_WRITE
               " or bug = publish_then_commit) and (broker_error or reply_loss or faults.kind = crash)"),
@@ -140,19 +141,20 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("schema_every", "not schema_history"),
     DLAB_WHEN("schema_history", "schema_every"),
     DLAB_WHEN("offset_interval",
-              "step_crash or faults or result.crashes or result.settled < 1 or keep = trace|progress"),
+              "step_crash or faults or result.crashes or result.settled < 1 or keep = trace|progress or "
+              "(crash_rate and offset_interval < 60s)"),
     DLAB_WHEN("sink", DUAL_WRITE
               " or snapshot_mode != never or result.duplicates or result.order_inversions or result.crashes"),
     DLAB_WHEN(
         "tasks",
         "sink_time or step_crash or faults or result.crashes or result.settled < 1 or keep = trace|progress"),
     DLAB_WHEN("tombstones", "delete_fraction"),
-    DLAB_WHEN("crashing",
-              "step_crash or (crash_rate and (crash_rate > 0.001 or step_stall or " HAD_FAULT "))"),
+    DLAB_WHEN("crashing", "step_crash or crash_rate"),
     DLAB_WHEN("crash_rate step_crash", "crashing"),
     DLAB_WHEN("restart", "result.crashes"),
     DLAB_WHEN("stall_time", "step_stall"),
-    DLAB_WHEN("fault_limit", "step_crash or step_stall or reply_loss or broker_error > 0.0001 or " HAD_FAULT),
+    DLAB_WHEN("fault_limit", "step_crash or step_stall or reply_loss or broker_error > 0.0001 or "
+                             "fault_limit = 0 or " HAD_FAULT),
     DLAB_WHEN("progress_interval", "keep = progress"),
     DLAB_WHEN_END,
 };

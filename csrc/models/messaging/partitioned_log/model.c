@@ -236,7 +236,9 @@ static const dlab_when conditions[] = {
     DLAB_WHEN_INSTEAD("delay duration", ""),
     DLAB_WHEN("min_insync unclean replica_lag_max replica_fetch_wait", "replication_factor > 1"),
     DLAB_WHEN("replica_delay", "replication_factor > 1 or transaction_interval"),
-    DLAB_WHEN("min_insync replica_lag_max", BROKERS_FAIL " or result.isr_shrinks"),
+    DLAB_WHEN("min_insync", BROKERS_FAIL " or result.isr_shrinks"),
+    /* A limit above the default can be the reason why the ISR did not shrink. */
+    DLAB_WHEN("replica_lag_max", BROKERS_FAIL " or result.isr_shrinks or replica_lag_max > 30s"),
     DLAB_WHEN("unclean elr broker_session", BROKERS_FAIL),
     DLAB_WHEN("flush_messages fsync", "flush = messages"),
     DLAB_WHEN("flush_interval", "flush = interval and (" BROKERS_FAIL " or keep = series|replicas)"),

@@ -143,7 +143,7 @@ const dlab_field dlab_metric_store_fields[] = {
     PARAM(slow_factor, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 20, .log_scale = true,
           .when = DRAWN " and slow_servers",
           .doc = "Service time of a slower server, as a multiple of the others'."),
-    PARAM(load_zipf, DLAB_ZIPF, .when = DRAWN " and servers > 1",
+    PARAM(load_zipf, DLAB_ZIPF, .when = DRAWN,
           .doc = "Skew of the requests over the servers, of which the slow ones get the most; 0: in turn."),
     PARAM(request_latencies, .table = &latencies,
           .doc = "Latencies of your own, or from the spans of services.graph. None: they are drawn."),

@@ -74,7 +74,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("timestamps", "conflict = lww or r > w"),
     DLAB_WHEN("read_from_all", "r < n"),
     DLAB_WHEN("write_to_all", "w < n"),
-    DLAB_WHEN("sloppy", "nodes > n and (" UNANSWERED ")"),
+    DLAB_WHEN("sloppy", UNANSWERED),
     DLAB_WHEN("hint_ttl handoff_interval",
               "(replica_timeout and (" UNANSWERED " or hint_ttl = 0)) or keep = trace"),
     DLAB_WHEN("siblings_policy context sibling_limit", "conflict = siblings"),

@@ -124,7 +124,8 @@ static const dlab_field param_fields[] = {
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("site_topology home_* read_from site_timeout delay partition* cut*", "sites > 1"),
-    DLAB_WHEN("timestamps", "skew or drift or sync_interval or timestamp_step > 1us or faults"),
+    DLAB_WHEN("timestamps",
+              "skew or drift or sync_interval or timestamp_step > 1us or faults or keep = trace"),
     DLAB_WHEN("home_keys read_from", "home_fraction"),
     DLAB_WHEN("home_keys", "home_fraction < 1"),
     DLAB_WHEN("read_from", "read_rate"),

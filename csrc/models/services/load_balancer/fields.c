@@ -36,7 +36,8 @@ const dlab_field dlab_load_balancer_fields[] = {
     DLAB_GROUP(dlab_load_balancer, balancing, dlab_balancing_fields),
     /* Among random picks it changes only the sample, where other draws share a stream with it. */
     FIELD(balancers, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 100, .log_scale = true,
-          .when = "balancer != random or proxy_cost or keys or dependency_outage or retry_other_replica",
+          .when = "balancer != random or proxy_cost or keys or dependency_outage or retry_other_replica or "
+                  "keep = events",
           .doc = "Number of balancers that share the traffic. Each counts only its own requests."),
     FIELD(info_delay, .unit = "s", .display = "ms", .min = 0, .max = 1e6, .low = 0, .high = 0.5,
           .when = READS_REPORTS, .doc = "Greatest age of the reported queue lengths."),

@@ -218,8 +218,9 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("deadlock deadlock_timeout lock_timeout for_update", TAKES_LOCKS),
     DLAB_WHEN("deadlock deadlock_timeout", "isolation != timestamp_order"),
     DLAB_WHEN("deadlock_timeout", "deadlock = detect"),
-    /* Without a lock_timeout, only detection ends a deadlock, so its delay counts as a precaution. */
-    DLAB_WHEN("deadlock_timeout", "not lock_timeout or result.deadlocks or result.lock_timeouts"),
+    /* Without a lock_timeout, only detection ends a deadlock, so its delay counts as a precaution. A fault
+     * can end a deadlock before it is counted. */
+    DLAB_WHEN("deadlock_timeout", "not lock_timeout or faults or result.deadlocks or result.lock_timeouts"),
     DLAB_WHEN("timestamps skew drift clock_spread jump",
               "isolation = snapshot|ssi|timestamp_order and (shards > 1 or uncertainty)"),
     DLAB_WHEN("skew drift clock_spread jump", "timestamps != central"),

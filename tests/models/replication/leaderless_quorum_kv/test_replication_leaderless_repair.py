@@ -297,7 +297,7 @@ def test_every_planted_bug_has_a_shortest_schedule(bug: str) -> None:
     ("params", "text"),
     [
         ({"replica_timeout": "1ms"}, "taken for unavailable"),
-        ({"sloppy": True, "nodes": 3}, "sloppy has no effect: it .*nodes is above n"),
+        ({"sloppy": True}, "sloppy has no effect: it .*there are faults"),
         ({"delete_fraction": 0.1, "gc_grace": 5}, "may bring the old value back"),
         ({"sync_interval": 1}, "nothing to correct"),
         ({"heal_time": 10}, "nothing to heal"),
