@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 
 import numpy as np
@@ -27,9 +28,17 @@ def values(field: Field, ends: str = "") -> list[float]:
     low, high = map(float, ends.split(":")) if ends else (float(field.low), float(field.high))
     spread = np.geomspace if field.log_scale and low > 0 else np.linspace
     points = [float(f"{value:.2g}") for value in spread(low, high, POINTS)]
+    if spread is np.geomspace and high >= 30 * low:
+        points[1:-1] = map(_round, points[1:-1])
     if field.type == "int":
         points = [round(value) for value in points]
     return sorted({min(max(value, low), high) for value in points})
+
+
+def _round(value: float) -> float:
+    """The nearest number that begins with 1, 2, 3 or 5 and has no other digit: a readable tick."""
+    exponent = math.floor(math.log10(value))
+    return min((float(f"{k}e{exponent}") for k in (1, 2, 3, 5, 10)), key=lambda v: abs(math.log(v / value)))
 
 
 def span(about: ModelDescriptor, name: str) -> str:
