@@ -1,85 +1,112 @@
-/* A fault plan as the course of each node's state over time, for models whose faults depend on nothing in the
- * run: crashes, pauses and slowness of nodes without a leader.
+/* A fault plan worked out as the state of each node over time, for models that do not run in a world and
+ * whose faults depend on nothing in the run, such as who leads.
  *
- * A model with events calls dlab_fault_timeline_advance at the time `next`, and reads the latest states. A
- * model that computes departures ahead, as Lindley's recursion does, asks for any time instead, and the
- * timeline advances as far as it has to. Errors are left in the context. */
+ * The timeline is a list of changes: a fault begins, or it ends. There are two ways to read it.
+ *   By time: a model that computes ahead, as Lindley's recursion does, asks for a node's state at any time,
+ *   or when a piece of work is done.
+ *   With a cursor: a model with events passes the changes in order, and asks for the state of nodes, links
+ *   and clocks there. Each reader has its own cursor, so nodes, links or trials that are simulated one after
+ *   the other all meet the same faults.
+ *
+ * A plan with an end is worked out when it is opened, and one without an end as far as somebody reads it. An
+ * error is left in the context and ends the changes. All memory is the arena's, so nothing is closed. Without
+ * a plan the timeline is NULL: nothing is allocated, all nodes are healthy, and a cursor finds no change. */
 #ifndef DISTLAB_FAULT_TIMELINE_FAULT_TIMELINE_H
 #define DISTLAB_FAULT_TIMELINE_FAULT_TIMELINE_H
-#include "engine/containers/heap.h"
-#include "engine/containers/rows.h"
-#include "engine/sim/node_faults.h"
+#include <distlab/clock.h>
+#include <distlab/faults.h>
 
-#define DLAB_TIMELINE_KINDS (1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_SLOW)
+/* Sets of kinds of faults. */
+enum {
+    DLAB_KINDS_CRASH = 1 << DLAB_FAULT_CRASH,
+    DLAB_KINDS_STOP = DLAB_KINDS_CRASH | 1 << DLAB_FAULT_PAUSE,
+    DLAB_KINDS_NODE = DLAB_KINDS_STOP | 1 << DLAB_FAULT_SLOW,
+    DLAB_KINDS_CUT = 1 << DLAB_FAULT_PARTITION | 1 << DLAB_FAULT_ISOLATE | 1 << DLAB_FAULT_ONE_WAY |
+                     1 << DLAB_FAULT_PARTIAL | 1 << DLAB_FAULT_BRIDGE | 1 << DLAB_FAULT_MAJORITY_RING |
+                     1 << DLAB_FAULT_FLAPPING,
+    DLAB_KINDS_LINK = DLAB_KINDS_CUT | 1 << DLAB_FAULT_DEGRADE | 1 << DLAB_FAULT_SLOW_LINK,
+    DLAB_KINDS_CLOCK = 1 << DLAB_FAULT_CLOCK_JUMP | 1 << DLAB_FAULT_CLOCK_DRIFT
+};
 
-/* A node from one change to the next. */
-typedef struct dlab_node_state {
-    int64_t since;    /* ns */
-    double slow;      /* how many times as long work takes */
-    uint32_t crashes; /* that have begun so far */
-    bool crashed, paused;
-} dlab_node_state;
+static inline bool dlab_kinds_have(uint32_t kinds, int32_t kind) { return (kinds >> kind & 1u) != 0; }
 
-typedef struct dlab_node_history {
-    dlab_node_faults faults;
-    DLAB_TYPED_ROWS(dlab_node_state) states;
-} dlab_node_history;
+/* The parameter `faults`, with a description that says what the nodes are and what can happen to them. */
+#define DLAB_PLAN_FIELD(doc_) .table = &dlab_faults_table, .group = "Faults", .doc = (doc_)
+
+/* Consecutive nodes that a fault can strike by name; "" is no name. A list ends with a NULL name. */
+typedef struct dlab_node_group {
+    const char *name;
+    int64_t count;
+} dlab_node_group;
 
 /* What a model asks of a timeline. */
 typedef struct dlab_timeline_plan {
     dlab_ref faults;
     int64_t nodes;
-    int64_t until;              /* ns: all faults end then; 0: they go on, so a pause needs a duration */
-    bool only_crashes;          /* other kinds are refused */
-    const dlab_fault_row *more; /* rows of the model's own, which count only if `faults` has rows too */
+    uint32_t kinds;               /* other kinds are refused */
+    const dlab_node_group *names; /* NULL: nodes have only numbers */
+    int64_t until;                /* ns: all faults end then; 0: they go on */
+    bool pauses_must_end;         /* the run waits for paused work, so a pause needs a duration */
+    const dlab_fault_row *more;   /* rows of the model's own, which count only if `faults` has rows too */
     size_t more_count;
-    const char *const *names; /* of each node, or NULL; NULL: nodes have only numbers */
 } dlab_timeline_plan;
 
-typedef struct dlab_fault_timeline {
-    int64_t next;    /* ns: time of the next change; INT64_MAX: there is none */
-    uint32_t nodes;  /* 0: there is no plan, and no node may be asked for */
-    uint32_t struck; /* the node of the latest change */
-    int64_t now, until;
-    dlab_node_history *histories;
-    const char *const *names;
-    dlab_heap_entry *pending; /* the next beginning or end of each process */
-    size_t pending_count;
-    uint32_t sequence;
-    dlab_faults faults;
-} dlab_fault_timeline;
+/* A node from one change to the next. */
+typedef struct dlab_node_state {
+    int64_t since;    /* ns */
+    double slow;      /* how many times as long work takes */
+    uint32_t crashes; /* that have begun so far; overlapping ones count once */
+    bool crashed, paused, isolated;
+    bool stopped_for_good; /* by a crash or pause without a duration */
+} dlab_node_state;
 
-/* Check a plan, for the check() of a model. */
-int dlab_fault_timeline_check(const dlab_timeline_plan *plan, const dlab_pool *pool, dlab_error *err);
-
-/* Begin at time 0 with healthy nodes. The struct must not move afterwards, and needs no closing. */
-int dlab_fault_timeline_open(dlab_fault_timeline *t, const dlab_timeline_plan *plan, dlab_ctx *ctx);
-
-/* Make the change at the time `next`. Only the change at `until` can concern several nodes. */
-int dlab_fault_timeline_advance(dlab_fault_timeline *t);
-
-/* The state of a node after the changes so far. */
-static inline dlab_node_state dlab_fault_timeline_latest(const dlab_fault_timeline *t, uint32_t node)
-{
-    return t->histories[node].states.rows[t->histories[node].states.count - 1];
-}
+#define DLAB_HEALTHY_NODE ((dlab_node_state){ .slow = 1 })
 
 static inline bool dlab_node_is_up(dlab_node_state state) { return !state.crashed && !state.paused; }
 
-/* The state of a node at a time, after the changes of that instant. */
-dlab_node_state dlab_fault_timeline_at(dlab_fault_timeline *t, uint32_t node, int64_t time);
+typedef struct dlab_fault_timeline dlab_fault_timeline;
 
-/* The first time from `time` on at which a node is not crashed; DLAB_TIME_MAX if there is none. */
-int64_t dlab_fault_timeline_restart(dlab_fault_timeline *t, uint32_t node, int64_t time);
+/* Check a plan for this many nodes, in a model's check(). */
+int dlab_timeline_check(dlab_ref faults, int64_t nodes, const dlab_pool *pool, dlab_error *err);
+
+/* Warn of a fault that would begin only at or after `end`, in seconds, in a model's warn(). */
+bool dlab_timeline_warn(dlab_ref faults, double end, const dlab_pool *pool, char *text, size_t size);
+
+/* The `until` of a plan whose faults end after this many seconds, however many. */
+int64_t dlab_timeline_until(double seconds);
+
+/* Begin at time 0 with healthy nodes. *timeline is NULL without a plan, and after an error. */
+int dlab_timeline_open(dlab_fault_timeline **timeline, const dlab_timeline_plan *plan, dlab_ctx *ctx);
+
+/* Reading by time (nodes.c). Times are in ns, and a time includes the changes of that instant. */
+
+/* The state of a node at a time. */
+dlab_node_state dlab_timeline_state(dlab_fault_timeline *t, uint32_t node, int64_t time);
+
+/* The number of nodes that are crashed or paused at a time. */
+uint32_t dlab_timeline_stopped(dlab_fault_timeline *t, int64_t time);
+
+/* The first time from `from` to `until` at which a node is crashed; INT64_MAX if there is none. */
+int64_t dlab_timeline_next_crash(dlab_fault_timeline *t, uint32_t node, int64_t from, int64_t until);
 
 /* What becomes of a piece of work. */
 typedef struct dlab_node_work {
-    int64_t start, end; /* ns; start -1: it never began */
+    int64_t start, end; /* start -1: it never began; end DLAB_TIME_MAX: it never ends */
     bool failed;        /* `end` is when it met a crash */
 } dlab_node_work;
 
-/* Give a node `work` ns of work at the time `from`. Pauses interrupt it, and slowness stretches it. */
-dlab_node_work dlab_fault_timeline_work(dlab_fault_timeline *t, uint32_t node, int64_t from, int64_t work);
+/* Give a node work at the time `from`. Pauses interrupt it, slowness stretches it, and a crash ends it. Work
+ * that is complete at the instant when a fault begins is not affected. There must be a plan. */
+dlab_node_work dlab_timeline_attempt(dlab_fault_timeline *t, uint32_t node, int64_t from, int64_t work_ns);
+
+/* The last attempt of work that begins again after each crash. There must be a plan. */
+dlab_node_work dlab_timeline_retry(dlab_fault_timeline *t, uint32_t node, int64_t from, int64_t work_ns);
+
+/* When such work is done. For no work, this is the first time at which the node is up. */
+static inline int64_t dlab_timeline_done(dlab_fault_timeline *t, uint32_t node, int64_t from, int64_t work_ns)
+{
+    return t != NULL ? dlab_timeline_retry(t, node, from, work_ns).end : dlab_later(from, work_ns);
+}
 
 /* A time multiplied by a factor, at most DLAB_TIME_MAX. */
 static inline int64_t dlab_stretched_ns(int64_t ns, double factor)
@@ -87,5 +114,71 @@ static inline int64_t dlab_stretched_ns(int64_t ns, double factor)
     const double longer = (double)ns * factor;
     return factor == 1 ? ns : longer < (double)DLAB_TIME_MAX ? (int64_t)(longer + 0.5) : DLAB_TIME_MAX;
 }
+
+/* Reading with a cursor (cursor.c). */
+
+/* A fault begins or ends. A jump of a clock only begins. */
+typedef struct dlab_fault_change {
+    int64_t time; /* ns */
+    double amount;
+    int32_t kind;
+    uint32_t node; /* DLAB_NO_NODE: the fault has no victim, as a partition */
+    bool begins;
+} dlab_fault_change;
+
+typedef struct dlab_fault_cursor {
+    dlab_fault_timeline *timeline;
+    int64_t due;          /* ns: the time of the next change; INT64_MAX: there is none */
+    uint32_t passed;      /* changes so far */
+    uint32_t in_progress; /* faults of all kinds */
+    uint32_t *listed; /* the changes that began the faults of links and clocks in progress, oldest first */
+    uint32_t listed_count;
+} dlab_fault_cursor;
+
+/* Open a cursor before the first change, or take it back there. */
+int dlab_cursor_open(dlab_fault_cursor *c, dlab_fault_timeline *t);
+void dlab_cursor_rewind(dlab_fault_cursor *c);
+
+/* Open a timeline with its only cursor. */
+int dlab_cursor_open_plan(dlab_fault_cursor *c, const dlab_timeline_plan *plan, dlab_ctx *ctx);
+
+/* Pass the next change, if it is due by `until`. */
+bool dlab_cursor_next(dlab_fault_cursor *c, int64_t until, dlab_fault_change *change);
+
+/* Pass all changes that are due by `now`. */
+static inline void dlab_cursor_seek(dlab_fault_cursor *c, int64_t now)
+{
+    dlab_fault_change change;
+    while (c->due <= now && dlab_cursor_next(c, now, &change)) continue;
+}
+
+/* The state of a node after the changes so far. */
+dlab_node_state dlab_cursor_state(const dlab_fault_cursor *c, uint32_t node);
+
+/* Is the node crashed or paused? It is quick while no fault is in progress. */
+static inline bool dlab_cursor_stops(const dlab_fault_cursor *c, uint32_t node)
+{
+    return c->in_progress > 0 && !dlab_node_is_up(dlab_cursor_state(c, node));
+}
+
+/* The number of nodes that are crashed or paused; with `for_good`, by a fault without a duration. */
+uint32_t dlab_cursor_stopped(const dlab_fault_cursor *c, bool for_good);
+
+/* Links and clocks at a cursor (links.c, clocks.c). */
+
+/* Is this direction of a link cut? */
+bool dlab_cursor_cuts(const dlab_fault_cursor *c, uint32_t from, uint32_t to);
+
+/* Does a fault lose this message? It draws from rng only on a degraded link. */
+bool dlab_cursor_loses(const dlab_fault_cursor *c, uint32_t from, uint32_t to, dlab_rng *rng);
+
+/* The delay of a message that takes `ns` without faults. */
+int64_t dlab_cursor_delay(const dlab_fault_cursor *c, uint32_t from, uint32_t to, int64_t ns);
+
+/* The drift of the node's clock in ppm: that of its latest fault, or else `own`. */
+double dlab_cursor_drift(const dlab_fault_cursor *c, uint32_t node, double own);
+
+/* Let a clock jump as a change says. It sets the error if the clock would be years off. */
+void dlab_cursor_jump(const dlab_fault_cursor *c, const dlab_fault_change *change, dlab_clock *clock);
 
 #endif

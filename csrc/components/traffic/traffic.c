@@ -122,13 +122,18 @@ static int sort_records(dlab_measured *m, uint64_t last, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* Open the plan. Its timeline also carries out the freezes, as pauses of all servers. All faults end with the
- * schedule, or with the last freeze if that ends later. */
-static int open_faults(const dlab_traffic *t, dlab_ref faults, dlab_fault_timeline *timeline, dlab_ctx *ctx)
+int64_t dlab_traffic_faults_end(const dlab_traffic *t)
+{
+    const dlab_freezes f = dlab_freezes_of(t);
+    const int64_t due = dlab_traffic_due(t, t->jobs), thawed = f.first + (f.count - 1) * f.every + f.length;
+    return due > thawed ? due : thawed;
+}
+
+/* Open the plan. Its timeline also carries out the freezes, as pauses of all servers. */
+static int open_faults(const dlab_traffic *t, dlab_ref faults, dlab_fault_timeline **timeline, dlab_ctx *ctx)
 {
     const dlab_freezes f = dlab_freezes_of(t);
     const size_t count = faults.count > 0 && f.length > 0 ? (size_t)f.count : 0;
-    const int64_t due = dlab_traffic_due(t, t->jobs), thawed = f.first + (f.count - 1) * f.every + f.length;
     dlab_fault_row *rows = dlab_alloc(ctx, count + 1, sizeof *rows);
     if (rows == NULL) return ctx->err.code;
     for (size_t k = 0; k < count; k++) {
@@ -140,28 +145,17 @@ static int open_faults(const dlab_traffic *t, dlab_ref faults, dlab_fault_timeli
     }
     const dlab_timeline_plan plan = { .faults = faults,
                                       .nodes = t->servers,
-                                      .until = due > thawed ? due : thawed,
+                                      .kinds = DLAB_KINDS_NODE,
+                                      .until = dlab_traffic_faults_end(t),
                                       .more = rows,
                                       .more_count = count };
-    return dlab_fault_timeline_open(timeline, &plan, ctx);
-}
-
-/* Serve a request under a fault plan: it begins again after each crash. */
-static dlab_node_work serve_despite_faults(dlab_fault_timeline *faults, uint32_t server, int64_t from,
-                                           int64_t takes)
-{
-    dlab_node_work work = dlab_fault_timeline_work(faults, server, from, takes);
-    while (work.failed && dlab_step(faults->faults.host.ctx, 1) == DLAB_OK &&
-           faults->faults.host.ctx->err.code == DLAB_OK)
-        work = dlab_fault_timeline_work(faults, server, dlab_fault_timeline_restart(faults, server, work.end),
-                                        takes);
-    return work;
+    return dlab_timeline_open(timeline, &plan, ctx);
 }
 
 static inline dlab_node_work serve_request(const dlab_freezes *freezes, dlab_fault_timeline *faults,
                                            int64_t server, int64_t from, int64_t takes)
 {
-    if (faults->nodes > 0) return serve_despite_faults(faults, (uint32_t)server, from, takes);
+    if (faults != NULL) return dlab_timeline_retry(faults, (uint32_t)server, from, takes);
     const int64_t start = dlab_freeze_end(freezes, from);
     return (dlab_node_work){ .start = start, .end = dlab_freeze_work(freezes, start, takes) };
 }
@@ -170,8 +164,8 @@ static inline dlab_node_work serve_request(const dlab_freezes *freezes, dlab_fau
 static bool is_forgotten(dlab_fault_timeline *faults, uint32_t server, int64_t done, int64_t window)
 {
     const int64_t reported = dlab_later(done - done % window, window);
-    return dlab_fault_timeline_at(faults, server, done - 1).crashes !=
-           dlab_fault_timeline_at(faults, server, reported - 1).crashes;
+    return dlab_timeline_state(faults, server, done - 1).crashes !=
+           dlab_timeline_state(faults, server, reported - 1).crashes;
 }
 
 int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_measured *out, dlab_ctx *ctx)
@@ -182,7 +176,7 @@ int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_
     int64_t work[BLOCK], client = 0, server = 0;
     uint64_t last = 0;
     if (dlab_sampler_init(&service, &t->service, ctx->pool, 0, &ctx->arena, &ctx->err)) return ctx->err.code;
-    dlab_fault_timeline faults;
+    dlab_fault_timeline *faults;
     if (open_faults(t, plan, &faults, ctx)) return ctx->err.code;
     dlab_stream(ctx, &rng, DLAB_PURPOSE_SERVICE, 0);
     int64_t *free_at = dlab_alloc(ctx, (size_t)t->clients, sizeof *free_at);
@@ -198,12 +192,12 @@ int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_
         const double slowed = (double)work[i % BLOCK] * (server < t->slow_servers ? t->slow_factor : 1);
         const int64_t takes = slowed < 1 ? 1 : slowed < (double)longest ? (int64_t)slowed : longest;
         const int64_t due = dlab_traffic_due(t, i), sent = send_time(t->load, due, free_at[client]);
-        dlab_node_work served = serve_request(&freezes, &faults, server, due, takes);
+        dlab_node_work served = serve_request(&freezes, faults, server, due, takes);
         out->latency[i] = served.end - due;
-        if (sent > due) served = serve_request(&freezes, &faults, server, sent, takes); /* late */
+        if (sent > due) served = serve_request(&freezes, faults, server, sent, takes); /* late */
         const int64_t done = served.end, latency = done - clock_start(t, due, sent, served.start);
         const bool recorded =
-            sent >= 0 && (faults.nodes == 0 || !is_forgotten(&faults, (uint32_t)server, done, window));
+            sent >= 0 && (faults == NULL || !is_forgotten(faults, (uint32_t)server, done, window));
         if (sent >= 0) free_at[client] = done < 2 * longest ? done : 2 * longest;
         if (recorded) {
             const uint64_t place = (uint64_t)(done / window) * (uint64_t)t->servers + (uint64_t)server;

@@ -105,4 +105,7 @@ static inline int64_t dlab_freeze_end(const dlab_freezes *f, int64_t now)
 /* The time at which work ends, including freezes. `start` must not be in a freeze. */
 int64_t dlab_freeze_work(const dlab_freezes *f, int64_t start, int64_t work);
 
+/* When the faults of a plan end, in ns: with the schedule, or with the last freeze if that ends later. */
+int64_t dlab_traffic_faults_end(const dlab_traffic *t);
+
 #endif

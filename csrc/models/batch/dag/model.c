@@ -6,7 +6,7 @@
  * job/theory.c. */
 #include <stdio.h>
 
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
 #include "models/batch/dag/shuffle/job.h"
 
 #define BUGS(X)                                                                                     \
@@ -78,7 +78,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     if (dlab_shuffle_job_check(&p->shuffle, &p->job, err)) return err->code;
-    if (dlab_calendar_check(p->faults, p->job.workers, "workers", pool, err)) return err->code;
+    if (dlab_timeline_check(p->faults, p->job.workers, pool, err)) return err->code;
     return dlab_dag_check(&p->job, pool, err);
 }
 

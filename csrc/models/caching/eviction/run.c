@@ -18,7 +18,7 @@ typedef struct replay {
     struct tally {
         int64_t hits, bytes, hit_bytes, cold, expired, evictions, ages, unused;
     } tally;
-    dlab_fault_timeline faults;
+    dlab_fault_cursor faults;
 } replay;
 
 static void note_eviction(void *user, uint32_t key)
@@ -64,8 +64,8 @@ static const bool *most_popular(const dlab_eviction_params *p, const replay *r, 
 
 static int open_replay(const dlab_eviction_params *p, replay *r, dlab_ctx *ctx)
 {
-    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = 1, .only_crashes = true };
-    if (dlab_fault_timeline_open(&r->faults, &plan, ctx)) return ctx->err.code;
+    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = 1, .kinds = DLAB_KINDS_CRASH };
+    if (dlab_cursor_open_plan(&r->faults, &plan, ctx)) return ctx->err.code;
     const bool like_fifo =
         p->policy == POPULAR || (p->policy == DLAB_EVICT_LRU && r->bugs.hit_does_not_promote);
     if (dlab_demand_open(&r->demand, &p->demand, isfinite(p->ttl), ctx)) return ctx->err.code;
@@ -111,8 +111,9 @@ static inline bool serve(const dlab_eviction_params *p, replay *r, uint32_t i)
 static bool is_down(replay *r, uint32_t i, dlab_ctx *ctx)
 {
     const int64_t now = dlab_to_ns(1e9 * dlab_demand_time(&r->demand, i));
-    const uint32_t crashes = dlab_fault_timeline_latest(&r->faults, 0).crashes;
-    const dlab_node_state state = dlab_fault_timeline_at(&r->faults, 0, now);
+    const uint32_t crashes = dlab_cursor_state(&r->faults, 0).crashes;
+    dlab_cursor_seek(&r->faults, now);
+    const dlab_node_state state = dlab_cursor_state(&r->faults, 0);
     for (uint32_t key = 0;
          state.crashes != crashes && r->cache.count > 0 && dlab_eviction_continues(ctx, key, r->demand.keys);
          key++)
@@ -146,7 +147,7 @@ static int serve_all(const dlab_eviction_params *p, replay *r, dlab_ctx *ctx)
         if (i + AHEAD < d->count) __builtin_prefetch(&r->cache.entries[d->key[i + AHEAD]]);
         const uint32_t key = d->key[i];
         const int64_t size = d->size != NULL ? d->size[key] : 1;
-        const bool hit = !(r->faults.nodes > 0 && is_down(r, i, ctx)) && serve(p, r, i);
+        const bool hit = !(r->faults.timeline != NULL && is_down(r, i, ctx)) && serve(p, r, i);
         r->tally.hits += hit;
         r->tally.bytes += size;
         r->tally.hit_bytes += hit * size;

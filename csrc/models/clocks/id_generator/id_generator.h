@@ -18,7 +18,7 @@
 #include <distlab/clock.h>
 #include <distlab/vocabulary.h>
 
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 #define DLAB_ID_SCHEMES(X)                        \
     X(DLAB_ID_SNOWFLAKE, "snowflake")             \
@@ -100,7 +100,7 @@ typedef struct dlab_id_bugs {
 
 /* Issue all ids, in the order of their times; NULL with the error set. If all generators stop for good,
  * p->ids is lowered to the number that they have issued. */
-dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dlab_fault_calendar *calendar,
+dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dlab_fault_timeline *timeline,
                                      dlab_id_metrics *out, dlab_ctx *ctx);
 
 /* Rank the ids; count duplicates and ids that sort before earlier ones. */

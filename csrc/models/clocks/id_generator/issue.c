@@ -52,8 +52,8 @@ static void set_back(const issuer *m, generator *g)
 static void meet_faults(generator *g, int64_t now)
 {
     for (dlab_fault_change change; dlab_cursor_next(&g->faults, now, &change);) {
-        const int32_t kind = change.blow.kind;
-        if (change.blow.victim != g->index) continue;
+        const int32_t kind = change.kind;
+        if (change.node != g->index) continue;
         if (kind == DLAB_FAULT_CLOCK_JUMP) dlab_cursor_jump(&g->faults, &change, &g->clock);
         if (kind == DLAB_FAULT_CLOCK_DRIFT)
             dlab_clock_set_drift(&g->clock, change.time, dlab_cursor_drift(&g->faults, g->index, g->own_ppm));
@@ -230,7 +230,7 @@ static int64_t make(issuer *m, generator *g, int64_t now, dlab_id *id)
     }
 }
 
-static generator *open_generators(const issuer *m, dlab_fault_calendar *calendar)
+static generator *open_generators(const issuer *m, dlab_fault_timeline *timeline)
 {
     const dlab_id_params *p = m->p;
     const double duration = (double)p->ids / p->arrival_rate * 1e9;
@@ -241,7 +241,7 @@ static generator *open_generators(const issuer *m, dlab_fault_calendar *calendar
         dlab_stream(m->ctx, &rng, dlab_purpose_of("clocks.ids.worker"), i);
         all[i].index = i;
         all[i].own_ppm = 1e-3 * (double)all[i].clock.ppb;
-        if (dlab_cursor_open(&all[i].faults, calendar)) return NULL;
+        if (dlab_cursor_open(&all[i].faults, timeline)) return NULL;
         if (p->worker_ids == DLAB_WORKER_UNIQUE) all[i].worker = i;
         if (p->worker_ids == DLAB_WORKER_RANDOM)
             all[i].worker = (uint32_t)dlab_rng_below(&rng, UINT64_C(1) << p->worker_bits);
@@ -265,7 +265,7 @@ static bool reroute(issuer *m, int64_t asked, uint32_t *which)
 {
     const uint32_t generators = (uint32_t)m->p->generators;
     dlab_cursor_seek(&m->faults, asked);
-    while (m->faults.count >= generators && dlab_cursor_stopped(&m->faults, false) == generators) {
+    while (dlab_cursor_stopped(&m->faults, false) == generators) {
         if (m->faults.due == INT64_MAX || dlab_cursor_stopped(&m->faults, true) == generators) return false;
         m->resumed = m->faults.due;
         dlab_cursor_seek(&m->faults, m->resumed);
@@ -303,7 +303,7 @@ static dlab_issued *in_order(const dlab_issued *ids, size_t count, dlab_ctx *ctx
     return sorted;
 }
 
-dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dlab_fault_calendar *calendar,
+dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dlab_fault_timeline *timeline,
                                      dlab_id_metrics *out, dlab_ctx *ctx)
 {
     const size_t count = (size_t)p->ids;
@@ -318,13 +318,13 @@ dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dl
                  .limit = UINT64_C(1) << p->sequence_bits };
     m.epoch = TWITTER * MILLISECOND / m.tick;
     dlab_issued *ids = dlab_alloc(ctx, count, sizeof *ids);
-    generator *all = open_generators(&m, calendar);
+    generator *all = open_generators(&m, timeline);
     dlab_rng arrivals, choices;
     double time = 0;
     int64_t latest = 0, waits[DLAB_ID_BLOCK];
     uint64_t delayed = 0;
     bool ordered = true;
-    if (ids == NULL || all == NULL || dlab_cursor_open(&m.faults, calendar)) return NULL;
+    if (ids == NULL || all == NULL || dlab_cursor_open(&m.faults, timeline)) return NULL;
     dlab_stream(ctx, &arrivals, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(ctx, &choices, dlab_purpose_of("clocks.ids.generator"), 0);
     dlab_stream(ctx, &m.rng, dlab_purpose_of("clocks.ids.random"), 0);

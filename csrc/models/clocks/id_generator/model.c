@@ -91,7 +91,7 @@ static const dlab_table output_tables[] = {
     { .name = NULL },
 };
 
-static int emit_series(const dlab_id_params *p, const dlab_issued *ids, dlab_fault_calendar *calendar,
+static int emit_series(const dlab_id_params *p, const dlab_issued *ids, dlab_fault_timeline *timeline,
                        dlab_ctx *ctx)
 {
     const dlab_issued *end = ids + p->ids, *id = ids;
@@ -100,7 +100,7 @@ static int emit_series(const dlab_id_params *p, const dlab_issued *ids, dlab_fau
     dlab_intervals series;
     series_row row;
     uint32_t highest = 0;
-    if (sorted == NULL || dlab_cursor_open(&faults, calendar) ||
+    if (sorted == NULL || dlab_cursor_open(&faults, timeline) ||
         dlab_intervals_open(&series, ctx, SERIES_TABLE, p->interval, &row, 1))
         return ctx->err.code;
     for (int64_t i = 0; i < p->ids; i++) sorted[ids[i].rank] = ids[i].id;
@@ -130,18 +130,18 @@ static int emit_ids(const dlab_id_params *p, const dlab_issued *ids, const uint3
     return DLAB_OK;
 }
 
-static int simulate(dlab_id_params p, dlab_id_bugs planted, dlab_fault_calendar *calendar,
+static int simulate(dlab_id_params p, dlab_id_bugs planted, dlab_fault_timeline *timeline,
                     dlab_id_metrics *out, dlab_ctx *ctx)
 {
     uint32_t *pages = NULL;
     if (dlab_wants(ctx, IDS_TABLE) && (pages = dlab_alloc(ctx, (size_t)p.ids, sizeof *pages)) == NULL)
         return ctx->err.code;
-    dlab_issued *ids = dlab_id_generator_issue(&p, planted, calendar, out, ctx);
+    dlab_issued *ids = dlab_id_generator_issue(&p, planted, timeline, out, ctx);
     if (ids == NULL || dlab_id_generator_order(ids, (size_t)p.ids, out, ctx) ||
         dlab_id_generator_insert(&p, ids, out, pages, ctx))
         return ctx->err.code;
     dlab_id_generator_lifetime(&p, out);
-    if (dlab_wants(ctx, SERIES_TABLE) && emit_series(&p, ids, calendar, ctx)) return ctx->err.code;
+    if (dlab_wants(ctx, SERIES_TABLE) && emit_series(&p, ids, timeline, ctx)) return ctx->err.code;
     return pages != NULL ? emit_ids(&p, ids, pages, ctx) : DLAB_OK;
 }
 
@@ -150,18 +150,19 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     const dlab_id_bugs planted = { p->bug == BUG_ROLLBACK_RESTARTS_SEQUENCE,
                                    p->bug == BUG_SEQUENCE_WRAPS_IN_TICK };
-    dlab_fault_calendar calendar;
-    if (!dlab_calendar_open(&calendar, p->ids.faults, p->ids.generators, DLAB_KINDS_STOP | DLAB_KINDS_CLOCK,
-                            ctx))
-        (void)simulate(p->ids, planted, &calendar, &((metrics *)metrics_)->ids, ctx);
-    dlab_calendar_close(&calendar);
+    const dlab_timeline_plan plan = { .faults = p->ids.faults,
+                                      .nodes = p->ids.generators,
+                                      .kinds = DLAB_KINDS_STOP | DLAB_KINDS_CLOCK };
+    dlab_fault_timeline *timeline;
+    if (!dlab_timeline_open(&timeline, &plan, ctx))
+        (void)simulate(p->ids, planted, timeline, &((metrics *)metrics_)->ids, ctx);
     return ctx->err.code;
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_id_params *p = &((const params *)params_)->ids;
-    if (dlab_calendar_check(p->faults, p->generators, "generators", pool, err)) return err->code;
+    if (dlab_timeline_check(p->faults, p->generators, pool, err)) return err->code;
     return dlab_id_generator_check(p, err);
 }
 

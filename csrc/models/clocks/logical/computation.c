@@ -195,11 +195,11 @@ static int send_message(machine *m, uint32_t from)
     const int64_t now = m->scheduler.now;
     int64_t travels = dlab_sample_ns_inline(&m->delay, &m->rng[TRAVEL]);
     add_event(m, from, DLAB_LOGICAL_SEND, to, DLAB_LOGICAL_NO_EVENT);
-    if (faults->count > 0 && dlab_cursor_loses(faults, from, to, &m->rng[DEGRADED])) {
+    if (faults->in_progress > 0 && dlab_cursor_loses(faults, from, to, &m->rng[DEGRADED])) {
         drop_message(m, now, message, dlab_cursor_cuts(faults, from, to) ? DLAB_DROP_CUT : DLAB_DROP_LOSS);
         return DLAB_OK;
     }
-    if (faults->count > 0) travels = dlab_cursor_delay(faults, from, to, travels);
+    if (faults->in_progress > 0) travels = dlab_cursor_delay(faults, from, to, travels);
     const dlab_event arrival = arrival_event(dlab_later(travels, now), to, message);
     return dlab_schedule(&m->scheduler, &arrival, 0).word == 0 ? m->ctx->err.code : DLAB_OK;
 }
@@ -234,7 +234,7 @@ static void arrive(machine *m, uint32_t at, uint32_t message)
 {
     computation_process *p = &m->processes[at];
     const bool stopped = dlab_cursor_stops(&m->c->faults, at);
-    if (stopped && dlab_cursor_has_fault(&m->c->faults, DLAB_KINDS_CRASH, at)) {
+    if (stopped && dlab_cursor_state(&m->c->faults, at).crashed) {
         drop_message(m, m->scheduler.now, message, DLAB_DROP_DOWN);
         return;
     }
@@ -253,16 +253,15 @@ static void meet_faults(machine *m)
 {
     dlab_fault_cursor *faults = &m->c->faults;
     for (dlab_fault_change change; dlab_cursor_next(faults, m->scheduler.now, &change);) {
-        const int32_t kind = change.blow.kind;
-        if (((DLAB_KINDS_CRASH | DLAB_KINDS_CLOCK) >> kind & 1) == 0) continue;
-        computation_process *p = &m->processes[change.blow.victim];
+        const int32_t kind = change.kind;
+        if (!dlab_kinds_have(DLAB_KINDS_CRASH | DLAB_KINDS_CLOCK, kind)) continue;
+        computation_process *p = &m->processes[change.node];
         while (kind == DLAB_FAULT_CRASH && p->pending > 0)
             drop_message(m, change.time, take(m, p, 0), DLAB_DROP_DOWN);
         note_offset(p, change.time);
         if (kind == DLAB_FAULT_CLOCK_JUMP) dlab_cursor_jump(faults, &change, &p->clock);
         if (kind == DLAB_FAULT_CLOCK_DRIFT)
-            dlab_clock_set_drift(&p->clock, change.time,
-                                 dlab_cursor_drift(faults, change.blow.victim, p->own_ppm));
+            dlab_clock_set_drift(&p->clock, change.time, dlab_cursor_drift(faults, change.node, p->own_ppm));
         note_offset(p, change.time);
     }
 }
@@ -272,7 +271,7 @@ static int plan_step(machine *m)
 {
     const dlab_fault_cursor *faults = &m->c->faults;
     const bool halted =
-        faults->count >= m->c->processes && dlab_cursor_stopped(faults, false) == m->c->processes;
+        faults->in_progress >= m->c->processes && dlab_cursor_stopped(faults, false) == m->c->processes;
     if (halted && (faults->due == INT64_MAX || dlab_cursor_stopped(faults, true) == m->c->processes))
         return DLAB_OK;
     const double gap = dlab_rng_exponential(&m->rng[WHEN]) / (m->c->p->event_rate * m->c->processes);
@@ -303,7 +302,7 @@ static int open(machine *m)
     c->processes = (uint32_t)c->p->processes;
     c->tick_ns = dlab_to_ns(c->p->tick * 1e9);
     c->events = dlab_alloc(ctx, events, sizeof *c->events);
-    const bool drops = !isinf(c->p->max_offset) || c->faults.calendar != NULL;
+    const bool drops = !isinf(c->p->max_offset) || c->faults.timeline != NULL;
     c->drops = dlab_alloc(ctx, drops ? events : 1, sizeof *c->drops);
     m->next = dlab_alloc(ctx, events, sizeof *m->next);
     m->processes = dlab_alloc(ctx, c->processes, sizeof *m->processes);

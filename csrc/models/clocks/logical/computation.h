@@ -8,7 +8,7 @@
 #define DISTLAB_CLOCKS_LOGICAL_COMPUTATION_H
 #include <distlab/clock.h>
 
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 enum { DLAB_LOGICAL_EVENTS_MAX = 20000, DLAB_PROCESSES_MAX = 10000 };
 #define DLAB_LOGICAL_NO_EVENT UINT32_MAX

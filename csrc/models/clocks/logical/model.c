@@ -147,7 +147,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_ELIMIT,
                          "vectors of %lld processes at %lld events are more than %d numbers",
                          (long long)processes, (long long)events, DLAB_CLOCKS_MAX / 4);
-    return dlab_calendar_check(p->faults, processes, "processes", pool, err);
+    return dlab_timeline_check(p->faults, processes, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)

@@ -180,7 +180,7 @@ static int evaluate(analysis *j, metrics *m, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int simulate(const params *p, dlab_fault_calendar *calendar, metrics *m, dlab_ctx *ctx)
+static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, dlab_ctx *ctx)
 {
     analysis j = { .p = p,
                    .computation = { .p = &p->computation,
@@ -189,7 +189,7 @@ static int simulate(const params *p, dlab_fault_calendar *calendar, metrics *m, 
                                 .form = p->vector,
                                 .overwritten = p->bug == BUG_VECTOR_OVERWRITTEN_NOT_MERGED } };
     j.siblings = dlab_alloc(ctx, (size_t)p->computation.events, sizeof *j.siblings);
-    if (j.siblings == NULL || dlab_cursor_open(&j.computation.faults, calendar) ||
+    if (j.siblings == NULL || dlab_cursor_open(&j.computation.faults, timeline) ||
         dlab_computation_run(&j.computation, ctx))
         return ctx->err.code;
     if (j.computation.count == 0)
@@ -209,9 +209,10 @@ static int simulate(const params *p, dlab_fault_calendar *calendar, metrics *m, 
 int dlab_clocks_logical_run(const params *p, metrics *m, dlab_ctx *ctx)
 {
     const uint32_t kinds = DLAB_KINDS_STOP | DLAB_KINDS_LINK | DLAB_KINDS_CLOCK;
-    dlab_fault_calendar calendar;
-    if (!dlab_calendar_open(&calendar, p->faults, p->computation.processes, kinds, ctx))
-        (void)simulate(p, &calendar, m, ctx);
-    dlab_calendar_close(&calendar);
+    const dlab_timeline_plan plan = { .faults = p->faults,
+                                      .nodes = p->computation.processes,
+                                      .kinds = kinds };
+    dlab_fault_timeline *timeline;
+    if (!dlab_timeline_open(&timeline, &plan, ctx)) (void)simulate(p, timeline, m, ctx);
     return ctx->err.code;
 }

@@ -14,10 +14,10 @@ static int64_t time_after(int64_t now, double ns)
 }
 
 int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_physical_bugs bugs,
-                       dlab_fault_calendar *calendar, dlab_ctx *ctx)
+                       dlab_fault_timeline *timeline, dlab_ctx *ctx)
 {
     *d = (dlab_physical){
-        .p = p, .bugs = bugs, .ctx = ctx, .half_rtt = dlab_ns(p->rtt / 2), .calendar = calendar
+        .p = p, .bugs = bugs, .ctx = ctx, .half_rtt = dlab_ns(p->rtt / 2), .timeline = timeline
     };
     d->interval = isinf(p->clocks.sync_interval) ? INT64_MAX : dlab_ns(p->clocks.sync_interval);
     d->exchange_loss = 1 - (1 - p->loss) * (1 - p->loss);
@@ -39,7 +39,7 @@ void dlab_synced_clock_open(dlab_synced_clock *k, const dlab_physical *d, uint32
     dlab_clock_open(&k->clock, &d->p->clocks, ctx, node);
     if (d->bugs.bound_not_widened) k->clock.bound_ppb = 0;
     k->ppm = k->own_ppm = 1e-3 * (double)k->clock.ppb;
-    (void)dlab_cursor_open(&k->faults, d->calendar);
+    (void)dlab_cursor_open(&k->faults, d->timeline);
     dlab_stream(ctx, &k->link, dlab_purpose_of("clocks.discipline.link"), node);
     dlab_stream(ctx, &k->jumps, dlab_purpose_of("clocks.discipline.jumps"), node);
     const double phase = dlab_rng_unit(&k->link); /* nodes do not ask all at once */
@@ -126,7 +126,8 @@ static int finish(dlab_synced_clock *k, int64_t now)
     k->ends_at = INT64_MAX;
     k->begins_at = dlab_clock_after(&k->clock, k->began, d->interval);
     if (k->begins_at <= now) k->begins_at = now + 1;
-    if (dlab_cursor_has_fault(&k->faults, DLAB_KINDS_STOP | 1u << DLAB_FAULT_ISOLATE, k->node))
+    if (k->faults.in_progress > 0 &&
+        (dlab_cursor_stops(&k->faults, k->node) || dlab_cursor_state(&k->faults, k->node).isolated))
         return DLAB_CLOCK_CHANGED;
     if (d->p->sync == DLAB_SYNC_GPS) {
         const int64_t left = dlab_clock_leftover(clocks, d->ctx, k->node, ++k->syncs);
@@ -149,13 +150,13 @@ static int finish(dlab_synced_clock *k, int64_t now)
 static bool meet_fault(dlab_synced_clock *k, int64_t now)
 {
     dlab_fault_change change;
-    if (!dlab_cursor_next(&k->faults, now, &change) || change.blow.victim != k->node) return false;
-    if (change.blow.kind == DLAB_FAULT_CLOCK_JUMP) dlab_cursor_jump(&k->faults, &change, &k->clock);
-    if (change.blow.kind == DLAB_FAULT_CLOCK_DRIFT) {
+    if (!dlab_cursor_next(&k->faults, now, &change) || change.node != k->node) return false;
+    if (change.kind == DLAB_FAULT_CLOCK_JUMP) dlab_cursor_jump(&k->faults, &change, &k->clock);
+    if (change.kind == DLAB_FAULT_CLOCK_DRIFT) {
         k->ppm = dlab_cursor_drift(&k->faults, k->node, k->own_ppm);
         dlab_clock_set_drift(&k->clock, now, k->ppm - k->taken_off);
     }
-    return (DLAB_KINDS_CLOCK >> change.blow.kind & 1) != 0;
+    return dlab_kinds_have(DLAB_KINDS_CLOCK, change.kind);
 }
 
 int dlab_synced_clock_step(dlab_synced_clock *k, int64_t until)

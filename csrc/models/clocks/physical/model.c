@@ -116,7 +116,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "%.3g writes in %g s; at most %d: use a longer write_gap or a shorter duration",
                          w.writes, p->duration, WORK_MAX);
-    return dlab_calendar_check(p->faults, p->nodes, "nodes", pool, err);
+    return dlab_timeline_check(p->faults, p->nodes, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    return dlab_timeline_warn(p->faults, p->duration, pool, text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -156,5 +162,6 @@ const dlab_model dlab_clocks_physical = {
     .outputs = output_tables,
     .bugs = bugs,
     .check = check,
+    .warn = warn,
     .steps = steps,
 };

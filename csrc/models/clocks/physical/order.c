@@ -149,7 +149,7 @@ int dlab_order_run(dlab_order *o, dlab_ctx *ctx)
     int64_t start = dlab_sample_ns(&gaps, &pauses);
     while (start <= o->last) {
         uint32_t node = (uint32_t)dlab_rng_below(&places, o->nodes);
-        if (o->clocks[node].faults.calendar != NULL) node = running_node(o, node, &start, ctx);
+        if (o->clocks[node].faults.timeline != NULL) node = running_node(o, node, &start, ctx);
         const int64_t copied = dlab_sample_ns(&replication, &copies), gap = dlab_sample_ns(&gaps, &pauses);
         if (copied > o->last - start) break; /* it does not end in this run */
         const int64_t end = write_once(o, node, start, copied, ctx);

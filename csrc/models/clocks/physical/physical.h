@@ -17,7 +17,7 @@
 #define DISTLAB_CLOCKS_PHYSICAL_PHYSICAL_H
 #include <distlab/clock.h>
 
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 #define DLAB_SYNCS(X)                 \
     X(DLAB_SYNC_NTP, "ntp")           \
@@ -62,7 +62,7 @@ typedef struct dlab_physical {
     dlab_sampler queueing, service;
     int64_t interval, half_rtt; /* ns */
     double exchange_loss;
-    dlab_fault_calendar *calendar;
+    dlab_fault_timeline *timeline;
 } dlab_physical;
 
 /* The result of one exchange, ns: what to add to the clock, and the round trip without the server's time. */
@@ -97,7 +97,7 @@ typedef struct dlab_synced_clock {
 enum { DLAB_CLOCK_RESTS, DLAB_CLOCK_SYNCED, DLAB_CLOCK_CHANGED };
 
 int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_physical_bugs bugs,
-                       dlab_fault_calendar *calendar, dlab_ctx *ctx);
+                       dlab_fault_timeline *timeline, dlab_ctx *ctx);
 void dlab_synced_clock_open(dlab_synced_clock *k, const dlab_physical *d, uint32_t node);
 
 /* The time of the clock's next event. */

@@ -83,12 +83,12 @@ static int read_clocks(const params *p, const reader *r)
 }
 
 /* The observer and the writers each open the clocks, and both see the same ones. */
-static int simulate(const params *p, dlab_fault_calendar *calendar, metrics *m, dlab_ctx *ctx)
+static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, dlab_ctx *ctx)
 {
     dlab_physical d;
     const dlab_physical_bugs planted = { .half_rtt_not_added = p->bug == BUG_HALF_RTT_NOT_ADDED,
                                          .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
-    if (dlab_physical_open(&d, &p->discipline, planted, calendar, ctx)) return ctx->err.code;
+    if (dlab_physical_open(&d, &p->discipline, planted, timeline, ctx)) return ctx->err.code;
     const reader r = { open_clocks(p, &d, ctx), dlab_ns(p->warmup), m, ctx };
     if (r.clocks == NULL || read_clocks(p, &r) || p->order.write_gap.kind < 0) return ctx->err.code;
     dlab_order writes = { .p = &p->order,
@@ -109,8 +109,8 @@ static int simulate(const params *p, dlab_fault_calendar *calendar, metrics *m, 
 int dlab_clocks_physical_run(const params *p, metrics *m, dlab_ctx *ctx)
 {
     const uint32_t kinds = DLAB_KINDS_STOP | DLAB_KINDS_CLOCK | 1u << DLAB_FAULT_ISOLATE;
-    dlab_fault_calendar calendar;
-    if (!dlab_calendar_open(&calendar, p->faults, p->nodes, kinds, ctx)) (void)simulate(p, &calendar, m, ctx);
-    dlab_calendar_close(&calendar);
+    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = p->nodes, .kinds = kinds };
+    dlab_fault_timeline *timeline;
+    if (!dlab_timeline_open(&timeline, &plan, ctx)) (void)simulate(p, timeline, m, ctx);
     return ctx->err.code;
 }

@@ -3,7 +3,7 @@
 #define DISTLAB_LINKS_FAILURE_DETECTOR_INTERNAL_H
 #include "components/detector/detector.h"
 #include "components/detector/trouble.h"
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 enum { OBSERVERS_MAX = 16, BEATS_MAX = 200000, PURPOSE_GRAY = 1000, PURPOSE_CRASH = 1001 };
 

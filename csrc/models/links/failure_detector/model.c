@@ -150,14 +150,14 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->warmup >= p->duration)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be below duration = %g s", p->warmup,
                          p->duration);
-    return dlab_calendar_check(p->faults, 1 + p->observers, "observers + 1", pool, err);
+    return dlab_timeline_check(p->faults, 1 + p->observers, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
     const dlab_detector_params *d = &p->detector;
-    (void)pool;
+    if (dlab_timeline_warn(p->faults, p->duration + p->heartbeat_interval, pool, text, size)) return true;
     if (d->detector != DLAB_DETECTOR_FIXED || d->timer_from != DLAB_TIMER_FROM_LAST_ARRIVAL ||
         d->timeout > p->heartbeat_interval)
         return false;

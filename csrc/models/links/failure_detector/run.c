@@ -43,7 +43,7 @@ static int64_t arrivals_of(run_state *w, uint32_t observer)
         w->m->messages++;
         bool arrives =
             !(dlab_trouble_at(&cut, due) || lost || (client && dlab_trouble_at(&gray, due) && unanswered));
-        if (w->faults.count > 0) {
+        if (w->faults.in_progress > 0) {
             const uint32_t to = node_of(observer);
             arrives &= !dlab_cursor_stops(&w->faults, to) &&
                        !dlab_cursor_loses(&w->faults, PROCESS_NODE, to, &degraded);
@@ -235,12 +235,6 @@ static int simulate(run_state *w)
     return compare_observers(w) || count_pauses(w) ? w->ctx->err.code : dlab_failure_detector_tables(w);
 }
 
-static const char *node_name(void *self, uint32_t node)
-{
-    (void)self;
-    return node == PROCESS_NODE ? "process" : "observer";
-}
-
 int dlab_failure_detector_run(const params *p, dlab_failure_detector_bugs planted, metrics *m, dlab_ctx *ctx)
 {
     run_state w = { .p = p,
@@ -249,11 +243,11 @@ int dlab_failure_detector_run(const params *p, dlab_failure_detector_bugs plante
                     .ctx = ctx,
                     .interval = dlab_ns(p->heartbeat_interval),
                     .begin = dlab_ns(p->warmup) };
-    dlab_fault_calendar calendar;
-    if (!dlab_calendar_open_named(&calendar, p->faults, 1 + p->observers, DLAB_KINDS_STOP | DLAB_KINDS_LINK,
-                                  node_name, ctx) &&
-        !dlab_cursor_open(&w.faults, &calendar) && !plan_crashes(&w))
-        (void)simulate(&w);
-    dlab_calendar_close(&calendar);
+    const dlab_node_group names[] = { { "process", 1 }, { "observer", p->observers }, { NULL, 0 } };
+    const dlab_timeline_plan plan = { .faults = p->faults,
+                                      .nodes = 1 + p->observers,
+                                      .kinds = DLAB_KINDS_STOP | DLAB_KINDS_LINK,
+                                      .names = names };
+    if (!dlab_cursor_open_plan(&w.faults, &plan, ctx) && !plan_crashes(&w)) (void)simulate(&w);
     return ctx->err.code;
 }

@@ -10,8 +10,8 @@ static bool is_troubled(const dlab_fault_cursor *faults, int32_t kind, uint32_t 
     if (kind == TROUBLE_LINK_CUT)
         return dlab_cursor_cuts(faults, PROCESS_NODE, node_of(observer)) ||
                dlab_cursor_stops(faults, node_of(observer));
-    return dlab_cursor_has_fault(faults, kind == TROUBLE_CRASH ? DLAB_KINDS_CRASH : DLAB_KINDS_PAUSE,
-                                 PROCESS_NODE);
+    const dlab_node_state process = dlab_cursor_state(faults, PROCESS_NODE);
+    return kind == TROUBLE_CRASH ? process.crashed : process.paused;
 }
 
 int dlab_failure_detector_planned(run_state *w, int32_t kind, uint32_t observer, spans *found)
@@ -20,8 +20,8 @@ int dlab_failure_detector_planned(run_state *w, int32_t kind, uint32_t observer,
     bool troubled = false;
     *found = (spans){ .rows = NULL };
     dlab_cursor_seek(&w->faults, w->end);
-    if (w->faults.next == 0) return w->ctx->err.code;
-    found->rows = dlab_alloc(w->ctx, w->faults.next, sizeof *found->rows);
+    if (w->faults.passed == 0) return w->ctx->err.code;
+    found->rows = dlab_alloc(w->ctx, w->faults.passed, sizeof *found->rows);
     dlab_cursor_rewind(&w->faults);
     while (found->rows != NULL && dlab_cursor_next(&w->faults, w->end, &change)) {
         if (is_troubled(&w->faults, kind, observer) == troubled) continue;

@@ -1,5 +1,5 @@
 /* Parameters of gossip_membership.h, and whether they fit together. */
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
 #include "models/links/gossip_membership/gossip_membership.h"
 
 #define RUMOUR "simulate != membership"
@@ -134,5 +134,5 @@ int dlab_gossip_check(const dlab_gossip_params *p, const dlab_pool *pool, dlab_e
     if (p->warmup >= p->duration)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be less than duration = %g s", p->warmup,
                          p->duration);
-    return dlab_calendar_check(p->faults, p->nodes + p->joins, "nodes + joins", pool, err);
+    return dlab_timeline_check(p->faults, p->nodes + p->joins, pool, err);
 }

@@ -175,7 +175,7 @@ bool dlab_swim_next(dlab_swim *s)
     const bool more = dlab_next(&s->scheduler, s->end, &event);
     s->node_seconds += (double)s->up * (double)((more ? event.time : s->end) - before) * 1e-9;
     if (!more || (s->scheduler.fired % 8 == 0 && dlab_step(s->ctx, 1))) return false;
-    if (s->faults.count > 0 && dlab_swim_hold(s, &event)) return s->ctx->err.code == DLAB_OK;
+    if (s->faults.in_progress > 0 && dlab_swim_hold(s, &event)) return s->ctx->err.code == DLAB_OK;
     return dlab_swim_dispatch(s, &event) == DLAB_OK && dlab_opinions_settle(&s->views, s->running) == DLAB_OK;
 }
 
@@ -183,7 +183,6 @@ void dlab_swim_close(dlab_swim *s)
 {
     dlab_scheduler_close(&s->scheduler);
     dlab_swim_close_records(s);
-    dlab_calendar_close(&s->calendar);
     dlab_rows_free(&s->held, s->ctx->arena.memory);
 }
 

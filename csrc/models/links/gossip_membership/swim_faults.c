@@ -9,9 +9,10 @@ static int await_fault(dlab_swim *s)
 
 int dlab_swim_open_faults(dlab_swim *s)
 {
-    if (dlab_calendar_open(&s->calendar, s->p->faults, s->count, DLAB_KINDS_STOP | DLAB_KINDS_LINK, s->ctx) ||
-        dlab_cursor_open(&s->faults, &s->calendar))
-        return s->ctx->err.code;
+    const dlab_timeline_plan plan = { .faults = s->p->faults,
+                                      .nodes = s->count,
+                                      .kinds = DLAB_KINDS_STOP | DLAB_KINDS_LINK };
+    if (dlab_cursor_open_plan(&s->faults, &plan, s->ctx)) return s->ctx->err.code;
     return await_fault(s);
 }
 
@@ -47,7 +48,7 @@ int dlab_swim_release(dlab_swim *s, uint32_t node)
 static int change_node(dlab_swim *s, uint32_t node)
 {
     dlab_swim_node *n = &s->nodes[node];
-    const bool crashed = dlab_cursor_has_fault(&s->faults, DLAB_KINDS_CRASH, node);
+    const bool crashed = dlab_cursor_state(&s->faults, node).crashed;
     if (s->running[node]) dlab_swim_count_questions(s, node);
     n->paused = dlab_cursor_stops(&s->faults, node);
     if (crashed && s->running[node]) {
@@ -64,7 +65,7 @@ static int change_node(dlab_swim *s, uint32_t node)
 int dlab_swim_fault(dlab_swim *s)
 {
     for (dlab_fault_change change; dlab_cursor_next(&s->faults, s->scheduler.now, &change);)
-        if ((DLAB_KINDS_STOP >> change.blow.kind & 1) != 0 && change_node(s, change.blow.victim))
+        if (dlab_kinds_have(DLAB_KINDS_STOP, change.kind) && change_node(s, change.node))
             return s->ctx->err.code;
     return await_fault(s);
 }

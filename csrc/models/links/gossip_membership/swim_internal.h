@@ -4,7 +4,8 @@
 #include <distlab/scheduler.h>
 
 #include "components/detector/trouble.h"
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
+#include "engine/containers/rows.h"
 #include "models/links/gossip_membership/opinions.h"
 #include "models/links/gossip_membership/swim.h"
 
@@ -112,7 +113,6 @@ typedef struct dlab_swim {
     int table;
     uint32_t absent; /* new members that have not joined yet */
     dlab_rng join_rng;
-    dlab_fault_calendar calendar;
     dlab_fault_cursor faults;
     DLAB_TYPED_ROWS(dlab_event) held; /* messages and timers that wait for paused nodes */
 } dlab_swim;
@@ -224,8 +224,9 @@ static inline bool dlab_swim_same_side(const dlab_swim *s, uint32_t a, uint32_t 
 /* Does the link between two nodes work in both directions? */
 static inline bool dlab_swim_connected(const dlab_swim *s, uint32_t a, uint32_t b)
 {
-    return dlab_swim_same_side(s, a, b) && (s->faults.count == 0 || !(dlab_cursor_cuts(&s->faults, a, b) ||
-                                                                      dlab_cursor_cuts(&s->faults, b, a)));
+    return dlab_swim_same_side(s, a, b) &&
+           (s->faults.in_progress == 0 ||
+            !(dlab_cursor_cuts(&s->faults, a, b) || dlab_cursor_cuts(&s->faults, b, a)));
 }
 
 /* A member that a node has not heard of is neither probed nor told anything, just like a dead one. So it is

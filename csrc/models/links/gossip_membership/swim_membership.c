@@ -154,7 +154,7 @@ static uint32_t find_seed(dlab_swim *s, uint32_t node, dlab_rng *rng)
 int dlab_swim_restart(dlab_swim *s, const dlab_event *event)
 {
     const uint32_t node = event->node;
-    s->nodes[node].awaits_restart = dlab_cursor_has_fault(&s->faults, DLAB_KINDS_CRASH, node);
+    s->nodes[node].awaits_restart = dlab_cursor_state(&s->faults, node).crashed;
     if (s->nodes[node].awaits_restart) return DLAB_OK;
     dlab_swim_tell(s, node, DLAB_GOSSIP_RESTARTS, node);
     return dlab_swim_recover(s, node, find_seed(s, node, &s->fault_rng));

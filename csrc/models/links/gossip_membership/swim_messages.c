@@ -32,7 +32,7 @@ int dlab_swim_send(dlab_swim *s, dlab_swim_message *message, uint32_t to)
     s->messages++;
     bool lost = s->p->loss > 0 && dlab_rng_unit(&n->chances) < s->p->loss;
     int64_t hop = s->hop;
-    if (s->faults.count > 0) {
+    if (s->faults.in_progress > 0) {
         lost |= dlab_cursor_loses(&s->faults, message->from, to, &n->chances);
         hop = dlab_cursor_delay(&s->faults, message->from, to, hop);
     }

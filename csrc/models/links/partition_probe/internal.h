@@ -1,7 +1,7 @@
 /* The parameters, metrics and tables that model.c describes and run.c uses. */
 #ifndef DISTLAB_LINKS_PARTITION_PROBE_INTERNAL_H
 #define DISTLAB_LINKS_PARTITION_PROBE_INTERNAL_H
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
 #include "models/links/partition_probe/cut_report.h"
 #include "models/links/partition_probe/probes.h"
 

@@ -147,7 +147,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "method = exhaustive would try %.4g sets of links; at most %d: use method = sample",
                          dlab_cuts_sets(&cuts), DLAB_CUT_SETS_MAX);
-    return dlab_calendar_check(p->faults, cut->nodes, "nodes", pool, err);
+    return dlab_timeline_check(p->faults, cut->nodes, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -155,7 +155,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const params *p = params_;
     const dlab_cut_params *cut = &p->cut;
     const double run_of_probes = (double)(p->probe.probes_per_verdict - 1) * p->probe.probe_interval;
-    (void)pool;
+    if (dlab_timeline_warn(p->faults, p->duration, pool, text, size)) return true;
     if (cut->kind == DLAB_CUT_MTU && dlab_cut_stops(cut, cut->message_size) &&
         !dlab_cut_stops(cut, p->probe.probe_size)) {
         (void)snprintf(text, size,

@@ -185,7 +185,7 @@ static void find_spared(trial *t)
     const uint32_t n = (uint32_t)t->p->cut.nodes;
     dlab_reach_whole(&t->spared, n);
     dlab_cursor_seek(&t->faults, dlab_ns(t->p->duration));
-    for (uint32_t a = 0; a < n && t->faults.count > 0; a++)
+    for (uint32_t a = 0; a < n && t->faults.in_progress > 0; a++)
         for (uint32_t b = 0; b < n; b++)
             if (a != b && is_severed(&t->faults, a, b)) t->spared.to[a] &= ~(UINT64_C(1) << b);
 }
@@ -219,11 +219,9 @@ int dlab_partition_probe_run(const params *p, dlab_partition_probe_bugs planted,
 {
     const uint32_t kinds = DLAB_KINDS_STOP | DLAB_KINDS_CUT | 1u << DLAB_FAULT_DEGRADE;
     trial t = { .p = p, .planted = planted, .m = m, .ctx = ctx };
-    dlab_fault_calendar calendar;
-    if (!dlab_calendar_open(&calendar, p->faults, p->cut.nodes, kinds, ctx) &&
-        !dlab_cursor_open(&t.faults, &calendar) && !open_series(&t) && !try_cuts(&t))
+    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = p->cut.nodes, .kinds = kinds };
+    if (!dlab_cursor_open_plan(&t.faults, &plan, ctx) && !open_series(&t) && !try_cuts(&t))
         for (size_t k = 0; k < t.rows && !ctx->err.code; k++)
             (void)dlab_emit(ctx, SERIES_TABLE, &t.series[k]);
-    dlab_calendar_close(&calendar);
     return ctx->err.code;
 }

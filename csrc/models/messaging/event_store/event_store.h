@@ -15,7 +15,7 @@
 #define DISTLAB_MESSAGING_EVENT_STORE_EVENT_STORE_H
 #include <distlab/vocabulary.h>
 
-#include "components/outages/outages.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 #define EVENT_STORE_ORDERS(X)                \
     X(EVENT_STORE_BY_AGGREGATE, "aggregate") \

@@ -87,7 +87,7 @@ const dlab_field dlab_event_store_fields[] = {
     DLAB_FIELD(fields_params, crashes, .dflt = 1000, .min = 0, .max = 1e7, .low = 100, .high = 10000,
                .doc = "Number of crashes of this process that are simulated."),
     DLAB_FIELD(fields_params, faults,
-               DLAB_OUTAGES_FIELD(
+               DLAB_PLAN_FIELD(
                    "Crashes, pauses and slowness of the nodes `store` (0) and `projection` (from 1). Calls "
                    "wait for a node that is down, and a crash makes them begin again. Faults end after "
                    "commands / command_rate seconds.")),

@@ -53,7 +53,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_event_store_params *p = &((const params *)params_)->store;
-    return dlab_outages_check(p->faults, 1 + p->projections, pool, err);
+    return dlab_timeline_check(p->faults, 1 + p->projections, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -63,7 +63,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
         return snprintf(text, size,
                         "bug = wait_for_loaded_version has no effect unless read_source = wait_for_version") >
                0;
-    return dlab_outages_warn(p->store.faults, pool, dlab_event_store_span(&p->store), text, size);
+    return dlab_timeline_warn(p->store.faults, dlab_event_store_span(&p->store), pool, text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -56,7 +56,7 @@ typedef struct simulation {
     command *commands;
     double rebuilt, last_append; /* s: when a new projection will have applied all events so far */
     bool caught_up;
-    dlab_outages outages;
+    dlab_fault_timeline *timeline;
     dlab_intervals intervals;
     dlab_event_store_sample sample;
 } simulation;
@@ -91,7 +91,7 @@ static void schedule(simulation *s, uint32_t kind, uint32_t id, int64_t delay_ns
 static void call(simulation *s, uint32_t node, uint32_t kind, uint32_t id, int64_t wait_ns, int64_t work_ns)
 {
     const int64_t now = s->scheduler.now;
-    schedule(s, kind, id, dlab_outages_done(&s->outages, node, dlab_later(now, wait_ns), work_ns) - now);
+    schedule(s, kind, id, dlab_timeline_done(s->timeline, node, dlab_later(now, wait_ns), work_ns) - now);
 }
 
 /* Add an event to the history. Each command is a session of its own. It writes its number, and reads the
@@ -160,7 +160,7 @@ static void project(simulation *s, uint32_t key, event *e, const event *before)
     s->caught_up = s->caught_up || s->rebuilt <= s->last_append;
     if (!s->caught_up) s->rebuilt += 1 / s->p->replay_rate;
     for (uint32_t k = 0; k < s->p->projections; k++) {
-        int64_t visible = dlab_outages_done(&s->outages, FIRST_PROJECTION + k, now, draw(s, LAG));
+        int64_t visible = dlab_timeline_done(s->timeline, FIRST_PROJECTION + k, now, draw(s, LAG));
         if (before->visible_ns[k] > visible) visible = before->visible_ns[k];
         if (k == 0 && s->p->rebuild_in_place && dlab_event_store_ns(s->rebuilt) > visible)
             visible = dlab_event_store_ns(s->rebuilt);
@@ -353,7 +353,7 @@ static double rebuild_time(const simulation *s)
 static void advance_series(simulation *s)
 {
     while (s->scheduler.now >= s->intervals.end) {
-        s->sample.nodes_up = dlab_outages_up(&s->outages, s->intervals.end - 1);
+        s->sample.nodes_up = 1 + s->p->projections - dlab_timeline_stopped(s->timeline, s->intervals.end - 1);
         if (dlab_intervals_next(&s->intervals)) return;
     }
 }
@@ -369,8 +369,13 @@ int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs
     simulation s = { .p = p, .bugs = bugs, .m = m, .ctx = ctx };
     if (begin(&s)) return ctx->err.code;
     const dlab_node_group nodes[] = { { "store", 1 }, { "projection", p->projections }, { NULL, 0 } };
+    const dlab_timeline_plan plan = { .faults = p->faults,
+                                      .nodes = 1 + p->projections,
+                                      .kinds = DLAB_KINDS_NODE,
+                                      .names = nodes,
+                                      .until = dlab_timeline_until(dlab_event_store_span(p)) };
     if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) &&
-        !dlab_outages_open(&s.outages, p->faults, nodes, DLAB_OUTAGES_ALL, dlab_event_store_span(p), ctx))
+        !dlab_timeline_open(&s.timeline, &plan, ctx))
         schedule_arrival(&s, 1);
     for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);) {
         advance_series(&s);
@@ -380,14 +385,13 @@ int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs
         (void)dlab_fail(&ctx->err, DLAB_ELIMIT,
                         "the run needs more than 146 years of simulated time: use fewer commands or events");
     if (!ctx->err.code) {
-        s.sample.nodes_up = dlab_outages_up(&s.outages, s.scheduler.now);
+        s.sample.nodes_up = 1 + p->projections - dlab_timeline_stopped(s.timeline, s.scheduler.now);
         (void)dlab_intervals_close(&s.intervals, s.scheduler.now);
     }
     for (uint32_t key = 0; !ctx->err.code && key < p->aggregates; key++) audit_stream(&s, key);
     m->rebuild_time = rebuild_time(&s);
     ctx->fingerprint = s.scheduler.fingerprint;
     dlab_scheduler_close(&s.scheduler);
-    dlab_outages_close(&s.outages);
     dlab_buffer_free(&s.log, ctx->arena.memory);
     return ctx->err.code;
 }

@@ -69,7 +69,7 @@ const dlab_field dlab_idempotent_consumer_fields[] = {
     DLAB_FIELD(fields_params, crashes_max, .dflt = 3, .max = 100, .low = 0, .high = 5,
                .doc = "Largest number of crashes for one command; further crashes in faults only delay it."),
     DLAB_FIELD(fields_params, faults,
-               DLAB_OUTAGES_FIELD(
+               DLAB_PLAN_FIELD(
                    "Crashes, pauses and slowness of the two instances of the consumer, nodes 0 and 1. They "
                    "take turns with the commands, and a duplicate goes to the other one. A crash interrupts "
                    "all deliveries of its instance. Faults end when all commands have been sent.")),

@@ -17,7 +17,7 @@
 #define DISTLAB_MESSAGING_IDEMPOTENT_CONSUMER_IDEMPOTENT_CONSUMER_H
 #include <distlab/vocabulary.h>
 
-#include "components/outages/outages.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 #define DLAB_IDEMPOTENT_CONSUMER_OPERATIONS(X) \
     X(CONSUMER_ADD, "add")                     \

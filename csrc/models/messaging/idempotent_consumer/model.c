@@ -76,7 +76,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->compare_payload && p->store != CONSUMER_TABLE && p->store != CONSUMER_WINDOW)
         return dlab_fail(err, DLAB_EINVAL,
                          "compare_payload needs a store that can hold payloads: use store = table or window");
-    return dlab_outages_check(p->faults, CONSUMER_NODES, pool, err);
+    return dlab_timeline_check(p->faults, CONSUMER_NODES, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -85,7 +85,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     if (((const params *)params_)->bug == BUG_WINDOW_TOO_SHORT && p->store <= CONSUMER_TABLE)
         return snprintf(text, size,
                         "bug = window_too_short has no effect without a window: set store = window") > 0;
-    return dlab_outages_warn(p->faults, pool, (double)p->commands / p->arrival_rate, text, size);
+    return dlab_timeline_warn(p->faults, (double)p->commands / p->arrival_rate, pool, text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

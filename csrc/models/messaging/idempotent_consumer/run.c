@@ -49,7 +49,7 @@ typedef struct simulation {
     int64_t generation, stored, stored_max;
     random_time delay, redelivery, reorder, service, store;
     dlab_rng account_rng, coins[COIN_CRASH + 1];
-    dlab_outages outages;
+    dlab_fault_timeline *timeline;
     dlab_intervals intervals;
     dlab_idempotent_consumer_sample sample;
 } simulation;
@@ -81,10 +81,10 @@ static inline delivery delivery_of(const dlab_event *e)
 static int64_t schedule_work(simulation *s, uint32_t kind, delivery d, int64_t from, int64_t work_ns)
 {
     const uint32_t node = (d.command + d.number) % CONSUMER_NODES;
-    int64_t end = dlab_outages_done(&s->outages, node, from, work_ns);
-    if (dlab_outages_any(&s->outages) && s->commands[d.command].crashes < s->p->crashes_max) {
-        const int64_t start = d.worker.position == 0 ? dlab_outages_done(&s->outages, node, from, 0) : from;
-        const int64_t crash = dlab_outages_crash(&s->outages, node, start, end);
+    int64_t end = dlab_timeline_done(s->timeline, node, from, work_ns);
+    if (s->timeline != NULL && s->commands[d.command].crashes < s->p->crashes_max) {
+        const int64_t start = d.worker.position == 0 ? dlab_timeline_done(s->timeline, node, from, 0) : from;
+        const int64_t crash = dlab_timeline_next_crash(s->timeline, node, start, end);
         if (crash <= end) {
             s->commands[d.command].crashes++;
             kind = INTERRUPT;
@@ -276,11 +276,11 @@ static void advance_series(simulation *s, int64_t now)
 {
     const int64_t last = s->p->commands * dlab_ns(1 / s->p->arrival_rate);
     while (s->intervals.end <= now && s->intervals.end <= last) {
-        s->sample.nodes_up = dlab_outages_up(&s->outages, s->intervals.end - 1);
+        s->sample.nodes_up = CONSUMER_NODES - dlab_timeline_stopped(s->timeline, s->intervals.end - 1);
         if (dlab_intervals_next(&s->intervals)) return;
     }
     if (now < last) return;
-    s->sample.nodes_up = dlab_outages_up(&s->outages, last - 1);
+    s->sample.nodes_up = CONSUMER_NODES - dlab_timeline_stopped(s->timeline, last - 1);
     (void)dlab_intervals_close(&s->intervals, last);
     s->intervals.end = INT64_MAX;
 }
@@ -316,9 +316,14 @@ int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
     if (begin(&s)) return ctx->err.code;
     const double span = (double)p->commands / p->arrival_rate;
     const dlab_node_group nodes[] = { { "consumer", CONSUMER_NODES }, { NULL, 0 } };
+    const dlab_timeline_plan plan = { .faults = p->faults,
+                                      .nodes = CONSUMER_NODES,
+                                      .kinds = DLAB_KINDS_NODE,
+                                      .names = nodes,
+                                      .until = dlab_timeline_until(span) };
     if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) &&
         !dlab_intervals_open(&s.intervals, ctx, CONSUMER_SERIES_TABLE, p->interval, &s.sample, 1) &&
-        !dlab_outages_open(&s.outages, p->faults, nodes, DLAB_OUTAGES_ALL, span, ctx))
+        !dlab_timeline_open(&s.timeline, &plan, ctx))
         send(&s, 0, 0);
     for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);) {
         if (s.intervals.end < INT64_MAX) advance_series(&s, e.time);
@@ -334,7 +339,6 @@ int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
     if (!ctx->err.code) advance_series(&s, DLAB_TIME_MAX);
     ctx->fingerprint = s.scheduler.fingerprint;
     dlab_scheduler_close(&s.scheduler);
-    dlab_outages_close(&s.outages);
     if (!ctx->err.code) audit(&s);
     return ctx->err.code;
 }

@@ -35,7 +35,7 @@ void dlab_outbox_crashed(pipeline *s, uint32_t node, uint32_t step)
 
 double dlab_outbox_slowness(const pipeline *s, uint32_t node)
 {
-    return dlab_outages_any(&s->outages) ? fmin(dlab_outages_at(&s->outages, node, now(s)).slow, 1e12) : 1;
+    return s->timeline != NULL ? fmin(dlab_timeline_state(s->timeline, node, now(s)).slow, 1e12) : 1;
 }
 
 int64_t dlab_outbox_delay(pipeline *s, uint32_t node, const dlab_sampler *time)
@@ -48,7 +48,7 @@ int64_t dlab_outbox_delay(pipeline *s, uint32_t node, const dlab_sampler *time)
 
 attempt dlab_outbox_attempt(pipeline *s)
 {
-    const bool stored = !dlab_outages_at(&s->outages, s->broker_node, now(s)).crashed &&
+    const bool stored = !dlab_timeline_state(s->timeline, s->broker_node, now(s)).crashed &&
                         !toss(s, COIN_REFUSE, s->p->broker_error);
     const attempt a = { stored, stored && !toss(s, COIN_LOSE_REPLY, s->p->reply_loss) };
     s->m->failed_requests += !a.acknowledged;
@@ -58,8 +58,8 @@ attempt dlab_outbox_attempt(pipeline *s)
 /* The time for which a step waits for a node. With `fails`, it does not wait for one that has crashed. */
 static int64_t wait_for(const pipeline *s, uint32_t node, bool fails)
 {
-    if (fails && dlab_outages_at(&s->outages, node, now(s)).crashed) return 0;
-    return dlab_outages_done(&s->outages, node, now(s), 0) - now(s);
+    if (fails && dlab_timeline_state(s->timeline, node, now(s)).crashed) return 0;
+    return dlab_timeline_done(s->timeline, node, now(s), 0) - now(s);
 }
 
 static int64_t wait_for_stores(const pipeline *s, uint32_t step)

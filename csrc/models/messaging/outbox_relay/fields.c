@@ -116,7 +116,7 @@ const dlab_field dlab_outbox_fields[] = {
                .doc = "The table `progress` gets a row at the first step in each interval of this length."),
     DLAB_FIELD(
         fields_params, faults,
-        DLAB_OUTAGES_FIELD(
+        DLAB_PLAN_FIELD(
             "Crashes, pauses and slowness of the nodes `database`, `writer`, `relay`, `broker` and `sink`, "
             "numbered from 0 in this order. A crashed broker refuses requests; "
             "otherwise they wait for a store that is down. Faults end after events / event_rate "

@@ -77,7 +77,7 @@ typedef struct pipeline {
     int64_t arrived, faults, deadline_ns;
     uint64_t tosses;
     double queries;
-    dlab_outages outages;
+    dlab_fault_timeline *timeline;
 } pipeline;
 
 typedef struct attempt {

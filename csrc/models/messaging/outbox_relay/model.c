@@ -60,7 +60,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_outbox_params *p = &((const params *)params_)->outbox;
     return dlab_outbox_check(p, err) ? err->code
-                                     : dlab_outages_check(p->faults, dlab_outbox_nodes(p), pool, err);
+                                     : dlab_timeline_check(p->faults, dlab_outbox_nodes(p), pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -79,7 +79,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
         return snprintf(text, size,
                         "each crash restarts the snapshot, so runs may end before it is "
                         "complete: raise drain_limit") > 0;
-    return dlab_outages_warn(p->faults, pool, dlab_outbox_span(p), text, size);
+    return dlab_timeline_warn(p->faults, dlab_outbox_span(p), pool, text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -15,7 +15,7 @@
 #include <distlab/trace.h>
 #include <distlab/vocabulary.h>
 
-#include "components/outages/outages.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 #define OUTBOX_PATTERNS(X)                     \
     X(OUTBOX_DATABASE_FIRST, "database_first") \

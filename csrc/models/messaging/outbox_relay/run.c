@@ -70,7 +70,7 @@ static int64_t crash(pipeline *s, reader *r, uint32_t step)
 /* Schedule the next crash of the fault plan from this time on. */
 static void schedule_outage(pipeline *s, reader *r, int64_t from)
 {
-    const int64_t at = dlab_outages_crash(&s->outages, r->node, from, DLAB_TIME_MAX);
+    const int64_t at = dlab_timeline_next_crash(s->timeline, r->node, from, DLAB_TIME_MAX);
     if (at < INT64_MAX) schedule(s, at - now(s), EVENT_OUTAGE, (uint32_t)(r - s->readers), 0);
 }
 
@@ -81,7 +81,7 @@ static void begin_outage(pipeline *s, reader *r)
         stop(s, r, STEP_NONE);
         schedule_work(s, r, 0, EVENT_RESTART, 0);
     }
-    schedule_outage(s, r, dlab_outages_done(&s->outages, r->node, now(s), 0));
+    schedule_outage(s, r, dlab_timeline_done(s->timeline, r->node, now(s), 0));
 }
 
 static void trace_node(pipeline *s, int32_t type, uint32_t role, uint32_t node)
@@ -126,7 +126,7 @@ static void simulate(pipeline *s)
             report_ns = next_tick(now(s), 0, dlab_ns(s->p->progress_interval));
         }
         if (!dlab_next(&s->scheduler, s->deadline_ns, &e)) return;
-        if (dlab_outages_any(&s->outages) && dlab_outbox_postpones(s, &e)) continue;
+        if (s->timeline != NULL && dlab_outbox_postpones(s, &e)) continue;
         if (e.kind == EVENT_ARRIVAL) arrive(s);
         else if (e.kind == EVENT_OUTAGE) begin_outage(s, &s->readers[e.node]);
         else if (e.kind == EVENT_BEGIN) dlab_outbox_writer_begin(s, (int32_t)e.node);
@@ -198,9 +198,13 @@ int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_out
     dlab_stream(ctx, &s.coins, dlab_purpose_of("messaging.outbox.coins"), 0);
     const dlab_node_group nodes[] = { { "database", 1 }, { "writer", p->writers }, { "relay", s.relays },
                                       { "broker", 1 },   { "sink", p->tasks },     { NULL, 0 } };
+    const dlab_timeline_plan plan = { .faults = p->faults,
+                                      .nodes = dlab_outbox_nodes(p),
+                                      .kinds = DLAB_KINDS_NODE,
+                                      .names = nodes,
+                                      .until = dlab_timeline_until(dlab_outbox_span(p)) };
     if (dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
-        dlab_outages_open(&s.outages, p->faults, nodes, DLAB_OUTAGES_ALL, dlab_outbox_span(p), ctx) ==
-            DLAB_OK) {
+        dlab_timeline_open(&s.timeline, &plan, ctx) == DLAB_OK) {
         start_nodes(&s);
         schedule_arrival(&s);
         simulate(&s);
@@ -212,6 +216,5 @@ int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_out
         dlab_rows_free(&s.readers[k].records, ctx->arena.memory);
     }
     dlab_scheduler_close(&s.scheduler);
-    dlab_outages_close(&s.outages);
     return ctx->err.code;
 }

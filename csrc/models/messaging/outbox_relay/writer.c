@@ -107,7 +107,7 @@ void dlab_outbox_writer_begin(pipeline *s, int32_t number)
     c->done = c->failures = 0;
     c->ahead = s->relays == 0;
     c->dies_ns = dlab_later(now(s), dlab_outbox_lifetime(s, OUTBOX_WRITER, &s->coins));
-    const int64_t planned = dlab_outages_crash(&s->outages, writer_node(s, number), now(s), c->dies_ns);
+    const int64_t planned = dlab_timeline_next_crash(s->timeline, writer_node(s, number), now(s), c->dies_ns);
     if (planned <= c->dies_ns) c->dies_ns = planned - 1;
     writer_request(s, number, 0);
 }

@@ -71,7 +71,7 @@ const dlab_field dlab_schema_evolution_fields[] = {
     PARAM(registry_outage_at, SPAN, .dflt = DAY, .high = 2 * DAY, .doc = "Start of the registry's outage."),
     PARAM(
         faults,
-        DLAB_OUTAGES_FIELD(
+        DLAB_PLAN_FIELD(
             "Crashes and pauses of the nodes `registry` (0), `producer` (from 1) and then `consumer`. "
             "A producer that is down sends nothing, and a consumer reads later. A crash empties the cache.")),
     DLAB_END,

@@ -49,7 +49,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_schema_evolution_params *p = &((const params *)params_)->evolution;
     if (dlab_schema_evolution_check(p, pool, err)) return err->code;
-    return dlab_outages_check(p->faults, 1 + p->producers + p->consumers, pool, err);
+    return dlab_timeline_check(p->faults, 1 + p->producers + p->consumers, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -59,7 +59,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     if (p->registry_outage > 0 && p->registry_outage_at >= end)
         return snprintf(text, size, "the run ends before the registry's outage: lower registry_outage_at") >
                0;
-    return dlab_outages_warn(p->faults, pool, end, text, size);
+    return dlab_timeline_warn(p->faults, end, pool, text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -22,7 +22,7 @@ typedef struct rollout {
     instance *producers, *consumers;
     int32_t stages, versions[SCHEMA_VERSIONS_MAX]; /* the accepted ones */
     double end;
-    dlab_outages outages;
+    dlab_fault_timeline *timeline;
 } rollout;
 
 static instance *plan_group(const rollout *s, bool consumers, dlab_ctx *ctx)
@@ -68,8 +68,8 @@ static int64_t fault_time(double time) { return dlab_ns(fmin(time, dlab_seconds(
 
 static bool is_down(const rollout *s, uint32_t node, double time)
 {
-    if (!dlab_outages_any(&s->outages)) return false;
-    const dlab_node_state state = dlab_outages_at(&s->outages, node, fault_time(time));
+    if (s->timeline == NULL) return false;
+    const dlab_node_state state = dlab_timeline_state(s->timeline, node, fault_time(time));
     return state.crashed || state.paused;
 }
 
@@ -77,9 +77,9 @@ static bool is_down(const rollout *s, uint32_t node, double time)
  * cache. */
 static double resume(const rollout *s, instance *who, uint32_t node, double time)
 {
-    if (!dlab_outages_any(&s->outages)) return time;
-    const int64_t due = fault_time(time), up = dlab_outages_done(&s->outages, node, due, 0);
-    if (dlab_outages_crash(&s->outages, node, who->active_ns, up) <= up) who->cached = 0;
+    if (s->timeline == NULL) return time;
+    const int64_t due = fault_time(time), up = dlab_timeline_done(s->timeline, node, due, 0);
+    if (dlab_timeline_next_crash(s->timeline, node, who->active_ns, up) <= up) who->cached = 0;
     who->active_ns = up;
     return up > due ? dlab_seconds(up) : time;
 }
@@ -182,9 +182,12 @@ int dlab_schema_evolution_roll_out(const dlab_schema_evolution_params *p,
     const dlab_node_group nodes[] = {
         { "registry", 1 }, { "producer", p->producers }, { "consumer", p->consumers }, { NULL, 0 }
     };
-    if (!dlab_outages_open(&s.outages, p->faults, nodes, DLAB_OUTAGES_STOP, s.end + p->consumer_delay, ctx))
-        (void)send_records(&s, m, ctx);
-    dlab_outages_close(&s.outages);
+    const dlab_timeline_plan faults = { .faults = p->faults,
+                                        .nodes = 1 + p->producers + p->consumers,
+                                        .kinds = DLAB_KINDS_STOP,
+                                        .names = nodes,
+                                        .until = dlab_timeline_until(s.end + p->consumer_delay) };
+    if (!dlab_timeline_open(&s.timeline, &faults, ctx)) (void)send_records(&s, m, ctx);
     return ctx->err.code;
 }
 

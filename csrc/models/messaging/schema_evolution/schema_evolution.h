@@ -9,7 +9,7 @@
 #define DISTLAB_MESSAGING_SCHEMA_EVOLUTION_SCHEMA_EVOLUTION_H
 #include <distlab/vocabulary.h>
 
-#include "components/outages/outages.h"
+#include "components/fault_timeline/fault_timeline.h"
 #include "models/messaging/schema_evolution/names.h"
 
 enum {

@@ -98,7 +98,7 @@ const dlab_field dlab_stream_fields[] = {
     P(restore_rate, .unit = "byte/s", .min = 1, .max = 1e12, .dflt = 5e7, .low = 1e5, .high = 1e9,
       .log_scale = true, .doc = "Speed at which the state is read back after a crash."),
     P(faults,
-      DLAB_OUTAGES_FIELD(
+      DLAB_PLAN_FIELD(
           "Crashes, pauses and slowness of the job, which is node 0. After a crash it restores its last "
           "checkpoint. Faults end at `duration`.")),
     P(interval, DLAB_INTERVAL, .dflt = 2, .low = 0.1, .high = 60, .group = "Series"),

@@ -58,7 +58,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_stream_params *p = &((const params *)params_)->job;
-    return dlab_stream_check(p, err) ? err->code : dlab_outages_check(p->faults, 1, pool, err);
+    return dlab_stream_check(p, err) ? err->code : dlab_timeline_check(p->faults, 1, pool, err);
 }
 
 static const char *advice(const dlab_stream_params *p)
@@ -75,7 +75,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const dlab_stream_params *p = &((const params *)params_)->job;
     const char *sentence = advice(p);
-    if (dlab_outages_warn(p->faults, pool, p->duration, text, size)) return true;
+    if (dlab_timeline_warn(p->faults, p->duration, pool, text, size)) return true;
     return sentence != NULL && snprintf(text, size, "%s", sentence) > 0;
 }
 

@@ -16,7 +16,7 @@ typedef struct driver {
     int64_t next_checkpoint, next_crash, planned_crash, next_offset_commit;
     size_t offset, furthest; /* the separately committed offset (a planted bug); the largest offset read */
     int64_t samples, next_sample; /* next_sample: the next time for the timeline or the series */
-    dlab_outages outages;
+    dlab_fault_timeline *timeline;
     int64_t next_outage; /* the next crash of the fault plan */
     bool down;
     dlab_intervals intervals;
@@ -52,7 +52,7 @@ static void fill_row(driver *d, int64_t time)
     d->row.result_rate.num = (double)(j->m->results - d->results);
     d->row.queue_length = arrived > (int64_t)j->at.offset ? arrived - (int64_t)j->at.offset : 0;
     d->row.state_entries = j->at.live;
-    d->row.nodes_up = d->down ? 0 : dlab_outages_up(&d->outages, time);
+    d->row.nodes_up = d->down ? 0 : 1 - dlab_timeline_stopped(d->timeline, time);
     d->arrived = arrived;
     d->read = read;
     d->results = j->m->results;
@@ -83,14 +83,14 @@ static void draw_next_crash(driver *d)
         rate > 0 ? j->now + dlab_stream_ns(dlab_rng_exponential(&d->rng) / rate) : STREAM_NEVER;
     d->next_crash = random < j->duration ? random : STREAM_NEVER;
     if (d->planned_crash >= j->now && d->planned_crash < d->next_crash) d->next_crash = d->planned_crash;
-    d->next_outage = dlab_outages_crash(&d->outages, JOB_NODE, j->now, j->duration);
+    d->next_outage = dlab_timeline_next_crash(d->timeline, JOB_NODE, j->now, j->duration);
     if (d->next_outage < d->next_crash) d->next_crash = d->next_outage;
 }
 
 /* The time of the next checkpoint. A job that is paused takes it when it wakes. */
 static int64_t tick_after(const driver *d, int64_t time)
 {
-    return dlab_outages_done(&d->outages, JOB_NODE, (time / d->interval + 1) * d->interval, 0);
+    return dlab_timeline_done(d->timeline, JOB_NODE, (time / d->interval + 1) * d->interval, 0);
 }
 
 /* Make state, offset and the sink's transaction durable together. Nothing changes until `busy`, so the
@@ -116,7 +116,7 @@ static void crash(driver *d)
     j->pending.count = 0;
     const double bytes = (double)j->at.live * j->p->entry_size;
     const int64_t restart = d->next_crash == d->next_outage
-                                ? dlab_outages_done(&d->outages, JOB_NODE, j->now, 0) - j->now
+                                ? dlab_timeline_done(d->timeline, JOB_NODE, j->now, 0) - j->now
                                 : dlab_sample_wait(&d->restart, &d->rng);
     const double down = fmin(1e8, dlab_seconds(restart) + bytes / j->p->restore_rate);
     j->m->crashes++;
@@ -162,7 +162,7 @@ static void simulate(driver *d)
         const bool more = j->at.offset < j->log.count;
         const int64_t there = more ? j->log.rows[j->at.offset].arrival + d->shuffle : j->duration;
         const int64_t done =
-            dlab_outages_done(&d->outages, JOB_NODE, there > j->now ? there : j->now, more ? d->service : 0);
+            dlab_timeline_done(d->timeline, JOB_NODE, there > j->now ? there : j->now, more ? d->service : 0);
         const int64_t next = done < d->next_crash ? done : d->next_crash;
         if (d->next_offset_commit <= next) {
             d->offset = j->at.offset;
@@ -206,9 +206,12 @@ static void run_job(driver *d)
     dlab_stream(ctx, &d->rng, dlab_purpose_of("messaging.stream.crashes"), 0);
     if (j->status == DLAB_OK)
         j->status = dlab_intervals_open(&d->intervals, ctx, STREAM_SERIES_TABLE, j->p->interval, &d->row, 1);
-    if (j->status == DLAB_OK)
-        j->status =
-            dlab_outages_open(&d->outages, j->p->faults, nodes, DLAB_OUTAGES_ALL, j->p->duration, ctx);
+    const dlab_timeline_plan plan = { .faults = j->p->faults,
+                                      .nodes = 1,
+                                      .kinds = DLAB_KINDS_NODE,
+                                      .names = nodes,
+                                      .until = dlab_timeline_until(j->p->duration) };
+    if (j->status == DLAB_OK) j->status = dlab_timeline_open(&d->timeline, &plan, ctx);
     if (j->status != DLAB_OK) return;
     d->next_checkpoint = tick_after(d, 0);
     draw_next_crash(d);
@@ -256,7 +259,6 @@ int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_str
         dlab_stream_on_grid(p) && p->window_kind == STREAM_HOPPING ? dlab_ns(p->window_advance) : j->size;
     j->copies = (size_t)(j->size / j->advance) + 1;
     run_job(&d);
-    dlab_outages_close(&d.outages);
     free_arrays(j);
     m->recovery_time = m->crashes > 0 ? m->recovery_time / (double)m->crashes : NAN;
     m->restored_bytes = m->crashes > 0 ? m->restored_bytes / (double)m->crashes : NAN;

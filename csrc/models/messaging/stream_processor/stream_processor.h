@@ -14,7 +14,7 @@
 #define DISTLAB_MESSAGING_STREAM_PROCESSOR_STREAM_PROCESSOR_H
 #include <distlab/vocabulary.h>
 
-#include "components/outages/outages.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 #define STREAM_OPERATIONS(X)           \
     X(STREAM_COUNT, "count")           \

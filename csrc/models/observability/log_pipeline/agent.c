@@ -5,7 +5,7 @@ static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
 
 static int64_t free_lines(const dlab_log_agent *a)
 {
-    if (a->nodes[LOG_PIPELINE_AGENT].crashes > 0) return 0;
+    if (a->nodes[LOG_PIPELINE_AGENT].crashed) return 0;
     return (int64_t)(a->p->agent_buffer / a->p->line_size) - a->buffered;
 }
 
@@ -70,7 +70,7 @@ static double last_retry(const dlab_log_agent *a, const dlab_log_batch *b)
     const bool planned =
         a->now >= a->p->backend_down_at && a->now < a->p->backend_down_at + a->p->backend_down_for;
     const double down_since = fmin(planned ? a->p->backend_down_at : INFINITY,
-                                   a->nodes[LOG_PIPELINE_STORE].crashes > 0 ? a->store_crashed_at : INFINITY);
+                                   a->nodes[LOG_PIPELINE_STORE].crashed ? a->store_crashed_at : INFINITY);
     const double first_try = fmax(floor(b->read_at) + 1, down_since);
     return first_try + (double)a->p->flush_retries * a->p->flush_retry_wait;
 }
@@ -90,7 +90,7 @@ void dlab_log_agent_advance(dlab_log_agent *a, double time)
     dlab_log_batch *oldest = a->head;
     for (;;) {
         const bool planned = a->now >= down_at && a->now < up_at;
-        const bool down = planned || a->nodes[LOG_PIPELINE_STORE].crashes > 0;
+        const bool down = planned || a->nodes[LOG_PIPELINE_STORE].crashed;
         const bool impatient = down && a->p->flush_retries >= 0;
         if (impatient && a->buffered > 0) oldest = first_buffered(oldest);
         const double gives_up = impatient && a->buffered > 0 ? last_retry(a, oldest) : INFINITY;
@@ -104,19 +104,19 @@ void dlab_log_agent_advance(dlab_log_agent *a, double time)
             const double change = planned ? up_at : a->now < down_at ? down_at : INFINITY;
             const double before = a->now;
             a->now = fmin(fmin(time, change), fmin(gives_up, expires));
-            if (!down && a->nodes[LOG_PIPELINE_AGENT].crashes == 0) send_for(a, a->now - before);
+            if (!down && !a->nodes[LOG_PIPELINE_AGENT].crashed) send_for(a, a->now - before);
         } else {
             return;
         }
     }
 }
 
-void dlab_log_agent_apply_fault(dlab_log_agent *a, const dlab_faults *faults, const dlab_fault *fault,
-                                bool begins)
+void dlab_log_agent_apply_fault(dlab_log_agent *a, uint32_t node, dlab_node_state state)
 {
-    const bool changed = dlab_node_faults_apply(&a->nodes[fault->blow.victim], faults, fault, begins);
-    if (!changed || !begins) return;
-    if (fault->blow.victim == LOG_PIPELINE_STORE) {
+    const bool crashes = state.crashed && !a->nodes[node].crashed;
+    a->nodes[node] = state;
+    if (!crashes) return;
+    if (node == LOG_PIPELINE_STORE) {
         a->store_crashed_at = a->now;
         return;
     }

@@ -6,7 +6,6 @@
  * a chunk, which is abandoned when its last retry fails. */
 #ifndef DISTLAB_OBSERVABILITY_LOG_PIPELINE_AGENT_H
 #define DISTLAB_OBSERVABILITY_LOG_PIPELINE_AGENT_H
-#include "engine/sim/node_faults.h"
 #include "models/observability/log_pipeline/log_pipeline.h"
 
 /* The lines of one request. */
@@ -27,16 +26,15 @@ typedef struct dlab_log_agent {
     dlab_log_batch *head, *tail, *reading, *fresh;
     int64_t buffered, unread;
     double now, progress, file_bytes; /* progress: the part of the next line that has been sent */
-    dlab_node_faults nodes[LOG_PIPELINE_NODES];
+    dlab_node_state nodes[LOG_PIPELINE_NODES];
     double store_crashed_at; /* the start of the store's current crash */
 } dlab_log_agent;
 
 /* Send, read and lose lines until this time. */
 void dlab_log_agent_advance(dlab_log_agent *a, double time);
 
-/* Let a fault begin or end at the agent's current time. */
-void dlab_log_agent_apply_fault(dlab_log_agent *a, const dlab_faults *faults, const dlab_fault *fault,
-                                bool begins);
+/* Bring a node into a new state at the agent's current time. */
+void dlab_log_agent_apply_fault(dlab_log_agent *a, uint32_t node, dlab_node_state state);
 
 /* Hand over the lines that a request has kept, at the agent's current time. */
 void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *batch);

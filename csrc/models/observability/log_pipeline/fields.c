@@ -219,7 +219,7 @@ const dlab_table dlab_log_pipeline_tables[] = {
 
 int dlab_log_pipeline_check(const dlab_log_pipeline_params *p, const dlab_pool *pool, dlab_error *err)
 {
-    if (dlab_faults_check_plan(p->faults, LOG_PIPELINE_NODES, pool, err)) return err->code;
+    if (dlab_timeline_check(p->faults, LOG_PIPELINE_NODES, pool, err)) return err->code;
     if (p->agent_buffer < p->line_size)
         return dlab_fail(err, DLAB_ERANGE, "agent_buffer = %g bytes must hold at least one line of %g bytes",
                          p->agent_buffer, p->line_size);

@@ -6,8 +6,9 @@
  * follow from the rates (theory.c). */
 #ifndef DISTLAB_OBSERVABILITY_LOG_PIPELINE_LOG_PIPELINE_H
 #define DISTLAB_OBSERVABILITY_LOG_PIPELINE_LOG_PIPELINE_H
-#include <distlab/faults.h>
 #include <distlab/vocabulary.h>
+
+#include "components/fault_timeline/fault_timeline.h"
 
 #define LOG_PIPELINE_SAMPLERS(X)          \
     X(LOG_PIPELINE_BY_REQUEST, "request") \

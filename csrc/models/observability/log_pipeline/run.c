@@ -1,7 +1,6 @@
 /* One host: its requests, the sampler, the agent, and what the store makes of the lines. See
  * log_pipeline.h. */
 #include <distlab/real.h>
-#include <distlab/scheduler.h>
 
 #include "models/observability/log_pipeline/agent.h"
 #include "engine/containers/bisect.h"
@@ -23,43 +22,22 @@ typedef struct host {
     int64_t second, second_count, received;
     bool by_line;
     dlab_rng arrivals, sampler, content;
-    dlab_faults faults;
-    dlab_scheduler fault_events;
+    dlab_fault_cursor faults;
 } host;
-
-enum { FAULT_BEGINS, FAULT_ENDS };
-static size_t event_process(const dlab_event *e) { return (size_t)e->a; }
-
-static int64_t fault_time(void *self) { return ((host *)self)->fault_events.now; }
-
-static int schedule_fault(void *self, int64_t time, bool ends, uint32_t node, size_t process)
-{
-    host *h = self;
-    const dlab_event e = { time, ends ? FAULT_ENDS : FAULT_BEGINS, node, process, 0 };
-    (void)dlab_schedule(&h->fault_events, &e, 0);
-    return h->ctx->err.code;
-}
-
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
-{
-    dlab_log_agent_apply_fault(&((host *)self)->agent, faults, fault, begins);
-    return DLAB_OK;
-}
 
 /* Advance the agent through the faults that begin or end until this time. */
 static int advance_agent(host *h, double time)
 {
-    for (dlab_event e; h->p->faults.count > 0 && dlab_next(&h->fault_events, dlab_ns(time), &e);) {
+    for (dlab_fault_change change;
+         h->faults.due != INT64_MAX && dlab_cursor_next(&h->faults, dlab_ns(time), &change);) {
         /* A fault ends just before a retry at the same time, which therefore succeeds. */
-        const double at = fmin(time, dlab_seconds(e.time));
-        dlab_log_agent_advance(&h->agent, e.kind == FAULT_ENDS ? nextafter(at, 0) : at);
+        const double at = fmin(time, dlab_seconds(change.time));
+        dlab_log_agent_advance(&h->agent, change.begins ? at : nextafter(at, 0));
         h->agent.now = fmax(h->agent.now, at);
-        if ((e.kind == FAULT_ENDS ? dlab_faults_end : dlab_faults_begin)(&h->faults, event_process(&e)) ||
-            dlab_step(h->ctx, 1))
-            return h->ctx->err.code;
+        dlab_log_agent_apply_fault(&h->agent, change.node, dlab_cursor_state(&h->faults, change.node));
     }
     dlab_log_agent_advance(&h->agent, time);
-    return DLAB_OK;
+    return h->ctx->err.code;
 }
 
 static int64_t some_of(dlab_rng *rng, int64_t n, double p)
@@ -208,25 +186,14 @@ static int finish(host *h)
     return dlab_log_pipeline_price(h->p, &m->bill, h->ctx);
 }
 
-static const char *node_name(void *self, uint32_t node)
-{
-    (void)self;
-    return node == LOG_PIPELINE_STORE ? "store" : "agent";
-}
-
 static int simulate(host *h, double length)
 {
-    const dlab_fault_host nodes = { .self = h,
-                                    .ctx = h->ctx,
-                                    .name = h->ctx->model->name,
-                                    .nodes = LOG_PIPELINE_NODES,
-                                    .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_SLOW,
-                                    .now = fault_time,
-                                    .at = schedule_fault,
-                                    .strike = strike,
-                                    .node_name = node_name };
-    if (h->p->faults.count > 0 && dlab_faults_open(&h->faults, h->p->faults, NULL, 0, &nodes))
-        return h->ctx->err.code;
+    const dlab_node_group names[] = { { "agent", 1 }, { "store", 1 }, { NULL, 0 } };
+    const dlab_timeline_plan plan = { .faults = h->p->faults,
+                                      .nodes = LOG_PIPELINE_NODES,
+                                      .kinds = DLAB_KINDS_CRASH | 1u << DLAB_FAULT_SLOW,
+                                      .names = names };
+    if (dlab_cursor_open_plan(&h->faults, &plan, h->ctx)) return h->ctx->err.code;
     for (size_t i = 0; i < dlab_log_pipeline_phases(h->p); i++) {
         const dlab_log_pipeline_phase phase = dlab_log_pipeline_phase_at(h->p, h->ctx->pool, i);
         for (double time = phase.begin; phase.rate > 0;) {
@@ -246,7 +213,7 @@ int dlab_log_pipeline_run(const dlab_log_pipeline_params *p, dlab_log_pipeline_b
     h.agent = (dlab_log_agent){ .p = p,
                                 .m = m,
                                 .drops_count_as_sent = bugs.drops_count_as_sent,
-                                .nodes = { DLAB_NO_FAULTS, DLAB_NO_FAULTS } };
+                                .nodes = { DLAB_HEALTHY_NODE, DLAB_HEALTHY_NODE } };
     h.by_line = p->sample_by == LOG_PIPELINE_BY_LINE || bugs.samples_lines;
     dlab_stream(ctx, &h.arrivals, dlab_purpose_of("observability.logs.requests"), 0);
     dlab_stream(ctx, &h.sampler, dlab_purpose_of("observability.logs.sampler"), 0);
@@ -258,8 +225,5 @@ int dlab_log_pipeline_run(const dlab_log_pipeline_params *p, dlab_log_pipeline_b
         (h.seconds = dlab_alloc(ctx, (size_t)h.second_count, sizeof(dlab_log_pipeline_second))) == NULL)
         return ctx->err.code;
 
-    dlab_scheduler_open(&h.fault_events, ctx->arena.memory, &ctx->err);
-    (void)simulate(&h, length);
-    dlab_scheduler_close(&h.fault_events);
-    return ctx->err.code;
+    return simulate(&h, length);
 }

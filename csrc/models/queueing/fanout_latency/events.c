@@ -150,8 +150,8 @@ static int start(events *v, uint32_t index, uint64_t id)
     s->serving = id;
     c->state = IN_SERVICE;
     c->start = v->scheduler.now;
-    if (v->f->faults.nodes > 0) {
-        const dlab_node_work work = dlab_fault_timeline_work(&v->f->faults, index, c->start, c->service);
+    if (v->f->faults != NULL) {
+        const dlab_node_work work = dlab_timeline_attempt(v->f->faults, index, c->start, c->service);
         c->service = work.end - c->start;
         c->fails = work.failed;
         if (work.start < 0 && c->service == 0) c->start = -1; /* the server is down already */

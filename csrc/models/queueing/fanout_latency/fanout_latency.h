@@ -95,7 +95,7 @@ typedef struct dlab_fanout {
     /* service times of calls, of copies and common ones; which calls take the common one */
     dlab_rng first, second, common, coin;
     bool common_per_call, copies_are_free; /* planted bugs */
-    dlab_fault_timeline faults;
+    dlab_fault_timeline *faults;
     dlab_fanout_request *requests; /* of the whole run; NULL: there is no series */
 } dlab_fanout;
 

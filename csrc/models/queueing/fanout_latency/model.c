@@ -70,8 +70,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_fanout_params *p = &((const params *)params_)->fanout;
-    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = p->fanout * p->replicas };
-    if (dlab_fault_timeline_check(&plan, pool, err)) return err->code;
+    if (dlab_timeline_check(p->faults, p->fanout * p->replicas, pool, err)) return err->code;
     if (p->wait_for > p->fanout)
         return dlab_fail(err, DLAB_EINVAL, "wait_for = %lld is above fanout = %lld: a call has one reply",
                          (long long)p->wait_for, (long long)p->fanout);

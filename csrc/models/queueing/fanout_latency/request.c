@@ -42,10 +42,13 @@ int dlab_fanout_open(dlab_fanout *f, const dlab_fanout_params *p, dlab_fanout_me
     dlab_stream(ctx, &f->common, dlab_purpose_of("queueing.fanout.common"), 0);
     dlab_stream(ctx, &f->coin, dlab_purpose_of("queueing.fanout.coin"), 0);
     if (p->utilisation > 0) {
-        const dlab_timeline_plan plan = { .faults = p->faults, .nodes = p->fanout * p->replicas };
+        const dlab_timeline_plan plan = { .faults = p->faults,
+                                          .nodes = p->fanout * p->replicas,
+                                          .kinds = DLAB_KINDS_NODE,
+                                          .pauses_must_end = true };
         if (dlab_wants(ctx, DLAB_FANOUT_SERIES_TABLE))
             f->requests = dlab_alloc(ctx, (size_t)p->jobs, sizeof *f->requests);
-        if (ctx->err.code || dlab_fault_timeline_open(&f->faults, &plan, ctx)) return ctx->err.code;
+        if (ctx->err.code || dlab_timeline_open(&f->faults, &plan, ctx)) return ctx->err.code;
     }
     return dlab_sampler_init(&f->service, &p->service, ctx->pool, 0, &ctx->arena, &ctx->err);
 }

@@ -16,11 +16,7 @@ void dlab_fanout_note(dlab_fanout *f, int64_t number, int64_t arrival, const int
 
 static int64_t servers_up(dlab_fanout *f, int64_t time)
 {
-    int64_t up = f->calls * f->p->replicas;
-    for (uint32_t node = 0; node < f->faults.nodes; node++)
-        up -= !dlab_node_is_up(dlab_fault_timeline_at(&f->faults, node, time));
-    (void)dlab_step(f->ctx, f->faults.nodes / 32);
-    return up;
+    return f->calls * f->p->replicas - dlab_timeline_stopped(f->faults, time);
 }
 
 int dlab_fanout_emit_series(dlab_fanout *f)

@@ -270,38 +270,40 @@ static int fail_all(simulation *v, station *s)
 
 static int plan_fault(simulation *v)
 {
-    if (v->faults.next != INT64_MAX)
-        (void)dlab_schedule(&v->events, &(dlab_event){ .time = v->faults.next, .kind = FAULT }, 0);
+    if (v->faults.due != INT64_MAX)
+        (void)dlab_schedule(&v->events, &(dlab_event){ .time = v->faults.due, .kind = FAULT }, 0);
     return v->ctx->err.code;
 }
 
-/* A fault begins or ends: bring each station that it concerns into its new state. */
-static int change_stations(simulation *v)
+/* A fault begins or ends: bring its station into the new state. */
+static int change_station(simulation *v)
 {
-    if (dlab_fault_timeline_advance(&v->faults)) return v->ctx->err.code;
-    for (int k = 0; k < v->net->stations; k++) {
-        const dlab_node_state state = dlab_fault_timeline_latest(&v->faults, (uint32_t)k);
-        station *s = &v->stations[k];
-        if (state.since < v->events.now) continue;
-        update(v, k);
-        s->pace = dlab_node_is_up(state) ? 1 / state.slow : 0;
-        s->crashed = state.crashed;
-        if ((s->crashed && fail_all(v, s)) || plan_departure(v, k)) return v->ctx->err.code;
-    }
+    dlab_fault_change change;
+    if (!dlab_cursor_next(&v->faults, v->events.now, &change)) return v->ctx->err.code;
+    const dlab_node_state state = dlab_cursor_state(&v->faults, change.node);
+    const int k = (int)change.node;
+    station *s = &v->stations[k];
+    update(v, k);
+    s->pace = dlab_node_is_up(state) ? 1 / state.slow : 0;
+    s->crashed = state.crashed;
+    if ((s->crashed && fail_all(v, s)) || plan_departure(v, k)) return v->ctx->err.code;
     return plan_fault(v);
 }
 
 static int open_faults(simulation *v)
 {
-    const dlab_timeline_plan plan = {
-        .faults = v->how->faults, .nodes = v->net->stations, .until = v->until, .names = v->names
-    };
+    dlab_node_group names[DLAB_QUEUEING_NETWORK_STATIONS_MAX + 1];
+    names[v->net->stations] = (dlab_node_group){ NULL, 0 };
+    const dlab_timeline_plan plan = { .faults = v->how->faults,
+                                      .nodes = v->net->stations,
+                                      .kinds = DLAB_KINDS_NODE,
+                                      .names = names,
+                                      .until = v->until };
     for (int k = 0; k < v->net->stations; k++) {
-        const char *name = v->net->station[k].name.text;
-        v->names[k] = *name != '\0' ? name : NULL;
+        names[k] = (dlab_node_group){ v->net->station[k].name.text, 1 };
         v->stations[k].pace = 1;
     }
-    return dlab_fault_timeline_open(&v->faults, &plan, v->ctx) ? v->ctx->err.code : plan_fault(v);
+    return dlab_cursor_open_plan(&v->faults, &plan, v->ctx) ? v->ctx->err.code : plan_fault(v);
 }
 
 /* Emit the intervals of the series that end by this time. */
@@ -369,7 +371,7 @@ static int one_event(simulation *v)
     if (!dlab_next(&v->events, INT64_MAX, &e)) return DLAB_CHECK(&v->ctx->err, v->ctx->err.code != DLAB_OK);
     if (e.time >= v->intervals.end && emit_intervals(v, e.time)) return v->ctx->err.code;
     switch (e.kind) {
-    case FAULT: return change_stations(v);
+    case FAULT: return change_station(v);
     case SEND: return send(v, e.node);
     case LEAVE: return leave(v, (int)e.node);
     default: return pause(v, e.kind == PAUSE);

@@ -50,8 +50,7 @@ typedef struct simulation {
     dlab_rng service_rng, think_rng, route_rng, pause_rng;
     int64_t awaited; /* jobs in the network that fell due in time to be measured */
     bool paused, overloaded;
-    dlab_fault_timeline faults;
-    const char *names[DLAB_QUEUEING_NETWORK_STATIONS_MAX]; /* of the stations, for faults */
+    dlab_fault_cursor faults;
     dlab_intervals intervals;
     dlab_queueing_network_interval row;
 } simulation;

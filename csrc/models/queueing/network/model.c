@@ -165,12 +165,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_timeline_plan plan = { .faults = p->faults,
-                                      .nodes = p->net.stations.count > 0 ? p->net.stations.count : 1,
-                                      .until = DLAB_TIME_MAX };
     if (p->method == METHOD_EXACT && p->faults.count > 0)
         return dlab_fail(err, DLAB_EINVAL, "faults have no closed form; use method=simulation");
-    if (dlab_fault_timeline_check(&plan, pool, err)) return err->code;
+    if (dlab_timeline_check(p->faults, p->net.stations.count > 0 ? p->net.stations.count : 1, pool, err))
+        return err->code;
     if (p->method == METHOD_EXACT && p->pause.kind >= 0)
         return dlab_fail(err, DLAB_EINVAL, "pauses have no closed form; use method=simulation");
     if (p->method == METHOD_EXACT && p->net.load == DLAB_QUEUEING_NETWORK_SKIPPING)
@@ -249,6 +247,7 @@ static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
+    if (dlab_timeline_warn(p->faults, p->duration, pool, text, size)) return true;
     if (p->method == METHOD_SIMULATION && p->net.load != DLAB_QUEUEING_NETWORK_SKIPPING &&
         warn_of_filling(p, pool, text, size))
         return true;

@@ -138,17 +138,16 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_timeline_plan plan = { .faults = p->faults,
-                                      .nodes = p->traffic.servers,
-                                      .until = DLAB_TIME_MAX };
-    if (dlab_traffic_check(&p->traffic, err) || dlab_fault_timeline_check(&plan, pool, err)) return err->code;
+    if (dlab_traffic_check(&p->traffic, err) || dlab_timeline_check(p->faults, p->traffic.servers, pool, err))
+        return err->code;
     return dlab_sketch_check(&p->sketch, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    (void)pool;
+    if (dlab_timeline_warn(p->faults, dlab_seconds(dlab_traffic_faults_end(&p->traffic)), pool, text, size))
+        return true;
     if (!p->corrected || p->traffic.load == DLAB_SEND_SKIPPING) return false;
     (void)snprintf(text, size,
                    "corrected adds requests that a waiting client left out, but with load = %s none are left "

@@ -274,7 +274,7 @@ static int64_t capacity_of(const dlab_station *s) { return s->capacity > 0 ? s->
 
 static int plan_fault(events *v)
 {
-    const int64_t next = v->faults->timeline.next;
+    const int64_t next = v->faults->cursor.due;
     return next == INT64_MAX ? DLAB_OK : schedule(v, next, DLAB_EVENT_FAULT, 0);
 }
 

@@ -90,8 +90,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
             err, DLAB_EINVAL,
             "method = recursion needs discipline = fifo, load = open, and neither patience, drops, "
             "pauses, faults nor classes; use auto or events");
-    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = p->station.servers };
-    if (dlab_fault_timeline_check(&plan, pool, err)) return err->code;
+    if (dlab_timeline_check(p->faults, p->station.servers, pool, err)) return err->code;
     return dlab_station_check(&p->station, pool, err);
 }
 

@@ -5,13 +5,16 @@ dlab_server_faults *dlab_server_faults_open(dlab_servers *f, dlab_ref plan)
 {
     dlab_ctx *ctx = f->ctx;
     dlab_server_faults *s = dlab_alloc(ctx, 1, sizeof *s);
-    const dlab_timeline_plan timeline = { .faults = plan, .nodes = f->servers };
-    if (s == NULL || dlab_fault_timeline_open(&s->timeline, &timeline, ctx)) return NULL;
+    const dlab_timeline_plan timeline = {
+        .faults = plan, .nodes = f->servers, .kinds = DLAB_KINDS_NODE, .pauses_must_end = true
+    };
+    if (s == NULL || dlab_cursor_open_plan(&s->cursor, &timeline, ctx)) return NULL;
     s->servers = f;
+    s->count = f->servers;
     s->slots = dlab_alloc(ctx, f->servers, sizeof *s->slots);
     s->fresh = dlab_alloc(ctx, f->servers, sizeof *s->fresh);
     if (s->slots == NULL || s->fresh == NULL) return NULL;
-    for (uint32_t i = 0; i < f->servers; i++) s->slots[i].state.slow = 1;
+    for (uint32_t i = 0; i < f->servers; i++) s->slots[i].state = DLAB_HEALTHY_NODE;
     return s;
 }
 
@@ -26,9 +29,9 @@ static void stretch_rest(dlab_job *job, double factor)
 static int assign_server(dlab_server_faults *s, dlab_job *job)
 {
     while (s->slots[s->turn].job != NULL || !dlab_node_is_up(s->slots[s->turn].state))
-        s->turn = (s->turn + 1) % s->timeline.nodes;
+        s->turn = (s->turn + 1) % s->count;
     dlab_server_slot *slot = &s->slots[s->turn];
-    s->turn = (s->turn + 1) % s->timeline.nodes;
+    s->turn = (s->turn + 1) % s->count;
     slot->job = job;
     slot->number = job->number;
     if (slot->state.slow == 1) return DLAB_OK;
@@ -43,7 +46,7 @@ int dlab_server_faults_follow(dlab_server_faults *s)
     if (f->shares) return DLAB_OK;
     const uint32_t count = f->in_service;
     for (uint32_t k = 0; k < count; k++) s->fresh[k] = f->serving[k];
-    for (dlab_server_slot *slot = s->slots; slot < s->slots + s->timeline.nodes; slot++) {
+    for (dlab_server_slot *slot = s->slots; slot < s->slots + s->count; slot++) {
         dlab_job *const job = slot->job;
         if (job == NULL || slot->state.paused) continue;
         const bool same = job->number == slot->number;
@@ -56,14 +59,14 @@ int dlab_server_faults_follow(dlab_server_faults *s)
     }
     for (uint32_t k = 0; k < count; k++)
         if (s->fresh[k] != NULL && assign_server(s, s->fresh[k])) return f->ctx->err.code;
-    return dlab_step(f->ctx, s->timeline.nodes / 128);
+    return dlab_step(f->ctx, s->count / 128);
 }
 
 static int share_survivors(dlab_server_faults *s)
 {
     uint32_t up = 0;
     double speeds = 0;
-    for (const dlab_server_slot *slot = s->slots; slot < s->slots + s->timeline.nodes; slot++) {
+    for (const dlab_server_slot *slot = s->slots; slot < s->slots + s->count; slot++) {
         if (!dlab_node_is_up(slot->state)) continue;
         up++;
         speeds += 1 / slot->state.slow;
@@ -74,10 +77,10 @@ static int share_survivors(dlab_server_faults *s)
 int dlab_server_faults_change(dlab_server_faults *s)
 {
     dlab_servers *f = s->servers;
-    if (dlab_fault_timeline_advance(&s->timeline)) return f->ctx->err.code;
-    dlab_server_slot *slot = &s->slots[s->timeline.struck];
-    const dlab_node_state was = slot->state,
-                          is = dlab_fault_timeline_latest(&s->timeline, s->timeline.struck);
+    dlab_fault_change next;
+    if (!dlab_cursor_next(&s->cursor, s->cursor.due, &next) || f->ctx->err.code) return f->ctx->err.code;
+    dlab_server_slot *slot = &s->slots[next.node];
+    const dlab_node_state was = slot->state, is = dlab_cursor_state(&s->cursor, next.node);
     dlab_job *const job = slot->job;
     slot->state = is;
     s->crashed = s->crashed + is.crashed - was.crashed;

@@ -16,11 +16,11 @@ typedef struct dlab_server_slot {
 
 typedef struct dlab_server_faults {
     dlab_servers *servers;
-    dlab_fault_timeline timeline;
+    dlab_fault_cursor cursor;
     dlab_server_slot *slots;
-    dlab_job **fresh; /* jobs in service whose server is not noted yet */
-    dlab_job *failed; /* the job of the server that has just crashed */
-    uint32_t turn, crashed;
+    dlab_job **fresh;              /* jobs in service whose server is not noted yet */
+    dlab_job *failed;              /* the job of the server that has just crashed */
+    uint32_t count, turn, crashed; /* count: of the slots */
 } dlab_server_faults;
 
 /* Open the plan of a station whose servers are idle; NULL with the context's error set. */
@@ -29,7 +29,7 @@ dlab_server_faults *dlab_server_faults_open(dlab_servers *servers, dlab_ref plan
 /* After an event: free the servers whose jobs are gone, and give each job that has started a server. */
 int dlab_server_faults_follow(dlab_server_faults *faults);
 
-/* Begin or end the fault that is due at timeline.next. A server may be free afterwards. */
+/* Begin or end the fault that is due at cursor.due. A server may be free afterwards. */
 int dlab_server_faults_change(dlab_server_faults *faults);
 
 /* Remove and return a job that the latest change has ended; NULL if no more are left. */
@@ -37,7 +37,7 @@ dlab_job *dlab_server_faults_take_failed(dlab_server_faults *faults);
 
 static inline bool dlab_server_faults_all_crashed(const dlab_server_faults *faults)
 {
-    return faults->crashed == faults->timeline.nodes;
+    return faults->crashed == faults->count;
 }
 
 #endif

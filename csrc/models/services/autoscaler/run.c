@@ -15,7 +15,8 @@ typedef struct loop {
     double crests, first_crest, last_crest; /* changes from growing to shrinking: their number and times */
     bool growing;
     double checked_at, checked_ended, checked_good; /* time and totals at the end of the last interval */
-    dlab_fault_timeline faults;
+    dlab_fault_cursor faults;
+    uint32_t nodes; /* that faults can strike; 0: there is no plan */
 } loop;
 
 static int64_t earlier(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -28,8 +29,8 @@ static int64_t count_down(const loop *l, double *slow)
 {
     int64_t down = 0;
     double speeds = 0;
-    for (uint32_t node = 0; node < l->faults.nodes && node < l->scaling.ready; node++) {
-        const dlab_node_state state = dlab_fault_timeline_latest(&l->faults, node);
+    for (uint32_t node = 0; node < l->nodes && node < l->scaling.ready; node++) {
+        const dlab_node_state state = dlab_cursor_state(&l->faults, node);
         if (dlab_node_is_up(state)) speeds += 1 / state.slow;
         else down++;
     }
@@ -141,11 +142,11 @@ static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
                   interval = dlab_ns(f->interval);
     for (int64_t now = 0, interval_end = interval; now < last;) {
         int64_t end = earlier(earlier(now + step, last), earlier(interval_end, l->scaling.due));
-        while (l->faults.next <= now) (void)dlab_fault_timeline_advance(&l->faults);
-        end = earlier(end, l->faults.next);
+        dlab_cursor_seek(&l->faults, now);
+        end = earlier(end, l->faults.due);
         const double rate = dlab_autoscaler_demand_rate(&l->demand, now, &end);
         const int64_t serving = l->scaling.ready + (bugs.starting_serve ? l->scaling.starting : 0);
-        if (ctx->err.code || dlab_step(ctx, 1 + l->faults.nodes / 256) ||
+        if (ctx->err.code || dlab_step(ctx, 1 + l->nodes / 256) ||
             advance(l, rate, serving, (double)end / 1e9))
             return ctx->err.code;
         now = end;
@@ -170,8 +171,10 @@ int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dla
     const bool grows = f->scaler.autoscaler != DLAB_SCALER_NONE && f->scaler.max_replicas > first;
     const dlab_timeline_plan plan = { .faults = f->faults,
                                       .nodes = grows ? f->scaler.max_replicas : first,
+                                      .kinds = DLAB_KINDS_NODE,
                                       .until = dlab_ns(f->duration) };
-    if (dlab_fault_timeline_open(&l.faults, &plan, ctx) ||
+    l.nodes = f->faults.count > 0 ? (uint32_t)plan.nodes : 0;
+    if (dlab_cursor_open_plan(&l.faults, &plan, ctx) ||
         dlab_scaling_open(&l.scaling, &f->scaler, first, f->workers, ctx) ||
         dlab_intervals_open(&l.intervals, ctx, DLAB_AUTOSCALER_FLEET_TABLE, f->interval, &l.row, 1))
         return ctx->err.code;

@@ -122,7 +122,7 @@ typedef struct store {
     double followers; /* of the most popular author */
     DLAB_TYPED_ROWS(store_chunk) chunks; /* in order of position */
     DLAB_POOL(store_request) requests;
-    dlab_fault_timeline faults;
+    dlab_fault_timeline *faults;
 } store;
 
 static inline store_chunk *chunk_at(const store *s, size_t i) { return s->chunks.rows + i; }

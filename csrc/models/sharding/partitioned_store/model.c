@@ -51,16 +51,15 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_partitioned_store_params *p = &((const params *)params_)->store;
-    const dlab_timeline_plan plan = { .faults = p->faults,
-                                      .nodes = p->shards + (p->change > 0 ? p->change : 0),
-                                      .until = DLAB_TIME_MAX };
-    return dlab_partitioned_store_check(p, err) ? err->code : dlab_fault_timeline_check(&plan, pool, err);
+    return dlab_partitioned_store_check(p, err)
+               ? err->code
+               : dlab_timeline_check(p->faults, p->shards + (p->change > 0 ? p->change : 0), pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_partitioned_store_params *p = &((const params *)params_)->store;
-    (void)pool;
+    if (dlab_timeline_warn(p->faults, p->duration, pool, text, size)) return true;
     if (p->split_hot && p->sample_fraction == 0)
         return snprintf(text, size, "split_hot splits nothing with sample_fraction = 0") > 0;
     const double follows =

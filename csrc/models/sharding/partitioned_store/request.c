@@ -15,8 +15,8 @@ int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng, boo
     int64_t *free_at = &s->shards[shard].free_at;
     if (*free_at < s->scheduler.now) *free_at = s->scheduler.now;
     const int64_t takes = dlab_ns(dlab_rng_exponential(rng) / s->p->node_rate);
-    if (s->faults.nodes == 0) return *free_at = dlab_later(*free_at, takes);
-    const dlab_node_work work = dlab_fault_timeline_work(&s->faults, shard, *free_at, takes);
+    if (s->faults == NULL) return *free_at = dlab_later(*free_at, takes);
+    const dlab_node_work work = dlab_timeline_attempt(s->faults, shard, *free_at, takes);
     *failed |= work.failed;
     return *free_at = work.end;
 }
@@ -66,7 +66,7 @@ static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uin
     } else {
         c->recent[c->calls++ % RECENT] = position;
         s->shards[shard].puts += request_at(s, id)->kind == REQUEST_WRITE;
-        const bool up = s->faults.nodes == 0 || !dlab_fault_timeline_at(&s->faults, shard, now).crashed;
+        const bool up = s->faults == NULL || !dlab_timeline_state(s->faults, shard, now).crashed;
         if (up && call == CALL_GET) dlab_partitioned_store_get(s, shard, position);
         if (up && call == CALL_PUT) dlab_partitioned_store_put(s, shard, c, position);
         serve(s, request_at(s, id), shard);

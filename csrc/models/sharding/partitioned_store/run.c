@@ -29,8 +29,10 @@ static int begin(store *s)
     s->cached = dlab_alloc(ctx, (size_t)p->cache_size + 1, sizeof *s->cached);
     s->fetched = dlab_alloc(ctx, (size_t)p->clients * (p->scheme == STORE_DIRECTORY ? s->blocks : 1),
                             sizeof *s->fetched);
-    const dlab_timeline_plan plan = { .faults = p->faults, .nodes = s->shard_count, .until = s->until };
-    if (ctx->err.code || dlab_fault_timeline_open(&s->faults, &plan, ctx) ||
+    const dlab_timeline_plan plan = {
+        .faults = p->faults, .nodes = s->shard_count, .kinds = DLAB_KINDS_NODE, .until = s->until
+    };
+    if (ctx->err.code || dlab_timeline_open(&s->faults, &plan, ctx) ||
         dlab_zipf_init(&s->zipf, p->keys, p->zipf, &ctx->err) || dlab_partitioned_store_open_map(s))
         return ctx->err.code;
     if (p->layout == STORE_DOCUMENT || p->layout == STORE_WIDE_COLUMN)

@@ -47,7 +47,7 @@ def test_faults_end_with_the_input():
     found = run(faults="kind=crash, target=each, time=1", read_source="wait_for_version", retries=1000)
     assert (found.success_ratio, found.read_your_writes, found.violations) == (1, 0, 0)
     assert "replayed_mean" not in found.theory
-    with pytest.warns(dl.DistlabWarning, match="faults end with the input, at 4 s"):
+    with pytest.warns(dl.DistlabWarning, match="faults end at 4 s"):
         run(faults="kind=crash, node=0, time=5")
 
 
@@ -56,7 +56,7 @@ def test_faults_end_with_the_input():
     [
         ("kind=isolate, node=0", "knows no isolate"),
         ("kind=crash, node=4", "nodes are 0 .. 3"),
-        ("kind=crash, node=0, disk=lost", "must keep its disk"),
+        ("kind=crash, node=0, disk=lost", "no disks"),
     ],
 )
 def test_what_cannot_happen_is_refused(fault, words):

@@ -29,7 +29,8 @@ def test_the_timeline_of_a_plan_carries_out_the_same_freezes(load):
         "keep": "events",
     }
     plain = dl.run(MODEL, **frozen).tables["events"]
-    planned = dl.run(MODEL, **frozen, faults="kind=crash, node=0, time=1000s").tables["events"]
+    with pytest.warns(dl.DistlabWarning, match="comes too late"):
+        planned = dl.run(MODEL, **frozen, faults="kind=crash, node=0, time=1000s").tables["events"]
     for column in ("true_latency", "latency"):
         assert planned[column] == pytest.approx(plain[column], nan_ok=True)
 

@@ -85,7 +85,7 @@ def test_a_run_ends_although_no_server_restarts(load):
         ({"faults": "kind=pause, node=0, time=1"}, "needs a duration"),
         ({"faults": "kind=isolate, node=0, time=1", "servers": 2}, "only crash, pause, slow"),
         ({"faults": "kind=crash, node=1, time=1"}, "nodes are 0 .. 0"),
-        ({"faults": "kind=crash, node=0, time=1", "servers": 2000}, "at most 1024 nodes"),
+        ({"faults": "kind=crash, node=0, time=1, disk=lost"}, "no disks"),
         ({"faults": "kind=crash, node=0, time=1", "method": "recursion"}, "faults"),
     ],
 )

@@ -4,10 +4,10 @@
 static void change_worker(job *j, uint32_t worker)
 {
     job_worker *w = &j->workers[worker];
-    w->stopped = dlab_cursor_stops(&j->planned, worker);
-    if (w->task != NOBODY && dlab_cursor_has_fault(&j->planned, DLAB_KINDS_CRASH, worker))
-        dlab_dag_crash(j, worker);
-    dlab_dag_set_speed(j, worker, w->stopped ? 0 : 1 / dlab_cursor_slowdown(&j->planned, worker));
+    const dlab_node_state state = dlab_cursor_state(&j->planned, worker);
+    w->stopped = !dlab_node_is_up(state);
+    if (w->task != NOBODY && state.crashed) dlab_dag_crash(j, worker);
+    dlab_dag_set_speed(j, worker, w->stopped ? 0 : 1 / state.slow);
     if (w->stopped && w->idle) dlab_dag_set_idle(j, worker, false);
     else if (w->stopped || !w->parked) return;
     dlab_dag_release(j, worker);
@@ -16,7 +16,7 @@ static void change_worker(job *j, uint32_t worker)
 void dlab_dag_meet_faults(job *j)
 {
     for (dlab_fault_change change; dlab_cursor_next(&j->planned, j->scheduler.now, &change);)
-        change_worker(j, change.blow.victim);
+        change_worker(j, change.node);
 }
 
 /* Will a worker come back that the job waits for? */
@@ -25,7 +25,7 @@ static bool awaits_worker(const job *j)
     for (uint32_t k = 0; k < j->p->workers; k++) {
         const job_worker *w = &j->workers[k];
         const bool needed = w->task != NOBODY || w->own.first != NOBODY || j->now.idle.first == NOBODY;
-        if (w->stopped && needed && !dlab_cursor_stops_for_good(&j->planned, k)) return true;
+        if (w->stopped && needed && !dlab_cursor_state(&j->planned, k).stopped_for_good) return true;
     }
     return false;
 }

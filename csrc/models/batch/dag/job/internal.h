@@ -5,7 +5,7 @@
 #include <distlab/intervals.h>
 #include <distlab/scheduler.h>
 
-#include "components/fault_calendar/fault_calendar.h"
+#include "components/fault_timeline/fault_timeline.h"
 #include "engine/containers/heap.h"
 #include "engine/containers/index.h"
 #include "engine/containers/rows.h"

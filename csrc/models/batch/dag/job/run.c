@@ -81,7 +81,7 @@ static void simulate(job *j)
     dlab_event event;
     for (dlab_dag_advance(j); !j->ctx->err.code && j->now.ended < j->plan->count; dlab_dag_advance(j)) {
         if (dlab_peek(&j->scheduler) > j->scheduler.now) dlab_dag_dispatch(j);
-        if (j->planned.calendar != NULL) dlab_dag_await_fault(j);
+        if (j->planned.timeline != NULL) dlab_dag_await_fault(j);
         if (j->ctx->err.code || dlab_step(j->ctx, 1 + j->plan->count / 8)) return;
         if (!dlab_next(&j->scheduler, INT64_MAX, &event)) return;
         while (event.time > j->series.end && !j->ctx->err.code) close_intervals(j, j->series.end);
@@ -177,11 +177,10 @@ int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_m
     job j = { .p = p, .plan = plan, .m = m, .ctx = ctx };
     dlab_memory *memory = ctx->arena.memory;
     m->young_interval = p->crash_rate > 0 ? sqrt(2 * p->checkpoint_time / p->crash_rate) : NAN;
-    dlab_fault_calendar calendar;
-    if (!dlab_calendar_open(&calendar, plan->faults, p->workers, DLAB_KINDS_STOP | 1u << DLAB_FAULT_SLOW,
-                            ctx) &&
-        !dlab_cursor_open(&j.planned, &calendar))
-        open_job(&j);
+    const dlab_timeline_plan faults = { .faults = plan->faults,
+                                        .nodes = p->workers,
+                                        .kinds = DLAB_KINDS_NODE };
+    if (!dlab_cursor_open_plan(&j.planned, &faults, ctx)) open_job(&j);
     for (int64_t k = 0; k < p->jobs && !ctx->err.code; k++) {
         j.recording = k == 0;
         if (dlab_scheduler_open(&j.scheduler, memory, &ctx->err) == DLAB_OK) {
@@ -200,6 +199,5 @@ int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_m
     }
     dlab_rows_free(&j.tasks, memory);
     dlab_rows_free(&j.commits, memory);
-    dlab_calendar_close(&calendar);
     return ctx->err.code;
 }

@@ -1,4 +1,4 @@
-"""The calendar of a fault plan, through the models that read it."""
+"""The timeline of a fault plan, through the models that read it."""
 
 import numpy as np
 import pytest
@@ -48,11 +48,31 @@ def test_overlapping_faults_count_a_node_once_and_end_with_the_last():
     assert np.array_equal(series["nodes_up"][:5], [4, 3, 3, 3, 4])
 
 
+def test_a_plan_strikes_thousands_of_nodes():
+    how = {"nodes": 3000, "duration": 2, "warmup": 0, "crashes": 0, "keep": "views", "seed": 1}
+    run = dl.run("links.gossip_membership", **how, faults="kind=crash, node_name=2999, at=0.5s")
+    assert run.table("views")["running"][-1] == 2999
+    with pytest.raises(ValueError, match="split at most 1024 nodes"):
+        dl.run("links.gossip_membership", **how, faults="kind=partition, at=1s")
+
+
+@pytest.mark.parametrize(
+    "name",
+    ["clocks.physical", "links.failure_detector", "links.gossip_membership", "links.partition_probe",
+     "messaging.stream_processor", "observability.log_pipeline", "queueing.quantile_pipeline",
+     "services.autoscaler", "sharding.partitioned_store"],
+)  # fmt: skip
+def test_a_fault_after_the_end_is_named(name):
+    how = {**SHORT.get(name, {}), "seed": 1}
+    with pytest.warns(dl.DistlabWarning, match="row 0 of faults comes too late"):
+        dl.run(name, **how, faults="kind=crash, node=0, at=1e8")
+
+
 @pytest.mark.parametrize(
     ("name", "how", "text"),
     [
         ("batch.dag", {"faults": "kind=partition, time=1s"}, "knows no partition, only crash, pause, slow"),
-        ("batch.dag", {"faults": "kind=crash, node=0, time=1s", "workers": 2000}, "workers must be at most"),
+        ("batch.dag", {"faults": "kind=crash, node=0, time=1s", "workers": 70000}, "at most 65535 nodes"),
         ("batch.dag", {"faults": "kind=crash, target=each, rate=2, duration=0.5s"}, "lower their rate"),
         ("clocks.logical", {"faults": "kind=crash, node=4, time=1s"}, "nodes are 0 .. 3"),
         ("clocks.logical", {"faults": "kind=crash, node=0, time=1s, disk=lost"}, "no disks"),
