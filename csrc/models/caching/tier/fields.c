@@ -67,7 +67,7 @@ const dlab_field dlab_tier_fields[] = {
     DLAB_FIELD(fields_params, ttl_jitter, DLAB_SHARE, .high = 0.5, .when = EXPIRES,
                .doc = "Each lifetime is drawn uniformly within this share above and below the ttl."),
     DLAB_FIELD(fields_params, negative_ttl, SECONDS, DLAB_OFF(0), .low = 1, .high = 60,
-               .when = "absent_share",
+               .when = "absent_share or bug != none",
                .doc = "Time to live of the reply that a key does not exist; None: it is not cached."),
     DLAB_FIELD(fields_params, stale_while_revalidate, DLAB_SIMULATED, .high = 60, .when = EXPIRES,
                .doc = "For this long after its expiry, a value is served while one request refreshes it."),

@@ -23,7 +23,7 @@ static const dlab_table feed_table = { .name = "feed",
 #define DAYS .unit = "s", .display = "d", .min = 1, .max = 1e9, .log_scale = true
 #define GENERATED "not feed"
 #define OUTAGE "backend_down_at or faults.kind = crash"
-#define KEYED "(keep_share < 1 or not result.rare_key_kept)"
+#define KEYED "(keep_share < 1 or feed or not result.rare_key_kept)"
 #define PRICE .max = 1e6, .low = 0.001, .high = 1, .log_scale = true
 
 const dlab_field dlab_log_pipeline_fields[] = {

@@ -39,7 +39,7 @@ static const dlab_field param_fields[] = {
 #define PARTIAL "r < n and w < n"
 
 static const dlab_when conditions[] = {
-    DLAB_WHEN("read_from_all", "r < n or keep = settings"),
+    DLAB_WHEN("read_from_all", "r < n or bug != none or keep = settings"),
     DLAB_WHEN("t", "(" PARTIAL ") or keep = settings"),
     DLAB_WHEN("k", PARTIAL),
     DLAB_WHEN("write_delay ack_delay", "latencies = given and not write_round_trip"),

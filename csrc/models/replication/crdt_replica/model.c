@@ -74,8 +74,9 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("stock", "type = pn_counter|bounded_counter"),
     DLAB_WHEN("refill", "type = bounded_counter"),
     DLAB_WHEN("timestamp* skew clock_error", "type = lww_register"),
-    /* The last row of growth has the time of the last event, which can be a synchronisation. */
-    DLAB_WHEN("sync_interval", "type = lww_register or keep = growth"),
+    /* Final checks and the last row of growth have the time of the last event, which can be a
+     * synchronisation. */
+    DLAB_WHEN("sync_interval", "type = lww_register or result.violations or keep = growth"),
     DLAB_WHEN("remove_fraction", "type != lww_register|mv_register or keep = trace"),
     DLAB_WHEN("keys zipf", "type = g_set|two_phase_set|or_set or keep = content|trace"),
     DLAB_WHEN("ordering", "delay varies or reorder or duplicate or links or faults"),

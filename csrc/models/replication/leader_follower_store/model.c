@@ -110,7 +110,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("read_routing read_time", "reads or read_rate"),
     DLAB_WHEN("pin_time", "read_routing = pinned and reads"),
     DLAB_WHEN("max_staleness", "read_routing = bounded"),
-    DLAB_WHEN("think_time", "reads and write_rate"),
+    DLAB_WHEN("think_time", "(reads and write_rate) or keep = trace|history"),
     DLAB_WHEN("read_gap", "reads > 1 or keep = trace|history"),
     DLAB_WHEN("failover failover_timeout fencing", SUSPECTED " or keep = trace"),
     DLAB_WHEN("failover_timeout", "failover != none or ack = first|chain"),

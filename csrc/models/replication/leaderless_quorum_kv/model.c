@@ -67,7 +67,7 @@ static const dlab_field param_fields[] = {
 };
 
 #define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
-#define UNANSWERED FAILS " or result.hints"
+#define UNANSWERED FAILS " or corrupt or replica_timeout < 100ms or result.hints"
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("read_repair", "n > 1"),
