@@ -15,6 +15,7 @@ from distlab._inputs.model import Model
 from distlab._outputs.results import Sweep
 
 AT_ONCE = 9  # points of a grid
+POINTS_MOST = 60  # after so many, the edge of a range without values is not searched further
 REPS, REPS_MOST = 10, 320
 FINE = 1e-3  # relative width of the bracket at which the search for a real number ends
 
@@ -60,26 +61,51 @@ class Search:
 
     def bracket(self, low: float, high: float) -> tuple[float, float]:
         """The first neighbours between which the column passes the target."""
-        while True:
-            grid = self._grid(low, high)
-            means = np.atleast_1d(self.sweep(grid)[self.column])
-            side = np.where(np.isnan(means), 0, np.sign(means - self.target))
-            change = np.flatnonzero(side[:-1] * side[1:] <= 0)
-            if side[0] == side[-1] or not change.size:
-                raise ValueError(self._missed(grid, means))
-            low, high = grid[change[0]].item(), grid[change[0] + 1].item()
-            if self._is_close(low, high):
-                return low, high
+        seen: dict[float, float] = {}
+        found = self._narrow(low, high, seen)
+        if found is None:
+            raise ValueError(self._missed(seen))
+        return found
 
-    def _missed(self, grid: np.ndarray, means: np.ndarray) -> str:
+    def _narrow(self, low: float, high: float, seen: dict[float, float]) -> tuple[float, float] | None:
+        """Those neighbours, or None. All means are added to `seen`.
+
+        A column can be NaN, as the latency is where no request succeeds. That is no crossing, but one can lie
+        between such a point and the next.
+        """
+        grid = self._grid(low, high).tolist()
+        means = np.atleast_1d(self.sweep(np.array(grid))[self.column])
+        seen.update(zip(grid, means.tolist(), strict=True))
+        side = np.sign(means - self.target)
+        if side[0] == side[-1]:
+            return None
+        crossings = np.flatnonzero(side[:-1] * side[1:] <= 0)
+        if crossings.size and self._is_close(*grid[crossings[0] : crossings[0] + 2]):
+            return grid[crossings[0]], grid[crossings[0] + 1]
+        edges = np.flatnonzero(np.isnan(side[:-1]) != np.isnan(side[1:]))
+        edges = edges[[0, -1]] if edges.size > 2 else edges
+        for k in crossings[:1] if crossings.size else edges:
+            hopeless = not crossings.size and len(seen) > POINTS_MOST
+            if hopeless or self._is_close(grid[k], grid[k + 1]):
+                continue
+            if found := self._narrow(grid[k], grid[k + 1], seen):
+                return found
+        return None
+
+    def _missed(self, seen: dict[float, float]) -> str:
         about = self.model.column(self.column)
+        known = sorted(x for x, mean in seen.items() if not np.isnan(mean))
+        if not known:
+            return f"{self.column} has no value (NaN) at any {self.field.name} between them"
         ends = [
-            f"{units.value_text(float(means[k]), about)} at {units.value_text(grid[k].item(), self.field)}"
-            for k in (0, -1)
+            f"{units.value_text(seen[x], about)} at {units.value_text(x, self.field)}"
+            for x in (known[0], known[-1])
         ]
+        blank = [units.value_text(x, self.field) for x in (min(seen), max(seen)) if np.isnan(seen[x])]
         return (
             f"{self.column} does not reach {units.value_text(self.target, about)} between them: "
             f"it is {ends[0]} and {ends[1]} ({self.field.name})"
+            + (f", and has no value at {' and '.join(blank)}" if blank else "")
         )
 
     def settle(self, low: float, high: float) -> tuple[float, Sweep]:
