@@ -38,6 +38,8 @@ DPI = 150
 PLAIN = (2e-5, 1e7)  # an axis that goes beyond these has powers of ten
 SUPERSCRIPT = str.maketrans("-0123456789", "⁻⁰¹²³⁴⁵⁶⁷⁸⁹")
 NOTE_WIDTH = 100  # characters
+LEGEND_WIDTHS = (68, 32)  # characters of an entry above the axes, and beside them
+LEGEND_LINE = 0.16  # inches
 _render_lock = threading.Lock()
 
 
@@ -195,6 +197,7 @@ def finish(figure: Figure | None, ax: Axes, note: str, caption: str) -> Picture 
         axis.label.set_color(INK)
     if figure is None:
         return ax
+    _make_room(figure, ax)
     if note:
         figure.supxlabel(_folded(note), x=0.012, ha="left", fontsize=8, color=QUIET)
     return Picture(figure, caption)
@@ -220,13 +223,15 @@ def legend(ax: Axes, heading: str | None = None) -> None:
     if not handles:
         return
     below = len(handles) <= 8
+    width = LEGEND_WIDTHS[0 if below else 1]
+    labels = [_wrapped(label, width) for label in labels]
     place: dict[str, Any] = {"loc": "lower left", "bbox_to_anchor": (-0.01, 1.0), "ncols": _columns(labels)}
     if not below:
         place = {"loc": "upper left", "bbox_to_anchor": (1.01, 1.02), "ncols": 1 + len(handles) // 19}
     box = ax.legend(
         handles,
         labels,
-        title=heading,
+        title=heading and _wrapped(heading, width),
         frameon=False,
         fontsize=10,
         title_fontsize=10,
@@ -240,10 +245,28 @@ def legend(ax: Axes, heading: str | None = None) -> None:
         text.set_color(INK)
 
 
+def _wrapped(text: str, width: int) -> str:
+    """A long text of a legend on several lines; a formula stays whole."""
+    import textwrap
+
+    return text if len(text) <= width or "\n" in text or "$" in text else textwrap.fill(text, width)
+
+
+def _make_room(figure: Figure, ax: Axes) -> None:
+    """Make the figure taller if its legend has so many lines that it would crowd the axes or be cut off."""
+    box = ax.get_legend()
+    if box is None or not any("\n" in text.get_text() for text in box.get_texts()):
+        return
+    entries = box.get_texts()
+    lines = sum(text.get_text().count("\n") + 1.5 for text in entries)
+    extra = lines - 6 if len(entries) <= 8 else lines / (1 + len(entries) // 19) - 20
+    figure.set_figheight(figure.get_figheight() + max(0, extra) * LEGEND_LINE)
+
+
 def _columns(labels: list[str]) -> int:
     """The number of legend columns that fit above the axes."""
-    widths = [len(label) + 7 for label in labels]
-    return len(labels) if sum(widths) <= 84 else max(1, min(len(labels), 84 // max(widths)))
+    widths = [len(label) + 8 for label in labels]  # in characters, with the line and the gaps
+    return len(labels) if sum(widths) <= 80 else max(1, min(len(labels), 80 // max(widths)))
 
 
 def minus(text: str) -> str:

@@ -11,7 +11,7 @@ from distlab._base import style, units
 from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
 from distlab._base.protocols import DistributionLike
-from distlab._plots import over_time
+from distlab._plots import captions, over_time
 
 if TYPE_CHECKING:
     from distlab._base.protocols import ComparisonLike, RunLike
@@ -71,7 +71,7 @@ def _metric(run: RunLike, name: str) -> Field:
 
 def _run_note(run: RunLike) -> str:
     given = list(run.changed.items())
-    parts = [f"{units.words(k)} {units.value_text(v, run.field(k))}" for k, v in given[:5]]
+    parts = [captions.setting(k, v, run.field(k)) for k, v in given[:5]]
     return " · ".join([run.model.name, *parts, "exact" if run.model.exact else f"one run, seed {run.seed}"])
 
 

@@ -11,6 +11,7 @@ import numpy as np
 from distlab._base import units as _units
 from distlab._base.descriptors import Column, Field
 from distlab._base.movement import Choice, telling_column
+from distlab._plots import captions
 
 if TYPE_CHECKING:
     from distlab._base.protocols import SweepLike
@@ -128,7 +129,8 @@ def make_plan(
             f"a plot shows only two dimensions, here x = {x!r} and hue = {hue!r}; select one value of "
             f"{_names(left)}, for example with sweep.sel({picks}).plot()"
         )
-    field, values = dim_field(sweep, x), list(sweep.coords[x])
+    field = dim_field(sweep, x)
+    values = captions.coordinates(sweep, x, field)
     numeric = _numeric(values)
     at = (
         np.array(values, float) * _units.field_factor(field)
@@ -136,13 +138,12 @@ def make_plan(
         else np.arange(len(values), dtype=float)
     )
     hue_field = dim_field(sweep, hue) if hue else {}
-    hues = [_units.value_text(v, hue_field, unit=False) for v in sweep.coords[hue]] if hue else []
-    fixed = [f"{_units.words(d)} {_units.value_text(sweep.coords[d][0], dim_field(sweep, d))}" for d in rest]
+    shades = captions.coordinates(sweep, hue, dim_field(sweep, hue)) if hue else []
+    hues = [_units.value_text(v, hue_field, unit=False) for v in shades]
+    fixed = [captions.setting(d, sweep.coords[d][0], dim_field(sweep, d)) for d in rest]
     others = {**sweep.picked, **sweep.changed}
     choice = telling_column(sweep, x) if y is None else None
-    fixed += [
-        f"{_units.words(d)} {_units.value_text(v, dim_field(sweep, d))}" for d, v in list(others.items())[:5]
-    ]
+    fixed += [captions.setting(d, v, dim_field(sweep, d)) for d, v in list(others.items())[:5]]
     return Plan(
         x,
         field,

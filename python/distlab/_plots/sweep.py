@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 FEW_POINTS = 5  # up to this number of points, intervals are bars, otherwise a band
 MANY_POINTS = 40  # above this number of points, they have no marker
 LOG_SPREAD = 100.0  # above this ratio of largest to smallest value, the y axis is logarithmic
+USEFUL_WORK = ("goodput", "throughput", "success_ratio", "availability")
 
 
 @overload
@@ -207,7 +208,7 @@ def _scale(ax: Axes, plan: Plan, lines: list[Line], logy: bool | None) -> None:
     values = values[np.isfinite(values)]
     positive = bool(values.size) and values.min() > 0
     if logy is None:
-        logy = positive and values.max() > LOG_SPREAD * values.min()
+        logy = positive and values.max() > LOG_SPREAD * values.min() and not _collapses(plan, lines)
     if logy and positive and not plan.columns[0].choices:
         ax.set_yscale("log")
         _style.plain_log(ax.yaxis, values)
@@ -238,6 +239,17 @@ def _scale(ax: Axes, plan: Plan, lines: list[Line], logy: bool | None) -> None:
         _name_categories(ax, plan)
         ax.set_xlim(-0.5, len(plan.at) - 0.5)
         ax.grid(False, axis="x")
+
+
+def _collapses(plan: Plan, lines: list[Line]) -> bool:
+    """Whether useful work spans decades because it falls to almost nothing, and not because x spans them.
+
+    A logarithmic axis would give most of its room to the noise in what is left.
+    """
+    if not all(column.name.endswith(USEFUL_WORK) for column in plan.columns):
+        return False
+    means = (line.mean[np.argsort(plan.at)] for line in lines)
+    return not plan.logx or any(np.any(mean < np.fmax.accumulate(mean) / 10) for mean in means)
 
 
 def _are_good_ticks(at: np.ndarray) -> bool:
@@ -319,7 +331,8 @@ def _note(sweep: SweepLike, plan: Plan, lines: list[Line], drawn: bool, infinite
     if seed is not None and not sweep.model.exact:
         parts.append(f"seed {seed}")
     if plan.choice and plan.choice.instead_of:
-        parts.append(f"{plan.x} does not move {plan.choice.instead_of}")
+        same = np.ptp(sweep.mean(plan.choice.instead_of), axis=sweep.dims.index(plan.x)).max() == 0
+        parts.append(f"{plan.x} does not {'' if same else 'clearly '}move {plan.choice.instead_of}")
     if infinite:
         parts.append(f"△ {infinite} infinite point{'s' if infinite != 1 else ''}")
     missing = sum(int(np.isnan(line.mean).sum()) for line in lines)

@@ -133,3 +133,41 @@ def test_print_of_a_large_sweep_is_short():
     lines = str(s).split("\n")
     assert len(lines) == 19 and max(map(len, lines)) <= 100 and "16 of 6000 points" in lines[-1]
     assert lines[-2].split()[:2] == ["90/s", "300/s"]
+
+
+@pytest.mark.parametrize(("count", "words"), [(5, 1), (2, 20), (7, 20), (12, 12)])
+def test_no_legend_leaves_the_figure(count, words):
+    names = [" ".join([f"pool{k}"] * words) for k in range(count)]
+    pools = dl.axis("pool", names, lambda name: {"servers": 1 + names.index(name)})
+    picture = dl.sweep("queueing.analytic", pools, system="mmc", arrival_rate=[10, 50, 90]).plot()
+    assert picture.clashes() == []
+    entries = picture.axes.get_legend().get_texts()[:count]
+    assert [" ".join(entry.get_text().split()) for entry in entries] == names
+
+
+def test_a_legend_fits_beside_wide_ticks():
+    assert eval(dl.replication.merkle_sync.example).clashes() == []
+
+
+def test_a_collapse_is_drawn_on_a_linear_axis_and_a_growth_over_decades_is_not():
+    slow = {"workers": 1, "service": "exponential(10ms)", "timeout": 0.1, "jobs": 3000, "warmup_fraction": 0}
+    s = dl.sweep("services.graph", arrival_rate=[40, 220, 400], **slow, reps=2)
+    assert 0 < 100 * s.mean("success_ratio").min() < s.mean("success_ratio").max()
+    assert s.plot(y="success_ratio").axes.get_yscale() == "linear"
+    assert s.plot(y="success_ratio", logy=True).axes.get_yscale() == "log"
+    wide = dl.sweep(STATION, arrival_rate=[0.01, 0.5, 25], jobs=200, reps=2)
+    assert wide.plot(y="throughput").axes.get_yscale() == "log"
+
+
+def test_faults_and_constants_are_described():
+    shop = {"topology": "name=web, calls=db; name=db", "jobs": 200, "reps": 2}
+    plans = [None, "kind=crash, node=db, at=1s, lasts=1s", "kind=pause, node=random, rate=2, lasts=0.1"]
+    s = dl.sweep("services.graph", faults=plans, **shop)
+    shown = [" ".join(text.split()) for text in ticks(s.plot(y="goodput"), "xaxis")]
+    assert shown == ["off", "crash db at 1 s", "pause a random node at 2/s"]
+    assert s.coords["faults"].tolist() == ["off", "table 1", "table 2"]
+    alike = dl.sweep("services.graph", faults=[plans[1], plans[1].replace("lasts=1s", "lasts=2s")], **shop)
+    assert ticks(alike.plot(y="goodput"), "xaxis") == ["table 0", "table 1"]
+    fixed = dl.sweep("services.graph", arrival_rate=[20, 40], faults=plans[1], service=0.002, **shop)
+    note = fixed.plot(y="goodput").figure.get_supxlabel()
+    assert "faults: crash db at 1 s" in note and "service 2 ms" in note

@@ -1,0 +1,65 @@
+"""Settings in the few words that a footnote, a tick or a legend has room for."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import units
+
+if TYPE_CHECKING:
+    from distlab._base.descriptors import Field
+    from distlab._base.protocols import SweepLike
+
+FAULTS_MAX = 2  # that are described one by one
+PLANS_MAX = 12  # on an axis; more keep their numbers
+CONSTANT = re.compile(r"constant\(value=([-+.\de]+)\)")
+
+
+def setting(name: str, value: Any, field: Field) -> str:
+    """A parameter and its value: "outage 0 s", "faults: crash db at 1 s"."""
+    if _is_plan(field) and isinstance(value, np.ndarray):
+        return f"faults: {_plan(value, field)}"
+    if field.get("type") == "distribution" and (constant := CONSTANT.fullmatch(str(value))):
+        value = float(constant[1])
+    return f"{units.words(name)} {units.value_text(value, field)}"
+
+
+def coordinates(sweep: SweepLike, dim: str, field: Field) -> list[Any]:
+    """The values along a dimension. Fault plans without a label are described, if that tells them apart."""
+    values = list(sweep.coords[dim])
+    if not _is_plan(field) or len(values) > PLANS_MAX or len(set(values)) < len(values):
+        return values
+    texts = []
+    for value in values:
+        rows = sweep.sel(**{dim: value}).params.get(dim) if re.fullmatch(r"table \d+", str(value)) else None
+        texts.append(value if rows is None else _plan(rows, field))
+    return texts if len(set(texts)) == len(texts) else values
+
+
+def _is_plan(field: Field) -> bool:
+    """Whether a parameter is a fault plan, and not another table of that name in a user's model."""
+    if field.name != "faults" or field.get("type") != "table":
+        return False
+    return {"kind", "target", "node_name"} <= {column.name for column in field.table.columns}
+
+
+def _plan(rows: np.ndarray, field: Field) -> str:
+    choices = {column.name: column.get("choices") for column in field.table.columns}
+    if len(rows) <= FAULTS_MAX:
+        return ", ".join(_fault(row, choices) for row in rows)
+    kinds = dict.fromkeys(units.words(choices["kind"][kind]) for kind in rows["kind"].tolist())
+    return f"{len(rows)} rows of {', '.join(kinds)}"
+
+
+def _fault(row: np.void, choices: Mapping[str, Any]) -> str:
+    """One fault: "pause node 2 at 1 s", "crash leader at 0.1/s"."""
+    target = choices["target"][row["target"]] if row["target"] > 0 else ""
+    node = str(row["node_name"]) or (f"node {row['node']}" if row["node"] >= 0 else "")
+    who = {"random": "a random node", "each": "each node"}.get(target, target or node)
+    when = units.quantity(row["rate"], "1/s") if row["rate"] > 0 else units.quantity(row["time"], "s")
+    timed = row["rate"] > 0 or row["time"] >= 0
+    return units.words(choices["kind"][row["kind"]]) + f" {who}" * bool(who) + f" at {when}" * bool(timed)
