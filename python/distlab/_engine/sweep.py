@@ -174,7 +174,8 @@ def _execute(job, state, reps, rule, bar):
                 break
             reps = min(2 * done, rule.most)
     result = _result(job, blocks, state, final=True)
-    state["unused"].after(result._metrics)
+    if not result.unrecorded:  # an older checkpoint can lack the metric that a condition tests
+        state["unused"].after(result._metrics)
     state["unused"].of_axes(result)
     return result
 

@@ -89,3 +89,23 @@ def test_a_setting_that_prevents_what_its_condition_measures_has_an_effect(model
 def test_alternatives_share_their_predicate():
     applies = dl.models()["replication.leader_follower_store"].field("failover").applies
     assert "there are faults, or crash_rate, partition_rate, pause_rate or loss is above 0, or " in applies
+
+
+def test_explore_hides_a_group_without_controls():
+    explorer = dl.explore("queueing.analytic", x="arrival_rate", points=2)
+    try:
+        assert explorer.result is not None
+        explorer._hide(set(explorer.controls))
+        assert all("dlab-empty" in pane._dom_classes for pane in explorer._panes)
+        explorer._hide(set(explorer.controls) - {"arrival_rate"})
+        kept = [pane for pane in explorer._panes if "dlab-empty" not in pane._dom_classes]
+        assert len(kept) == 1 and explorer.controls["arrival_rate"].widget in kept[0].children
+    finally:
+        explorer.close()
+
+
+def test_a_metric_that_an_old_checkpoint_lacks_is_not_taken_for_zero(monkeypatch):
+    calm = {"max_attempts": 2, "arrival_rate": [10, 20], "reps": 2, **SHORT}
+    assert "the measured failed_attempts" in said(dl.sweep, GRAPH, **calm)[0]
+    monkeypatch.setattr(dl.Sweep, "unrecorded", ("failed_attempts",))
+    assert not said(dl.sweep, GRAPH, **calm)

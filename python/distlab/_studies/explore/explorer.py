@@ -207,7 +207,7 @@ class Explorer:
                 self.controls[field.name] = made
                 groups.setdefault(field.group or "Parameters", []).append(made.widget)
                 made.observe(self._changed)
-        panes = [tools.VBox(widgets) for widgets in groups.values()]
+        panes = self._panes = [tools.VBox(widgets) for widgets in groups.values()]
         left = tools.Accordion(panes, selected_index=0 if panes else None)
         left.layout = {
             "flex": "1 1 400px",
@@ -257,9 +257,12 @@ class Explorer:
             widget.layout.display = None if seen else "none"
 
     def _hide(self, names: Collection[str]) -> None:
-        """Hide the controls of these parameters and show all others."""
+        """Hide the controls of these parameters, and groups that have no others; show the rest."""
         for name, control in self.controls.items():
             control.widget.layout.display = "none" if name in names else None
+        for pane in self._panes:
+            empty = all(widget.layout.display == "none" for widget in pane.children)
+            (pane.add_class if empty else pane.remove_class)("dlab-empty")
 
     def _changed(self, _change: object = None) -> None:
         """A control has changed: request a run without waiting for it."""

@@ -43,6 +43,7 @@ STYLE = markup.style(
     " .jupyter-widget-Collapse-contents{padding:6px 8px 6px 4px}"
     ".dlab-live .widget-checkbox .widget-label-basic,.dlab-live .widget-checkbox label{align-items:center}"
     ".dlab-live img{background:#fff;border-radius:4px}"
+    ".dlab-live .jupyter-widget-Accordion-child:has(.dlab-empty){display:none}"
     ".dlab-live .dlab-old{opacity:.35}"
     ".dlab-said{font-size:13px;line-height:1.4;min-height:1.4em;padding:2px 8px;"
     "border-left:3px solid transparent}"
