@@ -154,8 +154,16 @@ class Model:
                 own = synonym(name, self._by_name, PARAMETERS)
                 hint = f" (did you mean {own[0]!r}?)" if own else ""
                 raise UnknownNameError(f"{self.name} has no parameter {name}{hint}; {OF_OTHERS[name]}")
-            raise unknown(f"{self.name}: parameter", name, self._by_name, PARAMETERS)
+            error = unknown(f"{self.name}: parameter", name, self._by_name, PARAMETERS)
+            raise error if "did you mean" in str(error) else UnknownNameError(f"{error}{self._advice(name)}")
         return found
+
+    def _advice(self, name: str) -> str:
+        """The end of the message about an unknown parameter that resembles no other."""
+        results = [*(metric.name for metric in self.metrics), *(column.name for column in self.columns)]
+        result = (name, "") if name in results else synonym(name, results, METRICS)
+        said = f"; {result[0]} is a result of this model, not a setting" if result else ""
+        return said + (f". The main parameters are {', '.join(self.essentials)}" if self.essentials else "")
 
     def column(self, name: str) -> Column:
         """The description of a column: a dict with name, metric, part, q, unit, display and doc.

@@ -222,5 +222,7 @@ def without_aliases(made: Table, columns: Sequence[Field]) -> Table:
 def check_columns(owner: str, columns: Mapping[str, object], known: Iterable[str]) -> None:
     """Check that the model knows every column of the table."""
     for name in columns:
+        if name == "every" and "rate" in known:  # an argument of dl.fault
+            raise _core.UnknownNameError(f"{owner}: column 'every' is not known; use rate = 1 / every")
         if name not in known:
             raise unknown(f"{owner}: column", name, known, SETTINGS)

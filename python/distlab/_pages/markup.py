@@ -37,7 +37,11 @@ def single_quoted(text: str) -> str:
 
 def prose(value: object, limit: int = 0) -> str:
     """Text of a descriptor without its final full stop; words between backquotes become code."""
-    pieces = escape(str(value).rstrip("."), limit).split("`")
+    text = str(value).rstrip(".")
+    if limit and len(text) > limit:  # end with a sentence if that keeps half of it, or else with a word
+        sentences, words = text[: limit + 1].rpartition(". ")[0], text[:limit].rpartition(" ")[0]
+        text = sentences if 2 * len(sentences) >= limit else words.rstrip(",;:.") + "…" if words else text
+    pieces = escape(text, limit).split("`")
     if len(pieces) % 2 == 0:
         return "`".join(pieces)
     return "".join(f"<code>{p}</code>" if k % 2 else p for k, p in enumerate(pieces))

@@ -81,7 +81,7 @@ def model_html(model: DescribedModel) -> str:
                 listed += _group(heading, fields, level == 5, (None, None, 8, 2)[level - 5])
         return block(
             f"<p><b>{escape(model.name)}</b>: {escape(model.title)}</p>",
-            f"<p>{prose(model.doc, story)}.</p>",
+            f"<p>{_closed(prose(model.doc, story))}</p>",
             table(("parameter", "default", "accepts", "meaning"), rows),
             listed,
             _metrics(model, docs if level == 0 else 0),
@@ -96,10 +96,15 @@ def model_html(model: DescribedModel) -> str:
     return fit(build, range(9))
 
 
+def _closed(text: str) -> str:
+    """The text with a full stop, unless it was cut."""
+    return text if not text or text.endswith("…") else text + "."
+
+
 def _parameter(field: Field, docs: int) -> tuple[str, ...]:
     """The row of a parameter, with so many characters of its description."""
     notes = caution("parameter", field.name) + (f" Applies if {field.applies}." if field.applies else "")
-    meaning = prose(field.doc, docs) + ("." if notes else "") if docs else ""
+    meaning = _closed(prose(field.doc, docs)) if docs else ""
     default = escape(units.value_text(field.default, field), 60)
     return code(field.name), default, _range(field) + unit_note(field), meaning + escape(notes)
 

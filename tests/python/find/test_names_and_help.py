@@ -98,3 +98,17 @@ def test_help_says_where_a_name_has_two_meanings(kind, name):
     named = set(re.findall(r"\w+\.\w+", vocabulary.TWO_MEANINGS[kind, name]))
     assert named and named <= {model.name for model in having}
     assert all(vocabulary.caution(kind, name) in " ".join(model.docstring().split()) for model in having)
+
+
+def test_a_name_that_resembles_none_gets_the_main_parameters():
+    with pytest.raises(dl.UnknownNameError, match=r"lag is a result of this model.* are followers, ack"):
+        dl.run("replication.leader_follower_store", replication_lag=1)
+    with pytest.raises(dl.UnknownNameError, match="column 'every' is not known; use rate"):
+        dl.run("consensus.raft", faults="kind=crash, every=2s")
+
+
+def test_the_page_of_a_model_cuts_no_word():
+    texts = [dl.services.graph.doc, *(field.doc for field in dl.services.graph.fields)]
+    page = dl.services.graph._repr_html_()
+    assert set(re.findall(r"(\w+)…", page)) <= set(re.findall(r"\w+", " ".join(texts)))
+    assert "…." not in page
