@@ -248,7 +248,7 @@ const dlab_model dlab_services_graph = {
     /* A database stalls for 2 s. From half its capacity on, the retries of three layers keep it down. */
     .headline = "x=arrival_rate:10:60 y=goodput by=retry_budget:none|throttle reps=40 "
                 "topology=name=web,calls=api,service=1ms;name=api,calls=db,service=1ms;"
-                "name=db,workers=1,timeout=200ms faults=kind=pause,node=2,time=1s,duration=2s jobs=3000",
+                "name=db,workers=1,timeout=200ms faults=kind=pause,node=db,at=1s,lasts=2s jobs=3000",
     .essentials = "topology arrival_rate workers timeout max_attempts faults",
     .conditions = dlab_services_graph_conditions,
     .title = "Services that call each other, with timeouts, retries and circuit breakers",
