@@ -197,7 +197,7 @@ def finish(figure: Figure | None, ax: Axes, note: str, caption: str) -> Picture 
         axis.label.set_color(INK)
     if figure is None:
         return ax
-    _make_room(figure, ax)
+    _grow_for_legend(figure, ax)
     if note:
         figure.supxlabel(_folded(note), x=0.012, ha="left", fontsize=8, color=QUIET)
     return Picture(figure, caption)
@@ -252,7 +252,7 @@ def _wrapped(text: str, width: int) -> str:
     return text if len(text) <= width or "\n" in text or "$" in text else textwrap.fill(text, width)
 
 
-def _make_room(figure: Figure, ax: Axes) -> None:
+def _grow_for_legend(figure: Figure, ax: Axes) -> None:
     """Make the figure taller if its legend has so many lines that it would crowd the axes or be cut off."""
     box = ax.get_legend()
     if box is None or not any("\n" in text.get_text() for text in box.get_texts()):

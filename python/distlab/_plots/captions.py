@@ -1,4 +1,4 @@
-"""Settings in the few words that a footnote, a tick or a legend has room for."""
+"""Settings in the few words that a footnote, a tick or a legend can hold."""
 
 from __future__ import annotations
 

@@ -115,7 +115,7 @@ def solve(
     >>> dl.solve("queueing.station", vary="servers", between=(1, 100), column="latency_p99", target="80ms",
     ...          arrival_rate=900, service="lognormal(median=5ms, sigma=1)")
     """
-    model, vary, name = _subject(find(model), vary, column, params)
+    model, vary, name = _resolved(find(model), vary, column, params)
     field = model.field(vary)
     if isinstance(target, str):
         with naming("target"):
@@ -139,7 +139,7 @@ def solve(
     return Solution(model, vary, name, target, value, run(model, **params, **{vary: value}))
 
 
-def _subject(model: Model, vary: str, column: str, params: dict[str, Any]) -> tuple[Model, str, str]:
+def _resolved(model: Model, vary: str, column: str, params: dict[str, Any]) -> tuple[Model, str, str]:
     """The model with the parts that `params` gives it, and the full names of `vary` and `column`."""
     fixed = {name: value for name, value in params.items() if not _params.is_axis(value)}
     plan = design.plan(model, (), fixed, check=False)
