@@ -12,6 +12,7 @@ import pytest
 import distlab as dl
 import probe
 from distlab._inputs.literal import literal
+from distlab._inputs.params import convert
 from distlab._studies.explore import parameter_controls, views
 from distlab._studies.explore.latest import Latest
 
@@ -184,12 +185,15 @@ def test_controls_of_every_model(name, explore):
         assert (control.switch is not None) == field["optional"]
         want = frozenset(field["default"]) if field["type"] == "flags" else field["default"]
         if field["name"] in model.headline[2]:  # the explorer opens there
-            want = (str if want is None else type(want))(model.headline[2][field["name"]])
+            text = model.headline[2][field["name"]]
+            want = convert(model, field, text) if field["type"] in ("double", "int", "bool") else text
+            want = frozenset(text.split("|")) if field["type"] == "flags" else want
+            want = None if field["optional"] and want == field["off"] else want
         if isinstance(want, float):
             assert control.value == pytest.approx(want, rel=1e-9)
         else:
             assert control.value == want
-        _ends(field, control)
+        _ends(field, control, want)
     groups = [g for g in dict.fromkeys(f["group"] or "Parameters" for f in model.fields)]
     assert [t.lower() for t in e.box.children[1].titles] == [
         g.lower()
@@ -201,7 +205,7 @@ def test_controls_of_every_model(name, explore):
     dl.run(model, **given | ({"jobs": 10} if "jobs" in given else {}))
 
 
-def _ends(field, control):
+def _ends(field, control, start):
     """Every end of a slider is a value that the parameter takes, in SI units."""
     (*_, part) = control.parts
     kind = type(part).__name__
@@ -210,7 +214,7 @@ def _ends(field, control):
     if kind != "SelectionSlider":
         _on_a_step(part)
     if control.switch is not None:
-        assert part.disabled == (field["default"] is None) == (control.value is None)
+        assert part.disabled == (start is None) == (control.value is None)
         control.switch.value = True
         assert not part.disabled
     seen = []
@@ -220,7 +224,8 @@ def _ends(field, control):
         seen.append(control.value)
         assert field["min"] <= control.value <= field["max"]
         assert isinstance(control.value, int) == (field["type"] == "int")
-    assert seen == pytest.approx([field["low"], field["high"]], rel=1e-9)
+    typical = [field["low"], field["high"], *([] if start is None else [start])]
+    assert seen == pytest.approx([min(typical), max(typical)], rel=1e-9)
     control.set(field["default"])
 
 

@@ -18,7 +18,7 @@ from distlab import _core
 from distlab._base import style as _style
 from distlab._base import units
 from distlab._base.aliases import FilePath, FloatArray
-from distlab._base.checks import REPS_MAX, check_seed, integer, need, unknown
+from distlab._base.checks import REPS_MAX, check_seed, integer, is_nan, need, unknown
 from distlab._base.descriptors import Field
 from distlab._engine import unused
 from distlab._inputs import params as _params
@@ -171,7 +171,7 @@ class Explorer:
         for field in self.model.fields:
             name = field.name
             if name not in params:
-                self._spans[name] = parameter_controls.base_range(field)
+                self._spans[name] = parameter_controls.base_range(field, self._first(field))
             elif name in self._ranged:
                 self._spans[name] = parameter_controls.given_range(self.model, field, params[name])
             else:
@@ -180,13 +180,19 @@ class Explorer:
                     parameter_controls.check_ends(field, stored)
                 self.fixed[name] = params[name]
 
+    def _first(self, field: Field) -> Any:
+        """The value that the headline gives to a parameter, or else its default."""
+        text = self._better.get(field.name)
+        if text is None:
+            return field.default
+        if field.type not in ("double", "int", "bool"):
+            return text
+        value = _params.convert(self.model, field, text)
+        return None if field.optional and (value == field.off or is_nan(value)) else value
+
     def _start(self, field: Field, span: Span) -> object:
         """Where a control begins: the default or the nearest in its range; a range given is never off."""
-        start = field.default
-        if field.name in self._better:
-            text = self._better[field.name]
-            plain = field.type in ("double", "int", "bool")
-            start = _params.convert(self.model, field, text) if plain else text
+        start = self._first(field)
         if isinstance(span, parameter_controls.Range):
             if start is None and field.name in self._ranged:
                 start = parameter_controls.middle(span)

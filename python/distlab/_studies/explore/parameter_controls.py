@@ -62,13 +62,14 @@ class Range:
 Span = Range | list[object] | None  # what a control offers: a range, a menu, or whatever its field allows
 
 
-def base_range(field: Field) -> Range | None:
-    """The typical range of a numeric parameter, wide enough for its default; None where it has none."""
+def base_range(field: Field, start: float | None = None) -> Range | None:
+    """The typical range of a numeric parameter, wide enough for its default and `start`, or None."""
     if field.type not in _NUMBERS or not field.low < field.high:
         return None
     low, high = float(field.low), float(field.high)
-    if field.default is not None:
-        low, high = min(low, field.default), max(high, field.default)
+    for value in (field.default, start):
+        if value is not None:
+            low, high = min(low, value), max(high, value)
     return Range(field, low, high)
 
 
