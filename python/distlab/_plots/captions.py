@@ -48,7 +48,7 @@ def _is_plan(field: Field) -> bool:
 
 
 def _plan(rows: np.ndarray, field: Field) -> str:
-    choices = {column.name: column.get("choices") for column in field.table.columns}
+    choices = {column.name: column.get("choices") or () for column in field.table.columns}
     if len(rows) <= FAULTS_MAX:
         return ", ".join(_fault(row, choices) for row in rows)
     kinds = dict.fromkeys(units.words(choices["kind"][kind]) for kind in rows["kind"].tolist())
