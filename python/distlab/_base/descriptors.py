@@ -264,3 +264,32 @@ class DescribedModel(Protocol):
     def column(self, name: str) -> Column: ...
     def _output_name(self, name: Any) -> Any: ...
     def _range(self, name: str) -> Sequence[object]: ...
+
+
+def accepted(row: Field) -> str:
+    """The values that a parameter accepts, in words: type, unit and range, or choices, and None."""
+    kind, unit = row.type, row.unit
+    if kind == "choice":
+        text = "one of " + ", ".join(row.choices)
+    elif kind == "flags":
+        text = "a set of names from " + ", ".join(row.choices)
+    elif kind == "bool":
+        text = "True or False"
+    elif kind == "table":
+        columns = ", ".join(c.name for c in row.table.columns)
+        text = f"dl.table(...) or rows as text, with the columns {columns}"
+    elif kind == "model":
+        text = 'a model with its parameters: dl.setup(...) or text such as "queueing.station(servers=2)"'
+    elif kind == "phrase":
+        text = "text"
+    elif kind == "name":
+        text = "the name of the row"
+    elif kind == "list":
+        text = f'names or numbers of rows of {row.rows_of}, such as "a|b" or ["a", "b"]'
+    else:
+        what = {"int": "an integer", "double": "a number"}.get(kind, "a distribution")
+        text = what + (f" in {unit}" if unit else "")
+        if not np.isnan(row.min):
+            mean = "with a mean " if kind == "distribution" else ""
+            text += f" {mean}from {row.min:g} to {row.max:g}"
+    return text + (", or None (off)" if row.optional else "")

@@ -11,10 +11,7 @@ from distlab._base.vocabulary import PARAMETERS
 from distlab._engine.unused import Unused
 from distlab._inputs import design
 from distlab._inputs import params as _params
-from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find
-from distlab._inputs.recipe import WORDS, value_of, words_of
-from distlab._inputs.setup import read as read_setup
 from distlab._outputs.block import parse_keep
 from distlab._outputs.run import Run, run_row
 
@@ -114,9 +111,12 @@ def check_decide(choices, record, ask):
         raise TypeError(f"ask must be a function that takes a list and returns an index, not {short(ask)}")
     if choices is not None and ask is not None:
         raise TypeError("give either choices or ask, not both")
-    choices = None if choices is None else Choices(choices)
-    if choices is not None and choices.incomplete:
-        warn("choices: the list is incomplete; after its end, no random events such as faults happen")
+    if choices is not None:
+        from distlab._inputs.choices import Choices
+
+        choices = Choices(choices)
+        if choices.incomplete:
+            warn("choices: the list is incomplete; after its end, no random events such as faults happen")
     return {"choices": choices, "record": boolean("record", record), "ask": ask}
 
 
@@ -148,6 +148,9 @@ def run_recipe(
 
     ``read(model, texts)`` takes out the parameters that name files: it returns (other texts, their values).
     """
+    from distlab._inputs.choices import Choices
+    from distlab._inputs.recipe import WORDS, value_of, words_of
+
     name, given = words_of(recipe)
     if "(" in name:  # a setup, with the key of one run of an experiment
         if set(given) != {"key"}:
@@ -211,6 +214,8 @@ def run_setup(
     for name, text in (("setup", setup), ("key", key)):
         if not isinstance(text, str):
             raise TypeError(f"{name} must be text, not {short(text)}")
+    from distlab._inputs.setup import read as read_setup
+
     model, row, pool = read_setup(setup)
     return run_row(
         model, row, pool, _whole("key", key, 16), 1, keep=keep, trace=trace, budget=budget, token=token,

@@ -23,7 +23,6 @@ from distlab._engine.run import check_warnings
 from distlab._engine.unused import Unused
 from distlab._inputs import design as _design
 from distlab._inputs.model import find
-from distlab._inputs.setup import names_own_model
 from distlab._outputs import block as _block
 from distlab._outputs.gather import gathered
 from distlab._outputs.job import Job, check_token, named
@@ -138,6 +137,8 @@ def _with_workers(job, state, reps, rule, bar, checkpoint):
                 raise wrong  # before there is a file
 
             job.store = stack.enter_context(Checkpoint(checkpoint, job, state["empty"]))
+        from distlab._inputs.setup import names_own_model
+
         own = names_own_model(job.model, job.pool)
         workers = _executor().workers(job.executor, job.threads, own, bool(job.model.written))
         job.executor = stack.enter_context(workers)

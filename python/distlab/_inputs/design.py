@@ -16,7 +16,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import dotted
 from distlab._base.checks import RESERVED, naming, short
-from distlab._inputs import axis_values, cells, params
+from distlab._inputs import axis_values, params
 from distlab._inputs.model import Model
 
 POINTS_MAX = 100_000_000
@@ -410,6 +410,8 @@ def place(
         for name, column in dim.columns.items():
             (later if dotted.is_dotted(name) else rows)[name] = column.reshape(-1, *[1] * (len(dims) - k - 1))
     if later:
+        from distlab._inputs import cells
+
         cells.apply(model, rows, later, pool)
 
 

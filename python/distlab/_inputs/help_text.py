@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-import numpy as np
-
 from distlab._base import units
-from distlab._base.descriptors import DescribedModel, Field, sections
+from distlab._base.descriptors import DescribedModel, Field, accepted, sections
 from distlab._base.vocabulary import caution
 
 _KINDS = {"double": "float", "table": "dl.table(...)", "flags": "set of names", "phrase": "str"}
@@ -20,35 +18,6 @@ def default_of(row: Field) -> Any:
     if isinstance(value, list):
         return frozenset(value)
     return int(value) if row.type == "int" and value is not None else value
-
-
-def accepted(row: Field) -> str:
-    """The values that a parameter accepts, in words: type, unit and range, or choices, and None."""
-    kind, unit = row.type, row.unit
-    if kind == "choice":
-        text = "one of " + ", ".join(row.choices)
-    elif kind == "flags":
-        text = "a set of names from " + ", ".join(row.choices)
-    elif kind == "bool":
-        text = "True or False"
-    elif kind == "table":
-        columns = ", ".join(c.name for c in row.table.columns)
-        text = f"dl.table(...) or rows as text, with the columns {columns}"
-    elif kind == "model":
-        text = 'a model with its parameters: dl.setup(...) or text such as "queueing.station(servers=2)"'
-    elif kind == "phrase":
-        text = "text"
-    elif kind == "name":
-        text = "the name of the row"
-    elif kind == "list":
-        text = f'names or numbers of rows of {row.rows_of}, such as "a|b" or ["a", "b"]'
-    else:
-        what = {"int": "an integer", "double": "a number"}.get(kind, "a distribution")
-        text = what + (f" in {unit}" if unit else "")
-        if not np.isnan(row.min):
-            mean = "with a mean " if kind == "distribution" else ""
-            text += f" {mean}from {row.min:g} to {row.max:g}"
-    return text + (", or None (off)" if row.optional else "")
 
 
 def _show(value: float, row: Field) -> str:

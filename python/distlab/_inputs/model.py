@@ -18,11 +18,10 @@ from distlab._base import codes, dotted, intervals
 from distlab._base.aliases import Records
 from distlab._base.checks import RESERVED, integer, short, text_table, unknown, warn
 from distlab._base.descriptors import Column, Field, Fields, describe
+from distlab._base.descriptors import accepted as accepted  # noqa: PLC0414
 from distlab._base.late import public
 from distlab._base.vocabulary import METRICS, PARAMETERS, synonym
 from distlab._core import UnknownNameError
-from distlab._inputs.help_text import accepted as accepted  # noqa: PLC0414
-from distlab._inputs.help_text import default_of, docstring
 
 RUN_WORDS = ("seed", "keep", "trace", "budget", "token")
 ONE_RUN_WORDS = ("choices", "record", "ask")
@@ -229,12 +228,16 @@ class Model:
 
         kind = Parameter.KEYWORD_ONLY
         call = [("seed", 1), ("keep", None), ("trace", False), ("budget", None), ("token", None)]
+        from distlab._inputs.help_text import default_of
+
         known = [(row.name, default_of(row)) for row in self.fields]
         return Signature([Parameter(name, kind, default=value) for name, value in known + call])
 
     def docstring(self) -> str:
         """The help text: parameters with units, ranges and defaults, metrics, output tables, bugs,
         references."""
+        from distlab._inputs.help_text import docstring
+
         return docstring(self)
 
     def __reduce__(self) -> tuple[object, ...]:

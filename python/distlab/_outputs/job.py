@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from distlab import _core
 from distlab._base.checks import GIB, short
-from distlab._inputs.recipe import maybe
 
 
 class Job:
@@ -39,5 +38,7 @@ def named(job, where, error):
         advice = f"With errors='mask' the sweep goes on, and its replay({p}, {r}) repeats this row."
         return type(error)(f"{place}{text}\n{advice}")
     steps = job.budget["steps"]
+    from distlab._inputs.recipe import maybe
+
     again = maybe(job.model, job.rows[p], job.pool, job.keys[p, r], job.seed, (p, r), steps=steps)
     return type(error)(f"{place}{text}" + (f"; repeat it with: {again}" if again else ""))

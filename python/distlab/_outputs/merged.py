@@ -15,7 +15,6 @@ from distlab import _core
 from distlab._base import codes, dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import real
-from distlab._outputs import named
 
 if TYPE_CHECKING:
     from distlab._outputs.protocols import StoredSweep
@@ -33,6 +32,8 @@ def column(sweep: StoredSweep, name: str, confidence: float | None, *, asked: bo
     names = sweep.model.columns.names
     about = sweep.model.column(name)
     if dotted.is_dotted(name):
+        from distlab._outputs import named
+
         part, key = named.of_sweep(sweep, about.name)
         return part.merged(key, _level(sweep, confidence)).reshape(*sweep.shape, len(STATS))
     if asked and (sweep.reps > 1 or about.instead):
@@ -54,6 +55,8 @@ def singles(sweep: StoredSweep, name: str) -> np.ndarray:
     name = sweep.model.column(name).name
     if not dotted.is_dotted(name):
         return sweep.array[name]
+    from distlab._outputs import named
+
     part, key = named.of_sweep(sweep, name)
     return part.singles()[key].reshape(*sweep.shape, sweep.reps)
 
@@ -61,6 +64,8 @@ def singles(sweep: StoredSweep, name: str) -> np.ndarray:
 def growing(sweep: StoredSweep, name: str, point: int, counts: Sequence[int]) -> np.ndarray:
     """The STATS of a column at one point over its first n repetitions, for each n in counts."""
     if dotted.is_dotted(name):
+        from distlab._outputs import named
+
         part, key = named.of_sweep(sweep, name)
         return part.growing(key, point, counts, sweep.confidence)
     good = point * sweep.reps + np.flatnonzero(~sweep._mask[point])
@@ -73,6 +78,8 @@ def growing(sweep: StoredSweep, name: str, point: int, counts: Sequence[int]) ->
 def histograms(sweep: StoredSweep, metric: str) -> tuple[Array, Array, str, Array, Array, str | None]:
     """Where a histogram lies: rows, cells, its name there, (index, offsets) of the points, output table."""
     if dotted.is_dotted(metric):
+        from distlab._outputs import named
+
         part, _ = named.of_sweep(sweep, named.histogram_column(sweep.model, metric))
         return part.histograms(metric)
     return sweep._metrics.reshape(-1), sweep._buckets, sweep.model.histogram(metric), *sweep._groups(), None

@@ -22,9 +22,8 @@ from distlab._base.checks import (
 )
 from distlab._base.vocabulary import METRICS
 from distlab._inputs import params as _params
-from distlab._inputs.choices import Choices
 from distlab._inputs.distribution import _numbers
-from distlab._outputs import bits, named
+from distlab._outputs import bits
 from distlab._outputs import block as _block
 from distlab._outputs import theory as _theory
 from distlab._outputs.job import Job, check_token
@@ -204,6 +203,8 @@ class Run(OneRow):
         name = self.model.column(column).name
         codes.warn_of_mean(self.model.column(name))
         if dotted.is_dotted(name):
+            from distlab._outputs import named
+
             part, key = named.of_run(self, name)
             five = part.merged(key, confidence)[0].tolist()
         else:
@@ -219,6 +220,8 @@ class Run(OneRow):
 
     def _histograms(self, metric):
         if dotted.is_dotted(metric):
+            from distlab._outputs import named
+
             return named.of_run(self, named.histogram_column(self.model, metric))[0].histograms(metric)
         return self._metrics.reshape(-1), self._buckets, self.model.histogram(metric), *ALONE, None
 
@@ -457,6 +460,8 @@ def run_of_block(
     )  # fmt: skip
     result._cells = block.cells
     if decide and job.decide.get("record"):
+        from distlab._inputs.choices import Choices
+
         choices = decide.get("choices")
         result.choices = Choices(block.decided["choices"], incomplete=block.decided["incomplete"])
         result.skipped = None if choices is None else block.decided["skipped"]

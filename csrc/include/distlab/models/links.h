@@ -833,7 +833,7 @@ typedef struct dlab_links_reliable_channel_params {
     /* [1 .. 8] Number of messages: the plan, its confirmation, the confirmation of that, and so on. */
     int64_t exchange;
     /* Crashes, pauses and faults of the link. Node 0 is `sender` and node 1 `receiver`. Both resume after
-     * a crash; the transfer is given up after 10,000 timeouts without progress. */
+     * a crash; the transfer is given up after 10,000 times the timeout without progress. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;

@@ -725,8 +725,8 @@ typedef struct dlab_observability_log_pipeline_params {
     double index_price;
     /* [0 .. 1e+06] Price of converting 1 GB of lines to columns. */
     double column_price;
-    /* Fault plan with crash and slow. Node 0 is the agent, which loses its buffer in a crash; node 1 is
-     * the store. */
+    /* Fault plan with crash and slow. Node 0 is `agent`, which loses its buffer in a crash; node 1 is
+     * `store`. */
     dlab_ref faults;
     unsigned char padding_0[4];
     /* A textbook mistake that the model makes on purpose. */

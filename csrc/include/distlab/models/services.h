@@ -250,15 +250,16 @@ typedef struct dlab_services_autoscaler_fleet_row {
     dlab_ratio throughput;
     /* [1/s, 0 .. inf] Requests served within the deadline per second. */
     dlab_ratio goodput;
-    /* [1/s, 0 .. inf] Requests per second that the ready replicas could serve without a dependency. */
+    /* [1/s, 0 .. inf] Requests per second that the running ready replicas could serve without a
+     * dependency. */
     dlab_ratio capacity;
-    /* [0 .. 1] Busy share of the workers of ready replicas. */
+    /* [0 .. 1] Busy share of the workers of ready replicas that are up. */
     dlab_ratio utilisation;
     /* [s, 0 .. inf] Latency of the requests served in the interval. */
     dlab_histogram latency;
     /* [0 .. inf] Waiting requests at the end of the interval. */
     double backlog;
-    /* [0 .. 9e+15] Ready replicas just before the end of the interval. */
+    /* [0 .. 9e+15] Ready replicas, up or not, just before the end of the interval. */
     int64_t replicas;
     /* [0 .. 9e+15] Starting replicas just before the end of the interval. */
     int64_t starting;

@@ -260,7 +260,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool eventual = p->store.mode == DLAB_CAUSAL_STORE_EVENTUAL,
                quiet = dlab_trial_is_quiet(&trial_params);
     const double mean = dlab_distribution_mean(&p->delay, ctx->pool);
-    const bool plain = quiet && p->store.sites > 2 && p->conversation.replies == 1 &&
+    /* A write that is sent again can overtake its first copy. */
+    const bool once = p->delay.kind == DLAB_DIST_CONSTANT || p->store.retry_timeout >= 8 * mean;
+    dlab_assume(ctx, once || !eventual, "visibility",
+                "a constant delay, or a retry_timeout of at least 8 mean delays");
+    const bool plain = quiet && once && p->store.sites > 2 && p->conversation.replies == 1 &&
                        p->store.partial_factor == 1 && p->ordering == DLAB_ORDERING_NONE &&
                        p->delay.kind == DLAB_DIST_EXPONENTIAL && p->delay.shift == 0;
     const double first = plain ? decay(&p->conversation.think_time, mean, ctx->pool) *
@@ -273,7 +277,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                                                                                       : NAN;
     values[1] = NAN;
     values[2] = NAN;
-    values[3] = eventual && quiet && p->ordering == DLAB_ORDERING_NONE ? mean : NAN;
+    values[3] = eventual && quiet && once && p->ordering == DLAB_ORDERING_NONE ? mean : NAN;
     dlab_explain_nan(ctx, "visibility",
                      "mode = eventual over a network without faults, ordering, links or bandwidth");
     dlab_assume(ctx, waits && p->conversation.next_writer != DLAB_CAUSAL_STORE_BY_TRAVELLER, "held_back",
@@ -283,9 +287,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_assume(ctx, eventual || keeps_order(p), "overtaken orphans",
                 "mode = eventual, or dependencies that include the answered message");
     if (p->store.partial_factor < 1) dlab_explain_nan(ctx, "overtaken held_back", "partial_factor = 1");
-    dlab_explain_nan(ctx, NULL,
-                     "more than two sites and one reply, an exponential delay without faults or ordering, "
-                     "and constant or exponential times of users");
+    dlab_explain_nan(
+        ctx, NULL,
+        "more than two sites and one reply, an exponential delay without faults, ordering or early retries, "
+        "and constant or exponential times of users");
     if (waits && p->conversation.next_writer != DLAB_CAUSAL_STORE_BY_TRAVELLER) values[1] = first;
     if (p->conversation.page == DLAB_CAUSAL_STORE_NOTIFIED && p->store.partial_factor == 1)
         values[2] = eventual ? first * decay(&p->conversation.read_gap, mean, ctx->pool) : values[0];
