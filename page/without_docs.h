@@ -1,5 +1,5 @@
-/* Included before every file of a page's core. A page has the sentences of the fields as JSON, so the core
- * leaves them out: the later initialiser replaces the field's own. */
+/* Included before the files of a page's core that have fields. A page has the sentences of the fields as
+ * JSON, so the core leaves them out: the later initialiser replaces the field's own. */
 #include <distlab/field.h>
 
 #pragma GCC diagnostic ignored "-Winitializer-overrides"

@@ -11,8 +11,7 @@ page_models = $(if $(filter drill,$1),$(sort $(PAGE_DRILL)),\
                 $(filter-out lab.incident_drill,$(filter $(addsuffix .%,$(subst -, ,$1)),$(MODELS))))
 PAGE_CALLS = open sweep unused rows rows_at text table
 PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
-PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc \
-             -include page/without_docs.h
+PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
 PAGE_LINK  = -mexec-model=reactor -Wl,--gc-sections,-s,-z,stack-size=1048576,--max-memory=402653184 \
              $(PAGE_CALLS:%=-Wl,--export=page_%)
 PAGE_SINGLES = $(patsubst %,build/page/%.o,$(basename $(wildcard page/*.c)) $(filter-out csrc/app/registry,$(SINGLES)))
@@ -27,6 +26,8 @@ PAGE_SMALL = page/% \
              $(addprefix csrc/,app/% $(addprefix engine/,frame/% base/closed_forms% base/distribution% checkers/% explorer/% history/%) \
                components/contrast/% components/generated_histories/% $(addprefix models/,check/% lab/% replication/%))
 $(filter-out $(PAGE_SMALL:%=build/page/%),$(PAGE_OBJECTS)): PAGE_FLAGS += -O2
+PAGE_FIELDS = $(addprefix build/page/csrc/,models/% components/% engine/sim/% engine/protocol/%)
+$(filter $(PAGE_FIELDS),$(PAGE_OBJECTS)): PAGE_FLAGS += -include page/without_docs.h
 build/page/csrc/engine/base/memory.o: PAGE_FLAGS += -Dcalloc=page_calloc -Drealloc=page_realloc
 
 build/page/zig: | $(BIN)/python
