@@ -54,9 +54,10 @@ class Group:
 
 def text(include: Path) -> str:
     """The whole page."""
-    parts = {title: names.split() for title, names in PARTS.items()}
+    present = {path.stem for path in include.glob("*.h")}
+    parts = {title: [name for name in names.split() if name in present] for title, names in PARTS.items()}
     placed = LEFT_OUT.union(*parts.values())
-    parts[REST] = sorted(path.stem for path in include.glob("*.h") if path.stem not in placed)
+    parts[REST] = sorted(present - placed)
     contents, pages = [], []
     for title, names in parts.items():
         contents.append(f"\n**{title}**\n")
