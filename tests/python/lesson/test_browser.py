@@ -35,7 +35,7 @@ EXPLORE = [
     'e = dl.explore("queueing.station", x="servers", jobs=2000, points=5)\ne',
     'print("AT", e.value["arrival_rate"], e.result.points)',
 ]
-PARTS = 4  # of the models, a notebook each: the widgets of all of them at once freeze the front end
+PARTS = 8  # of the models, a notebook each: the widgets of all of them at once freeze the front end
 EVERY = [
     "every = [dl.explore(m) for m in models]\nbefore = [e.value for e in every]",
     'from IPython.display import display\nfor e in every:\n    display(e.box)\nprint("SHOWN", len(every))',
