@@ -107,14 +107,17 @@ def test_models_lists_names_and_titles_first():
 
 @pytest.mark.filterwarnings("error::distlab.DistlabWarning")
 @pytest.mark.parametrize("text", ["breaker window", "erlang", "mysql serializable", "your own protocol"])
-def test_lines_and_commands_run(text, capsys):
+def test_lines_and_commands_run(text, capsys, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
     found = dl.find(text, limit=1)
     assert found
     for hit in (hit for hit in found if hit.kind != "model" or text == "erlang"):
         assert eval(hit.line.partition(".plot(")[0], {"dl": dl}) is not None
         command = shlex.split(line_of(hit))
         if hit.kind == "lesson":
-            assert command[:2] == ["jupyter", "lab"] and (HOME / command[2]).is_file()
+            if "&&" in command:  # an installed package copies its lessons out first
+                assert cli.main(command[3 : command.index("&&")]) == 0
+            assert command[-3:-1] == ["jupyter", "lab"] and (tmp_path / command[-1]).is_file()
         else:
             assert cli.main(command[3:]) == 0 and "warning" not in capsys.readouterr().err
 
