@@ -10,7 +10,7 @@ MODELS := $(shell sed -n 's/^X(dlab_\([a-z0-9]*\)_\(.*\))/\1.\2/p' csrc/app/regi
 
 .DEFAULT_GOAL = run
 .DELETE_ON_ERROR:
-.PHONY: run lab bench bugs soak book playground generate generate-check fingerprints properties conditions format clean
+.PHONY: run lab bench bugs soak book playground generate generate-check fingerprints properties conditions scenes format clean
 
 include tools/make/core.mk tools/make/install.mk tools/make/page.mk tools/make/test.mk
 
@@ -71,6 +71,10 @@ properties: $(VENV)/.test
 # Each parameter changes results only where it applies: CONDITIONS="--seed 7 --random 100 consensus.raft".
 conditions: $(VENV)/.test
 	$(BIN)/python tests/properties/conditions.py $(CONDITIONS)
+
+# Every scene under more random settings and faults than `make test` tries: SCENES="SEED COUNT".
+scenes: $(VENV)/.test
+	SCENES="$(or $(SCENES),2 25)" $(BIN)/python -m pytest -q -n $(JOBS) tests/models/test_scenes.py
 
 format: $(VENV)/.test
 	$(BIN)/clang-format -i $(shell find csrc page tests benchmarks examples -name '*.[ch]')

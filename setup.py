@@ -242,12 +242,18 @@ class BuildExtension(build_ext):
 
 
 class BuildPython(build_py):
-    """Adds the notebooks to the package: `python -m distlab notebooks DIR` copies them out."""
+    """Adds the notebooks to the package: `python -m distlab notebooks DIR` copies them out. Also adds the
+    scene.toml of each model."""
 
     def run(self) -> None:
         super().run()
         if getattr(self, "editable_mode", False):
             return  # they are in the tree already
+        scenes = Path(self.build_lib, "distlab", "_stage", "scenes")
+        shutil.rmtree(scenes, ignore_errors=True)
+        scenes.mkdir(parents=True)
+        for path in (ROOT / CSRC).glob("models/*/*/scene.toml"):
+            shutil.copy2(path, scenes / f"{path.parts[-3]}.{path.parts[-2]}.toml")
         target = Path(self.build_lib, "distlab", "_notebooks")
         shutil.rmtree(target, ignore_errors=True)
         for pattern in NOTEBOOK_FILES:

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "binding/node.h"
+#include "binding/scene.h"
 #include "engine/containers/rows.h"
 
 static const char *const OWNED = "distlab._core.owned";
@@ -131,19 +132,21 @@ typedef struct sweep_call {
 typedef struct sweep_args {
     const char *model;
     PyObject *params, *keys, *pool, *wanted, *threads, *steps_max, *memory_max, *keep_max, *token, *progress,
-        *fail_at, *choices, *ask, *host;
+        *fail_at, *choices, *ask, *host, *scene, *trace_window;
     int mask_errors, record;
 } sweep_args;
 
 static int sweep_parse(sweep_args *a, PyObject *args, PyObject *kwargs)
 {
-    char *names[] = { "model",     "params",     "keys",     "pool",        "wanted", "threads",
-                      "steps_max", "memory_max", "keep_max", "mask_errors", "token",  "progress",
-                      "fail_at",   "choices",    "record",   "ask",         "host",   NULL };
-    return PyArg_ParseTupleAndKeywords(args, kwargs, "sOO|$OOOOOOpOOOOpOO:sweep", names, &a->model,
+    char *names[] = { "model",   "params",    "keys",       "pool",         "wanted",
+                      "threads", "steps_max", "memory_max", "keep_max",     "mask_errors",
+                      "token",   "progress",  "fail_at",    "choices",      "record",
+                      "ask",     "host",      "scene",      "trace_window", NULL };
+    return PyArg_ParseTupleAndKeywords(args, kwargs, "sOO|$OOOOOOpOOOOpOOOO:sweep", names, &a->model,
                                        &a->params, &a->keys, &a->pool, &a->wanted, &a->threads, &a->steps_max,
                                        &a->memory_max, &a->keep_max, &a->mask_errors, &a->token, &a->progress,
-                                       &a->fail_at, &a->choices, &a->record, &a->ask, &a->host)
+                                       &a->fail_at, &a->choices, &a->record, &a->ask, &a->host, &a->scene,
+                                       &a->trace_window)
                ? 0
                : -1;
 }
@@ -254,6 +257,7 @@ static PyObject *sweep_result(sweep_call *call)
                                call->fingerprints, "buckets", buckets, "outputs", outputs, "cells", cells,
                                "failures", failures);
     if (result != NULL && dlab_py_chooser_result(&call->chooser, &call->sweep, result) < 0) Py_CLEAR(result);
+    if (result != NULL && dlab_py_scene_result(call->state, call->sweep.scene, result) < 0) Py_CLEAR(result);
     Py_XDECREF((PyObject *)u64);
     Py_XDECREF(buckets);
     Py_XDECREF(outputs);
@@ -301,9 +305,12 @@ static PyObject *core_sweep(PyObject *module, PyObject *args, PyObject *kwargs)
                                    &call->gil) == 0 &&
         dlab_py_chooser_open(&call->chooser, &call->sweep, &call->gil, given.choices, given.record,
                              given.ask) == 0 &&
-        sweep_arrays(call, &given) == 0 && sweep_nodes(call, given.host) == 0)
+        sweep_arrays(call, &given) == 0 && sweep_nodes(call, given.host) == 0 &&
+        dlab_py_window(given.trace_window, &call->sweep.trace_window) == 0 &&
+        dlab_py_scene_open(call->state, given.scene, &call->sweep.scene) == 0)
         result = sweep_run(call);
     if (call->nodes != NULL) call->nodes->busy = false;
+    dlab_scene_close(call->sweep.scene);
     dlab_sweep_free(&call->sweep);
     dlab_py_pool_close(&call->pool);
     dlab_py_chooser_close(&call->chooser);
@@ -355,10 +362,11 @@ PyMethodDef dlab_py_run_methods[] = {
       PyDoc_STR(
           "sweep(model, params, keys, *, pool=(), wanted=(), threads=0, steps_max=0, memory_max=0, "
           "keep_max=0, mask_errors=False, token=None, progress=None, fail_at=0, choices=None, record=False, "
-          "ask=None, host=None)\n--\n\n"
+          "ask=None, host=None, scene=None, trace_window=None)\n--\n\n"
           "Run keys.size rows; row i takes params[i // reps] with reps = keys.size // params.size.\n"
           "One row may be decided by choices (uint64, replayed) or ask (a function of a list of texts), and\n"
-          "recorded; then choices, skipped and incomplete are returned too.\n\n"
+          "recorded; then choices, skipped and incomplete are returned too.\n"
+          "With scene=(begin, end, rows_max, names), its recording is returned as bytes.\n\n"
           "Returns metrics (1-D, metrics_dtype), fingerprints (uint64, one a row; 0: none), buckets "
           "(uint64),\n"
           "outputs {name: (rows, offsets)}, cells {name: uint64} of outputs with histograms and\n"

@@ -35,6 +35,8 @@ _MODULES = {
     "_samples.scalability": "Estimate ScalabilityFit fit_scalability",
     "_samples.arrivals": "arrivals",
     "_samples.requests": "read_requests",
+    "_stage.scene": "Scene",
+    "_stage.show": "show",
     "_traces.trace": "Trace",
     "_outputs.run": "Run",
     "_outputs.results": "Sweep",
@@ -87,7 +89,8 @@ __all__ = [
     "DrillReport", "Enumeration", "Estimate", "Explorer", "History", "Hit", "Hits", "IsolationVerdict",
     "KafkaWhatIf", "Message", "MissRatios", "Model", "Node", "NodeError", "PolicyScore", "Program",
     "ProgramError", "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run", "ScalabilityFit",
-    "ScheduleSearch", "SchemaReport", "SessionVerdict", "Solution", "Sweep", "Table", "Token", "Trace",
+    "Scene", "ScheduleSearch", "SchemaReport", "SessionVerdict", "Solution", "Sweep", "Table", "Token",
+    "Trace",
     "UnknownNameError", "Verdict", "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis", "bimodal",
     "changes", "check_isolation", "check_linearizable", "check_schemas", "check_sequential", "check_session",
     "compare", "constant", "distribution", "drill_checklist", "empirical", "enumerate", "erlang", "estimate",
@@ -95,7 +98,7 @@ __all__ = [
     "generate_history", "grow", "hyperexponential", "join", "lesson", "load", "lognormal", "miss_ratios",
     "mixture", "models", "normal", "pareto", "plots", "preset", "quorums", "read_history", "read_requests",
     "readiness_gate", "register", "run", "run_setup", "score_policy", "search_quorums", "search_schedules",
-    "setup", "solve", "sweep", "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
+    "setup", "show", "solve", "sweep", "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
 ]  # fmt: skip
 
 

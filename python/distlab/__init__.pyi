@@ -44,6 +44,7 @@ from distlab._outputs.results import Sweep as Sweep
 from distlab._outputs.run import Run as Run
 from distlab._samples.scalability import Estimate as Estimate
 from distlab._samples.scalability import ScalabilityFit as ScalabilityFit
+from distlab._stage.scene import Scene as Scene
 from distlab._studies.anomaly_matrix import AnomalyMatrix as AnomalyMatrix
 from distlab._studies.avro.compatibility import SchemaReport as SchemaReport
 from distlab._studies.caches.miss_ratios import MissRatios as MissRatios
@@ -104,15 +105,16 @@ __all__ = [
     "DrillReport", "Enumeration", "Estimate", "Explorer", "History", "Hit", "Hits", "IsolationVerdict",
     "KafkaWhatIf", "Message", "MissRatios", "Model", "Node", "NodeError", "PolicyScore", "Program",
     "ProgramError", "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run", "ScalabilityFit",
-    "ScheduleSearch", "SchemaReport", "SessionVerdict", "Solution", "Sweep", "Table", "Token", "Trace",
-    "UnknownNameError", "Verdict", "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis", "bimodal",
-    "changes", "check_isolation", "check_linearizable", "check_schemas", "check_sequential", "check_session",
-    "compare", "constant", "distribution", "drill_checklist", "empirical", "enumerate", "erlang", "estimate",
-    "explore", "exponential", "fault", "faults", "find", "fit_scalability", "formulas", "gamma",
-    "generate_history", "grow", "hyperexponential", "join", "lesson", "load", "lognormal", "miss_ratios",
-    "mixture", "models", "normal", "pareto", "plots", "preset", "quorums", "read_history", "read_requests",
-    "readiness_gate", "register", "run", "run_setup", "score_policy", "search_quorums", "search_schedules",
-    "setup", "solve", "sweep", "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
+    "Scene", "ScheduleSearch", "SchemaReport", "SessionVerdict", "Solution", "Sweep", "Table", "Token",
+    "Trace", "UnknownNameError", "Verdict", "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis",
+    "bimodal", "changes", "check_isolation", "check_linearizable", "check_schemas", "check_sequential",
+    "check_session", "compare", "constant", "distribution", "drill_checklist", "empirical", "enumerate",
+    "erlang", "estimate", "explore", "exponential", "fault", "faults", "find", "fit_scalability", "formulas",
+    "gamma", "generate_history", "grow", "hyperexponential", "join", "lesson", "load", "lognormal",
+    "miss_ratios", "mixture", "models", "normal", "pareto", "plots", "preset", "quorums", "read_history",
+    "read_requests", "readiness_gate", "register", "run", "run_setup", "score_policy", "search_quorums",
+    "search_schedules", "setup", "show", "solve", "sweep", "table", "topology", "uniform", "weibull",
+    "whatif", "whatif_kafka",
 ]
 
 def anomaly_matrix(levels: Any = None) -> Any: ...
@@ -479,6 +481,7 @@ def search_schedules(
     **settings: Any,
 ) -> Any: ...
 def setup(model: str | Model, /, *texts: Any, **values: Any) -> str: ...
+def show(model: str | Model, /, *, seed: int | None = None, window: Any = None, **params: Any) -> Any: ...
 def solve(
     model: str | Model,
     /,

@@ -135,6 +135,8 @@ def sweep(
     record: bool = False,
     ask: Callable[[list[str]], int | None] | None = None,
     host: Host | None = None,
+    scene: tuple[float, float, int, str | None] | None = None,
+    trace_window: tuple[float, float] | None = None,
 ) -> dict[str, Any]:
     """Run keys.size rows; row i takes params[i // reps] with reps = keys.size // params.size.
 

@@ -16,6 +16,7 @@ CSRC = ROOT / "csrc"
 LAYERS = [
     ("include/", "engine/base/", "engine/containers/"),
     ("engine/frame/",),
+    ("engine/scene/",),
     ("engine/sim/",),
     ("engine/history/",),
     ("engine/explorer/", "engine/checkers/"),

@@ -66,7 +66,7 @@ static inline int send_attempt(graph *g, call *c, uint32_t traits)
         dlab_call_graph_after(g, s->hedge_after, EVENT_HEDGE, c, 0, &c->timer))
         return error_of(g);
     const int status = s->routed ? dlab_call_graph_route(g, j, &wait) : DLAB_CALL_OK;
-    if (g->observed) dlab_call_graph_note_sent(g, j);
+    if (g->observed) dlab_call_graph_note_sent(g, j, status);
     if (status != DLAB_CALL_OK) return reject_early(g, j, status);
     return s->remote || wait > 0 ? dlab_call_graph_send(g, j, wait) : dlab_call_graph_deliver(g, j);
 }

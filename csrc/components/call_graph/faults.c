@@ -90,6 +90,7 @@ static int crash(graph *g, victims v)
     for (replica *r = v.service->replicas + v.first; r < v.service->replicas + v.end; r++) {
         dlab_call_graph_occupy(g, v.service, r, -r->busy, -r->waiting);
         list_open(&r->queued);
+        if (dlab_recording(g->ctx)) dlab_call_graph_show_crash(g, v.service, r);
         r->leaked = 0;
         (void)dlab_shedder_pay(&r->shedder);
     }

@@ -12,6 +12,7 @@
 
 #include "components/call_graph/call_graph.h"
 #include "engine/containers/pool.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/scheduler_inline.h"
 
 #define NEVER INT64_MAX
@@ -390,7 +391,7 @@ int dlab_call_graph_intervene(graph *g, service *s, size_t number);
 
 /* notes.c: what the tables record of single jobs and changes. Errors stay in the context. */
 void dlab_call_graph_note_request(graph *g, job *j);
-void dlab_call_graph_note_sent(graph *g, job *j);
+void dlab_call_graph_note_sent(graph *g, job *j, int status);
 void dlab_call_graph_note_arrived(graph *g, const job *j);
 void dlab_call_graph_note_began(graph *g, const job *j);
 void dlab_call_graph_note_served(graph *g, const job *j);
@@ -398,6 +399,20 @@ void dlab_call_graph_note_finished(graph *g, const job *j, int status);
 void dlab_call_graph_note_ended(graph *g, const job *j, int status);
 void dlab_call_graph_note(graph *g, int32_t event, const service *s, int32_t number, int caller,
                           int64_t value);
+
+/* scene.c: only while a scene is recorded. */
+DLAB_SCENE_CALL void dlab_call_graph_show_open(graph *g);
+DLAB_SCENE_CALL void dlab_call_graph_show_size(graph *g, const service *s);
+DLAB_SCENE_CALL void dlab_call_graph_show_sent(graph *g, const job *j, int status);
+/* The job is in the queue or has a worker; it has left one of them; its worker is never released. */
+DLAB_SCENE_CALL void dlab_call_graph_show_job(graph *g, const job *j);
+DLAB_SCENE_CALL void dlab_call_graph_show_left(graph *g, const job *j, const char *place);
+DLAB_SCENE_CALL void dlab_call_graph_show_leak(graph *g, const job *j);
+DLAB_SCENE_CALL void dlab_call_graph_show_crash(graph *g, const service *s, const replica *r);
+/* `delay` is that of the reply; -1: it is lost. */
+DLAB_SCENE_CALL void dlab_call_graph_show_reply(graph *g, const job *j, int64_t delay);
+DLAB_SCENE_CALL void dlab_call_graph_show_ended(graph *g, const job *j, int status);
+DLAB_SCENE_CALL void dlab_call_graph_show_change(graph *g, const dlab_graph_change *change);
 
 /* measure.c: metrics and time series. */
 int dlab_call_graph_open_tables(graph *g);

@@ -29,12 +29,14 @@ void dlab_call_graph_note_request(graph *g, job *j)
 {
     const dlab_request_options *o = &g->what.options;
     const bool wanted = g->what.spans != NULL || dlab_wants(g->ctx, DLAB_SPANS_OUTPUT);
+    if (dlab_recording(g->ctx)) dlab_scene_sample(g->ctx->scene, now_of(g), DLAB_NOBODY, "offered", 1);
     if (wanted && (int64_t)g->spans.count < o->spans_max && chance(&g->trace_rng, o->span_sampling))
         add_span(g, j, (dlab_graph_span){ .trace = g->started, .replica = -1 });
 }
 
-void dlab_call_graph_note_sent(graph *g, job *j)
+void dlab_call_graph_note_sent(graph *g, job *j, int status)
 {
+    if (dlab_recording(g->ctx)) dlab_call_graph_show_sent(g, j, status);
     const dlab_graph_span *parent = span_of(g, j->call->caller);
     if (parent == NULL) return;
     add_span(g, j,
@@ -48,6 +50,7 @@ void dlab_call_graph_note_sent(graph *g, job *j)
 
 void dlab_call_graph_note_arrived(graph *g, const job *j)
 {
+    if (dlab_recording(g->ctx)) dlab_scene_receive(g->ctx->scene, now_of(g), j->serial, DLAB_ARRIVED);
     j->service->load->calls.num++;
     j->service->total->calls.num += g->counting;
     if (replica_load(j) != NULL) replica_load(j)->calls.num++;
@@ -56,6 +59,10 @@ void dlab_call_graph_note_arrived(graph *g, const job *j)
 
 void dlab_call_graph_note_began(graph *g, const job *j)
 {
+    if (dlab_recording(g->ctx)) {
+        dlab_call_graph_show_left(g, j, "queue");
+        dlab_call_graph_show_job(g, j);
+    }
     dlab_ratio_add(&j->service->load->dimmer, !j->is.dimmed, 1);
     dlab_ratio_add(&j->service->total->wait_mean, dlab_seconds(now_of(g) - j->arrived), g->counting);
     if (j->is.span != 0) span_of(g, j)->began = seconds(g);
@@ -87,6 +94,7 @@ void dlab_call_graph_note_ended(graph *g, const job *j, int status)
 {
     dlab_graph_span *span = span_of(g, j);
     dlab_service_total *total = j->service->total;
+    if (dlab_recording(g->ctx)) dlab_call_graph_show_ended(g, j, status);
     if (span != NULL) {
         span->end = seconds(g);
         span->status = status;
@@ -106,5 +114,6 @@ void dlab_call_graph_note(graph *g, int32_t event, const service *s, int32_t num
                           int64_t value)
 {
     const dlab_graph_change row = { seconds(g), event, s->number, number, caller, value };
+    if (dlab_recording(g->ctx)) dlab_call_graph_show_change(g, &row);
     (void)dlab_emit(g->ctx, DLAB_TIMELINE_OUTPUT, &row);
 }

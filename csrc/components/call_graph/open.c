@@ -165,7 +165,7 @@ int dlab_call_graph_open(graph *g)
         edges += w->services[i].calls.count < w->count ? w->services[i].calls.count : w->count;
     g->observed = dlab_wants(ctx, DLAB_SERVICES_OUTPUT) || dlab_wants(ctx, DLAB_SERVICE_LOAD_OUTPUT) ||
                   dlab_wants(ctx, DLAB_REPLICA_LOAD_OUTPUT) || dlab_wants(ctx, DLAB_SPANS_OUTPUT) ||
-                  w->spans != NULL;
+                  w->spans != NULL || dlab_recording(ctx);
     g->services = dlab_alloc(ctx, w->count, sizeof *g->services);
     g->edges = dlab_alloc(ctx, edges, sizeof *g->edges);
     g->clients.replicas = dlab_alloc(ctx, 1, sizeof(replica));

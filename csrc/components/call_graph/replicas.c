@@ -89,6 +89,7 @@ void dlab_call_graph_resize(graph *g, service *s, int32_t ready)
         r->available = joins;
         dlab_call_graph_occupy(g, s, r, 0, 0);
     }
+    if (dlab_recording(g->ctx)) dlab_call_graph_show_size(g, s);
 }
 
 static int scale(graph *g, service *s)

@@ -210,6 +210,7 @@ int dlab_call_graph_run(const dlab_call_graph *what, dlab_call_metrics *out, dla
     };
     if (dlab_scheduler_open(&g->scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
         dlab_call_graph_open(g) == DLAB_OK && open_requests(g) == DLAB_OK) {
+        if (dlab_recording(ctx)) dlab_call_graph_show_open(g);
         while (g->started < what->requests || g->unanswered > 0)
             if (dlab_step(ctx, 1) || one_event(g) || ctx->err.code) break;
         if (ctx->err.code == DLAB_OK) (void)dlab_call_graph_report(g);

@@ -26,6 +26,8 @@ static int64_t transit(const job *j)
 int dlab_call_graph_send(graph *g, job *j, int64_t wait)
 {
     const int64_t delay = transit(j);
+    if (delay < 0 && dlab_recording(g->ctx))
+        dlab_scene_receive(g->ctx->scene, now_of(g), j->serial, DLAB_LOST);
     if (delay < 0) return DLAB_OK;
     j->is.state = JOB_TRAVELLING;
     return dlab_call_graph_after(g, dlab_later(delay, wait), EVENT_DELIVER, j, 0, &j->event);
@@ -48,9 +50,13 @@ int dlab_call_graph_replied(graph *g, job *j)
 static inline int reply(graph *g, job *j, int status, bool by_event)
 {
     j->is.outcome = (uint8_t)status;
-    if (RARELY(g->observed)) dlab_call_graph_note_finished(g, j, status);
+    if (RARELY(g->observed)) {
+        dlab_call_graph_note_finished(g, j, status);
+        if (dlab_recording(g->ctx) && (!by_event || !j->is.awaited)) dlab_call_graph_show_reply(g, j, 0);
+    }
     if (!RARELY(by_event) || !j->is.awaited) return dlab_call_graph_replied(g, j);
     const int64_t delay = transit(j);
+    if (dlab_recording(g->ctx)) dlab_call_graph_show_reply(g, j, delay);
     j->is.state = delay < 0 ? JOB_DONE : JOB_REPLYING;
     return delay < 0 ? DLAB_OK : dlab_call_graph_after(g, delay, EVENT_REPLY, j, 0, NULL);
 }
@@ -135,6 +141,7 @@ static __attribute__((noinline)) int enqueue(graph *g, job *j)
     j->is.state = JOB_WAITING;
     list_append(&r->queued, &j->queued);
     occupy(g, j->service, r, 0, 1);
+    if (dlab_recording(g->ctx)) dlab_call_graph_show_job(g, j);
     return DLAB_OK;
 }
 
@@ -176,15 +183,25 @@ static __attribute__((noinline)) int take_next(graph *g, service *s, replica *r)
     return DLAB_OK;
 }
 
+/* Does the job keep its worker for good? */
+static inline bool leaks(graph *g, const job *j)
+{
+    const bool leaked = chance(&j->service->error_rng, j->service->has->leak_probability);
+    j->replica->leaked += leaked;
+    if (dlab_recording(g->ctx) && leaked) dlab_call_graph_show_leak(g, j);
+    else if (dlab_recording(g->ctx)) dlab_call_graph_show_left(g, j, "workers");
+    return leaked;
+}
+
 static inline int release_worker(graph *g, job *j)
 {
     service *s = j->service;
     replica *r = j->replica;
     if (!j->is.has_worker) return DLAB_OK;
     j->is.has_worker = false;
-    if (RARELY(s->detailed) && chance(&s->error_rng, s->has->leak_probability)) r->leaked++;
-    else if (r->waiting > 0) return take_next(g, s, r);
-    else occupy(g, s, r, -1, 0);
+    if (RARELY(s->detailed) && leaks(g, j)) return DLAB_OK;
+    if (r->waiting > 0) return take_next(g, s, r);
+    occupy(g, s, r, -1, 0);
     return DLAB_OK;
 }
 

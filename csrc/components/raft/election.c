@@ -163,6 +163,12 @@ void dlab_raft_take_vote_request(raft *r, const dlab_message *m)
         dlab_raft_set_hard(r, r->hard->term, m->from + 1u);
         dlab_raft_arm_election(r);
     }
+    if (!granted && r->out->scene != NULL)
+        dlab_scene_event(r->out->scene, r->out->scene_time, r->me, m->from, "refuses reason=%s term=%u",
+                         dlab_raft_message_term(m) < r->hard->term ? "term"
+                         : free                                    ? "log"
+                                                                   : "voted",
+                         r->hard->term);
     answer_vote(r, m, DLAB_RAFT_VOTE, r->hard->term, granted);
 }
 

@@ -4,6 +4,7 @@
 #include <distlab/checksum.h>
 
 #include "components/raft/raft.h"
+#include "engine/scene/scene.h"
 
 /* The context of one step of one server: pointers into its state, the input and the outputs. */
 typedef struct raft {
@@ -187,5 +188,12 @@ size_t dlab_raft_ghost_bytes(const dlab_raft *c);
 void dlab_raft_observe(const dlab_core *core, void *ghost, uint32_t node, const dlab_output *o);
 int dlab_raft_check(const dlab_core *core, const dlab_view *view);
 void dlab_raft_rename_ghost(const dlab_core *core, void *ghost, const uint16_t *to);
+
+/* The first and last index of the log that a server would recover from this state of its disk. */
+void dlab_raft_stored_log(const dlab_raft *c, const void *state, uint32_t *first, uint32_t *last);
+
+/* scene.c: the hooks `show` and `describe` of the core. */
+void dlab_raft_show(const dlab_core *core, const dlab_shown *node);
+void dlab_raft_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size);
 
 #endif

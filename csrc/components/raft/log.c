@@ -151,6 +151,36 @@ uint32_t dlab_raft_snapshot_crc(const raft *r, uint32_t slot)
     return dlab_crc32c(&head, sizeof head) | 1u;
 }
 
+/* Does an entry on disk continue the log at this index, after entries of this version? */
+static bool continues_log(const raft *r, uint32_t index, uint32_t version)
+{
+    const dlab_raft_entry *e = raft_at(r, index);
+    const bool whole = raft_has_bug(r, DLAB_RAFT_BUG_TORN_TAIL) ? e->term != 0 : e->sum == entry_sum(e);
+    return e->index == index && whole && e->version >= version;
+}
+
+/* The index of the latest whole snapshot on disk, and its slot; both stay as they are if there is none. */
+static void find_snapshot(const raft *r, uint32_t *index, uint32_t *found)
+{
+    for (uint32_t slot = 0; slot < 2; slot++) {
+        const dlab_raft_snapshot *s = raft_slot(r, slot);
+        if (s->crc == 0 || s->crc != dlab_raft_snapshot_crc(r, slot) || s->index < *index) continue;
+        *index = s->index;
+        *found = slot;
+    }
+}
+
+void dlab_raft_stored_log(const dlab_raft *c, const void *state, uint32_t *first, uint32_t *last)
+{
+    const raft r = raft_open(c, 0, (void *)(uintptr_t)state, NULL, NULL);
+    uint32_t snapshot = 0, slot = 0;
+    find_snapshot(&r, &snapshot, &slot);
+    uint32_t version = snapshot > 0 ? raft_slot(&r, slot)->version : 0, next = *first = snapshot + 1;
+    while (next - snapshot < c->log_slots && continues_log(&r, next, version))
+        version = raft_at(&r, next++)->version;
+    *last = next - 1;
+}
+
 /* Recover the entries after the snapshot, up to the first one that is torn or left over from a truncation. */
 static void recover_log(raft *r)
 {
@@ -158,8 +188,7 @@ static void recover_log(raft *r)
     uint32_t version = v->snapshot > 0 ? raft_slot(r, v->slot)->version : 0;
     for (uint32_t i = v->snapshot + 1; i - v->snapshot < r->c->log_slots; i++) {
         const dlab_raft_entry *e = raft_at(r, i);
-        const bool whole = raft_has_bug(r, DLAB_RAFT_BUG_TORN_TAIL) ? e->term != 0 : e->sum == entry_sum(e);
-        if (e->index != i || !whole || e->version < version) break;
+        if (!continues_log(r, i, version)) break;
         version = e->version;
         const uint64_t before = raft_chain_at(r, v->last);
         v->last = i;
@@ -175,12 +204,7 @@ void dlab_raft_recover(raft *r)
     const dlab_raft_hard none = { 0 };
     v->damaged = memcmp(r->hard, &none, sizeof none) != 0 &&
                  r->hard->crc != dlab_crc32c(r->hard, offsetof(dlab_raft_hard, crc));
-    for (uint32_t slot = 0; slot < 2; slot++) {
-        const dlab_raft_snapshot *s = raft_slot(r, slot);
-        if (s->crc == 0 || s->crc != dlab_raft_snapshot_crc(r, slot) || s->index < v->snapshot) continue;
-        v->snapshot = s->index;
-        v->slot = slot;
-    }
+    find_snapshot(r, &v->snapshot, &v->slot);
     v->first = v->snapshot + 1;
     v->last = v->commit = v->applied = v->snapshot;
     v->dirty_from = 1;

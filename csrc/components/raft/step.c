@@ -214,6 +214,8 @@ dlab_core dlab_raft_core(const dlab_raft *c)
                         .role = role_of,
                         .lane = lane_of,
                         .leader = leader_of,
+                        .show = dlab_raft_show,
+                        .describe = dlab_raft_describe,
                         .first_small = c->servers,
                         .small_bytes = dlab_client_bytes(&c->clients) };
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/base/texts.h"
 #include "engine/containers/index.h"
 #include "engine/containers/rows.h"
 
@@ -41,7 +42,7 @@ int dlab_history_open(dlab_history *history, dlab_memory *memory, dlab_error *er
     *history = (dlab_history){ .memory = memory,
                                .operations = { .row_size = sizeof(dlab_operation) },
                                .elements = { .row_size = sizeof(dlab_value) },
-                               .texts = { .bytes = { .row_size = 1 }, .spans = { .row_size = 16 } },
+                               .texts = dlab_texts_empty(),
                                .processes = { .row_size = sizeof(process_slot) },
                                .last_time = INT64_MIN };
     for (uint32_t f = 0, id; f < DLAB_F_COUNT; f++) {
@@ -59,12 +60,8 @@ void dlab_history_close(dlab_history *history)
     dlab_memory *m = history->memory;
     dlab_buffer_free(&history->operations, m);
     dlab_buffer_free(&history->elements, m);
-    dlab_buffer_free(&history->texts.bytes, m);
-    dlab_buffer_free(&history->texts.spans, m);
+    dlab_texts_free(&history->texts, m);
     dlab_buffer_free(&history->processes, m);
-    dlab_memory_free(m, history->texts.slots, history->texts.slot_count * sizeof *history->texts.slots);
-    history->texts.slots = NULL;
-    history->texts.slot_count = 0;
 }
 
 static uint64_t hash_process(int64_t process) { return dlab_hash_mix((uint64_t)process); }

@@ -275,6 +275,7 @@ static int probe_without_output(demand *d, bool *stuck)
     dlab_world *w = &t->world;
     const dlab_trace trace = w->trace;
     const uint32_t wanted = w->ctx->wanted;
+    struct dlab_scene *scene = w->ctx->scene;
     const uint64_t violations = w->broken_count;
     if (t->shake == NULL && !*stuck) return 0;
     if (dlab_tracing(&trace)) {
@@ -283,10 +284,12 @@ static int probe_without_output(demand *d, bool *stuck)
         w->trace.ring = memcpy(copy, trace.ring, dlab_trace_count(&trace) * sizeof *copy);
     }
     w->ctx->wanted = 0;
+    w->ctx->scene = NULL;
     t->watch.keeps_history = false;
     const int end = probe(d, stuck);
     t->watch.keeps_history = t->params->check_history;
     w->ctx->wanted = wanted;
+    w->ctx->scene = scene;
     if (w->broken_count == violations && !breaks_progress(d, *stuck)) w->trace = trace;
     return end;
 }

@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "engine/containers/text.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/faults_plan.h"
 
 /* Purposes of the random streams that are seeded from a fault's `words`. */
 enum { WHEN = 1, WHOM, HOW_LONG };
+enum { STREAMS_BY_HAND = 1 << 20 }; /* rows by hand are numbered from here on, beyond all others */
 
 static dlab_rng stream_of(const dlab_fault *p, uint64_t purpose)
 {
@@ -46,13 +48,14 @@ static int check_kind(const dlab_fault_row *row, size_t number, const dlab_fault
 {
     const uint32_t kind = 1u << row->kind;
     const char *name = dlab_fault_names[row->kind];
+    if (row->kind == DLAB_FAULT_REPAIR) return DLAB_OK;
     if ((host->kinds & kind) == 0 && (DLAB_FAULTS_OF_DISKS & kind) != 0)
         return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': %s needs disks, which %s has not",
                          number, name, host->name);
     if ((host->kinds & kind) == 0) {
         char known[200];
         dlab_appender list = dlab_appender_of(known, sizeof known);
-        for (int k = 0; dlab_fault_names[k] != NULL; k++)
+        for (int k = 0; k < DLAB_FAULT_REPAIR; k++)
             if ((host->kinds >> k & 1u) != 0)
                 dlab_append(&list, "%s%s", list.length > 0 ? ", " : "", dlab_fault_names[k]);
         return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': %s knows no %s, only %s", number,
@@ -69,13 +72,13 @@ static int check_role(const dlab_fault_row *row, size_t number, const dlab_fault
     return DLAB_OK;
 }
 
-static int add_process(dlab_faults *f, size_t row, uint32_t node)
+static int add_process(dlab_faults *f, size_t row, uint64_t stream, uint32_t node)
 {
     dlab_fault *p = &f->processes[f->made++];
     p->row = (uint32_t)row;
     p->node = node;
     p->toggle_at = -1;
-    dlab_stream(f->host.ctx, &p->rng, DLAB_PURPOSE_FAULT, (uint64_t)row << 16 | node);
+    dlab_stream(f->host.ctx, &p->rng, DLAB_PURPOSE_FAULT, stream << 16 | node);
     return plan_next(f, f->made - 1);
 }
 
@@ -125,15 +128,16 @@ int dlab_faults_open(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, 
     if (all_rows(f, plan, more, more_count) || read_rows(f)) return host->ctx->err.code;
     f->processes = dlab_alloc(host->ctx, f->count, sizeof *f->processes);
     if (f->processes == NULL) return host->ctx->err.code;
-    for (size_t i = 0; i < f->row_count; i++) {
+    for (size_t i = 0, by_hand = 0; i < f->row_count; i++) {
         const dlab_fault_row *row = &f->rows[i];
+        const uint64_t stream = row->by_hand ? STREAMS_BY_HAND + by_hand++ : i - by_hand;
         if (row->target != DLAB_TARGET_EACH) {
-            if (add_process(f, i, row->node < 0 ? DLAB_NO_NODE : (uint32_t)row->node))
+            if (add_process(f, i, stream, row->node < 0 ? DLAB_NO_NODE : (uint32_t)row->node))
                 return host->ctx->err.code;
             continue;
         }
         for (uint32_t node = 0; node < host->nodes; node++)
-            if ((int64_t)node != row->peer && add_process(f, i, node)) return host->ctx->err.code;
+            if ((int64_t)node != row->peer && add_process(f, i, stream, node)) return host->ctx->err.code;
     }
     return DLAB_OK;
 }
@@ -209,11 +213,31 @@ static bool aim(const dlab_faults *f, dlab_fault *p, dlab_rng *rng)
     return add_roles(f, roles, &p->blow, rng);
 }
 
+static DLAB_SCENE_CALL void show_fault(const dlab_faults *f, const dlab_fault *p, bool begins)
+{
+    dlab_scene *s = f->host.ctx->scene;
+    const dlab_fault_row *row = &f->rows[p->row];
+    const dlab_blow *b = &p->blow;
+    const int64_t now = f->host.now(f->host.self);
+    const uint64_t id = (uint64_t)(p - f->processes);
+    const uint32_t nodes = b->nodes < DLAB_SCENE_ROLE_MAX ? b->nodes : DLAB_SCENE_ROLE_MAX;
+    if (begins) {
+        dlab_scene_fault(s, now, id, b->victim == DLAB_NO_NODE ? DLAB_NOBODY : b->victim,
+                         b->peer == DLAB_NO_NODE ? DLAB_NOBODY : b->peer, "%s amount=%g by_hand=%d",
+                         dlab_fault_names[b->kind], isfinite(row->amount) ? row->amount : 0, row->by_hand);
+        for (uint32_t from = 0; from < nodes; from++)
+            for (uint32_t to = 0; to < nodes; to++)
+                if (dlab_fault_affects(b, from, to)) dlab_scene_fault_link(s, id, from, to);
+    }
+    if (!begins || is_instant(b->kind)) dlab_scene_heal(s, now, id);
+}
+
 /* Tell the host that a fault begins or ends, unless it is in that state already. */
 static int inject(dlab_faults *f, dlab_fault *p, bool begins)
 {
     if (p->striking == begins) return DLAB_OK;
     p->striking = begins;
+    if (dlab_recording(f->host.ctx)) show_fault(f, p, begins);
     return f->host.strike(f->host.self, f, p, begins);
 }
 
@@ -235,6 +259,32 @@ static int toggle(dlab_faults *f, size_t k)
     return code ? code : plan_toggle(f, k);
 }
 
+static int end_fault(dlab_faults *f, size_t k)
+{
+    dlab_fault *p = &f->processes[k];
+    if (!p->active) return DLAB_OK;
+    p->active = false;
+    return inject(f, p, false) ? f->host.ctx->err.code : plan_next(f, k);
+}
+
+/* Does a repair of a node, or of its link to a peer, end this fault? */
+static bool is_repaired_by(const dlab_blow *b, uint32_t node, uint32_t peer)
+{
+    if (peer != DLAB_NO_NODE) return dlab_fault_affects(b, node, peer) || dlab_fault_affects(b, peer, node);
+    return b->victim == node || b->peer == node || !dlab_fault_is_local(b);
+}
+
+static int repair(dlab_faults *f, const dlab_blow *what)
+{
+    for (size_t k = 0; k < f->count; k++) {
+        dlab_fault *p = &f->processes[k];
+        if (!p->active || !is_repaired_by(&p->blow, what->victim, what->peer)) continue;
+        p->repaired = true;
+        if (end_fault(f, k)) return f->host.ctx->err.code;
+    }
+    return dlab_step(f->host.ctx, f->count / 64);
+}
+
 int dlab_faults_begin(dlab_faults *f, size_t k)
 {
     dlab_error *err = &f->host.ctx->err;
@@ -246,7 +296,9 @@ int dlab_faults_begin(dlab_faults *f, size_t k)
     if (f->healed || p->active) return DLAB_OK;
     p->order = ++f->begun;
     if (!aim(f, p, &whom)) return plan_next(f, k);
+    if (row->kind == DLAB_FAULT_REPAIR) return repair(f, &p->blow) ? err->code : plan_next(f, k);
     p->active = true;
+    p->ends_at = INT64_MAX;
     if (inject(f, p, true)) return err->code;
     if (is_instant(row->kind)) {
         p->active = p->striking = false;
@@ -254,24 +306,25 @@ int dlab_faults_begin(dlab_faults *f, size_t k)
     }
     if (row->kind == DLAB_FAULT_FLAPPING && plan_toggle(f, k)) return err->code;
     if (row->duration.kind < 0) return DLAB_OK;
-    return schedule_after(f, dlab_sample(&f->durations[p->row], &how_long), true, k);
+    const double seconds = dlab_sample(&f->durations[p->row], &how_long);
+    if (seconds < dlab_seconds(DLAB_TIME_MAX))
+        p->ends_at = dlab_later(f->host.now(f->host.self), dlab_ns(seconds));
+    return schedule_after(f, seconds, true, k);
 }
 
 int dlab_faults_end(dlab_faults *f, size_t k)
 {
     dlab_error *err = &f->host.ctx->err;
     if (DLAB_CHECK(err, k < f->count)) return err->code;
-    dlab_fault *p = &f->processes[k];
-    if (!p->active) return DLAB_OK;
-    p->active = false;
-    return inject(f, p, false) ? err->code : plan_next(f, k);
+    const dlab_fault *p = &f->processes[k];
+    return p->repaired && f->host.now(f->host.self) < p->ends_at ? DLAB_OK : end_fault(f, k);
 }
 
 int dlab_faults_heal(dlab_faults *f)
 {
     f->healed = true;
     for (size_t k = 0; k < f->count; k++)
-        if (dlab_faults_end(f, k)) return f->host.ctx->err.code;
+        if (end_fault(f, k)) return f->host.ctx->err.code;
     return DLAB_OK;
 }
 

@@ -61,6 +61,9 @@ static const dlab_field columns[] = {
                .doc = "The peer by its name, or leader or follower."),
     DLAB_FIELD(dlab_fault_row, member_names, .optional = true, .alias = "members",
                .doc = "The members by names, numbers or roles, such as leader|follower."),
+    DLAB_FIELD(dlab_fault_row, by_hand, .dflt = 0,
+               .doc = "Added to a run afterwards, as by a click in its scene: all other faults keep their "
+                      "random times and victims."),
     DLAB_END,
 };
 #undef BLANK
@@ -103,6 +106,7 @@ static const rule rules[] = {
     [DLAB_FAULT_DISK_ERROR] = { .victim = true },
     [DLAB_FAULT_DISK_SLOW] = { .victim = true, FACTOR },
     [DLAB_FAULT_DISK_ROT] = { .victim = true, .least = 1, .most = 1e6, .amount = "sectors" },
+    [DLAB_FAULT_REPAIR] = { .victim = true, .peer = true },
 };
 enum { KINDS = sizeof rules / sizeof rules[0] };
 
@@ -182,6 +186,7 @@ int dlab_fault_check(const dlab_fault_row *r, uint32_t nodes, dlab_error *err)
     if (r->message >= 0 && r->kind != DLAB_FAULT_GRAY)
         return wrong(kind, "takes no message: only gray does", err);
     if (r->disk > 0 && r->kind != DLAB_FAULT_CRASH) return wrong(kind, "takes no disk: only crash does", err);
+    if (r->duration.kind >= 0 && r->kind == DLAB_FAULT_REPAIR) return wrong(kind, "takes no duration", err);
     const int code = check_target(r, nodes, err);
     return code ? code : check_amount(r, err);
 }

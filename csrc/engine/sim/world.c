@@ -98,15 +98,6 @@ static int open_nodes(dlab_world *w)
     return DLAB_OK;
 }
 
-static int open_trace(dlab_world *w)
-{
-    if (w->setup->trace_table < 0 || !dlab_wants(w->ctx, w->setup->trace_table)) return DLAB_OK;
-    w->trace.ring = dlab_alloc(w->ctx, DLAB_TRACE_DEFAULT, sizeof *w->trace.ring);
-    if (w->trace.ring == NULL) return w->ctx->err.code;
-    w->trace.capacity = DLAB_TRACE_DEFAULT;
-    return DLAB_OK;
-}
-
 int dlab_world_open(dlab_world *w, const dlab_world_setup *setup, dlab_ctx *ctx)
 {
     const dlab_core *core = setup->core;
@@ -130,8 +121,8 @@ int dlab_world_open(dlab_world *w, const dlab_world_setup *setup, dlab_ctx *ctx)
                          DLAB_NODES_MAX);
     if (DLAB_CHECK(&ctx->err, core->timers <= DLAB_TIMERS_MAX) ||
         DLAB_CHECK(&ctx->err, core->durable <= core->state_bytes && core->outputs_max > 0) ||
-        DLAB_CHECK(&ctx->err, core->body_max <= DLAB_LONG_BODY_MAX) || open_trace(w) || open_nodes(w) ||
-        dlab_net_open(&w->net, setup->network, core->nodes, ctx))
+        DLAB_CHECK(&ctx->err, core->body_max <= DLAB_LONG_BODY_MAX) || dlab_world_open_trace(w) ||
+        open_nodes(w) || dlab_net_open(&w->net, setup->network, core->nodes, ctx))
         return ctx->err.code;
     if (w->processes &&
         dlab_sampler_init(&w->processing, setup->processing, ctx->pool, 0, &ctx->arena, &ctx->err))
@@ -162,12 +153,6 @@ void dlab_world_close(dlab_world *w)
     if (w->options != NULL) dlab_memory_free(memory, w->options, w->options_capacity * sizeof *w->options);
     dlab_world_close_timers(w);
     dlab_world_close_alarms(w);
-}
-
-void dlab_world_tell_slow(dlab_world *w, unsigned type, unsigned label, uint32_t node, uint32_t peer,
-                          uint32_t id, uint32_t a, uint64_t b)
-{
-    dlab_world_record(w, true, type, label, node, peer, id, a, b);
 }
 
 DLAB_ALWAYS_INLINE void view_of(dlab_world *w, uint32_t actor, dlab_view *view)
@@ -264,35 +249,4 @@ int dlab_world_request(dlab_world *w, uint32_t node, int64_t at, uint64_t ticket
     const uint32_t slot = dlab_world_new_flight(w, &m, 0);
     if (slot == DLAB_NONE) return w->ctx->err.code;
     return dlab_world_at(w, at, DLAB_EVENT_REQUEST, node, slot, ticket);
-}
-
-/* Emit a START row for each node. When the trace has overflowed, the original rows, which give the nodes'
- * roles, are lost. */
-static int emit_starts(dlab_world *w)
-{
-    for (uint32_t i = 0; i < w->core->nodes; i++) {
-        const dlab_record start = { .type = DLAB_TRACE_START,
-                                    .label =
-                                        (uint16_t)(w->core->role != NULL ? w->core->role(w->core, i) : 0),
-                                    .node = (uint16_t)i,
-                                    .peer = DLAB_NO_NODE };
-        dlab_trace_row row;
-        dlab_record_to_row(&start, &row);
-        if (dlab_emit(w->ctx, w->setup->trace_table, &row)) return w->ctx->err.code;
-    }
-    return DLAB_OK;
-}
-
-int dlab_world_finish(dlab_world *w)
-{
-    w->ctx->fingerprint = w->scheduler.fingerprint | 1u;
-    const size_t n = dlab_trace_count(&w->trace);
-    if (dlab_tracing(&w->trace) && w->trace.written > w->trace.capacity && emit_starts(w))
-        return w->ctx->err.code;
-    for (size_t k = 0; k < n; k++) {
-        dlab_trace_row row;
-        dlab_record_to_row(dlab_trace_at(&w->trace, k), &row);
-        if (dlab_step(w->ctx, 1) || dlab_emit(w->ctx, w->setup->trace_table, &row)) return w->ctx->err.code;
-    }
-    return DLAB_OK;
 }

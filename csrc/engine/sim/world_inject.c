@@ -37,7 +37,9 @@ int dlab_world_crash(dlab_world *w, uint32_t i, int32_t keep)
     if (w->disks != NULL) dlab_disk_crash(&w->disks[i], keep);
     else if (dlab_world_durable(w, i) > 0 && keep == DLAB_KEEP_NOTHING)
         memset(w->stable + i * w->core->durable, 0, w->core->durable);
-    return load_durable(w, i);
+    const int code = load_durable(w, i);
+    dlab_world_show(w, i);
+    return code;
 }
 
 int dlab_world_restart(dlab_world *w, uint32_t i)

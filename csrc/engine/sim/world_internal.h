@@ -19,20 +19,18 @@ static inline bool dlab_world_is_instrumented(const dlab_world *w)
     return w->chooser != NULL || dlab_tracing(&w->trace);
 }
 
-/* Add a record to the trace. This is the inlined form of dlab_world_tell. */
+/* Add a record to the trace. This is dlab_world_tell for the hot path. */
 DLAB_ALWAYS_INLINE void dlab_world_record(dlab_world *w, bool instrumented, unsigned type, unsigned label,
                                           uint32_t node, uint32_t peer, uint32_t id, uint32_t a, uint64_t b)
 {
-    if (!instrumented || !dlab_tracing(&w->trace)) return;
-    dlab_trace_put(&w->trace, &(dlab_record){ .time = w->scheduler.now,
-                                              .type = (uint16_t)type,
-                                              .label = (uint16_t)label,
-                                              .node = (uint16_t)node,
-                                              .peer = (uint16_t)peer,
-                                              .id = id,
-                                              .a = a,
-                                              .b = b });
+    if (instrumented) dlab_world_tell(w, type, label, node, peer, id, a, b);
 }
+
+/* world_trace.c: open the trace, and declare the nodes to a scene. */
+int dlab_world_open_trace(dlab_world *w);
+
+/* Record a node's state for a scene, if one is recorded. */
+void dlab_world_show(dlab_world *w, uint32_t node);
 
 /* The size of a node's state, and how much of it is durable. */
 static inline size_t dlab_world_state_bytes(const dlab_world *w, uint32_t node)

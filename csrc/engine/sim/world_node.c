@@ -7,6 +7,7 @@
  * 40. The world's own 190 are spread evenly over the message's slot, the link, three clocks, input, outputs,
  * counters and limits. All tests for faults, drifting clocks and changed links take a twentieth of the time,
  * so a single flag for them would gain less than that. */
+#include "engine/scene/scene.h"
 #include "engine/sim/world_outputs.h"
 
 static bool of_this_incarnation(const dlab_node *node, const dlab_event *event)
@@ -55,11 +56,17 @@ DLAB_ALWAYS_INLINE int step_node(dlab_world *w, bool instrumented, uint32_t i, d
     in->chooser = instrumented ? w->chooser : NULL;
     in->rng = &node->rng;
     w->outputs.count = w->outputs.bytes_used = 0;
+    if (instrumented) {
+        w->outputs.scene = w->ctx->scene;
+        w->outputs.scene_time = w->scheduler.now;
+    }
     w->core->step(w->core, i, dlab_world_state(w, i), in, &w->outputs);
     if (__builtin_expect(w->outputs.overflow, 0))
         return dlab_fail(&w->ctx->err, DLAB_EBROKEN, "a step of %s puts out more than %u outputs or %u bytes",
                          w->core->name, w->core->outputs_max, w->core->bytes_max);
-    if (instrumented && dlab_tracing(&w->trace) && w->core->lane != NULL) trace_lane(w, i);
+    if (!instrumented || !dlab_tracing(&w->trace)) return DLAB_OK;
+    if (w->core->lane != NULL) trace_lane(w, i);
+    dlab_world_show(w, i);
     return DLAB_OK;
 }
 
@@ -198,6 +205,9 @@ int dlab_world_input(dlab_world *w, const dlab_event *event)
         return DLAB_OK;
     }
     if (is_free(w, node)) return handle_input(w, event);
+    if (dlab_recording(w->ctx) && event->kind == DLAB_EVENT_DELIVER)
+        dlab_scene_await(w->ctx->scene, w->scheduler.now,
+                         dlab_world_flight(w, dlab_event_flight(event))->message.id);
     return enqueue(w, event, false) ? w->ctx->err.code : dlab_world_go_on(w, event->node);
 }
 

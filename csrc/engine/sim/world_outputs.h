@@ -40,6 +40,7 @@ DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool instrumented, uin
         return dlab_fail(&w->ctx->err, DLAB_ELIMIT, "more than %u messages in one run", UINT32_MAX - 1);
     m->id = w->last_id;
     m->from = (uint16_t)node;
+    if (instrumented) w->sending = m;
     const uint64_t name = instrumented && w->names ? dlab_message_name(m) : 0;
     if (__builtin_expect(!dlab_net_send_plain(&w->net, w->scheduler.now, m, &arrive), 0))
         return dlab_world_transmit_slow(w, m, name);

@@ -88,7 +88,18 @@ typedef struct dlab_outputs {
     unsigned char *bytes;
     uint32_t count, count_max, bytes_used, bytes_max;
     bool overflow;
+    struct dlab_scene *scene; /* for what only the step knows, such as a reason; NULL: nobody records */
+    int64_t scene_time;       /* ns of true time, for nothing but that recording */
 } dlab_outputs;
+
+/* A node as a scene shows it (docs/scenes.md). The state of a node that is down is what its disk holds. */
+typedef struct dlab_shown {
+    struct dlab_scene *scene;
+    int64_t time, now, wall; /* ns: true time, and the node's monotonic and wall clocks */
+    uint32_t node;
+    bool down;
+    const void *state;
+} dlab_shown;
 
 /* What an invariant may look at: every node's state and clock, and the ghost that remembers promises, which a
  * check may bring up to date. */
@@ -141,6 +152,10 @@ struct dlab_core {
     size_t small_bytes;
     /* The name by which a fault can strike a node, such as that of its region; NULL: nodes have none. */
     const char *(*node_name)(const dlab_core *core, uint32_t node);
+    /* Record a node's state for a scene, after each of its steps and crashes within the window; optional. */
+    void (*show)(const dlab_core *core, const dlab_shown *node);
+    /* Write further fields of a message for a scene, such as " entries=3"; optional. */
+    void (*describe)(const dlab_core *core, const dlab_message *message, char *text, size_t size);
 };
 
 /* The next output of the list, to be filled in. */

@@ -29,7 +29,8 @@ struct dlab_faults;
  *   gray: the node loses a share `amount` of the messages of kind `message` it sends. Peer blank: to anybody.
  *   clock_jump: the wall clock jumps by `amount` s. clock_drift: the rate is `amount` ppm for the duration.
  *   disk_full, disk_error: every write is refused, or fails. disk_slow: fsync takes `amount` times as long.
- *   disk_rot: a bit flips in each of `amount` sectors. */
+ *   disk_rot: a bit flips in each of `amount` sectors.
+ *   repair: the faults of the node end now, whichever row began them; with a peer, those of their link. */
 #define DLAB_FAULTS(X)                \
     X(CRASH, "crash")                 \
     X(PAUSE, "pause")                 \
@@ -50,7 +51,8 @@ struct dlab_faults;
     X(DISK_FULL, "disk_full")         \
     X(DISK_ERROR, "disk_error")       \
     X(DISK_SLOW, "disk_slow")         \
-    X(DISK_ROT, "disk_rot")
+    X(DISK_ROT, "disk_rot")           \
+    X(REPAIR, "repair")
 
 enum {
 #define X(code, name) DLAB_FAULT_##code,
@@ -89,6 +91,7 @@ typedef struct dlab_fault_row {
     int32_t disk;    /* what a crash leaves: DLAB_KEEPS */
     /* Instead of node, peer and members. In the rows of an open plan, only roles remain here. */
     dlab_phrase node_name, peer_name, member_names;
+    bool by_hand; /* it is not counted in `row` of the others' streams, so it changes none of their draws */
 } dlab_fault_row;
 
 extern const dlab_table dlab_faults_table;
@@ -130,6 +133,8 @@ typedef struct dlab_fault {
     dlab_rng rng;
     uint64_t words[2]; /* of this fault */
     dlab_blow blow;
+    int64_t ends_at; /* ns; INT64_MAX: never */
+    bool repaired;   /* a fault of it has ended early, so that the host may still call for that end */
 } dlab_fault;
 
 #define DLAB_FAULTS_OF_DISKS                                                                 \

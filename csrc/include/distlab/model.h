@@ -12,7 +12,7 @@
 #include <distlab/random.h>
 
 /* The version of the structs that a model shares with the library, and the oldest that it accepts. */
-enum { DLAB_ABI = 5, DLAB_ABI_OLDEST = 5 };
+enum { DLAB_ABI = 6, DLAB_ABI_OLDEST = 6 };
 
 /* A planted bug: a choice of the parameter `bug`. Row 0 is none. The registry walk runs each in its scope and
  * demands the violation: "theory.COLUMN" (the simulated column leaves the closed form's) or the name of an
@@ -31,6 +31,11 @@ typedef struct dlab_bug {
     enum { LIST(DLAB_BUG_CODE) };                                        \
     static const char *const bug_names[] = { LIST(DLAB_BUG_NAME) NULL }; \
     static const dlab_bug bugs[] = { LIST(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } }
+
+/* A part of a run's simulated time, in ns. All zero: none is chosen. */
+typedef struct dlab_window {
+    int64_t begin, end;
+} dlab_window;
 
 /* One run's world. */
 typedef struct dlab_ctx {
@@ -52,7 +57,9 @@ typedef struct dlab_ctx {
     size_t own_tables;           /* the last so many tables of the pool are filled: see dlab_table_rows */
     struct dlab_packer *packers; /* of output tables, for the histograms in their rows */
     const struct dlab_catalogue *catalogue; /* models that a run can start, see setup.h; NULL: none */
-    const char **reasons; /* in theory(), one for each column: see dlab_assume; NULL: nobody asks */
+    const char **reasons;     /* in theory(), one for each column: see dlab_assume; NULL: nobody asks */
+    dlab_window trace_window; /* the trace keeps all records of this time, and of others only the starts */
+    struct dlab_scene *scene; /* what a scene shows is recorded here; NULL: nobody looks */
 } dlab_ctx;
 
 /* How an explorer finds a planted bug: settings as text, those of the search, its scope and the model. In

@@ -54,6 +54,8 @@ typedef struct dlab_sweep {
     dlab_memory memory;   /* memory account of the out buffers */
     /* in: your own models that a parameter may name, terminated by NULL; NULL: only dlab_models */
     const dlab_model *const *models;
+    dlab_window trace_window; /* in: keep this part of each trace; all zero: its last records */
+    struct dlab_scene *scene; /* in: records a sweep with one row for a scene; NULL: none */
 } dlab_sweep;
 
 /* Run the sweep. If it fails, the result is nonzero, *err is set and the out buffers are empty. */

@@ -154,6 +154,7 @@ typedef struct dlab_world {
     uint32_t actor;         /* the one node that the last event may have changed; DLAB_NO_NODE: any */
     uint32_t first_small;   /* nodes from here on have nothing durable, and `spared` bytes less of state */
     size_t spared;
+    const dlab_message *sending; /* the message of the next SEND record, for a scene */
 } dlab_world;
 
 /* Events of the world's own; a model's own kinds begin at DLAB_EVENT_MODEL. */

@@ -32,6 +32,7 @@ from distlab._outputs.layout import Stored
 if TYPE_CHECKING:
     from distlab._core import Token
     from distlab._inputs.model import Model
+    from distlab._stage.scene import Scene
 
 ALONE = np.array([0]), np.array([0, 1])  # (index, offsets) of a group with one row
 
@@ -331,6 +332,14 @@ class Run(OneRow):
             self.model, self._row, self._pool, self._key, self.seed, keep=keep, trace=trace, budget=budget,
             token=token, mutant=self.mutant, at=(self.point, self.rep), decide=decide, kept=self.tables,
         )  # fmt: skip
+
+    def show(self, window: object = None) -> Scene:
+        """The run as a moving picture with captions; `window` is (begin, end), by default as much as fits."""
+        from distlab._stage.show import ModelRun, of_run
+
+        choices = None if self._decided_by is None else self._decided_by.array
+        place = (self.point, self.rep)
+        return of_run(ModelRun(self.model, self._row, self._pool, int(self._key), self.seed, place, choices), window)
 
     @property
     def recipe(self):

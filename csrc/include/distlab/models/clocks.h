@@ -256,6 +256,9 @@ typedef struct dlab_clocks_id_generator_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_clocks_id_generator_faults_cell;
 _Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, rate) == 8, "rate");
@@ -271,7 +274,8 @@ _Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, disk) == 120, "dis
 _Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_clocks_id_generator_faults_cell) == 160, "dlab_clocks_id_generator_faults_cell");
+_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_clocks_id_generator_faults_cell) == 168, "dlab_clocks_id_generator_faults_cell");
 extern const dlab_model dlab_clocks_id_generator;
 
 /* clocks.logical: What timestamps know about cause and effect */
@@ -566,6 +570,9 @@ typedef struct dlab_clocks_logical_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_clocks_logical_faults_cell;
 _Static_assert(offsetof(dlab_clocks_logical_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_clocks_logical_faults_cell, rate) == 8, "rate");
@@ -581,7 +588,8 @@ _Static_assert(offsetof(dlab_clocks_logical_faults_cell, disk) == 120, "disk");
 _Static_assert(offsetof(dlab_clocks_logical_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_clocks_logical_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_clocks_logical_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_clocks_logical_faults_cell) == 160, "dlab_clocks_logical_faults_cell");
+_Static_assert(offsetof(dlab_clocks_logical_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_clocks_logical_faults_cell) == 168, "dlab_clocks_logical_faults_cell");
 extern const dlab_model dlab_clocks_logical;
 
 /* clocks.physical: Clocks that drift, and writes ordered by them */
@@ -861,6 +869,9 @@ typedef struct dlab_clocks_physical_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_clocks_physical_faults_cell;
 _Static_assert(offsetof(dlab_clocks_physical_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_clocks_physical_faults_cell, rate) == 8, "rate");
@@ -876,7 +887,8 @@ _Static_assert(offsetof(dlab_clocks_physical_faults_cell, disk) == 120, "disk");
 _Static_assert(offsetof(dlab_clocks_physical_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_clocks_physical_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_clocks_physical_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_clocks_physical_faults_cell) == 160, "dlab_clocks_physical_faults_cell");
+_Static_assert(offsetof(dlab_clocks_physical_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_clocks_physical_faults_cell) == 168, "dlab_clocks_physical_faults_cell");
 extern const dlab_model dlab_clocks_physical;
 
 #endif

@@ -256,6 +256,9 @@ typedef struct dlab_consensus_binary_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_consensus_binary_faults_cell;
 _Static_assert(offsetof(dlab_consensus_binary_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_binary_faults_cell, rate) == 8, "rate");
@@ -271,7 +274,8 @@ _Static_assert(offsetof(dlab_consensus_binary_faults_cell, disk) == 120, "disk")
 _Static_assert(offsetof(dlab_consensus_binary_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_consensus_binary_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_consensus_binary_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_consensus_binary_faults_cell) == 160, "dlab_consensus_binary_faults_cell");
+_Static_assert(offsetof(dlab_consensus_binary_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_consensus_binary_faults_cell) == 168, "dlab_consensus_binary_faults_cell");
 extern const dlab_model dlab_consensus_binary;
 
 /* consensus.coordination_service: Locks, leaders and configuration with ZooKeeper or etcd */
@@ -683,6 +687,9 @@ typedef struct dlab_consensus_coordination_service_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_consensus_coordination_service_faults_cell;
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, rate) == 8, "rate");
@@ -698,7 +705,8 @@ _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, disk) =
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_consensus_coordination_service_faults_cell) == 160, "dlab_consensus_coordination_service_faults_cell");
+_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_consensus_coordination_service_faults_cell) == 168, "dlab_consensus_coordination_service_faults_cell");
 extern const dlab_model dlab_consensus_coordination_service;
 
 /* consensus.leader_election: Electing a leader: messages, time without one, time with two */
@@ -928,6 +936,9 @@ typedef struct dlab_consensus_leader_election_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_consensus_leader_election_faults_cell;
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, rate) == 8, "rate");
@@ -943,7 +954,8 @@ _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, disk) == 120
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_consensus_leader_election_faults_cell) == 160, "dlab_consensus_leader_election_faults_cell");
+_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_consensus_leader_election_faults_cell) == 168, "dlab_consensus_leader_election_faults_cell");
 extern const dlab_model dlab_consensus_leader_election;
 
 /* consensus.lease_lock: Locks that expire, and fencing tokens */
@@ -1184,6 +1196,9 @@ typedef struct dlab_consensus_lease_lock_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_consensus_lease_lock_faults_cell;
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, rate) == 8, "rate");
@@ -1199,7 +1214,8 @@ _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, disk) == 120, "di
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_consensus_lease_lock_faults_cell) == 160, "dlab_consensus_lease_lock_faults_cell");
+_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_consensus_lease_lock_faults_cell) == 168, "dlab_consensus_lease_lock_faults_cell");
 extern const dlab_model dlab_consensus_lease_lock;
 
 /* consensus.paxos: Paxos: one value, whoever fails */
@@ -1608,6 +1624,9 @@ typedef struct dlab_consensus_paxos_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_consensus_paxos_faults_cell;
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, rate) == 8, "rate");
@@ -1623,7 +1642,8 @@ _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, disk) == 120, "disk");
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_consensus_paxos_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_consensus_paxos_faults_cell) == 160, "dlab_consensus_paxos_faults_cell");
+_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_consensus_paxos_faults_cell) == 168, "dlab_consensus_paxos_faults_cell");
 extern const dlab_model dlab_consensus_paxos;
 
 /* consensus.raft: Raft under every fault */
@@ -2246,6 +2266,9 @@ typedef struct dlab_consensus_raft_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_consensus_raft_faults_cell;
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, rate) == 8, "rate");
@@ -2261,7 +2284,8 @@ _Static_assert(offsetof(dlab_consensus_raft_faults_cell, disk) == 120, "disk");
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_consensus_raft_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_consensus_raft_faults_cell) == 160, "dlab_consensus_raft_faults_cell");
+_Static_assert(offsetof(dlab_consensus_raft_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_consensus_raft_faults_cell) == 168, "dlab_consensus_raft_faults_cell");
 extern const dlab_model dlab_consensus_raft;
 
 #endif

@@ -218,6 +218,9 @@ typedef struct dlab_links_failure_detector_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_links_failure_detector_faults_cell;
 _Static_assert(offsetof(dlab_links_failure_detector_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_links_failure_detector_faults_cell, rate) == 8, "rate");
@@ -233,7 +236,8 @@ _Static_assert(offsetof(dlab_links_failure_detector_faults_cell, disk) == 120, "
 _Static_assert(offsetof(dlab_links_failure_detector_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_links_failure_detector_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_links_failure_detector_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_links_failure_detector_faults_cell) == 160, "dlab_links_failure_detector_faults_cell");
+_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_links_failure_detector_faults_cell) == 168, "dlab_links_failure_detector_faults_cell");
 extern const dlab_model dlab_links_failure_detector;
 
 /* links.gossip_membership: Gossip: rumours, and who is alive */
@@ -513,6 +517,9 @@ typedef struct dlab_links_gossip_membership_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_links_gossip_membership_faults_cell;
 _Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, rate) == 8, "rate");
@@ -528,7 +535,8 @@ _Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, disk) == 120, 
 _Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_links_gossip_membership_faults_cell) == 160, "dlab_links_gossip_membership_faults_cell");
+_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_links_gossip_membership_faults_cell) == 168, "dlab_links_gossip_membership_faults_cell");
 extern const dlab_model dlab_links_gossip_membership;
 
 /* links.partition_probe: Which links are cut, and who can still work */
@@ -770,6 +778,9 @@ typedef struct dlab_links_partition_probe_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_links_partition_probe_faults_cell;
 _Static_assert(offsetof(dlab_links_partition_probe_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_links_partition_probe_faults_cell, rate) == 8, "rate");
@@ -785,7 +796,8 @@ _Static_assert(offsetof(dlab_links_partition_probe_faults_cell, disk) == 120, "d
 _Static_assert(offsetof(dlab_links_partition_probe_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_links_partition_probe_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_links_partition_probe_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_links_partition_probe_faults_cell) == 160, "dlab_links_partition_probe_faults_cell");
+_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_links_partition_probe_faults_cell) == 168, "dlab_links_partition_probe_faults_cell");
 extern const dlab_model dlab_links_partition_probe;
 
 /* links.reliable_channel: A transfer over a link that loses packets */
@@ -978,6 +990,9 @@ typedef struct dlab_links_reliable_channel_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_links_reliable_channel_faults_cell;
 _Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, rate) == 8, "rate");
@@ -993,7 +1008,8 @@ _Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, disk) == 120, "
 _Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_links_reliable_channel_faults_cell) == 160, "dlab_links_reliable_channel_faults_cell");
+_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_links_reliable_channel_faults_cell) == 168, "dlab_links_reliable_channel_faults_cell");
 extern const dlab_model dlab_links_reliable_channel;
 
 /* links.rpc_ambiguity: What really happened behind ok, error and timeout */
@@ -1241,6 +1257,9 @@ typedef struct dlab_links_rpc_ambiguity_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_links_rpc_ambiguity_faults_cell;
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, rate) == 8, "rate");
@@ -1256,7 +1275,8 @@ _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, disk) == 120, "dis
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_links_rpc_ambiguity_faults_cell) == 160, "dlab_links_rpc_ambiguity_faults_cell");
+_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_links_rpc_ambiguity_faults_cell) == 168, "dlab_links_rpc_ambiguity_faults_cell");
 extern const dlab_model dlab_links_rpc_ambiguity;
 
 #endif

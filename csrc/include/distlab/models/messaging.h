@@ -319,6 +319,9 @@ typedef struct dlab_messaging_event_store_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_messaging_event_store_faults_cell;
 _Static_assert(offsetof(dlab_messaging_event_store_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_event_store_faults_cell, rate) == 8, "rate");
@@ -334,7 +337,8 @@ _Static_assert(offsetof(dlab_messaging_event_store_faults_cell, disk) == 120, "d
 _Static_assert(offsetof(dlab_messaging_event_store_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_messaging_event_store_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_messaging_event_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_messaging_event_store_faults_cell) == 160, "dlab_messaging_event_store_faults_cell");
+_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_messaging_event_store_faults_cell) == 168, "dlab_messaging_event_store_faults_cell");
 extern const dlab_model dlab_messaging_event_store;
 
 /* messaging.idempotent_consumer: A consumer that must apply each command once */
@@ -581,6 +585,9 @@ typedef struct dlab_messaging_idempotent_consumer_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_messaging_idempotent_consumer_faults_cell;
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, rate) == 8, "rate");
@@ -596,7 +603,8 @@ _Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, disk) ==
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_messaging_idempotent_consumer_faults_cell) == 160, "dlab_messaging_idempotent_consumer_faults_cell");
+_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_messaging_idempotent_consumer_faults_cell) == 168, "dlab_messaging_idempotent_consumer_faults_cell");
 extern const dlab_model dlab_messaging_idempotent_consumer;
 
 /* messaging.outbox_relay: Dual writes, the outbox and change data capture */
@@ -956,6 +964,9 @@ typedef struct dlab_messaging_outbox_relay_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_messaging_outbox_relay_faults_cell;
 _Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, rate) == 8, "rate");
@@ -971,7 +982,8 @@ _Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, disk) == 120, "
 _Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_messaging_outbox_relay_faults_cell) == 160, "dlab_messaging_outbox_relay_faults_cell");
+_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_messaging_outbox_relay_faults_cell) == 168, "dlab_messaging_outbox_relay_faults_cell");
 extern const dlab_model dlab_messaging_outbox_relay;
 
 /* messaging.partitioned_log: A partitioned log like Kafka */
@@ -1963,6 +1975,9 @@ typedef struct dlab_messaging_partitioned_log_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_messaging_partitioned_log_faults_cell;
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, rate) == 8, "rate");
@@ -1978,7 +1993,8 @@ _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, disk) == 120
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_messaging_partitioned_log_faults_cell) == 160, "dlab_messaging_partitioned_log_faults_cell");
+_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_messaging_partitioned_log_faults_cell) == 168, "dlab_messaging_partitioned_log_faults_cell");
 typedef struct dlab_messaging_partitioned_log_group_plan_cell {
     /* [s, 0 .. 1e+07] When the step is taken. */
     double time;
@@ -2557,6 +2573,9 @@ typedef struct dlab_messaging_queue_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_messaging_queue_faults_cell;
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, rate) == 8, "rate");
@@ -2572,7 +2591,8 @@ _Static_assert(offsetof(dlab_messaging_queue_faults_cell, disk) == 120, "disk");
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_messaging_queue_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_messaging_queue_faults_cell) == 160, "dlab_messaging_queue_faults_cell");
+_Static_assert(offsetof(dlab_messaging_queue_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_messaging_queue_faults_cell) == 168, "dlab_messaging_queue_faults_cell");
 extern const dlab_model dlab_messaging_queue;
 
 /* messaging.schema_evolution: Schema evolution with a registry */
@@ -2935,6 +2955,9 @@ typedef struct dlab_messaging_schema_evolution_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_messaging_schema_evolution_faults_cell;
 _Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, rate) == 8, "rate");
@@ -2950,7 +2973,8 @@ _Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, disk) == 12
 _Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_messaging_schema_evolution_faults_cell) == 160, "dlab_messaging_schema_evolution_faults_cell");
+_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_messaging_schema_evolution_faults_cell) == 168, "dlab_messaging_schema_evolution_faults_cell");
 extern const dlab_model dlab_messaging_schema_evolution;
 
 /* messaging.stream_processor: Windows, watermarks and joins in event time */
@@ -3355,6 +3379,9 @@ typedef struct dlab_messaging_stream_processor_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_messaging_stream_processor_faults_cell;
 _Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, rate) == 8, "rate");
@@ -3370,7 +3397,8 @@ _Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, disk) == 12
 _Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_messaging_stream_processor_faults_cell) == 160, "dlab_messaging_stream_processor_faults_cell");
+_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_messaging_stream_processor_faults_cell) == 168, "dlab_messaging_stream_processor_faults_cell");
 extern const dlab_model dlab_messaging_stream_processor;
 
 #endif

@@ -974,6 +974,9 @@ typedef struct dlab_observability_log_pipeline_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_observability_log_pipeline_faults_cell;
 _Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, rate) == 8, "rate");
@@ -989,7 +992,8 @@ _Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, disk) == 12
 _Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_observability_log_pipeline_faults_cell) == 160, "dlab_observability_log_pipeline_faults_cell");
+_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_observability_log_pipeline_faults_cell) == 168, "dlab_observability_log_pipeline_faults_cell");
 extern const dlab_model dlab_observability_log_pipeline;
 
 /* observability.metric_store: A store of metrics: cardinality, cost, rates and quantiles */
@@ -2212,6 +2216,9 @@ typedef struct dlab_observability_trace_pipeline_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_observability_trace_pipeline_faults_cell;
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, rate) == 8, "rate");
@@ -2227,7 +2234,8 @@ _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, disk) == 
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_observability_trace_pipeline_faults_cell) == 160, "dlab_observability_trace_pipeline_faults_cell");
+_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_observability_trace_pipeline_faults_cell) == 168, "dlab_observability_trace_pipeline_faults_cell");
 extern const dlab_model dlab_observability_trace_pipeline;
 
 #endif

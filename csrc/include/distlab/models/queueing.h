@@ -804,6 +804,9 @@ typedef struct dlab_queueing_fanout_latency_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_queueing_fanout_latency_faults_cell;
 _Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, rate) == 8, "rate");
@@ -819,7 +822,8 @@ _Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, disk) == 120, 
 _Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_queueing_fanout_latency_faults_cell) == 160, "dlab_queueing_fanout_latency_faults_cell");
+_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_queueing_fanout_latency_faults_cell) == 168, "dlab_queueing_fanout_latency_faults_cell");
 extern const dlab_model dlab_queueing_fanout_latency;
 
 /* queueing.flow_control_pipeline: Stages with buffers and flow control: push, pull, credits, drops */
@@ -1143,6 +1147,9 @@ typedef struct dlab_queueing_flow_control_pipeline_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_queueing_flow_control_pipeline_faults_cell;
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, rate) == 8, "rate");
@@ -1158,7 +1165,8 @@ _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, disk) =
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_faults_cell) == 160, "dlab_queueing_flow_control_pipeline_faults_cell");
+_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_faults_cell) == 168, "dlab_queueing_flow_control_pipeline_faults_cell");
 extern const dlab_model dlab_queueing_flow_control_pipeline;
 
 /* queueing.network: A network of stations, exactly and simulated */
@@ -1466,6 +1474,9 @@ typedef struct dlab_queueing_network_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_queueing_network_faults_cell;
 _Static_assert(offsetof(dlab_queueing_network_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_queueing_network_faults_cell, rate) == 8, "rate");
@@ -1481,7 +1492,8 @@ _Static_assert(offsetof(dlab_queueing_network_faults_cell, disk) == 120, "disk")
 _Static_assert(offsetof(dlab_queueing_network_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_queueing_network_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_queueing_network_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_queueing_network_faults_cell) == 160, "dlab_queueing_network_faults_cell");
+_Static_assert(offsetof(dlab_queueing_network_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_queueing_network_faults_cell) == 168, "dlab_queueing_network_faults_cell");
 extern const dlab_model dlab_queueing_network;
 
 /* queueing.quantile_pipeline: What monitoring makes of latency: sketches, averaged quantiles, coordinated omission */
@@ -1716,6 +1728,9 @@ typedef struct dlab_queueing_quantile_pipeline_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_queueing_quantile_pipeline_faults_cell;
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, rate) == 8, "rate");
@@ -1731,7 +1746,8 @@ _Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, disk) == 12
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_queueing_quantile_pipeline_faults_cell) == 160, "dlab_queueing_quantile_pipeline_faults_cell");
+_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_queueing_quantile_pipeline_faults_cell) == 168, "dlab_queueing_quantile_pipeline_faults_cell");
 extern const dlab_model dlab_queueing_quantile_pipeline;
 
 /* queueing.scalability_law: Scalability laws and the cost of scaling */
@@ -2116,6 +2132,9 @@ typedef struct dlab_queueing_station_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_queueing_station_faults_cell;
 _Static_assert(offsetof(dlab_queueing_station_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_queueing_station_faults_cell, rate) == 8, "rate");
@@ -2131,7 +2150,8 @@ _Static_assert(offsetof(dlab_queueing_station_faults_cell, disk) == 120, "disk")
 _Static_assert(offsetof(dlab_queueing_station_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_queueing_station_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_queueing_station_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_queueing_station_faults_cell) == 160, "dlab_queueing_station_faults_cell");
+_Static_assert(offsetof(dlab_queueing_station_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_queueing_station_faults_cell) == 168, "dlab_queueing_station_faults_cell");
 extern const dlab_model dlab_queueing_station;
 
 #endif

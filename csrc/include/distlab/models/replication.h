@@ -344,6 +344,9 @@ typedef struct dlab_replication_causal_store_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_replication_causal_store_faults_cell;
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, rate) == 8, "rate");
@@ -359,7 +362,8 @@ _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, disk) == 120,
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_replication_causal_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_replication_causal_store_faults_cell) == 160, "dlab_replication_causal_store_faults_cell");
+_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_replication_causal_store_faults_cell) == 168, "dlab_replication_causal_store_faults_cell");
 extern const dlab_model dlab_replication_causal_store;
 
 /* replication.crdt_replica: Data types that merge: their cost, and lost operations */
@@ -717,6 +721,9 @@ typedef struct dlab_replication_crdt_replica_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_replication_crdt_replica_faults_cell;
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, rate) == 8, "rate");
@@ -732,7 +739,8 @@ _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, disk) == 120,
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_replication_crdt_replica_faults_cell) == 160, "dlab_replication_crdt_replica_faults_cell");
+_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_replication_crdt_replica_faults_cell) == 168, "dlab_replication_crdt_replica_faults_cell");
 extern const dlab_model dlab_replication_crdt_replica;
 
 /* replication.leader_follower_store: One leader and its followers: lag, failover and lost writes */
@@ -1231,6 +1239,9 @@ typedef struct dlab_replication_leader_follower_store_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_replication_leader_follower_store_faults_cell;
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, rate) == 8, "rate");
@@ -1246,7 +1257,8 @@ _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, disk
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_replication_leader_follower_store_faults_cell) == 160, "dlab_replication_leader_follower_store_faults_cell");
+_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_replication_leader_follower_store_faults_cell) == 168, "dlab_replication_leader_follower_store_faults_cell");
 extern const dlab_model dlab_replication_leader_follower_store;
 
 /* replication.leaderless_quorum_kv: A leaderless store: what n, r and w guarantee */
@@ -1755,6 +1767,9 @@ typedef struct dlab_replication_leaderless_quorum_kv_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_replication_leaderless_quorum_kv_faults_cell;
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, rate) == 8, "rate");
@@ -1770,7 +1785,8 @@ _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, disk)
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_faults_cell) == 160, "dlab_replication_leaderless_quorum_kv_faults_cell");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_faults_cell) == 168, "dlab_replication_leaderless_quorum_kv_faults_cell");
 extern const dlab_model dlab_replication_leaderless_quorum_kv;
 
 /* replication.merkle_sync: Finding and sending what a replica has missed */
@@ -2386,6 +2402,9 @@ typedef struct dlab_replication_multi_leader_store_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_replication_multi_leader_store_faults_cell;
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, rate) == 8, "rate");
@@ -2401,7 +2420,8 @@ _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, disk) =
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_replication_multi_leader_store_faults_cell) == 160, "dlab_replication_multi_leader_store_faults_cell");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_replication_multi_leader_store_faults_cell) == 168, "dlab_replication_multi_leader_store_faults_cell");
 extern const dlab_model dlab_replication_multi_leader_store;
 
 /* replication.multi_region: Data in several regions: latency by place, and the loss of a region */
@@ -2869,6 +2889,9 @@ typedef struct dlab_replication_multi_region_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_replication_multi_region_faults_cell;
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, rate) == 8, "rate");
@@ -2884,7 +2907,8 @@ _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, disk) == 120,
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_replication_multi_region_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_replication_multi_region_faults_cell) == 160, "dlab_replication_multi_region_faults_cell");
+_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_replication_multi_region_faults_cell) == 168, "dlab_replication_multi_region_faults_cell");
 extern const dlab_model dlab_replication_multi_region;
 
 #endif

@@ -341,6 +341,9 @@ typedef struct dlab_services_autoscaler_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_services_autoscaler_faults_cell;
 _Static_assert(offsetof(dlab_services_autoscaler_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_services_autoscaler_faults_cell, rate) == 8, "rate");
@@ -356,7 +359,8 @@ _Static_assert(offsetof(dlab_services_autoscaler_faults_cell, disk) == 120, "dis
 _Static_assert(offsetof(dlab_services_autoscaler_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_services_autoscaler_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_services_autoscaler_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_services_autoscaler_faults_cell) == 160, "dlab_services_autoscaler_faults_cell");
+_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_services_autoscaler_faults_cell) == 168, "dlab_services_autoscaler_faults_cell");
 extern const dlab_model dlab_services_autoscaler;
 
 /* services.container_pod: Pods with a sidecar, an ambassador or an adapter */
@@ -760,6 +764,9 @@ typedef struct dlab_services_container_pod_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_services_container_pod_faults_cell;
 _Static_assert(offsetof(dlab_services_container_pod_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_services_container_pod_faults_cell, rate) == 8, "rate");
@@ -775,7 +782,8 @@ _Static_assert(offsetof(dlab_services_container_pod_faults_cell, disk) == 120, "
 _Static_assert(offsetof(dlab_services_container_pod_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_services_container_pod_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_services_container_pod_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_services_container_pod_faults_cell) == 160, "dlab_services_container_pod_faults_cell");
+_Static_assert(offsetof(dlab_services_container_pod_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_services_container_pod_faults_cell) == 168, "dlab_services_container_pod_faults_cell");
 extern const dlab_model dlab_services_container_pod;
 
 /* services.graph: Services that call each other, with timeouts, retries and circuit breakers */
@@ -2156,6 +2164,9 @@ typedef struct dlab_services_graph_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_services_graph_faults_cell;
 _Static_assert(offsetof(dlab_services_graph_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_services_graph_faults_cell, rate) == 8, "rate");
@@ -2171,7 +2182,8 @@ _Static_assert(offsetof(dlab_services_graph_faults_cell, disk) == 120, "disk");
 _Static_assert(offsetof(dlab_services_graph_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_services_graph_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_services_graph_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_services_graph_faults_cell) == 160, "dlab_services_graph_faults_cell");
+_Static_assert(offsetof(dlab_services_graph_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_services_graph_faults_cell) == 168, "dlab_services_graph_faults_cell");
 typedef struct dlab_services_graph_interventions_cell {
     /* [s, 0 .. 1e+06] Time at which the setting changes. */
     double time;
@@ -2686,6 +2698,9 @@ typedef struct dlab_services_load_balancer_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_services_load_balancer_faults_cell;
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, rate) == 8, "rate");
@@ -2701,7 +2716,8 @@ _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, disk) == 120, "
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_services_load_balancer_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_services_load_balancer_faults_cell) == 160, "dlab_services_load_balancer_faults_cell");
+_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_services_load_balancer_faults_cell) == 168, "dlab_services_load_balancer_faults_cell");
 extern const dlab_model dlab_services_load_balancer;
 
 /* services.overload_fluid: Loads at which retries or a cascade keep a pool down */
@@ -3146,6 +3162,9 @@ typedef struct dlab_services_rate_limiter_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_services_rate_limiter_faults_cell;
 _Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, rate) == 8, "rate");
@@ -3161,7 +3180,8 @@ _Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, disk) == 120, "d
 _Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_services_rate_limiter_faults_cell) == 160, "dlab_services_rate_limiter_faults_cell");
+_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_services_rate_limiter_faults_cell) == 168, "dlab_services_rate_limiter_faults_cell");
 extern const dlab_model dlab_services_rate_limiter;
 
 #endif

@@ -639,6 +639,9 @@ typedef struct dlab_sharding_partitioned_store_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_sharding_partitioned_store_faults_cell;
 _Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, rate) == 8, "rate");
@@ -654,7 +657,8 @@ _Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, disk) == 12
 _Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_sharding_partitioned_store_faults_cell) == 160, "dlab_sharding_partitioned_store_faults_cell");
+_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_sharding_partitioned_store_faults_cell) == 168, "dlab_sharding_partitioned_store_faults_cell");
 extern const dlab_model dlab_sharding_partitioned_store;
 
 #endif

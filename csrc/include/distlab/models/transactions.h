@@ -385,6 +385,9 @@ typedef struct dlab_transactions_atomic_commit_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_transactions_atomic_commit_faults_cell;
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, rate) == 8, "rate");
@@ -400,7 +403,8 @@ _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, disk) == 12
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_transactions_atomic_commit_faults_cell) == 160, "dlab_transactions_atomic_commit_faults_cell");
+_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_transactions_atomic_commit_faults_cell) == 168, "dlab_transactions_atomic_commit_faults_cell");
 extern const dlab_model dlab_transactions_atomic_commit;
 
 /* transactions.engine: Isolation levels and concurrency control */
@@ -836,6 +840,9 @@ typedef struct dlab_transactions_engine_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_transactions_engine_faults_cell;
 _Static_assert(offsetof(dlab_transactions_engine_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_transactions_engine_faults_cell, rate) == 8, "rate");
@@ -851,7 +858,8 @@ _Static_assert(offsetof(dlab_transactions_engine_faults_cell, disk) == 120, "dis
 _Static_assert(offsetof(dlab_transactions_engine_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_transactions_engine_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_transactions_engine_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_transactions_engine_faults_cell) == 160, "dlab_transactions_engine_faults_cell");
+_Static_assert(offsetof(dlab_transactions_engine_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_transactions_engine_faults_cell) == 168, "dlab_transactions_engine_faults_cell");
 extern const dlab_model dlab_transactions_engine;
 
 /* transactions.saga: Sagas and asynchronous workflows */
@@ -1297,6 +1305,9 @@ typedef struct dlab_transactions_saga_faults_cell {
     dlab_phrase peer_name;
     /* The members by names, numbers or roles, such as leader|follower. */
     dlab_phrase member_names;
+    /* Added to a run afterwards, as by a click in its scene: all other faults keep their random times and
+     * victims. */
+    bool by_hand;
 } dlab_transactions_saga_faults_cell;
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, time) == 0, "time");
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, rate) == 8, "rate");
@@ -1312,7 +1323,8 @@ _Static_assert(offsetof(dlab_transactions_saga_faults_cell, disk) == 120, "disk"
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, node_name) == 124, "node_name");
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, peer_name) == 136, "peer_name");
 _Static_assert(offsetof(dlab_transactions_saga_faults_cell, member_names) == 148, "member_names");
-_Static_assert(sizeof(dlab_transactions_saga_faults_cell) == 160, "dlab_transactions_saga_faults_cell");
+_Static_assert(offsetof(dlab_transactions_saga_faults_cell, by_hand) == 160, "by_hand");
+_Static_assert(sizeof(dlab_transactions_saga_faults_cell) == 168, "dlab_transactions_saga_faults_cell");
 extern const dlab_model dlab_transactions_saga;
 
 #endif

@@ -1,0 +1,167 @@
+/* Actors, their links and states, and what happens at one time. See scene.h. */
+#include <string.h>
+
+#include "engine/scene/internal.h"
+
+bool dlab_scene_covers(dlab_scene *s, int64_t time)
+{
+    if (time > s->last && time < DLAB_TIME_MAX) s->last = time;
+    return time >= s->begin && time <= s->end;
+}
+
+bool dlab_scene_opens(dlab_scene *s, int64_t time, int64_t *before)
+{
+    if (s->opened || time < s->begin) return false;
+    *before = s->begin - 1;
+    return s->opened = true;
+}
+
+/* The beginning of the next "name=" at or after the start of a word; the end of the text if there is none. */
+static const char *next_field(const char *word)
+{
+    for (; *word != '\0'; word += strspn(word, " ")) {
+        const size_t length = strcspn(word, " =");
+        if (word[length] == '=' && length > 0) break;
+        word += length + (word[length] == '=');
+    }
+    return word;
+}
+
+/* The length of the text up to that field, without the space before it. */
+static size_t length_before(const char *text, const char *field)
+{
+    while (field > text && field[-1] == ' ') field--;
+    return (size_t)(field - text);
+}
+
+static bool is_kept(const dlab_scene *s, uint32_t name) { return !s->filters || name < s->names; }
+
+void dlab_scene_actor(dlab_scene *s, uint32_t actor, uint32_t node, const char *format, ...)
+{
+    char buffer[TEXT_MAX];
+    va_list arguments;
+    if (dlab_scene_has(s, actor)) return;
+    va_start(arguments, format);
+    const char *text = dlab_scene_format(buffer, format, arguments);
+    va_end(arguments);
+    const entry_key key = { .type = ROLE,
+                            .name = dlab_scene_word(s, text, length_before(text, next_field(text))) };
+    entry *role = dlab_scene_find(s, key);
+    if (role == NULL && (role = dlab_scene_add(s, key)) == NULL) return;
+    const double n = role->value++;
+    if (n >= DLAB_SCENE_ROLE_MAX || dlab_scene_add(s, (entry_key){ .type = ACTOR, .owner = actor }) == NULL)
+        return;
+    const double row[] = { actor, actor_cell(node), n, dlab_scene_word(s, text, strlen(text)) };
+    dlab_scene_row(s, TABLE_ACTORS, row);
+}
+
+/* Links and states hold until they change. Of the changes before the window, only the last becomes a row. */
+static entry *change(dlab_scene *s, int64_t time, entry_key key, uint32_t text, double value,
+                     void (*write_row)(dlab_scene *, entry *))
+{
+    entry *e = dlab_scene_find(s, key);
+    if (e != NULL && e->text == text && (e->value == value || (isnan(e->value) && isnan(value)))) return NULL;
+    if (e != NULL && time >= s->begin) write_row(s, e);
+    if ((e == NULL && (e = dlab_scene_add(s, key)) == NULL) || !dlab_scene_in_order(s, e, time)) return NULL;
+    e->time = time;
+    e->text = text;
+    e->value = value;
+    e->marked = false;
+    if (time >= s->begin) write_row(s, e);
+    return e;
+}
+
+void dlab_scene_link_row(dlab_scene *s, entry *e)
+{
+    const double row[] = { (double)e->time, e->is.owner, (double)e->is.key, e->text };
+    if (!e->marked) dlab_scene_row(s, TABLE_LINKS, row);
+    e->marked = true;
+}
+
+void dlab_scene_state_row(dlab_scene *s, entry *e)
+{
+    const double row[] = { (double)e->time, actor_cell(e->is.owner), e->is.name, e->value,
+                           e->text == NO_TEXT ? -1 : (double)e->text };
+    if (!e->marked) dlab_scene_row(s, TABLE_STATES, row);
+    e->marked = true;
+}
+
+static bool is_over(dlab_scene *s, int64_t time) { return !dlab_scene_covers(s, time) && time > s->end; }
+
+void dlab_scene_link(dlab_scene *s, int64_t time, uint32_t from, uint32_t to, const char *format, ...)
+{
+    va_list arguments;
+    if (is_over(s, time) || !dlab_scene_has(s, from) || !dlab_scene_has(s, to)) return;
+    va_start(arguments, format);
+    const uint32_t text = dlab_scene_text(s, format, arguments);
+    va_end(arguments);
+    (void)change(s, time, (entry_key){ .type = LINK, .owner = from, .key = to }, text, 0,
+                 dlab_scene_link_row);
+}
+
+static void set_state(dlab_scene *s, int64_t time, uint32_t actor, uint32_t name, uint32_t text, double value)
+{
+    (void)change(s, time, (entry_key){ STATE, name, actor, 0 }, text, value, dlab_scene_state_row);
+}
+
+void dlab_scene_value(dlab_scene *s, int64_t time, uint32_t actor, const char *name, double value)
+{
+    if (is_over(s, time) || !dlab_scene_has(s, actor)) return;
+    const uint32_t word = dlab_scene_word(s, name, strlen(name));
+    if (is_kept(s, word)) set_state(s, time, actor, word, NO_TEXT, value);
+}
+
+/* Read a whole number that a double holds exactly, so that counters need no texts. */
+static bool read_whole(const char *text, size_t length, double *value)
+{
+    const size_t sign = length > 0 && text[0] == '-';
+    if (length == sign || length > 15 || strspn(text + sign, "0123456789") < length - sign) return false;
+    if (text[sign] == '0' && length > 1) return false; /* digits, such as those of a hash */
+    *value = 0;
+    for (size_t k = sign; k < length; k++) *value = 10 * *value + (text[k] - '0');
+    if (sign) *value = -*value;
+    return true;
+}
+
+void dlab_scene_state(dlab_scene *s, int64_t time, uint32_t actor, const char *format, ...)
+{
+    char buffer[TEXT_MAX];
+    va_list arguments;
+    if (is_over(s, time) || !dlab_scene_has(s, actor)) return;
+    va_start(arguments, format);
+    const char *field = next_field(dlab_scene_format(buffer, format, arguments));
+    va_end(arguments);
+    while (*field != '\0') {
+        const char *text = strchr(field, '=') + 1;
+        const uint32_t name = dlab_scene_word(s, field, (size_t)(text - 1 - field));
+        const bool takes_rest = strncmp(field, "name=", strlen("name=")) == 0;
+        field = takes_rest ? text + strlen(text) : next_field(text + strcspn(text, " "));
+        const size_t length = length_before(text, field);
+        double value = 0;
+        if (!is_kept(s, name)) continue;
+        const uint32_t word = read_whole(text, length, &value) ? NO_TEXT : dlab_scene_word(s, text, length);
+        set_state(s, time, actor, name, word, value);
+    }
+}
+
+void dlab_scene_sample(dlab_scene *s, int64_t time, uint32_t actor, const char *name, double value)
+{
+    if (!dlab_scene_covers(s, time) || !dlab_scene_has(s, actor)) return;
+    const uint32_t word = dlab_scene_word(s, name, strlen(name));
+    const double row[] = { (double)time, actor_cell(actor), word, value };
+    if (is_kept(s, word)) dlab_scene_row(s, TABLE_SAMPLES, row);
+}
+
+void dlab_scene_event(dlab_scene *s, int64_t time, uint32_t actor, uint32_t peer, const char *format, ...)
+{
+    char buffer[TEXT_MAX];
+    va_list arguments;
+    if (!dlab_scene_covers(s, time) || !dlab_scene_has(s, actor) || !dlab_scene_has(s, peer)) return;
+    va_start(arguments, format);
+    const char *text = dlab_scene_format(buffer, format, arguments);
+    va_end(arguments);
+    if (!is_kept(s, dlab_scene_word(s, text, length_before(text, next_field(text))))) return;
+    const double row[] = { (double)time, actor_cell(actor), actor_cell(peer),
+                           dlab_scene_word(s, text, strlen(text)) };
+    dlab_scene_row(s, TABLE_EVENTS, row);
+}

@@ -1,0 +1,219 @@
+/* The tables of a recording: their limit, and their bytes. See recording.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "engine/containers/sort.h"
+#include "engine/scene/internal.h"
+
+static const struct {
+    size_t columns;
+    const char *text;
+} tables[] = {
+#define X(code, columns, text) { columns, text },
+    SCENE_TABLES(X)
+#undef X
+};
+
+static int64_t bounded_ns(double seconds)
+{
+    return seconds < dlab_seconds(DLAB_TIME_MAX) ? dlab_ns(seconds) : DLAB_TIME_MAX;
+}
+
+dlab_scene *dlab_scene_open(const dlab_scene_request *r, dlab_error *err)
+{
+    if (!(r->begin >= 0 && r->end > r->begin) || r->rows_max == 0) {
+        (void)dlab_fail(err, DLAB_ERANGE,
+                        "a window begins at 0 s or later and ends after that, not %g s to %g s", r->begin,
+                        r->end);
+        return NULL;
+    }
+    dlab_scene *s = calloc(1, sizeof *s);
+    if (s == NULL) {
+        (void)dlab_fail(err, DLAB_ENOMEM, "no memory for a scene");
+        return NULL;
+    }
+    *s = (dlab_scene){ .begin = bounded_ns(r->begin),
+                       .end = bounded_ns(r->end),
+                       .rows_max = r->rows_max,
+                       .filters = r->names != NULL,
+                       .memory = { .budget = r->memory_max },
+                       .texts = dlab_texts_empty(),
+                       .bytes = { .row_size = 1 } };
+    for (int t = 0; t < TABLE_COUNT; t++) {
+        s->tables[t].row_size = tables[t].columns * sizeof(double);
+        (void)dlab_scene_word(s, tables[t].text, strlen(tables[t].text));
+    }
+    for (const char *name = r->names; name != NULL && *name != '\0'; name += *name == '\n') {
+        const size_t length = strcspn(name, "\n");
+        (void)dlab_scene_word(s, name, length);
+        name += length;
+    }
+    s->names = (uint32_t)s->texts.spans.count;
+    return s;
+}
+
+void dlab_scene_close(dlab_scene *s)
+{
+    if (s == NULL) return;
+    for (int t = 0; t < TABLE_COUNT; t++) dlab_buffer_free(&s->tables[t], &s->memory);
+    dlab_buffer_free(&s->bytes, &s->memory);
+    dlab_texts_free(&s->texts, &s->memory);
+    dlab_rows_free(&s->entries, &s->memory);
+    dlab_memory_free(&s->memory, s->slots, s->slot_count * sizeof *s->slots);
+    free(s);
+}
+
+static double *row_of(const dlab_scene *s, int table, size_t k)
+{
+    return DLAB_ROWS_OF(double, s->tables[table]) + k * tables[table].columns;
+}
+
+static size_t rows_until(const dlab_scene *s, int64_t time)
+{
+    size_t count = 0;
+    for (int t = TABLE_FIRST_COUNTED; t < TABLE_COUNT; t++)
+        for (size_t k = 0; k < s->tables[t].count; k++) {
+            const double at = row_of(s, t, k)[0];
+            count += at > (double)s->begin && at <= (double)time;
+        }
+    return count;
+}
+
+/* End the window where it has rows_max rows, and drop the rows after it. The state at its beginning is not
+ * counted. */
+static void shorten(dlab_scene *s)
+{
+    if (rows_until(s, s->end) > s->rows_max) {
+        int64_t fits = s->begin + 1, exceeds = s->last < s->end ? s->last + 1 : s->end;
+        while (exceeds - fits > 1 + (exceeds - s->begin) / 1024) {
+            const int64_t middle = fits + (exceeds - fits) / 2;
+            *(rows_until(s, middle) <= s->rows_max ? &fits : &exceeds) = middle;
+        }
+        s->end = fits;
+    }
+    for (int t = TABLE_FIRST_COUNTED; t < TABLE_COUNT; t++) {
+        dlab_buffer *table = &s->tables[t];
+        size_t kept = 0;
+        for (size_t k = 0; k < table->count; k++)
+            if (row_of(s, t, k)[0] <= (double)s->end)
+                memmove(row_of(s, t, kept++), row_of(s, t, k), table->row_size);
+        table->count = kept;
+    }
+    s->rows = 0;
+}
+
+void dlab_scene_row(dlab_scene *s, int table, const double *cells)
+{
+    const bool counts = table >= TABLE_FIRST_COUNTED;
+    if (s->err.code != DLAB_OK || (counts && cells[0] > (double)s->end)) return;
+    double *row = dlab_buffer_append(&s->tables[table], &s->memory, &s->err);
+    if (row != NULL) memcpy(row, cells, s->tables[table].row_size);
+    if (counts && cells[0] > (double)s->begin && ++s->rows > s->rows_max) shorten(s);
+}
+
+static void end_entries(dlab_scene *s)
+{
+    for (entry *e = s->entries.rows; e != NULL && e < s->entries.rows + s->entries.count; e++) {
+        const double more[] = { -1, e->is.name, e->value - DLAB_SCENE_ROLE_MAX };
+        if (e->is.type == ROLE && more[2] > 0) dlab_scene_row(s, TABLE_OMITTED, more);
+        if (e->is.type == LINK) dlab_scene_link_row(s, e);
+        if (e->is.type == STATE) dlab_scene_state_row(s, e);
+        if (e->is.type == PLACE) dlab_scene_end_place(s, e);
+        if (e->is.type == FAULT) dlab_scene_end_fault(s, e, ENDLESS);
+    }
+}
+
+typedef struct timed_row {
+    double time;
+    const double *cells;
+} timed_row;
+
+static inline bool is_earlier(const timed_row *a, const timed_row *b) { return a->time < b->time; }
+DLAB_DEFINE_SORT(sort_rows, timed_row, is_earlier);
+
+/* The new number of a text, which is appended to the bytes when it is first used. */
+static double export_text(dlab_scene *s, double text, uint32_t *numbers, uint32_t *count, dlab_buffer *texts)
+{
+    size_t length;
+    if (text < 0) return text;
+    uint32_t *number = &numbers[(uint32_t)text];
+    if (*number == 0) {
+        const char *bytes = dlab_texts_at(&s->texts, (uint32_t)text, &length);
+        (void)dlab_buffer_push(texts, &s->memory, bytes, length + 1, &s->err);
+        *number = ++*count;
+    }
+    return *number - 1;
+}
+
+typedef struct writer {
+    timed_row *order; /* with space for the sort */
+    uint32_t *numbers, count;
+    dlab_buffer texts;
+    double *to;
+} writer;
+
+static void write_table(dlab_scene *s, int table, writer *w)
+{
+    const size_t count = s->tables[table].count;
+    const char *name = strchr(tables[table].text, ' ');
+    for (size_t k = 0; k < count; k++)
+        w->order[k] = (timed_row){ row_of(s, table, k)[0], row_of(s, table, k) };
+    if (table >= TABLE_FIRST_TIMED) sort_rows(w->order, count, w->order + count);
+    for (size_t column = 0; column < tables[table].columns; column++) {
+        const size_t length = strcspn(++name, " ");
+        const bool is_text = name[length - 1] == '*';
+        const bool is_time = strncmp(name, "time ", 5) == 0 || strncmp(name, "end ", 4) == 0 ||
+                             strncmp(name, "since ", 6) == 0;
+        for (size_t k = 0; k < count; k++) {
+            const double cell = w->order[k].cells[column];
+            *w->to++ = is_text   ? export_text(s, cell, w->numbers, &w->count, &w->texts)
+                       : is_time ? cell / 1e9
+                                 : cell;
+        }
+        name += length;
+    }
+}
+
+static void write_bytes(dlab_scene *s)
+{
+    size_t cells = 4 + 2 * TABLE_COUNT, longest = 1;
+    for (int t = 0; t < TABLE_COUNT; t++) {
+        cells += s->tables[t].count * tables[t].columns;
+        if (s->tables[t].count > longest) longest = s->tables[t].count;
+    }
+    const size_t order_size = 2 * longest * sizeof(timed_row), numbers_size = 4 * s->texts.spans.count;
+    writer w = { .order = dlab_memory_zeroed(&s->memory, order_size, &s->err),
+                 .numbers = dlab_memory_zeroed(&s->memory, numbers_size, &s->err),
+                 .texts = { .row_size = 1 } };
+    const size_t size = cells * sizeof(double);
+    if (s->err.code == DLAB_OK &&
+        dlab_buffer_reserve(&s->bytes, &s->memory, size + s->texts.bytes.count, &s->err) == DLAB_OK) {
+        w.to = DLAB_ROWS_OF(double, s->bytes);
+        *w.to++ = (double)s->begin / 1e9;
+        *w.to++ = (double)s->end / 1e9;
+        *w.to++ = (double)s->last / 1e9;
+        *w.to++ = TABLE_COUNT;
+        for (int t = 0; t < TABLE_COUNT; t++) {
+            *w.to++ = (double)s->tables[t].count;
+            (void)export_text(s, t, w.numbers, &w.count, &w.texts);
+        }
+        for (int t = 0; t < TABLE_COUNT; t++) *w.to++ = (double)tables[t].columns;
+        for (int t = 0; t < TABLE_COUNT; t++) write_table(s, t, &w);
+        s->bytes.count = size;
+        (void)dlab_buffer_push(&s->bytes, &s->memory, w.texts.rows, w.texts.count, &s->err);
+    }
+    if (w.order != NULL) dlab_memory_free(&s->memory, w.order, order_size);
+    if (w.numbers != NULL) dlab_memory_free(&s->memory, w.numbers, numbers_size);
+    dlab_buffer_free(&w.texts, &s->memory);
+}
+
+const void *dlab_scene_finish(dlab_scene *s, size_t *size, dlab_error *err)
+{
+    end_entries(s);
+    shorten(s);
+    if (s->err.code == DLAB_OK) write_bytes(s);
+    *size = s->bytes.count;
+    if (s->err.code == DLAB_OK) return s->bytes.rows;
+    (void)dlab_fail(err, s->err.code, "recording the scene: %s", s->err.text);
+    return NULL;
+}

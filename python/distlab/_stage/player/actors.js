@@ -1,0 +1,312 @@
+/* Actors as discs and boxes, and the islands under those that belong together. */
+
+import { ageOf } from "./frame.js";
+import { groupRows, upTo } from "./shelf.js";
+import {
+  arc,
+  clamp,
+  cross,
+  disc,
+  each,
+  fit,
+  group,
+  outline,
+  path,
+  rect,
+  SHAPES,
+  text,
+  toneOf,
+  widthOf,
+} from "./svg.js";
+import { evaluate, textOf } from "./values.js";
+
+/** @import {Frame} from "./frame.js" */
+/** @import {Spot} from "./layout.js" */
+/** @import {Point} from "./types.js" */
+/**
+ * @typedef {object} Appearance
+ * @property {string} status
+ * @property {string} harm in words
+ * @property {boolean} isolated
+ * @property {string} label
+ * @property {string} badge
+ * @property {string} tone
+ * @property {string} look
+ * @property {number} timer the share that is left; NaN without one
+ */
+
+/** @type {(frame: Frame, spot: Spot) => Appearance} */
+function appearanceOf(frame, { actors: [actor], merged }) {
+  const { scene, time } = frame;
+  const { design } = actor;
+  const get = scene.lookup(actor, time);
+  const status = merged ? "up" : scene.status(actor, time);
+  const row = design.timer ? scene.stateRow(actor.number, design.timer, time) : undefined;
+  const [set, due] =
+    row === undefined || status === "down"
+      ? [Number.NaN, Number.NaN]
+      : [scene.tables.states.time[row], Number(scene.stateOf(row))];
+  const appearance = {
+    status,
+    harm: merged ? "" : scene.harmAt(actor, time),
+    isolated:
+      !merged && scene.faultsOn(actor, time).some(({ kind }) => kind === "isolate" || kind === "flapping"),
+    label: textOf(design.label, get),
+    badge: textOf(design.badge, get),
+    tone: toneOf(evaluate(design.tone, get) ?? "grey"),
+    look: textOf(design.look, get) || "plain",
+    timer: due > time ? clamp((due - time) / (due - set), 0, 1) : Number.NaN,
+  };
+  frame.drawn?.actors.push({ number: actor.number, name: actor.name, merged, ...appearance });
+  return appearance;
+}
+
+/** @type {(status: string, x: number, y: number, r: number) => string} */
+function drawSign(status, x, y, r) {
+  if (status === "down")
+    return group("red", disc("fill edged", x, y, r) + group("inverse", cross(x, y, r / 3)));
+  const bars = outline(
+    "check",
+    `M${x - r / 4} ${y - r / 2.6}v${r / 1.3}M${x + r / 4} ${y - r / 2.6}v${r / 1.3}`,
+  );
+  return status === "paused" ? group("red", disc("fill edged", x, y, r) + bars) : "";
+}
+
+/** @type {(frame: Frame, spot: Spot, is: Appearance) => string} */
+function drawDot({ focus }, { x, y, r, actors }, { status, harm, tone, look }) {
+  if (status === "down") return group("red", cross(x, y, 0.65 * r));
+  const body =
+    look === "solid"
+      ? disc("fill", x, y, r)
+      : disc("hollow thin", x, y, r - 0.5) + (look === "ring" ? disc("fill", x, y, r / 2.2) : "");
+  return (
+    group(tone, (focus === actors[0] ? disc("halo", x, y, r + 4) : "") + body) +
+    (harm ? disc("fence thin red", x, y, r + 3) : "")
+  );
+}
+
+/** @type {(frame: Frame, spot: Spot, is: Appearance) => string} */
+function drawDisc({ focus, layout }, spot, { status, harm, isolated, label, badge, tone, look: own, timer }) {
+  const { x, y, r, above, merged } = spot;
+  const down = status === "down";
+  const [look, ringed] = [down ? "down" : own, timer >= 0];
+  const words = down ? harm : [label, harm].filter(Boolean).join(", ");
+  const on = look === "solid" ? "on" : down ? "soft" : "";
+  const size =
+    merged || r < 19 || widthOf(spot.name, 11.5) > 2 * r - 4
+      ? "tiny"
+      : widthOf(spot.name, 15) > 2 * r - 10
+        ? "small bold"
+        : "name";
+  const second = r < 19 ? "" : fit(badge, 2 * r - 2, 9.5);
+  const shown = fit(words, r < 19 ? 76 : 150, 11.5);
+  const half = widthOf(shown, 11.5) / 2;
+  return group(
+    down ? "grey" : tone,
+    (spot.actors.some((actor) => actor === focus) && !merged
+      ? disc("halo", x, y, r + (ringed ? 11 : 6))
+      : "") +
+      disc("paper", x, y, r + (ringed ? 6 : 0)) +
+      disc(`body ${look}`, x, y, r) +
+      (ringed ? disc("track", x, y, r + 5.5) + arc("timer", x, y, r + 5.5, 0, timer) : "") +
+      (isolated ? disc("fence red", x, y, r + 11) : "") +
+      text(
+        `${size} middle ${merged && !on ? "soft" : on}`,
+        x,
+        y + (second ? -1 : size === "name" ? 5 : 3.5),
+        fit(spot.name, 2 * r + 2, 9.5),
+      ) +
+      text(`tiny middle ${on || "soft"}`, x, y + 13, second) +
+      drawSign(status, x + 0.72 * r, y - 0.72 * r, r < 19 ? 6.5 : 9) +
+      text(
+        `${r < 19 ? "tiny" : "small"} middle ${harm ? "bold red toned" : look === "plain" ? "soft" : "bold toned"}`,
+        clamp(x + (above || r < 19 ? 14 * spot.lean : 0), half, layout.w - half),
+        above ? y - r - (r < 19 ? 9 : 17) : y + r + (r < 19 ? 17 : 25),
+        shown,
+      ),
+  );
+}
+
+/** @type {(frame: Frame, spot: Spot, is: Appearance) => string} */
+function drawBox({ scene, time, focus }, spot, { status, harm, label, tone, look }) {
+  const {
+    w,
+    h,
+    size,
+    actors: [actor],
+  } = spot;
+  const [x, y, corner] = [
+    spot.x - w / 2,
+    spot.y - h / 2,
+    size === "full" && w > 90 ? 14 : size === "tile" ? 4 : 9,
+  ];
+  const marked = !harm && look !== "plain";
+  const frame =
+    (focus === actor ? rect("halo", x - 3.5, y - 3.5, w + 7, h + 7, corner + 3) : "") +
+    rect(
+      `box${harm ? " harmed" : marked ? ` marked ${tone}` : ""}${status === "down" || look === "ring" ? " dashed" : ""}`,
+      x,
+      y,
+      w,
+      h,
+      corner,
+    );
+  const note = harm || label;
+  const noteStyle = harm ? "bold red toned" : marked ? `bold toned ${tone}` : "soft";
+  if (size === "tile")
+    return (
+      frame +
+      (status === "down"
+        ? group("red", cross(spot.x, spot.y, 3.5))
+        : look === "solid"
+          ? rect(`fill ${tone}`, x + 4, y + 4, w - 8, h - 8, 2)
+          : "")
+    );
+  if (size === "compact") {
+    const free = spot.panels.length > 0 ? spot.panels[0].box.x - x - 11 : w - 16;
+    return (
+      frame +
+      text("small bold", x + 9, y + (note ? 15 : 22), fit(spot.name, free, 11.5)) +
+      text(`tiny ${noteStyle}`, x + 9, y + 28, fit(note, free, 9.5))
+    );
+  }
+  const [pad, get] = [w < 110 ? 7 : 14, scene.lookup(actor, time)];
+  const style = widthOf(spot.name, 15) > w - 2 * pad ? "small bold" : "name";
+  const name = fit(spot.name, w - 2 * pad + 4, style === "name" ? 15 : 11);
+  const under = w < 190 && (actor.design.label !== undefined || w < 130);
+  const free = w - 2 * pad - widthOf(name, style === "name" ? 15 : 11.5) - 6;
+  const beside =
+    !under && widthOf(note, 11.5) > free && harm
+      ? text(`small ${noteStyle} end backed`, x + w - pad, y + 4, note)
+      : text(`small ${noteStyle} end`, x + w - pad, y + 26, fit(note, free, 11));
+  const figure = actor.design.figure === undefined ? 0 : 34;
+  const top = y + 38 + (under ? 15 : 0);
+  const lines = (actor.design.lines ?? []).map((one) => textOf(one, get));
+  return (
+    frame +
+    text(style, x + pad, y + 26, name) +
+    (under
+      ? text(
+          `${w < 110 ? "tiny" : "small"} ${noteStyle}`,
+          x + pad,
+          y + 42,
+          fit(note, w - 2 * pad + 4, w < 110 ? 9.5 : 11),
+        )
+      : beside) +
+    group(tone, text("figure toned", x + pad, top + 25, figure ? textOf(actor.design.figure, get) : "")) +
+    each(lines, (words, k) =>
+      text("small soft", x + pad, top + figure + 9 + 16 * k, fit(words, w - 2 * pad + 6, 11)),
+    ) +
+    drawSign(status, x + w - 3, y + 3, 9)
+  );
+}
+
+/** @type {(frame: Frame, spot: Spot) => string} */
+export function drawActor(frame, spot) {
+  const is = appearanceOf(frame, spot);
+  if (is.status === "absent")
+    return spot.r
+      ? disc("absent", spot.x, spot.y, spot.r)
+      : rect("absent", spot.x - spot.w / 2, spot.y - spot.h / 2, spot.w, spot.h, 9);
+  return (!spot.r ? drawBox : spot.r < 11 ? drawDot : drawDisc)(frame, spot, is);
+}
+
+/**
+ * Events that the design gives a look appear at their actors for a moment.
+ * @param {Frame} frame
+ */
+export function drawEvents(frame) {
+  const {
+    scene,
+    layout: { routes },
+    time,
+    since,
+  } = frame;
+  const { events } = scene.tables;
+  /** @type {Map<number, string>} */
+  const latest = new Map();
+  const last = upTo(events.time.length, (row) => events.time[row], time) - 1;
+  for (
+    let row = last;
+    scene.design.events && row >= Math.max(0, last - 200) && events.time[row] >= since;
+    row--
+  ) {
+    const k = routes.numbers.get(events.actor[row]);
+    if (k === undefined || latest.has(k) || !scene.design.events[scene.description(events.text[row]).kind])
+      continue;
+    const { tone, shape, size, text: words, hidden } = scene.style("events", row, time);
+    const { x, y, r, w, h } = routes.spots[k];
+    const half = Math.max(size, widthOf(words, 10) / 2 + 4);
+    const [left, top] = r ? [Math.max(half, x - 0.6 * r - half), y + 0.75 * r] : [x, y + h / 2];
+    const drawn = (SHAPES[shape] ?? SHAPES.dot)(left, top, size, w < 24 ? "" : words);
+    if (!hidden) latest.set(k, group(tone, drawn, 1 - ageOf(frame, events.time[row]) ** 3));
+  }
+  return [...latest.values()].join("");
+}
+
+/**
+ * A soft island under the discs of a group, such as a region, and under those that a state joins for a time.
+ * @param {Frame} frame
+ */
+export function drawIslands({ scene, layout: { spots, w }, time }) {
+  const islandOf = (/** @type {Spot} */ { actors: [actor] }) =>
+    textOf(actor.design.island, scene.lookup(actor, time));
+  const groups = [...groupRows(spots.length, (k) => spots[k].group)].map(([name, found]) => ({
+    name,
+    found,
+    tone: "slate",
+  }));
+  const islands = [...groupRows(spots.length, (k) => islandOf(spots[k]))].map(([name, found]) => ({
+    name,
+    found,
+    tone: "green",
+  }));
+  const centre = [
+    spots.reduce((sum, { x }) => sum + x, 0) / spots.length,
+    spots.reduce((sum, { y }) => sum + y, 0) / spots.length,
+  ];
+  return each(
+    [...groups, ...islands].filter(({ name }) => name),
+    ({ name, found, tone }) => {
+      const members = found.map((k) => spots[k]);
+      const [left, top] = [
+        Math.min(...members.map(({ x, w }) => x - w / 2)),
+        Math.min(...members.map(({ y, h }) => y - h / 2)),
+      ];
+      const [right, bottom] = [
+        Math.max(...members.map(({ x, w }) => x + w / 2)),
+        Math.max(...members.map(({ y, h }) => y + h / 2)),
+      ];
+      if (members.some(({ r }) => !r))
+        return group(
+          tone,
+          rect("wash faded", left - 8, top - 24, right - left + 16, bottom - top + 32, 18) +
+            text("small bold toned", left + 4, top - 8, name),
+        );
+      /** @type {Point[]} */
+      const points = members.map(({ x, y }) => [x, y]);
+      const [x, y] = [(left + right) / 2, (top + bottom) / 2];
+      const between =
+        tone === "green" &&
+        members.length > 1 &&
+        !spots.some((spot) => Math.hypot(spot.x - x, spot.y - y) < spot.r + 22);
+      const over = tone === "slate" ? y < centre[1] - 1 : !members[0].above;
+      const clear = members.some(
+        (spot) => !spot.merged && spot.above === over && spot.actors[0].design.label !== undefined,
+      )
+        ? 22
+        : 0;
+      const half = widthOf(name, 11.5) / 2;
+      return group(
+        tone,
+        group("", path("island", [...points, points[0]], 2 * members[0].r + 22), 0.11) +
+          text(
+            "small bold toned middle",
+            clamp(x, half, w - half),
+            between ? y + 4 : over ? top - 16 - clear : bottom + 25 + clear,
+            name,
+          ),
+      );
+    },
+  );
+}

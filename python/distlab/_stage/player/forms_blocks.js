@@ -1,0 +1,222 @@
+/* Places that take a block for each owner: tables, trees and bars. */
+
+import { drawCell, itemsOf, keysOf, numberOfOwner, peakOf, rowsOfView } from "./frame.js";
+import {
+  clamp,
+  each,
+  fit,
+  group,
+  line,
+  outline,
+  range,
+  rect,
+  text,
+  through,
+  toneOf,
+  widthOf,
+} from "./svg.js";
+import { formatted, numberOf, textOf } from "./values.js";
+
+/** @import {Form, Item, View} from "./frame.js" */
+/** @import {Scene} from "./scene.js" */
+
+const LINE = 22;
+
+/** @type {(scene: Scene, view: View) => number} */
+const linesOf = (scene, view) => clamp(peakOf(scene, view), 1, view.design.rows ?? 6);
+
+/** @type {Record<string, string>} */
+const ROW_LOOKS = {
+  solid: "tint",
+  pale: "slot",
+  draft: "paper outlined",
+  ghost: "paper outlined dashed",
+  struck: "slot",
+};
+
+/** @type {Form} A line for each item, with columns made from its fields. */
+export const TABLE = {
+  owners: "blocks",
+  least: 150,
+  height: (scene, view) =>
+    15 + LINE * linesOf(scene, view) + (peakOf(scene, view) > linesOf(scene, view) ? 13 : 0),
+  draw(frame, view, { x, y, w }, owner) {
+    const columns = view.design.columns ?? [];
+    const unit = (w - 10) / columns.reduce((sum, { width = 1 }) => sum + width, 0);
+    const lefts = columns.map(
+      (_, c) => x + 8 + unit * columns.slice(0, c).reduce((sum, { width = 1 }) => sum + width, 0),
+    );
+    const cells = (/** @type {string} */ style, /** @type {number} */ top, /** @type {string[]} */ words) =>
+      each(words, (one, c) =>
+        text(
+          style,
+          lefts[c],
+          top,
+          fit(one, unit * (columns[c].width ?? 1) - 2, style.includes("tiny") ? 9.5 : 10.8),
+        ),
+      );
+    const lines = linesOf(frame.scene, view);
+    const items = itemsOf(frame, view, owner);
+    const live = items.filter(({ age }) => age === undefined);
+    const more = live.length + frame.scene.omitted(view.name, numberOfOwner(owner)) - lines;
+    const drawLine = (/** @type {Item | undefined} */ item, /** @type {number} */ k) => {
+      const top = y + 15 + k * LINE;
+      if (!item) return rect("slot", x, top, w, LINE - 3, 4);
+      const struck = item.age !== undefined || item.look === "struck";
+      return group(
+        item.age === undefined ? item.tone : "red",
+        rect(item.age === undefined ? ROW_LOOKS[item.look] : "tint outlined dashed", x, top, w, LINE - 3, 4) +
+          (item.look === "solid" ? rect("fill", x, top, 3.5, LINE - 3, 1.5) : "") +
+          cells(
+            `small${struck ? " toned struck" : ""}`,
+            top + 13.5,
+            columns.map((column) => textOf(column.text, item.get)),
+          ),
+        1 - 0.8 * (item.age ?? 0),
+      );
+    };
+    const shown = items.length > lines ? live : items;
+    return (
+      cells(
+        "tiny faint",
+        y + 9,
+        columns.map(({ say }) => say),
+      ) +
+      each(range(lines), (k) => drawLine(shown[k], k)) +
+      text("tiny soft", x + 8, y + 15 + lines * LINE + 9, more > 0 ? `and ${formatted(more, "n")} more` : "")
+    );
+  },
+};
+
+/**
+ * The first key of each level that fits, and the one after them. The children of key k are arity * k + 1 on.
+ * @type {(scene: Scene, view: View, width: number) => {arity: number, firsts: number[]}}
+ */
+function levelsOf(scene, view, width) {
+  const arity = Math.max(2, numberOf(view.design.arity ?? 2, scene.lookup(undefined, scene.begin)));
+  const last = keysOf(scene, view).at(-1) ?? 0;
+  const firsts = [0, 1];
+  for (let size = arity; firsts[firsts.length - 1] <= last && size * 5 <= width; size *= arity)
+    firsts.push(firsts[firsts.length - 1] + size);
+  return { arity, firsts };
+}
+
+/** @type {Form} */
+export const TREE = {
+  owners: "blocks",
+  least: 200,
+  height: (scene, view, width) => 40 * (levelsOf(scene, view, width).firsts.length - 1) - 18,
+  draw(frame, view, box, owner) {
+    const { arity, firsts } = levelsOf(frame.scene, view, box.w);
+    const boxOf = (/** @type {number} */ key) => {
+      const level = firsts.findIndex((first) => first > key) - 1;
+      const pitch = box.w / arity ** level;
+      const w = Math.min(pitch - (pitch > 10 ? 3 : 1), view.design.cell ?? 42);
+      return { x: box.x + (key - firsts[level] + 0.5) * pitch - w / 2, y: box.y + 40 * level, w, h: 20 };
+    };
+    const boxes = range(firsts[firsts.length - 1]).map(boxOf);
+    const branches = each(boxes.slice(1), ({ x, y, w }, k) => {
+      const above = boxes[Math.floor(k / arity)];
+      return through([
+        [above.x + above.w / 2, above.y + above.h],
+        [x + w / 2, y],
+      ]);
+    });
+    return (
+      outline("tick", branches) +
+      each(boxes, ({ x, y, w, h }) => rect("slot", x, y, w, h, Math.min(4, w / 4))) +
+      each(itemsOf(frame, view, owner), (item) => {
+        const at = boxes[item.key];
+        return at ? drawCell(widthOf(item.text, 9.5) > at.w + 2 ? { ...item, text: "" } : item, at) : "";
+      })
+    );
+  },
+};
+
+/** @type {(scene: Scene, view: View) => number} */
+const tallestOf = (scene, view) =>
+  scene.once(
+    `tallest ${view.key}`,
+    () =>
+      rowsOfView(scene, view).reduce(
+        (most, row) =>
+          Math.max(
+            most,
+            numberOf(view.design.value ?? "{value}", scene.lookupRow("items", row, scene.end)) || 0,
+          ),
+        0,
+      ) || 1,
+  );
+
+/** @type {Form} A bar for each key, such as the buckets of a histogram. */
+export const BARS = {
+  owners: "blocks",
+  least: 110,
+  height: (_, view) => (view.peers.length > 2 ? 74 : 124),
+  draw(frame, view, { x, y, w, h }, owner) {
+    const { scene, time } = frame;
+    const get = scene.lookup(owner, time);
+    const keys = keysOf(scene, view).slice(0, Math.floor(w / 2));
+    const pitch = Math.min(w / Math.max(keys.length, 1), view.design.cell ?? 56);
+    const [base, high] = [y + h - 15, numberOf(view.design.high, get) || tallestOf(scene, view)];
+    const topOf = (/** @type {number} */ value) => base - (h - 29) * clamp(value / high, 0, 1);
+    const items = itemsOf(frame, view, owner).filter(
+      ({ key, age }) => age === undefined && keys.includes(key),
+    );
+    const heads = keys.map((key) =>
+      textOf(view.design.head ?? "{key}", (name) =>
+        name === "key" ? key : (items.find((item) => item.key === key)?.get ?? get)(name),
+      ),
+    );
+    const every = Math.ceil((Math.max(0, ...heads.map((head) => widthOf(head, 10))) + 5) / pitch);
+    const bars = each(items, (item) => {
+      const [left, top] = [
+        x + keys.indexOf(item.key) * pitch,
+        topOf(numberOf(view.design.value ?? "{value}", item.get) || 0),
+      ];
+      const width = pitch - Math.min(4, pitch / 5);
+      return group(
+        item.tone,
+        rect(
+          item.look === "solid" ? "fill" : "tint outlined",
+          left,
+          top,
+          width,
+          base - top,
+          Math.min(3, pitch / 5),
+        ) +
+          text(
+            "tiny bold toned middle",
+            left + width / 2,
+            top - 4,
+            widthOf(item.text, 10) < pitch + 2 ? item.text : "",
+          ),
+      );
+    });
+    const marks = each(view.design.marks ?? [], (mark) => {
+      const top = topOf(numberOf(mark.at, get));
+      return Number.isNaN(top)
+        ? ""
+        : group(
+            toneOf(mark.tone ?? "ink"),
+            line("dashed", x, top, x + w, top) +
+              text("tiny toned end backed", x + w, top - 4, textOf(mark.say, get)),
+          );
+    });
+    return (
+      line("tick", x, base, x + w, base) +
+      bars +
+      marks +
+      each(heads, (head, k) =>
+        k % every === 0 && (k + every / 2) * pitch <= w + 1
+          ? text(
+              `tiny faint${every > 1 ? "" : " middle"}`,
+              x + (k + (every > 1 ? 0 : 0.45)) * pitch,
+              base + 12,
+              head,
+            )
+          : "",
+      )
+    );
+  },
+};

@@ -1,0 +1,365 @@
+/* Places whose items stand in a row: logs, grids, cells, packs of dots, and gauges. */
+
+import { drawCell, itemsOf, keysOf, numberOfOwner, peakOf, textWidthOf } from "./frame.js";
+import {
+  clamp,
+  crossData,
+  each,
+  fit,
+  group,
+  line,
+  outline,
+  OUTLINES,
+  range,
+  rect,
+  SHAPES,
+  text,
+  toneOf,
+  widthOf,
+} from "./svg.js";
+import { evaluate, grouped, numberOf, textOf } from "./values.js";
+
+/** @import {Form, Frame, Item, Owner, View} from "./frame.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Box, Lookup} from "./types.js" */
+
+const GAP = 3;
+const PACK_MOST = 288;
+
+/** @type {(view: View, width: number) => number} */
+const cellHeight = (view, width) => (view.owners.length > 7 ? 17 : width < 380 ? 21 : 27);
+
+/** @param {View} view */
+const marksHeight = ({ design }) => (design.marks?.some(({ say }) => say) ? 15 : 0);
+
+/** @type {(scene: Scene, view: View, width: number) => number} */
+const pitchOf = (scene, view, width) =>
+  view.design.cell ?? clamp(textWidthOf(scene, view) + 8, width < 380 ? 21 : 28, Math.max(28, width / 3));
+
+/** @type {(frame: Frame, view: View, key: number) => string} */
+const headOf = ({ scene, time }, view, key) =>
+  textOf(view.design.head ?? "{key}", (name) => (name === "key" ? key : scene.shared(name, time)));
+
+/**
+ * The keys that a log shows. It scrolls with the longest of its fellows, but keeps what it follows in sight.
+ * @param {Frame} frame
+ * @param {View} view
+ * @param {number} width
+ */
+function slotsOfLog({ scene, time }, view, width) {
+  const { key } = scene.tables.items;
+  const count = Math.floor((width + GAP) / pitchOf(scene, view, width));
+  const least = numberOf(view.design.first, scene.lookup(undefined, time));
+  const first = scene.once(`first ${view.key}`, () => ({ time: Number.NaN, key: 0 }));
+  if (first.time !== time) {
+    const rows = view.peers.flatMap((owner) => scene.shelf(view.name, numberOfOwner(owner))?.at(time) ?? []);
+    const last = rows.reduce((most, row) => Math.max(most, key[row]), -Infinity);
+    const followed = view.peers.map((owner) => numberOf(view.design.follow, scene.lookup(owner, time)) - 2);
+    const start = Number.isNaN(least) ? (keysOf(scene, view)[0] ?? 0) : least;
+    const scrolled = Math.min(last + 2 - count, ...followed.filter(Number.isFinite));
+    Object.assign(first, { time, key: Math.max(start, Math.floor(scrolled)) });
+  }
+  return range(count).map((k) => first.key + k);
+}
+
+/** @type {(scene: Scene, view: View, width: number) => {keys: number[], pitch: number}} */
+function columnsOfGrid(scene, view, width) {
+  const all = keysOf(scene, view);
+  const needed = Math.max(textWidthOf(scene, view) + 8, textWidthOf(scene, view) ? 20 : 9);
+  const pitch = clamp(
+    (width + GAP) / Math.max(all.length, 1),
+    needed,
+    view.design.cell ?? Math.max(needed + 14, 46),
+  );
+  return { keys: all.slice(0, Math.floor((width + GAP) / pitch + 1e-9)), pitch };
+}
+
+/** @type {(frame: Frame, view: View, box: Box, keys: number[], pitch: number) => string} */
+function drawHeads(frame, view, { x, y }, keys, pitch) {
+  const heads = keys.map((key) => headOf(frame, view, key));
+  const every = Math.ceil((Math.max(0, ...heads.map((head) => widthOf(head, 10))) + 3) / pitch);
+  return each(heads, (head, k) =>
+    Math.abs(keys[k]) % every === 0 || every === 1
+      ? text("tiny faint middle", x + (k + 0.5) * pitch - GAP / 2, y + 9, head)
+      : "",
+  );
+}
+
+/**
+ * Marks stand before the key that they name. Their words share a line, and give way to each other.
+ * @param {View} view
+ * @param {Lookup} get
+ * @param {Box} box of the cells
+ * @param {(value: number) => number} left
+ */
+function drawMarks(view, get, { x, y, w, h }, left) {
+  const marks = (view.design.marks ?? [])
+    .map((mark, k) => ({ ...mark, k, x: left(numberOf(mark.at, get)), words: textOf(mark.say, get) }))
+    .filter((mark) => Number.isFinite(mark.x))
+    .sort((a, b) => a.x - b.x);
+  const within = (/** @type {number} */ at) => at >= x - GAP && at <= x + w + GAP;
+  const labels = marks.map(({ words, x: at }) =>
+    !words || within(at) ? words : at < x ? `‹ ${words}` : `${words} ›`,
+  );
+  const widths = labels.map((words) => (words ? widthOf(words, 10) + 7 : 0));
+  let free = x - GAP;
+  return each(marks, (mark, n) => {
+    const rest = widths.slice(n).reduce((sum, width) => sum + width, 0);
+    const start = Math.max(free, Math.min(mark.x - widths[n] / 2, x + w - rest));
+    free = start + widths[n];
+    return group(
+      toneOf(mark.tone ?? "ink"),
+      (within(mark.x) ? line(mark.k ? "mark dashed" : "mark", mark.x, y - 4, mark.x, y + h + 4) : "") +
+        text("tiny toned middle", start + widths[n] / 2, y + h + 15, labels[n]),
+    );
+  });
+}
+
+/** @type {(frame: Frame, view: View, box: Box, owner: Owner, keys: number[], pitch: number) => string} */
+function drawSlots(frame, view, box, owner, keys, pitch) {
+  const { x, y } = box;
+  const h = box.h - marksHeight(view);
+  const get = frame.scene.lookup(owner, frame.time);
+  const drafts = numberOf(view.design.marks?.find((mark) => mark.drafts)?.at, get);
+  const items = itemsOf(frame, view, owner).sort((a, b) => (a.age ?? -1) - (b.age ?? -1));
+  const cells = each(items, (item) => {
+    const k = keys.indexOf(item.key);
+    const look = item.key >= drafts && item.look === "solid" ? "draft" : item.look;
+    return k < 0 ? "" : drawCell(item, { x: x + k * pitch, y, w: pitch - GAP, h }, look);
+  });
+  const last = items.reduce((most, { key }) => Math.max(most, key), -Infinity);
+  const beyond = items.filter(({ key, age }) => age === undefined && key > keys[keys.length - 1]).length;
+  const behind = last < keys[0] && items.length > 0 ? `‹ ends at ${headOf(frame, view, last)}` : "";
+  const end = x + keys.length * pitch - GAP;
+  return (
+    each(keys, (_, k) => rect("slot", x + k * pitch, y, pitch - GAP, h, 4)) +
+    cells +
+    text("tiny soft", x + 4, y + h / 2 + 3.5, behind) +
+    (beyond ? group("slate", SHAPES.draft(end - 12, y + h / 2, h / 2 - 1, `+${beyond}`)) : "") +
+    drawMarks(view, get, { x, y, w: end - x, h }, (key) => x + (key - keys[0]) * pitch - GAP / 2)
+  );
+}
+
+/** @type {Form} Cells under consecutive keys, with marks such as the commit index. */
+export const LOG = {
+  owners: "rows",
+  least: 150,
+  height: (_, view, width) => cellHeight(view, width) + marksHeight(view),
+  head: (frame, view, box) =>
+    drawHeads(frame, view, box, slotsOfLog(frame, view, box.w), pitchOf(frame.scene, view, box.w)),
+  draw: (frame, view, box, owner) =>
+    drawSlots(frame, view, box, owner, slotsOfLog(frame, view, box.w), pitchOf(frame.scene, view, box.w)),
+};
+
+/** @type {Form} A column for each key, such as the entries of vector clocks or the keys of replicas. */
+export const GRID = {
+  ...LOG,
+  least: 110,
+  head(frame, view, box) {
+    const { keys, pitch } = columnsOfGrid(frame.scene, view, box.w);
+    return drawHeads(frame, view, box, keys, pitch);
+  },
+  draw(frame, view, box, owner) {
+    const { keys, pitch } = columnsOfGrid(frame.scene, view, box.w);
+    return keys.length > 0
+      ? drawSlots(frame, view, box, owner, keys, pitch)
+      : rect("slot", box.x, box.y, box.w, box.h, 4);
+  },
+};
+
+/** @type {(scene: Scene, view: View, owner: Owner, time: number) => number} */
+const capacityOf = (scene, view, owner, time) => numberOf(view.design.capacity, scene.lookup(owner, time));
+
+/**
+ * How many slots a place gets: its capacity, unless most of that is never used.
+ * @param {Scene} scene
+ * @param {View} view
+ */
+export const slotsOf = (scene, view) =>
+  scene.once(`slots ${view.key}`, () => {
+    const peak = peakOf(scene, view);
+    const capacities = view.peers.map((owner) => capacityOf(scene, view, owner, scene.begin));
+    const capacity = Math.max(0, ...capacities.filter(Number.isFinite));
+    const roomy = Math.max(8, Math.ceil((1.15 * peak) / 8) * 8);
+    return Math.min(
+      PACK_MOST,
+      capacity > 0 && capacity <= Math.max(2 * peak, 16) ? Math.max(capacity, peak) : roomy,
+    );
+  });
+
+/** @type {(frame: Frame, view: View, owner: Owner) => string} */
+function sayOf({ scene, time }, view, owner) {
+  const get = scene.lookup(owner, time);
+  const count = scene.count(view.name, numberOfOwner(owner), time);
+  const capacity = capacityOf(scene, view, owner, time);
+  const words = textOf(view.design.say, (name) => (name === "count" ? count : get(name)));
+  return words && capacity > 0 && Number.isFinite(capacity) ? `${words} of ${grouped(capacity)}` : words;
+}
+
+/** @type {(frame: Frame, view: View, box: Box, owner: Owner, right?: boolean) => string} */
+function drawSay(frame, view, { x, y, w, h }, owner, right = false) {
+  const words = sayOf(frame, view, owner);
+  const short = !right && widthOf(words, 11.5) > w + 8 ? words.replace(/^.*: /, "") : words;
+  return text(
+    `small soft${right ? " end" : ""}`,
+    right ? x + w : x,
+    y + h - 2,
+    right ? short : fit(short, w + 8, 11),
+  );
+}
+
+/** @param {View} view */
+const sayHeight = ({ design }) => (design.say ? 18 : 0);
+
+/** @type {(scene: Scene, view: View, width: number) => {across: number, down: number, pitch: number}} */
+function shapeOfCells(scene, view, width) {
+  const pitch = Math.min(pitchOf(scene, view, width), width + GAP);
+  const across = Math.floor((width + GAP) / pitch);
+  const needed = Math.max(1, peakOf(scene, view), view.design.capacity ? slotsOf(scene, view) : 0);
+  return { across, pitch, down: Math.min(view.design.rows ?? 2, Math.ceil(needed / across)) };
+}
+
+/** @type {Form} Cells with texts, one after the other, such as the keys of a cache. */
+export const CELLS = {
+  owners: "rows",
+  least: 90,
+  height: (scene, view, width) =>
+    shapeOfCells(scene, view, width).down * (Math.min(24, cellHeight(view, width)) + GAP) -
+    GAP +
+    sayHeight(view),
+  draw(frame, view, box, owner) {
+    const { across, down, pitch } = shapeOfCells(frame.scene, view, box.w);
+    const h = Math.min(24, cellHeight(view, box.w));
+    const boxAt = (/** @type {number} */ k) => ({
+      x: box.x + (k % across) * pitch,
+      y: box.y + Math.floor(k / across) * (h + GAP),
+      w: pitch - GAP,
+      h,
+    });
+    const items = itemsOf(frame, view, owner);
+    const live = items.filter(({ age }) => age === undefined);
+    const count = live.length + frame.scene.omitted(view.name, numberOfOwner(owner));
+    const fits = across * down;
+    const shown = count > fits ? live.slice(0, fits - 1) : items.length > fits ? live : items;
+    const slots = range(Math.min(fits, capacityOf(frame.scene, view, owner, frame.time) || fits)).map(boxAt);
+    const more = boxAt(fits - 1);
+    return (
+      each(slots, ({ x, y, w }) => rect("slot", x, y, w, h, 4)) +
+      each(shown, (item, k) => drawCell(item, boxAt(k))) +
+      (count > fits
+        ? text("tiny soft middle", more.x + more.w / 2, more.y + h / 2 + 3.5, `+${count - shown.length}`)
+        : "") +
+      drawSay(frame, view, box, owner)
+    );
+  },
+};
+
+/**
+ * Many shapes as one path for each style, so that a frame stays a few dozen elements.
+ * @param {{item: Item | undefined, x: number, y: number}[]} spots
+ * @param {number} r
+ */
+export function drawSpots(spots, r) {
+  /** @type {Record<string, string[]>} */
+  const paths = {};
+  for (const { item, x, y } of spots) {
+    const lost = item?.age !== undefined || item?.shape === "cross";
+    const hollow = item && (item.shape === "ring" || item.shape === "draft" || item.look !== "solid");
+    const style = !item
+      ? "solid empty"
+      : lost
+        ? `stroke ${item.age === undefined ? item.tone : "red"}`
+        : `${hollow ? "hollow thin" : "solid"} ${item.tone}`;
+    const shape = OUTLINES[item?.shape === "draft" ? "square" : (item?.shape ?? "dot")] ?? OUTLINES.dot;
+    paths[style] ??= [];
+    paths[style].push(lost ? crossData(x, y, 0.7 * r) : shape(x, y, hollow ? r - 0.6 : r));
+  }
+  return each(Object.entries(paths), ([style, data]) => outline(style, data.join("")));
+}
+
+/** @type {(scene: Scene, view: View, width: number) => number} */
+const packPitch = (scene, view, width) =>
+  clamp(
+    Math.sqrt((width * (view.peers.length > 3 ? 30 : 100)) / slotsOf(scene, view)),
+    7,
+    view.peers.length > 3 ? 15 : 22,
+  );
+
+/** @type {Form} A queue or a pool of workers: dots in order of arrival, from the right. */
+export const PACK = {
+  owners: "rows",
+  least: 36,
+  height(scene, view, width) {
+    const pitch = packPitch(scene, view, width);
+    const deep = Math.ceil(slotsOf(scene, view) / Math.max(1, Math.floor(width / pitch)));
+    return Math.min(deep * pitch, view.peers.length > 3 ? 44 : 124) + sayHeight(view);
+  },
+  draw(frame, view, box, owner) {
+    const { scene, time, moving } = frame;
+    const tall = box.h - sayHeight(view);
+    let pitch = Math.min(24, tall, box.w);
+    const fits = () => Math.floor(box.w / pitch + 1e-9) * Math.floor(tall / pitch + 1e-9);
+    while (pitch > 7 && fits() < slotsOf(scene, view)) pitch = Math.max(7, pitch - 0.25);
+    const slots = Math.min(slotsOf(scene, view), fits());
+    const deep = Math.ceil(slots / Math.max(1, Math.floor(box.w / pitch + 1e-9)));
+    const all = itemsOf(frame, view, owner);
+    const items = all.length > slots || scene.design.flow ? all.filter(({ age }) => age === undefined) : all;
+    if (moving && items.length > 24 && scene.clock.speed(time) > scene.clock.cruise / 5)
+      items.sort((a, b) => (a.tone < b.tone ? 1 : a.tone > b.tone ? -1 : 0)); // in a hurry, order is only flicker
+    const right = box.x + (view.owners.length > 1 ? Math.ceil(slots / deep) * pitch : box.w);
+    const shown = Math.min(slots, Math.max(items.length, capacityOf(scene, view, owner, time) || slots));
+    const spots = range(shown).map((k) => ({
+      item: items[k],
+      x: right - (Math.floor(k / deep) + 0.5) * pitch,
+      y: box.y + ((k % deep) + 0.5) * pitch,
+    }));
+    const words =
+      pitch < 19
+        ? ""
+        : each(spots, ({ item, x, y }) =>
+            !item?.text || item.age !== undefined
+              ? ""
+              : group(
+                  item.tone,
+                  text(
+                    `tiny bold middle ${item.look === "solid" && item.shape !== "ring" ? "on" : "toned"}`,
+                    x,
+                    y + 3.5,
+                    item.text,
+                  ),
+                ),
+          );
+    return drawSpots(spots, 0.41 * pitch) + words + drawSay(frame, view, box, owner, box.w < 60 && tall > 70);
+  },
+};
+
+/** @type {Form} A state of the owner as a bar from zero to `high`, such as the tokens in a bucket. */
+export const GAUGE = {
+  owners: "rows",
+  least: 40,
+  height: (_, view) => (view.owners.length > 7 ? 9 : 12) + sayHeight(view) + marksHeight(view),
+  draw(frame, view, box, owner) {
+    const { design } = view;
+    const get = frame.scene.lookup(owner, frame.time);
+    const [value, high] = [numberOf(design.value, get), numberOf(design.high ?? 1, get)];
+    const h = box.h - sayHeight(view) - marksHeight(view);
+    const left = (/** @type {number} */ at) => box.x + (box.w * at) / high;
+    const filled = value > 0 && high > 0 ? clamp(left(value) - box.x, 2, box.w) : 0;
+    frame.drawn?.gauges.push({ owner: numberOfOwner(owner), value, high });
+    return (
+      rect("slot", box.x, box.y, box.w, h, h / 2) +
+      (filled
+        ? rect(
+            `fill ${toneOf(evaluate(design.tone, get) ?? "blue")}`,
+            box.x,
+            box.y,
+            filled,
+            h,
+            Math.min(h, filled) / 2,
+          )
+        : "") +
+      drawMarks(view, get, { ...box, h }, left) +
+      text("small soft", box.x, box.y + box.h - 2, fit(textOf(design.say, get), box.w + 8, 11))
+    );
+  },
+};

@@ -1,0 +1,231 @@
+/* Places that all owners share: a ring, and an axis of numbers. */
+
+import { drawSpots } from "./forms_rows.js";
+import { drawCell, itemsOf, rowsOfView } from "./frame.js";
+import {
+  arc,
+  around,
+  clamp,
+  disc,
+  each,
+  fit,
+  group,
+  line,
+  path,
+  range,
+  rect,
+  SHAPES,
+  text,
+  toneOf,
+  widthOf,
+  wrap,
+} from "./svg.js";
+import { formatted, niceBelow, niceTime, numberOf, textOf } from "./values.js";
+
+/** @import {Form, Frame, Item, View} from "./frame.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Box, Lookup} from "./types.js" */
+
+const TRACK = 19; // between the tracks of a ring
+const LANES_MOST = 10;
+
+/** @type {(frame: Frame, view: View) => Item[]} */
+const allItems = (frame, view) => view.owners.flatMap((owner) => itemsOf(frame, view, owner));
+
+/** @type {(item: Item, x: number, y: number) => string} */
+const drawPoint = (item, x, y) =>
+  group(
+    item.age === undefined ? item.tone : "red",
+    (SHAPES[item.age === undefined ? item.shape : "cross"] ?? SHAPES.dot)(x, y, item.size, item.text),
+    1 - (item.age ?? 0),
+  );
+
+/** @type {Form} Points `at` a share of a circle, and arcs from there `upto` another. `track` counts inwards. */
+export const RING = {
+  owners: "shared",
+  least: 220,
+  height: (_scene, _view, width) => Math.min(width - 10, 350),
+  draw(frame, view, box) {
+    const [x, y, r] = [box.x + box.w / 2, box.y + box.h / 2, box.h / 2 - 34];
+    const items = allItems(frame, view)
+      .map((item) => ({
+        item,
+        at: Number(item.get("at")),
+        upto: Number(item.get("upto")),
+        r: r - TRACK * Number(item.get("track") ?? 0),
+      }))
+      .filter(({ at }) => Number.isFinite(at));
+    const arcs = each(
+      items.filter(({ upto }) => Number.isFinite(upto)),
+      ({ item, at, upto, r: radius }) => {
+        const share = upto > at ? upto - at : upto - at + 1;
+        const gap = Math.min(share / 4, 0.002);
+        const [left, top] = around(x, y, radius + 19, at + share / 2);
+        const fits = share * 2 * Math.PI * radius > widthOf(item.text, 11);
+        return group(
+          item.age === undefined ? item.tone : "red",
+          arc(`sector ${item.look}`, x, y, radius, at + gap, share - 2 * gap, 11) +
+            text("small bold toned middle", left, top + 4, fits ? item.text : ""),
+          1 - (item.age ?? 0),
+        );
+      },
+    );
+    const points = items
+      .filter(({ upto }) => !Number.isFinite(upto))
+      .map(({ item, at, r: radius }) => {
+        const [left, top] = around(x, y, radius, at);
+        return { item, x: left, y: top };
+      });
+    const many = points.filter(({ item }) => item.text).length > 40;
+    const lines = wrap(textOf(view.design.say, frame.scene.lookup(undefined, frame.time)), r, 11.5);
+    return (
+      disc("track", x, y, r) +
+      arcs +
+      drawSpots(
+        points.filter(({ item }) => many || !item.text),
+        points.length > 200 ? 2.6 : 4,
+      ) +
+      each(points, (point) => (point.item.text && !many ? drawPoint(point.item, point.x, point.y) : "")) +
+      each(lines, (words, k) =>
+        text("small soft middle", x, y + 4 + 15 * (k - (lines.length - 1) / 2), words),
+      )
+    );
+  },
+};
+
+/**
+ * The lane of an item or event: its `row`, or else its owner's name.
+ * @type {(view: View, get: Lookup) => string}
+ */
+export const laneOf = (view, get) => textOf(view.design.row ?? "{actor}", get);
+
+/** @type {(a: string, b: string) => number} "task 2" comes before "task 10" */
+export function byName(a, b) {
+  const [first, second] = [a, b].map((name) => name.replace(/\d+/g, (digits) => digits.padStart(12, "0")));
+  return first < second ? -1 : first > second ? 1 : 0;
+}
+
+/** @type {(scene: Scene, view: View) => {lanes: string[], more: number, low: number, high: number}} */
+const extentOf = (scene, view) =>
+  scene.once(`extent ${view.key}`, () => {
+    const lanes = new Set();
+    let [low, high] = [Infinity, -Infinity];
+    for (const row of rowsOfView(scene, view)) {
+      const get = scene.lookupRow("items", row, scene.end);
+      lanes.add(laneOf(view, get));
+      low = Math.min(low, Number(get("at") ?? low));
+      high = Math.max(high, Number(get("upto") ?? get("at") ?? high));
+    }
+    const all = view.design.lanes ?? (view.design.row ? [...lanes].sort(byName) : [...lanes]);
+    const margin = low < high ? (high - low) / 25 : 1;
+    const ends = low <= high ? { low: low - margin, high: high + margin } : { low: 0, high: 1 };
+    return { lanes: all.slice(0, LANES_MOST), more: all.length - LANES_MOST, ...ends };
+  });
+
+/** @type {(frame: Frame, view: View) => [number, number]} */
+function rangeOfAxis({ scene, time }, view) {
+  const { design } = view;
+  const get = scene.lookup(undefined, time);
+  const [low, high, span, followed] = [design.low, design.high, design.span, design.follow].map((v) =>
+    numberOf(v, get),
+  );
+  const extent = extentOf(scene, view);
+  const least = Number.isNaN(low) ? extent.low : low;
+  if (!(span > 0)) return [least, high > least ? high : Math.max(extent.high, least + 1e-9)];
+  const first = Math.max(least, followed - 0.8 * span) || least;
+  return [first, first + span];
+}
+
+/** @type {(view: View, low: number, high: number, box: Box) => string} */
+function drawScale({ design }, low, high, { x, y, w }) {
+  const step = (design.unit === "time" || design.unit === "signed" ? niceTime : niceBelow)(
+    ((high - low) * 130) / w,
+  );
+  return (
+    line("tick", x, y, x + w, y) +
+    each(range(Math.min(30, Math.floor(high / step) - Math.ceil(low / step) + 1)), (k) => {
+      const value = Number(((Math.ceil(low / step) + k) * step).toPrecision(12));
+      const left = x + (w * (value - low)) / (high - low);
+      const words = value === 0 ? "0" : formatted(value, design.unit);
+      const fits = left + widthOf(words, 10) / 2 < x + w + 10;
+      return line("tick", left, y, left, y + 5) + text("tiny faint middle", left, y + 16, fits ? words : "");
+    })
+  );
+}
+
+/** @type {Form} Points `at` a number and bars from there `upto` another, such as events in windows of time. */
+export const AXIS = {
+  owners: "shared",
+  least: 260,
+  height: (scene, view) =>
+    30 * Math.max(1, extentOf(scene, view).lanes.length) + 24 + (view.design.marks ? 16 : 0),
+  draw(frame, view, box) {
+    const { lanes, more } = extentOf(frame.scene, view);
+    const gutter = Math.min(
+      box.w / 4,
+      Math.max(0, ...lanes.map((lane) => (lane ? widthOf(lane, 11.5) + 10 : 0))),
+    );
+    const [x, w, top] = [box.x + gutter, box.w - gutter, box.y + (view.design.marks ? 16 : 0)];
+    const [low, high] = rangeOfAxis(frame, view);
+    const left = (/** @type {number} */ value) => x + (w * (value - low)) / (high - low);
+    const base = box.y + box.h - 22;
+    const items = allItems(frame, view)
+      .map((item) => ({
+        item,
+        at: Number(item.get("at")),
+        upto: Number(item.get("upto")),
+        y: top + 30 * lanes.indexOf(laneOf(view, item.get)),
+      }))
+      .filter(({ at, y }) => y >= top && at <= high);
+    const bars = each(
+      items.filter(({ upto }) => upto >= low),
+      ({ item, at, upto, y }) => {
+        const [from, to] = [Math.max(x, left(at)), Math.min(x + w, left(upto))];
+        return drawCell(
+          { ...item, shape: "square" },
+          { x: from + 0.5, y: y + 3, w: Math.max(2, to - from - 1), h: 22 },
+        );
+      },
+    );
+    const points = items
+      .filter(({ at, upto }) => Number.isNaN(upto) && at >= low)
+      .map(({ item, at, y }) => ({ item, x: left(at), y: y + 14 }));
+    const get = frame.scene.lookup(undefined, frame.time);
+    const marks = (view.design.marks ?? [])
+      .map((mark, k) => ({ ...mark, k, x: left(numberOf(mark.at, get)) }))
+      .filter((mark) => mark.x >= x && mark.x <= x + w)
+      .sort((a, b) => a.x - b.x);
+    const drawn = each(marks, (mark, n) => {
+      const words = textOf(mark.say, get);
+      const width = widthOf(words, 10.5);
+      const centre = marks.length === 1 ? mark.x : n === 0 ? mark.x - width / 2 - 2 : mark.x + width / 2 + 2;
+      return group(
+        toneOf(mark.tone ?? "ink"),
+        path(mark.k ? "mark dashed" : "mark", [
+          [mark.x, top - 2],
+          [mark.x, base],
+        ]) +
+          text("tiny bold toned middle", clamp(centre, box.x + width / 2, x + w - width / 2), top - 6, words),
+      );
+    });
+    return (
+      each(
+        lanes,
+        (lane, k) =>
+          rect("slot", x, top + 30 * k + 1, w, 26, 4) +
+          text(
+            "small bold soft end",
+            x - 8,
+            top + 30 * k + 18,
+            fit(more > 0 && k === lanes.length - 1 ? `${lane} +${more}` : lane, gutter - 8, 11),
+          ),
+      ) +
+      bars +
+      (points.length > 60
+        ? drawSpots(points, 3.2)
+        : each(points, (point) => drawPoint(point.item, point.x, point.y))) +
+      drawn +
+      drawScale(view, low, high, { x, y: base, w, h: 0 })
+    );
+  },
+};

@@ -1,0 +1,171 @@
+/* What the parts of a picture share: the frame that is drawn, the places in it, and their items. */
+
+import { cross, group, px, rect, text, fit, widthOf } from "./svg.js";
+import { numberOf } from "./values.js";
+
+/** @import {Layout} from "./layout.js" */
+/** @import {Actor} from "./run.js" */
+/** @import {Scene, Style} from "./scene.js" */
+/** @import {Box, Lookup, Place} from "./types.js" */
+/**
+ * @typedef {object} Frame
+ * @property {Scene} scene
+ * @property {Layout} layout
+ * @property {number} time
+ * @property {number} since what has ended after this time still leaves a mark
+ * @property {number} moving the speed of play, by which quick things blur; 0 in a still
+ * @property {Actor} [focus]
+ * @property {Record<string, object[]>} [drawn] collects what is drawn, for tests and screen readers
+ */
+/** @typedef {Actor | undefined} Owner */
+/**
+ * A place as it is laid out. `peers` are all owners that show it, in this view or in others.
+ * @typedef {{design: Place, name: string, owners: Owner[], peers: Owner[], key: string}} View
+ */
+/** @typedef {Style & {row: number, key: number, age: number | undefined, get: Lookup}} Item `age`: it is lost */
+/**
+ * How a place is drawn. Its owners have a row each, with their names at the left, or a block each, or share it.
+ * @typedef {object} Form
+ * @property {"rows" | "blocks" | "shared"} owners
+ * @property {number} least the width that it needs
+ * @property {(scene: Scene, view: View, width: number) => number} height
+ * @property {(frame: Frame, view: View, box: Box, owner: Owner) => string} draw
+ * @property {(frame: Frame, view: View, box: Box) => string} [head] stands above the first row
+ */
+
+export const AFTERGLOW = 0.45; // seconds on the screen for which something that has ended leaves a mark
+export const HEAD = 17; // the height of a form's head
+
+/** @param {Owner} owner */
+export const numberOfOwner = (owner) => owner?.number ?? -1;
+
+/**
+ * How much of its afterglow has passed for something that ended at this time.
+ * @param {Frame} frame
+ * @param {number} ended
+ */
+export const ageOf = ({ scene, time }, ended) =>
+  Math.min(1, (scene.clock.screen(time) - scene.clock.screen(ended)) / AFTERGLOW);
+
+/**
+ * The items of a place in the design's order, with those that have just been lost.
+ * @param {Frame} frame
+ * @param {View} view
+ * @param {Owner} owner
+ * @returns {Item[]}
+ */
+export function itemsOf(frame, view, owner) {
+  const { scene, time, since } = frame;
+  const table = scene.tables.items;
+  const rows = (scene.shelf(view.name, numberOfOwner(owner))?.during(since, time) ?? []).filter(
+    (row) => table.end[row] > time || table.fate[row] === 2,
+  );
+  const items = rows
+    .map((row) => ({
+      ...scene.style("items", row, time),
+      row,
+      key: table.key[row],
+      age: table.end[row] > time ? undefined : ageOf(frame, table.end[row]),
+      /** @type {Lookup} */
+      get: (name) => scene.lookupRow("items", row, time)(name),
+    }))
+    .filter(({ hidden }) => !hidden);
+  const order = view.design.order ?? "since";
+  const [name, sign] = order[0] === "-" ? [order.slice(1), -1] : [order, 1];
+  const rank = (/** @type {Item} */ item) =>
+    name === "key" || name === "since" || name === "time"
+      ? table[name][item.row]
+      : numberOf(`{${name}}`, item.get);
+  frame.drawn?.items.push(
+    ...items
+      .filter(({ age }) => age === undefined)
+      .map(({ key, text, tone, look, row }) => ({
+        place: view.name,
+        owner: numberOfOwner(owner),
+        key,
+        text,
+        tone,
+        look,
+        row,
+      })),
+  );
+  return items.sort((a, b) => sign * (rank(a) - rank(b) || a.key - b.key));
+}
+
+/**
+ * All rows of a place within the window, for the sizes of a layout.
+ * @param {Scene} scene
+ * @param {View} view
+ */
+export const rowsOfView = (scene, view) =>
+  scene.once(`rows ${view.key}`, () =>
+    view.peers.flatMap((owner) => scene.shelf(view.name, numberOfOwner(owner))?.rows ?? []),
+  );
+
+/**
+ * The most items that one owner has at once.
+ * @param {Scene} scene
+ * @param {View} view
+ */
+export const peakOf = (scene, view) =>
+  Math.max(0, ...view.peers.map((owner) => scene.shelf(view.name, numberOfOwner(owner))?.peak() ?? 0));
+
+/**
+ * The keys that occur within the window, in order.
+ * @param {Scene} scene
+ * @param {View} view
+ */
+export const keysOf = (scene, view) =>
+  scene.once(`keys ${view.key}`, () =>
+    [...new Set(rowsOfView(scene, view).map((row) => scene.tables.items.key[row]))].sort((a, b) => a - b),
+  );
+
+/**
+ * The width that the texts of a place's items need.
+ * @param {Scene} scene
+ * @param {View} view
+ */
+export const textWidthOf = (scene, view) =>
+  scene.once(`text ${view.key}`, () => {
+    const rows = rowsOfView(scene, view);
+    const some = rows.filter((_, k) => (rows.length - 1 - k) % Math.ceil(rows.length / 300) === 0);
+    const { time } = scene.tables.items;
+    return Math.max(
+      0,
+      ...some.map((row) => widthOf(scene.style("items", row, Math.max(time[row], scene.begin)).text, 11.5)),
+    );
+  });
+
+/** @type {Record<string, [string, string]>} the styles of a cell and of its text */
+const LOOKS = {
+  solid: ["fill", "on"],
+  draft: ["tint outlined", "toned"],
+  pale: ["tint", "toned"],
+  ghost: ["paper outlined dashed", "toned"],
+  struck: ["tint outlined dashed", "toned struck"],
+};
+
+/**
+ * An item as a cell with its text. One that is lost turns red, sinks and fades.
+ * @param {Item} item
+ * @param {Box} box
+ */
+export function drawCell(item, { x, y, w, h }, look = item.look) {
+  const { age } = item;
+  const [body, ink] = LOOKS[age === undefined ? look : "struck"] ?? LOOKS.solid;
+  const top = y + 14 * (age ?? 0) ** 2;
+  const corner = item.shape === "dot" || item.shape === "ring" ? Math.min(w, h) / 2 : Math.min(4, w / 4);
+  const small = widthOf(item.text, 11.5) > w - 2;
+  const words = small ? fit(item.text, w + 2, 9.5) : item.text;
+  const crossed = age !== undefined || look === "struck" || item.shape === "cross";
+  return group(
+    age === undefined ? item.tone : "red",
+    (body === "fill" ? "" : rect("paper", x, top, w, h, corner)) +
+      rect(body, x, top, w, h, corner) +
+      text(`${small ? "tiny" : "small"} bold middle ${ink}`, x + w / 2, top + h / 2 + 4, words) +
+      (crossed && !words
+        ? group(body === "fill" ? "inverse" : "", cross(x + w / 2, top + h / 2, px(Math.min(w, h) / 5)))
+        : ""),
+    1 - (age ?? 0),
+  );
+}

@@ -1,0 +1,298 @@
+/* Lanes along the time axis: items as bars, and the space-time diagram. Both are drawn once, and a veil covers
+ * what is yet to come. */
+
+import { byName, laneOf } from "./forms_shared.js";
+import { rowsOfView } from "./frame.js";
+import { groupRows, upTo } from "./shelf.js";
+import {
+  clamp,
+  crossData,
+  each,
+  fit,
+  group,
+  line,
+  outline,
+  px,
+  rect,
+  SHAPES,
+  text,
+  through,
+  widthOf,
+} from "./svg.js";
+
+/** @import {Form, View} from "./frame.js" */
+/** @import {Layout} from "./layout.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Box, Picture} from "./types.js" */
+/** @typedef {{name: string, bars: {row: number, level: number}[], events: number[], levels: number}} Lane */
+
+export const MARGIN = 12; // of the picture, left and right
+const LANES_SHOWN = 24;
+const LEVELS_MOST = 5;
+const SHAPES_MOST = 400; // with more bars or messages, they are drawn without texts and shapes
+const ARROWS_MOST = 700; // with more, the diagram shows a part of the window
+
+/**
+ * Where the time axis begins when names stand before it.
+ * @param {number} width of the picture
+ */
+export const gutterOf = (width) => (width < 500 ? 72 : 112);
+
+/** @type {(x: number, box: Box) => string} */
+export const drawVeil = (x, { x: left, y, w, h }) =>
+  rect("veil", x, y, left + w + MARGIN - x, h) + line("cursor", x, y, x, y + h);
+
+/** @type {(scene: Scene, view: View) => {lanes: Lane[], more: number}} */
+const lanesOf = (scene, view) =>
+  scene.once(`lanes ${view.key}`, () => {
+    const { items, events } = scene.tables;
+    const rows = [...rowsOfView(scene, view)].filter(
+      (row) => !scene.style("items", row, items.time[row]).hidden,
+    );
+    const bars = groupRows(rows.length, (k) =>
+      laneOf(view, scene.lookupRow("items", rows[k], items.time[rows[k]])),
+    );
+    const marks = groupRows(events.time.length, (row) =>
+      view.design.events?.includes(scene.description(events.text[row]).kind)
+        ? laneOf(view, scene.lookupRow("events", row, events.time[row]))
+        : undefined,
+    );
+    const found = [...new Set([...bars.keys(), ...marks.keys()])].filter((name) => name !== undefined);
+    const names =
+      view.design.lanes ??
+      (view.design.row
+        ? found.sort(byName)
+        : [...new Set([...view.owners.map((owner) => owner?.name ?? ""), ...found])]);
+    const lanes = names.slice(0, LANES_SHOWN).map((name) => {
+      /** @type {{end: number, key: number}[]} */
+      const levels = [];
+      const own = (bars.get(name) ?? [])
+        .map((k) => rows[k])
+        .sort((a, b) => a - b)
+        .map((row) => {
+          const isFree = (/** @type {{end: number}} */ { end }) => end <= items.time[row];
+          const same = levels.findIndex((level) => isFree(level) && level.key === items.key[row]);
+          const free = same >= 0 ? same : levels.findIndex(isFree);
+          const level = free >= 0 ? free : levels.length;
+          levels[level] = { end: items.end[row], key: items.key[row] };
+          return { row, level };
+        });
+      const most = view.design.rows ?? LEVELS_MOST;
+      return {
+        name,
+        bars: own.map(({ row, level }) => ({ row, level: level % most })),
+        events: marks.get(name) ?? [],
+        levels: clamp(levels.length, 1, most),
+      };
+    });
+    return { lanes, more: names.length - lanes.length };
+  });
+
+/** @type {(lanes: Lane[]) => number} */
+const levelHeight = (lanes) => clamp(330 / lanes.reduce((sum, { levels }) => sum + levels + 0.3, 0), 5, 26);
+
+/** @type {(lane: Lane, level: number) => number} */
+const laneHeight = ({ levels }, level) => Math.max(levels * level + 0.3 * level, 13);
+
+/** @type {Record<string, string>} */
+const BAR_LOOKS = {
+  solid: "solid",
+  draft: "tinted outlined",
+  pale: "tinted",
+  ghost: "hollow thin dashed",
+  struck: "tinted outlined dashed",
+};
+
+/** @type {(scene: Scene, view: View, box: Box) => string} */
+function drawLanes(scene, view, box) {
+  const { lanes, more } = lanesOf(scene, view);
+  const { items, events } = scene.tables;
+  const [x, level] = [gutterOf(box.w + 2 * MARGIN), levelHeight(lanes)];
+  const left = (/** @type {number} */ time) => x + (box.x + box.w - x) * scene.share(time);
+  /** @type {Record<string, string>} */
+  const paths = {};
+  const add = (/** @type {string} */ style, /** @type {string} */ data) => {
+    paths[style] = (paths[style] ?? "") + data;
+  };
+  let [top, back, front] = [box.y, "", ""];
+  for (const lane of lanes) {
+    const h = laneHeight(lane, level);
+    back +=
+      rect("slot", x, top, box.x + box.w - x, h - 2, 3) +
+      text(
+        `${h < 16 ? "tiny" : "small bold"} soft end`,
+        x - 8,
+        top + h / 2 + 3,
+        fit(lane.name, x - 10, h < 16 ? 9.5 : 11),
+      );
+    for (const bar of lane.bars) {
+      const {
+        tone,
+        look,
+        text: words,
+      } = scene.style("items", bar.row, Math.max(scene.begin, items.time[bar.row]));
+      const [from, to, y] = [
+        left(items.time[bar.row]),
+        left(items.end[bar.row]),
+        top + (h - lane.levels * level) / 2 + bar.level * level,
+      ];
+      const [width, tall] = [Math.max(1, to - from - 0.7), level - 2];
+      add(
+        `${BAR_LOOKS[look] ?? "solid"} ${tone}`,
+        `M${px(from)} ${px(y)}h${px(width)}v${px(tall)}h${px(-width)}z`,
+      );
+      if (items.fate[bar.row] === 2 && items.end[bar.row] <= scene.end)
+        add("stroke red", crossData(to + 2, y + tall / 2, 3));
+      if (level > 13 && words && widthOf(words, 10) + 4 < width)
+        front += group(
+          tone,
+          text(
+            `tiny bold middle ${look === "solid" ? "on" : "toned"}`,
+            from + width / 2,
+            y + tall / 2 + 3.5,
+            words,
+          ),
+        );
+    }
+    for (const row of lane.events.filter((_, k) => k % Math.ceil(lane.events.length / SHAPES_MOST) === 0)) {
+      const { tone, shape, size, text: words } = scene.style("events", row, events.time[row]);
+      front += group(
+        tone,
+        (SHAPES[shape] ?? SHAPES.dot)(left(events.time[row]), top + h / 2 - 1, Math.min(size, h / 2), words),
+      );
+    }
+    top += h;
+  }
+  return (
+    back +
+    each(Object.entries(paths).sort(), ([style, data]) => outline(style, data)) +
+    front +
+    text("tiny soft", x, top + 10, more > 0 ? `and ${more} more` : "")
+  );
+}
+
+/** @type {Form} */
+export const LANES = {
+  owners: "shared",
+  least: 300,
+  height(scene, view) {
+    const { lanes, more } = lanesOf(scene, view);
+    return lanes.reduce((sum, lane) => sum + laneHeight(lane, levelHeight(lanes)), more > 0 ? 14 : 0);
+  },
+  draw: ({ scene }, view, box) => scene.once(`bars ${view.key} ${box.w}`, () => drawLanes(scene, view, box)),
+};
+
+/**
+ * The part of the window that the diagram shows at a time: all of it, unless it has too many messages.
+ * @param {Scene} scene
+ * @param {number} time
+ * @param {number} most
+ */
+function partAt(scene, time, most) {
+  const sent = scene.tables.messages.time;
+  if (sent.length <= most) return { from: scene.begin, to: scene.end, whole: true };
+  const size = Math.floor(most / 3);
+  const first = Math.floor(Math.max(0, upTo(sent.length, (row) => sent[row], time) - 1) / size) * size;
+  const from = first > 0 ? Math.max(scene.begin, sent[first]) : scene.begin;
+  return {
+    from,
+    to: Math.max(first + size < sent.length ? sent[first + size] : scene.end, from + 1e-9),
+    whole: false,
+  };
+}
+
+/** @type {(scene: Scene, rows: number[], left: (time: number) => number, top: (actor: number) => number) => string} */
+function drawArrows(scene, rows, left, top) {
+  const { time, end, from, to, fate } = scene.tables.messages;
+  const arrows = rows
+    .map((row) => ({ row, ...scene.style("messages", row, time[row]) }))
+    .filter(({ row, hidden }) => !hidden && Number.isFinite(top(from[row]) + top(to[row])));
+  return each(arrows, ({ row, tone, shape, size }) => {
+    const reach = fate[row] === 1 ? 0.5 : 1;
+    const [x, y] = [left(end[row]), top(from[row]) + reach * (top(to[row]) - top(from[row]))];
+    const head = fate[row]
+      ? group("red", SHAPES.cross(x, y, 2.6))
+      : (SHAPES[shape] ?? SHAPES.dot)(x, y, Math.min(size, 5.5) * 0.7 + (size > 7 ? 2 : 0), "");
+    return group(
+      tone,
+      outline(
+        "thread",
+        through([
+          [left(time[row]), top(from[row])],
+          [x, y],
+        ]),
+      ) + head,
+    );
+  });
+}
+
+/**
+ * A lane for each actor with its label and its faults, and the messages between them.
+ * @param {Scene} scene
+ * @param {Layout} layout
+ * @param {number} time
+ * @returns {Picture}
+ */
+export function spaceTime(scene, layout, time) {
+  const { w } = layout;
+  const part = partAt(scene, time, layout.narrow ? ARROWS_MOST / 2 : ARROWS_MOST);
+  const [x, members] = [gutterOf(w), layout.members.slice(0, 14)];
+  const pitch = clamp(360 / Math.max(members.length, 1), 26, 72);
+  const box = { x, y: 22, w: w - MARGIN - x, h: pitch * members.length };
+  const left = (/** @type {number} */ t) =>
+    x + box.w * (part.whole ? scene.share(t) : clamp((t - part.from) / (part.to - part.from), 0, 1));
+  const middles = new Map(
+    members.flatMap(({ actors }, k) => actors.map(({ number }) => [number, box.y + (k + 0.5) * pitch])),
+  );
+  const drawLane = (/** @type {(typeof members)[0]} */ { actors, name }, /** @type {number} */ k) => {
+    const [actor, y] = [actors[0], box.y + (k + 0.5) * pitch];
+    const spans =
+      actors.length > 1
+        ? []
+        : [
+            ...scene.spans(actor, actor.design.label),
+            ...scene.harms(actor).map((span) => ({ ...span, tone: "red", look: "harm" })),
+          ];
+    return (
+      text("small bold soft end", x - 8, y + 4, fit(name, x - 10, 11)) +
+      line("tick", x, y, x + box.w, y) +
+      each(spans.filter(({ from, to }) => to > part.from && from < part.to).slice(0, SHAPES_MOST), (span) => {
+        const [from, width] = [left(span.from), left(span.to) - left(span.from)];
+        const harm = span.look === "harm";
+        return group(
+          span.tone,
+          rect(
+            harm ? "tint outlined dashed" : span.look === "solid" ? "fill" : "tint",
+            from,
+            y - (harm ? 7 : 3.5),
+            width,
+            harm ? 14 : 7,
+            3,
+          ) +
+            text(
+              "tiny bold toned backed",
+              from + 3,
+              y + (harm ? 19 : -8),
+              widthOf(span.say, 10) < width ? span.say : "",
+            ),
+        );
+      })
+    );
+  };
+  const still = scene.once(`space-time ${w} ${part.from}`, () => {
+    const omitted = layout.members.length - members.length;
+    const notes = [
+      part.whole
+        ? ""
+        : `From ${scene.timeText(part.from, (part.to - part.from) / 50)} to ${scene.timeText(part.to, (part.to - part.from) / 50)}`,
+      omitted > 0 ? `${omitted} more lanes are left out` : "",
+    ];
+    const rows = scene.messages.during(part.from, part.to);
+    return (
+      drawArrows(scene, rows, left, (actor) => middles.get(actor) ?? Number.NaN) +
+      each(members, drawLane) +
+      text("tiny soft", x, 12, notes.filter(Boolean).join(". "))
+    );
+  });
+  return { w, h: box.y + box.h + 12, layers: [still, drawVeil(left(time), { ...box, h: box.h + 8 })] };
+}

@@ -1,0 +1,258 @@
+/* Actors in layers, from callers to what they call: from left to right, or downwards on a narrow screen. */
+
+import { discAt, discRadius } from "./circle.js";
+import { slotsOf } from "./forms_rows.js";
+import { HEAD } from "./frame.js";
+import { FORMS, hasHead } from "./panels.js";
+import { clamp, widthOf } from "./svg.js";
+import { textOf } from "./values.js";
+
+/** @import {View} from "./frame.js" */
+/** @import {Member, Spot} from "./layout.js" */
+/** @import {Panel} from "./panels.js" */
+/** @import {Scene} from "./scene.js" */
+
+const ACROSS_MOST = 6; // with more layers, they go downwards
+const FULL_MOST = 4; // with more boxes in a layer, they are compact
+const COMPACT_MOST = 12; // with more, they are tiles
+const TILE = 22;
+
+/**
+ * Members by layer: the one of their role, or else one after their furthest caller.
+ * @param {Member[]} members
+ * @param {[number, number][]} links by numbers of members
+ */
+function layersOf(members, links) {
+  const depth = members.map(({ actors }) => actors[0].design.layer ?? 0);
+  const free = links.filter(([, to]) => members[to].actors[0].design.layer === undefined);
+  for (let round = 0, changed = true; changed && round < Math.min(members.length, 64); round++) {
+    changed = false;
+    for (const [from, to] of free) {
+      changed ||= depth[to] <= depth[from];
+      depth[to] = Math.max(depth[to], depth[from] + 1);
+    }
+  }
+  return [...new Set(depth)]
+    .sort((a, b) => a - b)
+    .map((layer) => members.filter((_, k) => depth[k] === layer));
+}
+
+/** @param {Member} member */
+const isDisc = ({ actors }) => actors[0].design.shape === "disc";
+
+/** @type {(views: View[], member: Member) => View[]} */
+const viewsInside = (views, { actors }) =>
+  actors.length > 1 ? [] : views.filter(({ design, owners }) => design.inside && owners.includes(actors[0]));
+
+/**
+ * The height of what a box says above its places.
+ * @type {(member: Member, width: number) => number}
+ */
+export function textHeight({ actors: [{ design }] }, width) {
+  const below = width < 190 && (design.label !== undefined || width < 130) ? 15 : 0;
+  return 38 + below + (design.figure === undefined ? 0 : 34) + 16 * (design.lines?.length ?? 0);
+}
+
+/**
+ * The places within a box, from its corner at 0, 0. A few workers stand beside their queue.
+ * @type {(scene: Scene, views: View[], top: number, width: number) => Panel[]}
+ */
+function stackInside(scene, views, top, width) {
+  const pad = width < 110 ? 7 : 14;
+  const w = width - 2 * pad;
+  const fitting = views.filter(({ design }) => FORMS[design.form].least <= w);
+  const packs = fitting.length === 2 && fitting.every(({ design }) => design.form === "pack");
+  /** @type {(view: View, box: import("./types.js").Box, heading?: string[]) => Panel} */
+  const panelOf = (view, box, heading = []) => {
+    const above = 17 * heading.length + (hasHead(view) ? HEAD : 0);
+    return {
+      view,
+      heading,
+      box: { ...box, h: box.h + above },
+      parts: [{ owner: view.owners[0], name: "", box: { ...box, y: box.y + above } }],
+      head: hasHead(view) ? { ...box, y: box.y + above - HEAD } : undefined,
+    };
+  };
+  if (packs && w >= 196 && slotsOf(scene, fitting[1]) <= 10 && fitting[0].peers.length < 3) {
+    const column = 24 * Math.ceil(slotsOf(scene, fitting[1]) / 5);
+    const h = Math.max(
+      FORMS.pack.height(scene, fitting[0], w - column - 16),
+      18 + 24 * clamp(slotsOf(scene, fitting[1]), 2.3, 5),
+    );
+    return [
+      panelOf(fitting[0], { x: pad, y: top, w: w - column - 16, h }),
+      panelOf(fitting[1], { x: pad + w - column, y: top, w: column, h }),
+    ];
+  }
+  let y = top;
+  return fitting.map((view) => {
+    const heading = view.design.say
+      ? ""
+      : textOf(view.design.heading, scene.lookup(view.owners[0], scene.begin));
+    const panel = panelOf(
+      view,
+      { x: pad, y, w, h: FORMS[view.design.form].height(scene, view, w) },
+      heading ? [heading] : [],
+    );
+    y += panel.box.h + 9;
+    return panel;
+  });
+}
+
+/**
+ * The packs and gauges of a compact box, in one line after its name and without words.
+ * @type {(scene: Scene, views: View[], width: number) => Panel[]}
+ */
+function lineInside(scene, views, width) {
+  const fitting = views.filter(({ design }) => design.form === "pack" || design.form === "gauge");
+  const start = Math.min(96, 0.42 * width);
+  const needs = fitting.map((view) =>
+    view.design.form === "pack" ? clamp(slotsOf(scene, view), 2, 16) : 10,
+  );
+  const unit = (width - start - 8 * fitting.length) / needs.reduce((sum, need) => sum + need, 0);
+  return (width < 130 ? [] : fitting).map((view, k) => {
+    const x = start + 8 * k + unit * needs.slice(0, k).reduce((sum, need) => sum + need, 0);
+    const h =
+      view.design.form === "gauge" ? 10 : Math.min(22, Math.max(14, (2.2 * slotsOf(scene, view)) / unit));
+    const box = { x, y: 18 - h / 2, w: unit * needs[k], h };
+    return {
+      view: { ...view, design: { ...view.design, say: undefined, marks: undefined } },
+      heading: [],
+      box,
+      parts: [{ owner: view.owners[0], name: "", box }],
+    };
+  });
+}
+
+/**
+ * The members of one layer as spots at 0, 0, each with a width of at most `width`.
+ * @type {(scene: Scene, views: View[], layer: Member[], width: number, size: Spot["size"], narrow: boolean) => Spot[]}
+ */
+function sized(scene, views, layer, width, size, narrow) {
+  const owners = layer.map(({ actors }) => actors[0]);
+  const spots = layer.map((member) => {
+    const spot = discAt(
+      member,
+      0,
+      0,
+      Math.min(discRadius(layer.length > FULL_MOST ? layer.length + 3 : 1, narrow), width / 2),
+    );
+    if (isDisc(member)) return spot;
+    const own = viewsInside(views, member).map((view) => {
+      const peers = view.owners.filter((owner) => owners.some((other) => other === owner));
+      return { ...view, owners: [member.actors[0]], peers, key: `${view.key} ${owners[0].number}` };
+    });
+    if (size === "tile") return { ...spot, r: 0, w: TILE - 4, h: TILE - 4, size };
+    if (size === "compact")
+      return { ...spot, r: 0, w: width, h: 36, size, panels: lineInside(scene, own, width) };
+    const panels = stackInside(scene, own, textHeight(member, width), width);
+    const bottom = Math.max(textHeight(member, width) - 6, ...panels.map(({ box }) => box.y + box.h));
+    return { ...spot, r: 0, w: width, h: bottom + 12, size, panels };
+  });
+  return spots;
+}
+
+/** @type {(views: View[], layer: Member[], scene: Scene) => number} the width that a layer would like */
+function wishOf(views, layer, scene) {
+  if (layer.every(isDisc)) return layer.length > COMPACT_MOST ? TILE * Math.ceil(layer.length / 14) : 70;
+  if (layer.length > COMPACT_MOST) return TILE * Math.ceil(layer.length / 14);
+  const wishes = layer.map((member) => {
+    const inside = viewsInside(views, member);
+    const needs = inside.map(({ design }) =>
+      design.form === "pack" ? 50 + 110 * inside.length : design.form === "gauge" ? 160 : 270,
+    );
+    const get = scene.lookup(member.actors[0], scene.begin);
+    const lines = (member.actors[0].design.lines ?? []).map((one) => widthOf(textOf(one, get), 11.5) + 36);
+    return Math.max(126, Math.min(190, widthOf(member.name, 15) + 30), ...lines, ...needs);
+  });
+  return Math.max(...wishes);
+}
+
+/** @param {Spot} spot its height with its label */
+const tallness = (spot) => spot.h + (spot.r >= 14 ? 40 : spot.size === "full" && !spot.r ? 22 : 5);
+
+/** @type {(scene: Scene, views: View[], layers: Member[][], width: number) => Spot[]} */
+function across(scene, views, layers, width) {
+  const wishes = layers.map((layer) => wishOf(views, layer, scene));
+  const gaps = layers.length - 1;
+  const wanted = wishes.reduce((sum, wish) => sum + wish, 0);
+  const least = (scene.design.flow ? 150 : 96) - 14 * Math.max(0, gaps - 2);
+  const scale = clamp((width - gaps * least) / wanted, 0.3, 1.15);
+  const gap = Math.min(230, (width - scale * wanted) / Math.max(gaps, 1));
+  let x = (width - scale * wanted - gaps * gap) / 2;
+  const columns = layers.map((layer, k) => {
+    const w = scale * wishes[k];
+    const size = layer.length > COMPACT_MOST ? "tile" : layer.length > FULL_MOST ? "compact" : "full";
+    const spots = sized(scene, views, layer, w, size, false);
+    const side = size === "tile" ? Math.ceil(layer.length / 14) : 1;
+    const deep = Math.ceil(layer.length / side);
+    let y = 0;
+    spots.forEach((spot, n) => {
+      const step = size === "tile" ? TILE : spot.r && layer.length <= 3 ? spot.h + 76 : tallness(spot);
+      if (n % deep === 0) y = 0;
+      Object.assign(spot, {
+        x: x + ((Math.floor(n / deep) + 0.5) * w) / side,
+        y: y + step / 2,
+        layer: k,
+        above: spot.r > 0 && n === 0 && layer.length > 1,
+      });
+      y += step;
+    });
+    const middle =
+      (Math.min(...spots.map((spot) => spot.y - spot.h / 2)) +
+        Math.max(...spots.map((spot) => spot.y + spot.h / 2))) /
+      2;
+    for (const spot of spots) spot.y -= middle;
+    x += w + gap;
+    return spots;
+  });
+  const alone = columns.filter((spots) => spots.length === 1 && !spots[0].r).flat();
+  const tallest = Math.max(scene.design.flow ? 170 : 96, ...alone.map(({ h }) => h));
+  for (const spot of alone)
+    spot.h = scene.design.flow || spot.h > 0.6 * tallest ? tallest : Math.max(spot.h, 84);
+  return columns.flat();
+}
+
+/** @type {(scene: Scene, views: View[], layers: Member[][], width: number, narrow: boolean) => Spot[]} */
+function downwards(scene, views, layers, width, narrow) {
+  let y = 0;
+  return layers.flatMap((layer, k) => {
+    const size = layer.length > Math.floor(width / 54) * (narrow ? 2 : 1) ? "tile" : "full";
+    const most = Math.floor(width / (size === "tile" ? TILE : 54));
+    const side = Math.ceil(layer.length / Math.ceil(layer.length / most));
+    const pitch = size === "tile" ? TILE : Math.min((width + 8) / side, narrow ? Infinity : 300);
+    const spots = sized(scene, views, layer, pitch - 8, size, narrow);
+    const h = Math.max(...spots.map((spot) => spot.h));
+    const step = size === "tile" ? TILE : h + (spots[0].r >= 14 ? 26 : 8);
+    spots.forEach((spot, n) => {
+      const inLine = Math.min(side, layer.length - Math.floor(n / side) * side);
+      Object.assign(spot, {
+        x: width / 2 + ((n % side) - (inLine - 1) / 2) * pitch,
+        y: y + Math.floor(n / side) * step + h / 2,
+        h: spot.r ? spot.h : h,
+        layer: k,
+        above: spot.r > 0 && k === 0 && layers.length > 1,
+      });
+    });
+    y += Math.ceil(layer.length / side) * step + (layers.length > 4 ? 52 : scene.design.flow ? 80 : 62);
+    return spots;
+  });
+}
+
+/**
+ * The spots of all members within a width. Their y may begin anywhere, and their panels are relative to them.
+ * @param {Scene} scene
+ * @param {View[]} views
+ * @param {Member[]} members
+ * @param {[number, number][]} links
+ * @param {number} width
+ * @param {boolean} narrow
+ */
+export function arrangeLayers(scene, views, members, links, width, narrow) {
+  const layers = layersOf(members, links);
+  const down = narrow || layers.length > ACROSS_MOST;
+  return {
+    down,
+    spots: down ? downwards(scene, views, layers, width, narrow) : across(scene, views, layers, width),
+  };
+}

@@ -1,0 +1,193 @@
+/* Where everything is in a scene's picture, wide or narrow. Nothing is placed by hand. */
+
+import { arrangeCircle } from "./circle.js";
+import { MARGIN } from "./lanes.js";
+import { arrangeLayers } from "./layers.js";
+import { placePanel, viewsOf } from "./panels.js";
+import { Routes } from "./routes.js";
+import { textOf } from "./values.js";
+
+/** @import {View} from "./frame.js" */
+/** @import {Panel} from "./panels.js" */
+/** @import {Actor} from "./run.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Box} from "./types.js" */
+/** @typedef {{actors: Actor[], name: string, group: string, merged: boolean}} Member one actor, or a merged role */
+/**
+ * A member as a disc with a radius, or as a box with r = 0. x and y are its centre.
+ * @typedef {Member & Box & {r: number, layer: number, lean: number, above: boolean, panels: Panel[],
+ *   size?: "full" | "compact" | "tile"}} Spot
+ */
+/**
+ * @typedef {object} Layout
+ * @property {number} w
+ * @property {number} h
+ * @property {boolean} narrow
+ * @property {Member[]} members
+ * @property {Spot[]} spots
+ * @property {Panel[]} panels
+ * @property {Routes} routes
+ */
+
+/** @type {Record<string, "circle" | "layers" | "none">} */
+const ARRANGEMENTS = {
+  cluster: "circle",
+  log: "circle",
+  path: "layers",
+  store: "layers",
+  ring: "none",
+  lanes: "none",
+};
+const HALF = 456; // the width of a picture's left part
+const PANEL_GAP = 22;
+
+/** @param {Scene} scene */
+function membersOf(scene) {
+  /** @type {Map<string | number, Member>} */
+  const members = new Map();
+  for (const actor of scene.actors.values()) {
+    const { design, role, group } = actor;
+    if (design.hidden) continue;
+    const merged = Boolean(design.merge);
+    const name = merged ? textOf(design.name, scene.lookup(actor, scene.begin)) || role : actor.name;
+    const key = merged ? `${role} ${group}` : actor.number;
+    const member = members.get(key) ?? { actors: [], name, group, merged };
+    member.actors.push(actor);
+    members.set(key, member);
+  }
+  return [...members.values()];
+}
+
+/**
+ * The pairs of members in a table, by their numbers.
+ * @type {(members: Member[], table: Record<string, ArrayLike<number>>) => [number, number][]}
+ */
+function pairsOf(members, { from, to }) {
+  const numbers = new Map(members.flatMap(({ actors }, k) => actors.map(({ number }) => [number, k])));
+  const keys = new Set();
+  for (let row = 0; row < from.length; row++)
+    keys.add((numbers.get(from[row]) ?? Number.NaN) * 4096 + (numbers.get(to[row]) ?? Number.NaN));
+  /** @type {[number, number][]} */
+  const pairs = [...keys].map((key) => [Math.floor(key / 4096), key % 4096]);
+  return pairs.filter(([a, b]) => a >= 0 && a !== b);
+}
+
+/** @type {(panel: Panel, dx: number, dy: number) => void} */
+function movePanel(panel, dx, dy) {
+  for (const box of new Set([panel.box, panel.head, ...panel.parts.map((part) => part.box)]))
+    if (box) Object.assign(box, { x: box.x + dx, y: box.y + dy });
+}
+
+/** @param {Spot} spot how far it reaches above and below its centre, with its labels */
+function reachOf({ r, h, above, merged, group }) {
+  const label = r >= 14 && !merged ? 32 : 8;
+  const island = group ? 22 : 0;
+  return [h / 2 + (above ? label : r ? 13 : 6) + island, h / 2 + (above ? 13 : r ? label : 6) + island];
+}
+
+/**
+ * Panels from a corner downwards. Those that take half of a wide picture share a line.
+ * @type {(scene: Scene, views: View[], x: number, y: number, w: number) => {panels: Panel[], bottom: number}}
+ */
+function stackPanels(scene, views, x, y, w) {
+  const isHalf = (/** @type {View | undefined} */ view) => w > 600 && view?.design.half;
+  /** @type {Panel[]} */
+  const panels = [];
+  let bottom = y - PANEL_GAP;
+  for (let k = 0; k < views.length; k++) {
+    const line = isHalf(views[k]) && isHalf(views[k + 1]) ? [views[k], views[++k]] : [views[k]];
+    const width = (w + 32) / line.length - 32;
+    const placed = line.map((view, n) =>
+      placePanel(scene, view, x + n * (width + 32), bottom + PANEL_GAP, width),
+    );
+    bottom = Math.max(...placed.map(({ box }) => box.y + box.h));
+    panels.push(...placed);
+  }
+  return { panels, bottom };
+}
+
+/** @type {(scene: Scene, members: Member[], views: View[], narrow: boolean) => {spots: Spot[], routes: Routes, h: number, half: boolean}} */
+function placeDiagram(scene, members, views, narrow) {
+  const arrangement = scene.design.arrange ?? ARRANGEMENTS[scene.design.kind];
+  const shown = arrangement === "none" ? [] : members;
+  const links = pairsOf(shown, scene.tables.links);
+  const discs =
+    arrangement === "circle" ||
+    (shown.every(({ actors }) => actors[0].design.shape === "disc") &&
+      new Set(shown.map(({ actors }) => actors[0].design.layer)).size <= 3);
+  const half = !narrow && discs && shown.length > 0 && views.some(({ design }) => design.form !== "lanes");
+  const width = (narrow ? 360 : half ? HALF : 960) - 2 * MARGIN;
+  const { spots, down } =
+    arrangement === "layers"
+      ? arrangeLayers(scene, views, shown, links, width, narrow)
+      : { spots: arrangeCircle(shown, width + 2 * MARGIN, narrow), down: false };
+  const used = pairsOf(shown, scene.tables.messages);
+  const byMember = shown.map(
+    ({ actors }) => /** @type {Spot} */ (spots.find((spot) => spot.actors === actors)),
+  );
+  for (const spot of arrangement === "layers" ? spots : []) spot.x += MARGIN;
+  const routes = new Routes(
+    byMember,
+    links,
+    used,
+    arrangement === "circle" ? "circle" : down ? "down" : "across",
+  );
+  const reaches = [
+    ...spots.flatMap((spot) => [spot.y - reachOf(spot)[0], spot.y + reachOf(spot)[1]]),
+    ...routes.extent(),
+  ];
+  const [top, bottom] = spots.length > 0 ? [Math.min(...reaches), Math.max(...reaches)] : [0, 0];
+  for (const spot of spots) {
+    spot.y -= top;
+    for (const panel of spot.panels) movePanel(panel, spot.x - spot.w / 2, spot.y - spot.h / 2);
+  }
+  return { spots, routes, h: bottom - top, half };
+}
+
+/** @type {(scene: Scene, narrow: boolean) => Layout} */
+function makeLayout(scene, narrow) {
+  const w = narrow ? 360 : 960;
+  const members = scene.once("members", () => membersOf(scene));
+  const all = viewsOf(scene);
+  const { spots, routes, h, half } = placeDiagram(scene, members, all, narrow);
+  const inside = spots.flatMap((spot) =>
+    spot.panels.map(({ view }) => `${view.key.split(" ")[0]} ${spot.actors[0].number}`),
+  );
+  const views = all
+    .map((view) => ({
+      ...view,
+      owners: view.owners.filter((owner) => !inside.includes(`${view.key} ${owner?.number}`)),
+    }))
+    .filter(({ owners }) => owners.length > 0);
+  const ring =
+    !narrow && !half && views.length > 1 && views[0].design.form === "ring" ? views.shift() : undefined;
+  const top = half || h === 0 ? 6 : h + PANEL_GAP - 8;
+  const left = ring ? stackPanels(scene, [ring], MARGIN, top, HALF - 2 * MARGIN) : { panels: [], bottom: h };
+  let beside = half || ring ? views.filter(({ design }) => design.form !== "lanes") : [];
+  const stackBeside = () => stackPanels(scene, beside, HALF + 20, top, w - HALF - 20 - MARGIN);
+  while (beside.length > 1 && stackBeside().bottom > Math.max(left.bottom + 110, top + 400))
+    beside = beside.slice(0, -1);
+  const right = stackBeside();
+  const bottom = Math.max(left.bottom, right.bottom);
+  for (const panel of right.panels) movePanel(panel, 0, (bottom - right.bottom) / 2);
+  for (const spot of half ? spots : []) spot.y += (bottom - h) / 2;
+  const below = stackPanels(
+    scene,
+    views.filter((view) => !beside.includes(view)),
+    MARGIN,
+    bottom > 0 ? bottom + PANEL_GAP - 8 : 6,
+    w - 2 * MARGIN,
+  );
+  return {
+    w,
+    h: Math.max(bottom, below.bottom) + 12,
+    narrow,
+    members,
+    spots,
+    routes,
+    panels: [...left.panels, ...right.panels, ...below.panels],
+  };
+}
+
+/** @type {(scene: Scene, narrow: boolean) => Layout} */
+export const layoutOf = (scene, narrow) => scene.once(`layout ${narrow}`, () => makeLayout(scene, narrow));

@@ -1,0 +1,299 @@
+/* The moments of a run: the rules of a design turn recorded rows into captions. */
+
+import { groupRows } from "./shelf.js";
+import { evaluate, holds, textOf } from "./values.js";
+
+/** @import {Actor, Run} from "./run.js" */
+/** @import {Lookup, Plain, Rule} from "./types.js" */
+/**
+ * @typedef {object} Trigger
+ * @property {number} time
+ * @property {Record<string, Plain>} fields
+ * @property {Actor} [actor]
+ * @property {Actor} [peer]
+ * @property {number} [flight] seconds that its message takes
+ */
+/**
+ * @typedef {object} Moment
+ * @property {number} time
+ * @property {string} say
+ * @property {number} rule its number in the design
+ * @property {string} [name]
+ * @property {string} [tone]
+ * @property {Actor} [on]
+ * @property {number} [flight]
+ */
+
+const MOST = 6; // moments of one rule
+const MOST_FAULTS = 12;
+const CUTS = ["partition", "bridge", "majority_ring"];
+
+/**
+ * What every scene says unless its design has a rule for the same time.
+ * @type {Rule[]}
+ */
+const COMMON_RULES = [
+  {
+    fault: "any",
+    name: "harm",
+    tone: "red",
+    say: {
+      by: "kind",
+      crash: "{actor} crashes.",
+      pause: "{actor} is paused: it does nothing, and loses nothing.",
+      slow: "{actor} now takes {amount} times as long for its work.",
+      isolate: "{actor} is cut off from the others.",
+      flapping: "{actor} is cut off again, for {amount:time}.",
+      partial: "The link between {actor} and {peer} is cut.",
+      one_way: {
+        by: "aimed",
+        true: "Nothing gets from {actor} to {peer}.",
+        else: "Nothing that {actor} sends arrives.",
+      },
+      clog: {
+        by: "aimed",
+        true: "Messages from {actor} to {peer} are held.",
+        else: "Messages from {actor} are held.",
+      },
+      slow_link: "Messages of {actor} now take {amount} times as long.",
+      degrade: "The links of {actor} now lose {amount:%} of their messages.",
+      gray: "{actor} fails in part, for {amount:%} of its messages.",
+      clock_jump: "The wall clock of {actor} jumps by {amount:signed}.",
+      clock_drift: "The clock of {actor} now drifts by {amount} ppm.",
+      disk_full: "The disk of {actor} is full.",
+      disk_error: "Every write to the disk of {actor} fails.",
+      disk_slow: "The disk of {actor} now takes {amount} times as long.",
+      disk_rot: "Bits flip on the disk of {actor}.",
+      else: "The network splits: messages cannot cross the dotted links.",
+    },
+  },
+  { heal: CUTS, name: "heal", say: "The split in the network ends." },
+  { heal: "crash", name: "heal", if: { "actor.status": { not: "down" } }, say: "{actor} restarts." },
+  { heal: "pause", name: "heal", if: { "actor.status": "up" }, say: "{actor} goes on where it was paused." },
+  { heal: "partial", name: "heal", say: "The cut between {actor} and {peer} ends." },
+  {
+    heal: ["isolate", "flapping", "one_way", "clog"],
+    name: "heal",
+    say: "The network fault at {actor} ends.",
+  },
+  { heal: ["slow", "slow_link", "disk_slow"], name: "heal", say: "The slowdown of {actor} ends." },
+  {
+    heal: ["degrade", "gray", "clock_drift", "disk_full", "disk_error"],
+    name: "heal",
+    say: "The fault of {actor} ends.",
+  },
+  {
+    state: "status",
+    name: "harm",
+    tone: "red",
+    if: { status: "down" },
+    once: "each",
+    say: "{actor} crashes.",
+  },
+  {
+    state: "status",
+    name: "heal",
+    if: { status: "up", "was.status": "down" },
+    once: "each",
+    say: "{actor} restarts.",
+  },
+  {
+    event: "broken",
+    name: "broken",
+    tone: "red",
+    once: "{invariant}",
+    joins: true,
+    say: "An invariant is violated: {invariant}.",
+  },
+  { when: "end", name: "end", say: "The scene ends here." },
+];
+
+/** The rows of each table by their kind, found when a rule first asks for them. */
+class Kinds {
+  /** @type {Map<string, Map<string, number[]>>} */
+  tables = new Map();
+
+  /** @param {Run} run */
+  constructor(run) {
+    this.run = run;
+  }
+
+  /**
+   * @param {string} name
+   * @param {string | string[]} kinds
+   */
+  rows(name, kinds) {
+    const { run } = this;
+    const { time, text, name: state } = run.tables[name];
+    const kindOf = (/** @type {number} */ row) =>
+      name === "states" ? run.recording.texts[state[row]] : run.description(text[row]).kind;
+    const groups = this.tables.get(name) ?? groupRows(time.length, kindOf);
+    this.tables.set(name, groups);
+    if (!Array.isArray(kinds)) return groups.get(kinds) ?? [];
+    return kinds.flatMap((kind) => groups.get(kind) ?? []).sort((a, b) => a - b);
+  }
+}
+
+/**
+ * @param {Run} run
+ * @param {Rule} rule
+ * @returns {Trigger[]}
+ */
+function faultTriggers(run, rule) {
+  const kinds = [rule.fault ?? rule.heal].flat();
+  const actors = [...run.actors.values()];
+  const actorAt = (/** @type {number} */ node) => actors.find((actor) => node >= 0 && actor.node === node);
+  return run.faults
+    .filter(({ kind }) => kinds.includes("any") || kinds.includes(kind))
+    .map(({ kind, fields, time, end, node, peer }) => ({
+      time: rule.fault ? time : end,
+      fields: { ...fields, kind, aimed: peer >= 0, took: rule.fault ? undefined : end - time },
+      actor: actorAt(node),
+      peer: actorAt(peer),
+    }))
+    .sort((a, b) => a.time - b.time);
+}
+
+/**
+ * The times of what a rule looks at, and a function that gives more of one of them.
+ * @param {Run} run
+ * @param {Kinds} kinds
+ * @param {Rule} rule
+ * @returns {{count: number, time: (k: number) => number, trigger: (k: number) => Trigger}}
+ */
+function triggersOf(run, kinds, rule) {
+  const name = rule.message ? "messages" : rule.event ? "events" : rule.state ? "states" : "items";
+  const wanted = rule.message ?? rule.event ?? rule.state ?? rule.item ?? rule.gone;
+  if (!wanted) {
+    const ticks = Math.floor((run.end - run.begin) / run.interval);
+    const times =
+      rule.when === "tick"
+        ? Array.from({ length: ticks }, (_, k) => run.begin + (k + 1) * run.interval)
+        : [rule.when === "end" ? run.end : run.begin];
+    const all = rule.when ? times.map((time) => ({ time, fields: {} })) : faultTriggers(run, rule);
+    return { count: all.length, time: (k) => all[k].time, trigger: (k) => all[k] };
+  }
+  const table = run.tables[name];
+  const share = rule.gone || rule.at === "ended" ? 1 : rule.message && rule.at !== "sent" ? 0.55 : 0;
+  const timeOf = (/** @type {number} */ row) =>
+    share === 1 ? table.end[row] : table.time[row] + (share && share * (table.end[row] - table.time[row]));
+  let rows = kinds.rows(name, wanted);
+  if (rule.gone) rows = rows.filter((row) => table.fate[row] !== 0);
+  if (share === 1) rows = [...rows].sort((a, b) => table.end[a] - table.end[b] || a - b);
+  const trigger = (/** @type {number} */ k) => {
+    const row = rows[k];
+    const { kind, fields } =
+      name === "states"
+        ? { kind: "", fields: { [run.recording.texts[table.name[row]]]: run.stateOf(row) } }
+        : run.description(table.text[row]);
+    const flight = name === "messages" ? table.end[row] - table.time[row] : undefined;
+    const more =
+      name === "messages"
+        ? { lost: table.fate[row] !== 0, took: flight }
+        : name === "items"
+          ? {
+              key: table.key[row],
+              place: run.recording.texts[table.place[row]],
+              lost: rule.gone && table.fate[row] === 2,
+              took: timeOf(row) - table.since[row],
+            }
+          : {};
+    const actor = run.actors.get((table.actor ?? table.from ?? table.owner)[row]);
+    const peer = run.actors.get((table.peer ?? table.to)?.[row]);
+    return { time: timeOf(row), fields: { kind, ...more, ...fields }, actor, peer, flight };
+  };
+  return { count: rows.length, time: (k) => timeOf(rows[k]), trigger };
+}
+
+/**
+ * @param {Run} run
+ * @param {Trigger} trigger
+ * @param {Moment[]} earlier
+ * @returns {Lookup}
+ */
+function contextOf(run, { time, fields, actor, peer }, earlier) {
+  return (name) => {
+    if (Object.hasOwn(fields, name)) return fields[name];
+    if (name === "peer") return peer?.name;
+    const [scope, rest] = [name.slice(0, name.indexOf(".")), name.slice(name.indexOf(".") + 1)];
+    if (scope === "actor") return actor && run.lookup(actor, time)(rest);
+    if (scope === "peer") return peer && run.lookup(peer, time)(rest);
+    if (scope === "was") return run.stateOf(run.stateRow(actor?.number ?? -1, rest, time, true));
+    if (scope !== "since") return run.lookup(actor, time)(name);
+    const times = earlier.filter((moment) => moment.name === rest && moment.time <= time).map((m) => m.time);
+    return times.length > 0 ? time - Math.max(...times) : undefined;
+  };
+}
+
+/**
+ * Append the moments of one rule. A caption that lacks a value is left out, and named in `problems`.
+ * @param {Run} run
+ * @param {Kinds} kinds
+ * @param {Rule} rule
+ * @param {number} number
+ * @param {Moment[]} moments
+ * @param {string[]} problems
+ */
+function applyRule(run, kinds, rule, number, moments, problems) {
+  const { count, time: timeOf, trigger: triggerOf } = triggersOf(run, kinds, rule);
+  const ofFaults = rule.fault ?? rule.heal;
+  const once = rule.once ?? (ofFaults ? "each" : "episode");
+  const most = once === "run" ? 1 : (rule.most ?? (ofFaults ? MOST_FAULTS : MOST));
+  const after = moments.filter(({ name }) => name === rule.after).map(({ time }) => time);
+  const from = rule.after ? Math.min(...after) : run.begin;
+  const seen = new Set();
+  for (let k = 0; k < count && seen.size < most; k++) {
+    const time = timeOf(k);
+    if (time < from || time > run.end || (rule.state && time === 0)) continue;
+    if (once === "episode" && seen.has(run.episode(time))) continue;
+    const trigger = triggerOf(k);
+    const get = contextOf(run, trigger, moments);
+    if (!holds(rule.if, get)) continue;
+    const key = once === "episode" ? run.episode(time) : once === "each" ? k : textOf(once, get);
+    if (seen.has(key)) continue;
+    const say = evaluate(rule.say, get);
+    if (say === undefined && number >= 0) problems.push(`moment ${number} lacks a value at ${time} s`);
+    if (!say) continue;
+    seen.add(key);
+    const on = rule.on === "peer" ? trigger.peer : trigger.actor;
+    const name = rule.name ?? (rule.fault ? "harm" : undefined);
+    const tone = rule.tone ?? (rule.fault ? "red" : undefined);
+    moments.push({ time, say: String(say), rule: number, name, tone, on, flight: trigger.flight });
+  }
+}
+
+/**
+ * The moments in order of time. Of those at the same time, the first rule's wins, and others may join it.
+ * @param {Run} run
+ * @param {string[]} problems
+ */
+export function momentsOf(run, problems) {
+  const kinds = new Kinds(run);
+  const own = run.design.moments ?? [];
+  const rules = [...own, ...COMMON_RULES];
+  /** @type {Moment[]} */
+  const all = [];
+  rules.forEach((rule, k) => {
+    applyRule(run, kinds, rule, k < own.length ? k : own.length - k - 1, all, problems);
+  });
+  /** @type {Moment[]} */
+  const moments = [];
+  let joined = false;
+  for (const moment of all.sort((a, b) => a.time - b.time)) {
+    const previous = moments.at(-1);
+    const rule = rules[moment.rule < 0 ? own.length - moment.rule - 1 : moment.rule];
+    if (previous?.time !== moment.time) {
+      moments.push(moment);
+      joined = false;
+    } else if (
+      !joined &&
+      previous.rule !== moment.rule &&
+      (rule.joins || (rule.fault && previous.name !== "harm"))
+    ) {
+      previous.say = rule.fault ? `${moment.say} ${previous.say}` : `${previous.say} ${moment.say}`;
+      previous.tone ??= moment.tone;
+      joined = true;
+    }
+  }
+  return moments;
+}

@@ -1,0 +1,40 @@
+/* A player in an element of a page or a notebook, in that page's light or dark colours. */
+
+import { Player } from "./player.js";
+import { unpackRecording } from "./recording.js";
+import { Session } from "./session.js";
+
+/** @import {Payload, Simulator} from "./session.js" */
+
+/** JupyterLab, VS Code, Colab and the book each mark their theme in their own way. */
+function isDark() {
+  const { body, documentElement } = document;
+  const stated =
+    body.dataset.jpThemeLight ??
+    body.dataset.vscodeThemeKind ??
+    documentElement.getAttribute("theme") ??
+    body.dataset.theme;
+  if (stated && stated !== "auto")
+    return stated === "false" || stated.includes("dark") || stated === "vscode-high-contrast";
+  return matchMedia("(prefers-color-scheme: dark)").matches;
+}
+
+/**
+ * @param {HTMLElement} host
+ * @param {Payload} payload
+ * @param {string} css
+ * @param {{simulate?: Simulator, without?: string, before?: string}} options `before`: HTML above the player
+ */
+export async function mount(host, payload, css, { simulate, without, before = "" }) {
+  const shadow = host.shadowRoot ?? host.attachShadow({ mode: "open" });
+  shadow.innerHTML = `<style>${css}</style><div class="theme${before ? " page" : ""}">${before}<div class="player"></div></div>`;
+  const theme = /** @type {HTMLElement} */ (shadow.lastElementChild);
+  const follow = () => theme.classList.toggle("dark", isDark());
+  follow();
+  matchMedia("(prefers-color-scheme: dark)").addEventListener("change", follow);
+  for (const element of [document.body, document.documentElement])
+    new MutationObserver(follow).observe(element, { attributes: true });
+  const session = new Session(payload, await unpackRecording(payload.recording), simulate);
+  const player = new Player(/** @type {HTMLElement} */ (theme.lastElementChild), session, without);
+  return Object.assign(host, { player }).player;
+}

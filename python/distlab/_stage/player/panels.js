@@ -1,0 +1,151 @@
+/* Places as parts of the picture: which form draws them, and how they stand beside each other. */
+
+import { BARS, TABLE, TREE } from "./forms_blocks.js";
+import { CELLS, GAUGE, GRID, LOG, PACK } from "./forms_rows.js";
+import { AXIS, RING } from "./forms_shared.js";
+import { HEAD, numberOfOwner } from "./frame.js";
+import { LANES } from "./lanes.js";
+import { clamp, each, fit, group, text, toneOf, widthOf, wrap } from "./svg.js";
+import { evaluate, holds, textOf } from "./values.js";
+
+/** @import {Form, Frame, Owner, View} from "./frame.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Box} from "./types.js" */
+/**
+ * @typedef {object} Panel
+ * @property {View} view
+ * @property {Box} box
+ * @property {string[]} heading its lines
+ * @property {Box} [head]
+ * @property {{owner: Owner, box: Box, name: string}[]} parts
+ * @property {number} [more] owners that are left out
+ */
+
+/** @type {Record<string, Form>} */
+export const FORMS = {
+  log: LOG,
+  grid: GRID,
+  cells: CELLS,
+  pack: PACK,
+  gauge: GAUGE,
+  table: TABLE,
+  tree: TREE,
+  bars: BARS,
+  ring: RING,
+  axis: AXIS,
+  lanes: LANES,
+};
+
+const OWNERS_MOST = { rows: 12, blocks: 6, shared: 256 };
+
+/** @type {(scene: Scene, view: View, owner: Owner) => boolean} */
+export const isUsed = (scene, view, owner) => scene.shelf(view.name, numberOfOwner(owner)) !== undefined;
+
+/**
+ * The places of the design that apply to this run, each with all its owners.
+ * @param {Scene} scene
+ * @returns {View[]}
+ */
+export function viewsOf(scene) {
+  const get = scene.lookup(undefined, scene.begin);
+  return (scene.design.places ?? []).flatMap((design, k) => {
+    const all = design.of ? scene.actorsOf(design.of) : [undefined];
+    const view = { design, name: design.name ?? "", owners: all, peers: all, key: String(k) };
+    const owners = design.optional ? all.filter((owner) => isUsed(scene, view, owner)) : all;
+    return owners.length > 0 && holds(design.if, get) ? [{ ...view, owners, peers: owners }] : [];
+  });
+}
+
+/** @param {View} view */
+export const hasHead = ({ design }) => FORMS[design.form].head !== undefined && design.head !== "";
+
+/**
+ * A place with its heading and its owners, from a corner on.
+ * @param {Scene} scene
+ * @param {View} all
+ * @param {number} x
+ * @param {number} y
+ * @param {number} w
+ * @returns {Panel}
+ */
+export function placePanel(scene, all, x, y, w) {
+  const form = FORMS[all.design.form];
+  const owners = all.owners.slice(0, OWNERS_MOST[form.owners]);
+  const view = { ...all, owners, peers: owners, key: `${all.key} panel` };
+  const heading = wrap(textOf(view.design.heading, scene.lookup(undefined, scene.begin)), w + 10, 11.6);
+  const more =
+    all.owners.length - owners.length + (all.design.of ? scene.omitted(owners[0]?.role ?? "", -1) : 0);
+  const names = owners.map((owner) =>
+    owners.length > 1 || (owner && view.design.inside) ? (owner?.name ?? "") : "",
+  );
+  let top = y + 16 * heading.length + (heading.length ? 5 : 0);
+  /** @type {Panel} */
+  const panel = {
+    view,
+    heading,
+    parts: [],
+    box: { x, y, w, h: 0 },
+    more: form.owners === "shared" ? 0 : more,
+  };
+  if (form.owners === "shared") {
+    panel.parts = [{ owner: undefined, name: "", box: { x, y: top, w, h: form.height(scene, view, w) } }];
+  } else if (form.owners === "rows") {
+    const gutter = Math.min(w / 4, Math.max(...names.map((name) => (name ? widthOf(name, 11.5) + 11 : 0))));
+    const h = form.height(scene, view, w - gutter);
+    const gap = owners.length > 7 ? 5 : w < 380 ? 8 : 15;
+    if (hasHead(view)) panel.head = { x: x + gutter, y: top, w: w - gutter, h: HEAD };
+    top += panel.head ? HEAD : 0;
+    panel.parts = owners.map((owner, k) => ({
+      owner,
+      name: fit(names[k], gutter - 8, 11),
+      box: { x: x + gutter, y: top + k * (h + gap), w: w - gutter, h },
+    }));
+  } else {
+    const most = clamp(Math.floor((w + 18) / (form.least + 18)), 1, owners.length);
+    const across = Math.ceil(owners.length / Math.ceil(owners.length / most));
+    const width = (w + 18) / across - 18;
+    const [h, above] = [form.height(scene, view, width), names[0] ? 18 : 0];
+    panel.parts = owners.map((owner, k) => ({
+      owner,
+      name: fit(names[k], width, 11.5),
+      box: {
+        x: x + (k % across) * (width + 18),
+        y: top + above + Math.floor(k / across) * (h + above + 10),
+        w: width,
+        h,
+      },
+    }));
+  }
+  const last = panel.parts[panel.parts.length - 1].box;
+  panel.box.h = last.y + last.h - y + (panel.more ? 18 : 0);
+  return panel;
+}
+
+/**
+ * @param {Frame} frame
+ * @param {Panel} panel
+ * @returns {string[]} a layer for each owner, so that a frame replaces only those that changed
+ */
+export function drawPanel(frame, { view, box, heading, head, parts, more }) {
+  const { scene, time } = frame;
+  const form = FORMS[view.design.form];
+  const words =
+    each(heading, (one, k) => text("heading", box.x, box.y + 11 + 16 * k, one)) +
+    text("tiny soft", parts[0].box.x, box.y + box.h - 2, more ? `and ${more} more` : "");
+  return [
+    words + (head && form.head ? form.head(frame, view, head) : ""),
+    ...parts.map(({ owner, name, box: at }) => {
+      const get = scene.lookup(owner, time);
+      const status = owner ? scene.status(owner, time) : "up";
+      const strong = status === "up" && textOf(owner?.design.look, get) === "solid";
+      const style = `small bold ${strong ? "toned" : "soft"}`;
+      const label =
+        form.owners === "rows"
+          ? text(`${style} end`, at.x - 9, at.y + Math.min(at.h, 27) / 2 + 4, name)
+          : text(style, at.x, at.y - 6, name);
+      const drawn =
+        group(toneOf(evaluate(owner?.design.tone, get)), label) + form.draw(frame, view, at, owner);
+      return status === "down" || status === "absent" ? group("", drawn, 0.45) : drawn;
+    }),
+  ];
+}

@@ -1,0 +1,125 @@
+/* The one renderer: a scene and a time give SVG as text. It has no state, no browser and no model. */
+
+import { drawActor, drawEvents, drawIslands } from "./actors.js";
+import { AFTERGLOW } from "./frame.js";
+import { drawVeil, gutterOf, MARGIN, spaceTime } from "./lanes.js";
+import { layoutOf } from "./layout.js";
+import { drawPanel } from "./panels.js";
+import { each, group, SHAPES, text, toneOf, widthOf } from "./svg.js";
+import { drawFlows, drawGates, drawTokens, drawWires } from "./traffic.js";
+import { grouped, holds, textOf } from "./values.js";
+
+/** @import {Frame} from "./frame.js" */
+/** @import {Layout} from "./layout.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Picture} from "./types.js" */
+/**
+ * @typedef {object} Options
+ * @property {boolean} [narrow]
+ * @property {number} [moving] the speed of play, by which quick things blur; 0 in a still
+ * @property {boolean} [legend]
+ * @property {"scene" | "space-time"} [view]
+ * @property {Frame["drawn"]} [drawn]
+ */
+
+/** @type {Record<string, number>} */
+const KEY_SIZES = { dot: 4.5, ring: 3.4, diamond: 5, triangle: 5 };
+
+/**
+ * The keys of the design that apply to this run, in lines from a height on.
+ * @type {(scene: Scene, w: number, y: number) => {drawn: string, h: number}}
+ */
+export const drawLegend = (scene, w, y) =>
+  scene.once(`legend ${w} ${y}`, () => {
+    const get = scene.lookup(undefined, scene.begin);
+    const kinds = scene.once(
+      "kinds",
+      () => new Set(scene.recording.texts.map((_, k) => scene.description(k).kind)),
+    );
+    const keys = (scene.design.legend ?? []).filter(
+      (key) => holds(key.if, get) && (!key.with || kinds.has(key.with)),
+    );
+    const notes = Array.from(scene.tables.omitted.count, (count, row) => {
+      const { owner, name } = scene.tables.omitted;
+      return owner[row] < 0 && scene.actorsOf(scene.recording.texts[name[row]]).length > 0
+        ? [
+            {
+              shape: "",
+              say: `${grouped(count)} more of “${scene.recording.texts[name[row]]}” are not shown`,
+              text: "",
+              tone: "",
+            },
+          ]
+        : [];
+    }).flat();
+    let [left, top] = [MARGIN, y];
+    const drawn = each([...keys, ...notes], (key) => {
+      const words = textOf(key.say, get);
+      const size = key.text ? 8 : (KEY_SIZES[key.shape] ?? 6.5);
+      const half = key.shape ? Math.max(7, key.text ? widthOf(key.text, 10) / 2 + 4 : 0) : -3;
+      const width = 2 * half + 24 + widthOf(words, 11.5);
+      if (left > MARGIN && left + width - 18 > w) [left, top] = [MARGIN, top + 21];
+      left += width;
+      return (
+        group(
+          toneOf(key.tone ?? "slate"),
+          SHAPES[key.shape]?.(left - width + half, top + 9, size, key.text) ?? "",
+        ) + text("small soft", left - width + 2 * half + 6, top + 13, words)
+      );
+    });
+    return { drawn, h: drawn ? top - y + 24 : 0 };
+  });
+
+/**
+ * Where the time line begins below a picture, so that lanes and charts share a cursor.
+ * @type {(layout: Layout, view?: string) => number}
+ */
+export const axisLeft = ({ w, panels }, view) =>
+  view === "space-time" || panels.some((panel) => panel.view.design.form === "lanes") ? gutterOf(w) : MARGIN;
+
+/** @type {(frame: Frame) => string[]} */
+function layersOfFrame(frame) {
+  const { scene, layout, time } = frame;
+  const stripes = new Map();
+  const cursor = gutterOf(layout.w) + (layout.w - MARGIN - gutterOf(layout.w)) * scene.share(time);
+  const many = layout.spots.length > 24;
+  const actors = layout.spots.map((spot) => drawActor(frame, spot));
+  return [
+    drawIslands(frame) + drawWires(frame),
+    drawFlows(frame, stripes),
+    drawTokens(frame, stripes),
+    drawGates(frame),
+    ...(many ? [actors.join("")] : actors),
+    ...[...layout.spots.flatMap((spot) => spot.panels), ...layout.panels].flatMap((panel) =>
+      drawPanel(frame, panel),
+    ),
+    drawEvents(frame) +
+      each(layout.panels, ({ view, parts }) =>
+        view.design.form === "lanes" ? drawVeil(cursor, parts[0].box) : "",
+      ),
+  ];
+}
+
+/**
+ * @param {Scene} scene
+ * @param {number} time
+ * @param {Options} options
+ * @returns {Picture}
+ */
+export function picture(
+  scene,
+  time,
+  { narrow = false, moving = 0, legend = true, view = "scene", drawn } = {},
+) {
+  const layout = layoutOf(scene, narrow);
+  const now = scene.clock.screen(time);
+  const moment = scene.momentAt(time);
+  const focus = moment && now - scene.clock.screen(moment.time) < AFTERGLOW ? moment.on : undefined;
+  const since = Math.min(time, scene.clock.time(now - AFTERGLOW));
+  const { w, h, layers } =
+    view === "space-time"
+      ? spaceTime(scene, layout, time)
+      : { ...layout, layers: layersOfFrame({ scene, layout, time, since, moving, focus, drawn }) };
+  const keys = legend ? drawLegend(scene, w, h) : { drawn: "", h: 0 };
+  return { w, h: h + keys.h, layers: [...layers, keys.drawn] };
+}

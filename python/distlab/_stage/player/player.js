@@ -1,0 +1,385 @@
+/* The player: caption, picture, time line and controls, in a shadow root so that no page's style reaches it. */
+
+import { MARGIN } from "./lanes.js";
+import { layoutOf } from "./layout.js";
+import { axisLeft, picture } from "./picture.js";
+import { pastOf } from "./session.js";
+import { each, safe, svg } from "./svg.js";
+import { clickOn, HARM_WORDS, namedTargetsOf, targetsOf } from "./targets.js";
+import { timeline } from "./timeline.js";
+import { prefersStill, READING, Transport } from "./transport.js";
+import { formatted, grouped } from "./values.js";
+
+/** @import {Scene} from "./scene.js" */
+/** @import {Changes, Session} from "./session.js" */
+/** @import {Picture} from "./types.js" */
+
+const SPEEDS = [1, 2, 4, 0.5];
+const NARROW = 640; // px
+/** @type {Record<string, string>} */
+const ICONS = {
+  play: "M8 5.5v13l11-6.5z",
+  pause: "M7 5.5h3.6v13H7zM13.4 5.5H17v13h-3.6z",
+  back: "M6.5 6h2v12h-2zM18 6v12l-8.5-6z",
+  next: "M15.5 6h2v12h-2zM6 6v12l8.5-6z",
+};
+const icon = (/** @type {string} */ name) =>
+  `<svg viewBox="0 0 24 24" aria-hidden="true"><path d="${ICONS[name]}"/></svg>`;
+
+/** @type {WeakMap<Element, string>} */
+const contents = new WeakMap();
+
+/** @type {(element: Element, html: string) => void} */
+function replace(element, html) {
+  if (contents.get(element) === html) return;
+  contents.set(element, html);
+  element.innerHTML = html;
+}
+
+/**
+ * Only the layers that have changed are parsed and laid out again: most of a frame's cost is there.
+ * @type {(element: Element, picture: Picture) => void}
+ */
+function paint(element, { w, h, layers }) {
+  replace(element, svg(w, h, "<g></g>".repeat(layers.length)));
+  for (const [k, layer] of layers.entries()) replace(element.children[0].children[k], layer);
+}
+
+/** @type {(group: string, name: string, options: string[][], chosen: string) => string} options: value and words */
+function choice(group, name, options, chosen) {
+  const one = (/** @type {string[]} */ [value, words = value]) =>
+    `<label><input type="radio" name="${safe(group)}" value="${safe(value)}"${value === chosen ? " checked" : ""}><span>${safe(words)}</span></label>`;
+  return `<div class="choice" role="radiogroup" aria-label="${safe(name)}"><span>${safe(name)}</span><div>${each(options, one)}</div></div>`;
+}
+
+/** @param {Session} session */
+function skeleton(session) {
+  const harms = session.harms();
+  const hand = [...harms, "repair"].map((harm) => [harm, HARM_WORDS[harm]]);
+  const noun = session.payload.design.noun ?? "node";
+  return `<section class="card" tabindex="-1" aria-label="${safe(session.payload.question)}">
+    <p class="say"><span class="count"></span><span class="words" aria-live="polite"></span></p>
+    <div class="view"><div class="picture" role="img"></div><div class="targets"></div></div>
+    <div class="line" role="slider" tabindex="0" aria-label="Time" aria-valuemin="0" aria-valuemax="100"></div>
+    <div class="bar">
+      <div class="transport">
+        <button class="play"></button>
+        <button class="back" aria-label="Previous moment">${icon("back")}</button>
+        <button class="next">Next moment ${icon("next")}</button>
+        <button class="speed" title="Speed">1×</button>
+        <span class="clock"><b></b><span></span></span>
+      </div>
+      ${choice("view", "View", [["scene"], ["space-time"]], "scene")}
+    </div>
+    <div class="hand">${harms.length > 0 ? choice("harm", `Click ${/^[aeio]/.test(noun) ? "an" : "a"} ${noun} to`, hand, harms[0]) : ""}
+      <div class="named"></div></div>
+    <p class="note" role="status"></p>
+  </section>
+  <form class="controls"></form>
+  <footer><p class="about"></p><details class="code"><summary>The same in Python</summary><code></code></details>
+    <details class="all"><summary>All captions</summary><ol></ol></details></footer>`;
+}
+
+export class Player {
+  narrow = false;
+  /** @type {"scene" | "space-time"} */
+  view = "scene";
+  /** @type {number | undefined} the first end of a link that is being chosen */
+  firstEnd = undefined;
+  asked = 0;
+  /** @type {(() => void) | undefined} called when the session has changed */
+  onChange = undefined;
+
+  /**
+   * @param {HTMLElement} root
+   * @param {Session} session
+   * @param {string} [without] why this player cannot simulate, if it cannot
+   */
+  constructor(root, session, without = "") {
+    this.root = root;
+    this.session = session;
+    this.without = without;
+    this.harm = session.harms()[0];
+    this.transport = new Transport(
+      () => session.scene,
+      () => this.show(),
+    );
+    root.innerHTML = skeleton(session);
+    this.listen();
+    this.resizes = new ResizeObserver(() => this.narrow !== this.isNarrow() && this.arrange());
+    this.resizes.observe(root);
+    this.arrange();
+    this.rewind();
+  }
+
+  /** @param {string} selector */
+  $(selector) {
+    return /** @type {HTMLElement} */ (this.root.querySelector(selector));
+  }
+
+  isNarrow() {
+    return this.root.clientWidth > 0 && this.root.clientWidth < NARROW;
+  }
+
+  rewind() {
+    const { moments, begin, clock } = this.session.scene;
+    this.transport.seek(moments.length > 1 && clock.screen(moments[0].time) < 4 ? moments[0].time : begin);
+  }
+
+  close() {
+    this.transport.seek(this.transport.time);
+    this.resizes.disconnect();
+  }
+
+  listen() {
+    const { transport } = this;
+    /** @type {(selector: string, type: string, act: (target: HTMLInputElement) => unknown) => void} */
+    const on = (selector, type, act) =>
+      this.$(selector).addEventListener(type, ({ target }) => act(/** @type {HTMLInputElement} */ (target)));
+    on(".play", "click", () => transport.toggle());
+    on(".back", "click", () => transport.step(-1));
+    on(".next", "click", () => transport.step(1));
+    on(".speed", "click", (target) => {
+      transport.speed = SPEEDS[(SPEEDS.indexOf(transport.speed) + 1) % SPEEDS.length];
+      target.textContent = `${transport.speed}×`;
+    });
+    on(".card", "change", ({ name, value }) => {
+      Object.assign(this, { [name]: value, firstEnd: undefined });
+      this.arrange();
+    });
+    for (const selector of [".targets", ".named"])
+      on(selector, "click", ({ value }) => value && this.click(value.split(" ").map(Number)));
+    on("footer", "click", ({ value }) => value && this.follow(value));
+    on(".note", "click", ({ value }) => value && this.change({ ...this.session.changes, clicks: [] }));
+    on(".controls", "change", ({ name, value }) => {
+      const { chosen, window } = this.session.changes;
+      return this.change({ chosen: { ...chosen, [name]: value }, clicks: [], window });
+    });
+    this.$(".line").addEventListener("pointerdown", (event) => this.scrub(event));
+    this.$(".line").addEventListener("pointermove", (event) => this.scrub(event));
+    this.root.addEventListener("keydown", (event) => this.press(event));
+  }
+
+  /** @param {PointerEvent} event */
+  scrub(event) {
+    if (!event.buttons) return;
+    const { scene } = this.session;
+    const [line, layout] = [this.$(".line"), layoutOf(scene, this.narrow)];
+    const [box, left] = [line.getBoundingClientRect(), axisLeft(layout, this.view)];
+    const share = (((event.clientX - box.left) / box.width) * layout.w - left) / (layout.w - MARGIN - left);
+    if (event.type === "pointerdown") line.setPointerCapture(event.pointerId);
+    this.transport.seek(scene.timeAt(Math.max(0, Math.min(1, share))));
+  }
+
+  /** @param {KeyboardEvent} event */
+  press(event) {
+    const { key, shiftKey } = event;
+    const target = /** @type {HTMLElement} */ (event.composedPath()[0]);
+    const by = key === "ArrowLeft" ? -1 : key === "ArrowRight" ? 1 : 0;
+    if (event.altKey || event.ctrlKey || event.metaKey || target.matches("input")) return;
+    if (by && shiftKey) this.transport.nudge(by * 0.1);
+    else if (by) this.transport.step(by);
+    else if (key === " " && !target.matches("button, summary")) this.transport.toggle();
+    else if (key === "Home" || key === "End") this.transport.seek(key === "Home" ? 0 : Infinity);
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
+  }
+
+  /**
+   * A button of the footer: another window, or the time of a caption.
+   * @param {string} value
+   */
+  follow(value) {
+    const { changes, scene } = this.session;
+    if (value !== "earlier" && value !== "later") return this.transport.seek(Number(value));
+    const span = changes.window[1] - changes.window[0];
+    const begin = value === "later" ? scene.end : Math.max(0, scene.begin - span);
+    return this.change({ ...changes, window: [begin, begin + span] });
+  }
+
+  /**
+   * Simulate with some changes. The result is undefined after an error, or if a newer request has come.
+   * @param {Changes} changes
+   */
+  async simulated(changes) {
+    const asked = ++this.asked;
+    this.root.classList.add("busy");
+    try {
+      const scene = await this.session.sceneWith(changes);
+      return asked === this.asked ? scene : undefined;
+    } catch (error) {
+      if (asked === this.asked)
+        this.note(`This could not be simulated: ${/** @type {Error} */ (error).message}`);
+      this.arrange();
+      return undefined;
+    } finally {
+      if (asked === this.asked) this.root.classList.remove("busy");
+    }
+  }
+
+  /**
+   * @param {Changes} changes
+   * @param {Scene} scene
+   */
+  accept(changes, scene) {
+    this.session.accept(changes, scene);
+    this.transport.time = Math.max(scene.begin, Math.min(this.transport.time, scene.end));
+    this.arrange();
+    this.onChange?.();
+  }
+
+  /** @param {Changes} changes */
+  async change(changes) {
+    const scene = await this.simulated(changes);
+    if (!scene) return;
+    this.accept(changes, scene);
+    this.note(
+      changes.clicks.length > 0
+        ? `Simulated with ${formatted(changes.clicks.length, "change|changes")} by hand.`
+        : "",
+    );
+    this.rewind();
+  }
+
+  /**
+   * Harm or repair an actor or a link now. The past must come out the same.
+   * @param {number[]} numbers
+   */
+  async click(numbers) {
+    const { session, transport } = this;
+    const before = session.scene;
+    transport.seek(transport.time);
+    if (this.harm === "cut" && numbers.length === 1 && this.firstEnd === undefined) {
+      this.firstEnd = numbers[0];
+      return this.note(`Now click the other end of a link of ${before.actors.get(numbers[0])?.name}.`);
+    }
+    const ends = numbers.length === 1 && this.firstEnd !== undefined ? [this.firstEnd, ...numbers] : numbers;
+    const { click, useless } = clickOn(before, ends, this.harm, transport.time);
+    this.firstEnd = undefined;
+    if (useless)
+      return this.note(
+        ends.length > 1 ? "A link needs two different ends." : "No fault of the plan is there to repair.",
+      );
+    const changes = session.withClick(click, transport.time);
+    const { time } = changes.clicks[changes.clicks.length - 1];
+    const scene = await this.simulated(changes);
+    if (!scene) return;
+    const moment = scene.changes.find((at) => Math.abs(at - time) <= 1e-9 + 1e-15 * time);
+    if (moment === undefined || moment >= scene.end)
+      return this.note("It is too late in this run to change anything. Go back a little.");
+    const [was, is] = [before, scene].map(({ recording }) => pastOf(recording, moment));
+    this.accept(changes, scene);
+    const past =
+      was.count === is.count && was.sum === is.sum
+        ? `All ${grouped(is.count)} earlier events are unchanged.`
+        : "Careful: the past has changed too.";
+    this.note(`Simulated again with your change at ${scene.timeText(time)}. ${past}`);
+    transport.seek(moment);
+    if (!prefersStill()) transport.play(READING / 2);
+  }
+
+  /** @param {string} words */
+  note(words) {
+    const undo = this.session.changes.clicks.length > 0 ? ' <button value="undo">Start over</button>' : "";
+    this.$(".note").innerHTML = safe(words) + undo;
+  }
+
+  /** What changes only with the scene, the width or the view. */
+  arrange() {
+    const { session, view } = this;
+    const { scene, payload } = session;
+    this.narrow = this.isNarrow();
+    this.root.classList.toggle("narrow", this.narrow);
+    const layout = layoutOf(scene, this.narrow);
+    const { h } = picture(scene, scene.begin, { narrow: this.narrow, view });
+    replace(this.$(".targets"), this.harm && view === "scene" ? targetsOf(layout, h, this.harm) : "");
+    replace(this.$(".named"), this.harm ? namedTargetsOf(layout, view === "scene") : "");
+    replace(
+      this.$(".controls"),
+      each(session.simulate ? payload.controls : [], ({ name, usual, options }) =>
+        choice(
+          name,
+          name,
+          options.map(([label]) => [label]),
+          usual,
+        ),
+      ),
+    );
+    for (const input of this.$(".controls").querySelectorAll("input"))
+      input.checked =
+        input.value ===
+        (session.changes.chosen[input.name] ??
+          payload.controls.find(({ name }) => name === input.name)?.usual);
+    replace(this.$(".about"), this.about());
+    this.$(".code").hidden = !session.python();
+    this.$(".code code").textContent = session.python();
+    replace(
+      this.$(".all ol"),
+      each(
+        scene.moments,
+        ({ time, say }) => `<li><button value="${time}">${scene.timeText(time)}</button> ${safe(say)}</li>`,
+      ),
+    );
+    this.show();
+  }
+
+  about() {
+    const { scene, payload, simulate } = this.session;
+    const { title, seed, rep, slowed, faults } = payload;
+    const [earlier, later] = [scene.begin > 0, scene.end < scene.recording.last];
+    const time = (/** @type {number} */ seconds) => scene.timeText(seconds, (scene.end - scene.begin) / 100);
+    const move = (/** @type {boolean} */ can, /** @type {string} */ where) =>
+      can && simulate ? ` <button value="${where}">Show ${where}</button>` : "";
+    return (
+      safe(`One real run of ${title}${seed ? `, seed ${seed}` : ""}${rep ? `, repetition ${rep}` : ""}`) +
+      (earlier || later
+        ? `, from ${time(scene.begin)} to ${time(scene.end)} of ${time(scene.recording.last)}.`
+        : ".") +
+      move(earlier, "earlier") +
+      move(later, "later") +
+      safe(slowed.length > 0 ? ` Slowed for the eye: ${slowed.join("; ")}.` : "") +
+      safe(faults === null ? " It takes no faults by hand." : simulate ? "" : ` ${this.without}`) +
+      ' <span class="keys"><kbd>Space</kbd> plays; <kbd>←</kbd> <kbd>→</kbd> go from moment to moment, or in small steps with <kbd>Shift</kbd>.</span>'
+    );
+  }
+
+  show() {
+    const { narrow, view, transport } = this;
+    const { scene } = this.session;
+    const { time, playing } = transport;
+    const [moment, moving, layout] = [scene.momentAt(time), transport.moving(), layoutOf(scene, narrow)];
+    const pace = scene.clock.speed(time) * moving;
+    const factor = (/** @type {number} */ ratio) => grouped(Number(ratio.toPrecision(ratio < 10 ? 1 : 2)));
+    const put = (/** @type {string} */ selector, /** @type {string} */ html) =>
+      replace(this.$(selector), html);
+    const label = (/** @type {Element} */ element, /** @type {string} */ name, /** @type {string} */ words) =>
+      element.getAttribute(name) === words || element.setAttribute(name, words);
+    paint(this.$(".picture"), picture(scene, time, { narrow, moving, view }));
+    paint(this.$(".line"), timeline(scene, time, layout.w, axisLeft(layout, view)));
+    put(".count", moment ? `${scene.moments.indexOf(moment) + 1} of ${scene.moments.length}` : "");
+    put(".words", safe(moment?.say ?? scene.intro));
+    put(".clock b", scene.timeText(time));
+    put(
+      ".clock span",
+      !moving
+        ? ""
+        : pace < 2 / 3
+          ? `${factor(1 / pace)} times slower than real time`
+          : pace > 1.5
+            ? `${factor(pace)} times faster than real time`
+            : "about real time",
+    );
+    put(".play", icon(playing ? "pause" : "play"));
+    label(this.$(".play"), "aria-label", playing ? "Pause" : "Play");
+    label(this.$(".picture"), "aria-label", moment?.say ?? scene.intro);
+    label(this.$(".line"), "aria-valuenow", String(Math.round(100 * scene.share(time))));
+    label(this.$(".line"), "aria-valuetext", scene.timeText(time));
+    for (const button of this.root.querySelectorAll(".targets button, .named button"))
+      label(
+        button,
+        "aria-label",
+        clickOn(scene, (button.getAttribute("value") ?? "").split(" ").map(Number), this.harm, time).words,
+      );
+  }
+}

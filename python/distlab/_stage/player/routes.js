@@ -1,0 +1,184 @@
+/* The ways between the spots of a layout. A way that would cross another spot bends around it. */
+
+import { clamp, range } from "./svg.js";
+
+/** @import {Spot} from "./layout.js" */
+/** @import {Point} from "./types.js" */
+/** @typedef {(share: number, side?: number) => Point} Way the point at a share of it, and so far to its right */
+
+const LANE = 4; // tokens keep this far to the right of a wire that serves both directions
+const BEND = 40;
+const MESH_MOST = 9;
+
+/** @type {(spot: Spot, x: number, y: number) => boolean} */
+const covers = (spot, x, y) => Math.abs(x - spot.x) < spot.w / 2 + 2 && Math.abs(y - spot.y) < spot.h / 2 + 2;
+
+/**
+ * The point of a spot's outline that faces another point.
+ * @type {(spot: Spot, to: Point) => Point}
+ */
+function rimOf({ x, y, w, h, r }, [toX, toY]) {
+  const [dx, dy] = [toX - x, toY - y];
+  const share = r
+    ? (r + (r < 14 ? 1 : 7)) / (Math.hypot(dx, dy) || 1)
+    : 1 / Math.max(Math.abs(dx) / (w / 2), Math.abs(dy) / (h / 2), 1);
+  return [x + dx * share, y + dy * share];
+}
+
+/**
+ * A cubic Bézier curve as a way.
+ * @type {(points: Point[], lane: number) => Way}
+ */
+function wayThrough(points, lane) {
+  const [a, b, c, d] =
+    points.length === 4
+      ? points
+      : range(4).map((k) =>
+          [0, 1].map((axis) => points[0][axis] + ((points[1][axis] - points[0][axis]) * k) / 3),
+        );
+  return (t, side = 0) => {
+    const u = 1 - t;
+    const [x, y] = [0, 1].map((k) => u * u * u * a[k] + 3 * u * t * (u * b[k] + t * c[k]) + t * t * t * d[k]);
+    const [dx, dy] = [0, 1].map(
+      (k) => u * u * (b[k] - a[k]) + 2 * u * t * (c[k] - b[k]) + t * t * (d[k] - c[k]),
+    );
+    const step = (lane + side) / (Math.hypot(dx, dy) || 1);
+    return [x - dy * step, y + dx * step];
+  };
+}
+
+export class Routes {
+  /** @type {Map<number, {way: Way, wire: Way, bent: boolean, apart: boolean, length: number}>} */
+  known = new Map();
+
+  /**
+   * @param {Spot[]} spots
+   * @param {[number, number][]} links the pairs of spots that the model has declared
+   * @param {[number, number][]} used those between which messages go
+   * @param {"circle" | "across" | "down"} direction
+   */
+  constructor(spots, links, used, direction) {
+    this.spots = spots;
+    this.direction = direction;
+    this.numbers = new Map(spots.flatMap(({ actors }, k) => actors.map(({ number }) => [number, k])));
+    this.used = used;
+    const ring = spots.flatMap((spot, k) =>
+      spot.merged || (spot.actors[0].design.at ?? "ring") !== "ring" ? [] : [k],
+    );
+    /** @type {[number, number][]} */
+    const mesh = ring.flatMap((a) => ring.map((b) => /** @type {[number, number]} */ ([a, b])));
+    const others = used.filter(([a, b]) => direction !== "circle" || !(ring.includes(a) && ring.includes(b)));
+    const usual =
+      direction !== "circle"
+        ? used
+        : ring.length > MESH_MOST
+          ? []
+          : [...mesh, ...others.filter(([a, b]) => ring.length < 3 || !(spots[a].merged || spots[b].merged))];
+    const pairs = new Map(
+      (links.length > 0 ? links : usual)
+        .filter(([a, b]) => a !== b)
+        .map(([a, b]) => [Math.min(a, b) * 4096 + Math.max(a, b), /** @type {[number, number]} */ ([a, b])]),
+    );
+    this.wires = [...pairs.values()];
+    this.crowds = spots.map((spot) => spots.filter(({ layer }) => layer === spot.layer).length);
+  }
+
+  /** The least and greatest y of the bent ways. Spots may move afterwards, so no way is kept. */
+  extent() {
+    const all = this.spots.length > 40 ? [] : [...this.wires, ...this.used];
+    const heights = all.map(([a, b]) => this.between(a, b).way(0.5)[1]);
+    this.known.clear();
+    return heights.flatMap((y) => [y - 14, y + 14]);
+  }
+
+  /**
+   * @param {number} from the number of a spot
+   * @param {number} to
+   */
+  between(from, to) {
+    const key = from * 4096 + to;
+    let route = this.known.get(key);
+    if (!route) {
+      const { points, apart } = this.pointsOf(from, to);
+      const [first, last] = [points[0], points[points.length - 1]];
+      route = {
+        way: wayThrough(points, apart ? 0 : LANE),
+        wire: wayThrough(points, 0),
+        bent: points.length > 2,
+        apart,
+        length: Math.hypot(last[0] - first[0], last[1] - first[1]),
+      };
+      this.known.set(key, route);
+    }
+    return route;
+  }
+
+  /**
+   * @param {number} from
+   * @param {number} to
+   * @returns {{points: Point[], apart: boolean}} `apart`: the way back has a wire of its own
+   */
+  pointsOf(from, to) {
+    const [a, b] = [this.spots[from], this.spots[to]];
+    const straight = [rimOf(a, [b.x, b.y]), rimOf(b, [a.x, a.y])];
+    if (this.direction === "circle") return { points: straight, apart: false };
+    const down = this.direction === "down";
+    const [along, side] = down ? /** @type {const} */ (["y", "x"]) : /** @type {const} */ (["x", "y"]);
+    const [long, wide] = down ? /** @type {const} */ (["h", "w"]) : /** @type {const} */ (["w", "h"]);
+    /** @type {(u: number, v: number) => Point} */
+    const point = (u, v) => (down ? [v, u] : [u, v]);
+    const sign = Math.sign(b.layer - a.layer);
+    const apart =
+      Math.abs(b.layer - a.layer) === 1 && !a.r && !b.r && this.crowds[from] === 1 && this.crowds[to] === 1;
+    const offset = apart ? -sign * Math.min(down ? 43 : 37, 0.24 * Math.min(a[wide], b[wide])) : 0;
+    /** @type {(spot: Spot, other: Spot, towards: number) => Point} */
+    const port = (spot, other, towards) =>
+      spot.r
+        ? rimOf(spot, [other.x, other.y])
+        : point(
+            spot[along] + (towards * spot[long]) / 2,
+            spot[side] +
+              offset +
+              clamp(0.5 * (other[side] - spot[side]), -0.36 * spot[wide], 0.36 * spot[wide]),
+          );
+    const points = sign === 0 ? straight : [port(a, b, sign), port(b, a, -sign)];
+    const way = wayThrough(points, 0);
+    const others = this.spots.filter(
+      (spot) =>
+        spot !== a &&
+        spot !== b &&
+        spot.size !== "tile" &&
+        (sign === 0 || (spot.layer !== a.layer && spot.layer !== b.layer)),
+    );
+    const crossed = others.filter((spot) => range(15).some((k) => covers(spot, ...way((k + 1) / 16))));
+    if (crossed.length === 0) return { points, apart };
+    if (sign === 0) {
+      const edge =
+        Math.max(...[a, b, ...crossed].map((spot) => spot[along] + spot[long] / 2)) +
+        (down ? BEND : BEND / 2 + 8);
+      const ends = [a, b].map((spot) => point(spot[along] + spot[long] / 2, spot[side]));
+      return { points: [ends[0], point(edge, a[side]), point(edge, b[side]), ends[1]], apart: false };
+    }
+    const towards = a[side] + b[side] > 2 * crossed[0][side] + 1 ? 1 : -1;
+    const outer = towards * Math.max(...crossed.map((spot) => towards * spot[side] + spot[wide] / 2));
+    const ends = [a, b].map((spot) => spot[side] + (towards * spot[wide]) / 2);
+    const reach = ends.map((end) =>
+      down
+        ? clamp(outer + towards * BEND, -2, 2 * this.middle() + 2)
+        : outer + towards * BEND + 0.45 * (outer - end),
+    );
+    return {
+      points: [
+        point(a[along], ends[0]),
+        point(a[along], reach[0]),
+        point(b[along], reach[1]),
+        point(b[along], ends[1]),
+      ],
+      apart: false,
+    };
+  }
+
+  middle() {
+    return (Math.min(...this.spots.map(({ x }) => x)) + Math.max(...this.spots.map(({ x }) => x))) / 2;
+  }
+}

@@ -1,0 +1,262 @@
+/* A recorded run, to be asked what there is at a time. It knows no model, and nothing of pictures. */
+
+import { describe, plainOf } from "./recording.js";
+import { groupRows, Shelf, upTo } from "./shelf.js";
+import { niceTime, textOf } from "./values.js";
+
+/** @import {Description, Recording} from "./recording.js" */
+/** @import {Design, Lookup, Plain, Role} from "./types.js" */
+/** @typedef {{params: Record<string, Plain>, result: Record<string, Plain>}} Outcome */
+/**
+ * @typedef {object} Actor
+ * @property {number} number
+ * @property {number} node in the fault plan, or -1
+ * @property {string} role
+ * @property {Role} design
+ * @property {Record<string, Plain>} fields
+ * @property {string} name
+ * @property {string} group
+ */
+/** @typedef {Description & {time: number, end: number, node: number, peer: number}} Fault */
+
+const INTERVALS = 48; // a rate is counted over about this part of the window
+const ACTORS = 2 ** 32; // a text and an actor make one key
+
+export class Run {
+  /** @type {Description[]} */
+  descriptions = [];
+
+  /**
+   * @param {Design} design
+   * @param {Recording} recording
+   * @param {Outcome} outcome
+   */
+  constructor(design, recording, { params, result }) {
+    const { states, items, messages, links, cuts, faults, samples } = recording.tables;
+    this.design = design;
+    this.recording = recording;
+    this.tables = recording.tables;
+    this.params = params;
+    this.result = result;
+    this.begin = recording.begin;
+    this.end = recording.end;
+    this.interval = niceTime((1.5 * (this.end - this.begin)) / INTERVALS);
+    this.numbers = new Map(recording.texts.map((text, k) => [text, k]));
+    this.states = groupRows(states.time.length, (row) => states.name[row] * ACTORS + states.actor[row] + 1);
+    this.samples = groupRows(samples.time.length, (row) => samples.name[row]);
+    this.links = groupRows(links.time.length, (row) => `${links.from[row]} ${links.to[row]}`);
+    const places = groupRows(items.time.length, (row) => items.place[row] * ACTORS + items.owner[row] + 1);
+    this.places = new Map([...places].map(([key, rows]) => [key, new Shelf(items, rows)]));
+    this.messages = new Shelf(
+      messages,
+      Array.from(messages.time, (_, row) => row),
+    );
+    this.cuts = new Shelf(
+      cuts,
+      Array.from(cuts.time, (_, row) => row),
+    );
+    /** @type {Fault[]} */
+    this.faults = Array.from(faults.time, (time, row) => ({
+      ...this.description(faults.text[row]),
+      time,
+      end: faults.end[row],
+      node: faults.node[row],
+      peer: faults.peer[row],
+    })).filter(({ time }) => time <= this.end);
+    this.changes = [...new Set(this.faults.flatMap(({ time, end }) => [time, end]))].sort((a, b) => a - b);
+    this.faultsOf = groupRows(this.faults.length, (k) => this.faults[k].node);
+    /** @type {Map<number, Actor>} */
+    this.actors = new Map();
+    for (let row = 0; row < this.tables.actors.actor.length; row++) this.addActor(row);
+  }
+
+  /** @param {number} row */
+  addActor(row) {
+    const { actor: numbers, node, n, text } = this.tables.actors;
+    const { kind: role, fields } = this.description(text[row]);
+    const design = this.design.roles?.[role] ?? {};
+    const own = { ...fields, n: n[row], role, number: fields.number ?? numbers[row] };
+    const actor = { number: numbers[row], node: node[row], role, design, fields: own, name: "", group: "" };
+    this.actors.set(actor.number, actor);
+    const get = this.lookup(actor, this.begin);
+    actor.name = textOf(design.name, get) || `${role} ${n[row]}`;
+    actor.group = textOf(design.group, get);
+  }
+
+  /** @param {number} text */
+  description(text) {
+    this.descriptions[text] ??= describe(this.recording.texts[text]);
+    return this.descriptions[text];
+  }
+
+  /**
+   * The rows of the table of states about one state of an actor.
+   * @param {number} actor
+   * @param {string} name
+   */
+  history(actor, name) {
+    return this.states.get((this.numbers.get(name) ?? -1) * ACTORS + actor + 1) ?? [];
+  }
+
+  /**
+   * The row that holds at a time, or just before it.
+   * @param {number} actor
+   * @param {string} name
+   * @param {number} time
+   * @returns {number | undefined}
+   */
+  stateRow(actor, name, time, before = false) {
+    const rows = this.history(actor, name);
+    const times = this.tables.states.time;
+    let count = upTo(rows.length, (k) => times[rows[k]], time);
+    while (before && count > 0 && times[rows[count - 1]] === time) count--;
+    return rows[count - 1];
+  }
+
+  /**
+   * @param {number | undefined} row
+   * @returns {Plain}
+   */
+  stateOf(row) {
+    if (row === undefined) return undefined;
+    const { value, text } = this.tables.states;
+    return text[row] < 0 ? value[row] : plainOf(this.recording.texts[text[row]]);
+  }
+
+  /**
+   * The faults that are aimed at an actor at a time.
+   * @param {Actor} actor
+   * @param {number} time
+   */
+  faultsOn(actor, time) {
+    const all = actor.node < 0 ? [] : (this.faultsOf.get(actor.node) ?? []);
+    return all.map((k) => this.faults[k]).filter((fault) => fault.time <= time && time < fault.end);
+  }
+
+  /**
+   * "up", "down", "paused" or "absent".
+   * @param {Actor} actor
+   * @param {number} time
+   */
+  status(actor, time) {
+    const own = String(this.stateOf(this.stateRow(actor.number, "status", time)) ?? "up");
+    const kinds = this.faultsOn(actor, time).map(({ kind }) => kind);
+    if (own === "absent" || own === "down") return own;
+    return kinds.includes("crash") ? "down" : kinds.includes("pause") ? "paused" : own;
+  }
+
+  /**
+   * @param {string} place
+   * @param {number} owner
+   */
+  shelf(place, owner) {
+    return this.places.get((this.numbers.get(place) ?? -1) * ACTORS + owner + 1);
+  }
+
+  /**
+   * How many actors of a role, or items in a place, the recording has left out.
+   * @param {string} name
+   * @param {number} owner
+   */
+  omitted(name, owner) {
+    const table = this.tables.omitted;
+    for (let row = 0; row < table.count.length; row++)
+      if (table.owner[row] === owner && this.recording.texts[table.name[row]] === name)
+        return table.count[row];
+    return 0;
+  }
+
+  /**
+   * @param {string} place
+   * @param {number} owner
+   * @param {number} time
+   */
+  count(place, owner, time) {
+    return (this.shelf(place, owner)?.at(time).length ?? 0) + this.omitted(place, owner);
+  }
+
+  /**
+   * The sum of the samples with this name, for each second of the interval before a time.
+   * @param {string} name
+   * @param {number} time
+   */
+  rate(name, time) {
+    const { time: times, value } = this.tables.samples;
+    const rows = this.samples.get(this.numbers.get(name) ?? -1) ?? [];
+    const until = Math.max(time, this.begin + this.interval);
+    const first = upTo(rows.length, (k) => times[rows[k]], until - this.interval);
+    let sum = 0;
+    for (let k = first; k < rows.length && times[rows[k]] <= until; k++) sum += value[rows[k]];
+    return sum / this.interval;
+  }
+
+  /**
+   * How many faults have begun or ended by a time.
+   * @param {number} time
+   */
+  episode(time) {
+    return upTo(this.changes.length, (k) => this.changes[k], time);
+  }
+
+  /**
+   * What names mean that belong to no actor.
+   * @param {string} name
+   * @param {number} time
+   * @returns {Plain}
+   */
+  shared(name, time) {
+    const dot = name.indexOf(".");
+    const rest = name.slice(dot + 1);
+    const active = () => this.faults.filter((fault) => fault.time <= time && time < fault.end).length;
+    switch (dot < 0 ? name : name.slice(0, dot + 1)) {
+      case "param.":
+        return this.params[rest] ?? undefined;
+      case "result.":
+        return this.result[rest] ?? undefined;
+      case "actors.":
+        return this.actors.get(Number(rest))?.name;
+      case "rate.":
+        return this.rate(rest, time);
+      case "ratio.":
+        return this.rate(rest.split(".")[0], time) / this.rate(rest.split(".")[1], time);
+      case "count.":
+        return this.count(rest, -1, time);
+      case "time":
+        return time;
+      case "episode":
+        return this.episode(time);
+      case "faults":
+        return active();
+      case "calm":
+        return active() > 0 ? undefined : time - this.changes[this.episode(time) - 1];
+      default:
+        return this.stateOf(this.stateRow(-1, name, time));
+    }
+  }
+
+  /**
+   * Names as an actor sees them at a time: its states and fields, then what is shared.
+   * @param {Actor | undefined} actor
+   * @param {number} time
+   * @returns {Lookup}
+   */
+  lookup(actor, time) {
+    return (name) => {
+      if (!actor) return this.shared(name, time);
+      if (name === "actor") return actor.name;
+      if (name === "status") return this.status(actor, time);
+      if (name.startsWith("count.") && this.shelf(name.slice(6), actor.number))
+        return this.count(name.slice(6), actor.number, time);
+      const own = this.stateOf(this.stateRow(actor.number, name, time));
+      return own ?? (Object.hasOwn(actor.fields, name) ? actor.fields[name] : this.shared(name, time));
+    };
+  }
+
+  /**
+   * The actors of some roles.
+   * @param {string | string[]} roles
+   */
+  actorsOf(roles) {
+    return [...this.actors.values()].filter(({ role }) => [roles].flat().includes(role));
+  }
+}

@@ -1,0 +1,220 @@
+/* A scene: a run with its moments, its elastic clock, and the looks of its messages and items. */
+
+import { Clock } from "./clock.js";
+import { momentsOf } from "./moments.js";
+import { Run } from "./run.js";
+import { upTo } from "./shelf.js";
+import { toneOf } from "./svg.js";
+import { evaluate, namesIn, textOf, timeUnit } from "./values.js";
+
+/** @import {Recording} from "./recording.js" */
+/** @import {Actor, Outcome} from "./run.js" */
+/** @import {Design, Kind, Lookup, Value} from "./types.js" */
+/** @typedef {{shape: string, tone: string, look: string, text: string, size: number, hidden: boolean}} Style */
+/** @typedef {{from: number, to: number, say: string, tone: string, look: string}} Span */
+
+const SIZES = { dot: 4, ring: 3, square: 6.5, draft: 6.5, diamond: 5.5, triangle: 5.5, cross: 3.5 };
+
+/** @type {Record<string, string>} what a fault does to the actor that it is aimed at */
+const HARMS = {
+  slow: "{amount} times slower",
+  isolate: "cut off",
+  flapping: "cut off",
+  one_way: "not heard",
+  clog: "held up",
+  slow_link: "slow link",
+  degrade: "loses {amount:%}",
+  gray: "fails {amount:%}",
+  clock_drift: "clock drifts",
+  disk_full: "disk full",
+  disk_error: "disk fails",
+  disk_slow: "slow disk",
+  partial: "link cut",
+};
+
+export class Scene extends Run {
+  /** @type {string[]} what is wrong with the design, for its author */
+  problems = [];
+  /** @type {Record<string, (Style | null)[]>} by text; null where a style depends on more */
+  styles = { messages: [], items: [], events: [] };
+  /** @type {Map<string, unknown>} */
+  kept = new Map();
+
+  /**
+   * @param {Design} design
+   * @param {Recording} recording
+   * @param {Outcome} outcome
+   */
+  constructor(design, recording, outcome) {
+    super(design, recording, outcome);
+    this.moments = momentsOf(this, this.problems);
+    this.clock = new Clock(this, this.moments);
+    this.intro = textOf(design.intro, this.lookup(undefined, this.begin));
+    this.even = design.even ?? (design.flow || design.kind === "lanes");
+  }
+
+  /**
+   * Compute something once for this scene.
+   * @template T
+   * @param {string} key
+   * @param {() => T} make
+   * @returns {T}
+   */
+  once(key, make) {
+    if (!this.kept.has(key)) this.kept.set(key, make());
+    return /** @type {T} */ (this.kept.get(key));
+  }
+
+  /** @param {number} time */
+  momentAt(time) {
+    return this.moments[upTo(this.moments.length, (k) => this.moments[k].time, time) - 1];
+  }
+
+  /**
+   * The share of the time axis before a time. An uneven axis stretches as the clock does.
+   * @param {number} time
+   */
+  share(time) {
+    const bounded = Math.max(this.begin, Math.min(time, this.end));
+    return this.even
+      ? (bounded - this.begin) / (this.end - this.begin)
+      : this.clock.screen(bounded) / this.clock.length;
+  }
+
+  /** @param {number} share */
+  timeAt(share) {
+    return this.even
+      ? this.begin + share * (this.end - this.begin)
+      : this.clock.time(share * this.clock.length);
+  }
+
+  /**
+   * A time with the digits that this window needs.
+   * @param {number} time
+   * @param {number} step the smallest difference to show
+   */
+  timeText(time, step = (this.end - this.begin) / 2000) {
+    const [size, unit] = timeUnit(this.end / 2.5);
+    const digits = Math.max(0, Math.min(9, Math.ceil(-Math.log10(step / size) - 1e-9)));
+    return `${(time / size).toFixed(digits)} ${unit}`;
+  }
+
+  /**
+   * Names as a message, item or event sees them: its fields, then its sender's or owner's.
+   * @param {"messages" | "items" | "events"} name
+   * @param {number} row
+   * @param {number} time
+   * @returns {Lookup}
+   */
+  lookupRow(name, row, time) {
+    const table = this.tables[name];
+    const { kind, fields } = this.description(table.text[row]);
+    const get =
+      name === "items"
+        ? this.lookup(this.actors.get(table.owner[row]), time)
+        : this.lookup(this.actors.get((table.from ?? table.actor)[row]), table.time[row]);
+    return (key) => fields[key] ?? (key === "key" ? table.key?.[row] : key === "kind" ? kind : get(key));
+  }
+
+  /**
+   * @param {"messages" | "items" | "events"} name
+   * @param {number} row
+   * @param {number} time
+   * @returns {Style}
+   */
+  style(name, row, time) {
+    const text = this.tables[name].text[row];
+    const known = this.styles[name][text];
+    if (known) return known;
+    const { kind, fields } = this.description(text);
+    /** @type {Kind} */
+    const design = this.design[name]?.[kind] ?? { shape: "ring", tone: "slate" };
+    const get = this.lookupRow(name, row, time);
+    const shape = textOf(design.shape, get) || "dot";
+    const words = textOf(design.text, get);
+    const usual = Math.max(/** @type {Record<string, number>} */ (SIZES)[shape] ?? 8, words ? 8.5 : 0);
+    const style = {
+      shape,
+      tone: toneOf(evaluate(design.tone, get) ?? "slate"),
+      text: words,
+      look: textOf(design.look, get) || "solid",
+      size: Number(evaluate(design.size, get) ?? usual),
+      hidden: Boolean(evaluate(design.hidden, get)),
+    };
+    if (known === undefined) {
+      const needs = this.once(`needs ${name} ${kind}`, () => namesIn(design));
+      this.styles[name][text] = needs.every((key) => key in fields || key.startsWith("param."))
+        ? style
+        : null;
+    }
+    return style;
+  }
+
+  /**
+   * The times during which a text about an actor stays the same, with its tone and look. None while it is down.
+   * @param {Actor} actor
+   * @param {Value} value
+   */
+  spans(actor, value) {
+    const { tone, look } = actor.design;
+    const rows = [...new Set([...namesIn(value, tone, look), "status"])].flatMap((name) => [
+      ...this.history(actor.number, name),
+      ...this.history(-1, name),
+    ]);
+    const times = [...rows.map((row) => this.tables.states.time[row]), ...this.changes];
+    /** @type {Span[]} */
+    const spans = [];
+    for (const from of [
+      this.begin,
+      ...times.filter((t) => t > this.begin && t < this.end).sort((a, b) => a - b),
+    ]) {
+      const get = this.lookup(actor, from);
+      const gone = ["down", "absent"].includes(this.status(actor, from));
+      const span = {
+        from,
+        to: this.end,
+        say: gone ? "" : textOf(value, get),
+        look: textOf(look, get),
+        tone: toneOf(evaluate(tone, get) ?? "grey"),
+      };
+      const previous = spans.at(-1);
+      if (previous?.say === span.say && previous.tone === span.tone) continue;
+      if (previous) previous.to = from;
+      spans.push(span);
+    }
+    return spans.filter(({ say, from, to }) => say && to > from);
+  }
+
+  /**
+   * What is wrong with an actor at a time, in a few words; empty if nothing is.
+   * @param {Actor} actor
+   * @param {number} time
+   */
+  harmAt(actor, time) {
+    const status = this.status(actor, time);
+    if (status !== "up") return status === "down" ? "crashed" : status === "paused" ? status : "";
+    const words = this.faultsOn(actor, time).map(({ kind, fields }) =>
+      textOf(HARMS[kind], (name) => fields[name]),
+    );
+    return words.findLast(Boolean) ?? "";
+  }
+
+  /**
+   * The times during which that stays the same.
+   * @param {Actor} actor
+   */
+  harms(actor) {
+    const faults = actor.node < 0 ? [] : (this.faultsOf.get(actor.node) ?? []).map((k) => this.faults[k]);
+    const times = [
+      this.begin,
+      ...faults.flatMap(({ time, end }) => [time, end]),
+      ...this.history(actor.number, "status").map((row) => this.tables.states.time[row]),
+    ];
+    const spans = times
+      .filter((time) => time >= this.begin && time < this.end)
+      .sort((a, b) => a - b)
+      .map((from) => ({ from, say: this.harmAt(actor, from) }))
+      .filter(({ say }, k, all) => say !== all[k - 1]?.say);
+    return spans.map((span, k) => ({ ...span, to: spans[k + 1]?.from ?? this.end })).filter(({ say }) => say);
+  }
+}

@@ -1,0 +1,164 @@
+/* A scene and what the reader has changed in it: options, faults by hand, and the window. No browser here. */
+
+import { Scene } from "./scene.js";
+
+/** @import {Recording} from "./recording.js" */
+/** @import {Outcome} from "./run.js" */
+/** @import {Design, Plain} from "./types.js" */
+/** @typedef {{set: Record<string, string>, literals: Record<string, string>, params: Record<string, Plain>}} Option */
+/**
+ * What page.py writes.
+ * @typedef {object} Payload
+ * @property {Design} design
+ * @property {string} recording packed
+ * @property {Outcome} outcome
+ * @property {string} title
+ * @property {string} topic
+ * @property {string} question
+ * @property {[number, number]} window
+ * @property {number | null} lasts seconds that a fault by hand lasts; null: a quarter of the window
+ * @property {string | null} faults the run's own plan; null if it takes none
+ * @property {string[]} slowed
+ * @property {{name: string, usual: string, options: [string, Option][]}[]} controls
+ * @property {string} names
+ * @property {number} rowsMax
+ * @property {string} [seed]
+ * @property {number} [rep]
+ * @property {Record<string, string>} [literals] parameters as Python, without the faults
+ */
+/** @typedef {{harm: string, node: number, peer?: number, time: number}} Click `harm` may be "repair" */
+/** @typedef {{chosen: Record<string, string>, clicks: Click[], window: [number, number]}} Changes */
+/**
+ * Simulates the run again with some parameters set, in the kernel or in a worker.
+ * @typedef {(set: Record<string, string>, window: [number, number]) =>
+ *   Promise<{recording: Recording, result: Record<string, Plain>}>} Simulator
+ */
+
+/**
+ * What happened before a time, as a count and a checksum that do not depend on the order of equal times.
+ * @param {Recording} recording
+ * @param {number} time
+ */
+export function pastOf({ tables, texts }, time) {
+  const hashes = texts.map((text) => {
+    let hash = 7;
+    for (let k = 0; k < text.length; k++) hash = Math.imul(hash, 31) + text.charCodeAt(k);
+    return hash;
+  });
+  let [count, sum] = [0, 0];
+  for (const table of [tables.states, tables.events, tables.messages, tables.items]) {
+    const actors = table.actor ?? table.from ?? table.owner;
+    for (let row = 0; row < table.time.length && table.time[row] < time; row++) {
+      if (table.end?.[row] === table.time[row] && !table.from) continue;
+      const word = (Math.round(table.time[row] * 1e9) % 2147483647) ^ (hashes[table.text[row]] ?? 0);
+      sum = (sum + Math.imul(word, 2 * actors[row] + 3)) | 0;
+      count++;
+    }
+  }
+  return { count, sum };
+}
+
+export class Session {
+  /**
+   * @param {Payload} payload
+   * @param {Recording} recording
+   * @param {Simulator} [simulate]
+   */
+  constructor(payload, recording, simulate) {
+    this.payload = payload;
+    this.simulate = simulate;
+    this.first = new Scene(payload.design, recording, payload.outcome);
+    this.scene = this.first;
+    /** @type {Changes} */
+    this.changes = { chosen: {}, clicks: [], window: payload.window };
+  }
+
+  /** The ways in which the reader can break this run. */
+  harms() {
+    return this.simulate && this.payload.faults !== null ? Object.keys(this.payload.design.harms ?? {}) : [];
+  }
+
+  /** @param {Changes} changes */
+  options({ chosen }) {
+    return this.payload.controls.flatMap(({ name, usual, options }) =>
+      options.filter(([label]) => label === chosen[name] && label !== usual).map(([, option]) => option),
+    );
+  }
+
+  /**
+   * The plan as the core reads it. Clicks are appended and marked, so that no earlier fault moves.
+   * @param {Changes} changes
+   */
+  faults(changes) {
+    const { design, faults, lasts, window } = this.payload;
+    const duration = lasts ?? Number(((window[1] - window[0]) / 4).toPrecision(2));
+    const own = this.options(changes).findLast(({ set }) => "faults" in set)?.set.faults ?? faults;
+    const rows = changes.clicks.map(({ harm, node, peer, time }) =>
+      [
+        harm === "repair" ? "kind=repair" : design.harms?.[harm],
+        `node=${node}`,
+        ...(peer === undefined ? [] : [`peer=${peer}`]),
+        `at=${time}`,
+        ...(harm === "repair" ? [] : [`lasts=${duration}`]),
+        "by_hand=true",
+      ].join(", "),
+    );
+    return [own === "none" ? "" : own, ...rows].filter(Boolean).join("; ");
+  }
+
+  /**
+   * The scene with these changes. The session stays as it is until `accept`.
+   * @param {Changes} changes
+   */
+  async sceneWith(changes) {
+    const { payload, simulate } = this;
+    const options = this.options(changes);
+    const moved = changes.window.some((time, k) => time !== payload.window[k]);
+    if (options.length === 0 && changes.clicks.length === 0 && !moved) return this.first;
+    if (!simulate) throw new Error("This page holds only a recording, and cannot simulate.");
+    const set = Object.assign({}, ...options.map((option) => option.set));
+    if (changes.clicks.length > 0) set.faults = this.faults(changes);
+    const { recording, result } = await simulate(set, changes.window);
+    if (recording.end <= recording.begin) throw new Error("The run has ended before this window.");
+    const params = Object.assign({}, payload.outcome.params, ...options.map((option) => option.params));
+    return new Scene(payload.design, recording, { params, result });
+  }
+
+  /**
+   * @param {Changes} changes
+   * @param {Scene} scene
+   */
+  accept(changes, scene) {
+    this.changes = changes;
+    this.scene = scene;
+  }
+
+  /**
+   * The changes with one more click, just after a time. Clicks that came later are dropped.
+   * @param {Omit<Click, "time">} click
+   * @param {number} time
+   */
+  withClick(click, time) {
+    const digits = Math.min(9, Math.max(0, Math.ceil(4.5 - Math.log10(this.scene.end - this.scene.begin))));
+    const after = Number((time + 0.6 * 10 ** -digits).toFixed(digits));
+    const clicks = [
+      ...this.changes.clicks.filter((earlier) => earlier.time <= time),
+      { ...click, time: after },
+    ];
+    return { ...this.changes, clicks };
+  }
+
+  /** The line of Python that shows the same scene; empty if there is none. */
+  python() {
+    const { title, seed, rep, literals } = this.payload;
+    if (!literals) return "";
+    const faults = this.faults(this.changes);
+    const given = Object.assign({}, literals, ...this.options(this.changes).map((option) => option.literals));
+    if (faults) given.faults = JSON.stringify(faults);
+    const all = [`"${title}"`, `seed=${seed}`, ...Object.entries(given).map((pair) => pair.join("="))].join(
+      ", ",
+    );
+    const run = rep ? `dl.sweep(${all}, reps=${rep + 1}).replay(0, ${rep})` : `dl.run(${all})`;
+    return `${run}.show(window=(${this.changes.window.map((time) => Number(time.toPrecision(12))).join(", ")}))`;
+  }
+}

@@ -1,0 +1,92 @@
+/* Finding rows by time. */
+
+/**
+ * How many of `count` sorted keys are at most `value`.
+ * @param {number} count
+ * @param {(k: number) => number} key
+ * @param {number} value
+ */
+export function upTo(count, key, value) {
+  let low = 0;
+  let high = count;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (key(middle) <= value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/**
+ * The numbers of the rows of a table, grouped by a key and in their order.
+ * @template K
+ * @param {number} count
+ * @param {(row: number) => K} key
+ */
+export function groupRows(count, key) {
+  /** @type {Map<K, number[]>} */
+  const groups = new Map();
+  for (let row = 0; row < count; row++) {
+    const name = key(row);
+    const rows = groups.get(name);
+    if (rows) rows.push(row);
+    else groups.set(name, [row]);
+  }
+  return groups;
+}
+
+const BLOCK = 64;
+
+/** Rows that last from `time` to `end`. A block of them is skipped if all of them have ended. */
+export class Shelf {
+  /**
+   * @param {Record<string, ArrayLike<number>>} table
+   * @param {number[]} rows in order of time
+   */
+  constructor({ time, end }, rows) {
+    this.time = time;
+    this.end = end;
+    this.rows = rows;
+    this.latest = new Float64Array(Math.ceil(rows.length / BLOCK)).fill(-Infinity);
+    for (let k = 0; k < rows.length; k++) {
+      const block = Math.floor(k / BLOCK);
+      if (end[rows[k]] > this.latest[block]) this.latest[block] = end[rows[k]];
+    }
+  }
+
+  /**
+   * The rows that have begun by `to`, and end at `from` or later.
+   * @param {number} from
+   * @param {number} to
+   */
+  during(from, to) {
+    const { rows, time, end } = this;
+    const begun = upTo(rows.length, (k) => time[rows[k]], to);
+    const found = [];
+    for (let first = 0; first < begun; first += BLOCK) {
+      if (this.latest[first / BLOCK] < from) continue;
+      for (let k = first; k < Math.min(first + BLOCK, begun); k++)
+        if (end[rows[k]] >= from) found.push(rows[k]);
+    }
+    return found;
+  }
+
+  /** @param {number} time */
+  at(time) {
+    return this.during(time, time).filter((row) => this.end[row] > time);
+  }
+
+  /** The most rows that there are at once. */
+  peak() {
+    if (this.most === undefined) {
+      const ends = Float64Array.from(this.rows, (row) => this.end[row]).sort();
+      let [most, ended] = [0, 0];
+      this.rows.forEach((row, k) => {
+        while (ends[ended] <= this.time[row]) ended++;
+        most = Math.max(most, k + 1 - ended);
+      });
+      this.most = most;
+    }
+    return this.most;
+  }
+}

@@ -1,0 +1,196 @@
+/* SVG as text, and the shapes of tokens. There is no browser here; the colours are in stage.css. */
+
+/** @import {Picture, Plain, Point} from "./types.js" */
+
+const NUMBER_TONES = ["blue", "amber", "violet", "teal", "pink"];
+const NAMED_TONES = new Set([...NUMBER_TONES, "green", "red", "grey", "slate", "ink"]);
+
+/**
+ * A colour by its name. Numbers from 1 on, such as terms, take the hues that mean neither harm nor success.
+ * @param {Plain} value
+ */
+export function toneOf(value) {
+  if (NAMED_TONES.has(String(value))) return String(value);
+  const number = Math.floor(Number(String(value).replaceAll(",", "")));
+  return number > 0 ? NUMBER_TONES[(number - 1) % NUMBER_TONES.length] : "grey";
+}
+
+/** @param {Plain} words */
+export const safe = (words) => String(words).replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
+
+/** @param {number} number */
+export const px = (number) => Math.round(number * 10) / 10;
+
+/** @type {(value: number, low: number, high: number) => number} */
+export const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
+
+/** @type {<T>(list: T[], draw: (item: T, k: number) => string) => string} */
+export const each = (list, draw) => list.map(draw).join("");
+
+/** @param {number} count */
+export const range = (count) => Array.from({ length: Math.max(0, count) }, (_, k) => k);
+
+/** @type {(style: string, inner: string, opacity?: number) => string} */
+export const group = (style, inner, opacity = 1) =>
+  inner && `<g class="${style}"${opacity < 1 ? ` opacity="${opacity.toFixed(2)}"` : ""}>${inner}</g>`;
+
+/** @type {(style: string, x: number, y: number, words: Plain) => string} */
+export const text = (style, x, y, words) =>
+  words === undefined || words === ""
+    ? ""
+    : `<text class="${style}" x="${px(x)}" y="${px(y)}">${safe(words)}</text>`;
+
+/** @type {(style: string, x: number, y: number, r: number) => string} */
+export const disc = (style, x, y, r) => `<circle class="${style}" cx="${px(x)}" cy="${px(y)}" r="${px(r)}"/>`;
+
+/** @type {(style: string, x: number, y: number, w: number, h: number, r?: number) => string} */
+export const rect = (style, x, y, w, h, r = 0) =>
+  `<rect class="${style}" x="${px(x)}" y="${px(y)}" width="${px(Math.max(w, 0))}" ` +
+  `height="${px(Math.max(h, 0))}" rx="${px(Math.max(r, 0))}"/>`;
+
+/** @type {(style: string, data: string, width?: number) => string} */
+export const outline = (style, data, width) =>
+  data && `<path class="${style}" d="${data}"${width ? ` stroke-width="${px(width)}"` : ""}/>`;
+
+/** @param {Point[]} points */
+export const through = (points) => each(points, ([x, y], k) => `${k ? "L" : "M"}${px(x)} ${px(y)}`);
+
+/** @type {(style: string, points: Point[], width?: number) => string} */
+export const path = (style, points, width) => outline(style, through(points), width);
+
+/** @type {(style: string, x1: number, y1: number, x2: number, y2: number) => string} */
+export const line = (style, x1, y1, x2, y2) =>
+  path(style, [
+    [x1, y1],
+    [x2, y2],
+  ]);
+
+/** @type {(x: number, y: number, r: number) => string} */
+export const crossData = (x, y, r) =>
+  `M${px(x - r)} ${px(y - r)}l${px(2 * r)} ${px(2 * r)}m0 ${px(-2 * r)}l${px(-2 * r)} ${px(2 * r)}`;
+
+/** @type {(x: number, y: number, r: number) => string} */
+export const cross = (x, y, r) => outline("stroke", crossData(x, y, r));
+
+/**
+ * A point on a circle, at a share of a turn clockwise from the top.
+ * @type {(x: number, y: number, r: number, share: number) => Point}
+ */
+export const around = (x, y, r, share) => [
+  x + r * Math.sin(2 * Math.PI * share),
+  y - r * Math.cos(2 * Math.PI * share),
+];
+
+/** @type {(style: string, x: number, y: number, r: number, from: number, share: number, width?: number) => string} */
+export function arc(style, x, y, r, from, share, width) {
+  const [[x1, y1], [x2, y2]] = [around(x, y, r, from), around(x, y, r, from + Math.min(share, 0.998))];
+  return outline(
+    style,
+    `M${px(x1)} ${px(y1)}A${px(r)} ${px(r)} 0 ${+(share > 0.5)} 1 ${px(x2)} ${px(y2)}`,
+    width,
+  );
+}
+
+/**
+ * Text cannot be measured without a browser. This is a generous guess.
+ * @param {string} words
+ * @param {number} size
+ */
+export const widthOf = (words, size) =>
+  size * (0.61 * words.length - 0.28 * (words.match(/[ \u00a0ijlrtf,.:;’“”|()[\]]/g)?.length ?? 0));
+
+/**
+ * The text, cut with an ellipsis where it is too wide.
+ * @param {string} words
+ * @param {number} width
+ * @param {number} size
+ */
+export function fit(words, width, size) {
+  if (widthOf(words, size) <= width) return words;
+  const letters = [...words].slice(0, Math.max(0, Math.floor((3 * width) / size)));
+  while (letters.length > 0 && widthOf(`${letters.join("")}…`, size) > width) letters.pop();
+  return letters.length > 0 ? `${letters.join("").trimEnd()}…` : "";
+}
+
+/**
+ * The text in lines of at most this width.
+ * @param {string} words
+ * @param {number} width
+ * @param {number} size
+ */
+export function wrap(words, width, size) {
+  /** @type {string[]} */
+  const lines = [];
+  for (const word of words ? words.split(" ") : []) {
+    const longer = `${lines.at(-1)} ${word}`;
+    if (lines.length > 0 && widthOf(longer, size) <= width) lines[lines.length - 1] = longer;
+    else lines.push(fit(word, width, size));
+  }
+  return lines;
+}
+
+/** @type {(w: number, h: number, inner: string) => string} */
+export const svg = (w, h, inner) =>
+  `<svg class="stage" xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${px(w)} ${px(h)}">${inner}</svg>`;
+
+/** @param {Picture} picture */
+export const toSvg = ({ w, h, layers }) => svg(w, h, layers.join(""));
+
+/**
+ * The outlines of the filled shapes, so that many of them can share a path.
+ * @type {Record<string, (x: number, y: number, r: number) => string>}
+ */
+export const OUTLINES = {
+  dot: (x, y, r) => `M${px(x - r)} ${px(y)}a${px(r)} ${px(r)} 0 1 0 0-.1z`,
+  square: (x, y, r) =>
+    `M${px(x - 0.88 * r)} ${px(y - 0.88 * r)}h${px(1.76 * r)}v${px(1.76 * r)}h${px(-1.76 * r)}z`,
+  diamond: (x, y, r) =>
+    `${through([
+      [x, y - 1.15 * r],
+      [x + 1.15 * r, y],
+      [x, y + 1.15 * r],
+      [x - 1.15 * r, y],
+    ])}z`,
+  triangle: (x, y, r) =>
+    `${through([
+      [x, y - 1.05 * r],
+      [x + 1.1 * r, y + 0.9 * r],
+      [x - 1.1 * r, y + 0.9 * r],
+    ])}z`,
+};
+
+/**
+ * What tokens and the keys of a legend look like. Dots, rings, squares and drafts grow around a text.
+ * @type {Record<string, (x: number, y: number, r: number, words?: string) => string>}
+ */
+export const SHAPES = {
+  dot: (x, y, r, words) => plate("fill edged", "on", x, y, r, r, words),
+  ring: (x, y, r, words) => plate("hollow", "toned", x, y, r, r, words),
+  square: (x, y, r, words) => plate("fill edged", "on", x, y, r, r / 3, words),
+  draft: (x, y, r, words) =>
+    plate("paper", "", x, y, r, r / 3, "") + plate("tint outlined", "toned", x, y, r, r / 3, words),
+  ghost: (x, y, r, words) => plate("paper outlined dashed", "toned", x, y, r, r / 3, words),
+  diamond: (x, y, r) => outline("solid edged", OUTLINES.diamond(x, y, r)),
+  triangle: (x, y, r) => outline("solid edged", OUTLINES.triangle(x, y, r)),
+  cross: (x, y, r) => cross(x, y, Math.min(r, 4)),
+  yes: (x, y, r) =>
+    disc("fill edged", x, y, r) +
+    path("check", [
+      [x - r * 0.42, y],
+      [x - r * 0.1, y + r * 0.34],
+      [x + r * 0.44, y - r * 0.3],
+    ]),
+  no: (x, y, r) => disc("hollow", x, y, r) + cross(x, y, r * 0.35),
+  ask: (x, y, r) => disc("hollow", x, y, r) + text("tiny bold toned middle", x, y + 3.6, "?"),
+  timer: (x, y, r) => disc("track", x, y, r) + arc("timer", x, y, r, 0, 0.65),
+  mark: (x, y, r) => line("mark", x, y - r, x, y + r),
+  dashes: (x, y, r) => line("mark dashed", x, y - r, x, y + r),
+};
+
+/** @type {(style: string, ink: string, x: number, y: number, r: number, corner: number, words?: string) => string} */
+function plate(style, ink, x, y, r, corner, words) {
+  const half = words ? Math.max(r, widthOf(words, 10) / 2 + 3.5) : r;
+  return (
+    rect(style, x - half, y - r, 2 * half, 2 * r, corner) + text(`tiny bold middle ${ink}`, x, y + 3.5, words)
+  );
+}

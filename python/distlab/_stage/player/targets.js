@@ -1,0 +1,110 @@
+/* Breaking things by hand. Real buttons lie over the picture, which is replaced in every frame and would lose the
+ * focus. */
+
+import { each, safe } from "./svg.js";
+
+/** @import {Layout, Spot} from "./layout.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Click} from "./session.js" */
+/** @import {Box} from "./types.js" */
+
+const WIRES_MOST = 21; // with more, a link is chosen by its two ends alone
+/** @type {Record<string, string>} */
+export const HARM_WORDS = {
+  crash: "crash",
+  pause: "pause",
+  slow: "slow down",
+  isolate: "isolate",
+  cut: "cut a link",
+  repair: "repair",
+};
+/** @type {Record<string, string[]>} the faults that a second click of the same harm ends */
+const UNDONE = { pause: ["pause"], slow: ["slow", "slow_link", "disk_slow"], isolate: ["isolate"] };
+
+/** @param {Spot} spot */
+const nodeOf = ({ actors, merged }) => (merged ? -1 : actors[0].node);
+
+/**
+ * The buttons of a layout. Each names its spots by their numbers in the routes; one without a spot names a member.
+ * @type {(layout: Layout, h: number, harm: string) => string}
+ */
+export function targetsOf({ w, routes }, h, harm) {
+  const button = (/** @type {string} */ value, /** @type {Box} */ box, /** @type {string} */ style) =>
+    `<button value="${value}" class="${style}" style="left:${(100 * (box.x - box.w / 2)) / w}%;top:${(100 * (box.y - box.h / 2)) / h}%;` +
+    `width:${(100 * box.w) / w}%;height:${(100 * box.h) / h}%"></button>`;
+  const nodes = each(routes.spots, (spot) => {
+    const margin = spot.r >= 14 ? 14 : spot.r ? 4 : 0;
+    return nodeOf(spot) < 0
+      ? ""
+      : button(
+          `${spot.actors[0].number}`,
+          { ...spot, w: spot.w + margin, h: spot.h + margin },
+          spot.r ? "round" : "",
+        );
+  });
+  const wires = routes.wires.filter(([a, b]) => nodeOf(routes.spots[a]) >= 0 && nodeOf(routes.spots[b]) >= 0);
+  return (
+    nodes +
+    each(harm === "cut" && wires.length <= WIRES_MOST ? wires : [], ([a, b]) => {
+      const [x, y] = routes.between(a, b).wire(0.5);
+      return button(
+        `${routes.spots[a].actors[0].number} ${routes.spots[b].actors[0].number}`,
+        { x, y, w: 24, h: 24 },
+        "round link",
+      );
+    })
+  );
+}
+
+/**
+ * Buttons with names, for the nodes that the picture has no spot for.
+ * @type {(layout: Layout, drawn: boolean) => string}
+ */
+export function namedTargetsOf({ members, spots }, drawn) {
+  const rest =
+    drawn && spots.length > 0 ? [] : members.filter(({ actors, merged }) => !merged && actors[0].node >= 0);
+  return each(
+    rest.slice(0, 32),
+    ({ actors, name }) => `<button value="${actors[0].number}">${safe(name)}</button>`,
+  );
+}
+
+/**
+ * What a click on one actor, or on the link between two, does at a time.
+ * @param {Scene} scene
+ * @param {number[]} numbers
+ * @param {string} harm
+ * @param {number} time
+ * @returns {{click: Omit<Click, "time">, words: string, useless: boolean}}
+ */
+export function clickOn(scene, numbers, harm, time) {
+  const [actor, other] = numbers.flatMap((number) => scene.actors.get(number) ?? []);
+  const { cuts } = scene.tables;
+  const cutFrom = scene.cuts
+    .at(time)
+    .flatMap((row) =>
+      cuts.from[row] === actor.node ? [cuts.to[row]] : cuts.to[row] === actor.node ? [cuts.from[row]] : [],
+    );
+  if (other) {
+    const cut = cutFrom.includes(other.node);
+    return {
+      click: { harm: cut ? "repair" : "cut", node: actor.node, peer: other.node },
+      useless: actor.node === other.node,
+      words: `${cut ? "repair" : "cut"} the link between ${actor.name} and ${other.name} now`,
+    };
+  }
+  const kinds = scene.faultsOn(actor, time).map(({ kind }) => kind);
+  const repairs =
+    harm === "repair" ||
+    (harm !== "cut" && kinds.some((kind) => kind === "crash" || UNDONE[harm]?.includes(kind)));
+  const words = repairs
+    ? `repair ${actor.name} now`
+    : harm === "cut"
+      ? `cut a link of ${actor.name}`
+      : `${HARM_WORDS[harm]} ${actor.name} now`;
+  return {
+    click: { harm: repairs ? "repair" : harm, node: actor.node },
+    words,
+    useless: repairs && kinds.length + cutFrom.length === 0,
+  };
+}

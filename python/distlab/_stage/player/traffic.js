@@ -1,0 +1,354 @@
+/* What lies between actors: wires with their cuts and gates, flows as thick as their rates, and tokens. */
+
+import { ageOf } from "./frame.js";
+import { groupRows, upTo } from "./shelf.js";
+import {
+  clamp,
+  cross,
+  disc,
+  each,
+  group,
+  line,
+  outline,
+  path,
+  range,
+  rect,
+  SHAPES,
+  text,
+  through,
+  widthOf,
+} from "./svg.js";
+import { rounded } from "./values.js";
+
+/** @import {Frame} from "./frame.js" */
+/** @import {Routes, Way} from "./routes.js" */
+/** @import {Scene} from "./scene.js" */
+/** @typedef {{tone: string, noun: string, times: number[]}} Stripe */
+
+const FOLLOWABLE = 0.16; // seconds on the screen; a shorter flight is drawn as a long exposure
+const TOKENS_MOST = 260;
+const FLOW_WIDTH = 44;
+const SLOWING = ["clog", "slow_link", "degrade"];
+
+/** @type {(way: Way, bent: boolean, from?: number, to?: number, side?: number) => string} */
+function along(way, bent, from = 0, to = 1, side = 0) {
+  const steps = bent ? 12 : 1;
+  return through(range(steps + 1).map((k) => way(from + ((to - from) * k) / steps, side)));
+}
+
+/**
+ * The directed pairs of spots that faults disturb at a time, with the kind of each fault.
+ * @param {Frame} frame
+ */
+function cutsAt({ scene, layout, time }) {
+  const { cuts } = scene.tables;
+  const spotsOfNodes = scene.once(`nodes ${layout.w}`, () =>
+    groupRows(layout.routes.spots.length, (k) => layout.routes.spots[k].actors[0].node),
+  );
+  /** @type {Map<number, string>} */
+  const found = new Map();
+  for (const row of scene.cuts.at(time))
+    for (const from of spotsOfNodes.get(cuts.from[row]) ?? [])
+      for (const to of spotsOfNodes.get(cuts.to[row]) ?? [])
+        if (!found.has(from * 4096 + to) || SLOWING.includes(found.get(from * 4096 + to) ?? ""))
+          found.set(from * 4096 + to, scene.description(cuts.text[row]).kind);
+  return found;
+}
+
+/**
+ * How the model describes the link between two spots at a time.
+ * @type {(frame: Frame, from: number, to: number) => import("./recording.js").Description | undefined}
+ */
+function linkAt({ scene, layout, time }, from, to) {
+  const { spots } = layout.routes;
+  const rows = scene.links.get(`${spots[from].actors[0].number} ${spots[to].actors[0].number}`) ?? [];
+  const row = rows[upTo(rows.length, (k) => scene.tables.links.time[rows[k]], time) - 1];
+  return row === undefined
+    ? rows.length > 0
+      ? { kind: "none", fields: {} }
+      : undefined
+    : scene.description(scene.tables.links.text[row]);
+}
+
+/**
+ * A wire is dotted while an end is down. A cut has a cross, which stands near the sender if it is one-way.
+ * @param {Frame} frame
+ */
+export function drawWires(frame) {
+  const {
+    scene,
+    layout: { routes },
+    time,
+  } = frame;
+  const cuts = cutsAt(frame);
+  const statuses = routes.spots.map(({ actors, merged }) => (merged ? "up" : scene.status(actors[0], time)));
+  /** @type {Record<string, string>} */
+  const paths = { wire: "", "wire broken": "", "wire cut": "", "wire slowed": "" };
+  let marks = "";
+  for (const [a, b] of routes.wires.slice(0, 1200)) {
+    const links = [linkAt(frame, a, b), linkAt(frame, b, a)].filter(Boolean);
+    if (
+      statuses[a] === "absent" ||
+      statuses[b] === "absent" ||
+      (links.length > 0 && links.every((link) => link?.kind === "none"))
+    )
+      continue;
+    const kinds = [cuts.get(a * 4096 + b), cuts.get(b * 4096 + a)];
+    const [there, back] = kinds.map((kind) => kind !== undefined && !SLOWING.includes(kind));
+    const style =
+      there || back
+        ? "wire cut"
+        : kinds[0] || kinds[1]
+          ? "wire slowed"
+          : statuses[a] === "down" || statuses[b] === "down" || links.some((link) => link?.kind === "cut")
+            ? "wire broken"
+            : "wire";
+    const { wire, bent, apart } = routes.between(a, b);
+    paths[style] +=
+      along(wire, bent) +
+      (apart && routes.used.some(([from, to]) => from === b && to === a)
+        ? along(routes.between(b, a).wire, bent)
+        : "");
+    if (there || back)
+      frame.drawn?.cuts.push({
+        from: routes.spots[a].actors[0].number,
+        to: routes.spots[b].actors[0].number,
+        there,
+        back,
+      });
+    if ((there || back) && routes.wires.length < 40)
+      marks += cross(...wire(there && back ? 0.5 : there ? 0.2 : 0.8), 3.2);
+  }
+  return each(Object.entries(paths), ([style, data]) => outline(style, data)) + group("red", marks);
+}
+
+/**
+ * A switch on a link, as in a wiring diagram. Where links are many, it is small and shown only when not closed.
+ * @param {Frame} frame
+ */
+export function drawGates(frame) {
+  const { routes } = frame.layout;
+  return each(frame.scene.links.size > 0 ? routes.wires.slice(0, 200) : [], ([a, b]) => {
+    const { gate, say = "breaker" } = linkAt(frame, a, b)?.fields ?? {};
+    const { wire, apart, length } = routes.between(a, b);
+    const large = apart && (routes.direction === "down" ? length > 60 : length > 100);
+    if (!gate || (gate === "closed" && !large)) return "";
+    const [colour, lift] = gate === "closed" ? ["green", 0] : gate === "open" ? ["red", 12] : ["amber", 6];
+    const [x, centre] = wire(large ? 0.5 : 0.68);
+    const [y, size] = large ? [centre - 3, 12] : [centre + 3, 6];
+    return group(
+      String(colour),
+      (large
+        ? rect("paper outlined", x - 46, centre - 22, 92, 44, 10)
+        : rect("paper outlined", x - 15, centre - 10, 30, 20, 6)) +
+        path("stroke", [
+          [x - 2 * size, y],
+          [x - size, y],
+          [x + size - Number(lift) / 4, y - (Number(lift) * size) / 12],
+        ]) +
+        line("stroke", x + size, y, x + 2 * size, y) +
+        disc("fill", x - size, y, size / 4) +
+        disc("fill", x + size, y, size / 4) +
+        text(
+          "tiny bold toned middle",
+          x,
+          centre + 14,
+          !large ? "" : gate === "half open" ? gate : `${say} ${gate}`,
+        ),
+    );
+  });
+}
+
+/**
+ * For each directed pair of spots, the times at which each kind of message left; and the highest rate of all.
+ * @type {(scene: Scene, routes: Routes) => {flows: Map<number, Map<string, Stripe>>, most: number}}
+ */
+const flowsOf = (scene, routes) =>
+  scene.once("flows", () => {
+    const { time, from, to, text: texts } = scene.tables.messages;
+    const kinds = Object.keys(scene.design.messages ?? {});
+    /** @type {Map<number, Map<string, Stripe>>} */
+    const flows = new Map();
+    let most = 0;
+    const pairOf = (/** @type {number} */ row) =>
+      (routes.numbers.get(from[row]) ?? Number.NaN) * 4096 + (routes.numbers.get(to[row]) ?? Number.NaN);
+    for (const [pair, rows] of groupRows(time.length, pairOf)) {
+      const stripes = [...groupRows(rows.length, (k) => scene.description(texts[rows[k]]).kind)]
+        .filter(([kind]) => scene.design.messages?.[kind]?.flow)
+        .sort(([a], [b]) => kinds.indexOf(a) - kinds.indexOf(b));
+      if (Number.isNaN(pair) || Math.floor(pair / 4096) === pair % 4096 || stripes.length === 0) continue;
+      flows.set(
+        pair,
+        new Map(
+          stripes.map(([kind, found]) => [
+            kind,
+            {
+              tone: scene.style("messages", rows[found[0]], 0).tone,
+              noun: scene.design.messages?.[kind].flow ?? "",
+              times: found.map((k) => time[rows[k]]),
+            },
+          ]),
+        ),
+      );
+      for (let until = scene.begin; until <= scene.end; until += scene.interval)
+        most = Math.max(
+          most,
+          [...(flows.get(pair)?.values() ?? [])].reduce(
+            (sum, stripe) => sum + rateOf(scene, stripe, until),
+            0,
+          ),
+        );
+    }
+    return { flows, most };
+  });
+
+/** @type {(scene: Scene, stripe: Stripe, time: number) => number} messages a second, in the interval before */
+function rateOf({ begin, interval }, { times }, time) {
+  const until = Math.max(time, begin + interval);
+  return (
+    (upTo(times.length, (k) => times[k], until) - upTo(times.length, (k) => times[k], until - interval)) /
+    interval
+  );
+}
+
+/** @typedef {Map<number, Map<string, {side: number, width: number}>>} Stripes */
+
+/** @type {(frame: Frame, pair: number, stripes: Stripe[]) => string} */
+function drawRates({ scene, layout: { routes }, time }, pair, stripes) {
+  const [from, to] = [Math.floor(pair / 4096), pair % 4096];
+  const { way, apart, length } = routes.between(from, to);
+  if (!apart) return "";
+  const until = scene.begin + Math.floor((2 * (time - scene.begin)) / scene.interval) * (scene.interval / 2); // steadier
+  const [per, unit] =
+    scene.interval >= 600 ? [3600, "an hour"] : scene.interval >= 10 ? [60, "a minute"] : [1, "a second"];
+  const nouns = [...groupRows(stripes.length, (k) => stripes[k].noun)].map(
+    ([noun, found]) =>
+      `${rounded(Number((per * found.reduce((sum, k) => sum + rateOf(scene, stripes[k], until), 0)).toPrecision(3)))} ${noun}`,
+  );
+  const [x, y] = way(0.5);
+  const back = routes.spots[to].layer < routes.spots[from].layer;
+  const whole = `${nouns.join(", ")} ${unit}`;
+  const lines =
+    routes.direction === "across" && widthOf(whole, 11) < length
+      ? [whole]
+      : [
+          ...(routes.direction === "across" && widthOf(nouns.join(", "), 11) < length
+            ? [nouns.join(", ")]
+            : nouns),
+          unit,
+        ];
+  if (routes.direction === "down")
+    return each(lines, (words, k) =>
+      text(
+        `small soft${back ? "" : " end"}`,
+        x + (back ? 28 : -52),
+        y + 4 + 15 * (k - (lines.length - 1) / 2),
+        words,
+      ),
+    );
+  return each(lines, (words, k) =>
+    text("small soft middle", x, back ? y + 38 + 14 * k : y - 29 - 14 * (lines.length - 1 - k), words),
+  );
+}
+
+/**
+ * A link is as thick as its rate, with a stripe for each kind of message.
+ * @param {Frame} frame
+ * @param {Stripes} placed receives where the stripes are, for the tokens that swim in them
+ */
+export function drawFlows(frame, placed) {
+  const {
+    scene,
+    layout: { routes },
+    time,
+  } = frame;
+  if (!scene.design.flow) return "";
+  const { flows, most } = flowsOf(scene, routes);
+  return each([...flows].slice(0, 300), ([pair, kinds]) => {
+    const [from, to] = [Math.floor(pair / 4096), pair % 4096];
+    const { way, bent, apart, length } = routes.between(from, to);
+    const widths = [...kinds.values()].map(
+      (stripe) => ((apart ? FLOW_WIDTH : FLOW_WIDTH / 3) * rateOf(scene, stripe, time)) / (most || 1),
+    );
+    const total = widths.reduce((sum, width) => sum + width, 0);
+    const sides = widths.map(
+      (width, k) => widths.slice(0, k).reduce((sum, w) => sum + w, apart ? -total / 2 : -3) + width / 2,
+    );
+    placed.set(
+      pair,
+      new Map([...kinds.keys()].map((kind, k) => [kind, { side: sides[k], width: widths[k] }])),
+    );
+    const tip = 1 - 9 / length;
+    return (
+      each([...kinds.values()], ({ tone }, k) =>
+        widths[k] > 0
+          ? outline(`flow ${tone}`, along(way, bent, 0, 1, sides[k]), Math.max(widths[k], 1))
+          : "",
+      ) +
+      (apart ? path("arrow", [way(tip, -4), way(0.5 + tip / 2), way(tip, 4)]) : "") +
+      drawRates(frame, pair, [...kinds.values()])
+    );
+  });
+}
+
+/**
+ * A token has a trail, and leaves a cross where it is lost. One that is lost on the way gets half as far.
+ * @type {(frame: Frame, row: number, stripes: Stripes) => string}
+ */
+function drawToken(frame, row, stripes) {
+  const {
+    scene,
+    layout: { routes },
+    time,
+    moving,
+  } = frame;
+  const table = scene.tables.messages;
+  const [from, to] = [routes.numbers.get(table.from[row]), routes.numbers.get(table.to[row])];
+  const style = scene.style("messages", row, time);
+  if (from === undefined || to === undefined || from === to || style.hidden) return "";
+  const { way, bent } = routes.between(from, to);
+  const [sent, ended, fate] = [table.time[row], table.end[row], table.fate[row]];
+  const reach = fate === 1 ? (ended > sent ? 0.5 : 0.2) : 1;
+  const share = reach * (ended > sent ? clamp((time - sent) / (ended - sent), 0, 1) : 1);
+  const seen = moving ? (ended - sent) / scene.clock.speed(time) / moving : ended > sent ? Infinity : 0;
+  const glow = time < ended ? 1 : 1 - ageOf(frame, ended);
+  const shape = SHAPES[style.shape] ?? SHAPES.dot;
+  if (time < ended) frame.drawn?.messages.push({ row, share });
+  const stripe = stripes.get(from * 4096 + to)?.get(scene.description(table.text[row]).kind);
+  if (stripe) {
+    const side = stripe.side + (((row * 0.618034) % 1) - 0.5) * Math.max(0, stripe.width - 6);
+    if (time >= ended) return fate ? group("red", cross(...way(share, side), 3), glow) : "";
+    return seen < FOLLOWABLE / 3
+      ? ""
+      : group(style.tone, shape(...way(share, side), style.size, style.text), seen / FOLLOWABLE);
+  }
+  const wreck = fate && time >= ended ? group("red", cross(...way(share), 3.5), glow) : "";
+  if (seen < FOLLOWABLE) {
+    const instant = ended === sent && !fate ? shape(...way(0.8), style.size, style.text) : "";
+    return (
+      group(style.tone, outline("trail", along(way, bent, 0, share)) + instant, glow * (instant ? 1 : 0.6)) +
+      wreck
+    );
+  }
+  if (time >= ended) return wreck;
+  const tail = style.size >= 8 && !style.text ? 0 : Math.max(0, share - 0.22);
+  return group(
+    style.tone,
+    outline("trail", along(way, bent, tail, share)) + shape(...way(share), style.size, style.text),
+  );
+}
+
+/**
+ * Of very many messages, every so many is drawn.
+ * @type {(frame: Frame, stripes: Stripes) => string}
+ */
+export function drawTokens(frame, stripes) {
+  const { scene, layout, time, since } = frame;
+  if (layout.spots.length === 0) return "";
+  const rows = scene.messages.during(scene.design.flow ? time : since, time);
+  const every = 2 ** Math.ceil(Math.log2(Math.max(1, rows.length / TOKENS_MOST)));
+  return each(
+    rows.filter((row) => row % every === 0),
+    (row) => drawToken(frame, row, stripes),
+  );
+}

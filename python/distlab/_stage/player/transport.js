@@ -1,0 +1,105 @@
+/* The time of a player: playing, resting at moments, and gliding to the next one. */
+
+/** @import {Scene} from "./scene.js" */
+
+export const READING = 1.9; // seconds for which play rests at a moment of average length
+
+export const prefersStill = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
+
+export class Transport {
+  time = 0;
+  speed = 1;
+  rest = 0; // seconds left at this moment
+  playing = false;
+  /** @type {{to: number, rate: number} | null} on the way to a moment */
+  glide = null;
+  request = 0;
+
+  /**
+   * @param {() => Scene} scene
+   * @param {() => void} show
+   */
+  constructor(scene, show) {
+    this.scene = scene;
+    this.show = show;
+  }
+
+  /** How fast the picture moves; 0 while it stands. */
+  moving() {
+    return prefersStill() ? 0 : (this.glide?.rate ?? (this.playing && this.rest <= 0 ? this.speed : 0));
+  }
+
+  /** @param {number} time */
+  seek(time) {
+    const { begin, end } = this.scene();
+    Object.assign(this, { time: Math.max(begin, Math.min(time, end)), playing: false, glide: null, rest: 0 });
+    this.show();
+  }
+
+  toggle() {
+    if (this.playing) return this.seek(this.time);
+    if (this.time >= this.scene().end) this.time = this.scene().begin;
+    this.play(0);
+  }
+
+  /** @param {number} rest */
+  play(rest) {
+    Object.assign(this, { playing: true, glide: null, rest });
+    this.wake();
+  }
+
+  /**
+   * Forward it glides, so that the eye keeps its place; backward, or with reduced motion, it jumps.
+   * @param {number} by
+   */
+  step(by) {
+    const { moments, clock, begin, end } = this.scene();
+    const from = this.glide?.to ?? this.time;
+    const to =
+      by > 0
+        ? (moments.find(({ time }) => time > from)?.time ?? end)
+        : (moments.findLast(({ time }) => time < from)?.time ?? begin);
+    if (by < 0 || prefersStill()) return this.seek(to);
+    this.seek(from);
+    this.glide = { to, rate: Math.max(1.5, (clock.screen(to) - clock.screen(from)) / 0.9) };
+    this.wake();
+  }
+
+  /** @param {number} seconds on the screen */
+  nudge(seconds) {
+    const { clock } = this.scene();
+    this.seek(clock.time(clock.screen(this.time) + seconds));
+  }
+
+  /** Frames are asked for only while something moves. */
+  wake() {
+    cancelAnimationFrame(this.request);
+    let last = performance.now();
+    const tick = (/** @type {number} */ now) => {
+      if (!this.playing && !this.glide) return;
+      this.advance(Math.max(0, Math.min(0.1, (now - last) / 1000)));
+      last = now;
+      this.request = requestAnimationFrame(tick);
+    };
+    this.show();
+    this.request = requestAnimationFrame(tick);
+  }
+
+  /** @param {number} seconds */
+  advance(seconds) {
+    const { clock, moments, end } = this.scene();
+    if (this.rest > 0) {
+      this.rest -= seconds * this.speed;
+      return;
+    }
+    const next = moments.find(({ time }) => time > this.time);
+    const stop = this.glide?.to ?? next?.time ?? end;
+    const screen = clock.screen(this.time) + seconds * (this.glide?.rate ?? this.speed);
+    this.time =
+      prefersStill() || screen >= clock.screen(stop) ? stop : Math.max(this.time, clock.time(screen));
+    if (this.time === stop && (this.glide || stop === end)) return this.seek(stop);
+    if (this.time === stop)
+      this.rest = READING * (prefersStill() ? 2 : 1) * (0.4 + (next?.say.length ?? 0) / 90);
+    this.show();
+  }
+}

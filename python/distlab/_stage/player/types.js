@@ -1,0 +1,144 @@
+/* The types of a scene's design, which is a scene.toml as JSON. docs/scenes.md explains each key. */
+
+/** @typedef {string | number | boolean | undefined} Plain */
+/** @typedef {Plain | {[option: string]: Value}} Value A constant, a template, or a choice `by` a name. */
+/** @typedef {(name: string) => Plain} Lookup */
+/** @typedef {Plain | Plain[] | {min?: Value, max?: Value, not?: Plain | Plain[]}} Wanted */
+/** @typedef {Record<string, Wanted>} Condition */
+
+/**
+ * @typedef {object} Role
+ * @property {Value} [name]
+ * @property {"disc" | "box"} [shape]
+ * @property {boolean} [merge]
+ * @property {boolean} [hidden]
+ * @property {"ring" | "centre" | "before" | "after"} [at]
+ * @property {number} [layer]
+ * @property {Value} [group]
+ * @property {Value} [label]
+ * @property {Value} [badge] of a disc
+ * @property {Value} [tone]
+ * @property {Value} [look]
+ * @property {string} [timer]
+ * @property {Value} [island]
+ * @property {Value} [band]
+ * @property {Value} [figure]
+ * @property {Value[]} [lines]
+ */
+
+/**
+ * @typedef {object} Kind The look of a kind of message, item or event.
+ * @property {Value} [shape]
+ * @property {Value} [tone]
+ * @property {Value} [look]
+ * @property {Value} [text]
+ * @property {Value} [size]
+ * @property {Value} [hidden]
+ * @property {boolean} [quiet]
+ * @property {string} [flow]
+ */
+
+/**
+ * @typedef {object} Place
+ * @property {string} form
+ * @property {string} [name]
+ * @property {string | string[]} [of]
+ * @property {Value} [heading]
+ * @property {boolean} [inside]
+ * @property {boolean} [half]
+ * @property {boolean} [optional]
+ * @property {Condition} [if]
+ * @property {string} [order]
+ * @property {number} [rows]
+ * @property {number} [cell]
+ * @property {Value} [say]
+ * @property {Value} [capacity]
+ * @property {Value} [head]
+ * @property {Value} [row]
+ * @property {Value} [value]
+ * @property {Value} [first]
+ * @property {Value} [low]
+ * @property {Value} [high]
+ * @property {Value} [span]
+ * @property {Value} [follow]
+ * @property {Value} [arity]
+ * @property {Value} [tone]
+ * @property {string[]} [lanes]
+ * @property {string[]} [events]
+ * @property {string} [unit]
+ * @property {{at: Value, say?: Value, tone?: string, drafts?: boolean}[]} [marks]
+ * @property {{say: string, text: Value, width?: number}[]} [columns]
+ */
+
+/**
+ * @typedef {object} Series
+ * @property {Value} say
+ * @property {string} [sample]
+ * @property {string} [state]
+ * @property {string} [place]
+ * @property {string} [of]
+ * @property {"rate" | "mean" | "dots" | "line" | "step" | "total"} [draw]
+ * @property {"sum" | "max" | "min"} [merge]
+ * @property {string} [tone]
+ * @property {boolean} [area]
+ * @property {boolean} [optional]
+ */
+
+/**
+ * @typedef {object} Chart
+ * @property {Series[]} series
+ * @property {string} [unit]
+ * @property {string} [say]
+ * @property {Condition} [if]
+ * @property {boolean} [zero]
+ * @property {{at: Value, say: Value}} [level]
+ */
+
+/**
+ * @typedef {object} Rule What makes a moment.
+ * @property {Value} say
+ * @property {string} [name]
+ * @property {string | string[]} [message]
+ * @property {string | string[]} [event]
+ * @property {string | string[]} [state]
+ * @property {string | string[]} [item]
+ * @property {string | string[]} [gone]
+ * @property {string | string[]} [fault]
+ * @property {string | string[]} [heal]
+ * @property {"start" | "tick" | "end"} [when]
+ * @property {"sent" | "ended"} [at]
+ * @property {Condition} [if]
+ * @property {string} [once]
+ * @property {string} [after]
+ * @property {number} [most]
+ * @property {boolean} [joins]
+ * @property {"actor" | "peer"} [on]
+ * @property {string} [tone]
+ */
+
+/** @typedef {{shape: string, say: Value, tone?: string, text?: string, with?: string, if?: Condition}} Key */
+
+/**
+ * @typedef {object} Design
+ * @property {string} kind
+ * @property {Value} intro
+ * @property {string} [noun]
+ * @property {"circle" | "layers" | "none"} [arrange]
+ * @property {boolean} [flow]
+ * @property {boolean} [even]
+ * @property {Record<string, string>} [harms]
+ * @property {Record<string, Role>} [roles]
+ * @property {Record<string, Kind>} [messages]
+ * @property {Record<string, Kind>} [items]
+ * @property {Record<string, Kind>} [events]
+ * @property {Place[]} [places]
+ * @property {Chart[]} [charts]
+ * @property {Key[]} [legend]
+ * @property {Rule[]} [moments]
+ */
+
+/** @typedef {{x: number, y: number, w: number, h: number}} Box */
+/** @typedef {[number, number]} Point */
+/** @typedef {{w: number, h: number, layers: string[]}} Picture */
+
+export {};

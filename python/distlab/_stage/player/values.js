@@ -1,0 +1,173 @@
+/* Templates, choices and conditions of a design, and numbers as text. */
+
+/** @import {Condition, Lookup, Plain, Value, Wanted} from "./types.js" */
+
+/** @param {number} value */
+export const grouped = (value) => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ",");
+
+/**
+ * Three significant digits, or all that stand before the point.
+ * @param {number} value
+ */
+export const rounded = (value) =>
+  Math.abs(value) >= 100 ? grouped(value) : String(Number(value.toPrecision(3)));
+
+/** @type {[number, string][]} */
+const TIME_UNITS = [
+  [86400 * 365, "years"],
+  [86400, "days"],
+  [3600, "h"],
+  [60, "min"],
+  [1, "s"],
+  [1e-3, "ms"],
+  [1e-6, "µs"],
+  [1e-9, "ns"],
+];
+
+/**
+ * The unit in which a duration reads best: its size in seconds, and its name.
+ * @param {number} seconds
+ */
+export const timeUnit = (seconds) =>
+  TIME_UNITS.find(([size]) => Math.abs(seconds) >= (size > 1 ? 2 * size : size * 0.9995)) ?? TIME_UNITS[4];
+
+/** @type {Record<string, (value: number) => string>} */
+const FORMATS = {
+  n: grouped,
+  g: rounded,
+  time: (seconds) => `${rounded(seconds / timeUnit(seconds)[0])}\u00a0${timeUnit(seconds)[1]}`,
+  ns: (ns) => FORMATS.time(ns / 1e9),
+  signed: (seconds) => `${seconds > 0 ? "+" : seconds < 0 ? "−" : ""}${FORMATS.time(Math.abs(seconds))}`,
+  "%": (share) => {
+    const digits = share > 0.99 && share < 1 ? 1 - Math.floor(Math.log10(100 - 100 * share)) : 0;
+    const percent =
+      share > 0 && share < 0.01 ? Number((100 * share).toPrecision(2)) : (100 * share).toFixed(digits);
+    return `${percent}\u00a0%`;
+  },
+  bytes: (bytes) => {
+    const step = Math.max(0, Math.min(4, Math.floor(Math.log10(bytes) / 3)));
+    return `${rounded(bytes / 1000 ** step)}\u00a0${["B", "kB", "MB", "GB", "TB"][step]}`;
+  },
+  letter: (k) => (k >= 0 && k < 26 ? String.fromCharCode(97 + k) : `k${k}`),
+  LETTER: (k) => FORMATS.letter(k).toUpperCase(),
+  "+1": (k) => String(k + 1),
+};
+
+/**
+ * A value in a format. "entry|entries" gives a count with its noun.
+ * @param {Plain} value
+ * @param {string | undefined} format
+ */
+export function formatted(value, format) {
+  if (typeof value !== "number") return String(value);
+  if (format?.includes("|")) return `${grouped(value)} ${format.split("|")[value === 1 ? 0 : 1]}`;
+  if (format) return FORMATS[format](value);
+  return Number.isInteger(value) ? String(value) : rounded(value);
+}
+
+/** @param {Plain} value */
+const isMissing = (value) => value === undefined || (typeof value === "number" && !Number.isFinite(value));
+
+/** @type {Map<string, string[]>} */
+const templateParts = new Map();
+
+/**
+ * Fill a template. "{x}" alone keeps the type of x. The result is undefined if a name has no value.
+ * @param {string} template
+ * @param {Lookup} get
+ * @returns {Plain}
+ */
+function filled(template, get) {
+  let parts = templateParts.get(template);
+  if (!parts) {
+    parts = template.split(/\{([\w.]+):?([^}]*)\}/);
+    templateParts.set(template, parts);
+  }
+  let text = parts[0];
+  for (let k = 1; k < parts.length; k += 3) {
+    const value = get(parts[k]);
+    if (isMissing(value)) return undefined;
+    if (parts.length === 4 && !parts[0] && !parts[2] && !parts[3]) return value;
+    const name = parts[k + 1] === "actor" ? get(`actors.${value}`) : formatted(value, parts[k + 1]);
+    if (name === undefined) return undefined;
+    text += name + parts[k + 2];
+  }
+  return text;
+}
+
+/**
+ * @param {Value} value
+ * @param {Lookup} get
+ * @returns {Plain}
+ */
+export function evaluate(value, get) {
+  if (typeof value === "string") return value.includes("{") ? filled(value, get) : value;
+  if (typeof value !== "object") return value;
+  const chosen = String(get(String(value.by)));
+  return evaluate(chosen !== "by" && Object.hasOwn(value, chosen) ? value[chosen] : value.else, get);
+}
+
+/**
+ * @param {Value} value
+ * @param {Lookup} get
+ */
+export function textOf(value, get) {
+  const result = evaluate(value, get);
+  return result === undefined ? "" : formatted(result, undefined);
+}
+
+/**
+ * NaN if the value is missing.
+ * @param {Value} value
+ * @param {Lookup} get
+ */
+export const numberOf = (value, get) => Number(evaluate(value, get));
+
+/**
+ * The names that values depend on.
+ * @param {...(Value | object)} values
+ */
+export const namesIn = (...values) =>
+  [...JSON.stringify(values).matchAll(/\{([\w.]+)|"by":"([\w.]+)"/g)].map((found) => found[1] ?? found[2]);
+
+/**
+ * @param {Plain} value
+ * @param {Wanted} wanted
+ * @param {Lookup} get
+ * @returns {boolean}
+ */
+function meets(value, wanted, get) {
+  if (Array.isArray(wanted)) return wanted.some((one) => meets(value, one, get));
+  if (typeof wanted !== "object")
+    return value !== undefined && String(value) === String(evaluate(wanted, get));
+  if (wanted.not !== undefined && meets(value, wanted.not, get)) return false;
+  if (wanted.min !== undefined && !(Number(value) >= numberOf(wanted.min, get))) return false;
+  return wanted.max === undefined || Number(value) <= numberOf(wanted.max, get);
+}
+
+/**
+ * @param {Condition | undefined} condition
+ * @param {Lookup} get
+ */
+export function holds(condition, get) {
+  for (const name in condition) if (!meets(get(name), condition[name], get)) return false;
+  return true;
+}
+
+/**
+ * The largest of 1, 2 and 5 times a power of ten that is at most this.
+ * @param {number} value
+ */
+export function niceBelow(value) {
+  const power = 10 ** Math.floor(Math.log10(value) + 1e-9);
+  return power * ([5, 2].find((step) => step * power <= value * (1 + 1e-9)) ?? 1);
+}
+
+/**
+ * The same for a time, which is counted in minutes, hours or days when it is long.
+ * @param {number} seconds
+ */
+export function niceTime(seconds) {
+  const [size] = timeUnit(seconds);
+  return size * niceBelow(seconds / size);
+}

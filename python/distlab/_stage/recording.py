@@ -1,0 +1,86 @@
+"""A recording as the core returns it (csrc/engine/scene/recording.h), and its packed form for pages."""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+import numpy as np
+
+from distlab._base.aliases import Array, JsonObject
+
+WHOLE_MAX = 2.0**52
+
+
+@dataclass(frozen=True)
+class Recording:
+    """What happened from `begin` to `end`, as tables of columns. Some columns hold numbers of `texts`."""
+
+    begin: float
+    end: float
+    last: float  # the last time of the run
+    texts: list[str]
+    tables: dict[str, dict[str, Array]]
+    raw: bytes
+
+    @property
+    def rows(self) -> int:
+        """The number of rows after the beginning."""
+        return sum(int((t["time"] > self.begin).sum()) for t in self.tables.values() if "time" in t)
+
+    def head(self) -> JsonObject:
+        """All but the tables."""
+        return {"begin": self.begin, "end": self.end, "last": self.last, "texts": self.texts}
+
+    def script(self) -> str:
+        """The recording as an expression in JavaScript."""
+        tables = {name: {c: v.tolist() for c, v in table.items()} for name, table in self.tables.items()}
+        return json.dumps(self.head() | {"tables": tables})
+
+
+def read(raw: bytes) -> Recording:
+    """The recording in the core's bytes."""
+    cells = np.frombuffer(raw, np.float64, len(raw) // 8)
+    begin, end, last, count = cells[:4].tolist()
+    counts, widths = cells[4 : 4 + 2 * int(count)].astype(int).reshape(2, -1).tolist()
+    at = 4 + 2 * len(counts)
+    size = at + sum(rows * width for rows, width in zip(counts, widths, strict=True))
+    texts = raw[8 * size :].decode(errors="replace").split("\0")
+    tables: dict[str, dict[str, Array]] = {}
+    for rows, text in zip(counts, texts, strict=False):
+        name, *columns = text.replace("*", "").split()
+        tables[name] = {c: cells[at + k * rows : at + (k + 1) * rows] for k, c in enumerate(columns)}
+        at += rows * len(columns)
+    return Recording(begin, min(end, last), last, texts, tables, raw)
+
+
+def _coded(name: str, table: Mapping[str, Array]) -> tuple[str, Array]:
+    """A column as small whole numbers that are not negative, if it can be: times as differences in ns."""
+    column = table[name]
+    if name in ("time", "end", "since"):
+        ns, time = np.rint(column * 1e9), np.rint(table["time"] * 1e9)
+        if name == "time":
+            return name, np.diff(ns, prepend=-1)
+        return name, time - ns if name == "since" else np.where(np.isinf(ns), 0, ns - time + 1)
+    if np.all((column >= -1) & (column < WHOLE_MAX) & (column == np.floor(column))):
+        return "whole", column + 1
+    return "double", column
+
+
+def pack(recording: Recording) -> str:
+    """A text from which unpackRecording in recording.js makes the same tables.
+
+    It is gzip in base 64 of a JSON head, a NUL, and each column as eight planes of bytes.
+    """
+    columns, planes = [], []
+    for table_name, table in recording.tables.items():
+        for name in table:
+            coding, values = _coded(name, table)
+            columns.append([table_name, name, len(values), coding])
+            cells = values.astype("<f8" if coding == "double" else "<u8")
+            planes.append(cells.view(np.uint8).reshape(-1, 8).T.tobytes())
+    head = json.dumps(recording.head() | {"columns": columns}, separators=(",", ":")).encode()
+    return base64.b64encode(gzip.compress(b"".join([head, b"\0", *planes]), 6, mtime=0)).decode()

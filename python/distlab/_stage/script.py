@@ -1,0 +1,63 @@
+"""The player's modules as one script, and the embedded JavaScript engine that draws still frames with it."""
+
+from __future__ import annotations
+
+import functools
+import json
+import re
+from graphlib import TopologicalSorter
+from pathlib import Path
+
+from distlab._base.aliases import JsonObject
+from distlab._stage.recording import Recording
+
+FOLDER = Path(__file__).parent / "player"
+IMPORT = re.compile(r'^import \{[^}]*\}\s+from "\./(\w+)\.js";\n', re.MULTILINE)
+MEMORY_MAX = 2 << 30
+
+
+def _source(name: str) -> str:
+    return (FOLDER / f"{name}.js").read_text(encoding="utf-8")
+
+
+@functools.cache
+def bundle(entry: str) -> str:
+    """A module after all that it imports, without imports, exports, comments and indentation.
+
+    The modules share one scope then, so their top-level names must differ.
+    """
+    imports, waiting = {}, [entry]
+    while waiting:
+        name = waiting.pop()
+        imports[name] = IMPORT.findall(_source(name))
+        waiting += [other for other in imports[name] if other not in imports]
+    code = "".join(IMPORT.sub("", _source(name)) for name in TopologicalSorter(imports).static_order())
+    code = re.sub(r"/\*.*?\*/| // [^\n]*", "", code, flags=re.DOTALL)
+    return re.sub(r"^\s*(export )?", "", code, flags=re.MULTILINE)
+
+
+def style(name: str) -> str:
+    """A style sheet without comments."""
+    text = (FOLDER / f"{name}.css").read_text(encoding="utf-8")
+    return re.sub(r"/\*.*?\*/\n?|^ +", "", text, flags=re.DOTALL | re.MULTILINE)
+
+
+class Stills:
+    """The class of that name in stills.js, in an engine of its own."""
+
+    def __init__(self, design: JsonObject, recording: Recording, outcome: JsonObject) -> None:
+        try:
+            import quickjs
+        except ImportError as error:
+            raise ImportError(
+                "captions and still frames need a JavaScript engine: pip install 'distlab[notebooks]'"
+            ) from error
+        self._engine = quickjs.Context()
+        self._engine.set_memory_limit(MEMORY_MAX)
+        self._engine.eval(bundle("stills"))
+        given = [json.dumps(design), recording.script(), json.dumps(outcome), json.dumps(style("stage"))]
+        self._engine.eval(f"globalThis.stills = new Stills({', '.join(given)}); 0")
+
+    def call(self, method: str, *arguments: object) -> str:
+        """The result of a method, as JSON."""
+        return self._engine.eval(f"JSON.stringify(stills.{method}(...{json.dumps(arguments)}))")

@@ -1,0 +1,39 @@
+"""The scene of Raft against the run's table of servers and against its invariants."""
+
+import numpy as np
+
+from staging import variations
+
+FIXED = {"bug": "none", "sample_interval": 0.0173}
+
+
+def test_the_drawn_logs_agree_with_the_samples_and_with_each_other():
+    compared = 0
+    for staged in variations("consensus.raft", 6, fixed=FIXED):
+        run = staged.run(keep=["servers"])
+        rows = run.tables["servers"]
+        for time in np.unique(rows["time"][rows["time"] < staged.end])[1::12].tolist():
+            drawn, terms = staged.drawn(time), {}
+            actors = {actor["number"]: actor for actor in drawn["actors"]}
+            for row in rows[rows["time"] == time]:
+                actor = actors[row["server"]]
+                if actor["status"] == "down":
+                    continue
+                log = {item["key"]: item["text"] for item in drawn["items"] if item["owner"] == row["server"]}
+                assert max(log, default=row["last"]) == row["last"], staged
+                assert actor["badge"] == f"term {row['term']}", staged
+                assert staged.state(row["server"], "committed", time) == row["commit"], staged
+                for index in (index for index in log if index <= row["commit"] and run.violations == 0):
+                    assert terms.setdefault(index, log[index]) == log[index], staged
+                compared += 1
+    assert compared > 100
+
+
+def test_a_crashed_server_shows_the_log_with_which_it_restarts():
+    restarts = 0
+    for staged in variations("consensus.raft", 6, fixed=FIXED):
+        for fault in (f for f in staged.faults if f.kind == "crash" and f.end < staged.end):
+            logs = [staged.held("log", fault.node, time) for time in (fault.end - 1e-9, fault.end)]
+            assert {k: e.term for k, e in logs[0].items()} == {k: e.term for k, e in logs[1].items()}, staged
+            restarts += bool(logs[0])
+    assert restarts >= 3
