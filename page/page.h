@@ -15,6 +15,9 @@
  *     get latency_p99                 a column
  *     keep trace                      page_rows then has the rows of this output
  *
+ *     scene 0.5 1.9 40000             record a scene: begin, end (s) and rows_max; see page_scene
+ *     name timer_election             a name that the scene keeps, one on each line
+ *
  * That of page_check is lines such as "spec register", an empty one, and a history; its answer is JSON. */
 #ifndef DISTLAB_PAGE_H
 #define DISTLAB_PAGE_H
@@ -33,6 +36,10 @@ const double *page_table(void);
 /* The kept rows of the first run: their number, and where they are (dlab_trace_row). */
 int page_rows(void);
 const void *page_rows_at(void);
+
+/* After page_sweep with a scene: the size of its bytes (engine/scene/recording.h), which hold all its tables
+ * and lie at page_rows_at. -1 after an error. */
+int page_scene(void);
 
 /* For the request of a sweep: the parameters that apply at none of its points, with a space after each.
  * Returns the length of the answer, or -1 if no point is valid. */

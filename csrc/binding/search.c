@@ -1,5 +1,8 @@
 /* The search for a schedule that violates an invariant, for Python. */
 #include "binding/search.h"
+
+#include "binding/scene.h"
+#include "engine/protocol/cluster/cluster_scene.h"
 #include "engine/containers/rows.h"
 
 enum { WORDS = 256, NEAR_STATES_MAX = 60 };
@@ -115,6 +118,22 @@ static PyObject *trace_of(search_call *call)
     else if (dtype != NULL) result = dlab_py_array_of(&rows, dtype);
     Py_XDECREF((PyObject *)dtype);
     dlab_buffer_free(&rows, &memory);
+    return result;
+}
+
+/* Put the recording of the schedule into the result, if it has a trace. */
+static PyObject *with_scene(search_call *call, PyObject *result)
+{
+    const dlab_schedule_search *s = &call->search;
+    const dlab_scene_request all = { .end = INFINITY, .rows_max = SIZE_MAX };
+    dlab_error err = { 0 };
+    if (result == NULL || s->cluster == NULL || s->found.schedule.list.count == 0) return result;
+    dlab_scene *scene = dlab_scene_open(&all, &err);
+    if (scene == NULL || dlab_cluster_scene(s->cluster, dlab_choices_list(&s->found.schedule),
+                                            s->found.schedule.list.count, scene, &err))
+        (void)dlab_py_raise(call->state, &err);
+    if (err.code != DLAB_OK || dlab_py_scene_result(call->state, scene, result) < 0) Py_CLEAR(result);
+    dlab_scene_close(scene);
     return result;
 }
 
@@ -261,7 +280,8 @@ static PyObject *core_search(PyObject *module, PyObject *args, PyObject *kwargs)
     if (call == NULL) return PyErr_NoMemory();
     call->state = dlab_py_state_of(module);
     call->info = dlab_py_model_info_of(call->state, a.model);
-    if (call->info != NULL && dlab_py_search_open(call, &a) == 0) result = search_run(call, a.radius);
+    if (call->info != NULL && dlab_py_search_open(call, &a) == 0)
+        result = with_scene(call, search_run(call, a.radius));
     dlab_schedule_search_free(&call->search);
     dlab_py_pool_close(&call->pool);
     Py_XDECREF((PyObject *)call->params);

@@ -6,6 +6,9 @@
 
 #include <distlab/trace.h>
 
+#include "binding/scene.h"
+#include "engine/sim/trace_scene.h"
+
 enum { LINE = 256 };
 
 typedef struct records {
@@ -131,7 +134,81 @@ static PyObject *core_trace_clocks(PyObject *module, PyObject *args)
     return clocks;
 }
 
+/* The list of this name in a schema, ended by an empty label. Its texts are borrowed from the schema. */
+static dlab_label *labels_in(PyObject *schema, const char *name)
+{
+    PyObject *list = PyDict_GetItemString(schema, name);
+    const Py_ssize_t count = list != NULL && PyList_Check(list) ? PyList_GET_SIZE(list) : 0;
+    dlab_label *labels = PyMem_Calloc((size_t)count + 1, sizeof *labels);
+    if (labels == NULL) PyErr_NoMemory();
+    for (Py_ssize_t k = 0; labels != NULL && k < count; k++) {
+        PyObject *item = PyList_GET_ITEM(list, k);
+        if (PyTuple_Check(item) ? !PyArg_ParseTuple(item, "szz", &labels[k].name, &labels[k].a, &labels[k].b)
+                                : !PyArg_Parse(item, "s", &labels[k].name)) {
+            PyMem_Free(labels);
+            return NULL;
+        }
+    }
+    return labels;
+}
+
+static const char **names_in(PyObject *schema, const char *name)
+{
+    dlab_label *labels = labels_in(schema, name);
+    size_t count = 0;
+    while (labels != NULL && labels[count].name != NULL) count++;
+    const char **names = labels != NULL ? PyMem_Calloc(count + 1, sizeof *names) : NULL;
+    if (labels != NULL && names == NULL) PyErr_NoMemory();
+    for (size_t k = 0; names != NULL && k < count; k++) names[k] = labels[k].name;
+    PyMem_Free(labels);
+    return names;
+}
+
+static void record_trace(dlab_scene *scene, const dlab_trace_schema *schema, const records *r)
+{
+    uint32_t nodes = 0;
+    for (const dlab_record *at = r->at; at < r->at + r->count; at++) {
+        if (at->type == DLAB_TRACE_START) dlab_scene_of_record(scene, schema, at, "");
+        if (at->node != DLAB_NO_NODE && at->node >= nodes) nodes = at->node + 1u;
+    }
+    for (uint32_t node = 0; node < nodes; node++) dlab_scene_actor(scene, node, node, "node");
+    for (size_t k = 0; k < r->count; k++) dlab_scene_of_trace_record(scene, schema, &r->at[k], nodes, "");
+}
+
+static PyObject *core_trace_scene(PyObject *module, PyObject *args)
+{
+    static const char *const lists[] = { "messages", "timers", "requests", "applies", "notes", "states" };
+    enum { LISTS = sizeof lists / sizeof lists[0] };
+    dlab_py_state *state = dlab_py_state_of(module);
+    PyObject *rows, *names, *request, *result = NULL;
+    dlab_label *labels[LISTS] = { NULL };
+    dlab_scene *scene = NULL;
+    records r;
+    if (!PyArg_ParseTuple(args, "OO!O!:trace_scene", &rows, &PyDict_Type, &names, &PyTuple_Type, &request) ||
+        records_open(state, rows, &r) < 0)
+        return NULL;
+    const char **roles = names_in(names, "roles"),
+               **invariants = roles ? names_in(names, "invariants") : NULL;
+    for (size_t k = 0; k < LISTS && !PyErr_Occurred(); k++) labels[k] = labels_in(names, lists[k]);
+    if (!PyErr_Occurred() && dlab_py_scene_open(state, request, &scene) == 0 &&
+        (result = PyDict_New()) != NULL) {
+        const dlab_trace_schema schema = { labels[0], labels[1], labels[2],  labels[3], labels[4],
+                                           labels[5], roles,     invariants, NULL };
+        record_trace(scene, &schema, &r);
+        if (dlab_py_scene_result(state, scene, result) < 0) Py_CLEAR(result);
+    }
+    dlab_scene_close(scene);
+    for (size_t k = 0; k < LISTS; k++) PyMem_Free(labels[k]);
+    PyMem_Free(roles);
+    PyMem_Free(invariants);
+    PyMem_Free(r.at);
+    return result;
+}
+
 PyMethodDef dlab_py_trace_methods[] = {
+    { "trace_scene", core_trace_scene, METH_VARARGS,
+      PyDoc_STR("trace_scene(rows, schema, scene, /)\n--\n\n"
+                "{\"scene\": bytes}: the recording of a trace for scene=(begin, end, rows_max, names).") },
     { "trace_lines", core_trace_lines, METH_VARARGS,
       PyDoc_STR("trace_lines(model, rows, /)\n--\n\n"
                 "A line of text for each row of the output table \"trace\": who did what, with whom.") },

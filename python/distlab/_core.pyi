@@ -261,6 +261,11 @@ def trace_schema(model: str, /) -> dict[str, Any] | None:
     states: lists of (name, name of a or None, name of b or None).
     """
 
+def trace_scene(
+    rows: NDArray[Any], schema: dict[str, Any], scene: tuple[float, float, int, str | None], /
+) -> dict[str, bytes]:
+    """{"scene": bytes}: the recording of a trace for scene=(begin, end, rows_max, names)."""
+
 def trace_lines(model: str, rows: NDArray[Any], /) -> list[str]:
     """A line of text for each row of the output table "trace": who did what, with whom."""
 

@@ -9,7 +9,7 @@ PAGE_PARTS = $(patsubst %,python/distlab/_live/core-%.wasm.gz,$(patsubst lab,lab
 PAGE_DRILL = lab.incident_drill $(filter $(MODELS),$(shell grep -rhoP '"\K[a-z]+\.[a-z_]+' csrc/models/lab/incident_drill/playbooks))
 page_models = $(if $(filter drill,$1),$(sort $(PAGE_DRILL)),\
                 $(filter-out lab.incident_drill,$(filter $(addsuffix .%,$(subst -, ,$1)),$(MODELS))))
-PAGE_CALLS = open sweep unused rows rows_at text table
+PAGE_CALLS = open sweep scene unused rows rows_at text table
 PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
 PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
 PAGE_LINK  = -mexec-model=reactor -Wl,--gc-sections,-s,-z,stack-size=1048576,--max-memory=402653184 \

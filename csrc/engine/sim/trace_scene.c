@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "engine/containers/text.h"
+#include "engine/sim/faults_plan.h"
 #include "engine/sim/trace_scene.h"
 
 enum { TEXT_MAX = 256 };
@@ -118,4 +119,20 @@ void dlab_scene_of_record(dlab_scene *s, const dlab_trace_schema *schema, const 
         break;
     default: break;
     }
+}
+
+void dlab_scene_of_trace_record(dlab_scene *s, const dlab_trace_schema *schema, const dlab_record *r,
+                                uint32_t nodes, const char *more)
+{
+    const dlab_blow fault = { .kind = r->label, .nodes = nodes, .victim = r->node, .peer = r->peer };
+    const uint64_t id = (uint64_t)r->a << 32 | (uint64_t)r->label << 16 | r->node;
+    if (r->type == DLAB_TRACE_HEAL) dlab_scene_heal(s, r->time, id);
+    dlab_scene_of_record(s, schema, r, more);
+    if (r->type != DLAB_TRACE_FAULT) return;
+    dlab_scene_fault(s, r->time, id, r->node == DLAB_NO_NODE ? DLAB_NOBODY : r->node,
+                     r->peer == DLAB_NO_NODE ? DLAB_NOBODY : r->peer, "%s",
+                     name_in(dlab_trace_faults, r->label, "unnamed"));
+    for (uint32_t from = 0; from < nodes && from < DLAB_SCENE_ROLE_MAX; from++)
+        for (uint32_t to = 0; to < nodes && to < DLAB_SCENE_ROLE_MAX; to++)
+            if (dlab_fault_affects(&fault, from, to)) dlab_scene_fault_link(s, id, from, to);
 }

@@ -20,6 +20,11 @@
 void dlab_scene_of_record(dlab_scene *s, const dlab_trace_schema *schema, const dlab_record *r,
                           const char *more);
 
+/* Record a record of a trace that has no fault plan behind it, with its faults. A partition has no sides
+ * then. */
+void dlab_scene_of_trace_record(dlab_scene *s, const dlab_trace_schema *schema, const dlab_record *r,
+                                uint32_t nodes, const char *more);
+
 /* The name of a role; "node" if the schema has none. */
 const char *dlab_trace_role(const dlab_trace_schema *schema, unsigned role);
 

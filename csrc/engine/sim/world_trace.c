@@ -1,4 +1,5 @@
 /* What a world tells of its events (see world.h): the records of its trace, and the same for a scene. */
+#include "engine/containers/rows.h"
 #include "engine/sim/trace_scene.h"
 #include "engine/sim/world_internal.h"
 
@@ -9,36 +10,49 @@ static bool keeps_trace(const dlab_world *w)
     return w->setup->trace_table >= 0 && dlab_wants(w->ctx, w->setup->trace_table);
 }
 
-static bool has_window(const dlab_world *w) { return w->ctx->trace_window.end > 0; }
-
 static unsigned role_of(const dlab_world *w, uint32_t node)
 {
     return w->core->role != NULL ? w->core->role(w->core, node) : 0;
 }
 
-static void declare_nodes(const dlab_world *w)
+static void declare_node(const dlab_world *w, uint32_t i)
 {
     const dlab_core *core = w->core;
-    for (uint32_t i = 0; i < core->nodes; i++) {
-        const bool fails = i < w->fault_nodes;
-        const char *name = fails && core->node_name != NULL ? core->node_name(core, i) : NULL;
-        dlab_scene_actor(w->ctx->scene, i, fails ? i : DLAB_NOBODY, "%s%s%s",
-                         dlab_trace_role(core->schema, role_of(w, i)), name != NULL ? " name=" : "",
-                         name != NULL ? name : "");
-    }
+    const bool fails = i < w->fault_nodes;
+    const char *name = fails && core->node_name != NULL ? core->node_name(core, i) : NULL;
+    dlab_scene_actor(w->ctx->scene, i, fails ? i : DLAB_NOBODY, "%s%s%s",
+                     dlab_trace_role(core->schema, role_of(w, i)), name != NULL ? " name=" : "",
+                     name != NULL ? name : "");
 }
 
-/* Records of a window go straight to the table. Then, as for a scene alone, the ring only says that somebody
- * is tracing. */
+/* For a scene alone, a ring of one record says that somebody is tracing. */
 int dlab_world_open_trace(dlab_world *w)
 {
-    if (dlab_recording(w->ctx)) declare_nodes(w);
-    else if (!keeps_trace(w)) return DLAB_OK;
-    const size_t capacity = keeps_trace(w) && !has_window(w) ? DLAB_TRACE_DEFAULT : 1;
+    for (uint32_t i = 0; dlab_recording(w->ctx) && i < w->core->nodes; i++) {
+        dlab_record start = { .type = DLAB_TRACE_START, .node = (uint16_t)i, .peer = DLAB_NO_NODE };
+        if (w->core->relabel == NULL || w->core->relabel(w->core, &start)) declare_node(w, i);
+    }
+    if (!keeps_trace(w) && !dlab_recording(w->ctx)) return DLAB_OK;
+    const size_t capacity = keeps_trace(w) ? DLAB_TRACE_DEFAULT : 1;
     w->trace.ring = dlab_alloc(w->ctx, capacity, sizeof *w->trace.ring);
     if (w->trace.ring == NULL) return w->ctx->err.code;
     w->trace.capacity = capacity;
     return DLAB_OK;
+}
+
+/* With a window, the ring grows instead of overwriting its first records. */
+static void keep_record(dlab_world *w, const dlab_record *r)
+{
+    const dlab_window *window = &w->ctx->trace_window;
+    dlab_trace *t = &w->trace;
+    if (window->end > 0 && r->type != DLAB_TRACE_START && (r->time < window->begin || r->time > window->end))
+        return;
+    if (window->end > 0 && t->written == t->capacity && t->capacity >= DLAB_TRACE_DEFAULT) {
+        dlab_record *larger = dlab_rows_enlarge(t->ring, (size_t)t->written, 2 * (size_t)t->capacity,
+                                                sizeof *r, &w->ctx->arena, &w->ctx->err);
+        if (larger != NULL) *t = (dlab_trace){ larger, t->written, 2 * t->capacity };
+    }
+    dlab_trace_put(t, r);
 }
 
 static int emit_record(dlab_world *w, const dlab_record *record)
@@ -79,9 +93,11 @@ static void open_window(dlab_world *w, uint32_t starting)
         show_at(w, i, before, i == starting || w->nodes[i].status == DLAB_NODE_DOWN);
 }
 
-static void show_record(dlab_world *w, const dlab_record *r)
+static void show_record(dlab_world *w, dlab_record *r)
 {
     char more[FIELDS_MAX] = "";
+    if (w->core->relabel != NULL && !w->core->relabel(w->core, r)) return;
+    if (w->core->relabel != NULL && r->type == DLAB_TRACE_SEND) declare_node(w, r->peer);
     open_window(w, r->type == DLAB_TRACE_RESTART ? r->node : DLAB_NO_NODE);
     if ((r->type == DLAB_TRACE_SEND || r->type == DLAB_TRACE_DUPLICATE) && w->core->describe != NULL)
         w->core->describe(w->core, w->sending, more, sizeof more);
@@ -91,19 +107,15 @@ static void show_record(dlab_world *w, const dlab_record *r)
 void dlab_world_tell_slow(dlab_world *w, unsigned type, unsigned label, uint32_t node, uint32_t peer,
                           uint32_t id, uint32_t a, uint64_t b)
 {
-    const dlab_window *window = &w->ctx->trace_window;
-    const dlab_record record = { .time = w->scheduler.now,
-                                 .type = (uint16_t)type,
-                                 .label = (uint16_t)label,
-                                 .node = (uint16_t)node,
-                                 .peer = (uint16_t)peer,
-                                 .id = id,
-                                 .a = a,
-                                 .b = b };
-    if (!has_window(w)) dlab_trace_put(&w->trace, &record);
-    else if (keeps_trace(w) &&
-             (type == DLAB_TRACE_START || (record.time >= window->begin && record.time <= window->end)))
-        (void)emit_record(w, &record);
+    dlab_record record = { .time = w->scheduler.now,
+                           .type = (uint16_t)type,
+                           .label = (uint16_t)label,
+                           .node = (uint16_t)node,
+                           .peer = (uint16_t)peer,
+                           .id = id,
+                           .a = a,
+                           .b = b };
+    keep_record(w, &record);
     if (dlab_recording(w->ctx)) show_record(w, &record);
 }
 

@@ -156,6 +156,9 @@ struct dlab_core {
     void (*show)(const dlab_core *core, const dlab_shown *node);
     /* Write further fields of a message for a scene, such as " entries=3"; optional. */
     void (*describe)(const dlab_core *core, const dlab_message *message, char *text, size_t size);
+    /* Give a record the label that a scene shows, or return false to leave it out; optional. A node whose
+     * start is left out appears with its first message. */
+    bool (*relabel)(const dlab_core *core, dlab_record *record);
 };
 
 /* The next output of the list, to be filled in. */

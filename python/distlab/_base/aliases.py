@@ -17,6 +17,7 @@ else:
 
 FilePath: TypeAlias = str | os.PathLike[str]
 Duration: TypeAlias = float | str  # seconds, or text with a unit such as "10ms"
+Traced: TypeAlias = bool | tuple[Duration, Duration | None]  # whether to keep a trace, or its window
 Quantity: TypeAlias = float | str  # any other number in SI units, or text with a unit such as "2MB"
 
 Array: TypeAlias = np.ndarray[Any, np.dtype[Any]]

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from distlab import _core
 from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
 from distlab._base.vocabulary import PARAMETERS
+from distlab._base.window import check_trace
 from distlab._engine.unused import Unused
 from distlab._inputs import design
 from distlab._inputs import params as _params
@@ -32,8 +33,9 @@ def run(model, /, *, seed=1, keep=None, trace=False, budget=None, token=None, re
         with this seed. None: a random seed.
     keep : True, str or list of str, optional
         Output tables to keep in the result. True: all.
-    trace : bool
-        Whether to keep all events in ``run.trace``, to show them as text or as a space-time diagram.
+    trace : bool or (begin, end)
+        Whether to keep the events in ``run.trace``, to show them as text or as a space-time diagram. True
+        keeps the last 65 536 of a long run; a window such as ``(0, "3s")`` keeps all of that time.
     budget : dict, optional
         Limits of the run: {"steps": number, "memory": bytes or text such as "2GiB"}. By default the number of
         steps is not limited. Very frequent faults, or an ``ask`` that lets no time pass, can then keep a run
@@ -68,7 +70,7 @@ def run(model, /, *, seed=1, keep=None, trace=False, budget=None, token=None, re
     plan = design.plan(model, (), given)
     row = plan.rows.reshape(())
     check_warnings(model, row.reshape(1), plan.pool)
-    unused = Unused(plan, parse_keep(model, keep, boolean("trace", trace)))
+    unused = Unused(plan, parse_keep(model, keep, check_trace(trace)[0]))
     key = int(_core.row_keys(seed, 1, 1, True).flat[0])
     result = run_row(
         model, row, plan.pool, key, seed, keep=keep, trace=trace, budget=budget, token=token,

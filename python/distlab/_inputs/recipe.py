@@ -266,3 +266,21 @@ def words_of(recipe: str | Iterable[str]) -> tuple[str, dict[str, str]]:
             raise ValueError(f"recipe: {name} is given twice")
         given[name] = text
     return words[0], given
+
+
+def exact_text(model: Model, field: Field, row: Array, pool: Sequence[np.ndarray]) -> str:
+    """One parameter of a row as the core reads it back, numbers with all their digits."""
+    if field.type in ("double", "int") and params.decode(model, field, row, pool) is not None:
+        return repr(row[field.name].item()).removesuffix(".0")
+    if field.type == "table":
+        return table_text(field, row, pool)
+    text = _core.format(model.name, field.name, row, pool)
+    if "\n" in text:
+        raise ValueError(f"{model.name}: {field.name} is too long for a page: {text[:60]} ...")
+    return text
+
+
+def settings_of(model: Model, row: Array, pool: Sequence[np.ndarray]) -> dict[str, str]:
+    """The parameters that are not at their defaults, as such texts."""
+    names = params.changed(model, row, pool)
+    return {name: exact_text(model, model.field(name), row, pool) for name in names}

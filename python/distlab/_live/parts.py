@@ -5,40 +5,14 @@
 
 from __future__ import annotations
 
-import base64
 import re
 from collections.abc import Sequence
-from pathlib import Path
 
-from distlab import _core
 from distlab._pages import markup
+from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_text
 
-HERE = Path(__file__).parent
-CORE = HERE / "core.wasm.gz"
-DRILL = "lab.incident_drill"
+__all__ = ["CORE", "DRILL", "HERE", "available", "core_for"]
 FIGURE = ("numbers", "core", "chart", "live")
-
-
-def available() -> bool:
-    """Whether this build has the core for pages."""
-    return CORE.is_file()
-
-
-def core_for(settings: str = "") -> Path:
-    """The smallest core that has every model which this text names; the whole one if it names none."""
-    names = {name for name in _core.models() if name in settings}
-    if DRILL in names:  # its core has the models that the playbooks run, and no whole family
-        own = HERE / "core-drill.wasm.gz"
-        return own if names == {DRILL} and own.is_file() else CORE
-    families = {name.partition(".")[0] for name in names}
-    parts = HERE.glob("core-*.wasm.gz") if families else ()
-    enough = [path for path in parts if families <= set(path.name.partition(".")[0].split("-"))]
-    return min([CORE, *enough], key=lambda path: path.stat().st_size)
-
-
-def core_text(settings: str = "") -> str:
-    """That core, compressed, as text."""
-    return base64.b64encode(core_for(settings).read_bytes()).decode()
 
 
 def core_script() -> str:

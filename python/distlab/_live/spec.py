@@ -10,35 +10,20 @@ from typing import Any
 
 import numpy as np
 
-from distlab import _core
 from distlab._base import codes, dotted, units
-from distlab._base.aliases import Array, JsonObject
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import unknown
-from distlab._base.descriptors import Field
-from distlab._inputs import design, params, recipe
+from distlab._inputs import design, params
 from distlab._inputs.model import Model
+from distlab._inputs.recipe import exact_text, settings_of
 
 POSITIONS_MAX = 400
-
-
-def text_of(model: Model, field: Field, row: Array, pool: Sequence[np.ndarray]) -> str:
-    """One parameter of a row as the core reads it back, numbers with all their digits."""
-    if field.type in ("double", "int") and params.decode(model, field, row, pool) is not None:
-        return repr(row[field.name].item()).removesuffix(".0")
-    if field.type == "table":
-        return recipe.table_text(field, row, pool)
-    text = _core.format(model.name, field.name, row, pool)
-    if "\n" in text:
-        raise ValueError(f"{model.name}: {field.name} is too long for a page: {text[:60]} ...")
-    return text
 
 
 def settings(model: Model, given: Mapping[str, Any]) -> dict[str, str]:
     """The parameters that are not at their defaults, as texts."""
     plan = design.plan(model, (), dict(given), check=False)
-    row = plan.rows.reshape(-1)[0]
-    names = params.changed(model, row, plan.pool)
-    return {name: text_of(model, model.field(name), row, plan.pool) for name in names}
+    return settings_of(model, plan.rows.reshape(-1)[0], plan.pool)
 
 
 class Figure:
@@ -94,14 +79,14 @@ class Figure:
         k = self.plan.dims.index(name)
         rows = np.moveaxis(self.plan.rows, k, 0).reshape(self.plan.shape[k], -1)[:, 0]
         fields = [self.model.field(p) for p in self._changed_by(name)]
-        return [{f.name: text_of(self.model, f, row, self.plan.pool) for f in fields} for row in rows]
+        return [{f.name: exact_text(self.model, f, row, self.plan.pool) for f in fields} for row in rows]
 
     def fixed(self) -> dict[str, str]:
         """The parameters that no dimension sets and that are not at their defaults."""
         row = self.plan.rows.reshape(-1)[0]
         varied = dotted.parameters(self.model, self.plan.varied)
         names = params.changed(self.model, row, self.plan.pool, but=varied)
-        return {name: text_of(self.model, self.model.field(name), row, self.plan.pool) for name in names}
+        return {n: exact_text(self.model, self.model.field(n), row, self.plan.pool) for n in names}
 
     def _shown(self, name: str) -> list[str]:
         about, coords = self.plan.about[name], self.plan.coords[name]

@@ -31,6 +31,14 @@ const answers = {
     const at = core.page_rows_at();
     return { rows: core.memory.buffer.slice(at, at + 64 * count), count, remark: text() };
   },
+  /** The recording of one run, and its columns. */
+  scene({ columns }) {
+    done(core.page_sweep());
+    const values = new Float64Array(core.memory.buffer, core.page_table(), 4 * columns).slice();
+    const size = done(core.page_scene());
+    const at = core.page_rows_at();
+    return { bytes: core.memory.buffer.slice(at, at + size), values };
+  },
   /** The parameters that have no effect in a sweep; null if the core refuses its setting. */
   unused() {
     return { names: core.page_unused() < 0 ? null : text().split(" ") };
@@ -59,7 +67,8 @@ onmessage = async ({ data }) => {
   try {
     write(data.request);
     const answer = answers[data.kind](data);
-    postMessage({ id: data.id, ...answer, took: performance.now() - begun });
+    const took = performance.now() - begun;
+    postMessage({ id: data.id, ...answer, took }, answer.bytes ? [answer.bytes] : []);
   } catch (error) {
     const broken = !(error instanceof Error) || error instanceof WebAssembly.RuntimeError;
     const why = broken ? "The core has stopped: this needs more memory than a page has." : error.message;

@@ -8,7 +8,8 @@ from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base.checks import boolean, check_seed, one_of, short, unknown
+from distlab._base.checks import check_seed, one_of, short, unknown
+from distlab._base.window import check_trace
 from distlab._engine.run import check_decide, check_one, check_warnings
 from distlab._engine.sweep import sweep
 from distlab._engine.unused import warn_unused
@@ -24,7 +25,7 @@ from distlab._outputs.block import parse_keep
 from distlab._outputs.results import Sweep
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import Array
+    from distlab._base.aliases import Array, Traced
     from distlab._core import Token
     from distlab._inputs.choices import Choices
     from distlab._inputs.design import Axis
@@ -157,7 +158,7 @@ class Cluster:
         *,
         seed: int | None = 1,
         keep: Keep = None,
-        trace: bool = False,
+        trace: Traced = False,
         budget: Budget = None,
         token: Token | None = None,
         record: bool = False,
@@ -174,7 +175,7 @@ class Cluster:
         seed, decide = check_seed(seed), check_decide(choices, record, ask)
         model, row, pool = cluster.plan()
         check_warnings(model, row.reshape(1), pool)
-        kept = parse_keep(model, keep, boolean("trace", trace))
+        kept = parse_keep(model, keep, check_trace(trace)[0])
         warn_unused([(model, row, pool)], mistakes.unread(cluster, cluster.settings), kept)
         key = int(_core.row_keys(seed, 1, 1, True).flat[0])
         try:

@@ -5,11 +5,13 @@ from __future__ import annotations
 import json
 import random
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from distlab import _core
 from distlab._base import units
 from distlab._base.checks import Named, short, text_table, warn
 from distlab._histories.history import History
@@ -20,11 +22,15 @@ from distlab._nodes.trace import NodeTrace, readable
 from distlab._outputs import block as _block
 from distlab._outputs.run import Run, job_of_row, run_of_block
 from distlab._pages.markup import escape
+from distlab._stage.opening import of_source
+from distlab._stage.recording import read
+from distlab._stage.source import Request, Take, faults_text
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import JsonObject
+    from distlab._base.aliases import Duration, JsonObject, Traced
     from distlab._core import Token
     from distlab._nodes.protocols import Budget, ClusterLike, Keep
+    from distlab._stage.scene import Scene
     from distlab._traces.diagram import Diagram
 
 
@@ -60,6 +66,7 @@ class ClusterRun(Run):
     _schema: JsonObject
     _history: dict[str, Any] | None
     _recording: program.Recording | None = None
+    _scene: tuple[bytes, Sequence[str]] | None = None  # the recording, and the ids of the nodes
 
     @property
     def logs(self) -> dict[str, str]:
@@ -107,7 +114,7 @@ class ClusterRun(Run):
             self._trace = NodeTrace(self.tables["trace"], self._schema, model=self.cluster.title, about=about)
             if len(self._trace.chosen(kinds="send")) < self.metrics["messages"] and len(self._trace) > 10_000:
                 first = self._trace.array["time"][self._trace.chosen(kinds="send")[:1]].sum()
-                warn(f"the trace keeps only the last events, from {first:g} s on; use a shorter duration")
+                warn(f"the trace keeps only the last events, from {first:g} s on; give trace=(begin, end)")
         return self._trace
 
     def diagram(
@@ -118,6 +125,10 @@ class ClusterRun(Run):
             start, stop, **more
         )
 
+    def show(self, window: tuple[Duration, Duration | None] | None = None) -> Scene:
+        """The run as a moving picture; see ``Run.show``. Notes of the nodes become its captions."""
+        return of_source(_Repeated(self), window)
+
     @property
     def history(self) -> History:
         """The operations of the clients in order, as a History that can be checked, plotted and saved."""
@@ -127,7 +138,7 @@ class ClusterRun(Run):
         return History.from_array(parts["operations"], texts=parts["texts"], elements=parts["elements"])
 
     def replay(
-        self, *, keep: Keep = None, trace: bool = False, budget: Budget = None, token: Token | None = None
+        self, *, keep: Keep = None, trace: Traced = False, budget: Budget = None, token: Token | None = None
     ) -> ClusterRun:
         """Repeat the run, for example to keep its trace. The arguments are those of ``Cluster.run``."""
         decide = {"choices": self._decided_by, "record": self.choices is not None}
@@ -167,13 +178,43 @@ class ClusterRun(Run):
         return head + super()._repr_html_() + (f"<p><small>{escape(figures)}</small></p>" if figures else "")
 
 
+@dataclass(frozen=True)
+class _Repeated:
+    """A cluster's run as the source of a scene."""
+
+    run: ClusterRun
+
+    @property
+    def title(self) -> str:
+        return self.run.cluster.title
+
+    def about(self) -> JsonObject:
+        run = self.run
+        if run._decided_by is not None:
+            return {"seed": str(run.seed)}
+        model, row, pool = run.cluster.plan()
+        alone = run._key == _core.row_keys(run.seed, 1, 1, True).flat[0]
+        call = {"call": [f"cluster.run(seed={run.seed}", ")"]} if alone else {}
+        return {"seed": str(run.seed), "rep": run.rep, "faults": faults_text(model, row, pool)} | call
+
+    def record(self, request: Request) -> Take:
+        run = self.run
+        cluster = run.cluster.replace(**request.changes) if request.changes else run.cluster
+        again = run_key(
+            cluster, run._key, decide={"choices": run._decided_by, "record": False}, scene=request,
+            played=None if request.changes else run._recording,
+        )  # fmt: skip
+        raw, ids = again._scene or (b"", ())
+        return Take(read(raw), {}, {"verdict": again.verdict}, ids)
+
+
 def run_key(
     cluster: ClusterLike,
     key: int,
     *,
     seed: int = 1,
     keep: Keep = None,
-    trace: bool = False,
+    trace: Traced = False,
     budget: Budget = None,
     token: Token | None = None,
     progress: Callable[[int, int], object] | None = None,
@@ -181,11 +222,14 @@ def run_key(
     decide: dict[str, Any] | None = None,
     kept: tuple[str, ...] = (),
     played: program.Recording | None = None,
+    scene: Request | None = None,
 ) -> ClusterRun:
-    """Run a cluster with the key of a row. decide, kept: as in ``run_row``; played replaces programs."""
+    """Run a cluster with the key of a row. decide, kept: as in ``run_row``; played replaces programs;
+    scene says what to record."""
     model, row, pool = cluster.plan()
     job = job_of_row(model, row, pool, key, keep, trace, budget, token, decide, kept)
     job.keep = dict.fromkeys(job.keep)  # keep whole tables; do not resample them on a time grid
+    job.observe["scene"] = scene and (*scene.window, scene.rows_max, scene.names)
     random_state = random.getstate()
     stage = Stage(cluster, disk=_disk_for(cluster, bool(job.decide)))
     try:
@@ -199,6 +243,7 @@ def run_key(
             block.outputs["trace"] = records, offsets
         run = run_of_block(ClusterRun, job, block, row, seed, None, at, decide)
         run.cluster, run._schema = cluster, schema
+        run._scene = (block.scene, stage.names) if scene else None
         run._recording = programs.finish() if programs else None
         _conclude(run, stage)
     finally:

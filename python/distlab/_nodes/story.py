@@ -35,6 +35,7 @@ class Story:
     ) -> None:
         self.stage, self.names = stage, stage.names
         self.steps: list[tuple[int, str]] = []
+        self.times: list[float] = []  # of the steps
         self.ending: list[str] = []
         self.last: dict[int, Outcome] = {}
         self._base, self._settle = schema, settle
@@ -66,6 +67,7 @@ class Story:
         to_client = kind == "deliver" and self.names[node][0] == "c"
         if kind == "choice":
             self.steps.append((node, ""))
+            self.times.append(self._time)
         elif kind == "settle":
             self._settling = True
             self.ending.append(words)

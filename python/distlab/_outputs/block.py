@@ -26,6 +26,7 @@ class Block:
         self.outputs, self.failures, self.series = outputs, failures, {}
         self.decided = {}  # of one run: choices, skipped, incomplete
         self.cells = {}  # of the histograms in each output table, if the block ran in this process
+        self.scene = None  # of one run that was recorded
 
 
 def run_block(job, where, progress=None):
@@ -47,6 +48,7 @@ def run_block(job, where, progress=None):
         token=job.token,
         progress=progress,
         **job.decide,
+        **job.observe,
     )
     metrics = np.asarray(out["metrics"]).reshape(p1 - p0, r1 - r0)
     fingerprints = np.asarray(out["fingerprints"]).reshape(metrics.shape)
@@ -55,7 +57,7 @@ def run_block(job, where, progress=None):
     ]
     block = Block(where, metrics, fingerprints, out["buckets"], dict(out["outputs"]), failures)
     block.decided = {name: out[name] for name in ("choices", "skipped", "incomplete") if name in out}
-    block.cells = out["cells"]
+    block.cells, block.scene = out["cells"], out.get("scene")
     return block
 
 

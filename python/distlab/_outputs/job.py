@@ -16,6 +16,7 @@ class Job:
         self.keep, self.budget, self.threads = keep, budget, threads
         self.keep_max, self.mask, self.token = keep_max, mask, token
         self.decide = {}  # of one run: choices (uint64 array), record, ask, host
+        self.observe = {}  # of one run: trace_window, scene
         self.seed = None  # of a sweep: for the recipe in the error message of a failed row
         self.executor = self.store = None  # of a sweep: what runs the rows, and the checkpoint
 

@@ -3,6 +3,10 @@
 Points are stored as a flat list in the order of the grid; dims, coords and shape describe the grid.
 """
 
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
 import numpy as np
 
 from distlab import _core
@@ -17,6 +21,10 @@ from distlab._outputs.layout import Stored
 from distlab._outputs.merged import STATS
 from distlab._outputs.parts import indices as _select
 from distlab._outputs.run import quantiles, run_row
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import Duration
+    from distlab._stage.scene import Scene
 
 FIRST_ROWS = 64
 
@@ -318,6 +326,33 @@ class Sweep(Stored):
             self.model, self._rows[p], self._pool, int(self._keys[p, r]), self.seed, keep=keep, trace=trace,
             budget=budget, token=token, mutant=self.mutant, at=(p, r), kept=kept,
         )  # fmt: skip
+
+    def show(
+        self, point: object = 0, run: str = "median", *, by: str | None = None,
+        window: tuple[Duration, Duration | None] | None = None,
+    ) -> Scene:  # fmt: skip
+        """One run of a point on the stage; see ``Run.show``.
+
+        Parameters
+        ----------
+        point : int, tuple of int or dict
+            As in ``replay``.
+        run : "median", "worst", "highest" or "lowest"
+            Which repetition. The worst has the lowest throughput, availability or success, and the highest
+            value of other columns. The scene says which it is.
+        by : str, optional
+            The column that ranks the repetitions; by default the main one.
+        """
+        from distlab._stage.opening import chosen_repetition
+
+        p = grid.find_point(self.dims, self.coords, self.shape, point)
+        name = self.model.column(self.main_column if by is None else by).name
+        if name not in self.array.dtype.names:
+            raise ValueError(f"by must be a column of the whole model, not {name}")
+        rep, remark = chosen_repetition(self.array[name].reshape(-1, self.reps)[p], name, run)
+        scene = self.replay(p, rep).show(window)
+        scene._remark = remark
+        return scene
 
     def sel(self, **coords):
         """Select a part of the sweep by its coordinates.

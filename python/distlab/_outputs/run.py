@@ -9,10 +9,9 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import codes, dotted, units
-from distlab._base.aliases import Array
+from distlab._base.aliases import Array, Duration
 from distlab._base.checks import (
     Named,
-    boolean,
     check_budget,
     short,
     suggestion,
@@ -21,6 +20,7 @@ from distlab._base.checks import (
     warn,
 )
 from distlab._base.vocabulary import METRICS
+from distlab._base.window import check_trace
 from distlab._inputs import params as _params
 from distlab._inputs.distribution import _numbers
 from distlab._outputs import bits
@@ -28,6 +28,7 @@ from distlab._outputs import block as _block
 from distlab._outputs import theory as _theory
 from distlab._outputs.job import Job, check_token
 from distlab._outputs.layout import Stored
+from distlab._outputs.metrics import Metrics
 
 if TYPE_CHECKING:
     from distlab._core import Token
@@ -35,37 +36,6 @@ if TYPE_CHECKING:
     from distlab._stage.scene import Scene
 
 ALONE = np.array([0]), np.array([0, 1])  # (index, offsets) of a group with one row
-
-
-class Metrics(dict):
-    """A dict of the result's columns (float, SI units). Columns are also attributes."""
-
-    def __init__(self, model, values):
-        super().__init__(values)
-        self._model = model
-
-    def __getitem__(self, name):
-        """A code warns of its truth test. The dict itself holds plain floats, which any library can write."""
-        value = super().__getitem__(name)
-        plain = name not in self._model.columns or type(value) is not float
-        return value if plain else codes.marked(value, self._model.column(name))
-
-    def get(self, name, default=None):
-        return self[name] if name in self else default  # noqa: SIM401
-
-    def __getattr__(self, name):
-        if name.startswith("_") or name not in self:
-            raise AttributeError(name)
-        return self[name]
-
-    def __missing__(self, name):
-        raise unknown(f"{self._model.name}: column", name, list(self), METRICS)
-
-    def __reduce__(self):
-        return Metrics, (self._model, dict(self))
-
-    def __repr__(self):
-        return text_table((n, units.value_text(v, self._model.column(n))) for n, v in self.items())
 
 
 class OneRow(Stored):
@@ -333,13 +303,22 @@ class Run(OneRow):
             token=token, mutant=self.mutant, at=(self.point, self.rep), decide=decide, kept=self.tables,
         )  # fmt: skip
 
-    def show(self, window: object = None) -> Scene:
-        """The run as a moving picture with captions; `window` is (begin, end), by default as much as fits."""
-        from distlab._stage.show import ModelRun, of_run
+    def show(self, window: tuple[Duration, Duration | None] | None = None) -> Scene:
+        """The run as a moving picture with captions, in which a click breaks things.
+
+        Parameters
+        ----------
+        window : (begin, end), optional
+            The part of the run to show, in seconds or with units. By default it is as much as fits into a
+            page, from the start or from shortly before the first fault.
+        """
+        from distlab._stage.opening import of_run
+        from distlab._stage.source import ModelRun
 
         choices = None if self._decided_by is None else self._decided_by.array
         place = (self.point, self.rep)
-        return of_run(ModelRun(self.model, self._row, self._pool, int(self._key), self.seed, place, choices), window)
+        source = ModelRun(self.model, self._row, self._pool, int(self._key), self.seed, place, choices)
+        return of_run(source, window)
 
     @property
     def recipe(self):
@@ -439,17 +418,19 @@ def run_row(model, row, pool, key, seed, *, keep, trace, budget, token, mutant, 
 
 
 def job_of_row(
-    model: Model, row: np.ndarray, pool: Sequence[Array], key: int, keep: object, trace: bool,
+    model: Model, row: np.ndarray, pool: Sequence[Array], key: int, keep: object, trace: object,
     budget: Mapping[str, object] | None, token: Token | None, decide: dict[str, Any] | None,
     kept: tuple[str, ...],
 ) -> Job:  # fmt: skip
     """The job of one run, from the arguments of `run_row`."""
-    asked = _block.parse_keep(model, keep, boolean("trace", trace))
+    traced, window = check_trace(trace)
+    asked = _block.parse_keep(model, keep, traced)
     wanted = {name: asked.get(name) for name in model.outputs.names if name in asked or name in kept}
     keys = np.full((1, 1), key, np.uint64)
     job = Job(
         model, row.reshape(1), pool, keys, wanted, check_budget(budget), threads=1, token=check_token(token)
     )
+    job.observe = {"trace_window": window}
     choices, ask = (decide or {}).get("choices"), (decide or {}).get("ask")
     if decide and (choices is not None or ask is not None or decide["record"]):
         job.decide = {"choices": None if choices is None else choices.array, "record": True, "ask": ask}

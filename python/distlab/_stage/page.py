@@ -12,13 +12,20 @@ from distlab._base.descriptors import Field
 from distlab._inputs import params as _params
 from distlab._inputs import recipe
 from distlab._inputs.distribution import Distribution
-from distlab._inputs.literal import literal
-from distlab._pages import markup
+from distlab._pages import cores, markup
 from distlab._stage import design as _design
 from distlab._stage import script
 from distlab._stage.source import ModelRun, Source, Window, model_run
 
-OWN_KEYS = ("example", "faults", "strip", "question", "topic")  # of a design; the player does not read them
+OWN_KEYS = (
+    "example",
+    "faults",
+    "strip",
+    "question",
+    "topic",
+    "heading",
+    "remark",
+)  # of a design; the player does not read them
 EXTRACT = (
     'const bytes = Uint8Array.from(atob("PACKED"), (c) => c.charCodeAt(0));'
     'const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));'
@@ -27,30 +34,10 @@ EXTRACT = (
 )
 
 
-def _literals(run: ModelRun) -> dict[str, str]:
-    """The parameters that differ from their defaults, as Python."""
-    changed = _params.changed(run.model, run.row, run.pool, but=["faults"])
-    for field in (field for field in map(run.model.field, changed) if field.type == "table"):
-        changed[field.name] = recipe.table_text(field, run.row, run.pool)
-    return {name: literal(value, name) for name, value in changed.items()}
-
-
-def _faults(run: ModelRun) -> str | None:
-    """The run's plan as text; None if its model takes none."""
-    if "faults" not in run.model.fields.names:
-        return None
-    field = run.model.field("faults")
-    return (
-        ""
-        if _params.decode(run.model, field, run.row, run.pool) is None
-        else recipe.table_text(field, run.row, run.pool)
-    )
-
-
 def _briefly(run: ModelRun, field: Field) -> str:
     value = _params.decode(run.model, field, run.row, run.pool)
     if isinstance(value, Distribution):
-        return f"{units.value_text(float(f'{value.mean:.3g}'), field)}{'' if value.variance == 0 else ' on average'}"
+        return ("" if value.variance == 0 else "about ") + units.value_text(float(f"{value.mean:.3g}"), field)
     return "off" if value is None else units.value_text(value, field)
 
 
@@ -86,23 +73,30 @@ def payload(source: Source, design: JsonObject, example: JsonObject, window: Win
         "design": {key: value for key, value in design.items() if key not in OWN_KEYS},
         "title": source.title,
         "topic": design.get("topic", source.title),
-        "question": design["question"] if example else f"A run of {source.title}",
+        "question": design["question"] if example else design.get("heading", f"A run of {source.title}"),
         "window": window,
         "lasts": example.get("lasts"),
         "faults": None,
         "slowed": [],
         "controls": [],
     }
-    if not isinstance(source, ModelRun):
-        return about
-    return about | {
-        "seed": str(source.seed),
-        "rep": source.at[1],
-        "literals": _literals(source),
-        "faults": _faults(source) if source.repeats else None,
-        "slowed": _slowed(source, example.get("slowed", [])),
-        "controls": [_control(source, design, control) for control in example.get("controls", [])],
-    }
+    if isinstance(source, ModelRun) and example:
+        about["slowed"] = _slowed(source, example.get("slowed", []))
+        about["controls"] = [_control(source, design, control) for control in example.get("controls", [])]
+    return about | source.about()
+
+
+def why_no_core(source: Source) -> str:
+    """Why a page cannot simulate this run; empty if it can."""
+    if not isinstance(source, ModelRun) or _design.path_of(source.model.name) is None:
+        return "only built-in models run in a page"
+    if source.choices is not None or not source.has_usual_key:
+        return "a page repeats only runs that follow from their seed"
+    try:
+        recipe.settings_of(source.model, source.row, source.pool)
+    except ValueError as error:
+        return str(error)
+    return "" if cores.available() else "this installation has no core for pages (see DISTLAB_PAGE_CORE)"
 
 
 def embedded(value: object) -> str:
@@ -116,9 +110,38 @@ def self_extracting(code: str) -> str:
     return f'<script type="module">{EXTRACT.replace("PACKED", packed)}</script>'
 
 
-def document(about: JsonObject) -> str:
-    """A whole page that plays a scene."""
-    css = embedded(script.style("stage") + script.style("player"))
+def _style() -> str:
+    return embedded(script.style("stage") + script.style("player"))
+
+
+def _core_of(run: ModelRun, design: JsonObject) -> JsonObject:
+    """What simulator.js needs to repeat a run in a worker."""
+    return {
+        "wasm": cores.core_text(run.model.name),
+        "worker": (cores.HERE / "worker.js").read_text(encoding="utf-8"),
+        "set": recipe.settings_of(run.model, run.row, run.pool),
+        "columns": _design.named(design, "result"),
+    }
+
+
+def document(about: JsonObject, simulated: ModelRun | None) -> str:
+    """A whole page that plays a scene, with the core if it is to simulate this run again."""
+    about = about | ({} if simulated is None else {"core": _core_of(simulated, about["design"])})
     data = f'<script type="application/json" id="scene">{embedded(about)}</script>'
-    code = self_extracting(f"{script.bundle('page')}\nopenPage({css});")
-    return markup.document(about["question"], "body{margin:0}", f"<main></main>{data}{code}", responsive=True)
+    code = self_extracting(f"{script.bundle('page')}\nopenPage({_style()});")
+    plain = f"<noscript>{markup.escape(about['question'])} This page needs JavaScript.</noscript>"
+    return markup.document(
+        about["question"], "body{margin:0}", f"<main></main>{plain}{data}{code}", responsive=True
+    )
+
+
+def block(about: JsonObject) -> str:
+    """The recording in its player, for a notebook without a kernel."""
+    data = f'<script type="application/json">{embedded(about)}</script>'
+    code = self_extracting(f"{script.bundle('mount')}\nmountBlocks({_style()});")
+    return f'<div class="distlab-scene">{data}</div>{code}'
+
+
+def module() -> str:
+    """The player as the module of a widget."""
+    return f"{script.bundle('widget')}\nexport default widgetOf({_style()});"

@@ -9,17 +9,17 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from distlab._base import files
+from distlab._base import files, front_end
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import boolean, one_of, short, unknown
+from distlab._base.checks import boolean, one_of, short, unknown, warn
+from distlab._base.window import check_window, seconds
 from distlab._stage import design as _design
-from distlab._stage import page, script
+from distlab._stage import page, plain, script
 from distlab._stage.recording import pack
-from distlab._stage.source import Request, Source, Take, Window
-from distlab._stage.window import check_window, seconds
+from distlab._stage.source import ModelRun, Request, Source, Take, Window
 
 ROWS_RECORDED = 40_000  # the most that is tried for a page
-PACKED_MAX = 190_000  # bytes, so that a page with its player stays below 300 kB
+PACKED_MAX = 200_000  # bytes, so that a page with its player stays below 300 kB
 ROWS_CHOSEN = 400_000  # of a window that the user has chosen
 STRIP_FRAMES = 4
 
@@ -30,6 +30,11 @@ class Moment(NamedTuple):
     time: float
     caption: str
     name: str | None
+
+
+def _before(time: float, lead: float) -> float:
+    """A round time that is about so much earlier."""
+    return max(0.0, round(time - lead, 1 - math.floor(math.log10(lead))))
 
 
 class Still:
@@ -63,24 +68,43 @@ class Scene:
     """
 
     def __init__(
-        self, source: Source, design: JsonObject, window: object = None, example: JsonObject | None = None
+        self,
+        source: Source,
+        design: JsonObject | None,
+        window: object = None,
+        example: JsonObject | None = None,
     ) -> None:
-        self._source, self._design, self._example = source, design, example or {}
-        self._names = _design.recorded_names(design)
-        self._chosen = None if window is None else check_window(window)
-        self._take = self._record_chosen(self._chosen) if self._chosen else self._record_beginning()
-        self.window = (self._take.recording.begin, self._take.recording.end)
+        """Without a design, the scene gets a plain one. An example brings its own window."""
+        self._source, self._example = source, example or {}
+        self._remark = (design or {}).get("remark", "")
+        self._names = None if design is None else _design.recorded_names(design)
+        if window is not None:
+            self._asked = check_window(window)
+            self._take = self._record_chosen(self._asked)
+        elif example:
+            self._asked = check_window(example["window"])
+            self._take = self._fitting(*self._asked)
+        else:
+            self._asked, self._take = (0.0, math.inf), self._record_beginning()
+        recording = self._take.recording
+        if recording.end <= recording.begin:
+            raise ValueError(
+                f"{source.title}: nothing is recorded after {recording.last:g} s, so there is nothing to show"
+                + (f" from {recording.begin:g} s on" if recording.begin else " with these settings")
+            )
+        self._design = plain.design(self._take) if design is None else design
+        self.window = (recording.begin, recording.end)
 
     def _record(self, window: Window, rows_max: int, changes: Mapping[str, str] | None = None) -> Take:
-        take = self._source.record(Request(window, rows_max, self._names, changes or {}))
-        if take.recording.end <= take.recording.begin:
-            raise ValueError(
-                f"window begins at {window[0]:g} s, but nothing happens after {take.recording.last:g} s"
-            )
-        return take
+        return self._source.record(Request(window, rows_max, self._names, changes or {}))
 
     def _record_chosen(self, window: Window) -> Take:
-        return self._record(window, ROWS_CHOSEN if math.isfinite(window[1]) else ROWS_RECORDED)
+        take = self._record(window, ROWS_CHOSEN)
+        if take.recording.end < min(window[1], take.recording.last):
+            warn(
+                f"window: the scene ends at {take.recording.end:.6g} s, where it has {ROWS_CHOSEN:,} records"
+            )
+        return take
 
     def _record_beginning(self) -> Take:
         """As much as fits into a page: from the start of the run, or from shortly before its first fault."""
@@ -88,18 +112,18 @@ class Scene:
         faults, span = take.recording.tables["faults"]["time"], take.recording.end
         if span < take.recording.last and len(faults) and 0.4 * span < faults[0] < take.recording.last:
             lead = span / 5
-            while (take := self._fitting(float(faults[0]) - lead)).recording.end < faults[0] + lead:
+            while (take := self._fitting(_before(float(faults[0]), lead))).recording.end < faults[0] + lead:
                 lead /= 4  # the run is busier there
                 if lead < 1e-9:
                     break
         return take
 
-    def _fitting(self, begin: float) -> Take:
-        take = self._record((begin, math.inf), ROWS_RECORDED)
+    def _fitting(self, begin: float, end: float = math.inf) -> Take:
+        take = self._record((begin, end), ROWS_RECORDED)
         for _ in range(3):
             if (size := len(pack(take.recording))) <= PACKED_MAX:
                 break
-            take = self._record((begin, math.inf), max(1, int(0.9 * take.recording.rows * PACKED_MAX / size)))
+            take = self._record((begin, end), max(1, int(0.9 * take.recording.rows * PACKED_MAX / size)))
         return take
 
     def _outcome(self, take: Take) -> JsonObject:
@@ -135,7 +159,7 @@ class Scene:
         return time
 
     def _highlights(self) -> list[float]:
-        """The times of the moments that the design names for a strip, or else of some from all over the window."""
+        """The times of the moments that the design names for a strip, or else of some from all over."""
         moments = self.moments
         named = {m.name: m.time for m in reversed(moments)}
         times = {named[name] for name in self._design.get("strip", []) if name in named}
@@ -177,17 +201,51 @@ class Scene:
 
     def _payload(self) -> JsonObject:
         """All that the player needs to play without Python."""
-        window = self._chosen if self._chosen and math.isfinite(self._chosen[1]) else self.window
+        is_whole = math.isfinite(self._asked[1]) and self.window[1] == min(
+            self._asked[1], self._take.recording.last
+        )
+        window = self._asked if is_whole else self.window
         return page.payload(self._source, self._design, self._example, window) | {
             "recording": pack(self._take.recording),
             "outcome": self._outcome(self._take),
             "names": self._names,
+            "remark": self._remark,
             "rowsMax": ROWS_CHOSEN,
         }
 
-    def to_html(self, path: str | os.PathLike[str]) -> str:
-        """Write a page that plays the scene without Python; returns the path."""
-        return files.write_text(path, [page.document(self._payload())])
+    def _answer(self, changes: Mapping[str, str], window: Window) -> tuple[JsonObject, bytes]:
+        """What a widget gets after a change: the columns, and the recording."""
+        take = self._record(window, ROWS_CHOSEN, changes)
+        return self._outcome(take)["result"], take.recording.raw
+
+    def to_html(self, path: str | os.PathLike[str], *, live: bool | None = None) -> str:
+        """Write a page that plays the scene without Python and without a network; returns the path.
+
+        Parameters
+        ----------
+        live : bool, optional
+            Whether the page also gets the core, so that a click can break things. By default it does if it can.
+            Without the core, the page holds only the recording.
+        """
+        why_not = page.why_no_core(self._source)
+        if live is not None and boolean("live", live) and why_not:
+            raise ValueError(f"live=True: {why_not}")
+        source = self._source
+        simulated = source if isinstance(source, ModelRun) and not why_not and live is not False else None
+        return files.write_text(path, [page.document(self._payload(), simulated)])
+
+    def _repr_html_(self) -> str:
+        return page.block(self._payload())
+
+    def _repr_mimebundle_(self, **_options: object) -> JsonObject:
+        """A widget where a person and a kernel are, so that a click can simulate again."""
+        if not front_end.person() or not self._source.about():
+            return {}
+        try:
+            from distlab._stage.widget import Player
+        except ImportError:
+            return {}
+        return Player(self._payload(), self._answer).bundle()
 
     def __repr__(self) -> str:
         return f"<distlab scene of {self._source.title}, {self.window[0]:g} s to {self.window[1]:g} s>"

@@ -13,7 +13,9 @@ from distlab import _core
 from distlab._base.aliases import Array, JsonObject
 from distlab._inputs import design as _design
 from distlab._inputs import params as _params
+from distlab._inputs import recipe
 from distlab._inputs.distribution import Distribution
+from distlab._inputs.literal import literal
 from distlab._inputs.model import Model
 from distlab._stage.recording import Recording, read
 
@@ -38,16 +40,18 @@ class Take:
     recording: Recording
     params: dict[str, Plain]
     result: dict[str, Plain]
+    ids: Sequence[str] = ()  # names of the actors by their numbers, where users have chosen them
 
 
 class Source(Protocol):
     """Something that can be recorded."""
 
-    title: str
-
     @property
-    def repeats(self) -> bool:
-        """Whether it can be simulated again with changes."""
+    def title(self) -> str:
+        """A few words, such as the name of the model."""
+
+    def about(self) -> JsonObject:
+        """What the player knows of it: the keys seed, rep, faults, call and literals of its Payload."""
 
     def record(self, request: Request) -> Take:
         """Record a window."""
@@ -66,9 +70,17 @@ def plain(value: object) -> Plain:
     return value if value is None or isinstance(value, (int, str)) else str(value)
 
 
+def faults_text(model: Model, row: Array, pool: Sequence[Array]) -> str | None:
+    """A run's plan as text; None if its model takes none."""
+    about = model.fields.get("faults")
+    if about is None or about.type != "table":
+        return None
+    return "" if _params.decode(model, about, row, pool) is None else recipe.table_text(about, row, pool)
+
+
 @dataclass(frozen=True)
 class ModelRun:
-    """One run of a built-in model. `choices` are those that it repeats, and `at` is its (point, rep)."""
+    """One run of a model. `choices` are those that it repeats, and `at` is its (point, rep)."""
 
     model: Model
     row: Array
@@ -83,8 +95,23 @@ class ModelRun:
         return self.model.name
 
     @property
-    def repeats(self) -> bool:
-        return self.choices is None
+    def has_usual_key(self) -> bool:
+        """Whether the seed and the repetition alone give its random numbers."""
+        return self.key == _core.row_keys(self.seed, 1, 1, True, 0, self.at[1]).flat[0]
+
+    def about(self) -> JsonObject:
+        about: JsonObject = {"seed": str(self.seed), "rep": self.at[1]}
+        if self.choices is not None:
+            return about
+        about["faults"] = faults_text(self.model, self.row, self.pool)
+        if not self.has_usual_key:
+            return about
+        changed = _params.changed(self.model, self.row, self.pool, but=["faults"])
+        for table in (f for f in map(self.model.field, changed) if f.type == "table"):
+            changed[table.name] = recipe.table_text(table, self.row, self.pool)
+        rep, first = self.at[1], f'("{self.model.name}", seed={self.seed}'
+        call = [f"dl.sweep{first}", f", reps={rep + 1}).replay(0, {rep})"] if rep else [f"dl.run{first}", ")"]
+        return about | {"call": call, "literals": {name: literal(v, name) for name, v in changed.items()}}
 
     def changed(self, changes: Mapping[str, object]) -> ModelRun:
         """The run with other values of some parameters, and the same random numbers."""
@@ -108,7 +135,46 @@ class ModelRun:
         )  # fmt: skip
         columns = _core.columns(run.model.name, out["metrics"], out["buckets"])
         result = dict(zip(columns.dtype.names or (), map(plain, columns[0].tolist()), strict=True))
-        return Take(read(out["scene"]), run.params(), result)
+        recording = read(out["scene"])
+        if len(recording.tables["actors"]["actor"]) == 0 and (schema := _core.trace_schema(run.model.name)):
+            window = (0.0, request.window[1])  # the model writes its trace by itself, and records nothing
+            out = _core.sweep(
+                run.model.name, run.row.reshape(1), np.array([run.key], np.uint64), pool=run.pool, threads=1,
+                choices=run.choices, wanted=["trace"], trace_window=window,
+            )  # fmt: skip
+            recording = Traced(run.title, out["outputs"]["trace"][0], schema).record(request).recording
+        return Take(recording, run.params(), result)
+
+
+@dataclass(frozen=True)
+class Traced:
+    """A trace, which cannot be simulated again."""
+
+    title: str
+    rows: Array
+    schema: JsonObject
+
+    def about(self) -> JsonObject:
+        return {}
+
+    def record(self, request: Request) -> Take:
+        schema = {k: [tuple(x) if isinstance(x, list) else x for x in v] for k, v in self.schema.items() if v}
+        out = _core.trace_scene(self.rows, schema, (*request.window, request.rows_max, request.names))
+        return Take(read(out["scene"]), {}, {}, self.schema.get("ids", ()))
+
+
+@dataclass(frozen=True)
+class Recorded:
+    """A recording that exists already."""
+
+    title: str
+    take: Take
+
+    def about(self) -> JsonObject:
+        return {}
+
+    def record(self, request: Request) -> Take:
+        return self.take
 
 
 def model_run(model: Model, seed: int, given: Mapping[str, object]) -> ModelRun:

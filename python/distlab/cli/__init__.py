@@ -1,6 +1,6 @@
-"""The command line: `python -m distlab COMMAND`: find, list, describe, run, sweep, solve, whatif,
-gate, fit-scalability, miss-ratios, replay, check, check-schemas, search-schedules, maelstrom, drill, export,
-config, doctor, notebooks, playground, guesses, new-model.
+"""The command line: `python -m distlab COMMAND`: find, list, describe, run, sweep, show, solve,
+whatif, gate, fit-scalability, miss-ratios, replay, check, check-schemas, search-schedules, maelstrom, drill,
+export, config, doctor, notebooks, playground, guesses, new-model.
 
 Names and values are those of the library: `--arrival-rate 90` and `arrival_rate=90` set the same parameter,
 and the flags of `run` and `sweep` are made from the model's descriptor. In `sweep` a parameter may take
@@ -72,6 +72,7 @@ COMMANDS = {
     "describe": "a model: parameters with units, ranges and defaults, metrics, source",
     "run": "one run of a model",
     "sweep": "a model over ranges of its parameters",
+    "show": "a model at work, as a page with a moving picture that you can break",
     "solve": "the value of a parameter at which a model reaches a target",
     "whatif": "a base and changed variants of it: paired differences, asserts, a page",
     "gate": "a readiness checklist whose lines are injected faults with bounds",
@@ -108,6 +109,10 @@ def _dispatch(argv: list[str]) -> int:
         from distlab.cli import run
 
         return run.command(command, rest)
+    if command == "show":
+        from distlab.cli import show
+
+        return show.command(rest)
     if command == "solve":
         from distlab.cli import solve
 

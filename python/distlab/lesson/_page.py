@@ -9,12 +9,12 @@ from __future__ import annotations
 
 import base64
 import html
-import os
 import re
 import string
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from distlab._base.front_end import flag, person, shell  # noqa: F401 - lessons ask this module
 from distlab._pages.markup import escape, page_table, style
 
 if TYPE_CHECKING:
@@ -43,30 +43,6 @@ CSS = style(
     "background:none!important;max-width:none;color:inherit}"
     ".dl abbr{text-decoration:underline dotted;cursor:help}"
 )
-
-
-def flag(name: str) -> bool:
-    """Is this environment variable switched on?"""
-    return os.environ.get(name, "").strip().lower() not in ("", "0", "no", "off", "false")
-
-
-def person() -> bool:
-    """Is somebody there to press a button? Front ends allow questions, executors such as nbclient do not."""
-    if os.environ.get("DISTLAB_LIVE"):
-        return flag("DISTLAB_LIVE")
-    if flag("DISTLAB_FAST") or flag("DISTLAB_BOOK"):
-        return False
-    kernel = getattr(shell(), "kernel", None)
-    return bool(getattr(kernel, "_allow_stdin", False))
-
-
-def shell() -> Any:
-    """The running IPython, or None."""
-    try:
-        from IPython import get_ipython
-    except ImportError:
-        return None
-    return get_ipython()
 
 
 def widgets() -> Any:

@@ -7,6 +7,8 @@
 
 #include "engine/containers/rows.h"
 #include "engine/protocol/cluster/cluster_internal.h"
+#include "engine/protocol/cluster/cluster_scene.h"
+#include "engine/sim/trace_scene.h"
 
 enum { STEP_NS = 1000000 };
 
@@ -19,6 +21,8 @@ typedef struct in_flight {
 typedef struct tracer {
     dlab_cluster *c;
     dlab_buffer *rows;
+    dlab_scene *scene; /* takes the records in place of `rows` */
+    char more[160];    /* further fields of the message that is being sent */
     dlab_memory *memory;
     dlab_error *err;
     int64_t time;
@@ -32,6 +36,10 @@ static int put(tracer *t, dlab_record r)
 {
     dlab_trace_row row;
     r.time = t->time;
+    if (t->scene != NULL) {
+        dlab_scene_of_trace_record(t->scene, t->c->core->schema, &r, t->c->nodes, t->more);
+        return DLAB_OK;
+    }
     dlab_record_to_row(&r, &row);
     return dlab_buffer_push(t->rows, t->memory, &row, 1, t->err);
 }
@@ -40,6 +48,12 @@ static int trace_message(tracer *t, unsigned type, uint64_t name, uint32_t id)
 {
     const dlab_message *m = dlab_cluster_message(t->c, name & DLAB_CHOICE_WHAT_MASK);
     const bool at_receiver = type == DLAB_TRACE_DELIVER;
+    t->more[0] = '\0';
+    if (t->scene != NULL && t->c->core->describe != NULL) {
+        dlab_message whole = *m;
+        whole.body = m + 1;
+        t->c->core->describe(t->c->core, &whole, t->more, sizeof t->more);
+    }
     return put(t, (dlab_record){ .type = (uint16_t)type,
                                  .label = m->kind,
                                  .node = at_receiver ? m->to : m->from,
@@ -113,6 +127,18 @@ static int trace_lane(tracer *t, uint32_t node, uint32_t number)
     return put(t, r);
 }
 
+static int show_node(tracer *t, uint32_t node, uint32_t number)
+{
+    const dlab_core *core = t->c->core;
+    if (t->scene == NULL || core->show == NULL || incarnation_at(t->c, number)->down != 0) return DLAB_OK;
+    workspace *b = dlab_cluster_take_workspace(t->c);
+    if (b == NULL) return dlab_fail(t->err, DLAB_ENOMEM, "no memory for a scene");
+    dlab_cluster_load(t->c, b, number);
+    core->show(core, &(dlab_shown){ .scene = t->scene, .time = t->time, .node = node, .state = b->bytes });
+    atomic_flag_clear(&b->busy);
+    return DLAB_OK;
+}
+
 /* Record what a node did with this input. A step with coins is not memoized, so it is run again. */
 static int trace_effect(tracer *t, uint32_t node, uint32_t before, uint32_t after, dlab_choice input)
 {
@@ -125,7 +151,7 @@ static int trace_effect(tracer *t, uint32_t node, uint32_t before, uint32_t afte
         if (number == 0) return dlab_fail(t->err, DLAB_ENOMEM, "no memory for a trace");
     }
     const effect *d = dlab_store_at(&t->c->store, (uint32_t)number);
-    if (trace_lane(t, node, after) || trace_sends(t, d)) return DLAB_ENOMEM;
+    if (trace_lane(t, node, after) || show_node(t, node, after) || trace_sends(t, d)) return DLAB_ENOMEM;
     return trace_outputs(t, node, d);
 }
 
@@ -224,19 +250,33 @@ static int trace_schedule(tracer *t, unsigned char *state, const dlab_choice *sc
     return DLAB_OK;
 }
 
+static int trace_all(tracer *t, const dlab_choice *schedule, size_t count)
+{
+    const dlab_machine *m = &t->c->machine;
+    unsigned char *state = dlab_memory_zeroed(t->memory, m->size, t->err);
+    int code = state == NULL ? DLAB_ENOMEM : DLAB_OK;
+    if (code == DLAB_OK) {
+        m->init(m, state);
+        code = trace_start(t);
+    }
+    if (code == DLAB_OK) code = trace_schedule(t, state, schedule, count);
+    for (size_t k = 0; t->scene != NULL && k < t->in_flight.count; k++)
+        dlab_scene_receive(t->scene, 2 * (t->time + STEP_NS), t->in_flight.rows[k].id, DLAB_ARRIVED);
+    dlab_rows_free(&t->in_flight, t->memory);
+    dlab_memory_free(t->memory, state, m->size);
+    return code;
+}
+
 int dlab_cluster_trace(dlab_cluster *c, const dlab_choice *schedule, size_t count, dlab_buffer *rows,
                        dlab_memory *memory, dlab_error *err)
 {
-    tracer t = { .c = c, .rows = rows, .memory = memory, .err = err };
     rows->row_size = sizeof(dlab_trace_row);
-    unsigned char *state = dlab_memory_zeroed(memory, c->machine.size, err);
-    int code = state == NULL ? DLAB_ENOMEM : DLAB_OK;
-    if (code == DLAB_OK) {
-        c->machine.init(&c->machine, state);
-        code = trace_start(&t);
-    }
-    if (code == DLAB_OK) code = trace_schedule(&t, state, schedule, count);
-    dlab_rows_free(&t.in_flight, memory);
-    dlab_memory_free(memory, state, c->machine.size);
-    return code;
+    return trace_all(&(tracer){ .c = c, .rows = rows, .memory = memory, .err = err }, schedule, count);
+}
+
+int dlab_cluster_scene(dlab_cluster *c, const dlab_choice *schedule, size_t count, dlab_scene *scene,
+                       dlab_error *err)
+{
+    dlab_memory memory = { .budget = 0 };
+    return trace_all(&(tracer){ .c = c, .scene = scene, .memory = &memory, .err = err }, schedule, count);
 }

@@ -211,6 +211,8 @@ int dlab_hosted_charge(dlab_hosted *h, uint64_t work);
 
 /* The label of a name in a list, or -1 after an error (hosted_trace.c). */
 int dlab_hosted_label_of(dlab_hosted *h, int list, const char *name, size_t length);
+/* The hook `relabel` of the core. */
+bool dlab_hosted_relabel(const dlab_core *core, dlab_record *record);
 /* Write the trace of a simulation to its table. */
 int dlab_hosted_emit_trace(dlab_hosted *h);
 

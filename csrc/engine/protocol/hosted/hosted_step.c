@@ -259,5 +259,6 @@ dlab_core dlab_hosted_core(dlab_hosted *h)
                         .step = step,
                         .role = role,
                         .lane = lane,
-                        .leader = leader };
+                        .leader = leader,
+                        .relabel = dlab_hosted_relabel };
 }

@@ -79,6 +79,15 @@ static bool label_row(dlab_hosted *h, dlab_trace_row *row, unsigned used)
     }
 }
 
+bool dlab_hosted_relabel(const dlab_core *core, dlab_record *record)
+{
+    dlab_hosted *h = (dlab_hosted *)(uintptr_t)core->config;
+    dlab_trace_row row;
+    dlab_record_to_row(record, &row);
+    const bool is_lane = row.type == DLAB_TRACE_STATE && row.node < h->servers;
+    return is_lane || (label_row(h, &row, 0) && dlab_record_from_row(&row, record, NULL) == DLAB_OK);
+}
+
 static int label_rows(dlab_hosted *h, dlab_trace_row *rows, size_t *count)
 {
     const int64_t services = h->servers + h->clients;
@@ -100,7 +109,7 @@ int dlab_hosted_emit_trace(dlab_hosted *h)
 {
     dlab_ctx *ctx = h->run->ctx;
     dlab_trace *trace = &h->run->trial.world.trace;
-    if (!dlab_tracing(trace)) return DLAB_OK;
+    if (!dlab_tracing(trace) || !dlab_wants(ctx, TABLE_TRACE)) return DLAB_OK;
     const uint32_t starts = trace->written > trace->capacity ? h->core.nodes : 0;
     size_t count = starts + dlab_trace_count(trace);
     dlab_trace_row *rows = dlab_alloc(ctx, count, sizeof *rows);

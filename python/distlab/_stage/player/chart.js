@@ -29,11 +29,12 @@ const DASHES = ["", "dash-1", "dash-2", "dash-3"];
 const MARKERS = ["dot", "diamond", "triangle", "square"];
 
 /** @type {(scene: Scene, series: Series, actor: Actor | undefined) => Point[]} */
-function pointsOfSamples(scene, { sample, draw = "rate" }, actor) {
-  const { time, value, actor: actors } = scene.tables.samples;
-  const rows = (scene.samples.get(scene.numbers.get(sample ?? "") ?? -1) ?? []).filter(
-    (row) => !actor || actors[row] === actor.number,
-  );
+function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
+  const { time, value, actor: actors } = messages ? scene.tables.messages : scene.tables.samples;
+  const named = messages
+    ? scene.messages.rows
+    : (scene.samples.get(scene.numbers.get(sample ?? "") ?? -1) ?? []);
+  const rows = named.filter((row) => !actor || actors[row] === actor.number);
   if (draw === "dots" || draw === "line")
     return rows
       .filter((_, k) => k % Math.ceil(rows.length / 1200) === 0)
@@ -43,7 +44,7 @@ function pointsOfSamples(scene, { sample, draw = "rate" }, actor) {
   const bins = range(Math.floor((end - begin) / step + 1e-9)).map(() => [0, 0]);
   for (const row of rows) {
     const bin = bins[Math.max(0, Math.ceil((time[row] - begin) / step) - 1)] ?? [0, 0];
-    bin[0] += value[row];
+    bin[0] += messages ? 1 : value[row];
     bin[1]++;
   }
   let total = 0;
@@ -95,13 +96,14 @@ function curvesOf(scene, series) {
   const apart = series.of !== undefined && !series.merge;
   return (apart ? all.slice(0, CURVES_MOST).map((actor) => [actor]) : [all])
     .map((actors, k) => ({
-      points: series.sample
-        ? pointsOfSamples(scene, series, apart ? actors[0] : undefined)
-        : pointsOfLevels(scene, series, actors),
+      points:
+        series.sample || series.messages
+          ? pointsOfSamples(scene, series, apart ? actors[0] : undefined)
+          : pointsOfLevels(scene, series, actors),
       say: textOf(series.say, scene.lookup(apart ? actors[0] : undefined, scene.begin)),
       area: series.area,
       tone: toneOf(series.tone ?? k + 1),
-      draw: series.draw ?? (series.sample ? "rate" : "step"),
+      draw: series.draw ?? (series.sample || series.messages ? "rate" : "step"),
     }))
     .filter(({ points, say }) => say && !(series.optional && points.every(([, value]) => !value)));
 }

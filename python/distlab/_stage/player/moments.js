@@ -200,7 +200,13 @@ function triggersOf(run, kinds, rule) {
           : {};
     const actor = run.actors.get((table.actor ?? table.from ?? table.owner)[row]);
     const peer = run.actors.get((table.peer ?? table.to)?.[row]);
-    return { time: timeOf(row), fields: { kind, ...more, ...fields }, actor, peer, flight };
+    return {
+      time: timeOf(row),
+      fields: { kind, text: run.recording.texts[table.text[row]], ...more, ...fields },
+      actor,
+      peer,
+      flight,
+    };
   };
   return { count: rows.length, time: (k) => timeOf(rows[k]), trigger };
 }
@@ -266,8 +272,10 @@ function applyRule(run, kinds, rule, number, moments, problems) {
  * The moments in order of time. Of those at the same time, the first rule's wins, and others may join it.
  * @param {Run} run
  * @param {string[]} problems
+ * @returns {Moment[]}
  */
 export function momentsOf(run, problems) {
+  if (run.design.captions) return run.design.captions.map(([time, say], rule) => ({ time, say, rule }));
   const kinds = new Kinds(run);
   const own = run.design.moments ?? [];
   const rules = [...own, ...COMMON_RULES];

@@ -38,3 +38,16 @@ export async function mount(host, payload, css, { simulate, without, before = ""
   const player = new Player(/** @type {HTMLElement} */ (theme.lastElementChild), session, without);
   return Object.assign(host, { player }).player;
 }
+
+/**
+ * Give a player to each scene in a notebook's outputs that has none yet.
+ * @param {string} css
+ */
+export function mountBlocks(css) {
+  for (const host of document.querySelectorAll("div.distlab-scene")) {
+    const data = host.querySelector("script")?.textContent;
+    const without = "Breaking it by hand needs a running kernel.";
+    if (data && !host.shadowRoot)
+      mount(/** @type {HTMLElement} */ (host), JSON.parse(data), css, { without });
+  }
+}

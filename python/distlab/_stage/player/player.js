@@ -15,6 +15,9 @@ import { formatted, grouped } from "./values.js";
 /** @import {Picture} from "./types.js" */
 
 const SPEEDS = [1, 2, 4, 0.5];
+const KEYS =
+  '<span class="keys"><kbd>Space</kbd> plays. <kbd>←</kbd> <kbd>→</kbd> go from moment to moment, ' +
+  "or in small steps with <kbd>Shift</kbd>.</span>";
 const NARROW = 640; // px
 /** @type {Record<string, string>} */
 const ICONS = {
@@ -87,6 +90,7 @@ export class Player {
   /** @type {number | undefined} the first end of a link that is being chosen */
   firstEnd = undefined;
   asked = 0;
+  touched = false; // the reader has used the player
   /** @type {(() => void) | undefined} called when the session has changed */
   onChange = undefined;
 
@@ -157,6 +161,7 @@ export class Player {
     });
     this.$(".line").addEventListener("pointerdown", (event) => this.scrub(event));
     this.$(".line").addEventListener("pointermove", (event) => this.scrub(event));
+    this.root.addEventListener("pointerdown", () => Object.assign(this, { touched: true }));
     this.root.addEventListener("keydown", (event) => this.press(event));
   }
 
@@ -182,6 +187,7 @@ export class Player {
     else if (key === " " && !target.matches("button, summary")) this.transport.toggle();
     else if (key === "Home" || key === "End") this.transport.seek(key === "Home" ? 0 : Infinity);
     else return;
+    this.touched = true;
     event.preventDefault();
     event.stopPropagation();
   }
@@ -326,22 +332,22 @@ export class Player {
 
   about() {
     const { scene, payload, simulate } = this.session;
-    const { title, seed, rep, slowed, faults } = payload;
-    const [earlier, later] = [scene.begin > 0, scene.end < scene.recording.last];
+    const { title, seed, rep, slowed, faults, remark } = payload;
     const time = (/** @type {number} */ seconds) => scene.timeText(seconds, (scene.end - scene.begin) / 100);
-    const move = (/** @type {boolean} */ can, /** @type {string} */ where) =>
-      can && simulate ? ` <button value="${where}">Show ${where}</button>` : "";
-    return (
-      safe(`One real run of ${title}${seed ? `, seed ${seed}` : ""}${rep ? `, repetition ${rep}` : ""}`) +
-      (earlier || later
-        ? `, from ${time(scene.begin)} to ${time(scene.end)} of ${time(scene.recording.last)}.`
-        : ".") +
-      move(earlier, "earlier") +
-      move(later, "later") +
-      safe(slowed.length > 0 ? ` Slowed for the eye: ${slowed.join("; ")}.` : "") +
-      safe(faults === null ? " It takes no faults by hand." : simulate ? "" : ` ${this.without}`) +
-      ' <span class="keys"><kbd>Space</kbd> plays; <kbd>←</kbd> <kbd>→</kbd> go from moment to moment, or in small steps with <kbd>Shift</kbd>.</span>'
-    );
+    const [earlier, later] = [scene.begin > 0, time(scene.end) !== time(scene.recording.last)];
+    const part = later
+      ? `, from ${time(scene.begin)} to ${time(scene.end)} of ${time(scene.recording.last)}`
+      : earlier
+        ? `, from ${time(scene.begin)} on`
+        : "";
+    const sentences = [
+      seed ? `One real run of ${title}, seed ${seed}${rep ? `, repetition ${rep}` : ""}${part}.` : "",
+      remark,
+      slowed.length > 0 ? `Slowed for the eye: ${slowed.join("; ")}.` : "",
+      !seed ? "" : faults === null ? "It takes no faults by hand." : simulate ? "" : this.without,
+    ];
+    const moves = [earlier ? "earlier" : "", later ? "later" : ""].filter((where) => where && simulate);
+    return `${safe(sentences.filter(Boolean).join(" "))}${each(moves, (where) => ` <button value="${where}">Show ${where}</button>`)}${KEYS}`;
   }
 
   show() {

@@ -20,7 +20,9 @@ import { Scene } from "./scene.js";
  * @property {string | null} faults the run's own plan; null if it takes none
  * @property {string[]} slowed
  * @property {{name: string, usual: string, options: [string, Option][]}[]} controls
- * @property {string} names
+ * @property {string | null} names
+ * @property {string} remark
+ * @property {[string, string]} [call] Python that makes the run, before and after its parameters
  * @property {number} rowsMax
  * @property {string} [seed]
  * @property {number} [rep]
@@ -150,15 +152,12 @@ export class Session {
 
   /** The line of Python that shows the same scene; empty if there is none. */
   python() {
-    const { title, seed, rep, literals } = this.payload;
-    if (!literals) return "";
+    const { call, literals } = this.payload;
+    if (!call) return "";
     const faults = this.faults(this.changes);
     const given = Object.assign({}, literals, ...this.options(this.changes).map((option) => option.literals));
     if (faults) given.faults = JSON.stringify(faults);
-    const all = [`"${title}"`, `seed=${seed}`, ...Object.entries(given).map((pair) => pair.join("="))].join(
-      ", ",
-    );
-    const run = rep ? `dl.sweep(${all}, reps=${rep + 1}).replay(0, ${rep})` : `dl.run(${all})`;
+    const run = [call[0], ...Object.entries(given).map((pair) => pair.join("="))].join(", ") + call[1];
     return `${run}.show(window=(${this.changes.window.map((time) => Number(time.toPrecision(12))).join(", ")}))`;
   }
 }

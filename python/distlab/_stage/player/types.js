@@ -74,6 +74,7 @@
  * @typedef {object} Series
  * @property {Value} say
  * @property {string} [sample]
+ * @property {boolean} [messages] counts all that are sent
  * @property {string} [state]
  * @property {string} [place]
  * @property {string} [of]
@@ -135,6 +136,7 @@
  * @property {Chart[]} [charts]
  * @property {Key[]} [legend]
  * @property {Rule[]} [moments]
+ * @property {[number, string][]} [captions] times and texts that replace all moments
  */
 
 /** @typedef {{x: number, y: number, w: number, h: number}} Box */

@@ -82,6 +82,7 @@ class ClusterSearch(ScheduleSearch):
         self._words, self._ending = [words for _, words in story.steps], story.ending
         for step, words in dict.fromkeys(found["coins"]):
             self._words[step] += f"; {words}"
+        self._times, self._scene = story.times, None
         self._rows, self._schema = story.table(self.broken)
         self._next = [(choice, _readable(words)) for choice, words in self._next]
 
@@ -104,6 +105,9 @@ class ClusterSearch(ScheduleSearch):
             raise ValueError("no schedule fails, so there is nothing to show")
         about = {"parameters": ", ".join(f"{k} {v}" for k, v in self.scope.items())}
         return NodeTrace(self._rows, self._schema, model=self.model, about=about)
+
+    def _captions(self) -> list[tuple[float, str]]:
+        return list(zip(self._times, self._words, strict=True))
 
     def replay(self, **changes: Any) -> ClusterSearch:
         """Run the schedule again, with these arguments of the cluster changed: ``nodes=[Repaired] * 3``.

@@ -11,8 +11,10 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Axes
 from distlab._base.checks import text_table
-from distlab._inputs.choices import Choices
+from distlab._inputs.choices import COIN, Choices
 from distlab._pages.markup import escape
+from distlab._stage.opening import of_schedule
+from distlab._stage.source import Traced
 from distlab._studies.search.coverage import Coverage, listed
 from distlab._studies.search.settings import (
     EVERYTHING,
@@ -27,6 +29,7 @@ from distlab._traces.trace import Trace
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
+    from distlab._stage.scene import Scene
     from distlab._traces.diagram import Diagram
 
 SHOWN = 60  # steps in the summary
@@ -92,7 +95,7 @@ class ScheduleSearch:
         self.collision, self.memory, self.seconds = found["collision"], int(found["bytes"]), seconds
         self.cycle = int(found["cycle"])
         self._steps, self._rows, self._near = found["steps"], found["trace"], found["near"]
-        self._next = found["next"]
+        self._next, self._scene = found["next"], found.get("scene")
         self.schedule = Choices(np.array([choice for choice, _, _ in self._steps], np.uint64))
 
     states: int
@@ -102,6 +105,7 @@ class ScheduleSearch:
     failures: int
     first_failure: int
     found_length: int
+    _scene: bytes | None = None  # the recording of the schedule
     _coverage = Coverage()  # for results that were pickled without one
 
     @property
@@ -150,6 +154,25 @@ class ScheduleSearch:
             return StepTrace([(who, words) for _, who, words in self._steps], self.broken, model=self.target)
         about = {"parameters": ", ".join(f"{k} {v}" for k, v in self.scope.items())}
         return Trace(self._rows, _core.trace_schema(self.model) or {}, model=self.model, about=about)
+
+    def _captions(self) -> list[tuple[float, str]]:
+        """The steps with their times in the trace. In a protocol, a coin belongs to the step before it."""
+        captions: list[tuple[float, str]] = []
+        for choice, _, step in self._steps:
+            words = step if self._rows is None else step.replace(" < ", " gets ", 1)
+            if choice >> 56 == COIN and self._rows is not None and captions:
+                captions[-1] = (captions[-1][0], f"{captions[-1][1]}; {words}")
+            else:
+                captions.append(((len(captions) + 1) / 1000, words))
+        return captions
+
+    def show(self) -> Scene:
+        """The schedule as a moving picture, with a caption for each step."""
+        if not self._steps:
+            raise ValueError("no schedule fails, so there is nothing to show")
+        found = self._scene or Traced(self.target, self.trace.array, self.trace.schema)
+        ending = f"An invariant is violated: {self.broken}." if self.broken else "No invariant is violated."
+        return of_schedule(self.target, self.model, found, self._captions(), ending)
 
     def diagram(self, **options: Any) -> Diagram:
         """The space-time diagram of the schedule; options as in ``Trace.diagram``."""

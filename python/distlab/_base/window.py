@@ -6,7 +6,7 @@ import math
 import numbers
 
 from distlab import _core
-from distlab._base.checks import short
+from distlab._base.checks import boolean, short
 
 
 def seconds(name: str, value: object) -> float:
@@ -29,3 +29,10 @@ def check_window(window: object, name: str = "window") -> tuple[float, float]:
     if not 0 <= begin < end:
         raise ValueError(f"{name} must begin at 0 s or later and end after that, not {short(window)}")
     return begin, end
+
+
+def check_trace(trace: object) -> tuple[bool, tuple[float, float] | None]:
+    """The argument `trace` of a run: whether to keep the trace, and its window if one is chosen."""
+    if isinstance(trace, (tuple, list)):
+        return True, check_window(trace, "trace")
+    return boolean("trace", trace), None

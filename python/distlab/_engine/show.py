@@ -1,0 +1,55 @@
+"""``dl.show``: the example of a model on the stage."""
+
+from __future__ import annotations
+
+import re
+
+from distlab._base.aliases import Duration
+from distlab._base.checks import check_seed, warn
+from distlab._engine import unused
+from distlab._engine.run import check_one, run
+from distlab._inputs.model import Model, find
+from distlab._stage.opening import design_of
+from distlab._stage.scene import Scene
+from distlab._stage.source import model_run
+
+
+def show(
+    model: str | Model, /, *, seed: int | None = None, window: tuple[Duration, Duration | None] | None = None,
+    **params: object,
+) -> Scene:  # fmt: skip
+    """Show a model at work: a small run whose settings were chosen for the eye.
+
+    ``run.show()`` shows a run of your own instead.
+
+    Parameters
+    ----------
+    model : str or Model
+    seed : int, optional
+        Seed of the random numbers; by default that of the example.
+    window : (begin, end), optional
+        The part of the run to show, in seconds or with units; by default that of the example.
+    **params
+        Parameters as for ``dl.run``. They replace those of the example.
+
+    Returns
+    -------
+    Scene
+    """
+    model = find(model)
+    design = design_of(model)
+    example = design["example"] if design else {}
+    params = check_one(model, params, "dl.show")
+    controls = example.get("controls", [])
+    usual = {name: value for c in controls for name, value in c["options"][c["usual"]].items()}
+    given = example.get("set", {}) | usual | params
+    seed = example.get("seed", 1) if seed is None else check_seed(seed)
+    if params:
+        with unused.collected() as sentences:  # the example's own settings may lose their effect in silence
+            run(model, seed=seed, **given)
+        for sentence in (s for s in sentences if params.keys() & set(re.findall(r"[\w.]+", s))):
+            warn(sentence)
+    free = [c for c in controls if not any(params.keys() & set(option) for option in c["options"].values())]
+    slowed = [name for name in example.get("slowed", []) if name not in params]
+    staged = example and example | {"controls": free, "slowed": slowed}
+    return Scene(model_run(model, seed, given), design, window, staged)

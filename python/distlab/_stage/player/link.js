@@ -1,0 +1,67 @@
+/* What a reader has changed in a scene, as the part of an address behind the #. Version 1 is kept for good,
+ * because people have such links. */
+
+/** @import {Changes, Click, Payload} from "./session.js" */
+
+const LINK_VERSION = "1";
+
+/**
+ * As in #v=1&clicks=crash+2+1.2,cut+0+1+1.5&window=0,2&.Protection=none; empty without changes.
+ * @param {Changes} changes
+ * @param {Payload} payload
+ */
+export function toLink({ chosen, clicks, window }, payload) {
+  const words = clicks.map(({ harm, node, peer, time }) =>
+    [harm, node, ...(peer === undefined ? [] : [peer]), time].join(" "),
+  );
+  const parts = [
+    ...(clicks.length > 0 ? [["clicks", words.join(",")]] : []),
+    ...(window.join() === payload.window.join() ? [] : [["window", window.join()]]),
+    ...Object.entries(chosen).map(([name, label]) => [`.${name}`, label]),
+  ];
+  return parts.length > 0
+    ? `#${String(new URLSearchParams([["v", LINK_VERSION], ...parts])).replaceAll("%2C", ",")}`
+    : "";
+}
+
+/** @type {(text: string, payload: Payload) => Click} */
+function clickOf(text, { design }) {
+  const [harm, ...rest] = text.split(" ");
+  const numbers = rest.map(Number);
+  const known = harm === "repair" || Object.hasOwn(design.harms ?? {}, harm);
+  if (
+    !known ||
+    ![2, 3].includes(numbers.length) ||
+    !numbers.every((number) => Number.isFinite(number) && number >= 0)
+  )
+    throw new Error(`“${text}” is no click of this scene.`);
+  return {
+    harm,
+    node: numbers[0],
+    peer: numbers.length > 2 ? numbers[1] : undefined,
+    time: numbers[numbers.length - 1],
+  };
+}
+
+/**
+ * The changes in a link; undefined if it has none. Whatever cannot be used is an error.
+ * @param {string} hash
+ * @param {Payload} payload
+ * @returns {Changes | undefined}
+ */
+export function fromLink(hash, payload) {
+  const given = new URLSearchParams(hash.slice(1));
+  if (!given.has("v")) return undefined;
+  if (given.get("v") !== LINK_VERSION) throw new Error("It was made by a newer version of this page.");
+  /** @type {Changes} */
+  const changes = { chosen: {}, clicks: [], window: payload.window };
+  for (const [name, text] of given) {
+    const control = payload.controls.find((one) => `.${one.name}` === name);
+    const [begin, end] = text.split(",").map(Number);
+    if (name === "clicks") changes.clicks = text.split(",").map((one) => clickOf(one, payload));
+    else if (name === "window" && begin >= 0 && end > begin && end < Infinity) changes.window = [begin, end];
+    else if (control?.options.some(([label]) => label === text)) changes.chosen[control.name] = text;
+    else if (name !== "v") throw new Error(`This scene has no “${name}” of “${text}”.`);
+  }
+  return changes;
+}

@@ -1,0 +1,80 @@
+/* The core as WebAssembly in a worker of the page, which simulates a run again. */
+
+import { inflate, readRecording } from "./recording.js";
+
+/** @import {Payload, Simulator} from "./session.js" */
+/**
+ * What page.py puts into a page that simulates.
+ * @typedef {object} Core
+ * @property {string} wasm gzip in base 64
+ * @property {string} worker the script of the playground's worker
+ * @property {Record<string, string>} set the run's parameters as texts
+ * @property {string[]} columns those that captions use
+ */
+
+const STEPS_MAX = 2e9; // about a minute
+
+/**
+ * The request of page/page.h.
+ * @type {(payload: Payload, core: Core, set: Record<string, string>, window: number[]) => string}
+ */
+const requestOf = ({ title, seed, rep, rowsMax, names }, core, set, window) =>
+  [
+    `model ${title}`,
+    `seed ${seed}`,
+    `first ${rep}`,
+    `steps ${STEPS_MAX}`,
+    `scene ${window.join(" ")} ${rowsMax}`,
+    ...Object.entries({ ...core.set, ...set }).map(([name, text]) => `set ${name} ${text}`),
+    ...core.columns.map((name) => `get ${name}`),
+    ...(names?.split("\n") ?? []).map((name) => `name ${name}`),
+  ].join("\n");
+
+/** @type {(worker: Worker, message: object) => Promise<{error?: string, broken?: boolean, bytes: ArrayBuffer, values: Float64Array}>} */
+const answerOf = (worker, message) =>
+  new Promise((resolve, reject) => {
+    worker.onmessage = ({ data }) => resolve(data);
+    worker.onerror = () => reject(new Error("This browser cannot run the core."));
+    worker.postMessage(message);
+  });
+
+/**
+ * Requests are answered one after the other. A worker that has run out of memory is replaced.
+ * @param {Payload} payload
+ * @param {Core} core
+ * @returns {Simulator}
+ */
+export function workerSimulator(payload, core) {
+  const start = async () => {
+    const worker = new Worker(URL.createObjectURL(new Blob([core.worker], { type: "text/javascript" })));
+    await answerOf(worker, { core: await inflate(core.wasm) });
+    return worker;
+  };
+  let started = start();
+  /** @type {Promise<unknown>} */
+  let previous = Promise.resolve();
+  /** @type {Simulator} */
+  const simulate = async (set, window) => {
+    const worker = await started;
+    const request = new TextEncoder().encode(requestOf(payload, core, set, window));
+    const { error, broken, bytes, values } = await answerOf(worker, {
+      kind: "scene",
+      request,
+      columns: core.columns.length,
+    });
+    if (broken) {
+      worker.terminate();
+      started = start();
+    }
+    if (error) throw new Error(error);
+    return {
+      recording: readRecording(bytes),
+      result: Object.fromEntries(core.columns.map((name, k) => [name, values[4 * k]])),
+    };
+  };
+  return (set, window) => {
+    const answer = previous.then(() => simulate(set, window));
+    previous = answer.catch(() => undefined);
+    return answer;
+  };
+}

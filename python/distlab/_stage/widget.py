@@ -1,0 +1,40 @@
+"""The player as a widget, whose clicks the kernel answers. anywidget serves Jupyter, Colab and VS Code."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping
+
+import anywidget
+import traitlets
+
+from distlab._base.aliases import JsonObject
+from distlab._stage import page
+from distlab._stage.source import Window
+
+VIEW = "application/vnd.jupyter.widget-view+json"
+Answer = Callable[[Mapping[str, str], Window], tuple[JsonObject, bytes]]
+
+
+class Player(anywidget.AnyWidget):
+    """widget.js sends {id, set, window}, and gets {id, result} with the recording, or {id, error}."""
+
+    _esm = page.module()
+    payload = traitlets.Unicode().tag(sync=True)
+
+    def __init__(self, payload: JsonObject, answer: Answer) -> None:
+        super().__init__(payload=json.dumps(payload))
+        self._answer = answer
+        self.on_msg(self._simulate)
+
+    def _simulate(self, _widget: object, request: JsonObject, _buffers: object) -> None:
+        try:
+            result, recording = self._answer(request["set"], (request["window"][0], request["window"][1]))
+        except (Exception, KeyboardInterrupt) as error:  # noqa: BLE001 - the player shows it
+            self.send({"id": request["id"], "error": str(error) or type(error).__name__})
+        else:
+            self.send({"id": request["id"], "result": result}, [recording])
+
+    def bundle(self) -> JsonObject:
+        """The widget for `_repr_mimebundle_`."""
+        return {VIEW: {"version_major": 2, "version_minor": 1, "model_id": self.model_id}}

@@ -1,0 +1,79 @@
+"""`distlab show`: a model's scene as a page, or as a strip of still frames."""
+
+from __future__ import annotations
+
+import os
+import sys
+import webbrowser
+from pathlib import Path
+
+from distlab._base import files
+from distlab._base.checks import pieces
+from distlab._engine.run import run
+from distlab._engine.show import show
+from distlab._inputs.model import Model, find
+from distlab._inputs.recipe import value_of
+from distlab._stage.page import why_no_core
+from distlab.cli import from_file
+from distlab.cli import run as _cli_run
+from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser
+
+
+def _parser(model: Model | None) -> Parser:
+    parser = Parser(
+        prog=f"{PROG} show {model.name if model else 'MODEL'}",
+        usage="%(prog)s [name=value ...] [options]",
+        description="Write a page that plays a run of the model. At a terminal, it opens in the browser.",
+    )
+    parser.add_argument(
+        "pairs", nargs="*", metavar="name=value", help="parameters; they replace the example's"
+    )
+    call = parser.add_argument_group("the call")
+    call.add_argument("--out", metavar="FILE", help="an .html page, or an .svg strip (default MODEL.html)")
+    call.add_argument("--seed", metavar="N", help="root of all randomness (default: that of the example)")
+    call.add_argument("--window", metavar="BEGIN,END", help="the part of the run to show, such as 0,3s")
+    call.add_argument(
+        "--defaults", action="store_true", help="start from the model's defaults, not its example"
+    )
+    if model:
+        _cli_run._model_options(parser, model, "show")
+    return parser
+
+
+def _has_screen() -> bool:
+    return sys.stdout.isatty() and (
+        sys.platform != "linux" or bool({"DISPLAY", "WAYLAND_DISPLAY"} & set(os.environ))
+    )
+
+
+def command(argv: list[str]) -> int:
+    """Write the scene of a model."""
+    if argv[:1] in (["-h"], ["--help"]):
+        _parser(None).print_help()
+        return EXIT_DONE
+    if not argv or argv[0].startswith("-"):
+        raise Mistake(f"show needs the model first, for example: {PROG} show consensus.raft")
+    model = find(argv[0])
+    args = _parser(model).parse_intermixed_args(_cli_run._with_pairs(argv[1:]))
+    out = args.out or f"{model.name}.html"
+    if not out.lower().endswith((".html", ".svg")):
+        raise Mistake(f"--out {out}: expected a name that ends in .html or .svg")
+    files.check_file(out)
+    given, values = from_file.taken(model, _cli_run._given(model, args))
+    values |= {name: value_of(model, name, text) for name, text in given.items()}
+    values |= {} if args.seed is None else {"seed": _cli_run._integer("seed", args.seed)}
+    ends = None if args.window is None else pieces(args.window, ",")
+    if ends is not None and len(ends) != 2:
+        raise Mistake(f"--window {args.window}: expected BEGIN,END, such as 0,3s")
+    window = ends and (ends[0], ends[1])
+    scene = (
+        run(model, **values).show(window) if args.defaults else show(model, window=window or None, **values)
+    )
+    if out.lower().endswith(".svg"):
+        print(f"wrote {scene.strip().save(out)}")
+        return EXIT_DONE
+    why_not = why_no_core(scene._source)
+    print(f"wrote {scene.to_html(out)}" + (f", which only plays the recording: {why_not}" if why_not else ""))
+    if _has_screen():
+        webbrowser.open(Path(out).resolve().as_uri())
+    return EXIT_DONE
