@@ -52,7 +52,7 @@ def _roles(take: Take) -> JsonObject:
     roles: JsonObject = {}
     for role in _kinds(take, "actors"):
         own = ids if take.ids else {"name": f"{literal(role[:1].upper())}{{number}}"}
-        merged = {"name": "clients", "merge": True}
+        merged = own | {"merge": "clients"}
         roles[role] = (
             merged if role == "client" else shared | own | ({"at": "after"} if role == "service" else {})
         )

@@ -224,7 +224,7 @@ class Scene:
         Parameters
         ----------
         live : bool, optional
-            Whether the page also gets the core, so that a click can break things. By default it does if it can.
+            Whether the page also gets the core, so that a click can break things; by default if it can.
             Without the core, the page holds only the recording.
         """
         why_not = page.why_no_core(self._source)

@@ -49,7 +49,9 @@ function membersOf(scene) {
     const { design, role, group } = actor;
     if (design.hidden) continue;
     const merged = Boolean(design.merge);
-    const name = merged ? textOf(design.name, scene.lookup(actor, scene.begin)) || role : actor.name;
+    const name = merged
+      ? textOf(design.merge === true ? design.name : design.merge, scene.lookup(actor, scene.begin)) || role
+      : actor.name;
     const key = merged ? `${role} ${group}` : actor.number;
     const member = members.get(key) ?? { actors: [], name, group, merged };
     member.actors.push(actor);

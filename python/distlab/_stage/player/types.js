@@ -10,7 +10,7 @@
  * @typedef {object} Role
  * @property {Value} [name]
  * @property {"disc" | "box"} [shape]
- * @property {boolean} [merge]
+ * @property {boolean | string} [merge]
  * @property {boolean} [hidden]
  * @property {"ring" | "centre" | "before" | "after"} [at]
  * @property {number} [layer]
