@@ -142,6 +142,7 @@ void dlab_dag_launch(job *j, uint32_t worker, uint32_t task, bool copy)
     j->m->copy_wins.den += copy;
     if (first) count_start(j, s, t, w->start);
     if (!copy) dlab_dag_track_attempt(j, worker);
+    if (j->scene != NULL) dlab_dag_show_launch(j, worker);
 }
 
 static void record(job *j, uint32_t worker, int32_t outcome, double spent)
@@ -174,6 +175,7 @@ static void close_attempt(job *j, uint32_t worker, int32_t outcome)
     const double kept = resumable ? checkpoints_done(j, w) * j->p->checkpoint_interval : 0;
     if (resumable) save_progress(j, w);
     if (j->recording && dlab_wants(j->ctx, TABLE_GANTT)) record(j, worker, outcome, spent);
+    if (j->scene != NULL) dlab_dag_show_close(j, worker, outcome);
     j->now.busy += spent;
     j->now.wasted += outcome == OUTCOME_COMMITTED ? 0 : fmax(0, spent - kept);
     j->now.copies -= w->reason == REASON_COPY;
@@ -204,6 +206,7 @@ static void abandon_attempt(job *j, uint32_t task)
     } else if (t->errors >= j->p->max_attempts) {
         t->settled = true;
         j->stages[t->stage].now.totals.dead_letters++;
+        if (j->scene != NULL) dlab_dag_show_event(j, task, "dead letter");
     } else {
         t->ready = j->scheduler.now;
         dlab_dag_enqueue(j, task);
@@ -214,6 +217,7 @@ void dlab_dag_expire(job *j, uint32_t task)
 {
     job_task *t = task_of(j, task);
     t->expired |= !t->settled;
+    if (j->scene != NULL && !t->settled) dlab_dag_show_event(j, task, "expires");
     abandon_attempt(j, task);
 }
 

@@ -9,6 +9,7 @@
 #include "engine/containers/heap.h"
 #include "engine/containers/index.h"
 #include "engine/containers/rows.h"
+#include "engine/scene/scene.h"
 #include "models/batch/dag/job/job.h"
 
 #define NOBODY UINT32_MAX
@@ -129,6 +130,7 @@ typedef struct job {
     DLAB_TYPED_ROWS(job_task) tasks;
     DLAB_TYPED_ROWS(int64_t) commits; /* their times, in order */
     bool recording;                   /* this job writes the output tables */
+    dlab_scene *scene;                /* NULL unless this job is shown */
     dlab_fault_cursor planned;
     dlab_intervals series;
     series_row row;
@@ -207,5 +209,25 @@ void dlab_dag_dispatch(job *j);
 void dlab_dag_track_attempt(job *j, uint32_t worker);
 /* Add the duration of a finished task to the running median of its stage. */
 void dlab_dag_note_duration(job *j, job_stage *s, int64_t duration);
+
+/* scene.c, called only if the job has a scene */
+
+/* Declare the workers and the stages. */
+void dlab_dag_show_open(job *j);
+/* Record how far each stage is. */
+void dlab_dag_show_progress(job *j);
+/* A task has begun or ceased to wait. */
+void dlab_dag_show_task(job *j, uint32_t task);
+/* An item goes from one stage to another. */
+void dlab_dag_show_sent(job *j, uint32_t from, uint32_t to, uint32_t item);
+/* A worker's attempt has been launched, or is about to be closed. */
+void dlab_dag_show_launch(job *j, uint32_t worker);
+void dlab_dag_show_close(job *j, uint32_t worker, int32_t outcome);
+/* A task has committed for the first time. */
+void dlab_dag_show_commit(job *j, uint32_t task);
+/* Something else happens to a task or its item. */
+void dlab_dag_show_event(job *j, uint32_t task, const char *kind);
+/* The job is done, and the workers were idle for this share of its time. */
+void dlab_dag_show_end(job *j, double idle);
 
 #endif

@@ -55,6 +55,7 @@ static void reset(job *j)
     dlab_step(j->ctx, 1 + (uint64_t)p->workers / 16);
     j->series.end = INT64_MAX;
     if (j->recording) dlab_intervals_open(&j->series, j->ctx, TABLE_SERIES, j->plan->interval, &j->row, 1);
+    if (j->scene != NULL) dlab_dag_show_open(j);
     dlab_cursor_rewind(&j->planned);
     dlab_dag_meet_faults(j);
 }
@@ -81,6 +82,7 @@ static void simulate(job *j)
     dlab_event event;
     for (dlab_dag_advance(j); !j->ctx->err.code && j->now.ended < j->plan->count; dlab_dag_advance(j)) {
         if (dlab_peek(&j->scheduler) > j->scheduler.now) dlab_dag_dispatch(j);
+        if (j->scene != NULL) dlab_dag_show_progress(j);
         if (j->planned.timeline != NULL) dlab_dag_await_fault(j);
         if (j->ctx->err.code || dlab_step(j->ctx, 1 + j->plan->count / 8)) return;
         if (!dlab_next(&j->scheduler, INT64_MAX, &event)) return;
@@ -88,6 +90,8 @@ static void simulate(job *j)
         if (event.kind == EVENT_END) dlab_dag_finish(j, event.node);
         if (event.kind == EVENT_EXPIRY) dlab_dag_expire(j, event.node);
         if (event.kind == EVENT_RESTART) dlab_dag_release(j, event.node);
+        if (event.kind == EVENT_RESTART && j->scene != NULL)
+            dlab_scene_state(j->scene, event.time, event.node, "status=up");
         if (event.kind == EVENT_ARRIVAL) dlab_dag_arrive(j, event.node);
         if (event.kind == EVENT_FAULT) dlab_dag_meet_faults(j);
     }
@@ -163,6 +167,7 @@ static void count_job(job *j)
     add_parts(&m->utilisation, busy, offered);
     add_parts(&m->idle_fraction, offered - busy, offered);
     add_parts(&m->wasted_fraction, fmin(j->now.wasted, busy), busy);
+    if (j->scene != NULL) dlab_dag_show_end(j, offered > 0 ? 1 - busy / offered : 0);
     m->extra_load.den += (double)j->tasks.count;
     if (makespan > 0) {
         add_parts(&m->speedup, work, makespan);
@@ -183,6 +188,7 @@ int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_m
     if (!dlab_cursor_open_plan(&j.planned, &faults, ctx)) open_job(&j);
     for (int64_t k = 0; k < p->jobs && !ctx->err.code; k++) {
         j.recording = k == 0;
+        j.scene = j.recording ? ctx->scene : NULL;
         if (dlab_scheduler_open(&j.scheduler, memory, &ctx->err) == DLAB_OK) {
             reset(&j);
             simulate(&j);

@@ -9,6 +9,7 @@ void dlab_dag_enqueue(job *j, uint32_t task)
     const int64_t key = j->p->order == JOB_LPT ? -dlab_dag_time(j, 0, t->work) : 0;
     t->queued = true;
     dlab_dag_push(j, &j->stages[t->stage].ready, (dlab_heap_entry){ key, j->now.sequence++, task });
+    if (j->scene != NULL) dlab_dag_show_task(j, task);
 }
 
 /* The first slowdown is drawn here, so that runs with and without copies have the same stragglers. */
@@ -55,6 +56,7 @@ static void send(job *j, uint32_t from, uint32_t to, job_item item)
     job_stage *s = &j->stages[to];
     j->stages[from].now.sent[to]++;
     s->now.totals.received++;
+    if (j->scene != NULL) dlab_dag_show_sent(j, from, to, item.number);
     if (s->spec->row.input == JOB_BARRIER) return;
     if (s->now.ended) {
         s->now.totals.tasks++;
@@ -65,6 +67,7 @@ static void send(job *j, uint32_t from, uint32_t to, job_item item)
     if (task == NOBODY) return;
     if (s->spec->row.input == JOB_EACH) dlab_dag_enqueue(j, task);
     else dlab_dag_append(j, &s->now.held[from], task);
+    if (j->scene != NULL) dlab_dag_show_task(j, task);
 }
 
 static uint32_t receiver(job *j, job_stage *s, uint32_t number)
@@ -82,16 +85,19 @@ static uint32_t receiver(job *j, job_stage *s, uint32_t number)
     return lowest(left);
 }
 
-static void pass_on(job *j, uint32_t stage, job_item item)
+static void pass_on(job *j, uint32_t task, job_item item)
 {
+    const uint32_t stage = task_of(j, task)->stage;
     job_stage *s = &j->stages[stage];
     const dlab_dag_row *row = &s->spec->row;
     if (row->pass_fraction < 1 && dlab_rng_unit(&s->routes) >= row->pass_fraction) {
         s->now.totals.filtered++;
+        if (j->scene != NULL) dlab_dag_show_event(j, task, "filtered");
         return;
     }
     if (row->loss > 0 && dlab_rng_unit(&s->routes) < row->loss) {
         s->now.totals.lost++;
+        if (j->scene != NULL) dlab_dag_show_event(j, task, "lost");
         return;
     }
     s->now.totals.passed++;
@@ -119,10 +125,11 @@ void dlab_dag_commit(job *j, uint32_t task)
         s->now.totals.committed++;
         s->now.path = fmax(s->now.path, item.path);
         (void)dlab_rows_push(&j->commits, j->ctx->arena.memory, &j->ctx->err, j->scheduler.now);
+        if (j->scene != NULL) dlab_dag_show_commit(j, task);
     }
     j->now.output += value_of(task);
     if (j->plan->committed != NULL && j->plan->committed(j->plan->data, t->stage, item.number)) return;
-    pass_on(j, t->stage, item);
+    pass_on(j, task, item);
 }
 
 /* An ordered merge: release the item with the lowest number, as long as every input has an item waiting or
@@ -169,6 +176,7 @@ static void cancel_rest(job *j, uint32_t stage)
         if (t->stage != stage || t->settled) continue;
         t->settled = true;
         j->stages[stage].now.totals.cancelled++;
+        if (j->scene != NULL) dlab_dag_show_task(j, k);
         while (t->running != NOBODY) dlab_dag_kill(j, t->running);
     }
 }

@@ -84,6 +84,7 @@ int dlab_shuffle_job_plan(const dlab_shuffle_params *p, const dlab_dag_params *j
     for (int k = 0; k < stages.stages; k++) {
         dlab_dag_stage *stage = &plan->stages[k];
         *stage = dlab_dag_plain_stage(job, UINT64_C(1) << k >> 1);
+        stage->row.name = k == 0 ? (dlab_name){ "map" } : k == 1 ? (dlab_name){ "reduce" } : (dlab_name){ "" };
         stage->sizes = sizes + stages.first[k];
         stage->row.own.tasks = stages.first[k + 1] - stages.first[k];
         stage->row.own.task_time = (dlab_distribution){ .kind = DLAB_DIST_CONSTANT, .p = { 1 } };
