@@ -7,6 +7,7 @@ import { groupRows, upTo } from "./shelf.js";
 import {
   clamp,
   crossData,
+  disc,
   each,
   fit,
   group,
@@ -103,6 +104,24 @@ const BAR_LOOKS = {
   struck: "tinted outlined dashed",
 };
 
+/**
+ * The faults of a lane's owner, behind its bars. They have words where no bar is in the way.
+ * @type {(scene: Scene, view: View, lane: Lane, left: (time: number) => number, y: number, h: number) => string}
+ */
+function drawHarms(scene, view, lane, left, y, h) {
+  const { time, end } = scene.tables.items;
+  const owner = view.owners.find((one) => one?.name === lane.name);
+  return each(owner ? scene.harms(owner).slice(0, SHAPES_MOST) : [], ({ from, to, say }) => {
+    const [x, width] = [left(from), left(to) - left(from)];
+    const free = h > 13 && !lane.bars.some(({ row }) => time[row] < to && end[row] > from);
+    return group(
+      "red",
+      rect("tint outlined dashed", x, y, width, h, 3) +
+        text("tiny bold toned", x + 5, y + h / 2 + 3.5, free && widthOf(say, 10) + 8 < width ? say : ""),
+    );
+  });
+}
+
 /** @type {(scene: Scene, view: View, box: Box) => string} */
 function drawLanes(scene, view, box) {
   const { lanes, more } = lanesOf(scene, view);
@@ -124,7 +143,8 @@ function drawLanes(scene, view, box) {
         x - 8,
         top + h / 2 + 3,
         fit(lane.name, x - 10, h < 16 ? 9.5 : 11),
-      );
+      ) +
+      drawHarms(scene, view, lane, left, top, h - 2);
     for (const bar of lane.bars) {
       const {
         tone,
@@ -141,14 +161,21 @@ function drawLanes(scene, view, box) {
         `${BAR_LOOKS[look] ?? "solid"} ${tone}`,
         `M${px(from)} ${px(y)}h${px(width)}v${px(tall)}h${px(-width)}z`,
       );
-      if (items.fate[bar.row] === 2 && items.end[bar.row] <= scene.end)
-        add("stroke red", crossData(to + 2, y + tall / 2, 3));
-      if (level > 13 && words && widthOf(words, 10) + 4 < width)
+      const lost = items.fate[bar.row] === 2 && items.end[bar.row] <= scene.end;
+      const r = Math.min(7, tall / 2);
+      if (lost)
+        front += group(
+          "red",
+          disc("paper", to - r - 2, y + tall / 2, r) +
+            outline("stroke", crossData(to - r - 2, y + tall / 2, r / 2.2)),
+        );
+      const spare = width - widthOf(words, 10) - (lost ? 2 * r + 2 : 0);
+      if (level > 13 && words && spare > 3)
         front += group(
           tone,
           text(
-            `tiny bold middle ${look === "solid" ? "on" : "toned"}`,
-            from + width / 2,
+            `tiny bold ${look === "solid" ? "on" : "toned"}`,
+            from + Math.min(7, spare / 2),
             y + tall / 2 + 3.5,
             words,
           ),

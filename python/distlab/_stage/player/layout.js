@@ -110,7 +110,8 @@ function stackPanels(scene, views, x, y, w) {
 
 /** @type {(scene: Scene, members: Member[], views: View[], narrow: boolean) => {spots: Spot[], routes: Routes, h: number, half: boolean}} */
 function placeDiagram(scene, members, views, narrow) {
-  const arrangement = scene.design.arrange ?? ARRANGEMENTS[scene.design.kind];
+  const arrangement =
+    textOf(scene.design.arrange, scene.lookup(undefined, scene.begin)) || ARRANGEMENTS[scene.design.kind];
   const shown = arrangement === "none" ? [] : members;
   const links = pairsOf(shown, scene.tables.links);
   const discs =

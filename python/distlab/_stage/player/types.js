@@ -124,7 +124,7 @@
  * @property {string} kind
  * @property {Value} intro
  * @property {string} [noun]
- * @property {"circle" | "layers" | "none"} [arrange]
+ * @property {Value} [arrange]
  * @property {boolean} [flow]
  * @property {boolean} [even]
  * @property {Record<string, string>} [harms]
