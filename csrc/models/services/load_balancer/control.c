@@ -43,6 +43,7 @@ static void readiness_changed(simulation *sim, int32_t i)
 void dlab_load_balancer_probed(simulation *sim, int32_t i, bool passed)
 {
     const bool was = sim->health.hosts[i].unhealthy;
+    if (dlab_recording(sim->ctx) && !passed) dlab_load_balancer_show_event(sim, i, "failed probe");
     dlab_health_probed(&sim->health, i, passed, sim->scheduler.now);
     if (sim->health.hosts[i].unhealthy != was) readiness_changed(sim, i);
 }

@@ -7,6 +7,7 @@
 
 #include "models/services/load_balancer/load_balancer.h"
 #include "engine/containers/pool.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/node_faults.h"
 #include "engine/sim/scheduler_inline.h"
 
@@ -64,6 +65,7 @@ typedef struct job {
     dlab_handle worked, timer;
     int64_t sent, due; /* ns; while the server is paused, `due` is the work that is left */
     bool orphan;
+    uint32_t serial; /* its key in a scene */
 } job;
 
 typedef struct server {
@@ -142,6 +144,7 @@ typedef struct simulation {
 
     bool changed, panic; /* something has changed since the last census; panic mode at that census */
     int64_t census_at, ejections, long_queues;
+    uint32_t serials;
     int64_t picks, covered; /* so far; covered: initial servers that have been picked */
     servers_row *totals;
     load_row load;
@@ -202,5 +205,20 @@ int dlab_load_balancer_open_faults(simulation *sim);
 void dlab_load_balancer_open_control(simulation *sim);
 void dlab_load_balancer_control(simulation *sim, const dlab_event *e);
 void dlab_load_balancer_probed(simulation *sim, int32_t i, bool passed);
+
+/* scene.c: call these only while a scene is recorded. */
+void dlab_load_balancer_show_open(simulation *sim);
+/* Which servers exist and which get traffic. */
+void dlab_load_balancer_show_servers(simulation *sim);
+void dlab_load_balancer_show_connections(simulation *sim, int32_t i);
+void dlab_load_balancer_show_arrival(simulation *sim);
+/* An attempt is about to reach its server; `fails`: a gray failure answers it with an error. */
+void dlab_load_balancer_show_attempt(simulation *sim, const request *r, bool fails);
+/* A job has come to its server, got a worker, or lost its caller. */
+void dlab_load_balancer_show_job(simulation *sim, job *j, bool working);
+void dlab_load_balancer_show_timeout(simulation *sim, job *j);
+void dlab_load_balancer_show_left(simulation *sim, const job *j, bool success);
+void dlab_load_balancer_show_finish(simulation *sim, const request *r, bool success);
+void dlab_load_balancer_show_event(simulation *sim, int32_t i, const char *text);
 
 #endif

@@ -12,8 +12,11 @@ static int32_t pick(simulation *sim, dlab_balancer *b, uint64_t hash, int32_t av
         sim->out->picks_to_cover = (double)sim->picks;
     sim->servers[i].picked = true;
     if (sim->servers[i].phase == STARTING && sim->p->health.health_check != DLAB_HEALTH_NONE &&
-        !sim->health.panic)
+        !sim->health.panic) {
         dlab_break(&sim->out->invariants, READY_BEFORE_TRAFFIC);
+        if (dlab_recording(sim->ctx))
+            dlab_load_balancer_show_event(sim, i, "broken invariant=ready_before_traffic");
+    }
     return i;
 }
 
@@ -23,6 +26,7 @@ static void disconnect(simulation *sim, int32_t number)
     if (c->server == DLAB_NO_HOST) return;
     dlab_balancer_end(&sim->balancers[number % sim->p->balancers], c->server, 0, sim->scheduler.now);
     sim->totals[c->server].connections--;
+    if (dlab_recording(sim->ctx)) dlab_load_balancer_show_connections(sim, c->server);
     c->server = DLAB_NO_HOST;
 }
 
@@ -50,6 +54,7 @@ void dlab_load_balancer_connect(simulation *sim, int32_t number, int32_t avoid)
     sim->connections[number] =
         (connection){ i, sim->servers[i].epoch, isinf(age) ? INT64_MAX : sim->scheduler.now + dlab_ns(age) };
     sim->totals[i].connections++;
+    if (dlab_recording(sim->ctx)) dlab_load_balancer_show_connections(sim, i);
     dlab_balancer_begin(b, i);
     dlab_health_observe(&sim->health, i, accepts(&sim->servers[i]), sim->scheduler.now);
 }
@@ -85,6 +90,7 @@ static void finish(simulation *sim, const request *r, bool success)
 {
     const int64_t now = sim->scheduler.now;
     sim->unanswered--;
+    if (dlab_recording(sim->ctx)) dlab_load_balancer_show_finish(sim, r, success);
     if (dlab_wants(sim->ctx, DLAB_LOAD_BALANCER_EVENTS)) emit_request(sim, r, success);
     sim->load.goodput.num += success;
     sim->out->goodput.num += success && now == measured_now(sim);
@@ -123,6 +129,7 @@ void dlab_load_balancer_attempt(simulation *sim, request r)
     const server *s = &sim->servers[r.server];
     count_attempt(sim, &r);
     const bool fails = s->failing > 0 && works(s) && dlab_rng_unit(&sim->error_rng) < s->failing;
+    if (dlab_recording(sim->ctx)) dlab_load_balancer_show_attempt(sim, &r, fails);
     if (fails || !accepts(s) || !dlab_load_balancer_admit(sim, &r, sim->p->timeout))
         dlab_load_balancer_reply(sim, r, sim->scheduler.now, false);
 }
@@ -149,6 +156,7 @@ void dlab_load_balancer_time_out(simulation *sim, job *j)
 {
     const request r = j->request;
     j->orphan = true;
+    if (dlab_recording(sim->ctx)) dlab_load_balancer_show_timeout(sim, j);
     if (sim->connections != NULL && !r.probe && sim->connections[r.key].server == r.server)
         disconnect(sim, r.key);
     dlab_load_balancer_reply(sim, r, j->sent, false);
@@ -181,6 +189,7 @@ void dlab_load_balancer_arrive(simulation *sim, int64_t work)
         r.balancer = sim->connections != NULL ? r.key % (int32_t)p->balancers
                                               : (int32_t)dlab_rng_below(rng, (uint64_t)p->balancers);
     sim->unanswered++;
+    if (dlab_recording(sim->ctx)) dlab_load_balancer_show_arrival(sim);
     sim->load.offered.num++;
     if (r.arrival >= sim->from) {
         sim->out->queue_tail.num += (double)sim->long_queues;

@@ -100,8 +100,10 @@ static int simulate(simulation *sim)
 {
     while (sim->ctx->err.code == DLAB_OK && !dlab_step(sim->ctx, 1)) {
         if (sim->changed || sim->health.available != sim->load.healthy ||
-            sim->health.ejections != sim->ejections)
+            sim->health.ejections != sim->ejections) {
             census(sim);
+            if (dlab_recording(sim->ctx)) dlab_load_balancer_show_servers(sim);
+        }
         const int64_t pending = dlab_peek_inline(&sim->scheduler);
         const int64_t time = sim->next_arrival < pending ? sim->next_arrival : pending;
         dlab_event e;
@@ -179,6 +181,7 @@ static int open_simulation(simulation *sim)
     sim->proxy_free = dlab_alloc(ctx, (size_t)p->balancers, sizeof *sim->proxy_free);
     if (ctx->err.code) return ctx->err.code;
     for (int32_t i = 0; i < p->servers; i++) sim->servers[i].phase = RUNNING;
+    if (dlab_recording(ctx)) dlab_load_balancer_show_open(sim);
     if (dlab_open_rows(ctx, DLAB_LOAD_BALANCER_SERVERS, sim->totals, slots) ||
         dlab_intervals_open(&sim->intervals, ctx, DLAB_LOAD_BALANCER_LOAD, p->interval, &sim->load, 1) ||
         dlab_intervals_open(&sim->server_intervals, ctx, DLAB_LOAD_BALANCER_SERVER_LOAD, p->interval,

@@ -15,6 +15,7 @@ job *dlab_load_balancer_new_job(simulation *sim, const request *r)
     j->worked = j->timer = (dlab_handle){ 0 };
     j->sent = sim->scheduler.now;
     j->orphan = false;
+    j->serial = 0;
     return j;
 }
 
@@ -55,6 +56,7 @@ static void use_workers(simulation *sim, int32_t i)
         const double factor = s->slow * (sim->scheduler.now < s->warm_at ? sim->p->cold_factor : 1);
         const double time = factor * (double)s->waiting->request.work;
         dlab_load_balancer_add_busy(sim, i, 1);
+        if (dlab_recording(sim->ctx)) dlab_load_balancer_show_job(sim, s->waiting, true);
         work_for(sim, s->waiting, time < (double)DLAB_TIME_MAX ? (int64_t)time : DLAB_TIME_MAX);
     }
 }
@@ -72,6 +74,7 @@ bool dlab_load_balancer_admit(simulation *sim, const request *r, double timeout)
     if (!isinf(timeout)) j->timer = after(sim, dlab_ns(timeout), EVENT_TIMEOUT, r->server, job_payload(j));
     set_length(sim, r->server, sim->lengths[r->server] + 1);
     use_workers(sim, r->server);
+    if (dlab_recording(sim->ctx) && s->waiting != NULL) dlab_load_balancer_show_job(sim, j, false);
     return true;
 }
 
@@ -84,6 +87,7 @@ static void leave(simulation *sim, job *j, bool success)
     *(j->next != NULL ? &j->next->previous : &sim->servers[i].last) = j->previous;
     set_length(sim, i, sim->lengths[i] - 1);
     cancel(sim, j->timer);
+    if (dlab_recording(sim->ctx)) dlab_load_balancer_show_left(sim, j, success);
     const request r = dlab_load_balancer_free_job(sim, j);
     if (awaited) dlab_load_balancer_reply(sim, r, sent, success);
 }

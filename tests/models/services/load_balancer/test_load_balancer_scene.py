@@ -1,0 +1,42 @@
+"""The scene of the load balancer against the run's tables of requests and of the servers' load."""
+
+from collections import Counter
+
+import pytest
+
+from staging import variations
+
+NAME, FIRST_SERVER = "services.load_balancer", 3
+
+
+def jobs_at(staged, actor, time):
+    return len(staged.held("queue", actor, time)) + len(staged.held("workers", actor, time))
+
+
+def test_queues_and_answers_are_those_of_the_tables():
+    compared = 0
+    for staged in variations(NAME, 4, fixed={"interval": 3.7}):
+        tables = staged.run(keep=["server_load", "events"]).tables
+        load, requests = tables["server_load"], tables["events"]
+        for row in load[(load["time"] + 3.7 < min(staged.end, 40)) & (load["server"] < 5)]:
+            actor = FIRST_SERVER + row["server"]
+            assert jobs_at(staged, actor, row["time"] + 3.7 - 1e-8) == row["in_system"], staged
+            compared += row["in_system"] > 0
+        ended = requests[requests["time"] + requests["latency"] < staged.end - 1e-8]
+        shown = [s.value for s in staged.samples if s.name == "latency" and s.time < staged.end - 1e-8]
+        assert sorted(shown) == pytest.approx(sorted(ended["latency"][ended["success"] != 0])), staged
+    assert compared > 30
+
+
+def test_a_server_that_is_called_idle_has_no_job_and_a_removed_one_gets_none():
+    compared = Counter()
+    for staged in variations(NAME, 3, fixed={"layer": "l7"}):
+        for event in [e for e in staged.events if e.kind == "queues"][:10]:
+            assert jobs_at(staged, event.peer, event.time) == 0, staged
+            compared["idle"] += 1
+        removals = [r for r in staged.states if r.name == "listed" and not r.value]
+        for row in (r for r in removals if r.actor >= FIRST_SERVER):
+            for message in (m for m in staged.messages if m.target == row.actor and m.time > row.time):
+                assert staged.state(row.actor, "listed", message.time) == 1, staged
+                compared["listed"] += 1
+    assert compared["idle"] > 5 and compared["listed"] > 5
