@@ -135,11 +135,7 @@ function drawBox({ scene, time, focus }, spot, { status, harm, label, tone, look
     size,
     actors: [actor],
   } = spot;
-  const [x, y, corner] = [
-    spot.x - w / 2,
-    spot.y - h / 2,
-    size === "full" && w > 90 ? 14 : size === "tile" ? 4 : 9,
-  ];
+  const [x, y, corner] = [spot.x - w / 2, spot.y - h / 2, size === "full" && w > 90 ? 14 : h < 20 ? 4 : 9];
   const marked = !harm && look !== "plain";
   const frame =
     (focus === actor ? rect("halo", x - 3.5, y - 3.5, w + 7, h + 7, corner + 3) : "") +
@@ -164,6 +160,18 @@ function drawBox({ scene, time, focus }, spot, { status, harm, label, tone, look
     );
   if (size === "compact") {
     const free = spot.panels.length > 0 ? spot.panels[0].box.x - x - 11 : w - 16;
+    const after = widthOf(spot.name, 9.5) + 6;
+    if (h < 20)
+      return (
+        frame +
+        text("tiny bold", x + 9, y + 12, fit(spot.name, free, 9.5)) +
+        text(
+          `tiny ${noteStyle}`,
+          x + 9 + after,
+          y + 12,
+          free > after + 20 ? fit(note, free - after, 9.5) : "",
+        )
+      );
     return (
       frame +
       text("small bold", x + 9, y + (note ? 15 : 22), fit(spot.name, free, 11.5)) +
@@ -207,7 +215,7 @@ export function drawActor(frame, spot) {
   if (is.status === "absent")
     return spot.r
       ? disc("absent", spot.x, spot.y, spot.r)
-      : rect("absent", spot.x - spot.w / 2, spot.y - spot.h / 2, spot.w, spot.h, 9);
+      : rect("absent", spot.x - spot.w / 2, spot.y - spot.h / 2, spot.w, spot.h, spot.h < 20 ? 4 : 9);
   return (!spot.r ? drawBox : spot.r < 11 ? drawDot : drawDisc)(frame, spot, is);
 }
 

@@ -15,16 +15,18 @@ import { textOf } from "./values.js";
 const ACROSS_MOST = 6; // with more layers, they go downwards
 const FULL_MOST = 4; // with more boxes in a layer, they are compact
 const COMPACT_MOST = 12; // with more, they are tiles
+const STRIPS_MOST = 24; // or thin strips, up to this many, where layers go from left to right
 const TILE = 22;
 
 /**
- * Members by layer: the one of their role, or else one after their furthest caller.
+ * Members by layer: the one of their role or their field `layer`, or else one after their furthest caller.
  * @param {Member[]} members
  * @param {[number, number][]} links by numbers of members
  */
 function layersOf(members, links) {
-  const depth = members.map(({ actors }) => actors[0].design.layer ?? 0);
-  const free = links.filter(([, to]) => members[to].actors[0].design.layer === undefined);
+  const given = members.map(({ actors }) => actors[0].design.layer ?? actors[0].fields.layer);
+  const depth = given.map((layer) => Number(layer ?? 0));
+  const free = links.filter(([, to]) => given[to] === undefined);
   for (let round = 0, changed = true; changed && round < Math.min(members.length, 64); round++) {
     changed = false;
     for (const [from, to] of free) {
@@ -101,9 +103,9 @@ function stackInside(scene, views, top, width) {
 
 /**
  * The packs and gauges of a compact box, in one line after its name and without words.
- * @type {(scene: Scene, views: View[], width: number) => Panel[]}
+ * @type {(scene: Scene, views: View[], width: number, height: number) => Panel[]}
  */
-function lineInside(scene, views, width) {
+function lineInside(scene, views, width, height) {
   const fitting = views.filter(({ design }) => design.form === "pack" || design.form === "gauge");
   const start = Math.min(96, 0.42 * width);
   const needs = fitting.map((view) =>
@@ -112,15 +114,35 @@ function lineInside(scene, views, width) {
   const unit = (width - start - 8 * fitting.length) / needs.reduce((sum, need) => sum + need, 0);
   return (width < 130 ? [] : fitting).map((view, k) => {
     const x = start + 8 * k + unit * needs.slice(0, k).reduce((sum, need) => sum + need, 0);
+    const w = unit * needs[k];
+    const pitch = view.design.form === "gauge" ? 10 : w / slotsOf(scene, view);
     const h =
-      view.design.form === "gauge" ? 10 : Math.min(22, Math.max(14, (2.2 * slotsOf(scene, view)) / unit));
-    const box = { x, y: 18 - h / 2, w: unit * needs[k], h };
+      pitch >= 7
+        ? Math.min(pitch, 14, height - 6)
+        : 7 * Math.min(Math.floor((height - 3) / 7), Math.ceil(7 / pitch));
+    const box = { x, y: (height - h) / 2, w, h };
     return {
       view: { ...view, design: { ...view.design, say: undefined, marks: undefined } },
       heading: [],
       box,
       parts: [{ owner: view.owners[0], name: "", box }],
     };
+  });
+}
+
+/**
+ * The packs and gauges of a tile, as thin bars.
+ * @type {(scene: Scene, views: View[]) => Panel[]}
+ */
+function barsInside(scene, views) {
+  const fitting = views.filter(({ design }) => design.form === "pack" || design.form === "gauge").slice(0, 2);
+  return fitting.map((view, k) => {
+    const box = { x: 3, y: 9.5 - 2.5 * fitting.length + 5 * k, w: TILE - 10, h: 4 };
+    const design =
+      view.design.form === "gauge"
+        ? { ...view.design, say: undefined, marks: undefined }
+        : { form: "gauge", value: `{count.${view.name}}`, high: slotsOf(scene, view) };
+    return { view: { ...view, design }, heading: [], box, parts: [{ owner: view.owners[0], name: "", box }] };
   });
 }
 
@@ -142,9 +164,11 @@ function sized(scene, views, layer, width, size, narrow) {
       const peers = view.owners.filter((owner) => owners.some((other) => other === owner));
       return { ...view, owners: [member.actors[0]], peers, key: `${view.key} ${owners[0].number}` };
     });
-    if (size === "tile") return { ...spot, r: 0, w: TILE - 4, h: TILE - 4, size };
+    if (size === "tile")
+      return { ...spot, r: 0, w: TILE - 4, h: TILE - 4, size, panels: barsInside(scene, own) };
+    const h = layer.length > COMPACT_MOST ? 17 : 36;
     if (size === "compact")
-      return { ...spot, r: 0, w: width, h: 36, size, panels: lineInside(scene, own, width) };
+      return { ...spot, r: 0, w: width, h, size, panels: lineInside(scene, own, width, h) };
     const panels = stackInside(scene, own, textHeight(member, width), width);
     const bottom = Math.max(textHeight(member, width) - 6, ...panels.map(({ box }) => box.y + box.h));
     return { ...spot, r: 0, w: width, h: bottom + 12, size, panels };
@@ -155,7 +179,7 @@ function sized(scene, views, layer, width, size, narrow) {
 /** @type {(views: View[], layer: Member[], scene: Scene) => number} the width that a layer would like */
 function wishOf(views, layer, scene) {
   if (layer.every(isDisc)) return layer.length > COMPACT_MOST ? TILE * Math.ceil(layer.length / 14) : 70;
-  if (layer.length > COMPACT_MOST) return TILE * Math.ceil(layer.length / 14);
+  if (layer.length > STRIPS_MOST) return TILE * Math.ceil(layer.length / 14);
   const wishes = layer.map((member) => {
     const inside = viewsInside(views, member);
     const needs = inside.map(({ design }) =>
@@ -169,7 +193,8 @@ function wishOf(views, layer, scene) {
 }
 
 /** @param {Spot} spot its height with its label */
-const tallness = (spot) => spot.h + (spot.r >= 14 ? 40 : spot.size === "full" && !spot.r ? 22 : 5);
+const tallness = (spot) =>
+  spot.h + (spot.r >= 14 ? 40 : spot.size === "full" && !spot.r ? 22 : spot.h < 20 && !spot.r ? 3 : 5);
 
 /** @type {(scene: Scene, views: View[], layers: Member[][], width: number) => Spot[]} */
 function across(scene, views, layers, width) {
@@ -182,7 +207,8 @@ function across(scene, views, layers, width) {
   let x = (width - scale * wanted - gaps * gap) / 2;
   const columns = layers.map((layer, k) => {
     const w = scale * wishes[k];
-    const size = layer.length > COMPACT_MOST ? "tile" : layer.length > FULL_MOST ? "compact" : "full";
+    const most = layer.every(isDisc) ? COMPACT_MOST : STRIPS_MOST;
+    const size = layer.length > most ? "tile" : layer.length > FULL_MOST ? "compact" : "full";
     const spots = sized(scene, views, layer, w, size, false);
     const side = size === "tile" ? Math.ceil(layer.length / 14) : 1;
     const deep = Math.ceil(layer.length / side);

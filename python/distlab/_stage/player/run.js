@@ -139,7 +139,9 @@ export class Run {
    * @param {number} time
    */
   status(actor, time) {
-    const own = String(this.stateOf(this.stateRow(actor.number, "status", time)) ?? "up");
+    const own = String(
+      this.stateOf(this.stateRow(actor.number, "status", time)) ?? actor.fields.status ?? "up",
+    );
     const kinds = this.faultsOn(actor, time).map(({ kind }) => kind);
     if (own === "absent" || own === "down") return own;
     return kinds.includes("crash") ? "down" : kinds.includes("pause") ? "paused" : own;
