@@ -89,6 +89,11 @@ int dlab_sharding_hash_placement_describe(const params *p, dlab_change *c, dlab_
 /* Compute the metrics and tables of one run. */
 int dlab_sharding_hash_placement_run(const params *p, metrics *m, dlab_ctx *ctx);
 
+/* Record the scene: the first keys, which both placements have just looked up, and later the loads. */
+void dlab_sharding_hash_placement_show_keys(const dlab_change *c, const uint64_t *hashes, int count,
+                                            dlab_ctx *ctx);
+void dlab_sharding_hash_placement_show_loads(const dlab_change *c, dlab_ctx *ctx);
+
 /* Set `values` to the closed forms, in the order of theory_columns in model.c. */
 int dlab_sharding_hash_placement_theory(const params *p, double *values, dlab_ctx *ctx);
 

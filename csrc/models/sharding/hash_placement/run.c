@@ -3,6 +3,7 @@
 
 #include <distlab/real.h>
 
+#include "engine/scene/scene.h"
 #include "models/sharding/hash_placement/internal.h"
 
 enum { FAILURES = 64 }; /* random failures tried in a run, one bit each */
@@ -139,7 +140,8 @@ static int place_keys(const params *p, dlab_change *c, metrics *m, dlab_ctx *ctx
     for (int64_t done = 0; done < p->keys; done += BLOCK) {
         const int count = p->keys - done < BLOCK ? (int)(p->keys - done) : BLOCK;
         uint32_t nodes[2][BLOCK];
-        if (tally.classes > 0 && !dlab_change_lists(done, ctx)) {
+        const bool shown = dlab_recording(ctx) && done == 0;
+        if (tally.classes > 0 && !dlab_change_lists(done, ctx) && !shown) {
             uint32_t classes[BLOCK];
             dlab_tally_draw(&tally, &rng, count, classes);
             for (int k = 0; k < count && p->zipf > 0; k++)
@@ -150,6 +152,7 @@ static int place_keys(const params *p, dlab_change *c, metrics *m, dlab_ctx *ctx
             for (int k = 0; k < count; k++) hashes[k] = dlab_rng_u64(&rng);
             look_up(c, hashes, count, 1, nodes, &f);
             add_loads(p, c, done, count, nodes);
+            if (shown) dlab_sharding_hash_placement_show_keys(c, hashes, count, ctx);
             if (dlab_change_list(c, done, hashes, count, ctx)) return ctx->err.code;
         }
         const uint64_t retries = now->retries + later->retries;
@@ -173,6 +176,7 @@ int dlab_sharding_hash_placement_run(const params *p, metrics *m, dlab_ctx *ctx)
     if (c.sides[0].down == NULL || dlab_change_open(&c, BLOCK, ctx) || place_keys(p, &c, m, ctx) ||
         dlab_change_close(&c, &m->change, ctx))
         return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_sharding_hash_placement_show_loads(&c, ctx);
     measure_load(&c.sides[0], m);
     m->copyset_loss =
         p->failure_domain == ZONES_FAIL || isnan(m->change.copysets)
