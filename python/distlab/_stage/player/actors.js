@@ -41,7 +41,7 @@ function appearanceOf(frame, { actors: [actor], merged }) {
   const { design } = actor;
   const get = scene.lookup(actor, time);
   const status = merged ? "up" : scene.status(actor, time);
-  const row = design.timer ? scene.stateRow(actor.number, design.timer, time) : undefined;
+  const row = design.timer ? scene.stateRow(actor.number, textOf(design.timer, get), time) : undefined;
   const [set, due] =
     row === undefined || status === "down"
       ? [Number.NaN, Number.NaN]

@@ -19,7 +19,7 @@
  * @property {Value} [badge] of a disc
  * @property {Value} [tone]
  * @property {Value} [look]
- * @property {string} [timer]
+ * @property {Value} [timer]
  * @property {Value} [island]
  * @property {Value} [band]
  * @property {Value} [figure]
