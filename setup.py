@@ -3,6 +3,7 @@ and the notebooks as package data. Everything else is in pyproject.toml.
 
 Sources that did not change are not compiled again: every object has a list of the headers it read, and a
 change of compiler flags (a sanitizer build, say) makes all of them stale. On Windows the compiler is zig.
+With DISTLAB_PAGE_CORE=1 in the environment, the core is also built for web pages.
 """
 from __future__ import annotations
 
@@ -241,14 +242,40 @@ class BuildExtension(build_ext):
             )
 
 
+def wants_page_core() -> bool:
+    return os.environ.get("DISTLAB_PAGE_CORE", "").lower() not in ("", "0", "no", "off", "false")
+
+
+def build_page_core(package: Path) -> None:
+    """The core as WebAssembly, by `make page-core` with the compiler that pip has installed for this build."""
+    if sys.platform == "win32" or shutil.which("make") is None:
+        raise SystemExit("DISTLAB_PAGE_CORE needs GNU make on Linux or macOS")
+    import ziglang
+
+    zig = Path("build/page/zig")
+    zig.parent.mkdir(parents=True, exist_ok=True)
+    zig.unlink(missing_ok=True)
+    zig.symlink_to(Path(ziglang.__path__[0], "zig"))
+    try:
+        subprocess.run(["make", "-s", "page-core", "PAGE_NEEDS="], check=True)
+    finally:
+        zig.unlink()  # pip removes its target
+    for path in Path("python/distlab/_live").glob("*.wasm.gz"):
+        shutil.copy2(path, package / "_live")
+
+
 class BuildPython(build_py):
-    """Adds the notebooks to the package: `python -m distlab notebooks DIR` copies them out. Also adds the
-    scene.toml of each model."""
+    """Adds the notebooks to the package: `python -m distlab notebooks DIR` copies them out.
+
+    Also adds the scene.toml of each model, and the core for pages if that is wanted.
+    """
 
     def run(self) -> None:
         super().run()
         if getattr(self, "editable_mode", False):
             return  # they are in the tree already
+        if wants_page_core():
+            build_page_core(Path(self.build_lib, "distlab"))
         scenes = Path(self.build_lib, "distlab", "_stage", "scenes")
         shutil.rmtree(scenes, ignore_errors=True)
         scenes.mkdir(parents=True)
@@ -284,6 +311,7 @@ if __name__ == "__main__":
     os.chdir(ROOT)
     setup(
         version=version(),
+        setup_requires=["ziglang>=0.13"] if wants_page_core() else [],
         ext_modules=[extension()],
         cmdclass={"build_ext": BuildExtension, "build_py": BuildPython},
     )

@@ -24,6 +24,7 @@ import quorums
 import recursion
 import scheduler
 import service_graph
+import stage
 import staleness
 import startup
 import sweeps
@@ -40,6 +41,7 @@ BENCHMARKS = {
     "million_rows": sweeps.million_rows,
     "startup": startup.startup,
     "page": page.measure,
+    "stage": stage.measure,
     "closed_forms": closed_forms.closed_forms,
     "mva": mva.measure,
     "scheduler": scheduler.scheduler,

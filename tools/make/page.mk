@@ -6,9 +6,11 @@
 # checker of histories.
 PAGE_CORE  = python/distlab/_live/core.wasm.gz
 PAGE_PARTS = $(patsubst %,python/distlab/_live/core-%.wasm.gz,$(patsubst lab,lab-services drill,$(sort $(basename $(MODELS)))))
-PAGE_DRILL = lab.incident_drill $(filter $(MODELS),$(shell grep -rhoP '"\K[a-z]+\.[a-z_]+' csrc/models/lab/incident_drill/playbooks))
+PAGE_DRILL = lab.incident_drill $(filter $(MODELS),$(shell grep -rhoE '"[a-z]+\.[a-z_]+' csrc/models/lab/incident_drill/playbooks | tr -d '"'))
 page_models = $(if $(filter drill,$1),$(sort $(PAGE_DRILL)),\
                 $(filter-out lab.incident_drill,$(filter $(addsuffix .%,$(subst -, ,$1)),$(MODELS))))
+# What installs the compiler. setup.py brings its own.
+PAGE_NEEDS = $(BIN)/python
 PAGE_CALLS = open sweep scene unused rows rows_at text table
 PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
 PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
@@ -30,7 +32,7 @@ PAGE_FIELDS = $(addprefix build/page/csrc/,models/% components/% engine/sim/% en
 $(filter $(PAGE_FIELDS),$(PAGE_OBJECTS)): PAGE_FLAGS += -include page/without_docs.h
 build/page/csrc/engine/base/memory.o: PAGE_FLAGS += -Dcalloc=page_calloc -Drealloc=page_realloc
 
-build/page/zig: | $(BIN)/python
+build/page/zig: | $(PAGE_NEEDS)
 	$(BIN)/pip install -q --disable-pip-version-check 'ziglang>=0.13'
 	mkdir -p $(@D)
 	ln -sf "$$($(BIN)/python -c 'import ziglang; print(ziglang.__path__[0])')/zig" $@
@@ -47,7 +49,7 @@ $(PAGE_PARTS): python/distlab/_live/core-%.wasm.gz: csrc/app/registry.c $(PAGE_O
 	@$(PAGE_CC) -Ibuild/page/$* $(PAGE_FLAGS) $(PAGE_LINK) $^ -o build/page/$*.wasm
 	gzip -9nc build/page/$*.wasm > $@
 
-$(PAGE_CORE): $(wildcard page/*) $(SOURCES) $(shell find csrc -name '*.h') | $(BIN)/python
+$(PAGE_CORE): $(wildcard page/*) $(SOURCES) $(shell find csrc -name '*.h') | $(PAGE_NEEDS)
 	@$(MAKE) -j$(JOBS) --no-print-directory $(PAGE_PARTS)
 	@$(PAGE_CC) $(PAGE_FLAGS) $(PAGE_LINK) -Wl,--export=page_check csrc/app/registry.c $(PAGE_OBJECTS) -o build/page/core.wasm
 	gzip -9nc build/page/core.wasm > $@

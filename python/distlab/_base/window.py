@@ -6,16 +6,14 @@ import math
 import numbers
 
 from distlab import _core
-from distlab._base.checks import boolean, short
+from distlab._base.checks import boolean, naming, short
 
 
 def seconds(name: str, value: object) -> float:
     """A number of seconds, or text with a unit."""
     if isinstance(value, str):
-        try:
+        with naming(name):
             return float(_core.quantity(value, "s"))
-        except ValueError as error:
-            raise ValueError(f"{name}: {error}") from None
     if isinstance(value, bool) or not isinstance(value, numbers.Real):
         raise TypeError(f'{name} must be a time in seconds or with a unit such as "1.5s", not {short(value)}')
     return float(value)

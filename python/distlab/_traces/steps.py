@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 import numpy as np
@@ -33,6 +34,13 @@ class StepTrace(Trace):
         if broken:
             rows.append((len(steps) * STEP, code["broken"], 0, -1, -1, 0, 0, 0))
         super().__init__(np.array(rows, data.ROW), schema, model=model)
+
+    def as_states(self) -> tuple[np.ndarray, dict[str, object]]:
+        """Rows and a schema in which each step is the state of its process, without that process's name."""
+        rows, code = self.array.copy(), self.names.code
+        rows["type"][rows["type"] == code["note"]] = code["state"]
+        states = [(re.sub(r"^\S+ \d+:? ", "", text), None, None) for text, _, _ in self.schema["notes"]]
+        return rows, self.schema | {"states": states}
 
     def lines(self, events: ArrayLike) -> list[str]:
         """The lines of text of the events at these positions."""

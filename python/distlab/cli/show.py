@@ -58,7 +58,7 @@ def command(argv: list[str]) -> int:
     out = args.out or f"{model.name}.html"
     if not out.lower().endswith((".html", ".svg")):
         raise Mistake(f"--out {out}: expected a name that ends in .html or .svg")
-    files.check_file(out)
+    files.check_folder(out)
     given, values = from_file.taken(model, _cli_run._given(model, args))
     values |= {name: value_of(model, name, text) for name, text in given.items()}
     values |= {} if args.seed is None else {"seed": _cli_run._integer("seed", args.seed)}

@@ -99,6 +99,45 @@ static void close_shop(shop *s)
     }
 #define LASTS(s) .duration = { .kind = DLAB_DIST_CONSTANT, .p = { s } }
 
+#define FOR_GOOD .duration = { .kind = -1 }
+
+static void a_repair_ends_the_faults_of_its_node_and_no_later_one(void **state)
+{
+    (void)state;
+    const dlab_fault_row rows[] = {
+        ROW(.kind = DLAB_FAULT_CRASH, .time = 1, .node = 1, FOR_GOOD),
+        ROW(.kind = DLAB_FAULT_SLOW, .time = 1, .node = 1, .amount = 2, LASTS(5)),
+        ROW(.kind = DLAB_FAULT_CRASH, .time = 1, .node = 2, LASTS(3)),
+        ROW(.kind = DLAB_FAULT_REPAIR, .time = 2, .node = 1, FOR_GOOD),
+    };
+    static shop s;
+    assert_int_equal(open_shop(&s, rows, 4), DLAB_OK);
+    run_until(&s, 100 * SECOND);
+    assert_int_equal(s.lost[1], SECOND);
+    assert_int_equal(s.lost[2], 3 * SECOND);
+    assert_non_null(strstr(s.story, "2: machine 1 slow ends x1"));
+    close_shop(&s);
+
+    /* The process begins again at once, and the end that was planned at first must not cut that fault
+     * short. */
+    const dlab_fault_row again[] = {
+        { .kind = DLAB_FAULT_CRASH,
+          .time = 0,
+          .rate = 1e6,
+          .node = 0,
+          .peer = -1,
+          .members = -1,
+          .message = -1,
+          .amount = INFINITY,
+          LASTS(10) },
+        ROW(.kind = DLAB_FAULT_REPAIR, .time = 4, .node = 0, FOR_GOOD),
+    };
+    assert_int_equal(open_shop(&s, again, 2), DLAB_OK);
+    run_until(&s, 15 * SECOND);
+    assert_int_equal(s.lost[0], 14 * SECOND);
+    close_shop(&s);
+}
+
 static void a_plan_is_carried_out_as_written(void **state)
 {
     (void)state;
@@ -159,6 +198,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_plan_is_carried_out_as_written),
+        cmocka_unit_test(a_repair_ends_the_faults_of_its_node_and_no_later_one),
         cmocka_unit_test(drawn_faults_have_their_availability),
         cmocka_unit_test(a_host_refuses_what_it_does_not_know),
     };

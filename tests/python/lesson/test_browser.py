@@ -20,10 +20,23 @@ import urllib.request
 import warnings
 from pathlib import Path
 
-import nbformat
 import pytest
 
 import distlab as dl
+from jupyter_driving import (
+    SECONDS,
+    css,
+    do,
+    errors,
+    idle,
+    notebook,
+    one,
+    opened,
+    outputs,
+    prompts,
+    saved,
+    until,
+)
 
 ROOT = Path(__file__).resolve().parents[3]
 FLAGS = """--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
@@ -47,9 +60,7 @@ LONG = [
     'print("RIGHT", dl.run("queueing.station", seed=7).latency_mean.hex())',
 ]
 NEWS = {"@jupyterlab/apputils-extension:announcements": True}
-SECONDS = 180  # patience of one step; a step that needs it has failed
 INTERRUPT_MS = 500
-IDLE = '.jp-NotebookPanel-toolbar [data-status="idle"]'
 
 pytestmark = [pytest.mark.browser, pytest.mark.timeout(240)]
 
@@ -80,12 +91,6 @@ def _installed():
         if STRICT:
             pytest.fail(text)
         pytest.skip("optional: " + text)
-
-
-def notebook(path, cells):
-    node = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(c) for c in cells])
-    node.metadata["kernelspec"] = {"name": "python3", "display_name": "Python 3", "language": "python"}
-    nbformat.write(node, path)
 
 
 @pytest.fixture(scope="module")
@@ -159,108 +164,12 @@ def browser():
     driver.quit()
 
 
-def until(what, seconds=SECONDS, text=""):
-    """The first true value of what(); elements may vanish while they are read."""
-    from selenium.common.exceptions import StaleElementReferenceException
-
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        try:
-            found = what()
-            if found:
-                return found
-        except StaleElementReferenceException:
-            pass
-        time.sleep(0.05)
-    pytest.fail(f"nothing after {seconds} s: {text or what}")
-
-
-def do(driver, name, **arguments):
-    """Execute a command of JupyterLab and wait until it has done what it does."""
-    script = (
-        "const done = arguments[2];"
-        "window.jupyterapp.commands.execute(arguments[0], arguments[1])"
-        ".then(() => done(''), error => done(String(error)))"
-    )
-    wrong = driver.execute_async_script(script, name, arguments)
-    assert not wrong, f"{name}: {wrong}"
-
-
-def opened(driver, address, name):
-    """Open a notebook in the place of the one before, and wait until the page is connected to its kernel."""
-    if not driver.current_url.startswith(address):
-        driver.set_script_timeout(SECONDS)
-        driver.get(f"{address}/lab?reset")
-        until(
-            lambda: driver.execute_script("return window.jupyterapp && jupyterapp.restored.then(() => true)")
-        )
-    if css(driver, ".jp-Notebook"):
-        do(driver, "docmanager:save-all")  # or a dialog would ask
-    do(driver, "application:close-all")
-    for session in sessions(address):
-        gone = urllib.request.Request(f"{address}/api/sessions/{session['id']}", method="DELETE")
-        urllib.request.urlopen(gone).close()
-    do(driver, "docmanager:open", path=name)
-    until(lambda: css(driver, ".jp-Notebook .jp-Cell"), text=f"cells of {name}")
-    until(lambda: connected(address, name), text=f"kernel of {name}")
-    until(lambda: css(driver, IDLE), text=f"kernel of {name}")
-
-
-def sessions(address):
-    with urllib.request.urlopen(address + "/api/sessions") as answer:
-        return json.load(answer)
-
-
-def connected(address, name):
-    kernels = [session["kernel"] for session in sessions(address) if session["path"] == name]
-    return any(k["execution_state"] == "idle" and k["connections"] > 0 for k in kernels)
-
-
-def css(driver, selector):
-    return driver.find_elements("css selector", selector)
-
-
-def one(driver, selector):
-    return until(lambda: css(driver, selector), text=selector)[0]
-
-
-def prompts(driver):
-    return driver.execute_script(
-        "return [...document.querySelectorAll('.jp-CodeCell .jp-InputPrompt')].map(p => p.textContent).join()"
-    )
-
-
-def idle(driver):
-    """Has the kernel had nothing to do for a moment?"""
-    for _ in range(3):
-        if "*" in prompts(driver) or not css(driver, IDLE):
-            return False
-        time.sleep(0.1)
-    return True
-
-
 def move(driver, handle, times=1, key="ARROW_RIGHT"):
     from selenium.webdriver.common.keys import Keys
 
     driver.execute_script("arguments[0].scrollIntoView({block: 'center'}); arguments[0].focus()", handle)
     for _ in range(times):
         handle.send_keys(getattr(Keys, key))
-
-
-def saved(driver, path):
-    """Save the notebook and read it from the disk."""
-    do(driver, "docmanager:save")
-    return nbformat.read(path, 4)
-
-
-def outputs(node, kind="output_type"):
-    return [o for cell in node.cells for o in cell.get("outputs", ()) if kind in o]
-
-
-def errors(node):
-    """What went wrong in an executed notebook, in its cells and in its widgets."""
-    bad = [f"{o.ename}: {o.evalue}" for o in outputs(node) if o.output_type == "error"]
-    return bad + [o.text for o in outputs(node) if o.get("name") == "stderr"]
 
 
 def number(driver, metric):
@@ -449,6 +358,25 @@ def test_a_drill_is_played_with_the_mouse(lab, browser, folder):
     click("//button[.='Diagnose and finish']")
     until(lambda: css(browser, ".drill .note.good"), text="the report of a right diagnosis")
     assert not css(browser, ".jp-OutputArea button") and not errors(saved(browser, path))
+
+
+def test_a_click_in_a_scene_is_answered_by_the_kernel(lab, browser, folder):
+    path = folder / "scene.ipynb"
+    notebook(path, ['import distlab as dl\ndl.show("consensus.raft")'])
+    opened(browser, lab, path.name)
+    do(browser, "notebook:run-all-cells")
+    host = one(browser, ".jupyter-widgets .distlab-scene, .jp-OutputArea .distlab-scene")
+    until(lambda: browser.execute_script("return Boolean(arguments[0].player)", host), text="the player")
+
+    def inside(selector):
+        return host.shadow_root.find_element("css selector", selector)
+
+    browser.execute_script("arguments[0].player.transport.seek(1.2)", host)
+    browser.execute_script("arguments[0].click()", inside('.targets [value="0"]'))
+    until(lambda: "earlier events are unchanged" in inside(".note").text, text="the answer")
+    assert "kind=crash, node=0, at=1.2" in inside(".code code").get_attribute("textContent")
+    node = saved(browser, path)
+    assert not errors(node) and "distlab-scene" in outputs(node)[0].data["text/html"]
 
 
 def test_a_checklist_is_printed_on_one_page(browser, tmp_path):

@@ -109,6 +109,9 @@ class ClusterSearch(ScheduleSearch):
     def _captions(self) -> list[tuple[float, str]]:
         return list(zip(self._times, self._words, strict=True))
 
+    def _reason(self) -> str:
+        return self.why
+
     def replay(self, **changes: Any) -> ClusterSearch:
         """Run the schedule again, with these arguments of the cluster changed: ``nodes=[Repaired] * 3``.
 

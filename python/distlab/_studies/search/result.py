@@ -166,12 +166,18 @@ class ScheduleSearch:
                 captions.append(((len(captions) + 1) / 1000, words))
         return captions
 
+    def _reason(self) -> str:
+        return "The last steps repeat without end." if 0 <= self.cycle < len(self._steps) else ""
+
     def show(self) -> Scene:
         """The schedule as a moving picture, with a caption for each step."""
         if not self._steps:
             raise ValueError("no schedule fails, so there is nothing to show")
-        found = self._scene or Traced(self.target, self.trace.array, self.trace.schema)
+        trace = self.trace
+        told = trace.as_states() if isinstance(trace, StepTrace) else (trace.array, trace.schema)
+        found = self._scene or Traced(self.target, *told)
         ending = f"An invariant is violated: {self.broken}." if self.broken else "No invariant is violated."
+        ending = f"{ending} {self._reason()}".strip()
         return of_schedule(self.target, self.model, found, self._captions(), ending)
 
     def diagram(self, **options: Any) -> Diagram:

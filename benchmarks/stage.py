@@ -1,0 +1,110 @@
+"""The stage in Chromium: the time of a frame, the answer to a click, and the size of a recorded page.
+
+A frame is the player's script with the style and layout that it causes, while the scene plays. A click
+lasts from the button to the new picture, with the core in a worker. The storm is the preset retry_storm with
+4100 requests and some 44 000 calls. Each click stands beside the native run that records the same scene.
+"""
+
+import shutil
+import statistics
+from collections.abc import Iterator
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from harness import compared, folder, not_measured, report, show, timed
+
+import distlab as dl
+from distlab._pages import cores
+from distlab._stage import design
+
+if TYPE_CHECKING:
+    from selenium.webdriver import Chrome
+
+CLICKS = 7
+STORM = {"jobs": 4100, "delay": "10ms", "faults": "kind=slow, node=1, amount=4, at=3s, lasts=3s"}
+READY = """
+const wait = () => (document.querySelector("main").dataset.ready ? arguments[0]() : setTimeout(wait, 10));
+wait();
+"""
+FRAMES = """
+const { player } = document.querySelector("main"), { transport, session: { scene } } = player, times = [];
+for (let k = 0; k < 120; k++) {
+  const screen = (scene.clock.length * Math.floor(k / 10)) / 12 + (k % 10) / 60, begun = performance.now();
+  Object.assign(transport, { playing: true, rest: 0, time: scene.clock.time(screen) });
+  player.show();
+  player.root.getBoundingClientRect();
+  times.push(performance.now() - begun);
+}
+transport.seek(scene.begin);
+return times;
+"""
+CLICK = """
+const { player } = document.querySelector("main"), { scene } = player.session, [k, done] = arguments;
+const buttons = player.root.querySelectorAll(".targets button, .named button");
+player.transport.seek(scene.begin + (0.5 - 0.04 * k) * (scene.end - scene.begin));
+const begun = performance.now();
+if (buttons.length === 0) done(null);
+else player.click([Number(buttons[k % buttons.length].value)]).then(() => {
+  player.root.getBoundingClientRect();
+  const took = performance.now() - begun;
+  player.transport.seek(scene.begin);
+  done(took);
+});
+"""
+
+
+def browser() -> "Chrome":
+    """A headless Chromium that downloads nothing."""
+    from selenium import webdriver
+    from selenium.webdriver.chrome.service import Service
+
+    options = webdriver.ChromeOptions()
+    options.binary_location = shutil.which("chromium") or ""
+    for flag in ("headless", "no-sandbox", "window-size=1100,1000", "host-resolver-rules=MAP * ~NOTFOUND"):
+        options.add_argument(f"--{flag}")
+    return webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+
+
+def played(driver: "Chrome", scene: dl.Scene) -> tuple[float, list[float]]:
+    """The mean time of a frame and the times of clicks, in ms."""
+    driver.get("about:blank")
+    driver.get(Path(scene.to_html(Path(folder().name, "scene.html"))).as_uri())
+    driver.execute_async_script(READY)
+    frames = [driver.execute_script(FRAMES) for _ in range(2)][1]
+    clicks = [driver.execute_async_script(CLICK, k) for k in range(CLICKS)]
+    return statistics.mean(frames), [took for took in clicks if took is not None]
+
+
+def examples() -> Iterator[tuple[str, dl.Scene]]:
+    """The example of each model that has one."""
+    return ((name, dl.show(name)) for name in dl.models().names if design.load(name))
+
+
+def measure() -> None:
+    """Print the storm's figures, then the median and the worst of all examples."""
+    if not (cores.available() and shutil.which("chromium") and shutil.which("chromedriver")):
+        not_measured("the stage", "needs chromium, its driver and `make page-core`")
+        return
+    storm = dl.run("services.graph", **dl.preset("retry_storm", **STORM)).show((1, 13))
+    figures: dict[str, dict[str, float]] = {"a frame": {}, "a click": {}, "a recorded page": {}}
+    with browser() as driver:
+        frame, clicks = played(driver, storm)
+        native = [timed(lambda: storm._answer({}, storm.window)) for _ in clicks]
+        show(
+            "a click in the storm / its native recording",
+            compared([c / 1e3 for c in clicks], native),
+            "none",
+            "ms",
+            1e3,
+        )
+        report("a click in the storm", clicks, "<= 150", "ms")
+        report("a frame of the storm", [frame], "<= 8", "ms")
+        for name, scene in examples():
+            figures["a frame"][name], clicks = played(driver, scene)
+            figures["a click"] |= {name: statistics.median(clicks)} if clicks else {}
+            path = Path(scene.to_html(Path(folder().name, "scene.html"), live=False))
+            figures["a recorded page"][name] = path.stat().st_size / 1e3
+    for (title, values), goal, unit in zip(figures.items(), (8, 150, 300), ("ms", "ms", "kB"), strict=True):
+        worst = max(values, key=values.__getitem__)
+        report(f"{title}, {len(values)} examples", list(values.values()), f"<= {goal}", unit)
+        report(f"  the worst: {worst}", [values[worst]], f"<= {goal}", unit)

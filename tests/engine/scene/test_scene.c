@@ -1,0 +1,176 @@
+/* The recording behind a scene: windows, limits, and what lasts. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include <distlab/distlab.h>
+
+#include "engine/containers/text.h"
+#include "engine/scene/recording.h"
+
+#define S(seconds) dlab_ns(seconds)
+
+/* The rows of a table as lines of words. */
+static const char *rows_of(const double *bytes, const char *table, char *text, size_t size)
+{
+    const size_t tables = (size_t)bytes[3];
+    const double *counts = bytes + 4, *widths = counts + tables, *cells = widths + tables, *end = cells;
+    const char *texts[256];
+    dlab_appender to = dlab_appender_of(text, size);
+    for (size_t t = 0; t < tables; t++) end += (size_t)(counts[t] * widths[t]);
+    texts[0] = (const char *)end;
+    size_t t = 0, known = 1;
+    for (; strncmp(texts[t], table, strlen(table)) != 0; t++) {
+        cells += (size_t)(counts[t] * widths[t]);
+        texts[known] = texts[known - 1] + strlen(texts[known - 1]) + 1;
+        known++;
+    }
+    for (size_t row = 0; row < (size_t)counts[t]; row++) {
+        const char *name = texts[t];
+        for (size_t c = 0; c < (size_t)widths[t]; c++) {
+            const double cell = cells[c * (size_t)counts[t] + row];
+            name = strchr(name, ' ') + 1;
+            const bool is_text = name[strcspn(name, " ") - 1] == '*' && cell >= 0;
+            for (; is_text && known <= (size_t)cell; known++)
+                texts[known] = texts[known - 1] + strlen(texts[known - 1]) + 1;
+            if (is_text) dlab_append(&to, "'%s' ", texts[(size_t)cell]);
+            else dlab_append(&to, "%g ", cell);
+        }
+        dlab_append(&to, "| ");
+    }
+    return text;
+}
+
+static dlab_scene *opened(double begin, double end, size_t rows_max, const char *names)
+{
+    dlab_scene *s = dlab_scene_open(&(dlab_scene_request){ begin, end, rows_max, 0, names }, NULL);
+    assert_non_null(s);
+    dlab_scene_actor(s, 0, 0, "server");
+    dlab_scene_actor(s, 7, DLAB_NOBODY, "client name=%s", "a b=c");
+    return s;
+}
+
+static void expect(dlab_scene *s, const char *table, const char *wanted)
+{
+    char text[1000];
+    size_t size;
+    const double *bytes = dlab_scene_finish(s, &size, NULL);
+    assert_non_null(bytes);
+    assert_string_equal(rows_of(bytes, table, text, sizeof text), wanted);
+    dlab_scene_close(s);
+}
+
+static void a_window_has_the_last_state_before_it_and_each_change_within(void **state)
+{
+    (void)state;
+    dlab_scene *s = opened(2, 4, 100, "role\nterm");
+    dlab_scene_state(s, S(0), 0, "role=%s term=%d unwanted=1", "pre candidate", 1);
+    dlab_scene_state(s, S(1), 0, "term=2");
+    dlab_scene_state(s, S(2.5), 0, "term=2");
+    dlab_scene_state(s, S(3), 0, "term=-3");
+    dlab_scene_state(s, S(3), 99, "term=9");
+    dlab_scene_state(s, S(5), 0, "term=4");
+    expect(s, "states", "0 0 'role' 0 'pre candidate' | 1 0 'term' 2 -1 | 3 0 'term' -3 -1 | ");
+}
+
+static void copies_of_a_message_end_in_order_and_one_that_waits_has_arrived(void **state)
+{
+    (void)state;
+    dlab_scene *s = opened(1, 9, 100, NULL);
+    dlab_scene_message(s, (dlab_hop){ 0, 7, S(0), S(0.5), DLAB_ARRIVED }, "early");
+    dlab_scene_send(s, S(0.5), 1, 0, 7, "first");
+    dlab_scene_send(s, S(2), 1, 0, 7, "copy");
+    dlab_scene_send(s, S(2), 2, 7, 0, "never ends");
+    dlab_scene_await(s, S(3), 1);
+    dlab_scene_receive(s, S(4), 1, DLAB_ARRIVED);
+    dlab_scene_receive(s, S(5), 1, DLAB_LOST);
+    dlab_scene_receive(s, S(6), 1, DLAB_LOST);
+    expect(s, "messages", "0.5 3 0 7 'first' 0 | 2 5 0 7 'copy' 1 | ");
+}
+
+static void items_change_and_go_and_pruning_keeps_those_that_were_put(void **state)
+{
+    (void)state;
+    dlab_scene *s = opened(0, 9, 100, NULL);
+    const dlab_place log = DLAB_PLACE("log", 0);
+    for (int k = 1; k <= 3; k++) dlab_scene_put(s, S(k), log, k, "a");
+    dlab_scene_prune(s, S(3), log, DLAB_ITEM_LEFT);
+    dlab_scene_remove_range(s, S(4), log, 3, 100, DLAB_ITEM_LOST);
+    dlab_scene_put(s, S(5), log, 2, "b");
+    dlab_scene_prune(s, S(6), log, DLAB_ITEM_LEFT);
+    expect(
+        s, "items",
+        "1 6 1 'log' 0 1 'a' 1 | 2 5 2 'log' 0 2 'a' 0 | 3 4 3 'log' 0 3 'a' 2 | 5 inf 2 'log' 0 2 'b' 1 | ");
+}
+
+static void a_full_window_ends_early_in_whichever_order_rows_come(void **state)
+{
+    (void)state;
+    dlab_scene *s = opened(0, INFINITY, 3, NULL);
+    for (int k = 0; k < 100; k++) dlab_scene_event(s, S(1 + k * 37 % 100), 0, DLAB_NOBODY, "e");
+    expect(s, "events", "1 0 -1 'e' | 2 0 -1 'e' | 3 0 -1 'e' | ");
+}
+
+static void large_systems_are_counted(void **state)
+{
+    (void)state;
+    dlab_scene *s = opened(1, 2, 10000, NULL);
+    for (uint32_t k = 100; k < 1099; k++) dlab_scene_actor(s, k, k, "server");
+    for (int k = 0; k < 5000; k++) dlab_scene_put(s, 0, DLAB_PLACE("queue", 0), k, "job");
+    expect(s, "omitted", "-1 'server' 744 | 0 'queue' 4400 | ");
+}
+
+static void a_state_out_of_order_is_an_error(void **state)
+{
+    (void)state;
+    dlab_error err = { 0 };
+    size_t size;
+    dlab_scene *s = opened(0, 9, 100, NULL);
+    dlab_scene_value(s, S(2), 0, "lag", 1);
+    dlab_scene_value(s, S(1), 0, "lag", 2);
+    assert_null(dlab_scene_finish(s, &size, &err));
+    assert_non_null(strstr(err.text, "'lag' at 1.000000000 s after 2.000000000 s"));
+    dlab_scene_close(s);
+}
+
+/* Under the sanitizers, this also runs each model's recording code. Every other one runs out of memory. */
+static void each_model_records_within_the_same_budget_of_steps(void **state)
+{
+    (void)state;
+    for (const dlab_model *const *m = dlab_models; *m != NULL; m++) {
+        if ((*m)->exact || strncmp((*m)->name, "lab.", 4) == 0 || strncmp((*m)->name, "check.", 6) == 0)
+            continue;
+        dlab_error err = { 0 };
+        size_t size;
+        const size_t memory_max = (m - dlab_models) % 2 == 0 ? 0 : 120000;
+        dlab_scene *s = dlab_scene_open(&(dlab_scene_request){ 0, INFINITY, 2000, memory_max, NULL }, &err);
+        dlab_study plain = { .model = *m, .seed = 1, .sweep = { .steps_max = 60000 } }, shown = plain;
+        shown.sweep.scene = s;
+        assert_int_equal(dlab_study_run(&shown), dlab_study_run(&plain));
+        assert_string_equal(shown.err.text, plain.err.text);
+        if (dlab_scene_finish(s, &size, &err) == NULL && (memory_max == 0 || err.code != DLAB_ELIMIT))
+            fail_msg("%s: %s", (*m)->name, err.text);
+        dlab_scene_close(s);
+        dlab_study_close(&plain);
+        dlab_study_close(&shown);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_window_has_the_last_state_before_it_and_each_change_within),
+        cmocka_unit_test(copies_of_a_message_end_in_order_and_one_that_waits_has_arrived),
+        cmocka_unit_test(items_change_and_go_and_pruning_keeps_those_that_were_put),
+        cmocka_unit_test(a_full_window_ends_early_in_whichever_order_rows_come),
+        cmocka_unit_test(large_systems_are_counted),
+        cmocka_unit_test(a_state_out_of_order_is_an_error),
+        cmocka_unit_test(each_model_records_within_the_same_budget_of_steps),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,228 @@
+"""Runs, sweeps, clusters and schedules on the stage, as Python sees them."""
+
+import json
+import re
+import sys
+import xml.etree.ElementTree as ET
+from collections import Counter
+
+import numpy as np
+import pytest
+
+import distlab as dl
+from distlab import _core, exercises
+from distlab._stage import script
+from distlab._stage.opening import chosen_repetition
+from distlab._stage.source import Request, Traced
+from distlab.cli import main
+from staging import Staged, example
+
+RAFT = "consensus.raft"
+HOSTILE = '</script><b id="x">{term}&'
+TRACED = [name for name in dl.models().names if _core.trace_schema(name) and not name.startswith("lab.")]
+
+
+def captions(scene):
+    return [moment.caption for moment in scene.moments]
+
+
+def test_the_modules_of_the_player_share_no_top_level_name():
+    texts = [path.read_text(encoding="utf-8") for path in script.FOLDER.glob("*.js")]
+    pattern = re.compile(r"^(?:export )?(?:async )?(?:const|function|class|let) (\w+)", re.MULTILINE)
+    names = Counter(name for text in texts for name in pattern.findall(text))
+    assert len(names) > 100 and [name for name, count in names.items() if count > 1] == []
+
+
+def test_a_long_run_opens_shortly_before_its_first_fault_in_a_small_page(tmp_path):
+    scene = dl.run(RAFT, duration=60, faults="kind=crash, node=leader, at=40s, lasts=1s").show()
+    assert 35 < scene.window[0] < 40 and 41 < scene.window[1] < 60
+    assert [moment.time for moment in scene.moments if moment.name == "harm"] == [40]
+    scene.to_html(tmp_path / "a.html", live=False)
+    assert (tmp_path / "a.html").stat().st_size < 300_000
+
+
+def test_a_window_begins_with_the_state_that_the_whole_run_has_there():
+    given = {"duration": 3, "client_rate": 20, "crash_rate": 0.5}
+    whole, part = Staged(RAFT, 3, given), Staged(RAFT, 3, given, (1.7, 2.2))
+    for time in np.linspace(1.7, 2.2, 9).tolist():
+        for server in range(5):
+            for name in ("state", "term", "last", "status"):
+                assert part.state(server, name, time) == whole.state(server, name, time)
+            logs = [{k: e.term for k, e in one.held("log", server, time).items()} for one in (part, whole)]
+            assert logs[0] == logs[1] != {}
+    assert part.messages == [m for m in whole.messages if m.end >= 1.7 and m.time <= 2.2]
+
+
+def test_the_messages_of_a_scene_are_those_of_the_trace():
+    given = {"duration": 1, "heal_time": 0.3, "loss": 0.1, "duplicate": 0.1, "crash_rate": 1}
+    staged = Staged(RAFT, 2, given)
+    trace = staged.run(trace=True).trace
+    ends = Counter(trace.array["time"][trace.chosen(kinds=["deliver", "drop"])].tolist())
+    assert sum(ends.values()) == len(staged.messages) > 500
+    assert sum(m.fate != "arrived" for m in staged.messages) <= len(trace.chosen(kinds="drop"))
+    waited = (
+        Counter(m.end for m in staged.messages) - ends
+    )  # a busy node takes a message after it has arrived
+    assert sum(waited.values()) < len(staged.messages) / 4
+    told = Traced(RAFT, trace.array, trace.schema).record(Request((0, np.inf), 10**6, None)).recording
+    assert sorted(told.tables["messages"]["end"].tolist()) == sorted(ends.elements())
+
+
+@pytest.mark.parametrize(
+    ("window", "error", "words"),
+    [
+        (3, TypeError, "must be .begin, end."),
+        ((2, 1), ValueError, "end after that"),
+        ((-1, 1), ValueError, "0 s or later"),
+        ((0, float("nan")), ValueError, "end after that"),
+        (("1 apple", 2), KeyError, "window.*apple"),
+        ((100, 200), ValueError, "nothing is recorded after"),
+    ],
+)
+def test_a_wrong_window_is_refused(window, error, words):
+    with pytest.raises(error, match=words):
+        dl.run(RAFT, duration=1).show(window)
+
+
+def test_a_window_with_too_many_records_is_cut_with_a_warning():
+    with pytest.warns(dl.DistlabWarning, match="the scene ends at"):
+        scene = dl.run("services.graph", jobs=150_000).show((0, None))
+    assert scene._take.recording.rows <= 400_000
+
+
+@pytest.mark.parametrize("name", ["queueing.analytic", "check.session"])
+def test_a_model_without_time_says_why_it_has_no_scene(name):
+    with pytest.raises(ValueError, match="has no scene"):
+        dl.show(name)
+
+
+@pytest.mark.parametrize("name", TRACED)
+def test_a_trace_keeps_a_window_of_time(name):
+    run = dl.run(name, **example(name), trace=(0, None))
+    whole = run.trace.array
+    begin, end = np.quantile(whole["time"], [0.3, 0.6]).tolist()
+    again = run.replay(trace=(begin, end))
+    part, start = again.trace.array, run.trace.names.code["start"]
+    inside = whole[(whole["time"] >= begin) & (whole["time"] <= end) | (whole["type"] == start)]
+    assert part.tolist() == inside.tolist() and 0 < len(part) < len(whole)
+    assert again.array.tobytes() == run.array.tobytes()
+
+
+def test_the_first_seconds_of_a_long_trace_can_be_kept():
+    run = dl.run(RAFT)
+    last, first = run.replay(trace=True).trace, run.replay(trace=(0, "3s")).trace
+    assert len(last.chosen(0.001, 3)) == 0 and len(first.chosen(0.001, 3)) > 10_000
+    whole = run.replay(trace=(0, None)).trace.array
+    assert whole[-65_536:].tolist() == last.array[-65_536:].tolist()
+
+
+def test_a_point_of_a_sweep_opens_its_median_or_worst_run():
+    sweep = dl.sweep(RAFT, nodes=[3, 5], reps=5, duration=2, crash_rate=0.3, progress=False)
+    values = sweep.array[1]
+    for how, by, wanted in [
+        ("median", "latency_p99", np.median),
+        ("worst", "latency_p99", np.max),
+        ("worst", "throughput", np.min),
+    ]:
+        scene = sweep.show({"nodes": 5}, how, by=by)
+        assert scene._take.result[by] == wanted(values[by]) and by in scene._payload()["remark"]
+    with pytest.raises(ValueError, match="median"):
+        sweep.show(0, "best")
+
+
+def test_repetitions_without_a_value_are_passed_over():
+    assert chosen_repetition(np.array([np.nan, 3, 1, 2]), "unavailability", "worst")[0] == 1
+    with pytest.raises(ValueError, match="no repetition"):
+        chosen_repetition(np.array([np.nan]), "latency_mean", "median")
+
+
+def test_a_counterexample_has_a_caption_for_each_step_and_ends_with_two_leaders():
+    found = dl.search_schedules(RAFT, bug="vote_not_persisted")
+    scene = found.show()
+    assert len(scene.moments) == len(found.steps) + 1 and "election safety" in captions(scene)[-1]
+    drawn = json.loads(scene._stills.call("drawn", scene.window[1]))
+    assert [actor["badge"] for actor in drawn["actors"] if actor["label"] == "leader"] == ["term 1"] * 2
+    assert len(drawn["items"]) == 2 and drawn["messages"]
+
+
+def test_schedules_in_words_and_of_nodes_in_python_play_too():
+    found = dl.search_schedules("philosophers", processes=2, bug="polite", liveness=True)
+    assert captions(found.show())[:-1] == found.steps
+    drawn = json.loads(found.show()._stills.call("drawn", 0.001))
+    assert "takes the left fork" in [actor["label"] for actor in drawn["actors"]]
+    with pytest.warns(dl.DistlabWarning, match="ignores"):
+        found = dl.search_schedules(
+            exercises.cluster(exercises.broadcast.CASES[2]), **exercises.broadcast.SCOPE
+        )
+    assert captions(found.show())[:-1] == found.steps and found.why in captions(found.show())[-1]
+    with pytest.raises(ValueError, match="no schedule fails"):
+        dl.search_schedules("philosophers", processes=2).show()
+
+
+class Talker(dl.Node):
+    def on_start(self):
+        self.note(HOSTILE)
+        self.send(self.peers[0], HOSTILE)
+
+    def on_message(self, message):
+        pass
+
+
+def test_a_cluster_plays_and_a_click_keeps_its_past():
+    run = exercises.cluster(exercises.raft.CASES[0], duration=1).run(trace=True)
+    scene = run.show()
+    assert any(re.fullmatch(r"n\d is now leader\.", caption) for caption in captions(scene))
+    sent = scene._take.recording.tables["messages"]["time"]
+    assert 0 <= len(run.trace.chosen(kinds=["send", "duplicate"])) - len(sent) < 10
+    changes = {"faults": "kind=crash, node=0, at=0.7, lasts=0.2, by_hand=true"}
+    again = scene._record(scene.window, 10**6, changes).recording.tables["messages"]["time"]
+    assert again[again < 0.7].tolist() == sent[sent < 0.7].tolist() and again.tolist() != sent.tolist()
+
+
+def test_a_users_text_stays_text(tmp_path):
+    graph = dl.run("services.graph", topology=dl.table([{"name": "a-b_c"}]), jobs=50).show()
+    assert ">a-b_c<" in graph.still(graph.window[1]).svg
+    scene = dl.Cluster(nodes=[Talker] * 2, duration=0.1).run().show()
+    assert any(HOSTILE in caption for caption in captions(scene))
+    texts = "".join(ET.fromstring(scene.strip().svg).itertext())
+    assert HOSTILE in texts.replace("\u2060", "")
+    with open(scene.to_html(tmp_path / "a.html"), encoding="utf-8") as page:
+        assert '<b id="x">' not in page.read() + scene._repr_html_()
+
+
+def test_stills_are_whole_files_at_times_and_named_moments(tmp_path):
+    scene = dl.show(RAFT)
+    still = scene.still("harm")
+    assert still.svg == scene.still("800ms").svg != scene.still("harm", dark=True).svg
+    assert "var(" not in still.svg and "crashes" in still.caption
+    assert ET.parse(scene.strip().save(tmp_path / "a.svg")).getroot().tag.endswith("svg")
+    for wrong, error in [(9, ValueError), ("harn", KeyError), (None, TypeError)]:
+        with pytest.raises(error):
+            scene.still(wrong)
+    with pytest.raises(ValueError, match=r"\.svg"):
+        still.save(tmp_path / "a.png")
+
+
+def test_without_the_engine_a_page_is_still_written(monkeypatch, tmp_path):
+    monkeypatch.setitem(sys.modules, "quickjs", None)
+    scene = dl.show(RAFT)
+    assert scene.to_html(tmp_path / "a.html")
+    with pytest.raises(ImportError, match=r"distlab\[notebooks\]"):
+        scene.strip()
+
+
+def test_the_example_names_what_was_slowed_and_warns_only_of_the_users_settings():
+    assert "delay is about 6 ms instead of about 0.5 ms" in dl.show(RAFT)._payload()["slowed"]
+    assert not any(note.startswith("delay") for note in dl.show(RAFT, delay="1ms")._payload()["slowed"])
+    with pytest.warns(dl.DistlabWarning, match="chunk_bytes"):
+        dl.show(RAFT, chunk_bytes=100)
+
+
+def test_the_command_writes_a_page_or_a_strip(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    assert main(["show", RAFT, "nodes=3"]) == 0
+    assert main(["show", RAFT, "--defaults", "--window", "0,300ms", "--out", "a.svg"]) == 0
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["a.svg", f"{RAFT}.html"]
+    for words in (["--out", "a.png"], ["--window", "3"], ["nodez=3"], ["--out", "no/a.html"]):
+        capsys.readouterr()
+        assert main(["show", RAFT, *words]) == 2 and len(capsys.readouterr().err.splitlines()) == 1

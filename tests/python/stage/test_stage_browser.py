@@ -1,0 +1,189 @@
+"""The player in a browser: keys, themes, a phone, clicks in a page's worker, and links."""
+
+import math
+from pathlib import Path
+
+import pytest
+
+import distlab as dl
+from distlab._pages import cores
+from distlab._stage import design as designs
+
+pytestmark = pytest.mark.browser
+RAFT = "consensus.raft"
+PLAYER = "const { player } = document.querySelector('main'), { transport, session } = player;"
+READY = """
+const wait = () => (document.querySelector("main").dataset.ready ? arguments[0]() : setTimeout(wait, 10));
+wait();
+"""
+TABLES = """
+return Object.entries(session.scene.tables).map(([name, table]) =>
+  [name, Object.entries(table).map(([column, cells]) => [column, Array.from(cells, String)])]);
+"""
+CAPTIONS = """
+const hosts = [...document.querySelectorAll(".distlab-scene")];
+const words = (host) => host.shadowRoot.querySelector(".words").textContent;
+const wait = () => (hosts.every((one) => one.player) ? arguments[0](hosts.map(words)) : setTimeout(wait, 10));
+wait();
+"""
+needs_core = pytest.mark.skipif(
+    not cores.available(), reason="optional: no core for pages, see make page-core"
+)
+
+
+class Page:
+    def __init__(self, driver, path, link="", **media):
+        self.driver = driver
+        features = {"prefers-reduced-motion": "reduce", "prefers-color-scheme": "light"}
+        features |= {f"prefers-{name.replace('_', '-')}": value for name, value in media.items()}
+        listed = [{"name": name, "value": value} for name, value in features.items()]
+        driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": listed})
+        driver.get("about:blank")
+        driver.get(Path(path).as_uri() + link)
+        driver.execute_async_script(READY)
+
+    def __call__(self, code, *arguments):
+        return self.driver.execute_script(PLAYER + code, *arguments)
+
+    def one(self, selector):
+        return self.driver.find_element("css selector", "main").shadow_root.find_element(
+            "css selector", selector
+        )
+
+    def click(self, selector):
+        """Click, and wait until the player has simulated."""
+        self("arguments[0].scrollIntoView({block: 'center'})", self.one(selector))
+        self.one(selector).click()
+        wait = (
+            "const wait = () => player.root.matches('.busy') ? setTimeout(wait, 5) : arguments[0](); wait()"
+        )
+        self.driver.execute_async_script(PLAYER + wait)
+
+    def press(self, key):
+        from selenium.webdriver import ActionChains, Keys
+
+        ActionChains(self.driver).send_keys(getattr(Keys, key)).perform()
+
+    def errors(self):
+        return [entry["message"] for entry in self.driver.get_log("browser") if entry["level"] == "SEVERE"]
+
+    def has_recording(self, wanted):
+        def same(a, b):
+            return a == b or (math.isnan(a) and math.isnan(b))
+
+        for name, columns in self(TABLES):
+            for column, cells in columns:
+                pairs = zip(map(float, cells), wanted.tables[name][column].tolist(), strict=True)
+                assert all(same(*pair) for pair in pairs), (name, column)
+        return self("return session.scene.recording.texts") == wanted.texts
+
+
+@pytest.fixture(scope="module")
+def raft():
+    return dl.show(RAFT)
+
+
+def test_a_recorded_page_has_the_recording_and_the_captions_of_python(driver, raft, tmp_path):
+    page = Page(driver, raft.to_html(tmp_path / "a.html", live=False))
+    assert page.has_recording(raft._take.recording)
+    for moment in raft.moments:
+        assert page.one(".words").get_attribute("textContent") == moment.caption
+        assert page.one(".picture").get_attribute("aria-label") == moment.caption
+        page.press("ARROW_RIGHT")
+    assert page.one(".words").get_attribute("aria-live") == "polite"
+    page.press("HOME")
+    assert page("return transport.time") == raft.window[0]
+    page.press("SPACE")
+    assert page("return [transport.playing, transport.moving()]") == [True, 0]  # reduced motion only jumps
+    assert "holds only the recording" in page.one(".about").text and "Slowed" in page.one(".about").text
+    page.click('[value="space-time"] + span')
+    assert page.one(".picture .thread") and not page.errors()
+
+
+def test_it_plays_by_itself_in_dark_colours_and_fits_a_phone(driver, raft, tmp_path):
+    metrics = {"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": True}
+    driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
+    try:
+        page = Page(
+            driver, raft.to_html(tmp_path / "a.html"), reduced_motion="no-preference", color_scheme="dark"
+        )
+        assert page("return [transport.playing, player.narrow]") == [True, True]
+        assert page("return document.documentElement.scrollWidth") == 390
+        assert page.one(".card").value_of_css_property("background-color") == "rgba(25, 28, 35, 1)"
+        assert (
+            page("transport.rest = 0; transport.advance(0.05); return transport.time") > raft.moments[0].time
+        )
+    finally:
+        driver.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
+
+
+def test_time_is_elastic(driver, raft, tmp_path):
+    page = Page(driver, raft.to_html(tmp_path / "a.html", live=False))
+    times = {moment.name: moment.time for moment in raft.moments}
+    screen = [page("return session.scene.clock.screen(arguments[0])", times[n]) for n in ("ask", "elected")]
+    assert times["elected"] - times["ask"] < 0.02 and screen[1] - screen[0] > 1.5
+
+
+def test_a_notebooks_output_plays_without_a_kernel(driver, raft, tmp_path):
+    path = tmp_path / "a.html"
+    path.write_text(f'<meta charset="utf-8">{raft._repr_html_() * 2}', encoding="utf-8")
+    driver.get(path.as_uri())
+    assert driver.execute_async_script(CAPTIONS) == [raft.moments[0].caption] * 2
+
+
+@needs_core
+def test_clicks_break_and_repair_and_the_link_and_the_python_repeat_them(driver, raft, tmp_path):
+    path = raft.to_html(tmp_path / "a.html", live=True)
+    page = Page(driver, path)
+    for time, harm, target, words in [
+        (0.6, "pause", "0", "S0 is paused"),
+        (0.7, "pause", "0", "S0 goes on"),
+        (1.0, "cut", "3 4", "The link between S"),
+        (1.1, "slow", "3", "Messages of S3 now take"),
+        (1.2, "isolate", "0", "S0"),
+        (1.3, "crash", "2", "S2 restarts"),
+    ]:
+        page("transport.seek(arguments[0])", time)
+        page.click(f'[name="harm"][value="{harm}"] + span')
+        page.click(f'.targets [value="{target}"], .targets [value="{target[::-1]}"]')
+        assert "earlier events are unchanged" in page.one(".note").text
+        assert words in page.one(".words").text
+    line = page.one(".code code").get_attribute("textContent")
+    again = eval(line, {"dl": dl})
+    assert line.count("by_hand=true") == 6 and page.has_recording(again._take.recording)
+    shared = Page(driver, path, "#" + driver.current_url.partition("#")[2])
+    assert shared.has_recording(again._take.recording)
+    shared.click(".note button")
+    assert "#" not in driver.current_url and shared.has_recording(raft._take.recording) and not page.errors()
+
+
+@needs_core
+def test_a_link_of_version_1_opens_and_a_wrong_one_is_named(driver, raft, tmp_path):
+    path = raft.to_html(tmp_path / "a.html")
+    page = Page(driver, path, "#v=1&clicks=crash+0+1.2,cut+3+4+1.3&window=1,1.8&.The+leader=is+cut+off")
+    faults = page("return session.scene.faults.map(({kind, time}) => [kind, time])")
+    assert faults == [["isolate", 0.8], ["crash", 1.2], ["partial", 1.3]]
+    for link, words in [
+        ("#v=2", "newer version"),
+        ("#v=1&clicks=<b>+0+1", "“<b> 0 1” is no click"),
+        ("#v=1&clicks=crash+99+1", "could not be simulated"),
+        ("#v=1&window=3,1", "no “window”"),
+    ]:
+        assert words in Page(driver, path, link).one(".note").text
+
+
+@needs_core
+@pytest.mark.parametrize("name", [name for name in dl.models().names if designs.load(name)])
+@pytest.mark.release
+def test_every_example_is_the_same_in_a_page_and_takes_a_click(driver, name, tmp_path):
+    scene = dl.show(name)
+    page = Page(driver, scene.to_html(tmp_path / "a.html"))
+    simulate = (
+        "session.simulate({}, session.payload.window).then(({recording}) => arguments[0](recording.texts))"
+    )
+    assert driver.execute_async_script(PLAYER + simulate) == scene._take.recording.texts
+    if designs.load(name)["harms"]:
+        page("transport.seek(session.scene.begin + 0.3 * (session.scene.end - session.scene.begin))")
+        page.click(".targets button, .named button")
+        assert "earlier events are unchanged" in page.one(".note").text
+    assert not page.errors()

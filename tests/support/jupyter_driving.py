@@ -1,0 +1,113 @@
+"""Notebooks, and what a reader does with them in a JupyterLab that a browser shows."""
+
+import json
+import time
+import urllib.request
+
+import nbformat
+import pytest
+
+SECONDS = 180  # patience of one step; a step that needs it has failed
+IDLE = '.jp-NotebookPanel-toolbar [data-status="idle"]'
+
+
+def notebook(path, cells):
+    node = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(c) for c in cells])
+    node.metadata["kernelspec"] = {"name": "python3", "display_name": "Python 3", "language": "python"}
+    nbformat.write(node, path)
+
+
+def until(what, seconds=SECONDS, text=""):
+    """The first true value of what(); elements may vanish while they are read."""
+    from selenium.common.exceptions import StaleElementReferenceException
+
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        try:
+            found = what()
+            if found:
+                return found
+        except StaleElementReferenceException:
+            pass
+        time.sleep(0.05)
+    pytest.fail(f"nothing after {seconds} s: {text or what}")
+
+
+def do(driver, name, **arguments):
+    """Execute a command of JupyterLab and wait until it has done what it does."""
+    script = (
+        "const done = arguments[2];"
+        "window.jupyterapp.commands.execute(arguments[0], arguments[1])"
+        ".then(() => done(''), error => done(String(error)))"
+    )
+    wrong = driver.execute_async_script(script, name, arguments)
+    assert not wrong, f"{name}: {wrong}"
+
+
+def opened(driver, address, name):
+    """Open a notebook in the place of the one before, and wait until the page is connected to its kernel."""
+    if not driver.current_url.startswith(address):
+        driver.set_script_timeout(SECONDS)
+        driver.get(f"{address}/lab?reset")
+        until(
+            lambda: driver.execute_script("return window.jupyterapp && jupyterapp.restored.then(() => true)")
+        )
+    if css(driver, ".jp-Notebook"):
+        do(driver, "docmanager:save-all")  # or a dialog would ask
+    do(driver, "application:close-all")
+    for session in sessions(address):
+        gone = urllib.request.Request(f"{address}/api/sessions/{session['id']}", method="DELETE")
+        urllib.request.urlopen(gone).close()
+    do(driver, "docmanager:open", path=name)
+    until(lambda: css(driver, ".jp-Notebook .jp-Cell"), text=f"cells of {name}")
+    until(lambda: connected(address, name), text=f"kernel of {name}")
+    until(lambda: css(driver, IDLE), text=f"kernel of {name}")
+
+
+def sessions(address):
+    with urllib.request.urlopen(address + "/api/sessions") as answer:
+        return json.load(answer)
+
+
+def connected(address, name):
+    kernels = [session["kernel"] for session in sessions(address) if session["path"] == name]
+    return any(k["execution_state"] == "idle" and k["connections"] > 0 for k in kernels)
+
+
+def css(driver, selector):
+    return driver.find_elements("css selector", selector)
+
+
+def one(driver, selector):
+    return until(lambda: css(driver, selector), text=selector)[0]
+
+
+def prompts(driver):
+    return driver.execute_script(
+        "return [...document.querySelectorAll('.jp-CodeCell .jp-InputPrompt')].map(p => p.textContent).join()"
+    )
+
+
+def idle(driver):
+    """Has the kernel had nothing to do for a moment?"""
+    for _ in range(3):
+        if "*" in prompts(driver) or not css(driver, IDLE):
+            return False
+        time.sleep(0.1)
+    return True
+
+
+def saved(driver, path):
+    """Save the notebook and read it from the disk."""
+    do(driver, "docmanager:save")
+    return nbformat.read(path, 4)
+
+
+def outputs(node, kind="output_type"):
+    return [o for cell in node.cells for o in cell.get("outputs", ()) if kind in o]
+
+
+def errors(node):
+    """What went wrong in an executed notebook, in its cells and in its widgets."""
+    bad = [f"{o.ename}: {o.evalue}" for o in outputs(node) if o.output_type == "error"]
+    return bad + [o.text for o in outputs(node) if o.get("name") == "stderr"]
