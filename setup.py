@@ -247,7 +247,7 @@ def wants_page_core() -> bool:
 
 
 def build_page_core(package: Path) -> None:
-    """The core as WebAssembly, by `make page-core` with the compiler that pip has installed for this build."""
+    """The core as WebAssembly, by `make page-core` with the compiler that pip has installed."""
     if sys.platform == "win32" or shutil.which("make") is None:
         raise SystemExit("DISTLAB_PAGE_CORE needs GNU make on Linux or macOS")
     import ziglang

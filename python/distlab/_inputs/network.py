@@ -212,6 +212,7 @@ def fault(
     kind : str
         crash, pause, slow, partition, isolate, one_way, partial, bridge, majority_ring, flapping, clog,
         slow_link, degrade, gray, clock_jump, clock_drift, disk_full, disk_error, disk_slow or disk_rot.
+        repair ends the faults that the node has at that time.
     node : int, name, "random", "each", "leader" or "follower", optional
         The affected node: a certain node, one chosen at random for each fault, every node with its own
         independent faults, the current leader, or a random one of those that are up and do not lead when the
