@@ -5,8 +5,8 @@
 enum { STAGE_ACTORS = JOB_WORKERS_MAX }; /* the workers come first */
 static const double NOTABLE = 1.5;       /* a factor on a task's time from which it explains a straggler */
 
-static const char *const reasons[] = { JOB_REASONS(DLAB_NAME) };
-static const char *const outcomes[] = { JOB_OUTCOMES(DLAB_NAME) };
+static const char *const reasons[] = { JOB_REASONS(DLAB_NAME_) };
+static const char *const outcomes[] = { JOB_OUTCOMES(DLAB_NAME_) };
 
 void dlab_dag_show_open(job *j)
 {
@@ -112,7 +112,7 @@ static void show_last(job *j, uint32_t stage)
     if (last == NULL || last->running == NOBODY) return;
     const job_worker *w = &j->workers[last->running];
     const double size = last->work * (double)s->now.totals.tasks / work;
-    const char *cause = w->speed < 1 || (w->slow && j->p->slow_factor > 1) ? "host"
+    const char *cause = w->speed == 0 ? "pause" : w->speed < 1 || (w->slow && j->p->slow_factor > 1) ? "host"
                         : size >= NOTABLE                                  ? "size"
                         : w->factor >= NOTABLE                             ? "luck"
                                                                            : "none";
@@ -136,8 +136,8 @@ void dlab_dag_show_event(job *j, uint32_t task, const char *kind)
                      t->item.number);
 }
 
-void dlab_dag_show_end(job *j, double idle)
+void dlab_dag_show_end(job *j)
 {
     dlab_dag_show_progress(j);
-    dlab_scene_event(j->scene, j->scheduler.now, DLAB_NOBODY, DLAB_NOBODY, "done idle=%.4f", idle);
+    dlab_scene_event(j->scene, j->scheduler.now, DLAB_NOBODY, DLAB_NOBODY, "done");
 }
