@@ -227,7 +227,7 @@ void dlab_dag_show_close(job *j, uint32_t worker, int32_t outcome);
 void dlab_dag_show_commit(job *j, uint32_t task);
 /* Something else happens to a task or its item. */
 void dlab_dag_show_event(job *j, uint32_t task, const char *kind);
-/* The job is done, and the workers were idle for this share of its time. */
-void dlab_dag_show_end(job *j, double idle);
+/* The job is done. */
+void dlab_dag_show_end(job *j);
 
 #endif

@@ -167,7 +167,7 @@ static void count_job(job *j)
     add_parts(&m->utilisation, busy, offered);
     add_parts(&m->idle_fraction, offered - busy, offered);
     add_parts(&m->wasted_fraction, fmin(j->now.wasted, busy), busy);
-    if (j->scene != NULL) dlab_dag_show_end(j, offered > 0 ? 1 - busy / offered : 0);
+    if (j->scene != NULL) dlab_dag_show_end(j);
     m->extra_load.den += (double)j->tasks.count;
     if (makespan > 0) {
         add_parts(&m->speedup, work, makespan);
