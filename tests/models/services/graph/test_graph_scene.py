@@ -1,0 +1,39 @@
+"""The scene of a graph of services against the run's spans."""
+
+from collections import Counter
+
+import numpy as np
+
+import distlab as dl
+from staging import Staged, example, variations
+
+FIXED = {"span_sampling": 1, "spans_max": 10**6, "jobs": 400, "warmup_fraction": 0, "blocking": True}
+
+
+def test_calls_queues_and_workers_are_those_of_the_spans():
+    waiting = 0
+    for staged in variations("services.graph", 5, fixed=FIXED | {"leak_probability": 0}):
+        spans = staged.run(keep="spans").tables["spans"]
+        calls = spans[(spans["attempt"] > 0) & (spans["replica"] >= 0)]
+        service = {a.actor: a.number for a in staged.actors if a.kind == "service"}
+        for time in np.linspace(staged.begin, staged.end, 7)[1:-1].tolist():
+            here = calls[(calls["arrived"] <= time) & ~(calls["finished"] <= time)]
+            working = here["began"] <= time
+            wanted = Counter(zip(np.where(working, "workers", "queue").tolist(), here["service"].tolist()))
+            held = [item for item in staged.items if item.time <= time < item.end]
+            assert Counter((item.place, service[item.owner]) for item in held) == wanted, staged
+            assert sum(item.kind == "abandoned" for item in held) == (here["end"] <= time).sum(), staged
+            waiting += (~working).sum()
+        if staged.whole:
+            sent = [m for m in staged.messages if m.kind in ("first", "retry") and m.fate == "arrived"]
+            assert sum(m.target in service for m in sent) >= np.isfinite(calls["arrived"]).sum(), staged
+            answered = (spans["attempt"] == 0) & (spans["status"] == 0)
+            assert sum(sample.name == "answered" for sample in staged.samples) == answered.sum(), staged
+    assert waiting > 50
+
+
+def test_the_storm_is_called_stuck_only_where_it_does_not_recover():
+    for changes, stuck in [({}, True), ({"max_attempts": 1}, False), ({"retry_budget": "throttle"}, False)]:
+        staged = Staged("services.graph", 1, example("services.graph") | changes)
+        assert (staged.run().recovered == 0) == stuck
+        assert any(moment.name == "stuck" for moment in dl.show("services.graph", **changes).moments) == stuck
