@@ -24,6 +24,7 @@ STRICT = os.environ.get("DISTLAB_STRICT") == "1"
 LONG = (
     "test_notebooks", "test_browser", "test_package", "test_book", "test_write_a_protocol", "test_new_model",
     "test_one_line", "test_stubs", "test_page_core", "test_diagram_browser", "test_docs", "test_fuzz_history",
+    "test_scenes", "test_stage_browser",
 )  # fmt: skip
 
 # What `make test` has set for itself is not for the makes and pytests that tests start.

@@ -55,6 +55,9 @@ def test_a_library_of_its_own(tmp_path: Path) -> None:
     script = "python3 -m distlab new-model lab.box --protocol\nmake && make test\npython3 lab_box.py\n"
     said = follow(script, folder, tmp_path, PYTHONPATH=PACKAGE)
     assert "5 passed" in said and "distlab run of lab.box" in said
+    code = "import lab_box, distlab as dl; print(dl.run('lab.box', crash_rate=2).show((0, 3)).moments)"
+    env = os.environ | {"PYTHONPATH": PACKAGE}
+    assert " crashes" in subprocess.check_output([sys.executable, "-c", code], cwd=folder, env=env, text=True)
     report = execute_lesson(folder, PYTHONPATH=PACKAGE)
     assert report["checks"] and all(check["ok"] for check in report["checks"])
     mutant = execute_lesson(folder, PYTHONPATH=PACKAGE, DISTLAB_MUTANT="lab.box:replies_early")

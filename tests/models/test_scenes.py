@@ -19,9 +19,7 @@ from distlab._stage import script
 from staging import Staged, click, example, variations, with_rows
 
 SEED, COUNT = map(int, os.environ.get("SCENES", "1 2").split())
-ALL = [name for name in dl.models().names if name != "lab.probe"]
-SIMULATED = [name for name in ALL if not dl.models()[name].exact and not name.startswith(("check.", "lab."))]
-pytestmark = pytest.mark.parametrize("name", SIMULATED)
+pytestmark = pytest.mark.parametrize("name", [name for name in dl.models().names if designs.load(name)])
 TYPES = (script.FOLDER / "types.js").read_text(encoding="utf-8")
 SECTIONS = {"roles": "Role", "messages": "Kind", "items": "Kind", "events": "Kind", "places": "Place",
             "charts": "Chart", "moments": "Rule"}  # fmt: skip

@@ -6,9 +6,8 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
+from distlab._base.checks import SEED_MAX, boolean, check_seed, check_trace, integer, short, unknown, warn
 from distlab._base.vocabulary import PARAMETERS
-from distlab._base.window import check_trace
 from distlab._engine.unused import Unused
 from distlab._inputs import design
 from distlab._inputs import params as _params

@@ -8,8 +8,7 @@ from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base.checks import check_seed, one_of, short, unknown
-from distlab._base.window import check_trace
+from distlab._base.checks import check_seed, check_trace, one_of, short, unknown
 from distlab._engine.run import check_decide, check_one, check_warnings
 from distlab._engine.sweep import sweep
 from distlab._engine.unused import warn_unused

@@ -11,8 +11,7 @@ from typing import NamedTuple
 
 from distlab._base import files, front_end
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import boolean, one_of, short, unknown, warn
-from distlab._base.window import check_window, seconds
+from distlab._base.checks import boolean, check_window, one_of, seconds, short, unknown, warn
 from distlab._stage import design as _design
 from distlab._stage import page, plain, script
 from distlab._stage.recording import pack

@@ -11,6 +11,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core, exercises
+from distlab._stage import design as designs
 from distlab._stage import script
 from distlab._stage.opening import chosen_repetition
 from distlab._stage.source import Request, Traced
@@ -24,6 +25,12 @@ TRACED = [name for name in dl.models().names if _core.trace_schema(name) and not
 
 def captions(scene):
     return [moment.caption for moment in scene.moments]
+
+
+def test_every_simulated_model_has_a_scene_of_its_own():
+    models = dl.models()
+    simulated = [n for n in models.names if not n.startswith(("check.", "lab.")) and not models[n].exact]
+    assert len(simulated) >= 54 and [name for name in simulated if designs.load(name) is None] == []
 
 
 def test_the_modules_of_the_player_share_no_top_level_name():
