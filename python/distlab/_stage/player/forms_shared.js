@@ -20,7 +20,7 @@ import {
   widthOf,
   wrap,
 } from "./svg.js";
-import { formatted, niceBelow, niceTime, numberOf, textOf } from "./values.js";
+import { formatted, niceBelow, niceTime, numberOf, textOf, timeUnit } from "./values.js";
 
 /** @import {Form, Frame, Item, View} from "./frame.js" */
 /** @import {Scene} from "./scene.js" */
@@ -141,12 +141,17 @@ function drawScale({ design }, low, high, { x, y, w }) {
   const step = (design.unit === "time" || design.unit === "signed" ? niceTime : niceBelow)(
     ((high - low) * 130) / w,
   );
+  const [size, unit] = timeUnit(Math.max(step, Math.min(high, 1)));
+  const wordsOf = (/** @type {number} */ value) =>
+    design.unit === "time"
+      ? `${Number((value / size).toPrecision(9))}\u00a0${unit}`
+      : formatted(value, design.unit);
   return (
     line("tick", x, y, x + w, y) +
     each(range(Math.min(30, Math.floor(high / step) - Math.ceil(low / step) + 1)), (k) => {
       const value = Number(((Math.ceil(low / step) + k) * step).toPrecision(12));
       const left = x + (w * (value - low)) / (high - low);
-      const words = value === 0 ? "0" : formatted(value, design.unit);
+      const words = value === 0 ? "0" : wordsOf(value);
       const fits = left + widthOf(words, 10) / 2 < x + w + 10;
       return line("tick", left, y, left, y + 5) + text("tiny faint middle", left, y + 16, fits ? words : "");
     })

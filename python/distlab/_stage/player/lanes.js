@@ -64,28 +64,32 @@ const lanesOf = (scene, view) =>
       (view.design.row
         ? found.sort(byName)
         : [...new Set([...view.owners.map((owner) => owner?.name ?? ""), ...found])]);
-    const lanes = names.slice(0, LANES_SHOWN).map((name) => {
-      /** @type {{end: number, key: number}[]} */
-      const levels = [];
-      const own = (bars.get(name) ?? [])
-        .map((k) => rows[k])
-        .sort((a, b) => a - b)
-        .map((row) => {
-          const isFree = (/** @type {{end: number}} */ { end }) => end <= items.time[row];
-          const same = levels.findIndex((level) => isFree(level) && level.key === items.key[row]);
-          const free = same >= 0 ? same : levels.findIndex(isFree);
-          const level = free >= 0 ? free : levels.length;
-          levels[level] = { end: items.end[row], key: items.key[row] };
-          return { row, level };
-        });
-      const most = view.design.rows ?? LEVELS_MOST;
-      return {
-        name,
-        bars: own.map(({ row, level }) => ({ row, level: level % most })),
-        events: marks.get(name) ?? [],
-        levels: clamp(levels.length, 1, most),
-      };
-    });
+    const told = scene.moments.map(({ on }) => on?.name ?? "").filter((name) => names.includes(name));
+    const shown = [...new Set([...told, ...names])].slice(0, LANES_SHOWN);
+    const lanes = names
+      .filter((name) => shown.includes(name))
+      .map((name) => {
+        /** @type {{end: number, key: number}[]} */
+        const levels = [];
+        const own = (bars.get(name) ?? [])
+          .map((k) => rows[k])
+          .sort((a, b) => a - b)
+          .map((row) => {
+            const isFree = (/** @type {{end: number}} */ { end }) => end <= items.time[row];
+            const same = levels.findIndex((level) => isFree(level) && level.key === items.key[row]);
+            const free = same >= 0 ? same : levels.findIndex(isFree);
+            const level = free >= 0 ? free : levels.length;
+            levels[level] = { end: items.end[row], key: items.key[row] };
+            return { row, level };
+          });
+        const most = view.design.rows ?? LEVELS_MOST;
+        return {
+          name,
+          bars: own.map(({ row, level }) => ({ row, level: level % most })),
+          events: marks.get(name) ?? [],
+          levels: clamp(levels.length, 1, most),
+        };
+      });
     return { lanes, more: names.length - lanes.length };
   });
 
