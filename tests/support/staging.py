@@ -93,6 +93,14 @@ class Staged:
         with warnings.catch_warnings(action="ignore"):
             return dl.run(self.name, seed=self.seed, **self.params, **more)
 
+    def table(self, name):
+        """An output table of the same run as plain rows, in which choices have their names."""
+        run = self.run(keep=[name])
+        choices = {column["name"]: column.get("choices") for column in run.model.outputs[name]["columns"]}
+        rows = [dict(zip(row.dtype.names, row.tolist(), strict=True)) for row in run.tables[name]]
+        named = [{k: choices[k][v] if choices[k] else v for k, v in row.items()} for row in rows]
+        return [SimpleNamespace(**row) for row in named]
+
     def state(self, actor, name, time):
         """The value of a state at a time; None before its first row. -1 is no actor."""
         rows = [r for r in self.states if r.actor == actor and r.name == name and r.time <= time]
