@@ -17,7 +17,8 @@ void dlab_dag_show_open(job *j)
     for (uint32_t k = 0; k < j->plan->count; k++) {
         const dlab_dag_stage *spec = &j->plan->stages[k];
         const char *name = spec->row.name.text;
-        dlab_scene_actor(scene, STAGE_ACTORS + k, DLAB_NOBODY, "stage named=%d name=%s", name[0] != '\0', name);
+        dlab_scene_actor(scene, STAGE_ACTORS + k, DLAB_NOBODY, "stage named=%d name=%s", name[0] != '\0',
+                         name);
         for (uint32_t from = 0; from < k; from++)
             if (spec->inputs >> from & 1)
                 dlab_scene_link(scene, 0, STAGE_ACTORS + from, STAGE_ACTORS + k, "feeds");
@@ -68,8 +69,8 @@ static void show_bar(job *j, uint32_t worker, int64_t time, const char *kind)
 {
     const job_worker *w = &j->workers[worker];
     const job_task *t = task_of(j, w->task);
-    dlab_scene_put(j->scene, time, DLAB_PLACE("attempts", worker), w->serial, "%s item=%u colour=%u reason=%s",
-                   kind, t->item.number, t->stage + 1, reasons[w->reason]);
+    dlab_scene_put(j->scene, time, DLAB_PLACE("attempts", worker), w->serial,
+                   "%s item=%u colour=%u reason=%s", kind, t->item.number, t->stage + 1, reasons[w->reason]);
 }
 
 void dlab_dag_show_launch(job *j, uint32_t worker)
@@ -79,9 +80,9 @@ void dlab_dag_show_launch(job *j, uint32_t worker)
     const int64_t now = j->scheduler.now;
     show_bar(j, worker, now, w->start > now ? "dispatch" : "attempt");
     dlab_dag_show_task(j, w->task);
-    dlab_scene_event(j->scene, now, worker, w->sibling, "starts item=%u stage=%u reason=%s resumes=%d twice=%d",
-                     t->item.number, STAGE_ACTORS + t->stage, reasons[w->reason], w->base > 0,
-                     w->sibling != NOBODY);
+    dlab_scene_event(j->scene, now, worker, w->sibling,
+                     "starts item=%u stage=%u reason=%s resumes=%d twice=%d", t->item.number,
+                     STAGE_ACTORS + t->stage, reasons[w->reason], w->base > 0, w->sibling != NOBODY);
 }
 
 void dlab_dag_show_close(job *j, uint32_t worker, int32_t outcome)
@@ -93,8 +94,8 @@ void dlab_dag_show_close(job *j, uint32_t worker, int32_t outcome)
     if (w->start < now) show_bar(j, worker, w->start, "attempt");
     dlab_scene_remove(j->scene, now, DLAB_PLACE("attempts", worker), w->serial,
                       outcome == OUTCOME_COMMITTED ? DLAB_ITEM_LEFT : DLAB_ITEM_LOST);
-    dlab_scene_event(j->scene, now, worker, rival, "%s item=%u reason=%s again=%d kills=%d", outcomes[outcome],
-                     t->item.number, reasons[w->reason], t->committed,
+    dlab_scene_event(j->scene, now, worker, rival, "%s item=%u reason=%s again=%d kills=%d",
+                     outcomes[outcome], t->item.number, reasons[w->reason], t->committed,
                      rival != NOBODY && t->copied && !j->plan->commits_twice);
     if (outcome == OUTCOME_CRASHED && !w->stopped) dlab_scene_state(j->scene, now, worker, "status=down");
 }
@@ -112,12 +113,14 @@ static void show_last(job *j, uint32_t stage)
     if (last == NULL || last->running == NOBODY) return;
     const job_worker *w = &j->workers[last->running];
     const double size = last->work * (double)s->now.totals.tasks / work;
-    const char *cause = w->speed == 0 ? "pause" : w->speed < 1 || (w->slow && j->p->slow_factor > 1) ? "host"
-                        : size >= NOTABLE                                  ? "size"
-                        : w->factor >= NOTABLE                             ? "luck"
-                                                                           : "none";
+    const char *cause = w->speed == 0                                        ? "pause"
+                        : w->speed < 1 || (w->slow && j->p->slow_factor > 1) ? "host"
+                        : size >= NOTABLE                                    ? "size"
+                        : w->factor >= NOTABLE                               ? "luck"
+                                                                             : "none";
     dlab_scene_event(j->scene, j->scheduler.now, last->running, STAGE_ACTORS + stage,
-                     "last item=%u cause=%s size=%.3g factor=%.3g", last->item.number, cause, size, w->factor);
+                     "last item=%u cause=%s size=%.3g factor=%.3g", last->item.number, cause, size,
+                     w->factor);
 }
 
 void dlab_dag_show_commit(job *j, uint32_t task)
