@@ -336,6 +336,7 @@ static int prepare(simulation *s, const dlab_retry *retry, dlab_ctx *ctx)
         dlab_sampler_init(&s->fsync, &p->fsync, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_sampler_init(&s->think, &p->think_time, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_db_show_open(s->db, 0, 0);
     for (uint32_t k = 0; k < p->concurrency; k++) {
         dlab_stream(ctx, &s->clients[k].timing, dlab_purpose_of("transactions.engine.timing"), k);
         schedule(s, k, START, dlab_think_first(&p->think_time, &s->think, &s->clients[k].timing));

@@ -99,11 +99,13 @@ int dlab_db_begin(dlab_db *db, uint32_t session, int64_t age, bool retry)
     s->attempt = (uint32_t)db->attempts.count++;
     s->last_access = s->done = 0;
     s->resumes = s->committing = false;
-    *dlab_db_attempt_of(db, session) = (dlab_db_attempt){ .began = db->now,
-                                                          .called = db->places++,
-                                                          .session = session,
-                                                          .snapshot = dlab_db_tick(db, home),
-                                                          .overtaken = INT64_MAX };
+    *dlab_db_attempt_of(db, session) =
+        (dlab_db_attempt){ .began = db->now,
+                           .called = db->places++,
+                           .session = session,
+                           .number = 1 + (db->slot > 0 ? session : (uint32_t)age),
+                           .snapshot = dlab_db_tick(db, home),
+                           .overtaken = INT64_MAX };
     return DLAB_OK;
 }
 
@@ -281,10 +283,9 @@ dlab_db_result dlab_db_execute(dlab_db *db, uint32_t session, dlab_db_statement 
         return DB_ENDED;
     if (db->bugs.snapshot_per_statement && dlab_db_reads_snapshots(db->p) && !s->resumes)
         dlab_db_attempt_of(db, session)->snapshot = dlab_db_tick(db, dlab_db_home_of(db, session));
-    for (; s->done < rows; s->done++) {
-        const dlab_db_result result = touch_row(db, session, st, st.key + s->done);
-        if (result != DB_DONE) return result;
-    }
-    s->done = 0;
-    return DB_DONE;
+    dlab_db_result result = DB_DONE;
+    while (s->done < rows && (result = touch_row(db, session, st, st.key + s->done)) == DB_DONE) s->done++;
+    if (result == DB_DONE) s->done = 0;
+    if (db->scene != NULL) dlab_db_show_statement(db, session, st, result);
+    return result;
 }

@@ -16,6 +16,7 @@
 
 #include "engine/containers/pool.h"
 #include "engine/containers/ring.h"
+#include "engine/scene/scene.h"
 
 #define DB_LEVELS(X)                             \
     X(DB_NO_CONTROL, "none")                     \
@@ -97,6 +98,7 @@ typedef struct dlab_db_attempt {
     uint32_t seen;              /* the number of the last graph search that visited it */
     int32_t end;
     bool writes;
+    uint32_t number; /* of its transaction, from 1, by which a scene names it */
 } dlab_db_attempt;
 
 typedef struct dlab_db_version {
@@ -152,7 +154,9 @@ typedef struct dlab_db {
     const dlab_db_params *p;
     dlab_db_bugs bugs;
     dlab_ctx *ctx;
-    int64_t now; /* set by the driver */
+    int64_t now;       /* set by the driver */
+    dlab_scene *scene; /* NULL unless what happens is shown */
+    int64_t slot;      /* ns before its effect for which a step of a script is shown; 0: no script */
     uint32_t keys, session_count;
     dlab_db_row *rows;
     dlab_db_session *sessions;
@@ -248,5 +252,12 @@ void dlab_db_install(dlab_db *db, uint32_t version);
 int64_t dlab_db_tick(dlab_db *db, uint32_t shard);
 void dlab_db_merge_clocks(dlab_db *db, uint32_t shard, uint32_t other);
 bool dlab_db_was_overwritten(const dlab_db *db, const dlab_db_attempt *a, uint32_t key);
+
+/* Show what happens from here on (scene.c). For a script, the bits select the rows and sessions. */
+void dlab_db_show_open(dlab_db *db, uint32_t rows, uint32_t sessions);
+/* The locks of a row have changed; a statement was executed; an attempt has ended. */
+void dlab_db_show_locks(dlab_db *db, uint32_t key);
+void dlab_db_show_statement(dlab_db *db, uint32_t session, dlab_db_statement st, dlab_db_result result);
+void dlab_db_show_end(dlab_db *db, uint32_t session);
 
 #endif

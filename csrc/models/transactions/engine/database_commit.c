@@ -150,4 +150,5 @@ void dlab_db_end(dlab_db *db, uint32_t session, int32_t end)
     a->ended = db->now;
     a->returned = db->places++;
     dlab_db_release_all(db, session);
+    if (db->scene != NULL) dlab_db_show_end(db, session);
 }

@@ -55,6 +55,7 @@ static void release_latest(dlab_db *db, dlab_db_session *s)
     s->locks = l->next;
     dlab_pool_give(&db->locks, next, k);
     grant_waiting(db, row);
+    if (db->scene != NULL) dlab_db_show_locks(db, (uint32_t)(row - db->rows));
 }
 
 void dlab_db_release_read(dlab_db *db, uint32_t session, uint32_t key)
@@ -150,6 +151,7 @@ dlab_db_result dlab_db_acquire(dlab_db *db, uint32_t session, uint32_t key, bool
                                                    .before = upgrade ? last_granted : row->last_lock });
     dlab_db_lock *l = lock_at(db, k);
     l->granted = obstacle(db, l, l->before) == 0;
+    if (db->scene != NULL) dlab_db_show_locks(db, key);
     if (l->granted) return DB_DONE;
 
     db->sessions[session].waits_for = k;

@@ -174,6 +174,31 @@ static dlab_interleaving_row describe(const player *p, dlab_engine_metrics *m)
     return row;
 }
 
+/* Which order a scene shows is known only after it has run, so it runs again and counts nothing. */
+static int show_order(player p, const dlab_script *script, const dlab_interleaving_row *row)
+{
+    dlab_db *db = p.db;
+    const dlab_db before = *db;
+    const uint64_t steps = db->ctx->steps;
+    uint32_t rows = 0, sessions = 0;
+    for (const dlab_script_step *step = script->steps; step < script->steps + script->count; step++) {
+        const dlab_db_statement st = step->statement;
+        if (st.verb < DB_COMMIT) rows |= ((1u << (st.span > 0 ? st.span : 1)) - 1) << st.key;
+        sessions |= 1u << step->session;
+    }
+    dlab_db_show_open(db, rows, sessions);
+    memcpy(p.order, row->order.text, sizeof p.order);
+    if (play(&p)) return db->ctx->err.code;
+    dlab_scene_event(db->scene, db->now + STEP_NS / 2, DLAB_NOBODY, DLAB_NOBODY, "checked anomalous=%d",
+                     row->anomalies != 0);
+    db->scene = NULL;
+    db->central = before.central;
+    db->false_aborts = before.false_aborts;
+    db->stale_fraction = before.stale_fraction;
+    db->ctx->steps = steps;
+    return DLAB_OK;
+}
+
 int dlab_engine_run_script(dlab_db *db, const dlab_script *script, bool every_order, dlab_engine_metrics *m)
 {
     dlab_ctx *ctx = db->ctx;
@@ -188,6 +213,7 @@ int dlab_engine_run_script(dlab_db *db, const dlab_script *script, bool every_or
     for (uint32_t k = 0, n = 0; every_order && k < SCRIPT_SESSIONS; n += p.length[k++])
         memset(p.order + n, '1' + (int)k, p.length[k]);
     m->throughput = NAN;
+    db->slot = STEP_NS;
     bool more = true, shown = false;
     while (more) {
         if (dlab_step(ctx, 20 + (uint64_t)db->p->shards / 64) || play(&p)) return ctx->err.code;
@@ -200,6 +226,7 @@ int dlab_engine_run_script(dlab_db *db, const dlab_script *script, bool every_or
         if (shown || (more && row.anomalies == 0)) continue;
         shown = true;
         if (dlab_engine_emit(db, ranges)) return ctx->err.code;
+        if (dlab_recording(ctx) && show_order(p, script, &row)) return ctx->err.code;
     }
     return DLAB_OK;
 }

@@ -1,0 +1,151 @@
+/* What a scene shows of the database: the versions and locks of each row, and the statements of each
+ * session. */
+#include "models/transactions/engine/database.h"
+
+enum { SESSION_ACTORS = 1 << 24, ROW_ACTORS = 2 << 24 }; /* the shards come first */
+enum { ROWS_SHOWN = 12, VERSIONS_SHOWN = 5 };
+
+static const char *const end_names[] = { DB_ENDS(DLAB_NAME_) };
+
+static uint32_t number_of(const dlab_db *db, uint32_t session)
+{
+    return dlab_db_attempt_of(db, session)->number;
+}
+
+static bool is_shown(const dlab_db *db, uint32_t key) { return db->slot > 0 || key < ROWS_SHOWN; }
+
+void dlab_db_show_open(dlab_db *db, uint32_t rows, uint32_t sessions)
+{
+    const bool scripted = db->slot > 0;
+    dlab_scene *scene = db->scene = db->ctx->scene;
+    for (uint32_t k = 0; k < db->p->shards; k++)
+        dlab_scene_actor(scene, k, scripted ? DLAB_NOBODY : k, "shard");
+    for (uint32_t k = 0; k < db->session_count; k++)
+        if (!scripted || sessions >> k & 1)
+            dlab_scene_actor(scene, SESSION_ACTORS + k, DLAB_NOBODY, "client own=%u scripted=%d", k + 1,
+                             scripted);
+    for (uint32_t key = 0; key < db->keys && is_shown(db, key); key++) {
+        if (scripted && (rows >> key & 1) == 0) continue;
+        dlab_scene_actor(scene, ROW_ACTORS + key, DLAB_NOBODY, "row row=%u shard=%u", key,
+                         dlab_db_shard_of(db, key));
+        dlab_scene_put(scene, 0, DLAB_PLACE("versions", ROW_ACTORS + key), 0, "initial depth=0");
+    }
+    dlab_scene_state(scene, 0, DLAB_NOBODY, "scripted=%d many=%d", scripted, !is_shown(db, db->keys - 1));
+}
+
+static void show_versions(dlab_db *db, uint32_t key)
+{
+    if (!is_shown(db, key)) return;
+    const dlab_place place = DLAB_PLACE("versions", ROW_ACTORS + key);
+    uint32_t k = db->rows[key].newest, shown = 0;
+    for (; k != 0 && shown < VERSIONS_SHOWN; k = dlab_db_version_at(db, k)->older) {
+        shown++;
+        const dlab_db_attempt *writer = dlab_db_writer_of(db, k);
+        dlab_scene_put(db->scene, db->now, place, k, "version t=%u colour=%u committed=%d depth=%u",
+                       writer->number, writer->session + 1, writer->end == DB_COMMITTED,
+                       dlab_db_version_at(db, k)->depth);
+    }
+    if (shown < VERSIONS_SHOWN) dlab_scene_put(db->scene, db->now, place, 0, "initial depth=0");
+    dlab_scene_prune(db->scene, db->now, place, DLAB_ITEM_LEFT);
+}
+
+void dlab_db_show_locks(dlab_db *db, uint32_t key)
+{
+    if (!is_shown(db, key)) return;
+    const dlab_place place = DLAB_PLACE("locks", ROW_ACTORS + key);
+    uint32_t position = 0;
+    for (uint32_t k = db->rows[key].first_lock; k != 0; k = db->locks.rows[k].behind) {
+        const dlab_db_lock *l = &db->locks.rows[k], *next = &db->locks.rows[l->behind];
+        if (next->granted && next->session == l->session) continue; /* it has been upgraded */
+        dlab_scene_put(db->scene, db->now, place, k,
+                       "lock t=%u colour=%u exclusive=%d granted=%d position=%u", number_of(db, l->session),
+                       l->session + 1, l->exclusive, l->granted, position++);
+    }
+    dlab_scene_prune(db->scene, db->now, place, DLAB_ITEM_LEFT);
+}
+
+/* The search for a cycle charges steps, which a recording must not. */
+static void show_wait(dlab_db *db, uint32_t session)
+{
+    const dlab_db_lock *l = &db->locks.rows[db->sessions[session].waits_for], *other = l;
+    do other = &db->locks.rows[other->before];
+    while (other->before != 0 && (other->session == session || !(l->exclusive || other->exclusive)));
+    const uint64_t steps = db->ctx->steps;
+    const bool cycle = dlab_db_is_deadlocked(db, session);
+    const uint32_t t = number_of(db, session), blocker = number_of(db, other->session);
+    db->ctx->steps = steps;
+    dlab_scene_put(db->scene, db->now, DLAB_PLACE("statements", SESSION_ACTORS + session), 0, "wait other=%u",
+                   blocker);
+    dlab_scene_event(db->scene, db->now, SESSION_ACTORS + session, DLAB_NOBODY,
+                     "waits t=%u other=%u row=%u holds=%d cycle=%d", t, blocker, l->key, other->granted,
+                     cycle);
+}
+
+static void show_read(dlab_db *db, uint32_t session, const dlab_db_access *x)
+{
+    const dlab_db_version *v = dlab_db_version_at(db, x->version);
+    const dlab_db_attempt *writer = dlab_db_writer_of(db, x->version);
+    const uint32_t newer = x->version != 0 ? v->newer : db->rows[x->key].oldest;
+    const bool own = writer == dlab_db_attempt_of(db, session);
+    const bool old = !own && newer != 0 && dlab_db_writer_of(db, newer)->end == DB_COMMITTED;
+    dlab_scene_event(db->scene, db->now, SESSION_ACTORS + session, DLAB_NOBODY,
+                     "reads t=%u row=%u other=%u dirty=%d old=%d", number_of(db, session), x->key,
+                     old ? dlab_db_writer_of(db, newer)->number : writer->number,
+                     !own && writer->end != DB_COMMITTED, old);
+}
+
+void dlab_db_show_statement(dlab_db *db, uint32_t session, dlab_db_statement st, dlab_db_result result)
+{
+    if (result == DB_WAITS) show_wait(db, session);
+    if (result != DB_DONE) return;
+    const dlab_place lane = DLAB_PLACE("statements", SESSION_ACTORS + session);
+    const uint32_t access = db->sessions[session].last_access, t = number_of(db, session);
+    const int64_t key = db->slot > 0 ? access : 0;
+    dlab_scene_remove(db->scene, db->now, lane, 0, DLAB_ITEM_LEFT);
+    dlab_scene_put(db->scene, db->now - db->slot, lane, key,
+                   "statement verb=%c t=%u colour=%u row=%u ranged=%d last=%u", "ruw"[st.verb], t,
+                   session + 1, st.key, st.span > 1, st.key + (st.span > 0 ? st.span - 1 : 0));
+    if (db->slot > 0) dlab_scene_remove(db->scene, db->now, lane, key, DLAB_ITEM_LEFT);
+    if (st.verb != DB_WRITE) {
+        show_read(db, session, dlab_db_access_at(db, access));
+        return;
+    }
+    show_versions(db, st.key);
+    dlab_scene_event(db->scene, db->now, SESSION_ACTORS + session, DLAB_NOBODY,
+                     "writes t=%u row=%u private=%d", t, st.key, dlab_db_defers_writes(db->p));
+}
+
+/* The committed version that a write replaced although the attempt had read an older one; 0: none. */
+static uint32_t unseen_version(const dlab_db *db, const dlab_db_attempt *a, const dlab_db_access *write)
+{
+    const uint32_t base = dlab_db_version_at(db, write->version)->base;
+    uint32_t read = base;
+    for (const dlab_db_access *x = dlab_db_access_at(db, a->accesses); x != write;
+         x = dlab_db_access_at(db, x->next))
+        if (x->key == write->key) read = x->write ? base : x->version;
+    const dlab_db_attempt *writer = dlab_db_writer_of(db, base);
+    return read != base && writer != a && writer->end == DB_COMMITTED ? base : 0;
+}
+
+void dlab_db_show_end(dlab_db *db, uint32_t session)
+{
+    const dlab_db_attempt *a = dlab_db_attempt_of(db, session);
+    const bool committed = a->end == DB_COMMITTED;
+    const uint32_t actor = SESSION_ACTORS + session;
+    uint32_t unseen = 0;
+    for (uint32_t k = a->accesses; k != 0; k = dlab_db_access_at(db, k)->next) {
+        const dlab_db_access *x = dlab_db_access_at(db, k);
+        if (!x->write) continue;
+        if (committed && unseen == 0) unseen = unseen_version(db, a, x);
+        if (!committed)
+            dlab_scene_remove(db->scene, db->now, DLAB_PLACE("versions", ROW_ACTORS + x->key), x->version,
+                              DLAB_ITEM_LOST);
+        show_versions(db, x->key);
+    }
+    dlab_scene_remove(db->scene, db->now, DLAB_PLACE("statements", actor), 0, DLAB_ITEM_LEFT);
+    dlab_scene_event(db->scene, db->now, actor, DLAB_NOBODY, "%s t=%u reason=%s writes=%d other=%u row=%u",
+                     committed ? "commits" : "aborts", a->number, end_names[a->end], a->writes,
+                     dlab_db_writer_of(db, unseen)->number, dlab_db_version_at(db, unseen)->key);
+    dlab_scene_sample(db->scene, db->now, DLAB_NOBODY, committed ? "committed" : "aborted", 1);
+    if (unseen != 0) dlab_scene_sample(db->scene, db->now, DLAB_NOBODY, "overwritten", 1);
+}

@@ -1,0 +1,51 @@
+"""The scene of the database against its table of attempts, the rules of locks and the checker."""
+
+import itertools
+
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "transactions.engine"
+
+
+def test_attempts_end_as_in_their_table_and_no_conflicting_locks_are_held():
+    ends = pairs = 0
+    for staged in variations(NAME, 8, fixed={"transaction_count": 12, "concurrency": 4}):
+        found = sorted((e.reason, e.time) for e in staged.events if e.kind in ("commits", "aborts"))
+        wanted = sorted((r.outcome, r.end) for r in staged.table("attempts"))
+        assert sum(found, ()) == pytest.approx(sum(wanted, ())), staged
+        ends += len(found)
+        held = [r for r in staged.items if r.place == "locks" and r.granted]
+        for a, b in itertools.combinations(held, 2):
+            if a.owner == b.owner and a.t != b.t and max(a.time, b.time) < min(a.end, b.end):
+                assert not (a.exclusive or b.exclusive), staged
+                pairs += 1
+    assert ends > 80 and pairs > 5
+
+
+@pytest.mark.parametrize("isolation", ["read_committed", "snapshot", "two_phase_locking"])
+def test_lost_updates_and_deadlocks_are_told_as_the_run_counts_them(isolation):
+    script = {"script": "r1[x] r2[x] w1[x] w2[x] c1 c2", "interleave": "written"}
+    staged = Staged(NAME, 1, script | {"isolation": isolation})
+    run, aborts = staged.run(), [e.reason for e in staged.events if e.kind == "aborts"]
+    assert len(staged.moments("lost")) == run.lost_update == (isolation == "read_committed")
+    assert aborts.count("deadlock") == run.deadlocks == (isolation == "two_phase_locking")
+
+
+def test_a_script_shows_the_order_of_its_tables_and_counts_it_once():
+    staged = Staged(NAME, 1, {"script": "r1[x] w1[x] r2[x] w2[x]", "isolation": "read_committed"})
+    run = staged.run(keep=["attempts"])
+    ends = [e.time for e in staged.events if e.kind == "commits"]
+    assert ends == pytest.approx(sorted(run.tables["attempts"]["end"])) and staged.moments("lost")
+    assert all(value is None or value == run.metrics[column] for column, value in staged.take.result.items())
+
+
+def test_a_cycle_of_waits_is_followed_by_the_abort_of_a_deadlock():
+    cycles = 0
+    for seed in range(1, 9):
+        staged = Staged(NAME, seed, example(NAME))
+        found = sum(e.kind == "waits" and e.cycle for e in staged.events)
+        assert found == staged.run().deadlocks, staged
+        cycles += found
+    assert cycles > 0
