@@ -23,6 +23,7 @@ bool dlab_saga_holds(saga_run *e, uint32_t node, const dlab_event *event)
     if (event->kind == EVENT_TIMER) e->jobs[event->node].timer.word = 0;
     (void)dlab_rows_push(&at->held, e->ctx->arena.memory, &e->ctx->err, *event);
     e->held++;
+    show_waiting(e, event);
     return true;
 }
 

@@ -6,6 +6,7 @@
 
 #include "engine/containers/ring.h"
 #include "engine/containers/rows.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/node_faults.h"
 #include "models/transactions/saga/rules.h"
 
@@ -94,6 +95,7 @@ typedef struct saga_run {
     int64_t busy, faults, deadline_ns, up_ns, polls;
     int64_t window_ns, window_messages, window_polls, window_timers;
     uint64_t tosses;
+    uint32_t passed; /* for a scene: all sagas up to this one have stopped */
     dlab_handle next_crash;
     bool down;
 } saga_run;
@@ -163,5 +165,20 @@ void dlab_saga_observe(saga_run *e, uint32_t n, saga_output out);
 void dlab_saga_advance(saga_run *e, int64_t time_ns);
 /* Fill in the metrics and tables at the end. */
 void dlab_saga_check_outcome(saga_run *e);
+
+/* For a scene (scene.c): declare its actors; show a record of the trace. */
+void dlab_saga_show_open(saga_run *e);
+void dlab_saga_show_record(saga_run *e, const dlab_trace_row *row);
+/* Show what a service is doing with a step, or with NULL what has become of it. */
+void dlab_saga_show_step(saga_run *e, uint32_t n, uint32_t step, const char *doing);
+/* Show what the rules have made of an input. `sends`: their message has left. */
+void dlab_saga_show_handled(saga_run *e, const saga_step_context *t, saga_message input, bool sends);
+
+/* A message has reached a node that takes it later. */
+static inline void show_waiting(saga_run *e, const dlab_event *event)
+{
+    if (dlab_recording(e->ctx) && event->kind == EVENT_DELIVER)
+        dlab_scene_await(e->ctx->scene, now(e), (uint64_t)event_trace_id(event));
+}
 
 #endif

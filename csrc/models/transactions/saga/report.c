@@ -5,10 +5,14 @@
 
 uint32_t dlab_saga_trace(saga_run *e, dlab_trace_row item)
 {
-    if (!dlab_wants(e->ctx, SAGA_TRACE_TABLE)) return 0;
+    const bool wanted = dlab_wants(e->ctx, SAGA_TRACE_TABLE);
+    if (!wanted && !dlab_recording(e->ctx)) return 0;
+    const dlab_window window = e->ctx->trace_window;
+    const bool within = window.end == 0 || (now(e) >= window.begin && now(e) <= window.end);
     item.time = dlab_seconds(now(e));
     if (item.type == DLAB_TRACE_SEND) item.id = ++e->message_ids;
-    (void)dlab_emit(e->ctx, SAGA_TRACE_TABLE, &item);
+    if (wanted && (within || item.type == DLAB_TRACE_START)) (void)dlab_emit(e->ctx, SAGA_TRACE_TABLE, &item);
+    if (dlab_recording(e->ctx)) dlab_saga_show_record(e, &item);
     return (uint32_t)item.id;
 }
 

@@ -173,6 +173,7 @@ static void handle(saga_run *e, uint32_t n, saga_message input)
             dlab_saga_observe(e, n, *out);
         }
     }
+    if (dlab_recording(e->ctx)) dlab_saga_show_handled(e, &t, input, sent);
     if (dies) dlab_saga_crash(e, SAGA_BEFORE_SEND, false);
     else if (mortal && sent && dlab_saga_fault(e, COIN_CRASH, p->step_crash))
         dlab_saga_crash(e, SAGA_WAITING, false);
@@ -230,6 +231,9 @@ static void work_on(saga_run *e, const dlab_event *request)
     const uint32_t step = event_message(request).step;
     const saga_node *at = &e->nodes[node_of(e, step)];
     e->busy++;
+    if (dlab_recording(e->ctx))
+        dlab_saga_show_step(e, request->node, step,
+                            event_message(request).kind == SAGA_DO ? "running" : "undoing");
     plan(e, slowed(dlab_sample_wait(&e->step_time[step], &e->times), at->faults.slow), EVENT_FINISH,
          request->node, event_envelope(request), at->incarnation);
 }
@@ -240,6 +244,7 @@ static void finish(saga_run *e, const dlab_event *event)
     const bool lost = at->faults.crashes > 0 || at->incarnation != event_incarnation(event),
                again = lost && !saga_orchestrated(e->p);
     e->busy--;
+    if (dlab_recording(e->ctx)) dlab_saga_show_step(e, event->node, event_message(event).step, NULL);
     e->jobs[event->node].in_flight -= !again;
     if (e->queue.count > 0) work_on(e, dlab_ring_pop(&e->queue));
     if (again) plan(e, 0, EVENT_DELIVER, event->node, event_envelope(event), 0);
@@ -253,6 +258,7 @@ static void deliver(saga_run *e, const dlab_event *event)
     const int64_t id = event_trace_id(event);
     const bool lost = to == CENTRE ? e->down : e->nodes[to].faults.crashes > 0;
     if (lost && to == CENTRE && e->p->persistence == SAGA_FULL_LOG) {
+        show_waiting(e, event);
         postpone(e, e->up_ns - now(e), event);
         return;
     }
@@ -378,6 +384,7 @@ int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metr
         const uint32_t centre = saga_orchestrated(p)    ? ROLE_ORCHESTRATOR
                                 : isfinite(p->watchdog) ? ROLE_WATCHDOG
                                                         : ROLE_CALLER;
+        if (dlab_recording(ctx)) dlab_saga_show_open(&e);
         mark(&e, DLAB_TRACE_START, centre, CENTRE);
         for (uint32_t k = 1; k <= e.services; k++) mark(&e, DLAB_TRACE_START, ROLE_SERVICE, k);
         if (p->notify != SAGA_SILENT) mark(&e, DLAB_TRACE_START, ROLE_CALLER, e.services + 1);

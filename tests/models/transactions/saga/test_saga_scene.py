@@ -1,0 +1,38 @@
+"""The scene of sagas against their fates and their trace."""
+
+import numpy as np
+
+from staging import Staged, example, variations
+
+NAME = "transactions.saga"
+
+
+def test_the_last_frame_has_the_fate_and_the_effects_of_each_saga():
+    compared = 0
+    for staged in variations(NAME, 10, fixed={"sagas": 6, "drain_limit": 200}):
+        last = [r for r in staged.items if r.place == "sagas" and r.end > staged.end]
+        for fate in staged.table("fates") if staged.whole else []:
+            own = [r for r in last if r.key == fate.saga]
+            assert [r.phase for r in own if r.kind == "saga"] == [fate.state] * (fate.state != "new"), staged
+            assert sum(r.effects for r in own if r.kind == "step") == fate.effects, staged
+            compared += 1
+    assert compared > 30
+
+
+def test_a_refusal_is_followed_by_compensations_in_reverse_order():
+    staged = Staged(NAME, 1, example(NAME) | {"sagas": 8, "faults": None})
+    run = staged.run(keep=["edges"])
+    refusals = [e for e in staged.events if e.kind == "refuses"]
+    for refusal in refusals:
+        steps = [e.step for e in staged.events if e.kind == "reverts" and e.saga == refusal.saga]
+        assert steps == list(range(refusal.step - 1, 0, -1))
+    assert len(refusals) == 8 * run.compensated_fraction > 0
+    assert len(staged.messages) == run.tables["edges"]["messages"].sum()
+
+
+def test_the_trace_keeps_a_window_and_the_starts():
+    staged = Staged(NAME, 1, example(NAME))
+    whole = staged.run(keep=["trace"]).tables["trace"]
+    part = staged.run(trace=(2, 4)).tables["trace"]
+    kept = (whole["type"] == whole["type"][0]) | ((whole["time"] >= 2) & (whole["time"] <= 4))
+    assert np.array_equal(part, whole[kept]) and 4 < len(part) < len(whole)
