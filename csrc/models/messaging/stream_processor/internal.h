@@ -5,11 +5,13 @@
 
 #include "engine/containers/heap.h"
 #include "engine/containers/rows.h"
+#include "engine/scene/scene.h"
 #include "models/messaging/stream_processor/stream_processor.h"
 
 #define STREAM_NEVER (INT64_C(1) << 61) /* after every event; its negative is before every event */
 enum { STREAM_HIDDEN = -1 };            /* in place of a value: the sink has no such result */
 enum { STREAM_AHEAD = 8 };              /* memory is prefetched this many iterations before its use */
+enum { STREAM_SHOWN = 8 };              /* most groups that a scene shows */
 enum {
     STREAM_EVENT_TABLE,
     STREAM_RESULT_TABLE,
@@ -146,6 +148,12 @@ typedef struct dlab_stream_job {
     size_t update_count;
     double total[STREAM_ACCOUNTS];                      /* sum of the counts, or number of joined rows */
     int64_t reached[STREAM_ACCOUNTS][STREAM_STEPS_MAX]; /* journeys that get to each step */
+
+    struct { /* only for a scene */
+        uint32_t groups[STREAM_SHOWN], count;
+        int64_t watermark, evicted;       /* when the state was last shown */
+        int64_t newest, dropped, written; /* of these groups */
+    } shown;
 } dlab_stream_job;
 
 typedef struct dlab_stream_event_row {
@@ -310,5 +318,16 @@ void dlab_stream_admit_pairs(dlab_stream_job *j, double pairs);
 
 /* Compare the sink with the batch runs, and fill in the metrics and the tables that describe the input. */
 void dlab_stream_report(dlab_stream_job *j);
+
+/* For a scene (scene.c): choose the groups that it shows; record their state and the watermark. */
+void dlab_stream_show_open(dlab_stream_job *j);
+void dlab_stream_show_state(dlab_stream_job *j);
+
+/* An event has been read, or a change has reached the sink, for the first time or in a replay. */
+void dlab_stream_show_read(dlab_stream_job *j, const dlab_stream_event *e, bool first);
+void dlab_stream_show_change(dlab_stream_job *j, const dlab_stream_change *c, bool first);
+
+/* The job has crashed and gone back to its checkpoint, and runs again at `until`. */
+void dlab_stream_show_crash(dlab_stream_job *j, int64_t until);
 
 #endif

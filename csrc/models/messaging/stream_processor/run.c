@@ -123,6 +123,7 @@ static void crash(driver *d)
     j->m->restored_bytes += bytes;
     j->m->recovery_time += down;
     d->down = true;
+    if (dlab_recording(j->ctx)) dlab_stream_show_crash(j, j->now + dlab_ns(down));
     move_to(d, j->now + dlab_ns(down));
     d->down = false;
     d->next_checkpoint = tick_after(d, j->now);
@@ -147,12 +148,14 @@ static void read_event(driver *d, int64_t done)
     move_to(d, done);
     const dlab_stream_event *e = &j->log.rows[j->at.offset++];
     prefetch_state(j, e);
-    if (j->at.offset <= d->furthest) j->m->events_replayed++;
-    else d->furthest = j->at.offset;
+    const bool first = j->at.offset > d->furthest;
+    if (first) d->furthest = j->at.offset;
+    else j->m->events_replayed++;
     dlab_stream_advance(j, e->before);
     dlab_stream_process(j, e);
     if (j->at.live > j->m->state_peak) j->m->state_peak = j->at.live;
     dlab_stream_advance(j, e->after);
+    if (dlab_recording(j->ctx)) dlab_stream_show_read(j, e, first);
 }
 
 static void simulate(driver *d)
@@ -182,6 +185,7 @@ static void simulate(driver *d)
         }
     }
     if (j->p->final_flush) dlab_stream_advance(j, STREAM_NEVER);
+    if (dlab_recording(j->ctx)) dlab_stream_show_state(j);
     checkpoint(d, 0);
     if (j->status != DLAB_OK || d->intervals.end == INT64_MAX) return;
     fill_row(d, j->now);
@@ -213,6 +217,7 @@ static void run_job(driver *d)
                                       .until = dlab_timeline_until(j->p->duration) };
     if (j->status == DLAB_OK) j->status = dlab_timeline_open(&d->timeline, &plan, ctx);
     if (j->status != DLAB_OK) return;
+    if (dlab_recording(ctx)) dlab_stream_show_open(j);
     d->next_checkpoint = tick_after(d, 0);
     draw_next_crash(d);
     simulate(d);

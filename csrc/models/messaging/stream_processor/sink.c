@@ -89,6 +89,7 @@ static void deliver(dlab_stream_job *j, const dlab_stream_change *c)
     } else {
         j->m->duplicates++;
     }
+    if (dlab_recording(j->ctx)) dlab_stream_show_change(j, c, first);
     dlab_stream_account(j, 1u << STREAM_IN_SINK | (unsigned)first << STREAM_IN_ONCE, r, c->sign);
     if (!dlab_wants(j->ctx, STREAM_RESULT_TABLE) || j->status != DLAB_OK) return;
     const dlab_stream_result_row row = {

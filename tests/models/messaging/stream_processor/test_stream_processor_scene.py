@@ -1,0 +1,37 @@
+"""The scene of the stream job against its tables of events and of output."""
+
+import pytest
+
+from staging import variations
+
+NAME = "messaging.stream_processor"
+FIXED = {"keys": 1, "event_rate": 1, "duration": 40, "operation": "count", "repartition": True, "bug": "none"}
+
+
+def test_events_are_dropped_and_results_written_as_in_the_tables():
+    dropped = written = 0
+    for staged in variations(NAME, 8, fixed=FIXED):
+        tables = staged.run(keep=["events", "output"]).tables
+        reads = [e for e in staged.events if e.kind == "reads"]
+        assert [e.at for e in reads] == pytest.approx(tables["events"]["event_time"]), staged
+        assert [e.timing == "dropped" for e in reads] == tables["events"]["refused"].tolist(), staged
+        changes = [(e.time, e.at, e.value) for e in staged.events if e.kind in ("writes", "retracts")]
+        wanted = tables["output"][["time", "start", "value"]].tolist()
+        assert sum(changes, ()) == pytest.approx(sum(wanted, ())), staged
+        dropped += tables["events"]["refused"].sum()
+        written += len(changes)
+    assert dropped > 3 and written > 20
+
+
+def test_an_open_window_counts_the_events_that_are_drawn_in_it():
+    compared = 0
+    for staged in variations(NAME, 6, fixed=FIXED | {"window_kind": "tumbling"}):
+        for time in range(3, int(staged.end), 3):
+            items = [r for r in staged.items if r.time <= time < r.end]
+            used = [r.at for r in items if r.kind == "event" and r.timing != "dropped"]
+            for window in (r for r in items if r.kind == "window"):
+                assert window.value == sum(window.at <= at < window.upto for at in used), staged
+                compared += 1
+        for write in (e for e in staged.events if e.kind == "writes" and e.why == "passed"):
+            assert not staged.state(-1, "watermark", write.time) < write.upto, staged
+    assert compared > 40
