@@ -1,75 +1,9 @@
 /* Commands, projections and reads of the event store, and the audit of its streams. See event_store.h. */
-#include <distlab/intervals.h>
 #include <distlab/client_watch.h>
-#include <distlab/keys.h>
-#include <distlab/scheduler.h>
 
-#include "models/messaging/event_store/event_store.h"
+#include "models/messaging/event_store/internal.h"
 
-enum { ARRIVE, LOAD, APPEND, BEGIN_READ, QUERY, QUERY_AGAIN, ANSWER };
-enum { SERVICE, STORE, LAG, THINK, LENGTH, DISTRIBUTIONS };
-enum { AMOUNT, LOSS, SKIP, CHOICE, AGGREGATE, COINS };
-enum { READ, WRITE }; /* as in the history */
-enum { AMOUNT_MAX = 100 };
-enum { STORE_NODE, FIRST_PROJECTION };
 static const double LENGTH_MAX = 1e15;
-
-/* Events and commands are numbered from 1. Event 0 stands for everything before the run. */
-typedef struct event {
-    uint32_t command, next; /* next: in the same stream; 0: none yet */
-    int64_t amount, balance;
-    int64_t visible_ns[]; /* for each projection */
-} event;
-
-typedef struct aggregate {
-    int64_t initial, version, snapshot_version;
-    int64_t balance; /* what a load returns: the snapshot plus the events after it */
-    uint32_t first, last;
-} aggregate;
-
-/* The state of one aggregate in one projection. */
-typedef struct view {
-    int64_t balance; /* once all events have been applied */
-    uint32_t shown;  /* last event that a read has found there */
-} view;
-
-typedef struct command {
-    int64_t began_ns; /* start of the command, and later of its read */
-    int64_t expected, amount, balance;
-    uint32_t aggregate, attempts, projection;
-    uint32_t loaded, stored; /* the last event that it loaded; the event that it stored */
-    uint32_t latest, seen;   /* the last event when its read began; the one that the read returns */
-} command;
-
-typedef struct simulation {
-    const dlab_event_store_params *p;
-    dlab_event_store_bugs bugs;
-    dlab_event_store_metrics *m;
-    dlab_ctx *ctx;
-    dlab_scheduler scheduler;
-    dlab_sampler samplers[DISTRIBUTIONS];
-    dlab_rng times[DISTRIBUTIONS], coins[COINS], arrivals;
-    dlab_zipf zipf;
-    dlab_buffer log; /* of event; the row size depends on the number of projections */
-    aggregate *aggregates;
-    view *views;
-    command *commands;
-    double rebuilt, last_append; /* s: when a new projection will have applied all events so far */
-    bool caught_up;
-    dlab_fault_timeline *timeline;
-    dlab_intervals intervals;
-    dlab_event_store_sample sample;
-} simulation;
-
-static event *event_at(const simulation *s, uint32_t number)
-{
-    return (event *)(void *)(s->log.rows + number * s->log.row_size);
-}
-
-static view *view_of(const simulation *s, uint32_t key, uint32_t projection)
-{
-    return &s->views[key * (size_t)s->p->projections + projection];
-}
 
 static int64_t draw(simulation *s, int distribution)
 {
@@ -90,8 +24,10 @@ static void schedule(simulation *s, uint32_t kind, uint32_t id, int64_t delay_ns
 /* Call a node after a wait, and schedule the end of the call. */
 static void call(simulation *s, uint32_t node, uint32_t kind, uint32_t id, int64_t wait_ns, int64_t work_ns)
 {
-    const int64_t now = s->scheduler.now;
-    schedule(s, kind, id, dlab_timeline_done(s->timeline, node, dlab_later(now, wait_ns), work_ns) - now);
+    const int64_t from = dlab_later(s->scheduler.now, wait_ns);
+    const int64_t until = dlab_timeline_done(s->timeline, node, from, work_ns);
+    schedule(s, kind, id, until - s->scheduler.now);
+    if (dlab_recording(s->ctx)) dlab_event_store_show_call(s, id, kind, node, from, until);
 }
 
 /* Add an event to the history. Each command is a session of its own. It writes its number, and reads the
@@ -148,6 +84,7 @@ static void load(simulation *s, uint32_t id)
     c->loaded = a->last;
     c->amount = a->balance >= amount ? -amount : amount;
     c->balance = a->balance + c->amount;
+    if (dlab_recording(s->ctx)) dlab_event_store_show_load(s, id);
     const int64_t decided = dlab_later(replay, draw(s, SERVICE));
     call(s, STORE_NODE, APPEND, id, decided, draw(s, STORE));
 }
@@ -201,6 +138,7 @@ static void store(simulation *s, uint32_t id)
     const dlab_event_store_row row = { s->last_append, c->aggregate, a->version, id,
                                        c->amount,      c->balance,   snapshot };
     if (dlab_wants(s->ctx, EVENT_STORE_EVENTS_TABLE)) (void)dlab_emit(s->ctx, EVENT_STORE_EVENTS_TABLE, &row);
+    if (dlab_recording(s->ctx)) dlab_event_store_show_stored(s, id);
 }
 
 static void append(simulation *s, uint32_t id)
@@ -217,6 +155,7 @@ static void append(simulation *s, uint32_t id)
     dlab_ratio_add(&s->m->conflict_fraction, !accepted, 1);
     dlab_ratio_add(&s->sample.conflict_fraction, !accepted, 1);
     s->m->conflicts += !accepted;
+    if (dlab_recording(s->ctx)) dlab_event_store_show_verdict(s, id, accepted);
     if (!accepted && c->attempts <= s->p->retries) {
         call(s, STORE_NODE, LOAD, id, 0, draw(s, STORE));
         return;
@@ -256,6 +195,7 @@ static void answer(simulation *s, uint32_t id)
     dlab_ratio_add(&s->sample.stale_fraction, c->seen < c->latest, 1);
     if (guaranteed && c->seen < c->stored) dlab_break(&s->m->invariants, EVENT_STORE_READ_YOUR_WRITES);
     record_history(s, id, DLAB_HISTORY_OK, READ, event_at(s, c->seen)->command);
+    if (dlab_recording(s->ctx)) dlab_event_store_show_answer(s, id);
 }
 
 static void read_projection(simulation *s, uint32_t id)
@@ -368,6 +308,7 @@ int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs
     };
     simulation s = { .p = p, .bugs = bugs, .m = m, .ctx = ctx };
     if (begin(&s)) return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_event_store_show_open(&s);
     const dlab_node_group nodes[] = { { "store", 1 }, { "projection", p->projections }, { NULL, 0 } };
     const dlab_timeline_plan plan = { .faults = p->faults,
                                       .nodes = 1 + p->projections,
