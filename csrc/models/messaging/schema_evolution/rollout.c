@@ -4,26 +4,9 @@
  * order and after a delay of its own, and skips those that it cannot decode. A record carries the number of
  * its schema, which producer and consumer look up in the registry. An upgrade empties the instance's cache.
  * The run ends one interval after the last release, when a new consumer replays the retained records. */
-#include "models/messaging/schema_evolution/schema_evolution.h"
+#include "models/messaging/schema_evolution/internal.h"
 
-enum { SAMPLES = 500, REGISTRY_NODE = 0 };
-
-typedef struct instance {
-    double starts[SCHEMA_VERSIONS_MAX + 1]; /* when it gets the k-th accepted version; then infinity */
-    double delay;
-    int64_t active_ns; /* when it last sent or read a record; only with faults */
-    int32_t stage;
-    uint32_t cached; /* bit k: it has looked up version k */
-} instance;
-
-typedef struct rollout {
-    const dlab_schema_evolution_params *p;
-    const dlab_schema_evolution_history *h;
-    instance *producers, *consumers;
-    int32_t stages, versions[SCHEMA_VERSIONS_MAX]; /* the accepted ones */
-    double end;
-    dlab_fault_timeline *timeline;
-} rollout;
+enum { SAMPLES = 500 };
 
 static instance *plan_group(const rollout *s, bool consumers, dlab_ctx *ctx)
 {
@@ -116,16 +99,22 @@ static void send_record(rollout *s, double now, dlab_rng *rng, dlab_schema_evolu
     dlab_schema_evolution_event_row row = { now, producer - s->producers, writer + 1, 0, 0, 0 };
     const uint32_t node = 1 + (uint32_t)row.producer;
     if (is_down(s, node, now) || !look_up(s, producer, writer, resume(s, producer, node, now), m)) return;
-    m->messages++;
+    const int64_t offset = m->messages++;
+    const bool shown = s->scene != NULL && offset % s->stride == 0;
+    if (shown) dlab_schema_evolution_show_write(s, now, node, offset, writer);
     int32_t decoded_by = -1, outcome = SCHEMA_RIGHT;
     for (instance *c = s->consumers; c < s->consumers + p->consumers; c++) {
-        const double due = now + c->delay,
-                     time = resume(s, c, (uint32_t)(1 + p->producers + (c - s->consumers)), due);
+        const uint32_t at = (uint32_t)(1 + p->producers + (c - s->consumers));
+        const double due = now + c->delay, time = resume(s, c, at, due);
         if (time > due && time - now > p->retention) continue;
         const int32_t reader = version_at(s, c, time);
-        if (!look_up(s, c, writer, time, m)) continue;
+        if (!look_up(s, c, writer, time, m)) {
+            if (shown) dlab_schema_evolution_show_read(s, time, at, offset, writer, reader, -1);
+            continue;
+        }
         if (reader != decoded_by) outcome = decode(s, writer, reader, values);
         decoded_by = reader;
+        if (shown) dlab_schema_evolution_show_read(s, time, at, offset, writer, reader, outcome);
         row.reads++;
         row.undecodable += outcome == SCHEMA_UNDECODABLE;
         row.wrong_values += outcome == SCHEMA_WRONG;
@@ -179,6 +168,8 @@ int dlab_schema_evolution_roll_out(const dlab_schema_evolution_params *p,
 {
     rollout s;
     if (plan(&s, p, h, ctx)) return ctx->err.code;
+    s.scene = ctx->scene;
+    if (dlab_recording(ctx)) dlab_schema_evolution_show_plan(&s);
     const dlab_node_group nodes[] = {
         { "registry", 1 }, { "producer", p->producers }, { "consumer", p->consumers }, { NULL, 0 }
     };

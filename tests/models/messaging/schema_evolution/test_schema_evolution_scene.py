@@ -1,0 +1,32 @@
+"""The scene of the rollouts against the run's counts and its table of pairs of versions."""
+
+from collections import Counter
+
+from staging import Staged, example, variations
+
+NAME = "messaging.schema_evolution"
+
+
+def test_reads_agree_with_the_counts_the_pairs_and_the_version_of_their_consumer():
+    seen = Counter()
+    for staged in variations(NAME, 10, fixed={"release_interval": 12, "arrival_rate": 1, "rollout": 4}):
+        run = staged.run()
+        pairs = {(p.writer, p.reader): p for p in staged.table("pairs")}
+        reads = [r for r in staged.items if r.kind == "read"]
+        outcomes = Counter(r.outcome for r in reads)
+        if staged.state(-1, "stride", 0) == 1:
+            assert (outcomes["undecodable"], outcomes["wrong"]) == (run.undecodable, run.wrong_values), staged
+            assert sum(r.kind == "record" for r in staged.items) == run.messages, staged
+        for read in reads:
+            assert read.reader == staged.state(read.owner, "version", read.time), staged
+            if read.outcome == "undecodable":
+                pair = pairs[read.writer, read.reader]
+                assert pair.undecodable_share > 0 and pair.field == read.field, staged
+        seen += outcomes
+    assert seen["undecodable"] > 10 and seen["right"] > 100
+
+
+def test_the_order_of_upgrades_decides_whether_a_caption_tells_of_a_failure():
+    for order, fails in (("producers_first", True), ("consumers_first", False)):
+        staged = Staged(NAME, 1, example(NAME) | {"upgrade_order": order})
+        assert bool(staged.moments("fails")) == (staged.run().undecodable > 0) == fails
