@@ -110,7 +110,7 @@ const BAR_LOOKS = {
 
 /**
  * The faults of a lane's owner, behind its bars. They have words where no bar is in the way.
- * @type {(scene: Scene, view: View, lane: Lane, left: (time: number) => number, y: number, h: number) => string}
+ * @type {(scene: Scene, view: View, lane: Lane, left: Scene["share"], y: number, h: number) => string}
  */
 function drawHarms(scene, view, lane, left, y, h) {
   const { time, end } = scene.tables.items;

@@ -112,6 +112,7 @@ static void show_last(job *j, uint32_t stage)
     }
     if (last == NULL || last->running == NOBODY) return;
     const job_worker *w = &j->workers[last->running];
+    if (w->finish <= j->scheduler.now) return;
     const double size = last->work * (double)s->now.totals.tasks / work;
     const char *cause = w->speed == 0                                        ? "pause"
                         : w->speed < 1 || (w->slow && j->p->slow_factor > 1) ? "host"

@@ -1,5 +1,7 @@
 /* See job.h. The map-reduce computation runs once to find the work of each task. It runs again for any job in
  * which some task has not committed exactly once. */
+#include <stdio.h>
+
 #include "models/batch/dag/shuffle/job.h"
 
 typedef struct result_checker {
@@ -84,7 +86,8 @@ int dlab_shuffle_job_plan(const dlab_shuffle_params *p, const dlab_dag_params *j
     for (int k = 0; k < stages.stages; k++) {
         dlab_dag_stage *stage = &plan->stages[k];
         *stage = dlab_dag_plain_stage(job, UINT64_C(1) << k >> 1);
-        stage->row.name = k == 0 ? (dlab_name){ "map" } : k == 1 ? (dlab_name){ "reduce" } : (dlab_name){ "" };
+        if (k < 2) stage->row.name = k == 0 ? (dlab_name){ "map" } : (dlab_name){ "reduce" };
+        else snprintf(stage->row.name.text, sizeof stage->row.name.text, "merge %d", k - 1);
         stage->sizes = sizes + stages.first[k];
         stage->row.own.tasks = stages.first[k + 1] - stages.first[k];
         stage->row.own.task_time = (dlab_distribution){ .kind = DLAB_DIST_CONSTANT, .p = { 1 } };
