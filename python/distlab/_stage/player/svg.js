@@ -182,6 +182,7 @@ export const SHAPES = {
     ]),
   no: (x, y, r) => disc("hollow", x, y, r) + cross(x, y, r * 0.35),
   ask: (x, y, r) => disc("hollow", x, y, r) + text("tiny bold toned middle", x, y + 3.6, "?"),
+  target: (x, y, r) => disc("hollow thin", x, y, r - 1) + disc("fill", x, y, r / 2.4),
   timer: (x, y, r) => disc("track", x, y, r) + arc("timer", x, y, r, 0, 0.65),
   mark: (x, y, r) => line("mark", x, y - r, x, y + r),
   dashes: (x, y, r) => line("mark dashed", x, y - r, x, y + r),

@@ -86,7 +86,8 @@ export function drawWires(frame) {
   const paths = { wire: "", "wire broken": "", "wire cut": "", "wire slowed": "" };
   let marks = "";
   for (const [a, b] of routes.wires.slice(0, 1200)) {
-    const links = [linkAt(frame, a, b), linkAt(frame, b, a)].filter(Boolean);
+    const own = [linkAt(frame, a, b), linkAt(frame, b, a)];
+    const links = own.filter(Boolean);
     if (
       statuses[a] === "absent" ||
       statuses[b] === "absent" ||
@@ -94,7 +95,9 @@ export function drawWires(frame) {
     )
       continue;
     const kinds = [cuts.get(a * 4096 + b), cuts.get(b * 4096 + a)];
-    const [there, back] = kinds.map((kind) => kind !== undefined && !SLOWING.includes(kind));
+    const [there, back] = kinds.map(
+      (kind, k) => (kind !== undefined && !SLOWING.includes(kind)) || own[k]?.kind === "severed",
+    );
     const style =
       there || back
         ? "wire cut"
