@@ -195,6 +195,8 @@ static int send_message(machine *m, uint32_t from)
     const int64_t now = m->scheduler.now;
     int64_t travels = dlab_sample_ns_inline(&m->delay, &m->rng[TRAVEL]);
     add_event(m, from, DLAB_LOGICAL_SEND, to, DLAB_LOGICAL_NO_EVENT);
+    if (m->c->arrivals != NULL)
+        m->c->arrivals[message] = dlab_later(dlab_cursor_delay(faults, from, to, travels), now);
     if (faults->in_progress > 0 && dlab_cursor_loses(faults, from, to, &m->rng[DEGRADED])) {
         drop_message(m, now, message, dlab_cursor_cuts(faults, from, to) ? DLAB_DROP_CUT : DLAB_DROP_LOSS);
         return DLAB_OK;

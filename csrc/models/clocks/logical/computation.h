@@ -74,6 +74,7 @@ typedef struct dlab_computation {
     bool no_increment_on_receive; /* planted bug */
     uint32_t processes, count;
     dlab_logical_event *events;
+    int64_t *arrivals; /* by sending event: when its message gets there; NULL unless a scene is recorded */
     dlab_drop *drops;
     uint32_t drop_count, refusal_count;
     dlab_fault_cursor faults;

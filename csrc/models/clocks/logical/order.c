@@ -114,6 +114,14 @@ static bool is_before(order_stamp a, order_stamp b)
     return a.first < b.first || (a.first == b.first && a.second < b.second);
 }
 
+int dlab_logical_compare(int32_t scheme, const dlab_computation *c, const dlab_vectors *v, uint32_t a,
+                         uint32_t b)
+{
+    const order_stamp x = stamp_of(&c->events[a], scheme), y = stamp_of(&c->events[b], scheme);
+    if (scheme == DLAB_SCHEME_VECTOR) return is_less(v, c, b, a) - is_less(v, c, a, b);
+    return is_before(y, x) - is_before(x, y);
+}
+
 /* Bit sets over up to 64 events: those that timestamps put before a given event, and those after it. */
 typedef struct relation {
     uint64_t before, after;

@@ -59,6 +59,10 @@ typedef struct dlab_verdict {
 int dlab_logical_check_order(dlab_verdict *verdict, int32_t scheme, const dlab_computation *c,
                              const dlab_truth *t, const dlab_vectors *v, dlab_ctx *ctx);
 
+/* What timestamps say about two events: -1 if a is before b, 1 if it is after b, and 0 if neither. */
+int dlab_logical_compare(int32_t scheme, const dlab_computation *c, const dlab_vectors *v, uint32_t a,
+                         uint32_t b);
+
 /* A snapshot at the time of an event has every event whose timestamp is not later. Compute the share of
  * snapshots that have an event but lack one of its causes; NaN for vectors, which are not totally ordered. */
 int dlab_logical_check_snapshots(dlab_ratio *broken, int32_t scheme, const dlab_computation *c,

@@ -20,7 +20,9 @@ typedef struct analysis {
 
 static int emit_record(dlab_ctx *ctx, const dlab_record *record)
 {
+    const dlab_window *window = &ctx->trace_window;
     dlab_trace_row row;
+    if (window->end > 0 && (record->time < window->begin || record->time > window->end)) return DLAB_OK;
     dlab_record_to_row(record, &row);
     return dlab_emit(ctx, TRACE_TABLE, &row);
 }
@@ -190,6 +192,7 @@ static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, 
                                 .overwritten = p->bug == BUG_VECTOR_OVERWRITTEN_NOT_MERGED } };
     j.siblings = dlab_alloc(ctx, (size_t)p->computation.events, sizeof *j.siblings);
     if (j.siblings == NULL || dlab_cursor_open(&j.computation.faults, timeline) ||
+        (dlab_recording(ctx) && dlab_logical_show_processes(&j.computation, ctx)) ||
         dlab_computation_run(&j.computation, ctx))
         return ctx->err.code;
     if (j.computation.count == 0)
@@ -203,6 +206,8 @@ static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, 
     if ((policy == DLAB_VERSIONS_DVV || policy == DLAB_VERSIONS_CLIENTS) &&
         m->versions.false_siblings.num + m->versions.lost_writes.num > 0)
         dlab_break(&m->invariants, INVARIANT_VERSIONS_EXACT);
+    if (dlab_recording(ctx) && dlab_logical_show_events(p->scheme, &j.computation, &j.truth, &j.vectors, ctx))
+        return ctx->err.code;
     return emit_tables(&j, ctx);
 }
 

@@ -277,6 +277,8 @@ int dlab_versions_run(const dlab_versions_params *p, dlab_computation *c, int ge
         }
         if (code != DLAB_OK) return code;
         siblings[e] = size_of(&s, here->versions);
+        if (dlab_recording(ctx))
+            dlab_logical_show_versions(ctx->scene, event, here->versions, s.lost, s.count);
     }
     if (s.count > 0) dlab_ratio_add(&measured->lost_writes, (double)size_of(&s, s.lost) / s.count, s.count);
     return DLAB_OK;

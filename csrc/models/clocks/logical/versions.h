@@ -8,6 +8,7 @@
  * What a client had really read is kept beside them, as sets of writes, to check their decisions. */
 #ifndef DISTLAB_CLOCKS_LOGICAL_VERSIONS_H
 #define DISTLAB_CLOCKS_LOGICAL_VERSIONS_H
+#include "engine/scene/scene.h"
 #include "models/clocks/logical/computation.h"
 
 /* vv: a vector for each version, with an entry for each process. shared: one for all siblings together (Riak
@@ -43,5 +44,10 @@ extern const dlab_field dlab_get_columns[];
  * many versions the process has after event e. */
 int dlab_versions_run(const dlab_versions_params *p, dlab_computation *c, int gets_table, uint32_t *siblings,
                       dlab_versions_metrics *measured, dlab_ctx *ctx);
+
+/* Record the versions that a process has after an event. Both sets have a bit for each of `count` writes. */
+DLAB_SCENE_CALL void dlab_logical_show_versions(dlab_scene *s, const dlab_logical_event *e,
+                                                const uint64_t *versions, const uint64_t *lost,
+                                                uint32_t count);
 
 #endif

@@ -1,0 +1,165 @@
+/* What a scene shows of a computation: each event with its timestamp, the vectors, the messages with the
+ * timestamps that they carry, and the versions of the replicated value. */
+#include <inttypes.h>
+
+#include "engine/containers/text.h"
+#include "models/clocks/logical/internal.h"
+
+enum { EVENTS_SHOWN = 36, ENTRIES_SHOWN = 32, ENTRIES_WRITTEN = 5 };
+
+typedef struct shown {
+    dlab_scene *scene;
+    int32_t scheme;
+    const dlab_computation *c;
+    const dlab_vectors *vectors;
+    uint32_t *ordinals; /* by an event's number from 1: its number within its process; [0] is 0 */
+} shown;
+
+typedef struct stamp_text {
+    char text[48];
+} stamp_text;
+
+int dlab_logical_show_processes(dlab_computation *c, dlab_ctx *ctx)
+{
+    for (uint32_t k = 0; k < c->p->processes; k++) dlab_scene_actor(ctx->scene, k, k, "process");
+    dlab_scene_state(ctx->scene, 0, DLAB_NOBODY, "lost_writes=0");
+    c->arrivals = dlab_alloc(ctx, (size_t)c->p->events, sizeof *c->arrivals);
+    return ctx->err.code;
+}
+
+void dlab_logical_show_versions(dlab_scene *s, const dlab_logical_event *e, const uint64_t *versions,
+                                const uint64_t *lost, uint32_t count)
+{
+    const dlab_place place = DLAB_PLACE("versions", e->process);
+    uint32_t siblings = 0, lost_writes = 0;
+    for (uint32_t v = 0; v < count; v++) {
+        const bool held = versions[v / 64] >> v % 64 & 1, is_lost = lost[v / 64] >> v % 64 & 1;
+        if (held) dlab_scene_put(s, e->time, place, v, "version");
+        else if (is_lost) dlab_scene_remove(s, e->time, place, v, DLAB_ITEM_LOST);
+        siblings += held;
+        lost_writes += is_lost;
+    }
+    dlab_scene_prune(s, e->time, place, DLAB_ITEM_LEFT);
+    dlab_scene_value(s, e->time, e->process, "siblings", siblings);
+    dlab_scene_value(s, e->time, DLAB_NOBODY, "lost_writes", lost_writes);
+}
+
+/* An entry of an event's vector as textbooks have it: the number of known events of that process. */
+static uint32_t entry_of(const shown *v, uint32_t event, uint32_t process)
+{
+    if (event == DLAB_LOGICAL_NO_EVENT) return 0;
+    return v->ordinals[v->vectors->rows[(size_t)event * v->vectors->width + process]];
+}
+
+static stamp_text text_of(const shown *v, uint32_t event)
+{
+    static const dlab_logical_event start = { .lamport = 0 };
+    const dlab_logical_event *e = event != DLAB_LOGICAL_NO_EVENT ? &v->c->events[event] : &start;
+    stamp_text out = { "" };
+    dlab_appender to = dlab_appender_of(out.text, sizeof out.text);
+    if (v->scheme == DLAB_SCHEME_LAMPORT) dlab_append(&to, "%u", e->lamport);
+    if (v->scheme == DLAB_SCHEME_WALL) dlab_append(&to, "%" PRId64, e->wall);
+    if (v->scheme == DLAB_SCHEME_HLC) dlab_append(&to, "%" PRId64 "+%u", e->hlc, e->hlc_counter);
+    if (v->scheme != DLAB_SCHEME_VECTOR) return out;
+    for (uint32_t k = 0; k < v->c->processes && k < ENTRIES_WRITTEN; k++)
+        dlab_append(&to, "%s%u", k > 0 ? "," : "[", entry_of(v, event, k));
+    dlab_append(&to, "%s", v->c->processes > ENTRIES_WRITTEN ? ",…]" : "]");
+    return out;
+}
+
+/* Counters begin at 0. What a wall clock shows is known only from its events. */
+static void show_start(const shown *v, uint32_t process)
+{
+    if (v->scheme == DLAB_SCHEME_HLC || v->scheme == DLAB_SCHEME_WALL) return;
+    dlab_scene_state(v->scene, 0, process, "level=0 clock=%s", text_of(v, DLAB_LOGICAL_NO_EVENT).text);
+    for (uint32_t k = 0; v->scheme == DLAB_SCHEME_VECTOR && k < v->c->processes && k < ENTRIES_SHOWN; k++)
+        dlab_scene_put(v->scene, 0, DLAB_PLACE("vector", process), k, "entry count=0 raised=%s",
+                       k == process ? "own" : "no");
+}
+
+/* The clock of a process after one of its events. `raised` marks the entries that the event has changed. */
+static void show_clock(const shown *v, uint32_t event)
+{
+    const dlab_logical_event *e = &v->c->events[event];
+    const int64_t ticks = v->scheme == DLAB_SCHEME_HLC ? e->hlc : e->wall;
+    double level =
+        v->scheme == DLAB_SCHEME_LAMPORT ? e->lamport : dlab_seconds(ticks * v->c->tick_ns - e->time);
+    if (v->scheme == DLAB_SCHEME_VECTOR) level = 0;
+    for (uint32_t k = 0; v->scheme == DLAB_SCHEME_VECTOR && k < v->c->processes; k++) {
+        const uint32_t count = entry_of(v, event, k);
+        level += count;
+        if (k < ENTRIES_SHOWN)
+            dlab_scene_put(v->scene, e->time, DLAB_PLACE("vector", e->process), k, "entry count=%u raised=%s",
+                           count,
+                           k == e->process                      ? "own"
+                           : count > entry_of(v, e->earlier, k) ? "yes"
+                                                                : "no");
+    }
+    dlab_scene_state(v->scene, e->time, e->process, "clock=%s wall=%" PRId64, text_of(v, event).text,
+                     e->wall);
+    dlab_scene_value(v->scene, e->time, e->process, "level", level);
+}
+
+static void show_event(const shown *v, const dlab_truth *truth, uint32_t event)
+{
+    static const char *const kinds[] = { "local", "send", "receive", "get", "put" };
+    const dlab_logical_event *events = v->c->events, *e = &events[event];
+    const stamp_text stamp = text_of(v, event);
+    dlab_scene *s = v->scene;
+    dlab_scene_put(s, e->time, DLAB_PLACE("events", e->process), event + 1, "%s stamp=%s", kinds[e->kind],
+                   stamp.text);
+    if (event >= EVENTS_SHOWN)
+        dlab_scene_remove(s, e->time, DLAB_PLACE("events", e[-EVENTS_SHOWN].process),
+                          event + 1 - EVENTS_SHOWN, DLAB_ITEM_LEFT);
+    if (e->kind == DLAB_LOGICAL_RECEIVE) {
+        const bool has_earlier = e->earlier != DLAB_LOGICAL_NO_EVENT;
+        dlab_scene_remove(s, e->time, DLAB_PLACE("inbox", e->process), e->cause, DLAB_ITEM_LEFT);
+        dlab_scene_event(s, e->time, e->process, e->peer, "receives carried=%s order=%d jump=%u lead=%g",
+                         text_of(v, e->cause).text,
+                         dlab_logical_compare(v->scheme, v->c, v->vectors, e->cause, event),
+                         e->lamport - (has_earlier ? events[e->earlier].lamport : 0),
+                         dlab_seconds(dlab_hlc_lead(v->c, e)));
+    } else if (event > 0 && !dlab_happened_before(truth, event - 1, event)) {
+        dlab_scene_event(s, e->time, e->process, e[-1].process, "concurrent other=%s order=%d",
+                         text_of(v, event - 1).text,
+                         dlab_logical_compare(v->scheme, v->c, v->vectors, event - 1, event));
+    }
+    if (v->c->p->jump != 0 && event + 1 == (v->c->p->events < 4 ? 1 : v->c->p->events / 4))
+        dlab_scene_event(s, e->time, 0, DLAB_NOBODY, "jumps");
+}
+
+/* A message is in the inbox from its arrival until it is received or dropped. */
+static void show_message(const shown *v, uint32_t event, const dlab_drop *drop)
+{
+    const dlab_logical_event *e = &v->c->events[event];
+    const dlab_place inbox = DLAB_PLACE("inbox", e->peer);
+    const stamp_text stamp = text_of(v, event);
+    dlab_hop hop = { e->process, e->peer, e->time, v->c->arrivals[event], DLAB_ARRIVED };
+    if (drop != NULL && (drop->reason == DLAB_DROP_CUT || drop->reason == DLAB_DROP_LOSS))
+        hop.end = DLAB_LOST;
+    else if (drop != NULL && drop->time <= hop.ended) hop.end = DLAB_DISCARDED;
+    dlab_scene_message(v->scene, hop, "message stamp=%s", stamp.text);
+    if (drop != NULL && drop->reason == DLAB_DROP_REFUSED)
+        dlab_scene_event(v->scene, drop->time, e->peer, e->process, "refuses");
+    if (hop.end != DLAB_ARRIVED || hop.ended > v->c->events[v->c->count - 1].time) return;
+    dlab_scene_put(v->scene, hop.ended, inbox, event, "waiting stamp=%s", stamp.text);
+    if (drop != NULL) dlab_scene_remove(v->scene, drop->time, inbox, event, DLAB_ITEM_LOST);
+}
+
+int dlab_logical_show_events(int32_t scheme, const dlab_computation *c, const dlab_truth *truth,
+                             const dlab_vectors *vectors, dlab_ctx *ctx)
+{
+    const shown v = { ctx->scene, scheme, c, vectors, dlab_alloc(ctx, c->count + 1, sizeof *v.ordinals) };
+    const dlab_drop **drops = dlab_alloc(ctx, c->count, sizeof *drops);
+    if (ctx->err.code) return ctx->err.code;
+    for (uint32_t k = 0; k < c->processes; k++) show_start(&v, k);
+    for (uint32_t k = 0; k < c->drop_count; k++) drops[c->drops[k].cause] = &c->drops[k];
+    for (uint32_t k = 0; k < c->count; k++) {
+        const dlab_logical_event *e = &c->events[k];
+        v.ordinals[k + 1] = 1 + (e->earlier != DLAB_LOGICAL_NO_EVENT ? v.ordinals[e->earlier + 1] : 0);
+        show_clock(&v, k);
+        show_event(&v, truth, k);
+        if (e->kind == DLAB_LOGICAL_SEND) show_message(&v, k, drops[k]);
+    }
+    return DLAB_OK;
+}

@@ -1,0 +1,60 @@
+"""The scene of logical clocks against the run's table of events and its metrics."""
+
+import json
+
+import numpy as np
+import pytest
+
+import distlab as dl
+from staging import Staged, example, variations
+
+NAME = "clocks.logical"
+EXACT = {"scheme": "vector", "vector": "full", "bug": "none", "processes": 4, "events": 60}
+
+
+def test_a_drawn_vector_counts_the_causes_of_its_event():
+    compared = 0
+    for staged in variations(NAME, 4, fixed=EXACT):
+        for event in staged.run(keep=["events"]).tables["events"][::9]:
+            items = staged.drawn(float(event["time"]))["items"]
+            vector = [
+                int(i["text"]) for i in items if (i["place"], i["owner"]) == ("vector", event["process"])
+            ]
+            assert sum(vector) == event["causes"] + 1, staged
+            compared += 1
+    assert compared > 20
+
+
+def test_clocks_messages_and_siblings_are_those_of_the_tables():
+    gets = 0
+    for staged in variations(NAME, 5, fixed={"scheme": "lamport", "clients": 6, "events": 60}):
+        run = staged.run(keep=["events", "gets"])
+        for event in run.tables["events"]:
+            assert staged.state(event["process"], "clock", event["time"]) == event["lamport"], staged
+        for get in run.tables["gets"]:
+            assert len(staged.held("versions", get["process"], get["time"])) == get["siblings"], staged
+            gets += 1
+        assert len(staged.messages) == run.messages, staged
+    assert gets > 20
+
+
+def test_events_that_are_called_concurrent_have_vectors_that_do_not_cover_each_other():
+    staged = Staged(NAME, 1, example(NAME) | EXACT)
+    told = [event for event in staged.events if event.kind == "concurrent"]
+    for event in told:
+        ahead = np.subtract(
+            json.loads(event.other), json.loads(staged.state(event.actor, "clock", event.time))
+        )
+        assert ahead.min() < 0 < ahead.max() and event.order == 0
+    assert len(told) > 10
+
+
+@pytest.mark.parametrize(("scheme", "reverses"), [("wall", True), ("hlc", False), ("lamport", False)])
+def test_only_wall_clocks_are_said_to_reverse_cause_and_effect(scheme, reverses):
+    staged = Staged(NAME, 1, example(NAME) | {"scheme": scheme, "skew": 0.5, "events": 60})
+    assert bool(staged.moments("reversed")) == (staged.run().reversed > 0) == reverses
+
+
+def test_a_window_keeps_its_part_of_the_trace():
+    whole, part = (dl.run(NAME, trace=trace).tables["trace"]["time"] for trace in (True, (0.1, 0.2)))
+    assert part.tolist() == whole[(whole >= 0.1) & (whole <= 0.2)].tolist() and 0 < len(part) < len(whole)
