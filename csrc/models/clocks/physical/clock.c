@@ -68,6 +68,8 @@ static dlab_exchange ask(dlab_synced_clock *k, int64_t now, int64_t *end)
     const dlab_physical *d = k->by;
     const int64_t t1 = dlab_clock_wall(&k->clock, now);
     const int64_t t2 = now + one_way_delay(k, true), t3 = t2 + draw(&d->service, &k->link);
+    k->served = t2;
+    k->replied = t3;
     *end = t3 + one_way_delay(k, false);
     const int64_t t4 = dlab_clock_wall(&k->clock, *end);
     /* Cristian's client knows one reading of the server only: it takes t2 = t3. */
@@ -87,7 +89,9 @@ static void begin(dlab_synced_clock *k, int64_t now)
     for (int64_t i = 0; i < d->p->samples && d->p->sync != DLAB_SYNC_GPS; i++) {
         const int64_t sent = at;
         const dlab_exchange x = ask(k, sent, &at);
-        if (d->exchange_loss > 0 && dlab_rng_unit(&k->link) < d->exchange_loss) continue;
+        const bool lost = d->exchange_loss > 0 && dlab_rng_unit(&k->link) < d->exchange_loss;
+        if (k->scene != NULL) dlab_physical_show_exchange(k, sent, at, lost);
+        if (lost) continue;
         if (!k->heard || (d->p->filter == DLAB_FILTER_FASTEST && x.round_trip < k->found.round_trip)) {
             k->found = x;
             k->first = sent;
@@ -163,12 +167,14 @@ int dlab_synced_clock_step(dlab_synced_clock *k, int64_t until)
 {
     const int64_t due = dlab_synced_clock_due(k);
     if (due > until || due >= DLAB_TIME_MAX) return DLAB_CLOCK_RESTS;
+    k->stepped = due;
     if (due == k->faults.due) {
         if (meet_fault(k, due) && k->ends_at != INT64_MAX) begin(k, due);
         return DLAB_CLOCK_CHANGED;
     }
     if (due == k->jumps_at) {
         dlab_clock_jump(&k->clock, due, (int64_t)(k->by->p->jump * 1e9));
+        if (k->scene != NULL) dlab_scene_event(k->scene, due, k->node, DLAB_NOBODY, "jumps");
         await_jump(k, due);
         if (k->ends_at != INT64_MAX) begin(k, due); /* what was measured before the jump is void */
         return DLAB_CLOCK_CHANGED;

@@ -120,6 +120,7 @@ static int64_t write_once(dlab_order *o, uint32_t node, int64_t start, int64_t c
     }
     o->stamp = stamp;
     o->node = node;
+    if (dlab_recording(ctx)) dlab_physical_show_write(ctx->scene, o, start, sure, end);
     (void)dlab_emit(ctx, o->writes_table, &row);
     return end;
 }

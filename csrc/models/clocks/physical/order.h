@@ -42,6 +42,7 @@ typedef struct dlab_order {
     int64_t from, last;              /* ns: measured from, and until the end of the run */
     int writes_table, history_table; /* output tables; the history is that of dlab_client_event */
     bool by_uptime;                  /* planted bug: timestamps are from the monotonic clock */
+    int64_t sample_interval;         /* ns: how often a scene shows a timestamp that is waited for */
     dlab_order_metrics *metrics;
     /* Results: the last write, the one that all replicas keep, and how many writes got a lower timestamp than
      * one that had ended before, in spite of a full commit-wait. */
@@ -49,6 +50,10 @@ typedef struct dlab_order {
     uint32_t node;
 } dlab_order;
 int dlab_order_run(dlab_order *order, dlab_ctx *ctx);
+
+/* Record the write that has just been counted (scene.c). Its commit-wait is over at `sure`. */
+DLAB_SCENE_CALL void dlab_physical_show_write(dlab_scene *s, const dlab_order *o, int64_t start, int64_t sure,
+                                              int64_t end);
 
 /* An upper estimate of the writes in a run of this many seconds. Clocks are first set after half an interval
  * on average. Until then they claim the skew as their bound, which may be 0. */

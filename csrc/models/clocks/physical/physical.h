@@ -18,6 +18,7 @@
 #include <distlab/clock.h>
 
 #include "components/fault_timeline/fault_timeline.h"
+#include "engine/scene/scene.h"
 
 #define DLAB_SYNCS(X)                 \
     X(DLAB_SYNC_NTP, "ntp")           \
@@ -91,6 +92,9 @@ typedef struct dlab_synced_clock {
     dlab_rng link, jumps;
     double own_ppm; /* its rate without a fault */
     dlab_fault_cursor faults;
+    int64_t served, replied; /* when the server got the latest request, and answered it */
+    int64_t stepped;         /* the time of its latest event */
+    dlab_scene *scene;       /* NULL unless this copy is the one that a scene shows */
 } dlab_synced_clock;
 
 /* What dlab_synced_clock_step did. */
@@ -132,6 +136,13 @@ static inline int64_t dlab_synced_clock_error(const dlab_synced_clock *k, int64_
 {
     return dlab_clock_error(&k->clock, now);
 }
+
+/* For the scene (scene.c): declare the actors, and record an exchange, a clock, and its latest event. */
+DLAB_SCENE_CALL void dlab_physical_show_nodes(dlab_scene *s, dlab_synced_clock *clocks, uint32_t count);
+DLAB_SCENE_CALL void dlab_physical_show_exchange(const dlab_synced_clock *k, int64_t sent, int64_t back,
+                                                 bool lost);
+DLAB_SCENE_CALL void dlab_physical_show_clock(const dlab_synced_clock *k, int64_t now);
+DLAB_SCENE_CALL void dlab_physical_show_step(const dlab_synced_clock *k, bool synced);
 
 /* For the closed forms: a time that is switched off counts as the constant 0. */
 static inline bool dlab_time_is_constant(const dlab_distribution *d)

@@ -42,9 +42,11 @@ static int note_sync(const reader *r, const dlab_synced_clock *k)
 
 static int advance(const reader *r, dlab_synced_clock *k, int64_t now)
 {
-    for (int done; (done = dlab_synced_clock_step(k, now)) != DLAB_CLOCK_RESTS;)
+    for (int done; (done = dlab_synced_clock_step(k, now)) != DLAB_CLOCK_RESTS;) {
+        if (k->scene != NULL) dlab_physical_show_step(k, done == DLAB_CLOCK_SYNCED);
         if (dlab_step(r->ctx, dlab_synced_clock_cost(k)) || (done == DLAB_CLOCK_SYNCED && note_sync(r, k)))
             return r->ctx->err.code;
+    }
     return DLAB_OK;
 }
 
@@ -76,6 +78,8 @@ static int read_clocks(const params *p, const reader *r)
             if (offset < lowest) lowest = offset;
             if (offset > highest) highest = offset;
         }
+        for (int64_t i = 0; dlab_recording(r->ctx) && i < p->nodes && i < DLAB_SCENE_ROLE_MAX; i++)
+            dlab_physical_show_clock(&r->clocks[i], now);
         if (now >= r->from) dlab_histogram_record(&r->m->clock_difference, highest - lowest);
         if (r->ctx->err.code || dlab_step(r->ctx, 1 + (uint64_t)p->nodes / 16)) return r->ctx->err.code;
     }
@@ -90,6 +94,8 @@ static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, 
                                          .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
     if (dlab_physical_open(&d, &p->discipline, planted, timeline, ctx)) return ctx->err.code;
     const reader r = { open_clocks(p, &d, ctx), dlab_ns(p->warmup), m, ctx };
+    if (r.clocks != NULL && dlab_recording(ctx))
+        dlab_physical_show_nodes(ctx->scene, r.clocks, (uint32_t)p->nodes);
     if (r.clocks == NULL || read_clocks(p, &r) || p->order.write_gap.kind < 0) return ctx->err.code;
     dlab_order writes = { .p = &p->order,
                           .clocks = open_clocks(p, &d, ctx),
@@ -99,6 +105,7 @@ static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, 
                           .writes_table = WRITES_TABLE,
                           .history_table = HISTORY_TABLE,
                           .by_uptime = p->bug == BUG_STAMPED_WITH_UPTIME,
+                          .sample_interval = dlab_ns(p->sample_interval),
                           .metrics = &m->order };
     if (writes.clocks == NULL || dlab_order_run(&writes, ctx)) return ctx->err.code;
     if (writes.out_of_order > 0) dlab_break(&m->invariants, INVARIANT_COMMIT_ORDER);

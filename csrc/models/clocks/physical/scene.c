@@ -1,0 +1,95 @@
+/* What a scene shows of physical clocks: their offsets and error bounds, the exchanges with the time server,
+ * and the latest writes. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "models/clocks/physical/order.h"
+
+enum { TIME_SERVER = 1 << 20, WRITES_SHOWN = 5 };
+enum { INTERVAL_KEY, READING_KEY, TIMESTAMP_KEY }; /* in the place `clock` */
+
+void dlab_physical_show_nodes(dlab_scene *s, dlab_synced_clock *clocks, uint32_t count)
+{
+    const dlab_physical *d = clocks->by;
+    const bool asks = d->interval != INT64_MAX && d->p->sync != DLAB_SYNC_GPS;
+    if (asks) dlab_scene_actor(s, TIME_SERVER, DLAB_NOBODY, "server");
+    for (uint32_t k = 0; k < count; k++) {
+        dlab_scene_actor(s, k, k, "node");
+        clocks[k].scene = s;
+        if (asks) dlab_scene_link(s, 0, k, TIME_SERVER, "asks");
+        else if (k > 0) dlab_scene_link(s, 0, 0, k, "none");
+    }
+}
+
+static dlab_node_state state_at(const dlab_synced_clock *k, int64_t time)
+{
+    return k->by->timeline != NULL ? dlab_timeline_state(k->by->timeline, k->node, time) : DLAB_HEALTHY_NODE;
+}
+
+/* The model does not say which message of an exchange is lost, only that no reply comes. */
+void dlab_physical_show_exchange(const dlab_synced_clock *k, int64_t sent, int64_t back, bool lost)
+{
+    const dlab_node_state before = state_at(k, sent), after = state_at(k, back);
+    const dlab_hop request = { k->node, TIME_SERVER, sent, k->served,
+                               before.isolated ? DLAB_LOST : DLAB_ARRIVED };
+    const dlab_hop reply = { TIME_SERVER, k->node, k->replied, back,
+                             lost || after.isolated   ? DLAB_LOST
+                             : dlab_node_is_up(after) ? DLAB_ARRIVED
+                                                      : DLAB_DISCARDED };
+    if (!dlab_node_is_up(before)) return;
+    dlab_scene_message(k->scene, request, "request");
+    if (!before.isolated)
+        dlab_scene_message(k->scene, reply, "reply stamp=%.3f s there=%g back=%g",
+                           dlab_seconds(dlab_time_of_day(k->by, k->replied)), dlab_seconds(k->served - sent),
+                           dlab_seconds(back - k->replied));
+}
+
+void dlab_physical_show_clock(const dlab_synced_clock *k, int64_t now)
+{
+    const dlab_place place = DLAB_PLACE("clock", k->node);
+    const int64_t offset = dlab_synced_clock_reads(k, now) - dlab_time_of_day(k->by, now),
+                  bound = dlab_synced_clock_error(k, now);
+    const bool outside = llabs(offset) > bound;
+    dlab_scene_value(k->scene, now, k->node, "offset", dlab_seconds(offset));
+    dlab_scene_value(k->scene, now, k->node, "outside", outside);
+    dlab_scene_put(k->scene, now, place, READING_KEY, "reading at=%.4g", dlab_seconds(offset));
+    if (bound != INT64_MAX)
+        dlab_scene_put(k->scene, now, place, INTERVAL_KEY, "interval at=%.4g upto=%.4g",
+                       dlab_seconds(offset - bound), dlab_seconds(offset + bound));
+}
+
+void dlab_physical_show_step(const dlab_synced_clock *k, bool synced)
+{
+    dlab_physical_show_clock(k, k->stepped);
+    if (synced)
+        dlab_scene_event(k->scene, k->stepped, k->node, DLAB_NOBODY, "synchronises by=%g bound=%g",
+                         dlab_seconds(k->found.offset), dlab_seconds(dlab_synced_clock_error(k, k->stepped)));
+}
+
+static void put_write(dlab_scene *s, const dlab_order *o, int64_t time, int64_t start, const char *outcome)
+{
+    const int64_t began = dlab_time_of_day(o->clocks->by, start);
+    dlab_scene_put(s, time, DLAB_PLACE("writes", DLAB_NOBODY), o->count,
+                   "write node=%u began=%.4f s stamp=%.4f s outcome=%s", o->node, dlab_seconds(began),
+                   dlab_seconds(o->stamp), outcome);
+}
+
+void dlab_physical_show_write(dlab_scene *s, const dlab_order *o, int64_t start, int64_t sure, int64_t end)
+{
+    const dlab_place clock = DLAB_PLACE("clock", o->node);
+    const bool lost = o->kept != o->count;
+    dlab_scene_remove(s, start, DLAB_PLACE("writes", DLAB_NOBODY), o->count - WRITES_SHOWN, DLAB_ITEM_LEFT);
+    put_write(s, o, start, start, sure > start ? "waits" : "replicates");
+    if (sure > start) dlab_scene_event(s, start, o->node, DLAB_NOBODY, "waits");
+    for (int64_t now = start; now < sure && now <= o->last && !o->by_uptime;
+         now += o->sample_interval - now % o->sample_interval)
+        dlab_scene_put(s, now, clock, TIMESTAMP_KEY, "timestamp at=%.4g",
+                       dlab_seconds(o->stamp - dlab_time_of_day(o->clocks->by, now)));
+    if (sure > o->last) return;
+    dlab_scene_remove(s, sure, clock, TIMESTAMP_KEY, DLAB_ITEM_LEFT);
+    put_write(s, o, sure, start, "replicates");
+    put_write(s, o, end, start, lost ? "lost" : "stored");
+    dlab_scene_event(s, end, o->node, DLAB_NOBODY, "%s number=%" PRId64 " behind=%g waited=%g",
+                     lost ? "loses" : "stores", o->count, dlab_seconds(o->highest - o->stamp),
+                     dlab_seconds(sure - start));
+}

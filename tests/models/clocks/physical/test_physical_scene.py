@@ -1,0 +1,46 @@
+"""The scene of physical clocks against the run's tables of clocks, synchronisations and writes."""
+
+import math
+
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "clocks.physical"
+FIXED = {"duration": 4, "warmup": 0, "sample_interval": 0.1, "write_gap": "exponential(200ms)"}
+
+
+def until_the_end(rows):
+    return sorted((round(time * 1e9), *rest) for time, *rest in rows if time <= FIXED["duration"])
+
+
+def test_the_axis_and_the_writes_are_those_of_the_tables():
+    readings = writes = 0
+    for staged in variations(NAME, 6, fixed=FIXED):
+        tables = staged.run(keep=["clocks", "syncs", "writes"]).tables
+        for row in tables["clocks"][::7]:
+            held = {
+                item.kind: item for item in staged.held("clock", row["node"], row["time"] + 1e-10).values()
+            }
+            assert held["reading"].at == pytest.approx(row["offset"], rel=1e-3), staged
+            if math.isfinite(row["error_bound"]):
+                assert held["interval"].upto == pytest.approx(row["offset"] + row["error_bound"], rel=1e-3), (
+                    staged
+                )
+            readings += 1
+        syncs = [(e.time, e.actor) for e in staged.events if e.kind == "synchronises"]
+        assert until_the_end(syncs) == until_the_end(tables["syncs"][["time", "node"]].tolist()), staged
+        ended = [(e.time, e.actor, e.kind == "loses") for e in staged.events if e.kind in ("stores", "loses")]
+        rows = tables["writes"][["end", "node", "lost"]].tolist()
+        assert until_the_end(ended) == until_the_end(rows), staged
+        writes += len(ended)
+    assert readings > 50 and writes > 30
+
+
+def test_a_commit_wait_ends_when_the_interval_is_past_the_timestamp():
+    staged = Staged(NAME, 1, example(NAME) | {"commit_wait": True})
+    writes = [w for w in staged.run(keep=["writes"]).tables["writes"] if w["end"] < 3.9]
+    for write in writes:
+        interval = staged.held("clock", write["node"], write["end"])[0]
+        assert write["end"] + interval.at > write["timestamp"] - 0.002  # the drift within one sample
+    assert len(writes) >= 4 and not staged.moments("lost")
