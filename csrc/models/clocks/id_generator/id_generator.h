@@ -19,6 +19,7 @@
 #include <distlab/vocabulary.h>
 
 #include "components/fault_timeline/fault_timeline.h"
+#include "engine/scene/scene.h"
 
 #define DLAB_ID_SCHEMES(X)                        \
     X(DLAB_ID_SNOWFLAKE, "snowflake")             \
@@ -127,6 +128,13 @@ dlab_string dlab_id_text(const dlab_id_params *p, dlab_id id);
 
 /* For the files of this folder. */
 
+#define DLAB_ID_START INT64_C(1767225600000000000) /* ns of Unix time: 2026-01-01T00:00:00Z */
+#define DLAB_ID_TWITTER INT64_C(1288834974657)     /* ms of Unix time: the epoch of Twitter's ids */
+
+/* For the scene (scene.c): declare the generators before the run, and record the ids once they are ranked. */
+DLAB_SCENE_CALL void dlab_id_show_generators(dlab_scene *s, const dlab_id_params *p);
+DLAB_SCENE_CALL int dlab_id_show_ids(const dlab_id_params *p, const dlab_issued *ids, dlab_ctx *ctx);
+
 enum { DLAB_ID_BLOCK = 256 }; /* values that go into a histogram at a time */
 
 /* The number of inserts after which a page that none of them hit has been evicted; infinite if all pages fit.
@@ -148,6 +156,12 @@ const dlab_id_key *dlab_id_generator_sorted(const dlab_issued *ids, size_t count
 static inline bool dlab_id_is_spread(const dlab_id_params *p)
 {
     return p->scheme == DLAB_ID_UUID4 || p->scheme == DLAB_ID_RANDOM;
+}
+
+/* Do the ids begin with a reading of a clock? */
+static inline bool dlab_id_has_time(const dlab_id_params *p)
+{
+    return !dlab_id_is_spread(p) && p->scheme != DLAB_ID_SEQUENCE;
 }
 
 /* Rows that a split of the last page leaves on it; other pages are halved. */

@@ -8,10 +8,8 @@
 #include "models/clocks/id_generator/id_generator.h"
 
 #define MILLISECOND INT64_C(1000000)
-#define START INT64_C(1767225600000000000) /* ns of Unix time: 2026-01-01T00:00:00Z */
-#define TWITTER INT64_C(1288834974657)     /* ms of Unix time: the epoch of Twitter's ids */
-#define SINCE_TWITTER ((double)START / 1e9 - (double)TWITTER / 1e3) /* s */
-#define LONGEST 1e8                                                 /* s */
+#define SINCE_TWITTER ((double)DLAB_ID_START / 1e9 - (double)DLAB_ID_TWITTER / 1e3) /* s */
+#define LONGEST 1e8                                                                 /* s */
 
 typedef struct generator {
     dlab_clock clock;
@@ -80,7 +78,7 @@ static inline int64_t read_clock(const issuer *m, generator *g, int64_t now)
     if (m->sync > 0 && now - (int64_t)g->syncs * m->sync >= m->sync) synchronise(m, g, now);
     if (g->set_back <= now) set_back(m, g);
     if (g->faults.due <= now) meet_faults(g, now);
-    return START + dlab_clock_wall(&g->clock, now);
+    return DLAB_ID_START + dlab_clock_wall(&g->clock, now);
 }
 
 /* The earliest time from `now` on at which the clock reads `wanted`, allowing for synchronisations, a
@@ -123,6 +121,8 @@ static int64_t next_in_tick(const issuer *m, generator *g, int64_t now)
         }
         const bool full = g->sequence + 1 >= m->limit;
         m->out->exhausted++;
+        if (dlab_recording(m->ctx) && m->p->when_exhausted == DLAB_ID_RUNS_AHEAD)
+            dlab_scene_event(m->ctx->scene, now, g->index, DLAB_NOBODY, "runs ahead");
         if (!full && m->p->when_exhausted == DLAB_ID_RUNS_AHEAD) {
             g->sequence++;
             break;
@@ -251,6 +251,23 @@ static generator *open_generators(const issuer *m, dlab_fault_timeline *timeline
     return all;
 }
 
+/* A generator reads its clock only for an id. A scene reads copies of the clocks, at each jump and
+ * regularly. */
+static DLAB_SCENE_CALL void show_clocks(const issuer *m, dlab_fault_timeline *timeline, int64_t until)
+{
+    enum { READINGS = 100 };
+    const int64_t duration = dlab_ns((double)m->p->ids / m->p->arrival_rate);
+    generator *all = dlab_id_has_time(m->p) ? open_generators(m, timeline) : NULL;
+    for (uint32_t k = 0; all != NULL && k < m->p->generators && k < DLAB_SCENE_ROLE_MAX; k++)
+        for (int64_t now = 0; now <= until;) {
+            const int64_t offset = read_clock(m, &all[k], now) - DLAB_ID_START - now;
+            dlab_scene_value(m->ctx->scene, now, k, "offset", dlab_seconds(offset));
+            now += 1 + (now > duration ? now : duration) / READINGS;
+            if (all[k].set_back < now) now = all[k].set_back;
+            if (all[k].faults.due < now) now = all[k].faults.due;
+        }
+}
+
 /* Count a request, and the tick as an overflow once it has more requests than the sequence has numbers. */
 static void count_request(issuer *m, generator *g, int64_t now)
 {
@@ -316,7 +333,7 @@ dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dl
                  .sync = synced ? (int64_t)(p->clocks.sync_interval * 1e9) : 0,
                  .rtt = (int64_t)(p->rtt * 1e9),
                  .limit = UINT64_C(1) << p->sequence_bits };
-    m.epoch = TWITTER * MILLISECOND / m.tick;
+    m.epoch = DLAB_ID_TWITTER * MILLISECOND / m.tick;
     dlab_issued *ids = dlab_alloc(ctx, count, sizeof *ids);
     generator *all = open_generators(&m, timeline);
     dlab_rng arrivals, choices;
@@ -342,6 +359,8 @@ dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dl
         g->free = make(&m, g, busy ? g->free : taken, &ids[i].id);
         ids[i].time = g->free;
         ids[i].generator = which;
+        if (dlab_recording(ctx) && g->free > taken)
+            dlab_scene_stay(ctx->scene, taken, g->free, DLAB_PLACE("waiting", which), taken, "request");
         waits[i % DLAB_ID_BLOCK] = g->free - asked;
         if ((i + 1) % DLAB_ID_BLOCK == 0) dlab_histogram_record_all(&out->latency, waits, DLAB_ID_BLOCK);
         delayed += g->free > asked;
@@ -349,6 +368,7 @@ dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dl
         if (g->free > latest) latest = g->free;
         if (dlab_step(ctx, 1)) return NULL;
     }
+    if (dlab_recording(ctx)) show_clocks(&m, timeline, latest);
     if (i == 0)
         (void)dlab_fail(&ctx->err, DLAB_ERANGE, "faults: all generators stop for good before the first id");
     if (ctx->err.code) return NULL;

@@ -136,11 +136,13 @@ static int simulate(dlab_id_params p, dlab_id_bugs planted, dlab_fault_timeline 
     uint32_t *pages = NULL;
     if (dlab_wants(ctx, IDS_TABLE) && (pages = dlab_alloc(ctx, (size_t)p.ids, sizeof *pages)) == NULL)
         return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_id_show_generators(ctx->scene, &p);
     dlab_issued *ids = dlab_id_generator_issue(&p, planted, timeline, out, ctx);
     if (ids == NULL || dlab_id_generator_order(ids, (size_t)p.ids, out, ctx) ||
         dlab_id_generator_insert(&p, ids, out, pages, ctx))
         return ctx->err.code;
     dlab_id_generator_lifetime(&p, out);
+    if (dlab_recording(ctx) && dlab_id_show_ids(&p, ids, ctx)) return ctx->err.code;
     if (dlab_wants(ctx, SERIES_TABLE) && emit_series(&p, ids, timeline, ctx)) return ctx->err.code;
     return pages != NULL ? emit_ids(&p, ids, pages, ctx) : DLAB_OK;
 }
