@@ -4,6 +4,7 @@
 #include "components/detector/detector.h"
 #include "components/detector/trouble.h"
 #include "components/fault_timeline/fault_timeline.h"
+#include "engine/scene/scene.h"
 
 enum { OBSERVERS_MAX = 16, BEATS_MAX = 200000, PURPOSE_GRAY = 1000, PURPOSE_CRASH = 1001 };
 
@@ -110,6 +111,13 @@ int dlab_failure_detector_planned(run_state *w, int32_t kind, uint32_t observer,
 
 /* Emit the troubles and the series, if they are kept (tables.c). */
 int dlab_failure_detector_tables(run_state *w);
+
+/* Record the scene (scene.c): the nodes before the run, each arrival, and the troubles and suspicions after
+ * it. */
+DLAB_SCENE_CALL void dlab_failure_detector_show_nodes(const run_state *w);
+DLAB_SCENE_CALL void dlab_failure_detector_show_arrival(dlab_scene *s, uint32_t observer, int64_t at,
+                                                        int64_t deadline);
+DLAB_SCENE_CALL int dlab_failure_detector_show_spans(run_state *w);
 
 /* Simulate one run (run.c). */
 int dlab_failure_detector_run(const params *p, dlab_failure_detector_bugs planted, metrics *m, dlab_ctx *ctx);

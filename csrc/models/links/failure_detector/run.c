@@ -50,6 +50,10 @@ static int64_t arrivals_of(run_state *w, uint32_t observer)
             delayed = dlab_cursor_delay(&w->faults, PROCESS_NODE, to, delayed);
         }
         if (arrives) w->arrivals[count++] = (beat){ due + delayed, i };
+        const dlab_hop hop = { PROCESS_NODE, node_of(observer), due, due + delayed,
+                               arrives ? DLAB_ARRIVED : DLAB_LOST };
+        if (dlab_recording(w->ctx))
+            dlab_scene_message(w->ctx->scene, hop, "%s", client ? "reply" : "heartbeat");
         const beats_row row = { observer, i, dlab_seconds(due), arrives ? dlab_seconds(due + delayed) : NAN };
         if (dlab_emit(w->ctx, BEATS_TABLE, &row)) return -1;
     }
@@ -111,6 +115,8 @@ static int observe(run_state *w, uint32_t observer)
         if (k % 256 == 0 && dlab_step(w->ctx, 13)) return w->ctx->err.code;
         if (since < 0 && d.deadline < b->at) since = d.deadline;
         dlab_detector_heard(&d, b->number, b->at);
+        if (dlab_recording(w->ctx))
+            dlab_failure_detector_show_arrival(w->ctx->scene, observer, b->at, d.deadline);
         if (since >= 0 && d.deadline > b->at) {
             if (b->at > since && suspect(w, observer, since, b->at)) return w->ctx->err.code;
             since = -1;
@@ -227,11 +233,13 @@ static int simulate(run_state *w)
     w->beats = w->crash / w->interval;
     w->arrivals = dlab_alloc(w->ctx, (size_t)w->beats + 1, sizeof *w->arrivals);
     if (w->arrivals == NULL) return w->ctx->err.code;
+    if (dlab_recording(w->ctx)) dlab_failure_detector_show_nodes(w);
     for (uint32_t k = 0; k < (uint32_t)w->p->observers; k++) {
         if (dlab_step(w->ctx, 2) || observe(w, k)) return w->ctx->err.code;
         count_mistakes(w, &w->seen[k]);
         count_detections(w, w->seen[k]);
     }
+    if (dlab_recording(w->ctx) && dlab_failure_detector_show_spans(w)) return w->ctx->err.code;
     return compare_observers(w) || count_pauses(w) ? w->ctx->err.code : dlab_failure_detector_tables(w);
 }
 
