@@ -2,6 +2,7 @@
 #ifndef DISTLAB_LINKS_PARTITION_PROBE_INTERNAL_H
 #define DISTLAB_LINKS_PARTITION_PROBE_INTERNAL_H
 #include "components/fault_timeline/fault_timeline.h"
+#include "engine/scene/scene.h"
 #include "models/links/partition_probe/cut_report.h"
 #include "models/links/partition_probe/probes.h"
 
@@ -61,6 +62,34 @@ static inline uint64_t work_of_node(const params *p)
     const double probes = p->duration / p->probe.probe_interval + (double)p->probe.probes_per_verdict;
     return (uint64_t)((double)(p->cut.nodes - 1) * (50 + probes) / 200);
 }
+
+/* A link of a node that is down counts as cut. */
+static inline bool is_severed(const dlab_fault_cursor *faults, uint32_t from, uint32_t to)
+{
+    return dlab_cursor_stops(faults, from) || dlab_cursor_stops(faults, to) ||
+           dlab_cursor_cuts(faults, from, to);
+}
+
+/* A direction of the first cut, which a scene shows (scene.c). */
+typedef struct shown_direction {
+    dlab_scene *scene;
+    const dlab_probes *probes;
+    dlab_fault_cursor *faults;
+    uint32_t from, to;
+    bool stops; /* the cut stops protocol messages while the link is down */
+    double shift;
+    int64_t known; /* ns: when the outcome of its latest probe was known */
+    bool reported_cut;
+} shown_direction;
+
+/* Record whether the direction works, over the whole run, and its first verdict. */
+DLAB_SCENE_CALL void dlab_partition_show_truth(const shown_direction *d, bool monitored);
+
+/* Record a probe that leaves `lost` losses in a row. The cursor is at its time. */
+DLAB_SCENE_CALL void dlab_partition_show_probe(shown_direction *d, double at, int64_t lost);
+
+/* Record the verdict "cut" for a direction whose reverse has it (the planted bug). */
+DLAB_SCENE_CALL void dlab_partition_show_assumed(dlab_scene *s, const params *p, uint32_t from, uint32_t to);
 
 /* Planted bugs; model.c describes them. */
 typedef struct dlab_partition_probe_bugs {

@@ -39,6 +39,8 @@ bool dlab_probes_run(const dlab_probes *probes, bool blocked, double shift, dlab
         if (probes->before_probe != NULL && i >= 0)
             chance |= probes->before_probe(probes->self, at, lost >= probes->p.probes_per_verdict);
         lost = chance || (i >= 0 && blocked && dlab_probes_down(probes, at + shift)) ? lost + 1 : 0;
+        if (probes->before_probe != NULL && probes->after_probe != NULL)
+            probes->after_probe(probes->self, at, lost);
         if (lost >= probes->p.probes_per_verdict && isnan(*first))
             *first = i < 0 ? 0 : at + probes->p.timeout;
     }

@@ -19,6 +19,8 @@ typedef struct dlab_probes {
     /* Optional: called with the verdict so far before a probe is sent. It returns whether a fault loses
      * it. */
     bool (*before_probe)(void *self, double at, bool reported_cut);
+    /* Optional, with before_probe: called with the number of losses in a row that this probe leaves. */
+    void (*after_probe)(void *self, double at, int64_t lost);
     void *self;
 } dlab_probes;
 

@@ -29,14 +29,11 @@ typedef struct direction {
     double shift;
     size_t row; /* the next one of the series */
     dlab_rng degraded;
+    shown_direction *shown; /* NULL unless it is in the scene */
 } direction;
 
-/* A link of a node that is down counts as cut. */
-static bool is_severed(const dlab_fault_cursor *faults, uint32_t from, uint32_t to)
-{
-    return dlab_cursor_stops(faults, from) || dlab_cursor_stops(faults, to) ||
-           dlab_cursor_cuts(faults, from, to);
-}
+/* The scene shows the first cut. */
+static bool is_shown(const trial *t) { return dlab_recording(t->ctx) && t->number == 0; }
 
 /* Count a verdict in the rows of the series that are before this time. */
 static void score_until(direction *d, double until, bool reported_cut)
@@ -63,6 +60,11 @@ static bool before_probe(void *self, double at, bool reported_cut)
     return is_severed(faults, d->from, d->to) || dlab_cursor_loses(faults, d->from, d->to, &d->degraded);
 }
 
+static void after_probe(void *self, double at, int64_t lost)
+{
+    dlab_partition_show_probe(((direction *)self)->shown, at, lost);
+}
+
 /* As dlab_probes_run, with the fault plan and the series. */
 static bool probe_closely(direction d, dlab_probes probes, bool blocked, dlab_rng *rng, double *first)
 {
@@ -71,6 +73,7 @@ static bool probe_closely(direction d, dlab_probes probes, bool blocked, dlab_rn
                 (uint64_t)t->number << 12 | d.from << 6 | d.to);
     dlab_cursor_rewind(&t->faults);
     probes.before_probe = before_probe;
+    if (d.shown != NULL) probes.after_probe = after_probe;
     probes.self = &d;
     const bool reported_cut = dlab_probes_run(&probes, blocked, d.shift, rng, first);
     score_until(&d, INFINITY, reported_cut);
@@ -92,7 +95,8 @@ static int probe_all(trial *t)
     const params *p = t->p;
     const uint32_t n = (uint32_t)p->cut.nodes, agents = agents_of(p);
     const uint64_t work = work_of_node(p) + n * t->rows / 64;
-    const bool closely = t->rows > 0 || p->faults.count > 0;
+    const bool shows = is_shown(t), closely = t->rows > 0 || p->faults.count > 0 || shows;
+    shown_direction shown;
     dlab_probes probes = probes_of(p);
     if (t->planted.one_loss_is_a_cut) probes.p.probes_per_verdict = 1;
     t->truth.nodes = n;
@@ -108,12 +112,27 @@ static int probe_all(trial *t)
             const double shift = cut ? shift_of(t, a, b) : 0;
             const bool down = cut && dlab_probes_down(&probes, p->duration + shift);
             if (down && dlab_cut_stops(&p->cut, p->cut.message_size)) t->truth.to[a] &= ~(UINT64_C(1) << b);
+            if (shows) {
+                shown = (shown_direction){ .scene = t->ctx->scene,
+                                           .probes = &probes,
+                                           .faults = &t->faults,
+                                           .from = a,
+                                           .to = b,
+                                           .stops = cut && dlab_cut_stops(&p->cut, p->cut.message_size),
+                                           .shift = shift };
+                dlab_partition_show_truth(&shown, a < agents || b < agents);
+            }
             if (a >= agents && b >= agents) continue;
             double first;
             dlab_rng rng;
             dlab_stream(t->ctx, &rng, DLAB_PURPOSE_CHANCE, (uint64_t)t->number << 12 | a << 6 | b);
             t->monitored[a] |= UINT64_C(1) << b;
-            if (closely ? probe_closely((direction){ .t = t, .from = a, .to = b, .cut = cut, .shift = shift },
+            if (closely ? probe_closely((direction){ .t = t,
+                                                     .from = a,
+                                                     .to = b,
+                                                     .cut = cut,
+                                                     .shift = shift,
+                                                     .shown = shows ? &shown : NULL },
                                         probes, blocked, &rng, &first)
                         : dlab_probes_run(&probes, blocked, shift, &rng, &first))
                 t->reported.to[a] &= ~(UINT64_C(1) << b);
@@ -122,8 +141,11 @@ static int probe_all(trial *t)
         }
     }
     for (uint32_t a = 0; a < n && t->planted.assumes_symmetry; a++)
-        for (uint32_t b = 0; b < n; b++)
-            if (!(t->reported.to[b] >> a & 1u)) t->reported.to[a] &= ~(UINT64_C(1) << b);
+        for (uint32_t b = 0; b < n; b++) {
+            if (t->reported.to[b] >> a & 1u) continue;
+            if (shows && t->reported.to[a] >> b & 1u) dlab_partition_show_assumed(t->ctx->scene, p, a, b);
+            t->reported.to[a] &= ~(UINT64_C(1) << b);
+        }
     return DLAB_OK;
 }
 
@@ -195,6 +217,8 @@ static int try_cuts(trial *t)
     const params *p = t->p;
     dlab_ctx *ctx = t->ctx;
     find_spared(t);
+    for (uint32_t k = 0; dlab_recording(ctx) && k < p->cut.nodes; k++)
+        dlab_scene_actor(ctx->scene, k, k, "node agent=%d", k < agents_of(p));
     dlab_cuts cuts = dlab_cuts_of(&p->cut);
     const bool all = p->method == METHOD_EXHAUSTIVE;
     if (dlab_cuts_open(&cuts, ctx)) return ctx->err.code;
