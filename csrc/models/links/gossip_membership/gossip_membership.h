@@ -8,6 +8,8 @@
 #define DISTLAB_LINKS_GOSSIP_MEMBERSHIP_GOSSIP_MEMBERSHIP_H
 #include <distlab/vocabulary.h>
 
+#include "engine/scene/scene.h"
+
 #define DLAB_GOSSIP_MODES(X) X(PUSH, "push") X(PULL, "pull") X(PUSH_PULL, "push_pull") X(LPBCAST, "lpbcast")
 enum {
 #define X(code, name) DLAB_GOSSIP_##code,
@@ -129,6 +131,23 @@ typedef struct dlab_informed_row {
     int64_t round;
 } dlab_informed_row;
 extern const dlab_field dlab_informed_columns[];
+
+/* The time within which a scene shows a contact: a round, or with timing = random one turn of it. */
+typedef struct dlab_rumour_slot {
+    dlab_scene *scene; /* NULL unless the rumour is recorded */
+    int64_t begin, end;
+} dlab_rumour_slot;
+
+/* For the scene (scene.c): move on to a part of the rounds, and record message `leg` of a contact that has
+ * `legs`. */
+DLAB_SCENE_CALL void dlab_rumour_show_slot(dlab_rumour_slot *slot, double period, double round,
+                                           double length);
+DLAB_SCENE_CALL void dlab_rumour_show_message(const dlab_rumour_slot *slot, uint32_t from, uint32_t to,
+                                              const char *kind, int leg, int legs, bool arrives);
+
+/* Record the end of a round: how many know the rumour, and how many of them have learnt it in this round. */
+DLAB_SCENE_CALL void dlab_rumour_show_round(const dlab_rumour_slot *slot, int64_t round, uint32_t informed,
+                                            uint32_t fresh);
 
 /* Spread a rumour that one node knows. table: the output table that gets a row for each round. */
 int dlab_rumour_spread(const dlab_gossip_params *p, dlab_rumour_metrics *m, int table, dlab_ctx *ctx);

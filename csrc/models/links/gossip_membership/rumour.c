@@ -32,6 +32,7 @@ typedef struct spread {
     uint32_t nodes, border, count, spreading, begun; /* begun: `count` when the round began */
     int64_t copies, round;
     bool cut; /* the network is partitioned in this round */
+    dlab_rumour_slot slot;
 } spread;
 
 const dlab_field dlab_rumour_metric_fields[] = {
@@ -69,8 +70,24 @@ static bool apart(const spread *s, uint32_t a, uint32_t b)
 /* Does this node spread the rumour in this round? */
 static bool spreads(const spread *s, uint32_t node) { return s->knows[node] == SPREADING; }
 
+static inline bool is_shown(const spread *s) { return __builtin_expect(s->slot.scene != NULL, 0); }
+
+/* Does a message arrive? It is number `leg` of the at most `legs` messages of a contact. */
+static inline bool passes(spread *s, uint32_t from, uint32_t to, const char *kind, int leg, int legs)
+{
+    const bool passed = arrives(s) && !apart(s, from, to);
+    if (is_shown(s)) dlab_rumour_show_message(&s->slot, from, to, kind, leg, legs, passed);
+    return passed;
+}
+
+static inline void show_state(const spread *s, uint32_t node, const char *state)
+{
+    if (is_shown(s)) dlab_scene_state(s->slot.scene, s->slot.end, node, "heard=%s", state);
+}
+
 static void learn(spread *s, uint32_t node)
 {
+    show_state(s, node, "rumour");
     const bool at_once = s->p->timing == DLAB_GOSSIP_TIMING_RANDOM;
     s->knows[node] = at_once ? SPREADING : FRESH;
     s->spreading += at_once;
@@ -97,6 +114,7 @@ static void deliver(spread *s, uint32_t from, uint32_t to)
                            : dlab_rng_unit(&s->coins) * (double)s->p->stop_after < 1;
     if (!stops) return;
     s->knows[from] = STOPPED;
+    show_state(s, from, "enough");
     s->spreading--;
 }
 
@@ -106,7 +124,7 @@ static void push(spread *s, uint32_t node)
     for (int64_t f = 0; f < s->p->fanout && spreads(s, node); f++) {
         const uint32_t to = other(s, node);
         s->copies++;
-        if (arrives(s) && !apart(s, node, to)) deliver(s, node, to);
+        if (passes(s, node, to, "rumour", 0, 1)) deliver(s, node, to);
     }
 }
 
@@ -118,12 +136,12 @@ static void pull(spread *s, uint32_t node)
         const uint32_t to = other(s, node);
         const bool sends = both && spreads(s, node);
         s->copies += sends;
-        if (!arrives(s) || apart(s, node, to)) continue;
+        if (!passes(s, node, to, sends ? "rumour" : "question", 0, 2)) continue;
         const bool answers = spreads(s, to);
         if (sends) deliver(s, node, to);
         if (!answers) continue;
         s->copies++;
-        if (arrives(s)) deliver(s, to, node);
+        if (passes(s, to, node, "rumour", 1, 2)) deliver(s, to, node);
     }
 }
 
@@ -135,6 +153,7 @@ static void count_asked(spread *s)
         if (s->asked[node] == IN_NEED) s->useless[node] = 0;
         if (s->asked[node] == IN_VAIN && ++s->useless[node] >= s->p->stop_after) {
             s->knows[node] = STOPPED;
+            show_state(s, node, "enough");
             s->spreading--;
         }
         s->asked[node] = NOBODY;
@@ -151,6 +170,9 @@ static int run_round(spread *s)
         if (k % 64 == 0 && dlab_step(s->ctx, 1 + (uint64_t)s->p->fanout)) return s->ctx->err.code;
         const uint32_t node =
             random ? (uint32_t)dlab_rng_below(&s->choices, s->nodes) : (pushes ? s->list[k] : k);
+        if (random && is_shown(s))
+            dlab_rumour_show_slot(&s->slot, s->p->period, (double)(s->round - 1) + (double)k / turns,
+                                  1.0 / turns);
         if (pushes) push(s, node);
         else pull(s, node);
     }
@@ -167,11 +189,11 @@ static int broadcast(spread *s, uint32_t fresh)
         for (int64_t f = 0; f < s->p->fanout; f++) {
             const uint32_t to = other(s, node);
             s->copies += k >= fresh;
-            if (!arrives(s) || apart(s, node, to)) continue;
+            if (!passes(s, node, to, k >= fresh ? "rumour" : "digest", 0, 3)) continue;
             if (k >= fresh) deliver(s, node, to);
-            else if (s->knows[to] == UNAWARE && arrives(s)) {
+            else if (s->knows[to] == UNAWARE && passes(s, to, node, "question", 1, 3)) {
                 s->copies++;
-                if (arrives(s)) deliver(s, node, to);
+                if (passes(s, node, to, "rumour", 2, 3)) deliver(s, node, to);
             }
         }
     }
@@ -188,6 +210,7 @@ static int emit_round(spread *s, int table, double expected)
         const dlab_gossip_event event = { row.time, s->list[k], DLAB_GOSSIP_LEARNS, s->list[k] };
         if (dlab_emit(s->ctx, DLAB_GOSSIP_EVENTS_TABLE, &event)) return s->ctx->err.code;
     }
+    if (is_shown(s)) dlab_rumour_show_round(&s->slot, s->round, s->count, s->count - s->begun);
     return dlab_emit(s->ctx, table, &row);
 }
 
@@ -203,6 +226,8 @@ static int open(spread *s)
     if (s->p->mode == DLAB_GOSSIP_PULL && s->p->stop == DLAB_GOSSIP_STOP_COUNTER &&
         s->p->timing == DLAB_GOSSIP_TIMING_ROUNDS)
         s->asked = dlab_alloc(s->ctx, n, 1);
+    if (s->p->simulate == DLAB_GOSSIP_PART_RUMOUR) s->slot.scene = s->ctx->scene;
+    for (uint32_t k = 0; is_shown(s) && k < n; k++) dlab_scene_actor(s->slot.scene, k, DLAB_NOBODY, "node");
     if (s->ctx->err.code == DLAB_OK) learn(s, (uint32_t)dlab_rng_below(&s->choices, n));
     return s->ctx->err.code;
 }
@@ -226,6 +251,7 @@ int dlab_rumour_spread(const dlab_gossip_params *p, dlab_rumour_metrics *m, int 
         fresh = s.begun;
         s.begun = s.count;
         s.cut = s.round < healed;
+        if (is_shown(&s)) dlab_rumour_show_slot(&s.slot, p->period, (double)s.round, 1);
         s.round++;
         if (p->mode == DLAB_GOSSIP_LPBCAST ? broadcast(&s, fresh) : run_round(&s)) return ctx->err.code;
         count_asked(&s);

@@ -127,7 +127,11 @@ int dlab_swim_dispatch(dlab_swim *s, const dlab_event *event)
     case DLAB_SWIM_CHURN: return dlab_swim_crash(s, event);
     case DLAB_SWIM_RESTART: return dlab_swim_restart(s, event);
     case DLAB_SWIM_CUT:
-    case DLAB_SWIM_HEAL: s->cut = event->kind == DLAB_SWIM_CUT; return DLAB_OK;
+    case DLAB_SWIM_HEAL:
+        s->cut = event->kind == DLAB_SWIM_CUT;
+        if (dlab_recording(s->ctx))
+            dlab_scene_value(s->ctx->scene, event->time, DLAB_NOBODY, "split", s->cut);
+        return DLAB_OK;
     case DLAB_SWIM_JOIN: return dlab_swim_join(s, event);
     case DLAB_SWIM_FAULT: return dlab_swim_fault(s);
     default: return dlab_swim_series(s, event);
@@ -165,6 +169,7 @@ int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics 
     if (dlab_scheduler_open(&s->scheduler, ctx->arena.memory, &ctx->err) || open_nodes(s) ||
         schedule_faults(s) || dlab_swim_open_faults(s))
         return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_swim_show_start(s);
     return DLAB_OK;
 }
 

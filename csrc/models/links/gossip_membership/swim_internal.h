@@ -240,9 +240,19 @@ static inline bool dlab_swim_is_unknown(const dlab_swim *s, uint32_t member, dla
     return held == dlab_claim_of(0, DLAB_MEMBER_DEAD) && member >= s->p->nodes;
 }
 
+/* For the scene (scene.c): declare the nodes, and record a node that has stopped or started, a claim that a
+ * node has adopted, a message that is sent, and a row of the table of events. */
+DLAB_SCENE_CALL void dlab_swim_show_start(const dlab_swim *s);
+DLAB_SCENE_CALL void dlab_swim_show_node(const dlab_swim *s, uint32_t node);
+DLAB_SCENE_CALL void dlab_swim_show_claim(const dlab_swim *s, uint32_t node, const dlab_swim_update *update);
+DLAB_SCENE_CALL void dlab_swim_show_message(const dlab_swim *s, const dlab_swim_message *message, uint32_t to,
+                                            int64_t hop, bool lost);
+DLAB_SCENE_CALL void dlab_swim_show_event(const dlab_swim *s, uint32_t node, int32_t kind, uint32_t member);
+
 /* Add a row to the table of events, if it is kept. An error is left in the context. */
 static inline void dlab_swim_tell(dlab_swim *s, uint32_t node, int32_t kind, uint32_t member)
 {
+    if (dlab_recording(s->ctx)) dlab_swim_show_event(s, node, kind, member);
     if (!dlab_wants(s->ctx, DLAB_GOSSIP_EVENTS_TABLE)) return;
     const dlab_gossip_event row = { dlab_seconds(s->scheduler.now), node, kind, member };
     (void)dlab_emit(s->ctx, DLAB_GOSSIP_EVENTS_TABLE, &row);

@@ -116,6 +116,7 @@ int dlab_swim_stop(dlab_swim *s, uint32_t node)
     if (count_views_of(s, node, -1)) return s->ctx->err.code;
     dlab_swim_drop_updates(s, node);
     dlab_swim_move_member(s, node, false);
+    if (dlab_recording(s->ctx)) dlab_swim_show_node(s, node);
     n->restarts++;
     n->since = s->scheduler.now;
     n->waiting = n->gossips = n->detected = n->agreed = n->probed = false;
@@ -194,6 +195,7 @@ int dlab_swim_recover(dlab_swim *s, uint32_t node, uint32_t seed)
             return s->ctx->err.code;
     }
     dlab_swim_move_member(s, node, true);
+    if (dlab_recording(s->ctx)) dlab_swim_show_node(s, node);
     if (count_views_of(s, node, 1) || dlab_swim_start(s, node)) return s->ctx->err.code;
     for (uint32_t k = 0; k < s->views.disputed_count; k++) {
         const dlab_swim_update update = { .member = s->views.disputed[k],

@@ -36,6 +36,7 @@ int dlab_swim_send(dlab_swim *s, dlab_swim_message *message, uint32_t to)
         lost |= dlab_cursor_loses(&s->faults, message->from, to, &n->chances);
         hop = dlab_cursor_delay(&s->faults, message->from, to, hop);
     }
+    if (dlab_recording(s->ctx)) dlab_swim_show_message(s, message, to, hop, lost);
     if (!lost && s->running[to] && dlab_swim_same_side(s, message->from, to))
         return dlab_swim_schedule(s, s->scheduler.now + hop, DLAB_SWIM_MESSAGE, to, message_payload(message),
                                   0);
@@ -252,9 +253,12 @@ int dlab_swim_receive(dlab_swim *s, const dlab_event *event)
 {
     dlab_swim_message *message = event_message(event);
     const dlab_swim_node *n = &s->nodes[event->node];
-    if (n->slow >= 0 && s->running[event->node] && dlab_trouble_at(&s->troubles[n->slow], event->time))
+    if (n->slow >= 0 && s->running[event->node] && dlab_trouble_at(&s->troubles[n->slow], event->time)) {
+        if (dlab_recording(s->ctx))
+            dlab_scene_event(s->ctx->scene, event->time, event->node, DLAB_NOBODY, "is slow");
         return dlab_swim_schedule(s, dlab_trouble_change(&s->troubles[n->slow], event->time),
                                   DLAB_SWIM_MESSAGE, event->node, message_payload(message), 0);
+    }
     int code = DLAB_OK;
     if (s->running[event->node]) {
         for (uint32_t k = 0; k < message->count && code == DLAB_OK; k++)

@@ -191,6 +191,7 @@ int dlab_swim_apply_update(dlab_swim *s, uint32_t node, const dlab_swim_update *
         dlab_break(&s->m->invariants, 1 + DLAB_CLAIM_INCARNATIONS_GROW);
     const int dead = (opinion == DLAB_MEMBER_DEAD) - (dlab_claim_opinion(held) == DLAB_MEMBER_DEAD);
     if (dlab_opinions_set(&s->views, node, update->member, update->claim)) return s->ctx->err.code;
+    if (dlab_recording(s->ctx)) dlab_swim_show_claim(s, node, update);
     if (dlab_swim_is_unknown(s, update->member, held)) {
         s->nodes[node].strangers--;
         s->nodes[update->member].unknown_to--;
