@@ -17,6 +17,8 @@
 #define DISTLAB_QUORUM_PROBABILISTIC_STALENESS_PROBABILISTIC_STALENESS_H
 #include <distlab/model.h>
 
+#include "engine/scene/scene.h"
+
 /* Where the delays come from: parameters, or fits to production data (table 3 of that paper). */
 #define DLAB_PROBABILISTIC_STALENESS_LATENCIES(X)         \
     X(DLAB_PROBABILISTIC_STALENESS_GIVEN, "given")        \
@@ -89,6 +91,29 @@ typedef struct dlab_probabilistic_staleness_trips {
 } dlab_probabilistic_staleness_trips;
 dlab_probabilistic_staleness_trips
 dlab_probabilistic_staleness_trips_of(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool);
+
+/* The delays of one replica in a trial, in ns: W, W + A, R and R + S. */
+typedef struct dlab_probabilistic_staleness_delays {
+    int64_t written, confirmed, read, replied;
+} dlab_probabilistic_staleness_delays;
+
+/* A trial that a scene shows. `used` lists the replicas whose replies the read takes. */
+enum { DLAB_PROBABILISTIC_STALENESS_SHOWN = 32 };
+typedef struct dlab_probabilistic_staleness_shown {
+    dlab_probabilistic_staleness_delays replicas[DLAB_PROBABILISTIC_STALENESS_REPLICAS_MAX];
+    uint8_t used[DLAB_PROBABILISTIC_STALENESS_REPLICAS_MAX];
+    int64_t acknowledged;
+} dlab_probabilistic_staleness_shown;
+
+/* Find the replica of reply number `k` by its delays R + S and W - R (scene.c). */
+DLAB_SCENE_CALL void dlab_probabilistic_staleness_use(dlab_probabilistic_staleness_shown *trial, size_t n,
+                                                      size_t k, int64_t seen, int64_t latest);
+
+/* Record trials one after the other (scene.c). */
+DLAB_SCENE_CALL void dlab_probabilistic_staleness_show(dlab_scene *s,
+                                                       const dlab_probabilistic_staleness_params *p,
+                                                       const dlab_probabilistic_staleness_shown *trials,
+                                                       size_t count);
 
 /* Simulate `trials` writes, each followed by a read. with_replacement is a planted bug: the replicas of a
  * quorum are drawn one by one, and one can be drawn twice. */

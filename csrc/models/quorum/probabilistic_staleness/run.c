@@ -41,6 +41,8 @@ typedef struct simulation {
     bool with_replacement;
     /* By row of the series: the trials that are consistent from that row on. NULL: nobody keeps it. */
     int64_t *become_visible;
+    dlab_probabilistic_staleness_shown *shown; /* the first trials, until a scene has recorded them */
+    size_t shown_count;
 } simulation;
 
 static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -92,6 +94,9 @@ static void draw_all(simulation *s, size_t count)
         draw(&s->read, i, s->scratch, s->seen[i], count);
         if (s->region_delay > 0) cross_regions(s, i, written, s->scratch, count);
         for (size_t b = 0; b < count; b++) s->latest[i][b] = written[b] - s->scratch[b];
+        for (size_t b = 0; b < s->shown_count; b++)
+            s->shown[b].replicas[i] = (dlab_probabilistic_staleness_delays){ written[b], s->stored[i][b],
+                                                                             s->scratch[b], s->seen[i][b] };
     }
 }
 
@@ -170,6 +175,18 @@ static void accumulate(simulation *s, size_t count)
             s->latest[i][b] = least(s->latest[i][b], s->latest[i - 1][b]);
         }
     }
+}
+
+/* Record the first trials, once their replies are in the order in which a read uses them. */
+static void show_trials(simulation *s)
+{
+    for (size_t b = 0; b < s->shown_count; b++) {
+        s->shown[b].acknowledged = s->stored[s->p->w - 1][b];
+        for (size_t k = 0; k < (size_t)s->p->r; k++)
+            dlab_probabilistic_staleness_use(&s->shown[b], s->n, k, s->seen[k][b], s->latest[k][b]);
+    }
+    dlab_probabilistic_staleness_show(s->ctx->scene, s->p, s->shown, s->shown_count);
+    s->shown_count = 0;
 }
 
 /* --- Counting ---------------------------------------------------------------------------------- */
@@ -369,6 +386,10 @@ int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *
     if (dlab_wants(ctx, DLAB_PROBABILISTIC_STALENESS_SERIES))
         s->become_visible =
             dlab_alloc(ctx, DLAB_PROBABILISTIC_STALENESS_MOMENTS_MAX, sizeof *s->become_visible);
+    if (dlab_recording(ctx)) {
+        s->shown_count = (size_t)least(p->trials, DLAB_PROBABILISTIC_STALENESS_SHOWN);
+        s->shown = dlab_alloc(ctx, s->shown_count, sizeof *s->shown);
+    }
     dlab_stream(ctx, &s->homes, dlab_purpose_of("quorum.partial.homes"), 0);
     dlab_stream(ctx, &s->picks, dlab_purpose_of("quorum.partial.picks"), 0);
     if (ctx->err.code || open_tallies(s, m) ||
@@ -384,6 +405,7 @@ int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *
         sort(s->stored, NULL, s->n);
         if (p->read_from_all) sort(s->seen, s->latest, s->n);
         else if (with_replacement) draw_again(s, count);
+        if (s->shown_count > 0) show_trials(s);
         accumulate(s, count);
         count_block(s, count);
         count_versions(s, count, &m->within_k);
