@@ -92,10 +92,13 @@ function drawDisc({ focus, layout }, spot, { status, harm, isolated, label, badg
   const [look, ringed] = [down ? "down" : own, timer >= 0];
   const words = down ? harm : [label, harm].filter(Boolean).join(", ");
   const on = look === "solid" ? "on" : down ? "soft" : "";
+  const longest = layout.spots // discs of one role share a size of type
+    .filter((other) => other.actors[0].role === spot.actors[0].role)
+    .reduce((most, { name }) => (name.length > most.length ? name : most), spot.name);
   const size =
-    merged || r < 19 || widthOf(spot.name, 11.5) > 2 * r - 4
+    merged || r < 19 || widthOf(longest, 11.5) > 2 * r - 4
       ? "tiny"
-      : widthOf(spot.name, 15) > 2 * r - 10
+      : widthOf(longest, 15) > 2 * r - 10
         ? "small bold"
         : "name";
   const second = r < 19 ? "" : fit(badge, 2 * r - 2, 9.5);
@@ -312,7 +315,7 @@ export function drawIslands({ scene, layout: { spots, w }, time }) {
             "small bold toned middle",
             clamp(x, half, w - half),
             between ? y + 4 : over ? top - 16 - clear : bottom + 25 + clear,
-            name,
+            members.some((spot) => spot.name === name && spot.r >= 19) ? "" : name,
           ),
       );
     },

@@ -3,7 +3,7 @@
 import { arrangeCircle } from "./circle.js";
 import { MARGIN } from "./lanes.js";
 import { arrangeLayers } from "./layers.js";
-import { placePanel, viewsOf } from "./panels.js";
+import { FORMS, placePanel, viewsOf } from "./panels.js";
 import { Routes } from "./routes.js";
 import { textOf } from "./values.js";
 
@@ -89,10 +89,11 @@ function reachOf({ r, h, above, merged, group }) {
 
 /**
  * Panels from a corner downwards. Those that take half of a wide picture share a line.
- * @type {(scene: Scene, views: View[], x: number, y: number, w: number) => {panels: Panel[], bottom: number}}
+ * @type {(scene: Scene, views: View[], x: number, y: number, w: number, pairs?: boolean) =>
+ *   {panels: Panel[], bottom: number}}
  */
-function stackPanels(scene, views, x, y, w) {
-  const isHalf = (/** @type {View | undefined} */ view) => w > 600 && view?.design.half;
+function stackPanels(scene, views, x, y, w, pairs = w > 600) {
+  const isHalf = (/** @type {View | undefined} */ view) => pairs && view?.design.half;
   /** @type {Panel[]} */
   const panels = [];
   let bottom = y - PANEL_GAP;
@@ -167,9 +168,14 @@ function makeLayout(scene, narrow) {
   const top = half || h === 0 ? 6 : h + PANEL_GAP - 8;
   const left = ring ? stackPanels(scene, [ring], MARGIN, top, HALF - 2 * MARGIN) : { panels: [], bottom: h };
   let beside = half || ring ? views.filter(({ design }) => design.form !== "lanes") : [];
-  const stackBeside = () => stackPanels(scene, beside, HALF + 20, top, w - HALF - 20 - MARGIN);
-  while (beside.length > 1 && stackBeside().bottom > Math.max(left.bottom + 110, top + 400))
-    beside = beside.slice(0, -1);
+  const lowest = Math.max(left.bottom + 110, top + 400);
+  const stackBeside = () => {
+    const stack = (pairs = false) =>
+      stackPanels(scene, beside, HALF + 20, top, w - HALF - 20 - MARGIN, pairs);
+    const small = beside.every(({ design }) => !design.half || FORMS[design.form].least <= 110);
+    return stack(small && stack().bottom > lowest);
+  };
+  while (beside.length > 1 && stackBeside().bottom > lowest) beside = beside.slice(0, -1);
   const right = stackBeside();
   const bottom = Math.max(left.bottom, right.bottom);
   for (const panel of right.panels) movePanel(panel, 0, (bottom - right.bottom) / 2);
