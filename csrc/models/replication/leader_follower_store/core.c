@@ -1,5 +1,6 @@
 /* See leader_follower_store.h. Trace labels, the dispatch of steps, and the invariants. */
 #include "models/replication/leader_follower_store/internal.h"
+#include "models/replication/leader_follower_store/scene.h"
 
 const dlab_trace_schema dlab_leader_follower_store_schema = {
     .messages = DLAB_LABELS(DLAB_LEADER_FOLLOWER_STORE_MESSAGES),
@@ -234,6 +235,8 @@ dlab_core dlab_leader_follower_store_core(const dlab_leader_follower_store *c)
                         .body_max = body,
                         .schema = &dlab_leader_follower_store_schema,
                         .step = step,
+                        .show = dlab_leader_follower_store_show,
+                        .describe = dlab_leader_follower_store_describe,
                         .observe = observe,
                         .check = check_invariants,
                         .role = role,

@@ -3,6 +3,7 @@
 #include <stddef.h>
 
 #include "models/replication/leader_follower_store/internal.h"
+#include "models/replication/leader_follower_store/scene.h"
 
 enum { RESTART_DELAY_NS = 1000000000 }; /* a server whose disk fails starts again after this time */
 
@@ -76,6 +77,7 @@ static void truncate_log(const step_context *t, uint32_t end)
 {
     leader_follower_live *v = t->v;
     const uint32_t before = v->end;
+    if (t->out->scene != NULL) dlab_leader_follower_store_show_truncation(t->out, t->node, end, before);
     memset(&t->log[end + 1], 0, (before - end) * sizeof *t->log);
     v->generation++;
     v->end = end;

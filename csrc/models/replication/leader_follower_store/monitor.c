@@ -4,8 +4,7 @@
 
 #include "models/replication/leader_follower_store/run.h"
 #include "models/replication/leader_follower_store/internal.h"
-
-enum { ACCEPTED = 1, ACKNOWLEDGED };
+#include "models/replication/leader_follower_store/scene.h"
 
 /* --- The true log, which is that of the newest leader */
 
@@ -33,7 +32,7 @@ static void record_accepted(dlab_leader_follower_store_driver *d, const dlab_wor
     const uint32_t value = written_value(m);
     const leader_follower_entry *e = &leader_follower_log_of(dlab_world_state(w, node))[output_position(m)];
     d->writes[value] = (dlab_leader_follower_store_write){
-        .position = output_position(m), .epoch = e->epoch, .key = e->key, .state = ACCEPTED
+        .position = output_position(m), .epoch = e->epoch, .key = e->key, .state = LEADER_FOLLOWER_ACCEPTED
     };
     if (e->epoch != d->epoch) return;
     d->end = output_position(m);
@@ -53,7 +52,7 @@ static void record_lag(dlab_leader_follower_store_driver *d, int64_t now, uint32
 
 static void record_acknowledged(dlab_leader_follower_store_driver *d, int64_t now, uint32_t value)
 {
-    d->writes[value].state = ACKNOWLEDGED;
+    d->writes[value].state = LEADER_FOLLOWER_ACKNOWLEDGED;
     dlab_leader_follower_store_outage_end_silence(&d->outage, now);
 }
 
@@ -102,6 +101,7 @@ int dlab_leader_follower_store_driver_output(void *arg, dlab_world *w, uint32_t 
     const int64_t now = dlab_world_now(w);
     if (o->kind == DLAB_NOTE) {
         if (node >= d->store->servers) record_note(d, w, node, m);
+        if (dlab_recording(d->ctx)) dlab_leader_follower_store_show_output(d, w, node, o);
         return DLAB_OK;
     }
     switch (m->kind) {
@@ -115,6 +115,7 @@ int dlab_leader_follower_store_driver_output(void *arg, dlab_world *w, uint32_t 
     case DLAB_LEADER_FOLLOWER_STORE_FALLS_BACK: fall_back(d, now, fallback_begins(m)); break;
     default: break;
     }
+    if (dlab_recording(d->ctx)) dlab_leader_follower_store_show_output(d, w, node, o);
     return DLAB_OK;
 }
 
@@ -136,12 +137,6 @@ bool dlab_leader_follower_store_driver_after(void *arg, dlab_world *w)
 }
 
 /* --- The end */
-
-static bool is_kept(const dlab_leader_follower_store_driver *d, uint32_t value)
-{
-    const uint32_t position = d->writes[value].position;
-    return position <= d->end && d->true_log[position] == value;
-}
 
 /* The length of the prefix of the true log that a server holds. For a crashed server this is what its disk
  * has. */
@@ -177,17 +172,17 @@ void dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d)
     uint32_t newest[DLAB_LEADER_FOLLOWER_STORE_KEYS_MAX] = { 0 };
     for (uint32_t value = 1; value <= d->values; value++) {
         const dlab_leader_follower_store_write *x = &d->writes[value];
-        if (x->state != 0 && x->key != LEADER_FOLLOWER_NO_KEY && is_kept(d, value) &&
-            x->epoch > newest[x->key])
+        if (x->state != 0 && x->key != LEADER_FOLLOWER_NO_KEY &&
+            dlab_leader_follower_store_is_kept(d, value) && x->epoch > newest[x->key])
             newest[x->key] = x->epoch;
     }
     for (uint32_t value = 1; value <= d->values; value++) {
         const dlab_leader_follower_store_write *x = &d->writes[value];
-        if (x->state == 0 || is_kept(d, value)) continue;
+        if (x->state == 0 || dlab_leader_follower_store_is_kept(d, value)) continue;
         d->m->divergent++;
-        d->m->lost += x->state == ACKNOWLEDGED;
-        d->m->conflicting +=
-            x->state == ACKNOWLEDGED && x->key != LEADER_FOLLOWER_NO_KEY && newest[x->key] > x->epoch;
+        d->m->lost += x->state == LEADER_FOLLOWER_ACKNOWLEDGED;
+        d->m->conflicting += x->state == LEADER_FOLLOWER_ACKNOWLEDGED && x->key != LEADER_FOLLOWER_NO_KEY &&
+                             newest[x->key] > x->epoch;
     }
 }
 

@@ -29,6 +29,8 @@ extern const dlab_field dlab_leader_follower_store_metric_fields[];
 enum { DLAB_LEADER_FOLLOWER_STORE_LAG_TABLE = 2 };
 extern const dlab_table dlab_leader_follower_store_tables[];
 
+enum { LEADER_FOLLOWER_ACCEPTED = 1, LEADER_FOLLOWER_ACKNOWLEDGED };
+
 /* A write, indexed by its value. */
 typedef struct dlab_leader_follower_store_write {
     uint32_t position, epoch;
@@ -50,6 +52,7 @@ typedef struct dlab_leader_follower_store_driver {
     int64_t arrives_at; /* the time of the last scheduled arrival */
     dlab_leader_follower_store_write *writes;
     uint32_t values;
+    uint32_t missing; /* for a scene: acknowledged writes that the true log lacks */
     /* By position: the log as the newest leader has it, and when each entry was accepted. */
     uint32_t *true_log, end, epoch, leader;
     int64_t *accepted;
@@ -62,6 +65,14 @@ typedef struct dlab_leader_follower_store_driver {
     int64_t healed_at, failed_begun; /* when faults end; when the newest operation that failed began */
     dlab_client *speaking;
 } dlab_leader_follower_store_driver;
+
+/* Is this write in the true log? */
+static inline bool dlab_leader_follower_store_is_kept(const dlab_leader_follower_store_driver *d,
+                                                      uint32_t value)
+{
+    const uint32_t position = d->writes[value].position;
+    return position <= d->end && d->true_log[position] == value;
+}
 
 /* The arrivals of sessions. */
 dlab_workload dlab_leader_follower_store_driver_workload(const dlab_leader_follower_store_driver_params *p);

@@ -1,0 +1,114 @@
+/* What a scene shows of the store beyond its trace: the end of each log, and which acknowledged writes the
+ * newest leader has. Each value is written once, so it serves as the number of its write. */
+#include "models/replication/leader_follower_store/scene.h"
+
+#include <stdio.h>
+
+#include "models/replication/leader_follower_store/internal.h"
+
+enum { ENTRIES_SHOWN = 24 };
+
+void dlab_leader_follower_store_show(const dlab_core *core, const dlab_shown *node)
+{
+    const dlab_leader_follower_store *c = core->config;
+    dlab_scene *s = node->scene;
+    if (node->node >= c->copies) return;
+    const leader_follower_live *v = leader_follower_live_of(c, node->state);
+    const leader_follower_entry *entries = leader_follower_log_of(node->state);
+    const dlab_place log = DLAB_PLACE("log", node->node);
+    uint32_t last = node->down ? 0 : v->end;
+    while (node->down && last + 1 < c->capacity && entries[last + 1].epoch != 0) last++;
+    dlab_scene_state(s, node->time, node->node, "last=%u flushed=%u", last, node->down ? last : v->flushed);
+    if (!node->down)
+        dlab_scene_state(s, node->time, node->node, "applied=%u behind=%u waiting=%u locked=%u", v->applied,
+                         last - v->applied, v->waits, v->stall);
+    dlab_scene_remove_range(s, node->time, log, (int64_t)last + 1, INT64_MAX, DLAB_ITEM_LOST);
+    for (uint32_t i = last > ENTRIES_SHOWN ? last - ENTRIES_SHOWN + 1 : 1; i <= last; i++)
+        dlab_scene_put(s, node->time, log, i, "%s write=%u by=%u", entries[i].weight > 0 ? "entry" : "start",
+                       entries[i].value, entries[i].epoch % c->servers);
+    dlab_scene_prune(s, node->time, log, DLAB_ITEM_LEFT);
+}
+
+void dlab_leader_follower_store_describe(const dlab_core *core, const dlab_message *m, char *text,
+                                         size_t size)
+{
+    const leader_follower_ship *ship = m->body;
+    (void)core;
+    if (m->kind != DLAB_LEADER_FOLLOWER_STORE_SHIP) return;
+    const leader_follower_entry *entries = (const leader_follower_entry *)(const void *)(ship + 1);
+    (void)snprintf(text, size, " entries=%u write=%u by=%u", ship->count,
+                   ship->count == 1 ? entries->value : 0, ship->leader);
+}
+
+void dlab_leader_follower_store_show_truncation(const dlab_outputs *out, uint32_t node, uint32_t end,
+                                                uint32_t before)
+{
+    dlab_scene_event(out->scene, out->scene_time, node, DLAB_NOBODY, "truncates entries=%u", before - end);
+    dlab_scene_remove_range(out->scene, out->scene_time, DLAB_PLACE("log", node), (int64_t)end + 1, INT64_MAX,
+                            DLAB_ITEM_LOST);
+}
+
+/* --- Acknowledged writes */
+
+static void put_saved(const dlab_leader_follower_store_driver *d, int64_t now, uint32_t value)
+{
+    dlab_scene_put(d->ctx->scene, now, DLAB_PLACE("saved", DLAB_NOBODY), value, "saved kept=%d",
+                   dlab_leader_follower_store_is_kept(d, value));
+}
+
+static void show_acknowledged(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
+                              uint32_t position)
+{
+    dlab_scene *s = d->ctx->scene;
+    const int64_t now = dlab_world_now(w);
+    const leader_follower_entry *e = &leader_follower_log_of(dlab_world_state(w, node))[position];
+    const bool kept = dlab_leader_follower_store_is_kept(d, e->value);
+    uint32_t copies = 0;
+    for (uint32_t i = 0; i < d->store->copies; i++)
+        copies += i != node && leader_follower_log_of(dlab_world_state(w, i))[position].epoch == e->epoch;
+    d->missing += !kept;
+    put_saved(d, now, e->value);
+    dlab_scene_remove_range(s, now, DLAB_PLACE("saved", DLAB_NOBODY), 0, (int64_t)e->value - ENTRIES_SHOWN,
+                            DLAB_ITEM_LEFT);
+    dlab_scene_event(s, now, node, d->leader, "acknowledges write=%u copies=%u kept=%d", e->value, copies,
+                     kept);
+}
+
+static void show_new_leader(dlab_leader_follower_store_driver *d, int64_t now, uint32_t node)
+{
+    uint32_t newest = 0;
+    d->missing = 0;
+    for (uint32_t value = d->values; value > 0; value--) {
+        if (d->writes[value].state != LEADER_FOLLOWER_ACKNOWLEDGED) continue;
+        if (newest == 0) newest = value;
+        if (newest - value < ENTRIES_SHOWN) put_saved(d, now, value);
+        d->missing += !dlab_leader_follower_store_is_kept(d, value);
+    }
+    dlab_scene_event(d->ctx->scene, now, node, DLAB_NOBODY, "takes over");
+}
+
+static void show_read(const dlab_world *w, uint32_t node, const leader_follower_session *read)
+{
+    if (read->failed || read->kind != DLAB_CLIENT_READ) return;
+    if (read->version < read->own)
+        dlab_scene_event(w->ctx->scene, dlab_world_now(w), read->server, node, "misses write=%u",
+                         read->value);
+    if (read->version < read->before)
+        dlab_scene_event(w->ctx->scene, dlab_world_now(w), read->server, node, "goes back");
+}
+
+void dlab_leader_follower_store_show_output(dlab_leader_follower_store_driver *d, const dlab_world *w,
+                                            uint32_t node, const dlab_output *o)
+{
+    const dlab_message *m = &o->message;
+    const leader_follower_application *app = dlab_world_state(w, node);
+    if (o->kind == DLAB_NOTE) {
+        if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ANSWERED)
+            show_read(w, node, &app->sessions[note_session(m)]);
+        return;
+    }
+    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ACKNOWLEDGES) show_acknowledged(d, w, node, output_position(m));
+    else if (m->kind == DLAB_LEADER_FOLLOWER_STORE_LEADS && node == d->leader)
+        show_new_leader(d, dlab_world_now(w), node);
+    dlab_scene_value(d->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "missing", d->missing);
+}

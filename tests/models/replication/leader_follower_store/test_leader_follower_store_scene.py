@@ -1,0 +1,49 @@
+"""The scene of the store with one leader against the run's table `lag` and its count of lost writes."""
+
+import numpy as np
+
+from staging import Staged, example, variations
+
+NAME = "replication.leader_follower_store"
+
+
+def test_the_drawn_logs_and_marks_agree_with_the_table_of_lag():
+    compared = 0
+    for staged in variations(NAME, 5, fixed={"sample_interval": 0.173, "write_rate": 4}):
+        rows = staged.run(keep=["lag"]).tables["lag"]
+        for time in np.unique(rows["time"][rows["time"] < staged.end])[1::5].tolist():
+            drawn = staged.drawn(time)
+            up = {actor["number"] for actor in drawn["actors"] if actor["status"] == "up"}
+            for row in (row for row in rows[rows["time"] == time] if row["follower"] in up):
+                log = [item["key"] for item in drawn["items"] if item["owner"] == row["follower"]]
+                assert max(log, default=0) == row["received"], staged
+                for mark in ("flushed", "applied"):
+                    assert staged.state(row["follower"], mark, time) == row[mark], staged
+                compared += 1
+    assert compared > 40
+
+
+def test_the_writes_that_are_struck_out_are_those_that_the_run_counts_as_lost():
+    losses = []
+    for seed in range(1, 5):
+        for ack in ("async", "majority"):
+            staged = Staged(NAME, seed, example(NAME) | {"ack": ack})
+            saved = staged.held("saved", -1, staged.end)
+            leader = [event.actor for event in staged.events if event.kind == "takes over"][-1]
+            log = {entry.write for entry in staged.held("log", leader, staged.end).values()}
+            struck = {write for write, item in saved.items() if not item.kept}
+            assert struck == set(saved) - log, staged
+            assert len(struck) == staged.state(-1, "missing", staged.end) == staged.run().lost, staged
+            losses.append(len(struck))
+    assert any(losses[::2]) and not any(losses[1::2])
+
+
+def test_an_acknowledgement_counts_the_other_logs_that_have_the_write():
+    counts = set()
+    for staged in variations(NAME, 5, fixed={"write_rate": 2, "profile": "steady"}):
+        others = {item.owner for item in staged.items if item.place == "log"}
+        for event in (event for event in staged.events if event.kind == "acknowledges"):
+            logs = [staged.held("log", owner, event.time).values() for owner in others - {event.actor}]
+            assert event.copies == sum(any(e.write == event.write for e in log) for log in logs), staged
+            counts.add(event.copies)
+    assert 0 in counts
