@@ -248,6 +248,7 @@ void dlab_leaderless_quorum_kv_handle_replica_reply(const step_context *t, const
     if (is_old) op->behind |= replica;
     op->answered |= replica;
     if (leaderless_size(op->answered) < op->needed) return;
+    if (t->out->scene != NULL && queries == (op->value == 0)) dlab_leaderless_quorum_kv_show_quorum(t, op);
     if (queries) end_query(t, client);
     else reply_to_client(t, client, false);
 }

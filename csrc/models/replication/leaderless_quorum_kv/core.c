@@ -186,6 +186,8 @@ dlab_core dlab_leaderless_quorum_kv_core(dlab_leaderless_quorum_kv *c)
                         .body_max = (uint32_t)(body > digests ? body : digests),
                         .schema = &dlab_leaderless_quorum_kv_schema,
                         .step = step,
+                        .show = dlab_leaderless_quorum_kv_show,
+                        .describe = dlab_leaderless_quorum_kv_describe,
                         .role = role,
                         .lane = lane };
 }

@@ -5,6 +5,9 @@
  * own operations keeps one operation after its own state. */
 #ifndef DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_INTERNAL_H
 #define DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_INTERNAL_H
+#include <distlab/world.h>
+
+#include "engine/scene/scene.h"
 #include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
 
 #define DLAB_LEADERLESS_QUORUM_KV_TIMERS(X)                   \
@@ -234,5 +237,19 @@ void dlab_leaderless_quorum_kv_send_cell(const step_context *t, uint32_t to, uns
 
 void dlab_leaderless_quorum_kv_server_step(const dlab_leaderless_quorum_kv *c, uint32_t node, void *state,
                                            const dlab_input *in, dlab_outputs *out);
+
+/* --- The scene (scene.c) */
+
+/* The hooks `show` and `describe` of the core. */
+void dlab_leaderless_quorum_kv_show(const dlab_core *core, const dlab_shown *node);
+void dlab_leaderless_quorum_kv_describe(const dlab_core *core, const dlab_message *m, char *text,
+                                        size_t size);
+
+/* A read has enough replies, or a write enough confirmations. */
+DLAB_SCENE_CALL void dlab_leaderless_quorum_kv_show_quorum(const step_context *t, leaderless_operation *op);
+
+/* A read has returned `got`, although the write of `missed` was acknowledged before it began. */
+DLAB_SCENE_CALL void dlab_leaderless_quorum_kv_show_stale(const dlab_world *w, uint32_t key, uint32_t got,
+                                                          uint32_t missed);
 
 #endif

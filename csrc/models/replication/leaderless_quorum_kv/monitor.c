@@ -149,7 +149,8 @@ static uint32_t age_of(const dlab_leaderless_quorum_kv_monitor *x, int64_t ns)
     return i;
 }
 
-static void count_read(dlab_leaderless_quorum_kv_monitor *x, uint32_t key, uint32_t client, const answer *got)
+static void count_read(dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w, uint32_t key,
+                       uint32_t client, const answer *got)
 {
     const dlab_leaderless_quorum_kv_write *last = &x->least[client];
     const int64_t begun = x->invoked[client];
@@ -163,6 +164,8 @@ static void count_read(dlab_leaderless_quorum_kv_monitor *x, uint32_t key, uint3
         x->m->resurrected++;
     }
     if (x->over) return;
+    if (dlab_recording(x->ctx) && stale)
+        dlab_leaderless_quorum_kv_show_stale(w, key, got->value, last->value);
     dlab_ratio_add(&x->m->stale_fraction, stale, 1);
     dlab_histogram_record(&x->m->staleness, stale ? begun - outdated_since(x, key, got, begun) : 0);
     x->reads[age]++;
@@ -209,7 +212,7 @@ static int record_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uin
     const bool measured = now >= x->from;
     if (measured && seen != NULL) count_siblings(x, w, reader);
     if (s->kind == DLAB_CLIENT_READ) {
-        if (measured) count_read(x, s->key, client, &got);
+        if (measured) count_read(x, w, s->key, client, &got);
         return DLAB_OK;
     }
     const dlab_leaderless_quorum_kv_write write = { .time = now,
@@ -350,6 +353,8 @@ int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const 
     replicas_row row;
     if (sample_replicas(x, w, &row) || dlab_emit(x->ctx, DLAB_LEADERLESS_QUORUM_KV_REPLICAS_TABLE, &row))
         return x->ctx->err.code;
+    if (dlab_recording(x->ctx))
+        dlab_scene_value(x->ctx->scene, e->time, DLAB_NOBODY, "divergent", (double)row.divergent);
     if (e->time >= x->from && !x->over) {
         x->m->divergent_fraction.num += (double)row.divergent;
         x->m->divergent_fraction.den += x->kv->clients.keys;

@@ -1,0 +1,89 @@
+/* What a scene shows of the leaderless store beyond its trace: each server's copies of the first keys, and
+ * the replicas that counted for the last write and the last read of key 0. */
+#include "engine/containers/text.h"
+#include "engine/protocol/client_scene.h"
+#include "models/replication/leaderless_quorum_kv/internal.h"
+
+enum { KEYS_SHOWN = 6, SIBLINGS_SHOWN = 3, FIELDS_MAX = 96 };
+
+static dlab_value_name name_of(uint32_t value)
+{
+    return value == LEADERLESS_TOMBSTONE ? (dlab_value_name){ "deleted" } : dlab_value_name_of(value);
+}
+
+/* The fields of a cell: a number that gives its value a tone, its number of siblings, and its values. */
+static const char *cell_fields(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell, char *text)
+{
+    dlab_appender to = dlab_appender_of(text, FIELDS_MAX);
+    const uint32_t shown = leaderless_visible(cell->value);
+    const uint32_t count = cell->count, named = count > SIBLINGS_SHOWN ? SIBLINGS_SHOWN - 1 : count;
+    dlab_append(&to, "shade=%u siblings=%u label=%s",
+                3 * dlab_value_writer(shown) + (shown & DLAB_CLIENT_NUMBER_MASK), count,
+                name_of(count > 0 ? leaderless_sibling_at(c, cell, 0)->value : cell->value).text);
+    for (uint32_t i = 1; i < named; i++)
+        dlab_append(&to, "|%s", name_of(leaderless_sibling_at(c, cell, i)->value).text);
+    if (named < count) dlab_append(&to, "|+%u", count - named);
+    return text;
+}
+
+void dlab_leaderless_quorum_kv_show(const dlab_core *core, const dlab_shown *node)
+{
+    const dlab_leaderless_quorum_kv *c = core->config;
+    const step_context t = { .c = c, .state = (unsigned char *)(uintptr_t)node->state };
+    const dlab_place copies = DLAB_PLACE("copies", node->node);
+    char text[FIELDS_MAX];
+    uint32_t hints = 0;
+    if (node->node >= c->servers) return;
+    for (uint32_t key = 0; key < c->clients.keys; key++) {
+        const leaderless_cell *cell = leaderless_cell_of(&t, key);
+        hints += leaderless_size(leaderless_hint_of(&t, key)->owed);
+        if (key < KEYS_SHOWN && cell->value != 0)
+            dlab_scene_put(node->scene, node->time, copies, key, "copy replica=%d %s",
+                           leaderless_slot(c, key, node->node) < c->p.n, cell_fields(c, cell, text));
+    }
+    dlab_scene_prune(node->scene, node->time, copies, node->down ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
+    dlab_scene_value(node->scene, node->time, node->node, "hints", hints);
+}
+
+void dlab_leaderless_quorum_kv_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size)
+{
+    const leaderless_header *header = m->body;
+    char fields[FIELDS_MAX];
+    if (m->kind == DLAB_LEADERLESS_QUORUM_KV_STORE || m->kind == DLAB_LEADERLESS_QUORUM_KV_FETCHED) {
+        const char *why = header->phase == PHASE_HANDOFF ? "handoff" : header->is_repair ? "repair" : "write";
+        (void)snprintf(
+            text, size, " key=%u why=%s stands_in=%u %s", header->key, why, header->stands_in,
+            cell_fields(core->config, (const leaderless_cell *)(const void *)(header + 1), fields));
+    } else if (m->kind == DLAB_LEADERLESS_QUORUM_KV_RESULT) {
+        (void)snprintf(text, size, " refused=%u", ((const leaderless_result *)m->body)->refused);
+    }
+}
+
+void dlab_leaderless_quorum_kv_show_quorum(const step_context *t, leaderless_operation *op)
+{
+    dlab_scene *s = t->out->scene;
+    const int64_t now = t->out->scene_time;
+    const bool reads = op->value == 0;
+    const dlab_place set = DLAB_PLACE(reads ? "read set" : "write set", DLAB_NOBODY);
+    char text[FIELDS_MAX];
+    cell_fields(t->c, leaderless_best(op), text);
+    dlab_scene_event(s, now, t->node, DLAB_NOBODY, "%s key=%u replies=%u older=%u %s",
+                     reads ? "has read" : "has written", op->key, leaderless_size(op->answered),
+                     leaderless_size(op->behind), text);
+    for (uint32_t slot = 0; op->key == 0 && slot < t->p->n; slot++) {
+        const uint32_t bit = leaderless_bit(slot);
+        const char *part = (op->answered & bit) == 0          ? "none"
+                           : (op->stood_in & bit) != 0        ? "stand-in"
+                           : reads && (op->behind & bit) != 0 ? "older"
+                                                              : "newest";
+        dlab_scene_put(s, now, set, slot, "member part=%s %s", part, text);
+    }
+}
+
+void dlab_leaderless_quorum_kv_show_stale(const dlab_world *w, uint32_t key, uint32_t got, uint32_t missed)
+{
+    dlab_scene_event(w->ctx->scene, dlab_world_now(w), DLAB_NOBODY, DLAB_NOBODY,
+                     "stale key=%u label=%s missed=%s", key, dlab_value_name_of(got).text,
+                     missed == 0 ? "a delete" : dlab_value_name_of(missed).text);
+    dlab_scene_sample(w->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "stale", 1);
+}

@@ -1,0 +1,39 @@
+"""The scene of the leaderless store against the run's table `replicas` and the overlap of quorums."""
+
+from staging import Staged, example, variations
+
+NAME = "replication.leaderless_quorum_kv"
+FIXED = {"keys": 3, "nodes": 4, "n": 3, "conflict": "lww", "delete_fraction": 0, "sample_interval": 0.173}
+
+
+def test_the_drawn_copies_differ_where_the_table_says_so():
+    divergent = 0
+    for staged in variations(NAME, 5, fixed=FIXED):
+        rows = staged.run(keep=["replicas"]).tables["replicas"]
+        for row in rows[rows["time"] < staged.end][1::4]:
+            time = float(row["time"])
+            drawn = staged.drawn(time)
+            running = {a["number"] for a in drawn["actors"] if a["status"] != "down" and not a["merged"]}
+            texts = {(i["owner"], i["key"]): i["text"] for i in drawn["items"] if i["place"] == "copies"}
+            replicas = {key: {(key + k) % 4 for k in range(3)} & running for key in range(3)}
+            differ = sum(len({texts.get((s, key)) for s in held}) > 1 for key, held in replicas.items())
+            assert differ == row["divergent"], staged
+            assert sum(staged.state(server, "hints", time) for server in running) == row["hints"], staged
+            divergent += differ
+    assert divergent > 5
+
+
+def test_a_read_is_stale_only_if_its_set_can_miss_the_write_set():
+    stale = {1: 0, 2: 0}
+    for seed in range(38, 44):
+        for r in stale:
+            staged = Staged(NAME, seed, example(NAME) | {"r": r})
+            for place, size in (("write set", 2), ("read set", r)):
+                for time in {item.time for item in staged.items if item.place == place}:
+                    members = staged.held(place, -1, time).values()
+                    assert (len(members), sum(m.part != "none" for m in members)) == (3, size), staged
+            events = [event for event in staged.events if event.kind == "stale"]
+            assert bool(events) == (staged.run().stale_fraction > 0), staged
+            assert all(event.label != event.missed for event in events), staged
+            stale[r] += len(events)
+    assert stale[1] > 0 and stale[2] == 0
