@@ -151,6 +151,8 @@ dlab_core dlab_multi_leader_store_core(dlab_multi_leader_store *c)
                         .body_max = (uint32_t)body,
                         .schema = &dlab_multi_leader_store_schema,
                         .step = step,
+                        .show = dlab_multi_leader_store_show,
+                        .describe = dlab_multi_leader_store_describe,
                         .check = check_invariants,
                         .role = role,
                         .lane = lane,

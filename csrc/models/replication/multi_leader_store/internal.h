@@ -5,6 +5,7 @@
  * other site. */
 #ifndef DISTLAB_REPLICATION_MULTI_LEADER_STORE_INTERNAL_H
 #define DISTLAB_REPLICATION_MULTI_LEADER_STORE_INTERNAL_H
+#include "engine/scene/scene.h"
 #include "models/replication/multi_leader_store/multi_leader_store.h"
 
 /* Limits: keys in a message, and messages to one site in a step. */
@@ -133,5 +134,14 @@ bool dlab_multi_leader_store_same_writes(const dlab_multi_leader_store *c, const
 
 void dlab_multi_leader_store_site_step(const dlab_multi_leader_store *c, uint32_t node, void *state,
                                        const dlab_input *in, dlab_outputs *out);
+
+/* --- The scene (scene.c) */
+
+/* The hooks `show` and `describe` of the core. */
+void dlab_multi_leader_store_show(const dlab_core *core, const dlab_shown *node);
+void dlab_multi_leader_store_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size);
+
+/* A site has just merged a change of this key that conflicts with what it had. */
+DLAB_SCENE_CALL void dlab_multi_leader_store_show_conflict(const step_context *t, uint32_t key);
 
 #endif

@@ -254,6 +254,9 @@ int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *w, const dl
     const sites_row row = { dlab_seconds(e->time), all.divergent, all.waiting, all.siblings };
     if (dlab_emit(x->ctx, DLAB_MULTI_LEADER_STORE_SITES_TABLE, &row) || dlab_step(x->ctx, keys / 16 + 1))
         return x->ctx->err.code;
+    if (dlab_recording(x->ctx))
+        dlab_scene_state(x->ctx->scene, e->time, DLAB_NOBODY, "divergent=%lld lacking=%lld",
+                         (long long)row.divergent, (long long)row.waiting);
     if (e->time >= x->from && e->time <= x->until) {
         x->m->divergent_fraction.num += (double)row.divergent;
         x->m->divergent_fraction.den += keys;

@@ -175,6 +175,7 @@ static void take_change(const step_context *t, uint32_t key, const multi_leader_
     if (passes_on) put_last(t, key);
     dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_LEARNS, key, 0);
     if (conflict) dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_CONFLICTS, key, cell->live);
+    if (conflict && t->out->scene != NULL) dlab_multi_leader_store_show_conflict(t, key);
     if (conflict && c->p.resolution == DLAB_MULTI_LEADER_STORE_MERGE &&
         dlab_multi_leader_store_value_count(c, cell) > 1)
         write_value(t, key, dlab_multi_leader_store_visible(c, cell));

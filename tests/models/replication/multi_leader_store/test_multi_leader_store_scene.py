@@ -1,0 +1,40 @@
+"""The scene of the multi-leader store against the run's table `sites` and its count of conflicts."""
+
+from staging import Staged, example, variations
+
+NAME = "replication.multi_leader_store"
+
+
+def test_the_drawn_values_and_vectors_agree_with_the_table_of_sites():
+    divergent = 0
+    for resolution in ("lww", "merge", "counter"):
+        fixed = {"keys": 1, "sites": 3, "resolution": resolution, "sample_interval": 0.173}
+        for staged in variations(NAME, 2, fixed=fixed):
+            rows = staged.run(keep=["sites"]).tables["sites"]
+            for row in rows[rows["time"] < staged.end][1::5]:
+                items = staged.drawn(float(row["time"]))["items"]
+                texts = {(item["place"], item["owner"], item["key"]): item["text"] for item in items}
+                values = {texts.get(("copies", site, 0)) for site in range(3)}
+                known = [[int(texts["vector", site, writer]) for site in range(3)] for writer in range(3)]
+                assert (len(values) > 1) == row["divergent"], staged
+                assert sum(max(counts) - count for counts in known for count in counts) == row["waiting"], (
+                    staged
+                )
+                divergent += row["divergent"]
+    assert divergent > 5
+
+
+def test_after_a_conflict_the_site_shows_what_the_caption_says():
+    conflicts = 0
+    for seed in range(1, 5):
+        for resolution in ("lww", "siblings", "merge"):
+            staged = Staged(NAME, seed, example(NAME) | {"resolution": resolution})
+            events = [event for event in staged.events if event.kind == "conflict"]
+            assert len({event.key for event in events}) == staged.run().conflict_keys, staged
+            for event in events:
+                shown = set(staged.held("copies", event.actor, event.time)[event.key].label.split("|"))
+                assert (
+                    shown >= {event.one, event.other} if resolution == "siblings" else shown == {event.winner}
+                )
+                conflicts += 1
+    assert conflicts > 10
