@@ -93,6 +93,8 @@ static void step_user(const dlab_multi_region *c, uint32_t node, dlab_client *s,
     } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_MULTI_REGION_TIMER_DNS) {
         const uint32_t entry = entry_of(c, client, user->up);
         user->asks = 0;
+        if (out->scene != NULL && entry != MULTI_REGION_NOBODY && entry != user->entry)
+            dlab_scene_event(out->scene, out->scene_time, node, entry, "reroutes");
         if (entry != MULTI_REGION_NOBODY) user->entry = entry;
     } else {
         dlab_client_step(&c->clients, c, node, s, in, out);
@@ -262,6 +264,8 @@ dlab_core dlab_multi_region_core(dlab_multi_region *c)
         .body_max = (uint32_t)(body > sizeof(multi_region_pending) ? body : sizeof(multi_region_pending)),
         .schema = &dlab_multi_region_schema,
         .step = step,
+        .show = dlab_multi_region_show,
+        .describe = dlab_multi_region_describe,
         .observe = observe,
         .check = check_invariants,
         .role = role,

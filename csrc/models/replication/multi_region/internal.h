@@ -1,6 +1,9 @@
 /* Declarations shared by the files of the multi-region store. */
 #ifndef DISTLAB_REPLICATION_MULTI_REGION_INTERNAL_H
 #define DISTLAB_REPLICATION_MULTI_REGION_INTERNAL_H
+#include <distlab/world.h>
+
+#include "engine/scene/scene.h"
 #include "models/replication/multi_region/state.h"
 
 typedef struct step_context {
@@ -77,5 +80,15 @@ void dlab_multi_region_renew(const step_context *t);
 
 void dlab_multi_region_region_step(const step_context *t);  /* region.c */
 void dlab_multi_region_control_step(const step_context *t); /* control.c */
+
+/* --- The scene (scene.c) */
+
+/* The hooks `show` and `describe` of the core. */
+void dlab_multi_region_show(const dlab_core *core, const dlab_shown *node);
+void dlab_multi_region_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size);
+
+/* The operation of the user at `node` has ended after `latency` ns. */
+DLAB_SCENE_CALL void dlab_multi_region_show_operation(const dlab_world *w, uint32_t node, int64_t latency,
+                                                      bool failed);
 
 #endif

@@ -16,6 +16,7 @@
 
 #include <distlab/trial.h>
 
+#include "engine/scene/scene.h"
 #include "models/replication/multi_region/monitor.h"
 
 #define BUGS(X)                                                                                            \
@@ -302,6 +303,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .begin = begin,
         .on_output = dlab_multi_region_monitor_output,
         .on_event = dlab_multi_region_monitor_event,
+        .after = dlab_recording(ctx) ? dlab_multi_region_monitor_show : NULL,
         .parks_timers = true
     };
     int code = dlab_trial_run(&trial, ctx);

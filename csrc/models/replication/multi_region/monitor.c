@@ -3,6 +3,8 @@
 
 #include <distlab/vocabulary.h>
 
+#include "models/replication/multi_region/internal.h"
+
 #define METRIC(m, ...) DLAB_FIELD(dlab_multi_region_metrics, m, __VA_ARGS__)
 const dlab_field dlab_multi_region_metric_fields[] = {
     METRIC(write_latency, .unit = "s", .display = "ms", .max = INFINITY, .doc = "Latency of writes."),
@@ -163,6 +165,7 @@ static int take_note(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t
         dlab_multi_region_user_state *user = &x->users[client];
         user->waits = false;
         record(x, client, s, now, failed);
+        if (dlab_recording(x->ctx)) dlab_multi_region_show_operation(w, node, now - user->begun, failed);
         if (!failed && retry > 0 && now - user->begun > retry) count_long_wait(x, user, now, true);
         end_operation(x, user, s->kind, failed);
     }
@@ -193,6 +196,15 @@ int dlab_multi_region_monitor_event(void *monitor, dlab_world *w, const dlab_eve
     if (x->store->p.pattern == DLAB_MULTI_REGION_ACTIVE_ACTIVE)
         x->m->lost += dlab_multi_region_unsent(x->store, dlab_world_state(w, x->lost));
     return DLAB_OK;
+}
+
+bool dlab_multi_region_monitor_show(void *monitor, dlab_world *w)
+{
+    const dlab_multi_region_monitor *x = monitor;
+    if (dlab_recording(x->ctx))
+        dlab_scene_value(x->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "gone",
+                         dlab_multi_region_lost(w->ghost));
+    return false;
 }
 
 int dlab_multi_region_monitor_end(dlab_multi_region_monitor *x, dlab_world *w)

@@ -63,6 +63,9 @@ int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx);
 int dlab_multi_region_monitor_output(void *monitor, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_multi_region_monitor_event(void *monitor, dlab_world *w, const dlab_event *e);
 
+/* The hook `after` while a scene is recorded: the writes that failovers have lost so far. */
+bool dlab_multi_region_monitor_show(void *monitor, dlab_world *w);
+
 /* At the end of the run, compute downtime and lost writes, and emit the tables. */
 int dlab_multi_region_monitor_end(dlab_multi_region_monitor *x, dlab_world *w);
 

@@ -1,0 +1,41 @@
+"""The scene of the regions against the run's latencies and lost writes."""
+
+import statistics
+
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "replication.multi_region"
+
+
+def test_the_recorded_latencies_and_losses_are_those_of_the_run():
+    compared = 0
+    for staged in variations(NAME, 5, fixed={"warmup": 0, "clients": 6, "client_rate": 3}):
+        run, saved = staged.run(), [event.latency for event in staged.events if event.kind == "saved"]
+        if staged.whole and saved:
+            assert statistics.mean(saved) == pytest.approx(run.write_latency_mean, rel=1e-6), staged
+            if staged.params["pattern"] != "active_active":
+                assert staged.state(-1, "gone", staged.end) == run.lost, staged
+            compared += 1
+    assert compared >= 3
+
+
+def test_a_failover_loses_the_writes_that_were_drawn_as_not_sent():
+    lost = 0
+    for seed in range(1, 5):
+        staged = Staged(NAME, seed, example(NAME))
+        (crash,) = staged.faults
+        unsent = {
+            item["text"] for item in staged.drawn(crash.time - 1e-6)["items"] if item["place"] == "unsent"
+        }
+        elsewhere = {item.label for item in staged.items if item.place == "copies" and item.owner != 0}
+        assert len(unsent) == staged.run().lost and not unsent & elsewhere, staged
+        lost += len(unsent)
+    assert lost > 0
+
+
+def test_users_stand_with_their_region_under_its_name():
+    staged = Staged(NAME, 1, example(NAME))
+    names = [staged.state(actor.actor, "name", 0) for actor in staged.actors if actor.kind != "controller"]
+    assert names == ["Virginia", "Ireland", "Tokyo", *["Virginia"] * 2, *["Ireland"] * 2, *["Tokyo"] * 2]
