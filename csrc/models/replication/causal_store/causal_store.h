@@ -145,8 +145,9 @@ typedef struct dlab_causal_store {
     size_t known, sent, words, live, arrived, heads, wait, link, pages;
     int64_t retry_ns, op_timeout_ns;
     bool in_search;  /* a search issues the requests, and the core checks causal order itself */
-    bool crashes;    /* sites may crash, so they write to disk */
+    bool persists;   /* sites write to disk: they may crash, or the run is traced */
     bool guarantees; /* these settings guarantee causal consistency */
+    const struct dlab_causal_store_message *messages; /* by value, for a scene; NULL in a search */
 } dlab_causal_store;
 dlab_causal_store dlab_causal_store_of(const dlab_causal_store_params *p, const dlab_causal_store_size *size);
 

@@ -204,6 +204,8 @@ dlab_core dlab_causal_store_core(const dlab_causal_store *c)
                         .body_max = body,
                         .schema = &dlab_causal_store_schema,
                         .step = step,
+                        .show = dlab_causal_store_show,
+                        .describe = dlab_causal_store_describe,
                         .observe = c->in_search ? observe : NULL,
                         .check = c->in_search ? check_invariants : NULL,
                         .role = role,

@@ -176,4 +176,10 @@ void dlab_causal_store_retransmit(const step_context *t);
 void dlab_causal_store_users_step(const dlab_causal_store *c, uint32_t node, void *state,
                                   const dlab_input *in, dlab_outputs *out);
 
+/* --- The scene (scene.c) */
+
+/* The hooks `show` and `describe` of the core. */
+void dlab_causal_store_show(const dlab_core *core, const dlab_shown *node);
+void dlab_causal_store_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size);
+
 #endif

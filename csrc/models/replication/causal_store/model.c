@@ -37,6 +37,8 @@
 DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_CAUSAL_STORE_INVARIANTS);
 
+enum { TRACE_TABLE }; /* the first output table */
+
 typedef struct params {
     dlab_causal_store_params store;
     dlab_causal_store_conversation_params conversation;
@@ -157,7 +159,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     (void)dlab_causal_store_driver_size(&p->conversation, &p->store, p->duration, &size, &conversations);
     dlab_causal_store c = dlab_causal_store_of(&p->store, &size);
     c.bugs.drops_reads = p->bug == BUG_DEPENDENCY_DROPPED_ON_READ;
-    c.crashes = dlab_trial_has_crashes(&trial_params, ctx->pool);
+    /* Only a crash reads the disk, but a trace must not depend on whether one comes later. */
+    c.persists = dlab_trial_has_crashes(&trial_params, ctx->pool) || dlab_wants(ctx, TRACE_TABLE);
     const dlab_core core = dlab_causal_store_core(&c);
     const dlab_client_rules rules = {
         .servers = c.sites, .clients = size.users, .keys = c.keys, .notes = DLAB_CAUSAL_STORE_INVOKES
@@ -172,6 +175,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                         .conversations_max = (uint32_t)conversations,
                                         .guarantees = keeps_order(p) };
     if (dlab_causal_store_driver_open(&driver, ctx) || open_series(p, &driver, ctx)) return ctx->err.code;
+    c.messages = driver.messages;
     dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = c.sites,

@@ -1,6 +1,7 @@
 /* See run.h. Drives the users who post, reply and read, and measures what they see. */
 #include <math.h>
 
+#include "engine/scene/scene.h"
 #include "models/replication/causal_store/run.h"
 
 enum { EVENT_POST = DLAB_EVENT_MODEL, EVENT_WRITE, EVENT_BROWSE, EVENT_PAGE, EVENT_READ_ON };
@@ -291,6 +292,7 @@ static int record_shown(dlab_causal_store_driver *d, dlab_world *w, uint32_t sit
     }
     dlab_causal_store_series_row *row = row_now(d, w);
     if (row != NULL && !is_new) dlab_histogram_record(&row->visibility, dlab_world_now(w) - m->at);
+    if (dlab_recording(d->ctx)) dlab_causal_store_show_applied(d, w, site, m, is_new);
     d->released = 0;
     count_order(d, w, m, site);
     if (is_new && m->place == 0 && d->p->page == DLAB_CAUSAL_STORE_PASSING && plan_pages(d, w, number))
@@ -349,6 +351,7 @@ int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, con
     switch (m->kind) {
     case DLAB_CAUSAL_STORE_HOLDS:
         d->messages[message_value(m)].held |= (uint16_t)(1u << node);
+        if (dlab_recording(d->ctx)) dlab_causal_store_show_held(d, w, node, message_value(m));
         return DLAB_OK;
     case DLAB_CAUSAL_STORE_RELEASES: d->released = held_back_ns(m); return DLAB_OK;
     case DLAB_CAUSAL_STORE_ANSWERED: {

@@ -106,4 +106,10 @@ uint64_t dlab_causal_store_driver_recovered(void *arg, const dlab_world *w);
 /* At the end of the run, measure the size of dependencies and check that the sites have converged. */
 void dlab_causal_store_driver_end(dlab_causal_store_driver *d, dlab_world *w);
 
+/* For a scene (scene.c): a site holds back the message with this value, or applies a message. */
+void dlab_causal_store_show_held(const dlab_causal_store_driver *d, const dlab_world *w, uint32_t site,
+                                 uint32_t value);
+void dlab_causal_store_show_applied(const dlab_causal_store_driver *d, const dlab_world *w, uint32_t site,
+                                    const dlab_causal_store_message *m, bool is_new);
+
 #endif

@@ -28,7 +28,7 @@ void dlab_causal_store_search_target_open(dlab_causal_store_search_target *s, co
     const dlab_causal_store_size size = { .users = 2, .writes = 10, .dependencies = 40 };
     s->store = dlab_causal_store_of(&like->p, &size);
     s->store.bugs = like->bugs;
-    s->store.in_search = s->store.crashes = true;
+    s->store.in_search = s->store.persists = true;
     s->core = dlab_causal_store_core(&s->store);
     s->target =
         (dlab_subject){ .core = &s->core,

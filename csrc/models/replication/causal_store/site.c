@@ -1,11 +1,11 @@
 /* See causal_store.h. A site, which applies the writes of its users and of other sites. */
 #include "models/replication/causal_store/internal.h"
 
-/* Persist this part of the state, if sites can crash. Messages sent afterwards wait for the disk. */
+/* Persist this part of the state, if sites write to disk. Messages sent afterwards wait for the disk. */
 static void save(const step_context *t, const void *start, size_t size)
 {
     const size_t offset = (size_t)((const unsigned char *)start - (const unsigned char *)t->site);
-    if (t->c->crashes && size > 0) dlab_persist(t->out, offset, size, false, 0);
+    if (t->c->persists && size > 0) dlab_persist(t->out, offset, size, false, 0);
 }
 
 static bool is_everywhere(const step_context *t, uint64_t id)
