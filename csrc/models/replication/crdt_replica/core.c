@@ -77,7 +77,7 @@ static void send_all(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t sel
 /* Persist the state, and set the timer for the next synchronisation if any replica is behind. */
 static void persist_and_arm(const dlab_crdt_system *c, dlab_crdt *s, uint32_t self, dlab_outputs *out)
 {
-    if (c->crashes) {
+    if (c->persists) {
         dlab_persist(out, 0, sizeof *s + s->count * sizeof(dlab_crdt_entry), false, 0);
         if (sends_operations(c) && s->seen[self] > 0)
             dlab_persist(out, (size_t)((char *)(log_of(c, s) + s->seen[self] - 1) - (char *)s),
@@ -335,5 +335,6 @@ dlab_core dlab_crdt_core(dlab_crdt_system *c)
                         .body_max = body,
                         .schema = &dlab_crdt_schema,
                         .step = step,
+                        .show = dlab_crdt_show,
                         .check = check_invariants };
 }

@@ -159,18 +159,25 @@ typedef struct dlab_crdt_system {
     dlab_crdt_params p;
     dlab_crdt_bugs bugs;
     uint32_t replicas, operations; /* operations: the most in a run */
-    bool crashes;                  /* states must go to disk */
+    bool persists;                 /* states must go to disk */
     bool at_once;                  /* in a search: send after every change, without a timer */
     /* Derived from the members above by dlab_crdt_core. */
     bool forgets; /* removed entries leave no tombstone */
     uint32_t capacity, log_max;
     int64_t interval_ns, step_ns;
+    struct dlab_crdt_sketch *sketch; /* working memory of a scene; NULL: none is recorded */
 } dlab_crdt_system;
 
 extern const dlab_trace_schema dlab_crdt_schema;
 
 /* Fill in the derived members of the system, and return its core. The system must outlive the run. */
 dlab_core dlab_crdt_core(dlab_crdt_system *c);
+
+/* Prepare a system that has its core for a scene (scene.c). */
+int dlab_crdt_open_scene(dlab_crdt_system *c, dlab_ctx *ctx);
+
+/* The hook `show` of the core. */
+void dlab_crdt_show(const dlab_core *core, const dlab_shown *node);
 
 /* --- The data type itself (data.c) */
 

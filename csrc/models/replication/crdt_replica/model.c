@@ -9,6 +9,7 @@
 
 #include <distlab/trial.h>
 
+#include "engine/scene/scene.h"
 #include "models/replication/crdt_replica/monitor.h"
 
 #define BUGS(X)                                                                                              \
@@ -119,8 +120,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     metrics *m = metrics_;
     dlab_trial_params trial_params = trial_params_of(p);
     dlab_crdt_system system = system_of(p);
-    system.crashes = dlab_trial_has_crashes(&trial_params, ctx->pool);
+    /* Only a crash reads the disk, but a trace must not depend on whether one comes later. */
+    system.persists =
+        dlab_trial_has_crashes(&trial_params, ctx->pool) || dlab_wants(ctx, DLAB_CRDT_TRACE_TABLE);
     const dlab_core core = dlab_crdt_core(&system);
+    if (dlab_recording(ctx) && dlab_crdt_open_scene(&system, ctx)) return ctx->err.code;
     dlab_crdt_monitor monitor = { .p = &p->users, .system = &system, .m = &m->seen };
     if (dlab_crdt_monitor_open(&monitor, ctx)) return ctx->err.code;
     trial_params.duration = dlab_crdt_last_time(&p->users, &system, ctx) + 1e-6;

@@ -5,6 +5,7 @@
 #include <distlab/vocabulary.h>
 
 #include "engine/containers/bisect.h"
+#include "engine/scene/scene.h"
 #include "models/replication/crdt_replica/monitor.h"
 
 enum { EVENT_ASK = DLAB_EVENT_MODEL };
@@ -125,7 +126,11 @@ int dlab_crdt_monitor_open(dlab_crdt_monitor *x, dlab_ctx *ctx)
     return dlab_zipf_init(&x->popularity, x->p->keys, x->p->zipf, &ctx->err);
 }
 
-int dlab_crdt_monitor_begin(void *arg, dlab_world *w) { return schedule_next(arg, w); }
+int dlab_crdt_monitor_begin(void *arg, dlab_world *w)
+{
+    if (dlab_recording(w->ctx)) dlab_crdt_show_agreement(arg, w);
+    return schedule_next(arg, w);
+}
 
 /* The current size of a replica, averaged over all replicas. */
 static growth_row size_now(const dlab_crdt_monitor *x, const dlab_world *w)
@@ -196,6 +201,7 @@ bool dlab_crdt_monitor_after(void *arg, dlab_world *w)
     dlab_crdt_monitor *x = arg;
     const dlab_crdt *first = dlab_world_state(w, 0);
     if (dlab_step(w->ctx, first->count / 64)) return true;
+    if (dlab_recording(w->ctx)) dlab_crdt_show_agreement(x, w);
     if (x->asked < x->p->ops || !isnan(x->m->convergence_time)) return false;
     for (uint32_t r = 0; r < x->system->replicas; r++) {
         const dlab_crdt *s = dlab_world_state(w, r);

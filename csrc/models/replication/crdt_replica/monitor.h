@@ -26,8 +26,8 @@ typedef struct dlab_crdt_metrics {
 } dlab_crdt_metrics;
 extern const dlab_field dlab_crdt_metric_fields[];
 
-/* Output tables, behind the trace. */
-enum { DLAB_CRDT_GROWTH_TABLE = 1, DLAB_CRDT_CONTENT_TABLE };
+/* Output tables. */
+enum { DLAB_CRDT_TRACE_TABLE, DLAB_CRDT_GROWTH_TABLE, DLAB_CRDT_CONTENT_TABLE };
 extern const dlab_table dlab_crdt_tables[];
 
 typedef struct dlab_crdt_intent {
@@ -62,5 +62,8 @@ bool dlab_crdt_monitor_after(void *arg, dlab_world *w);
 
 /* Fill in the metrics at the end. */
 int dlab_crdt_monitor_end(dlab_crdt_monitor *x, dlab_world *w);
+
+/* Record for a scene whether all replicas have the same operations (scene.c). */
+void dlab_crdt_show_agreement(const dlab_crdt_monitor *x, const dlab_world *w);
 
 #endif

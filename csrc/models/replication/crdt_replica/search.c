@@ -5,7 +5,7 @@
 void dlab_crdt_search_target_open(dlab_crdt_search_target *s, const dlab_crdt_system *like)
 {
     s->system = (dlab_crdt_system){
-        .p = like->p, .bugs = like->bugs, .operations = 8, .crashes = true, .at_once = true
+        .p = like->p, .bugs = like->bugs, .operations = 8, .persists = true, .at_once = true
     };
     s->core = dlab_crdt_core(&s->system);
     s->target = (dlab_subject){
