@@ -27,6 +27,7 @@ import { rounded } from "./values.js";
 
 const FOLLOWABLE = 0.16; // seconds on the screen; a shorter flight is drawn as a long exposure
 const TOKENS_MOST = 260;
+const LABELS_MOST = 5; // more texts than this on one way would cover each other
 const FLOW_WIDTH = 44;
 const SLOWING = ["clog", "slow_link", "degrade"];
 
@@ -296,9 +297,9 @@ export function drawFlows(frame, placed) {
 
 /**
  * A token has a trail, and leaves a cross where it is lost. One that is lost on the way gets half as far.
- * @type {(frame: Frame, row: number, stripes: Stripes) => string}
+ * @type {(frame: Frame, row: number, stripes: Stripes, crowded: boolean) => string}
  */
-function drawToken(frame, row, stripes) {
+function drawToken(frame, row, stripes, crowded) {
   const {
     scene,
     layout: { routes },
@@ -307,7 +308,8 @@ function drawToken(frame, row, stripes) {
   } = frame;
   const table = scene.tables.messages;
   const [from, to] = [routes.numbers.get(table.from[row]), routes.numbers.get(table.to[row])];
-  const style = scene.style("messages", row, time);
+  const own = scene.style("messages", row, time);
+  const style = crowded && own.text ? { ...own, text: "", size: 4 } : own;
   if (from === undefined || to === undefined || from === to || style.hidden) return "";
   const { way, bent } = routes.between(from, to);
   const [sent, ended, fate] = [table.time[row], table.end[row], table.fate[row]];
@@ -342,7 +344,7 @@ function drawToken(frame, row, stripes) {
 }
 
 /**
- * Of very many messages, every so many is drawn.
+ * Of very many messages, every so many is drawn. On a crowded way they have no texts.
  * @type {(frame: Frame, stripes: Stripes) => string}
  */
 export function drawTokens(frame, stripes) {
@@ -350,8 +352,13 @@ export function drawTokens(frame, stripes) {
   if (layout.spots.length === 0) return "";
   const rows = scene.messages.during(scene.design.flow ? time : since, time);
   const every = 2 ** Math.ceil(Math.log2(Math.max(1, rows.length / TOKENS_MOST)));
-  return each(
-    rows.filter((row) => row % every === 0),
-    (row) => drawToken(frame, row, stripes),
-  );
+  const shown = rows.filter((row) => row % every === 0);
+  const { from, to, end } = scene.tables.messages;
+  const wayOf = (/** @type {number} */ row) => `${from[row]} ${to[row]}`;
+  /** @type {Map<string, number>} */
+  const labels = new Map();
+  for (const row of shown)
+    if (end[row] > time && scene.style("messages", row, time).text)
+      labels.set(wayOf(row), (labels.get(wayOf(row)) ?? 0) + 1);
+  return each(shown, (row) => drawToken(frame, row, stripes, (labels.get(wayOf(row)) ?? 0) > LABELS_MOST));
 }
