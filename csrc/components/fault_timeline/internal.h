@@ -23,7 +23,7 @@ typedef struct node_period {
 
 typedef struct node_history {
     dlab_node_faults faults;
-    uint32_t endless_stops;
+    uint32_t endless_stops; /* crashes and pauses without a duration, if no row can repair the node */
     DLAB_TYPED_ROWS(node_period) periods; /* the first is the healthy one at time 0 */
 } node_history;
 

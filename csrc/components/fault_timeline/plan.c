@@ -69,13 +69,21 @@ static int add_period(dlab_fault_timeline *t, node_history *node, dlab_node_stat
     return DLAB_OK;
 }
 
+static bool may_be_repaired(const dlab_faults *faults, uint32_t node)
+{
+    for (const dlab_fault_row *row = faults->rows; row < faults->rows + faults->row_count; row++)
+        if (row->kind == DLAB_FAULT_REPAIR && (row->node < 0 || row->node == node)) return true;
+    return false;
+}
+
 static int change_node(dlab_fault_timeline *t, const dlab_fault *fault, bool begins)
 {
     const int32_t kind = fault->blow.kind;
     node_history *node = &t->nodes[fault->blow.victim];
     const dlab_node_state was = node->periods.rows[node->periods.count - 1].state;
     (void)dlab_node_faults_apply(&node->faults, &t->faults, fault, begins);
-    if (dlab_kinds_have(DLAB_KINDS_STOP, kind) && t->faults.rows[fault->row].duration.kind < 0)
+    if (dlab_kinds_have(DLAB_KINDS_STOP, kind) && t->faults.rows[fault->row].duration.kind < 0 &&
+        !may_be_repaired(&t->faults, fault->blow.victim))
         node->endless_stops = begins ? node->endless_stops + 1 : node->endless_stops - 1;
     const dlab_node_state is = { .since = t->now,
                                  .slow = node->faults.slow,

@@ -58,3 +58,9 @@ def test_only_wall_clocks_are_said_to_reverse_cause_and_effect(scheme, reverses)
 def test_a_window_keeps_its_part_of_the_trace():
     whole, part = (dl.run(NAME, trace=trace).tables["trace"]["time"] for trace in (True, (0.1, 0.2)))
     assert part.tolist() == whole[(whole >= 0.1) & (whole <= 0.2)].tolist() and 0 < len(part) < len(whole)
+
+
+def test_a_repair_ends_a_crash_that_had_stopped_everything_for_good():
+    faults = "kind=crash, node=0, at=0.1s; kind=repair, node=0, at=0.5s"
+    times = dl.run(NAME, processes=1, events=50, faults=faults, keep=["events"]).tables["events"]["time"]
+    assert len(times) == 50 and times[-1] > 0.5 and not ((times > 0.1) & (times < 0.5)).any()
