@@ -51,6 +51,7 @@ static uint32_t entry_of(const shown *v, uint32_t event, uint32_t process)
     return v->ordinals[v->vectors->rows[(size_t)event * v->vectors->width + process]];
 }
 
+/* Of a long vector, only the first two entries that are not 0 are written. */
 static stamp_text text_of(const shown *v, uint32_t event)
 {
     static const dlab_logical_event start = { .lamport = 0 };
@@ -61,9 +62,16 @@ static stamp_text text_of(const shown *v, uint32_t event)
     if (v->scheme == DLAB_SCHEME_WALL) dlab_append(&to, "%" PRId64, e->wall);
     if (v->scheme == DLAB_SCHEME_HLC) dlab_append(&to, "%" PRId64 "+%u", e->hlc, e->hlc_counter);
     if (v->scheme != DLAB_SCHEME_VECTOR) return out;
-    for (uint32_t k = 0; k < v->c->processes && k < ENTRIES_WRITTEN; k++)
-        dlab_append(&to, "%s%u", k > 0 ? "," : "[", entry_of(v, event, k));
-    dlab_append(&to, "%s", v->c->processes > ENTRIES_WRITTEN ? ",…]" : "]");
+    const bool whole = v->c->processes <= ENTRIES_WRITTEN;
+    dlab_append(&to, "[");
+    for (uint32_t k = 0, written = 0; k < v->c->processes; k++) {
+        const uint32_t count = entry_of(v, event, k);
+        if (whole) dlab_append(&to, "%s%u", k > 0 ? "," : "", count);
+        if (whole || count == 0) continue;
+        if (++written <= 2) dlab_append(&to, "%sP%u:%u", written > 1 ? "," : "", k, count);
+        else if (written == 3) dlab_append(&to, ",…");
+    }
+    dlab_append(&to, "]");
     return out;
 }
 
