@@ -223,6 +223,24 @@ export function drawActor(frame, spot) {
 }
 
 /**
+ * Dots have no room for names. The one that a caption is about gets its name, and so do a few harmed ones.
+ * @param {Frame} frame
+ */
+export function drawDotNames({ scene, layout, time, focus }) {
+  const dots = layout.spots.filter(({ r, merged }) => r > 0 && r < 11 && !merged);
+  const harmed = dots.filter(({ actors }) => scene.harmAt(actors[0], time));
+  const named = dots.filter((dot) => dot.actors[0] === focus || (harmed.length <= 4 && harmed.includes(dot)));
+  return each(named, (dot) =>
+    text(
+      `tiny bold middle backed${harmed.includes(dot) ? " red toned" : ""}`,
+      dot.x,
+      dot.y + dot.r + 12,
+      dot.name,
+    ),
+  );
+}
+
+/**
  * Events that the design gives a look appear at their actors for a moment.
  * @param {Frame} frame
  */

@@ -1,6 +1,6 @@
 /* The one renderer: a scene and a time give SVG as text. It has no state, no browser and no model. */
 
-import { drawActor, drawEvents, drawIslands } from "./actors.js";
+import { drawActor, drawDotNames, drawEvents, drawIslands } from "./actors.js";
 import { AFTERGLOW } from "./frame.js";
 import { drawVeil, gutterOf, MARGIN, spaceTime } from "./lanes.js";
 import { layoutOf } from "./layout.js";
@@ -94,6 +94,7 @@ function layersOfFrame(frame) {
       drawPanel(frame, panel),
     ),
     drawEvents(frame) +
+      drawDotNames(frame) +
       each(layout.panels, ({ view, parts }) =>
         view.design.form === "lanes" ? drawVeil(cursor, parts[0].box) : "",
       ),
