@@ -50,7 +50,7 @@ function slotsOfLog({ scene, time }, view, width) {
   const { key } = scene.tables.items;
   const count = Math.floor((width + GAP) / pitchOf(scene, view, width));
   const least = numberOf(view.design.first, scene.lookup(undefined, time));
-  const first = scene.once(`first ${view.key}`, () => ({ time: Number.NaN, key: 0 }));
+  const first = scene.once(`first ${view.key} ${count}`, () => ({ time: Number.NaN, key: 0 }));
   if (first.time !== time) {
     const rows = view.peers.flatMap((owner) => scene.shelf(view.name, numberOfOwner(owner))?.at(time) ?? []);
     const last = rows.reduce((most, row) => Math.max(most, key[row]), -Infinity);
@@ -196,15 +196,18 @@ function sayOf({ scene, time }, view, owner) {
   return words && capacity > 0 && Number.isFinite(capacity) ? `${words} of ${grouped(capacity)}` : words;
 }
 
+/** @type {(words: string, width: number) => string} without what stands before a colon, if that does not fit */
+const shortened = (words, width) =>
+  fit(widthOf(words, 11.5) > width + 8 ? words.replace(/^.*: /, "") : words, width + 8, 11);
+
 /** @type {(frame: Frame, view: View, box: Box, owner: Owner, right?: boolean) => string} */
 function drawSay(frame, view, { x, y, w, h }, owner, right = false) {
   const words = sayOf(frame, view, owner);
-  const short = !right && widthOf(words, 11.5) > w + 8 ? words.replace(/^.*: /, "") : words;
   return text(
     `small soft${right ? " end" : ""}`,
     right ? x + w : x,
     y + h - 2,
-    right ? short : fit(short, w + 8, 11),
+    right ? words : shortened(words, w),
   );
 }
 
@@ -306,7 +309,8 @@ export const PACK = {
     const items = all.length > slots || scene.design.flow ? all.filter(({ age }) => age === undefined) : all;
     if (moving && items.length > 24 && scene.clock.speed(time) > scene.clock.cruise / 5)
       items.sort((a, b) => (a.tone < b.tone ? 1 : a.tone > b.tone ? -1 : 0)); // in a hurry, order is only flicker
-    const right = box.x + (view.owners.length > 1 ? Math.ceil(slots / deep) * pitch : box.w);
+    const used = Math.ceil(slots / deep) * pitch;
+    const right = box.x + (view.owners.length > 1 || used < 0.8 * box.w ? used : box.w);
     const shown = Math.min(slots, Math.max(items.length, capacityOf(scene, view, owner, time) || slots));
     const spots = range(shown).map((k) => ({
       item: items[k],
@@ -359,7 +363,7 @@ export const GAUGE = {
           )
         : "") +
       drawMarks(view, get, { ...box, h }, left) +
-      text("small soft", box.x, box.y + box.h - 2, fit(textOf(design.say, get), box.w + 8, 11))
+      text("small soft", box.x, box.y + box.h - 2, shortened(textOf(design.say, get), box.w))
     );
   },
 };

@@ -130,7 +130,7 @@ export function drawPanel(frame, { view, box, heading, head, parts, more }) {
   const { scene, time } = frame;
   const form = FORMS[view.design.form];
   const words =
-    each(heading, (one, k) => text("heading", box.x, box.y + 11 + 16 * k, one)) +
+    each(heading, (one, k) => text("heading", box.x, box.y + 11 + 16 * k, fit(one, box.w + 14, 11.5))) +
     text("tiny soft", parts[0].box.x, box.y + box.h - 2, more ? `and ${more} more` : "");
   return [
     words + (head && form.head ? form.head(frame, view, head) : ""),

@@ -3,7 +3,7 @@
 import { CHART_HEIGHT, chartsOf, drawChart, drawKeys } from "./chart.js";
 import { MARGIN } from "./lanes.js";
 import { disc, each, group, line, outline, range, rect, text, through, toneOf, widthOf } from "./svg.js";
-import { niceTime } from "./values.js";
+import { niceBelow, timeUnit } from "./values.js";
 
 /** @import {Scene} from "./scene.js" */
 /** @import {Picture} from "./types.js" */
@@ -57,7 +57,8 @@ const bandsOf = (scene) =>
 
 /** @type {(scene: Scene, x: (time: number) => number, base: number, w: number) => string} */
 function drawRuler(scene, x, base, w) {
-  const major = niceTime((scene.end - scene.begin) / (w < 500 ? 5 : 9));
+  const [unit] = timeUnit(scene.end / 2.5); // that of the labels
+  const major = unit * niceBelow((scene.end - scene.begin) / (w < 500 ? 5 : 9) / unit);
   const first = Math.ceil((5 * scene.begin) / major - 1e-9);
   let [ticks, labels, free, last] = ["", "", -Infinity, -Infinity];
   for (const k of range(Math.floor((5 * scene.end) / major + 1e-9) - first + 1)) {
