@@ -59,10 +59,15 @@ static bool grow_index(tier *t)
     return t->ctx->err.code == DLAB_OK;
 }
 
-slot *dlab_tier_slot(tier *t, uint32_t node, uint32_t item)
+slot *dlab_tier_find(const tier *t, uint32_t node, uint32_t item)
 {
     const uint64_t key = slot_key(node, item);
-    slot *s = *slot_index_find(t, t->index, t->index_capacity, hash_of_key(t, key), key);
+    return *slot_index_find(t, t->index, t->index_capacity, hash_of_key(t, key), key);
+}
+
+slot *dlab_tier_slot(tier *t, uint32_t node, uint32_t item)
+{
+    slot *s = dlab_tier_find(t, node, item);
     if (s != NULL) return s;
     if (t->ctx->err.code || (2 * t->slot_count == t->index_capacity && !grow_index(t))) return NULL;
     if (t->slot_count % SLOTS_AT_ONCE == 0) t->spare_slots = dlab_alloc(t->ctx, SLOTS_AT_ONCE, sizeof(slot));
@@ -95,6 +100,7 @@ static void evicted(void *user, uint32_t item)
     const server *cache = user;
     slot *s = dlab_tier_slot(cache->owner, (uint32_t)cache->row.node, item);
     if (s != NULL) s->entry.present = false;
+    if (s != NULL && dlab_recording(cache->owner->ctx)) dlab_tier_show_gone(cache->owner, s, DLAB_ITEM_LEFT);
     cache->owner->m->evictions += measuring(cache->owner);
 }
 
@@ -108,12 +114,15 @@ void dlab_tier_used(tier *t, slot *s)
 
 void dlab_tier_deleted(tier *t, slot *s)
 {
+    if (dlab_recording(t->ctx))
+        dlab_tier_show_gone(t, s, t->servers[s->node].faults.crashes > 0 ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
     if (t->p->capacity > 0) dlab_cache_remove(&t->servers[s->node].bound, s->item);
 }
 
 void dlab_tier_stored(tier *t, slot *s, const job *j)
 {
     dlab_tier_used(t, s);
+    if (dlab_recording(t->ctx)) dlab_tier_show_stored(t, s);
     if (now(t) - j->source_ns > t->transit_ns) t->transit_ns = now(t) - j->source_ns;
     if (s->entry.version >= s->notified) return;
     t->m->stale_sets += measured(t, j);
@@ -172,6 +181,7 @@ static void preload(tier *t)
             (void)dlab_tier_fill(&t->rules, &s->entry, 0, 0, lifetime_ns);
             s->fetch_ns = dlab_ns(fetch);
             dlab_tier_used(t, s);
+            if (dlab_recording(t->ctx)) dlab_tier_show_stored(t, s);
         }
     }
     t->m->evictions = 0;
@@ -218,6 +228,7 @@ int dlab_tier_open_caches(tier *t)
         if (dlab_step(t->ctx, s->bound.keys / 64) || dlab_cache_open(&s->bound, node, t->ctx))
             return t->ctx->err.code;
     }
-    if (p->initial_cache != TIER_COLD) preload(t);
+    if (dlab_recording(t->ctx)) dlab_tier_show_open(t);
+    if (p->initial_cache != TIER_COLD && !t->ctx->err.code) preload(t);
     return t->ctx->err.code;
 }

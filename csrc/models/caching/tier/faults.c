@@ -15,6 +15,7 @@ static void crash(tier *t, uint32_t node)
     }
     t->unsaved -= s->unsaved;
     s->unsaved = s->free_ns = 0;
+    if (dlab_recording(t->ctx)) dlab_tier_show_unsaved(t, node);
 }
 
 static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)

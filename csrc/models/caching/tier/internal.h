@@ -7,6 +7,7 @@
 #include "components/cache_policy/cache_policy.h"
 #include "components/placement/placement.h"
 #include "engine/containers/pool.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/node_faults.h"
 #include "models/caching/tier/tier.h"
 
@@ -123,6 +124,7 @@ struct tier {
     dlab_tier_rules rules;
     bool guarantees_order, guarantees_one_flight, resets_flush, ended;
     dlab_scheduler scheduler;
+    dlab_scheduler *expiries; /* of the entries, while a scene is recorded */
     dlab_faults faults;
     dlab_fault_row *crash_rows;
     dlab_rng reads, writes, routes, delays, work, lifetimes, coins;
@@ -194,6 +196,8 @@ uint32_t dlab_tier_cache_of(tier *t, int level, uint32_t site, uint32_t key, uin
 uint32_t dlab_tier_site_of(const tier *t, int level, uint32_t edge);
 /* Find or create the entry of an item at a node; NULL with the error set. */
 slot *dlab_tier_slot(tier *t, uint32_t node, uint32_t item);
+/* The same without creating it; NULL if there is none. */
+slot *dlab_tier_find(const tier *t, uint32_t node, uint32_t item);
 /* Draw the time to live of a value in ns. 0 means that the value must not be cached. */
 int64_t dlab_tier_draw_ttl(tier *t, uint32_t key, uint32_t version);
 /* Account for a value that a job has stored, and check that it is not a stale set. */
@@ -221,5 +225,27 @@ stage dlab_tier_finish;
 
 /* faults.c: start the fault plan and the random crashes of the caches. */
 int dlab_tier_open_faults(tier *t);
+
+/* scene.c: call these only while a scene is recorded. */
+
+/* Declare the actors. t->expiries has to be closed afterwards. */
+void dlab_tier_show_open(tier *t);
+/* Which shards exist. */
+void dlab_tier_show_shards(tier *t);
+/* Mark the entries that have expired by a time. */
+void dlab_tier_show_expiries(tier *t, int64_t until_ns);
+/* An entry has been stored, or has gone. */
+void dlab_tier_show_stored(tier *t, slot *s);
+void dlab_tier_show_gone(tier *t, const slot *s, dlab_item_end end);
+/* The origin has a new version of a key. */
+void dlab_tier_show_row(tier *t, uint32_t key);
+void dlab_tier_show_unsaved(tier *t, uint32_t node);
+void dlab_tier_show_message(tier *t, const job *j, int64_t delay_ns);
+/* A job is in a place of its node with this state; NULL: it has left the place. */
+void dlab_tier_show_job(tier *t, const job *j, const char *place, const char *state);
+/* Something has happened to a job at its node. */
+void dlab_tier_show_event(tier *t, const job *j, const char *kind, int64_t count);
+void dlab_tier_show_note(tier *t, int label, uint32_t node, int64_t a, int64_t b);
+void dlab_tier_show_sample(tier *t, const char *name);
 
 #endif

@@ -44,16 +44,25 @@ static job *pop(job_queue *l)
     return j;
 }
 
+/* With a window, the trace has the records within it, and the starts. */
+static bool is_traced(const tier *t, int32_t type)
+{
+    const dlab_window *window = &t->ctx->trace_window;
+    return dlab_wants(t->ctx, TIER_TRACE_TABLE) && (window->end == 0 || type == DLAB_TRACE_START ||
+                                                    (now(t) >= window->begin && now(t) <= window->end));
+}
+
 void dlab_tier_note(tier *t, int32_t type, int label, uint32_t node, int64_t a, int64_t b)
 {
-    if (!dlab_wants(t->ctx, TIER_TRACE_TABLE)) return;
+    if (dlab_recording(t->ctx) && type == DLAB_TRACE_NOTE) dlab_tier_show_note(t, label, node, a, b);
+    if (!is_traced(t, type)) return;
     const dlab_trace_row row = { dlab_seconds(now(t)), type, label, node, -1, 0, a, b };
     (void)dlab_emit(t->ctx, TIER_TRACE_TABLE, &row);
 }
 
 static void trace_message(tier *t, const job *j, int32_t type, uint32_t node, uint32_t peer)
 {
-    if (!dlab_wants(t->ctx, TIER_TRACE_TABLE)) return;
+    if (!is_traced(t, type)) return;
     const dlab_trace_row row = { dlab_seconds(now(t)), type,   j->message, node, peer,
                                  j->message_id,        j->key, j->version };
     (void)dlab_emit(t->ctx, TIER_TRACE_TABLE, &row);
@@ -79,8 +88,10 @@ void dlab_tier_send(tier *t, job *j, uint32_t to, int message, stage *next)
     j->message_id = ++t->messages;
     j->travels = true;
     trace_message(t, j, DLAB_TRACE_SEND, j->from, to);
-    const int64_t delay_ns = dlab_sample_wait(&t->delay, &t->delays);
-    (void)dlab_tier_after(t, j, stretched(delay_ns, to < t->nodes ? t->servers[to].faults.slow : 1), next);
+    const int64_t delay_ns =
+        stretched(dlab_sample_wait(&t->delay, &t->delays), to < t->nodes ? t->servers[to].faults.slow : 1);
+    if (dlab_recording(t->ctx)) dlab_tier_show_message(t, j, delay_ns);
+    (void)dlab_tier_after(t, j, delay_ns, next);
 }
 
 void dlab_tier_resume(tier *t, job *j)
@@ -133,6 +144,7 @@ static void serve(tier *t, job *j)
     const double from = fmax((double)now(t), (double)t->warmup_ns);
     t->busy_time += 1e-9 * fmax(0, fmin((double)now(t) + (double)time_ns, (double)t->end_ns) - from);
     t->busy++;
+    if (dlab_recording(t->ctx)) dlab_tier_show_job(t, j, "work", "served");
     (void)dlab_tier_after(t, j, time_ns, served);
 }
 
@@ -146,6 +158,7 @@ static void end_work(tier *t, job *j)
 {
     j->failed = origin_crashed_since(t, j);
     t->recomputes -= is_fetch(j);
+    if (dlab_recording(t->ctx)) dlab_tier_show_job(t, j, "work", NULL);
     leave_origin(t, j);
 }
 
@@ -167,6 +180,7 @@ void dlab_tier_at_origin(tier *t, job *j)
     *(is_fetch(j) ? &t->row.origin_rate : &t->row.origin_write_rate) += 1;
     *(is_fetch(j) ? &t->m->origin_rate : &t->m->origin_write_rate) +=
         j->kind == JOB_FLUSH ? measuring(t) : measured(t, j);
+    if (dlab_recording(t->ctx) && is_fetch(j)) dlab_tier_show_sample(t, "fetched");
     j->failed = dlab_tier_refuses(t, ORIGIN) || (waits && p->queue > 0 && t->waiting.length >= p->queue);
     if (j->failed) {
         leave_origin(t, j);
@@ -176,6 +190,7 @@ void dlab_tier_at_origin(tier *t, job *j)
     t->recomputes += is_fetch(j);
     if (t->recomputes > t->row.peak_recomputes) t->row.peak_recomputes = t->recomputes;
     if (measuring(t) && t->recomputes > t->m->peak_recomputes) t->m->peak_recomputes = t->recomputes;
+    if (dlab_recording(t->ctx) && waits) dlab_tier_show_job(t, j, "work", "queued");
     if (waits) push(&t->waiting, j);
     else serve(t, j);
 }

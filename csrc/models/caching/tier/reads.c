@@ -61,6 +61,13 @@ static void fetch(tier *t, job *j, slot *s, bool was_fetching)
         t->m->herd_size.den += s->fetches == 0;
     }
     s->fetches++;
+    if (dlab_recording(t->ctx))
+        dlab_tier_show_event(t, j,
+                             j->kind == JOB_REFRESH     ? "refresh"
+                             : !s->entry.present        ? "miss"
+                             : now(t) < s->entry.expiry ? "early"
+                                                        : "expired",
+                             s->fetches);
     s->fetcher = j;
     pass_on(t, j);
 }
@@ -71,6 +78,7 @@ static void give_up(tier *t, job *j)
     *(j->previous != NULL ? &j->previous->next : &j->parent->tickets[j->level].waiters) = j->next;
     if (j->next != NULL) j->next->previous = j->previous;
     j->lock_timer.word = 0;
+    if (dlab_recording(t->ctx)) dlab_tier_show_job(t, j, "waiters", NULL);
     if (j->level == t->inner && measured(t, j)) t->m->herd_size.num++;
     go_in(t, j);
 }
@@ -79,6 +87,7 @@ static void join(tier *t, job *j, job *fetcher)
 {
     job **first = &fetcher->tickets[j->level].waiters;
     count(t, j, false, true);
+    if (dlab_recording(t->ctx)) dlab_tier_show_job(t, j, "waiters", "waiting");
     j->parent = fetcher;
     j->previous = NULL;
     j->next = *first;
@@ -105,6 +114,7 @@ static void answer(tier *t, job *j, uint32_t version, int64_t expiry_ns)
     j->version = version;
     j->expiry_ns = expiry_ns;
     j->source_ns = now(t);
+    if (dlab_recording(t->ctx)) dlab_tier_show_event(t, j, "hit", 0);
     check_age(t, j);
     count(t, j, true, false);
     dlab_tier_go_out(t, j);
@@ -210,6 +220,7 @@ static void come_back(tier *t, job *j)
         next = w->next;
         (void)dlab_cancel(&t->scheduler, w->lock_timer);
         w->lock_timer.word = 0;
+        if (dlab_recording(t->ctx)) dlab_tier_show_job(t, w, "waiters", NULL);
         w->failed = j->failed;
         w->version = j->version;
         w->source_ns = j->source_ns;

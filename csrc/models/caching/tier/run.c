@@ -19,6 +19,8 @@ static void check_read(tier *t, const job *j)
     const record *r = &t->records[j->key];
     const bool stale = j->version < j->due;
     dlab_ratio_add(&t->row.stale_fraction, stale, 1);
+    if (dlab_recording(t->ctx) && stale) dlab_tier_show_event(t, j, "stale read", j->due);
+    if (dlab_recording(t->ctx) && stale) dlab_tier_show_sample(t, "stale");
     if (!measured(t, j)) return;
     dlab_ratio_add(&t->m->stale_fraction, stale, 1);
     if (!stale) return;
@@ -84,6 +86,7 @@ static void arrive(tier *t, uint32_t kind)
     j->process = s->busy ? t->processes++ : s->process;
     s->busy = true;
     t->row.offered += reads;
+    if (dlab_recording(t->ctx) && reads) dlab_tier_show_sample(t, "read");
     note_history(t, j, DLAB_HISTORY_INVOKE, reads ? -1 : (int64_t)j->value);
     (reads ? dlab_tier_read : dlab_tier_write)(t, j);
     schedule_arrival(t, kind);
@@ -117,16 +120,28 @@ static void close_rows(tier *t, int64_t time_ns)
     }
 }
 
+static void change_shards(tier *t)
+{
+    t->placement = &t->placements[1];
+    if (dlab_recording(t->ctx)) dlab_tier_show_shards(t);
+}
+
+static void purge(tier *t)
+{
+    if (dlab_recording(t->ctx)) dlab_scene_event(t->ctx->scene, now(t), DLAB_NOBODY, DLAB_NOBODY, "purge");
+    for (uint32_t node = 1; node < t->nodes; node++) dlab_tier_empty(t, node);
+}
+
 static void handle(tier *t, const dlab_event *e)
 {
+    if (dlab_recording(t->ctx)) dlab_tier_show_expiries(t, now(t));
     if (e->kind == EVENT_JOB) dlab_tier_resume(t, event_job(e));
     else if (t->ended) return;
     else if (e->kind <= EVENT_WRITE) arrive(t, e->kind);
-    else if (e->kind == EVENT_CHANGE) t->placement = &t->placements[1];
+    else if (e->kind == EVENT_CHANGE) change_shards(t);
     else if (e->kind == EVENT_FAULT) (void)dlab_faults_begin(&t->faults, event_fault_process(e));
     else if (e->kind == EVENT_HEAL) (void)dlab_faults_end(&t->faults, event_fault_process(e));
-    else if (e->kind == EVENT_PURGE)
-        for (uint32_t node = 1; node < t->nodes; node++) dlab_tier_empty(t, node);
+    else if (e->kind == EVENT_PURGE) purge(t);
     else if (now(t) < t->flush_ns) (void)dlab_tier_schedule(t, t->flush_ns - now(t), EVENT_FLUSH, 0);
     else {
         dlab_tier_flush(t);
@@ -264,5 +279,6 @@ int dlab_tier_run(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_tier_metr
     dlab_rows_free(&t.revisions, ctx->arena.memory);
     dlab_rows_free(&t.dirty, ctx->arena.memory);
     dlab_scheduler_close(&t.scheduler);
+    if (t.expiries != NULL) dlab_scheduler_close(t.expiries);
     return ctx->err.code;
 }

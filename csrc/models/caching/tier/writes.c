@@ -34,6 +34,8 @@ static void apply_write(tier *t, const job *j, uint32_t node, bool own)
         if (j->version > s->notified) s->notified = j->version;
         if (dlab_tier_notify(&t->rules, &s->entry, j->version, own, expiry_ns)) dlab_tier_stored(t, s, j);
         else if (was_present && !s->entry.present) dlab_tier_deleted(t, s);
+        if (dlab_recording(t->ctx) && !s->entry.present)
+            dlab_tier_show_event(t, j, was_present ? "deleted" : "nothing deleted", s->fetches);
     }
 }
 
@@ -56,6 +58,7 @@ static void notify(tier *t, job *j, uint32_t node)
 {
     if (dlab_coin(t->ctx->chooser, &t->coins, dlab_coin_name(DLAB_COIN_LOSE, t->tosses++),
                   t->p->invalidate_loss)) {
+        if (dlab_recording(t->ctx)) dlab_tier_show_event(t, j, "notice lost", 0);
         t->m->lost_invalidations += measured(t, j);
         return;
     }
@@ -121,6 +124,7 @@ static void at_home(tier *t, job *j)
         t->records[j->key].buffered = j->version;
         home->unsaved++;
         t->unsaved++;
+        if (dlab_recording(t->ctx)) dlab_tier_show_unsaved(t, j->home);
         if (t->resets_flush) t->flush_ns = dlab_later(dlab_ns(t->p->flush_interval), now(t));
         notify_caches(t, j);
     }
@@ -147,6 +151,8 @@ static void flushed(tier *t, job *j)
         if (j->version > r->stored) r->stored = j->version;
         home->unsaved -= j->count;
         t->unsaved -= j->count;
+        if (dlab_recording(t->ctx)) dlab_tier_show_unsaved(t, j->home);
+        if (dlab_recording(t->ctx)) dlab_tier_show_row(t, j->key);
     }
     dlab_tier_free_job(t, j);
 }
@@ -158,6 +164,7 @@ void dlab_tier_written(tier *t, job *j)
         return;
     }
     if (!j->failed && commit(t, j)) t->records[j->key].stored = j->version;
+    if (dlab_recording(t->ctx)) dlab_tier_show_row(t, j->key);
     dlab_tier_send(t, j, j->home != ORIGIN ? j->home : client_node(t, j),
                    j->failed ? MESSAGE_ERROR : MESSAGE_DONE, notify_caches);
 }

@@ -1,0 +1,154 @@
+/* What a scene shows of a tier: the entries of each cache, the origin's versions and its work, and all
+ * messages. One actor stands for all clients. An entry is stale while the origin has a newer version.
+ *
+ * Entries expire without an event of the simulation, so the scene has a scheduler of its own for that. */
+#include "models/caching/tier/internal.h"
+
+enum { FIRST_ROWS = 12 }; /* the origin shows these keys, and all that are written */
+
+static uint32_t actor_of(const tier *t, uint32_t node) { return node < t->nodes ? node : t->nodes; }
+
+void dlab_tier_show_shards(tier *t)
+{
+    const uint32_t first = t->first[t->inner], width = (uint32_t)dlab_tier_shards_max(t->p);
+    for (uint32_t node = first; node < t->nodes && width > 1; node++)
+        dlab_scene_state(t->ctx->scene, now(t), node, "status=%s",
+                         (node - first) % width < t->placement->nodes ? "up" : "absent");
+}
+
+/* With cache_aside the clients talk to every server; otherwise each level talks to the next. */
+static void show_links(tier *t, uint32_t node)
+{
+    const int level = (int)t->servers[node].row.level;
+    const bool aside = t->p->pattern == TIER_CACHE_ASIDE;
+    if (level == 0 || aside) dlab_scene_link(t->ctx->scene, 0, t->nodes, node, "calls");
+    if (level == t->inner) dlab_scene_link(t->ctx->scene, 0, aside ? t->nodes : node, ORIGIN, "calls");
+    if (level == t->inner || aside) return;
+    const uint32_t width = level + 1 == t->inner ? (uint32_t)dlab_tier_shards_max(t->p) : 1;
+    const uint32_t first =
+        t->first[level + 1] + width * dlab_tier_site_of(t, level + 1, node - t->first[level]);
+    for (uint32_t next = first; next < first + width; next++)
+        dlab_scene_link(t->ctx->scene, 0, node, next, "calls");
+}
+
+void dlab_tier_show_open(tier *t)
+{
+    dlab_scene *scene = t->ctx->scene;
+    t->expiries = dlab_alloc(t->ctx, 1, sizeof *t->expiries);
+    if (t->expiries == NULL || dlab_scheduler_open(t->expiries, t->ctx->arena.memory, &t->ctx->err)) return;
+    dlab_scene_actor(scene, t->nodes, DLAB_NOBODY, "clients");
+    for (uint32_t node = 1; node < t->nodes; node++) {
+        const int level = (int)t->servers[node].row.level;
+        const uint32_t count = (level == t->inner ? t->nodes : t->first[level + 1]) - t->first[level];
+        const char *name = level == t->inner && dlab_tier_shards_max(t->p) > 1 ? "Shard"
+                           : t->inner == 0                                     ? "Cache"
+                           : level == 0                                        ? "Edge"
+                                                                               : "Shield";
+        dlab_scene_actor(scene, node, node, "cache layer=%d numbered=%d name=%s", 1 + level,
+                         count > 1 || (level > 0 && t->inner > 1), name);
+    }
+    /* A single cache aside stands above the origin. */
+    dlab_scene_actor(scene, ORIGIN, ORIGIN, "origin layer=%d",
+                     t->p->pattern == TIER_CACHE_ASIDE && t->nodes == 2 ? 1 : 2 + t->inner);
+    for (uint32_t node = 1; node < t->nodes; node++) show_links(t, node);
+    for (uint32_t key = 0; key < t->p->keys && key < FIRST_ROWS; key++) dlab_tier_show_row(t, key);
+    dlab_tier_show_shards(t);
+}
+
+static void show_entry(tier *t, const slot *s, int64_t time)
+{
+    const uint32_t key = s->item / (uint32_t)t->p->variants, stored = t->records[key].stored;
+    dlab_scene_put(t->ctx->scene, time, DLAB_PLACE("entries", s->node), s->item,
+                   "entry of=%u version=%u old=%d is=%s", key, s->entry.version, s->entry.version < stored,
+                   time >= s->entry.expiry     ? "expired"
+                   : s->entry.version < stored ? "stale"
+                   : s->entry.version > stored ? "unsaved"
+                                               : "fresh");
+}
+
+static void plan_expiry(tier *t, const slot *s, int64_t time)
+{
+    const dlab_event e = { .time = s->entry.expiry, .a = (uintptr_t)s };
+    if (e.time > time && e.time < DLAB_TIME_MAX) (void)dlab_schedule(t->expiries, &e, 0);
+}
+
+void dlab_tier_show_stored(tier *t, slot *s)
+{
+    if (!s->entry.present) return;
+    show_entry(t, s, now(t));
+    plan_expiry(t, s, now(t));
+}
+
+void dlab_tier_show_expiries(tier *t, int64_t until_ns)
+{
+    for (dlab_event e; dlab_next(t->expiries, until_ns, &e);) {
+        const slot *s = (const slot *)(uintptr_t)e.a;
+        if (!s->entry.present) continue;
+        show_entry(t, s, e.time);
+        if (t->rules.sliding > 0) plan_expiry(t, s, e.time);
+    }
+}
+
+void dlab_tier_show_gone(tier *t, const slot *s, dlab_item_end end)
+{
+    dlab_scene_remove(t->ctx->scene, now(t), DLAB_PLACE("entries", s->node), s->item, end);
+}
+
+void dlab_tier_show_row(tier *t, uint32_t key)
+{
+    const uint32_t variants = (uint32_t)t->p->variants, version = t->records[key].stored;
+    dlab_scene_put(t->ctx->scene, now(t), DLAB_PLACE("rows", ORIGIN), key, "row of=%u version=%u", key,
+                   version);
+    for (uint32_t node = 1; node < t->nodes && version > 0; node++)
+        for (uint32_t k = 0; k < variants; k++) {
+            const slot *s = dlab_tier_find(t, node, key * variants + k);
+            if (s != NULL && s->entry.present) show_entry(t, s, now(t));
+        }
+}
+
+void dlab_tier_show_unsaved(tier *t, uint32_t node)
+{
+    dlab_scene_value(t->ctx->scene, now(t), node, "unsaved", (double)t->servers[node].unsaved);
+}
+
+void dlab_tier_show_message(tier *t, const job *j, int64_t delay_ns)
+{
+    static const char *const names[] = {
+#define X(code, name, ...) name,
+        TIER_MESSAGES(X)
+#undef X
+    };
+    const dlab_hop hop = { actor_of(t, j->from), actor_of(t, j->node), now(t), dlab_later(now(t), delay_ns),
+                           DLAB_ARRIVED };
+    dlab_scene_message(t->ctx->scene, hop, "%s of=%u version=%u", names[j->message], j->key, j->version);
+}
+
+void dlab_tier_show_job(tier *t, const job *j, const char *place, const char *state)
+{
+    const dlab_place at = DLAB_PLACE(place, j->node);
+    if (state == NULL) dlab_scene_remove(t->ctx->scene, now(t), at, j->message_id, DLAB_ITEM_LEFT);
+    else
+        dlab_scene_put(t->ctx->scene, now(t), at, j->message_id, "%s of=%u version=%u is=%s",
+                       j->kind == JOB_READ || j->kind == JOB_REFRESH ? "read" : "write", j->key, j->version,
+                       state);
+}
+
+void dlab_tier_show_event(tier *t, const job *j, const char *kind, int64_t count)
+{
+    dlab_scene_event(t->ctx->scene, now(t), actor_of(t, j->node), DLAB_NOBODY,
+                     "%s of=%u version=%u count=%lld", kind, j->key, j->version, (long long)count);
+}
+
+void dlab_tier_show_note(tier *t, int label, uint32_t node, int64_t a, int64_t b)
+{
+    dlab_scene_event(t->ctx->scene, now(t), node, DLAB_NOBODY, "%s=%lld version=%lld",
+                     label == NOTE_LOST    ? "lost writes count"
+                     : label == NOTE_STALE ? "stale set of"
+                                           : "refused set of",
+                     (long long)a, (long long)b);
+}
+
+void dlab_tier_show_sample(tier *t, const char *name)
+{
+    dlab_scene_sample(t->ctx->scene, now(t), DLAB_NOBODY, name, 1);
+}

@@ -1,0 +1,42 @@
+"""The scene of a cache tier against the run's trace and metrics."""
+
+from collections import Counter
+
+import distlab as dl
+from staging import example, variations
+
+NAME = "caching.tier"
+
+
+def test_an_entry_is_drawn_as_stale_while_the_origin_has_a_newer_version():
+    seen = Counter()
+    for staged in variations(NAME, 6, fixed={"write_rate": 0.6}):
+        for entry in [row for row in staged.items if row.kind == "entry" and row.time < row.end][:60]:
+            for time in (entry.time, min(entry.end, staged.end) - 1e-9):
+                row = staged.held("rows", 0, max(time, entry.time)).get(entry.of)
+                assert entry.old == (entry.version < (row.version if row else 0)), staged
+            seen[getattr(entry, "is")] += 1
+    assert min(seen["fresh"], seen["stale"], seen["expired"]) > 3
+
+
+def test_hits_stale_sets_and_stale_reads_are_those_of_the_metrics():
+    seen = Counter()
+    for staged in variations(NAME, 8, fixed={"write_rate": 0.6, "warmup": 0}):
+        if not staged.whole:
+            continue
+        run, events = staged.run(), Counter(event.kind for event in staged.events)
+        assert events["stale set"] == run.stale_sets and events["refused set"] == run.refused_fills, staged
+        assert (events["stale read"] > 0) == (run.stale_fraction > 0), staged
+        for hit in [e for e in staged.events if e.kind == "hit"][:20]:
+            held = staged.held("entries", hit.actor, hit.time).values()
+            assert (hit.of, hit.version) in {(entry.of, entry.version) for entry in held}, staged
+        seen += events
+    assert min(seen["hit"], seen["stale set"], seen["stale read"]) > 3
+
+
+def test_the_trace_keeps_a_window_and_the_starts():
+    whole = dl.run(NAME, keep="trace", **example(NAME)).tables["trace"]
+    part = dl.run(NAME, trace=(5, 9), **example(NAME)).tables["trace"]
+    inside = (whole["time"] >= 5) & (whole["time"] <= 9)
+    assert inside.sum() > 10 and len(part) < len(whole)
+    assert part.tolist() == whole[inside | (whole["type"] == whole["type"][0])].tolist()
