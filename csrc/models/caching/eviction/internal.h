@@ -3,6 +3,7 @@
 #define DISTLAB_CACHING_EVICTION_INTERNAL_H
 #include "components/cache_policy/cache_policy.h"
 #include "components/fault_timeline/fault_timeline.h"
+#include "engine/scene/scene.h"
 #include "models/caching/eviction/eviction.h"
 
 enum { POPULAR = DLAB_EVICT_MIN + 1 }; /* a policy that only this model has */
@@ -40,5 +41,18 @@ typedef struct dlab_eviction_bugs {
 /* Pass all requests through one cache. */
 int dlab_eviction_run(const dlab_eviction_params *p, dlab_eviction_bugs bugs, dlab_eviction_metrics *m,
                       dlab_ctx *ctx);
+
+/* scene.c: what a scene knows of the cache. Call these only while one is recorded. */
+typedef struct dlab_eviction_view dlab_eviction_view;
+
+/* Begin with the cache as it is before the first request; NULL with the error set. */
+dlab_eviction_view *dlab_eviction_show_open(const dlab_eviction_params *p, const dlab_demand *demand,
+                                            const dlab_cache *cache, dlab_ctx *ctx);
+/* The cache has crashed since the previous request. */
+void dlab_eviction_show_crash(dlab_eviction_view *v, dlab_fault_timeline *faults);
+/* The current request has evicted a key. */
+void dlab_eviction_show_evicted(dlab_eviction_view *v, uint32_t key);
+/* The current request has been served. */
+void dlab_eviction_show_request(dlab_eviction_view *v, bool hit);
 
 #endif

@@ -19,6 +19,7 @@ typedef struct replay {
         int64_t hits, bytes, hit_bytes, cold, expired, evictions, ages, unused;
     } tally;
     dlab_fault_cursor faults;
+    dlab_eviction_view *view; /* NULL: no scene is recorded */
 } replay;
 
 static void note_eviction(void *user, uint32_t key)
@@ -27,6 +28,12 @@ static void note_eviction(void *user, uint32_t key)
     r->tally.evictions++;
     r->tally.ages += (uint32_t)r->cache.ticks - r->cache.entries[key].used;
     r->tally.unused += !r->cache.entries[key].was_hit;
+}
+
+static void show_eviction(void *user, uint32_t key)
+{
+    note_eviction(user, key);
+    dlab_eviction_show_evicted(((replay *)user)->view, key);
 }
 
 static int ascending(const void *a, const void *b)
@@ -84,6 +91,9 @@ static int open_replay(const dlab_eviction_params *p, replay *r, dlab_ctx *ctx)
     const bool preloaded = r->admitted != NULL && p->demand.requests.count == 0 && r->expires == NULL;
     for (uint32_t k = 0; preloaded && dlab_eviction_continues(ctx, k, r->demand.keys); k++)
         if (r->admitted[k]) dlab_cache_insert(&r->cache, k);
+    if (!dlab_recording(ctx)) return ctx->err.code;
+    r->view = dlab_eviction_show_open(p, &r->demand, &r->cache, ctx);
+    r->cache.evicted = show_eviction;
     return ctx->err.code;
 }
 
@@ -114,6 +124,7 @@ static bool is_down(replay *r, uint32_t i, dlab_ctx *ctx)
     const uint32_t crashes = dlab_cursor_state(&r->faults, 0).crashes;
     dlab_cursor_seek(&r->faults, now);
     const dlab_node_state state = dlab_cursor_state(&r->faults, 0);
+    if (state.crashes != crashes && r->view != NULL) dlab_eviction_show_crash(r->view, r->faults.timeline);
     for (uint32_t key = 0;
          state.crashes != crashes && r->cache.count > 0 && dlab_eviction_continues(ctx, key, r->demand.keys);
          key++)
@@ -142,6 +153,7 @@ static int serve_all(const dlab_eviction_params *p, replay *r, dlab_ctx *ctx)
     const uint32_t window = (d->count + WINDOWS - 1) / WINDOWS;
     uint32_t start = 0, hits = 0;
     const int64_t cold = count_cold(r, ctx);
+    const bool watched = ctx->wanted != 0 || r->view != NULL;
     for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++) {
         if (i == d->warmup) r->tally = (struct tally){ .cold = cold };
         if (i + AHEAD < d->count) __builtin_prefetch(&r->cache.entries[d->key[i + AHEAD]]);
@@ -151,7 +163,8 @@ static int serve_all(const dlab_eviction_params *p, replay *r, dlab_ctx *ctx)
         r->tally.hits += hit;
         r->tally.bytes += size;
         r->tally.hit_bytes += hit * size;
-        if (ctx->wanted == 0) continue;
+        if (!watched) continue;
+        if (r->view != NULL) dlab_eviction_show_request(r->view, hit);
         if (dlab_emit(ctx, STREAM_TABLE, &(stream_row){ i, key, size, hit })) break;
         hits += hit;
         if (i + 1 - start < window && i + 1 < d->count) continue;

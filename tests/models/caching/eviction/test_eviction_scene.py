@@ -1,0 +1,46 @@
+"""The scene of one cache against the run's stream of requests, and its order against the victims."""
+
+import pytest
+
+from staging import Staged, example, variations
+
+NAME, CACHE = "caching.eviction", 1
+POLICIES = ["lru", "fifo", "clock", "lfu", "sieve", "s3_fifo", "random", "sampled_lru", "min", "popular"]
+
+
+def cached(staged, time):
+    return staged.held("keys", CACHE, time) | staged.held("small", CACHE, time)
+
+
+def test_a_request_hits_if_and_only_if_its_key_is_shown():
+    compared = 0
+    for staged in variations(NAME, 6, fixed={"ttl": None, "request_count": 80}):
+        stream = staged.run(keep=["stream"]).tables["stream"]
+        for request in (row for row in staged.items if row.place == "requests" and row.time > 0):
+            row = stream[request.key]
+            assert (request.kind == "hit") == row["hit"], staged
+            assert (row["key"] in cached(staged, request.time * (1 - 1e-9))) == row["hit"], staged
+            compared += 1
+    assert compared > 300
+
+
+def next_victim(policy, entries):
+    """The key that a policy evicts, from nothing but the order and the marks that are shown."""
+    ordered = sorted(entries, key=lambda entry: entry.rank)
+    return next((e for e in ordered if not e.marks), ordered[0]) if policy == "clock" else ordered[0]
+
+
+@pytest.mark.parametrize("policy", POLICIES)
+def test_the_order_and_the_marks_are_the_policys(policy):
+    params = example(NAME) | {"policy": policy, "keys": 30, "capacity": 10, "request_count": 150}
+    staged = Staged(NAME, 3, params)
+    victims = [row for row in staged.items if row.kind == "victim"]
+    assert len(victims) == staged.run().evictions and len(cached(staged, staged.end)) == 10
+    for victim in victims if policy in ("lru", "fifo", "clock", "lfu", "min") else []:
+        before = list(cached(staged, victim.time - 1e-6).values())
+        gone = next(entry for entry in before if (entry.scan, entry.of) == (victim.scan, victim.of))
+        assert gone.rank == next_victim(policy, before).rank
+    for victim in victims if policy == "sieve" else []:
+        before = cached(staged, victim.time - 1e-6).values()
+        gone = next(entry for entry in before if (entry.scan, entry.of) == (victim.scan, victim.of))
+        assert gone.marks == 0 or not any(e.marks for e in cached(staged, victim.time).values())
