@@ -9,6 +9,7 @@
 
 #include "components/fault_timeline/fault_timeline.h"
 #include "engine/containers/ring.h"
+#include "engine/scene/scene.h"
 
 #define DLAB_AUTOSCALER_METHODS(X) X(DLAB_AUTOSCALER_FLUID, "fluid") X(DLAB_AUTOSCALER_EVENTS, "events")
 enum { DLAB_AUTOSCALER_METHODS(DLAB_CODE) };
@@ -150,6 +151,17 @@ int dlab_autoscaler_serve(dlab_autoscaler_station *s, double rate, int64_t repli
 
 /* How many waiting requests have missed the deadline already; counting stops at `enough`. */
 double dlab_autoscaler_overdue(const dlab_autoscaler_station *s, double enough);
+
+/* scene.c: call these only while a scene is recorded. Times are in ns. */
+
+/* Declare the actors; `rate` is the first arrival rate. */
+void dlab_autoscaler_show_open(dlab_scene *scene, double rate);
+/* The fleet after a decision or a start-up. `before` is the fleet until then, all zero at the start. */
+void dlab_autoscaler_show_fleet(dlab_scene *scene, int64_t now, const dlab_scaling *before,
+                                const dlab_scaling *fleet);
+/* A step with this arrival rate has been served. `rejected`: it has turned requests away. */
+void dlab_autoscaler_show_step(const dlab_autoscaler_station *s, int64_t from, int64_t until, double rate,
+                               double busy, bool rejected);
 
 typedef struct dlab_autoscaler_bugs {
     bool starting_serve, starting_loaded;

@@ -38,15 +38,18 @@ static int64_t count_down(const loop *l, double *slow)
     return down;
 }
 
-static int advance(loop *l, double rate, int64_t replicas, double end)
+static int advance(loop *l, double rate, int64_t replicas, int64_t from_ns, int64_t end_ns)
 {
     dlab_autoscaler_station *s = &l->station;
     dlab_autoscaler_interval *row = &l->row;
     const dlab_scaler_totals before = s->totals;
-    const double good = s->good, time = end - s->now;
+    const double end = (double)end_ns / 1e9, good = s->good, rejected = s->rejected, time = end - s->now;
     double slow;
     s->totals.silent = count_down(l, &slow);
     if (dlab_autoscaler_serve(s, rate, replicas - s->totals.silent, slow, end)) return s->ctx->err.code;
+    if (dlab_recording(s->ctx))
+        dlab_autoscaler_show_step(s, from_ns, end_ns, rate, (s->totals.busy - before.busy) / time,
+                                  s->rejected > rejected);
 
     row->offered.num += s->totals.arrived - before.arrived;
     row->throughput.num += s->totals.served - before.served;
@@ -93,11 +96,13 @@ static void emit_change(const loop *l, int32_t kind, int64_t count)
 static void wake(loop *l)
 {
     const double before = paid(l);
-    const int64_t ready = l->scaling.ready;
+    const dlab_scaling was = l->scaling;
     dlab_scaling_wake(&l->scaling, &l->station.totals);
+    if (dlab_recording(l->station.ctx))
+        dlab_autoscaler_show_fleet(l->station.ctx->scene, was.due, &was, &l->scaling);
     emit_change(l, paid(l) > before ? DLAB_AUTOSCALER_SCALE_UP : DLAB_AUTOSCALER_SCALE_DOWN,
                 (int64_t)fabs(paid(l) - before));
-    emit_change(l, DLAB_AUTOSCALER_READY, l->scaling.ready - ready);
+    emit_change(l, DLAB_AUTOSCALER_READY, l->scaling.ready - was.ready);
     if (paid(l) == before) return;
     l->m->scalings++;
     l->m->replicas_max = fmax(l->m->replicas_max, paid(l));
@@ -146,8 +151,7 @@ static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
         end = earlier(end, l->faults.due);
         const double rate = dlab_autoscaler_demand_rate(&l->demand, now, &end);
         const int64_t serving = l->scaling.ready + (bugs.starting_serve ? l->scaling.starting : 0);
-        if (ctx->err.code || dlab_step(ctx, 1 + l->nodes / 256) ||
-            advance(l, rate, serving, (double)end / 1e9))
+        if (ctx->err.code || dlab_step(ctx, 1 + l->nodes / 256) || advance(l, rate, serving, now, end))
             return ctx->err.code;
         now = end;
         if (now == interval_end || now == last) {
@@ -166,8 +170,8 @@ int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dla
 {
     loop l = { .settings = f, .m = m, .fewest = INFINITY };
     dlab_autoscaler_demand_open(&l.demand, f, ctx);
-    const int64_t first =
-        dlab_autoscaler_first(f, ctx->pool, dlab_autoscaler_demand_rate(&l.demand, 0, &(int64_t){ 0 }));
+    const double first_rate = dlab_autoscaler_demand_rate(&l.demand, 0, &(int64_t){ 0 });
+    const int64_t first = dlab_autoscaler_first(f, ctx->pool, first_rate);
     const bool grows = f->scaler.autoscaler != DLAB_SCALER_NONE && f->scaler.max_replicas > first;
     const dlab_timeline_plan plan = { .faults = f->faults,
                                       .nodes = grows ? f->scaler.max_replicas : first,
@@ -180,6 +184,10 @@ int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dla
         return ctx->err.code;
     l.scaling.counts_starting = bugs.starting_loaded;
     m->replicas_max = (double)first;
+    if (dlab_recording(ctx)) {
+        dlab_autoscaler_show_open(ctx->scene, first_rate);
+        dlab_autoscaler_show_fleet(ctx->scene, 0, &(dlab_scaling){ 0 }, &l.scaling);
+    }
 
     int code = dlab_autoscaler_station_open(&l.station, f, ctx);
     l.station.latency = &m->latency;
