@@ -3,6 +3,9 @@
 
 #include <distlab/vocabulary.h>
 
+#include "components/limiter/quota.h"
+#include "engine/containers/bisect.h"
+
 /* A tolerance, in requests, so that rounding does not reject a request that arrives exactly when it is
  * due. */
 #define SLACK 0x1p-24
@@ -111,6 +114,13 @@ static double capacity(dlab_limiter *l, int64_t now)
     case DLAB_LIMITER_SLIDING_LOG: return l->log[l->oldest] <= now;
     default: return 1;
     }
+}
+
+int64_t dlab_limiter_left(const dlab_limiter *l, int64_t now)
+{
+    dlab_limiter copy = *l;
+    if (l->log == NULL) return (int64_t)fmax(0, capacity(&copy, now) + SLACK);
+    return DLAB_FIRST_WHERE(int64_t, k, 0, l->quota, l->log[(l->oldest + k) % l->quota] > now);
 }
 
 static void count(dlab_limiter *l, int64_t now)

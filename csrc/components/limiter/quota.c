@@ -167,6 +167,13 @@ void dlab_quota_forget(dlab_quota *q, int64_t node)
     if (l->log != NULL) memset(l->log, 0, (size_t)l->quota * sizeof *l->log);
 }
 
+int64_t dlab_quota_left(const dlab_quota *q, int64_t node, int64_t now)
+{
+    if (node == q->p->nodes) return dlab_limiter_left(&q->whole, now);
+    if (q->leases != NULL) return now < q->leases[node].expires ? q->leases[node].tokens : 0;
+    return q->nodes != NULL ? dlab_limiter_left(&q->nodes[node], now) : 0;
+}
+
 dlab_envelope dlab_quota_envelope(const dlab_quota_params *p)
 {
     const dlab_rate_limit rule = dlab_quota_node_rule(p);

@@ -79,6 +79,12 @@ uint64_t dlab_quota_exchange(dlab_quota *q, int64_t now);
 /* A node loses its counts and its leased tokens. The number `nodes` stands for the store. */
 void dlab_quota_forget(dlab_quota *q, int64_t node);
 
+/* How many more requests a limiter would admit now; asking changes nothing. Not for the limiter `none`. */
+int64_t dlab_limiter_left(const dlab_limiter *l, int64_t now);
+
+/* The same for a node's limiter or its leased tokens. The number `nodes` stands for the store. */
+int64_t dlab_quota_left(const dlab_quota *q, int64_t node, int64_t now);
+
 /* The limit that one node applies. */
 dlab_rate_limit dlab_quota_node_rule(const dlab_quota_params *p);
 

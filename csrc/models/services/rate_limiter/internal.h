@@ -9,6 +9,7 @@
 
 #include "components/limiter/quota.h"
 #include "engine/containers/ring.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/open_workload.h"
 
 #define RATE_LIMITER_INVARIANTS(X) X(WITHIN_ENVELOPE, "within_envelope")
@@ -112,6 +113,12 @@ int dlab_rate_limiter_advance_faults(simulation *s, int64_t now);
 
 /* The node that gets a request which is meant for `node`; -1: all nodes are down. */
 int64_t dlab_rate_limiter_receiver(simulation *s, int64_t node);
+
+/* scene.c: call these only while a scene is recorded. */
+void dlab_rate_limiter_show_open(const simulation *s);
+/* A request has been decided. Its node is -1 if all nodes are down. */
+void dlab_rate_limiter_show_request(const simulation *s, int64_t now, const limit *l, int64_t node,
+                                    dlab_quota_decision d, bool by_single);
 
 /* Set values[0] to the admitted rate and values[1] to the rejected share; NaN where no closed form holds. */
 int dlab_rate_limiter_expect(const params *p, double *values, dlab_ctx *ctx);

@@ -27,6 +27,7 @@ static int begin(simulation *s)
         l->quota.refill_on_reject = s->bugs.refill_on_reject;
         l->quota.fail_open = p->fail_open;
     }
+    if (dlab_recording(ctx)) dlab_rate_limiter_show_open(s);
     if (p->faults.count > 0 && dlab_rate_limiter_open_faults(s)) return ctx->err.code;
     return dlab_intervals_open(&s->intervals, ctx, LOAD, p->interval, &s->load, 1);
 }
@@ -47,7 +48,12 @@ static int observe_admission(simulation *s, limit *l, int64_t now, bool measured
     const double gap = dlab_seconds(now - l->last);
     l->last = now;
     l->over_envelope = !unchecked + fmax(0, l->over_envelope - gap * s->envelope.rate);
-    if (l->over_envelope > s->envelope.burst + 0.01) dlab_break(&s->m->invariants, WITHIN_ENVELOPE);
+    if (l->over_envelope > s->envelope.burst + 0.01) {
+        dlab_break(&s->m->invariants, WITHIN_ENVELOPE);
+        if (dlab_recording(s->ctx))
+            dlab_scene_event(s->ctx->scene, now, DLAB_NOBODY, DLAB_NOBODY,
+                             "broken invariant=within_envelope");
+    }
     if (!measured) return DLAB_OK;
     l->admitted++;
     l->over_rate = 1 + fmax(0, l->over_rate - gap * s->p->quota.limit.rate_limit);
@@ -83,6 +89,7 @@ static int request(simulation *s, int64_t now)
         up >= 0 ? dlab_quota_admit(&l->quota, node, now) : (dlab_quota_decision){ .wait = -1 };
     const bool admitted = d.wait >= 0, by_single = dlab_limiter_admit(&l->single, now) >= 0;
     const bool measured = now >= dlab_ns(s->p->warmup);
+    if (dlab_recording(s->ctx)) dlab_rate_limiter_show_request(s, now, l, up, d, by_single);
     s->load.offered.num++;
     s->load.admitted.num += admitted;
     if (measured) {
