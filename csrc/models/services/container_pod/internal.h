@@ -4,6 +4,7 @@
 #include <distlab/intervals.h>
 #include <distlab/scheduler.h>
 
+#include "engine/scene/scene.h"
 #include "engine/sim/node_faults.h"
 #include "models/services/container_pod/container_pod.h"
 #include "models/services/container_pod/quota.h"
@@ -56,6 +57,7 @@ typedef struct container {
     int32_t first, last; /* of the queue */
     int64_t held, scrapes, ready_at;
     double backoff;
+    bool shown_down; /* a scene has yet to show its restart */
 } container;
 
 typedef struct pod_state {
@@ -82,5 +84,21 @@ typedef struct chain {
     dlab_intervals intervals;
     dlab_container_pod_series_row current;
 } chain;
+
+/* scene.c: call these only while a scene is recorded. */
+void dlab_container_pod_show_open(const chain *c);
+/* After each event: the quotas, and the kills and restarts up to now. */
+void dlab_container_pod_show_pods(const chain *c);
+/* A request reaches the container of its stage, which takes it or not. */
+void dlab_container_pod_show_entry(const chain *c, int32_t id, bool taken);
+/* What a thread does: "running" or "throttled"; NULL: nothing. */
+void dlab_container_pod_show_thread(const chain *c, const thread *t, const char *state);
+void dlab_container_pod_show_end(const chain *c, int32_t id, bool served);
+/* A period ends while this thread is throttled. */
+void dlab_container_pod_show_refill(const chain *c, const thread *t);
+/* A container loses its requests. */
+void dlab_container_pod_show_drop(const chain *c, const pod_state *at, int which);
+/* Something happens in a container. */
+void dlab_container_pod_show_event(const chain *c, const pod_state *at, int which, const char *text);
 
 #endif

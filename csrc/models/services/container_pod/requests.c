@@ -43,10 +43,14 @@ static void resume(chain *c, thread *t)
         }
         if (t->local[level] == 0) {
             throttle(g, t);
+            if (dlab_recording(c->ctx))
+                dlab_container_pod_show_thread(c, t,
+                                               level == OWN ? "throttled limit=own" : "throttled limit=pod");
             return;
         }
         if (t->local[level] < t->running) t->running = t->local[level];
     }
+    if (dlab_recording(c->ctx)) dlab_container_pod_show_thread(c, t, "running");
     t->ran = after(c, t->running, RAN, t->hop, t->container, t - at->containers[t->container].threads);
 }
 
@@ -107,6 +111,7 @@ static void serve(chain *c, container *k, thread *t)
             t->left = dlab_ns(fmin(1e9, dlab_seconds(t->left) * c->pods[t->hop].faults.slow));
         k->first = r->next;
     } else {
+        if (dlab_recording(c->ctx)) dlab_container_pod_show_thread(c, t, NULL);
         make_idle(c, t);
         return;
     }
@@ -125,6 +130,7 @@ static void end(chain *c, int32_t id, bool served)
     request *r = &c->requests[id];
     const int64_t latency = c->events.now - r->arrival;
     c->ended++;
+    if (dlab_recording(c->ctx)) dlab_container_pod_show_end(c, id, served);
     if (c->m == NULL) {
         r->alone = served ? latency : -1;
         return;
@@ -160,6 +166,7 @@ static void drop_throttled(chain *c, cgroup *g, int which)
 static void drop_requests(chain *c, pod_state *at, int which)
 {
     container *k = &at->containers[which];
+    if (dlab_recording(c->ctx)) dlab_container_pod_show_drop(c, at, which);
     drop_throttled(c, &at->groups[which], which);
     drop_throttled(c, &at->groups[POD_WHOLE], which);
     for (; k->first != NOBODY; k->first = c->requests[k->first].next) end(c, k->first, false);
@@ -231,6 +238,7 @@ static void limit_memory(chain *c, pod_state *at, int grown)
     const double backoff =
         dlab_container_pod_backoff(p, k->backoff, dlab_seconds(c->events.now - k->ready_at));
     if (c->m != NULL) c->m->overload_kills++;
+    if (dlab_recording(c->ctx)) dlab_container_pod_show_event(c, at, victim, "killed");
     for (int i = 0; i < dlab_container_pod_containers(p); i++)
         if (i == victim || p->restart_scope == POD_RESTART_POD) stop(c, at, i, backoff);
 }
@@ -249,7 +257,9 @@ static void enter(chain *c, int32_t id)
     pod_state *at = &c->pods[r->stage / STAGES];
     const int which = r->stage % STAGES == INSIDE ? POD_APP : POD_PROXY;
     container *k = &at->containers[which];
-    if (k->ready_at > c->events.now || at->faults.crashes > 0) {
+    const bool taken = k->ready_at <= c->events.now && at->faults.crashes == 0;
+    if (dlab_recording(c->ctx)) dlab_container_pod_show_entry(c, id, taken);
+    if (!taken) {
         end(c, id, false);
         return;
     }
@@ -271,6 +281,7 @@ static int64_t connection_wait(chain *c, pod_state *at)
     const int64_t opens = closed ? now + dlab_ns(c->p->connect_time) : *closes - idle;
     const int64_t wait = opens > now ? opens - now : 0;
     dlab_ratio_add(&c->m->connect_fraction, closed, 1);
+    if (dlab_recording(c->ctx) && closed) dlab_container_pod_show_event(c, at, POD_PROXY, "connects");
     *closes = now + wait + idle;
     return wait;
 }
@@ -298,12 +309,16 @@ static void refill(chain *c, int32_t hop, int which)
     cgroup *g = &c->pods[hop].groups[which];
     if (c->m != NULL) {
         /* Each thread can bring at most one slice from earlier periods. */
-        if (g->used > g->cfs.quota + g->cfs.burst + g->threads * g->cfs.slice)
+        if (g->used > g->cfs.quota + g->cfs.burst + g->threads * g->cfs.slice) {
             dlab_break(&c->m->invariants, POD_WITHIN_QUOTA);
+            if (dlab_recording(c->ctx))
+                dlab_container_pod_show_event(c, &c->pods[hop], POD_APP, "broken invariant=within_quota");
+        }
         dlab_emit(c->ctx, POD_PERIODS,
                   &(dlab_container_pod_period_row){ dlab_seconds(c->events.now), hop, which,
                                                     dlab_seconds(g->used), g->first != NULL });
     }
+    if (dlab_recording(c->ctx) && g->first != NULL) dlab_container_pod_show_refill(c, g->first);
     g->used = 0;
     if (dlab_cfs_refill(&g->cfs, g->first != NULL)) after(c, g->cfs.period, REFILL, hop, which, 0);
     unthrottle(c, g);
@@ -426,6 +441,7 @@ static int simulate(const dlab_container_pod_params *p, bool accumulates, reques
         return ctx->err.code;
     dlab_scheduler_open(&c.events, ctx->arena.memory, &ctx->err);
     for (int32_t hop = 0; hop < p->hops && !ctx->err.code; hop++) open_pod(&c, hop, accumulates);
+    if (!ctx->err.code && dlab_recording(ctx)) dlab_container_pod_show_open(&c);
     if (!ctx->err.code && p->faults.count > 0) (void)open_faults(&c);
     if (!ctx->err.code && m != NULL)
         (void)dlab_intervals_open(&c.intervals, ctx, POD_SERIES, p->interval, &c.current, 1);
@@ -433,6 +449,7 @@ static int simulate(const dlab_container_pod_params *p, bool accumulates, reques
     for (dlab_event e; c.ended < p->jobs && !ctx->err.code && !dlab_step(ctx, 1);) {
         if (dlab_next(&c.events, DLAB_TIME_MAX - 1, &e)) handle(&c, &e);
         else dlab_fail(&ctx->err, DLAB_ELIMIT, "the requests take more than 146 years: lower jobs");
+        if (dlab_recording(ctx)) dlab_container_pod_show_pods(&c);
     }
     if (m != NULL && !ctx->err.code && !dlab_intervals_close(&c.intervals, c.events.now)) measure(&c);
     dlab_scheduler_close(&c.events);
@@ -445,8 +462,10 @@ int dlab_container_pod_requests(const dlab_container_pod_params *p, dlab_contain
     request *requests = dlab_alloc(ctx, (size_t)p->jobs, sizeof(request));
     dlab_container_pod_params alone = *p;
     alone.pattern = POD_LIBRARY;
-    if (requests == NULL ||
-        (p->pattern != POD_LIBRARY && simulate(&alone, bugs.quota_accumulates, requests, NULL, ctx)))
-        return ctx->err.code;
-    return simulate(p, bugs.quota_accumulates, requests, m, ctx);
+    if (requests == NULL) return ctx->err.code;
+    dlab_scene *scene = ctx->scene;
+    ctx->scene = NULL; /* a scene shows only the run with proxies */
+    if (p->pattern != POD_LIBRARY) (void)simulate(&alone, bugs.quota_accumulates, requests, NULL, ctx);
+    ctx->scene = scene;
+    return ctx->err.code ? ctx->err.code : simulate(p, bugs.quota_accumulates, requests, m, ctx);
 }

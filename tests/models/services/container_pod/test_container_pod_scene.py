@@ -1,0 +1,35 @@
+"""The scene of the pods against the run's metrics and its table of periods."""
+
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "services.container_pod"
+
+
+def seconds(staged, kind, role=None):
+    owners = {actor.actor for actor in staged.actors if role in (None, actor.kind)}
+    stays = [row for row in staged.items if row.kind == kind and row.owner in owners]
+    return sum(min(row.end, staged.end) - row.time for row in stays)
+
+
+def test_the_bars_of_the_threads_add_up_to_the_cpu_time_and_the_stops():
+    compared = 0
+    for staged in variations(NAME, 6, fixed={"jobs": 80, "hops": 2, "pattern": "sidecar"}):
+        run = staged.run()
+        if staged.whole:
+            assert seconds(staged, "running", "app") == pytest.approx(2 * run.app_cpu_use * staged.end), (
+                staged
+            )
+            assert seconds(staged, "throttled") == pytest.approx(2 * run.stopped_threads * staged.end), staged
+            compared += run.stopped_threads > 0
+    assert compared >= 3
+
+
+def test_a_refill_is_told_for_each_period_that_ends_with_a_throttled_thread():
+    staged = Staged(NAME, 1, example(NAME))
+    periods = staged.run(keep=["periods"]).tables["periods"]
+    told = [event.time for event in staged.events if event.kind == "refill"]
+    assert len(told) > 5 and told == pytest.approx(periods["time"][periods["throttled"] != 0].tolist())
+    for stop in (row for row in staged.items if row.kind == "throttled"):
+        assert staged.state(stop.owner, "runtime", stop.time) == 0
