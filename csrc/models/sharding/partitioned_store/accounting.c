@@ -27,6 +27,8 @@ static void count_twice(store *s, store_row *row)
     row->twice = true;
     s->m->served_twice++;
     dlab_break(&s->m->invariants, STORE_SERVED_ONCE);
+    if (dlab_recording(s->ctx))
+        dlab_partitioned_store_show_event(s, DLAB_NOBODY, DLAB_NOBODY, "broken invariant=served_once", 0);
 }
 
 /* Count a violation if a shard other than the owner answers for this key. The audit only checks which shards
@@ -42,6 +44,7 @@ void dlab_partitioned_store_get(store *s, uint32_t shard, uint32_t position)
     note_answer(s, shard, position);
     if (version_at(&s->rows[position], shard) == s->rows[position].acknowledged) return;
     s->m->stale_reads++;
+    if (dlab_recording(s->ctx)) dlab_partitioned_store_show_event(s, shard, DLAB_NOBODY, "stale read", 0);
     dlab_break(&s->m->invariants, STORE_NOTHING_LOST);
 }
 
@@ -58,6 +61,7 @@ void dlab_partitioned_store_put(store *s, uint32_t shard, store_chunk *chunk, ui
     hold(row, shard, ++row->acknowledged, chunk->owner);
     if (!chunk->moving || position >= move->cursor || row->dirty) return;
     row->dirty = true;
+    if (dlab_recording(s->ctx)) dlab_partitioned_store_show_event(s, shard, chunk->target, "dirty", 0);
     if (move->dirty++ == 0) move->first = position;
     else s->rows[move->last].next = position;
     move->last = position;
@@ -81,6 +85,9 @@ void dlab_partitioned_store_audit(store *s, uint32_t low, uint32_t high, bool fi
         if (seen.version != seen.acknowledged && !row->lost) {
             row->lost = true;
             s->m->lost++;
+            if (dlab_recording(s->ctx))
+                dlab_partitioned_store_show_event(s, c->owner, DLAB_NOBODY, "broken invariant=nothing_lost",
+                                                  0);
             dlab_break(&s->m->invariants, STORE_NOTHING_LOST);
         }
         if (seen.servers > 1) count_twice(s, row);

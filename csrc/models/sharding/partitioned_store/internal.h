@@ -8,6 +8,7 @@
 
 #include "components/fault_timeline/fault_timeline.h"
 #include "engine/containers/pool.h"
+#include "engine/scene/scene.h"
 #include "models/sharding/partitioned_store/partitioned_store.h"
 
 enum { EVENT_ARRIVAL, EVENT_CALL, EVENT_ROUND, EVENT_CUTOVER, EVENT_BATCH, EVENT_CHANGE, EVENT_TICK };
@@ -113,6 +114,7 @@ typedef struct store {
     dlab_zipf zipf;
     uint64_t hash_seed, rank_seed, scans;
     int64_t from, until, epoch, tick_at;
+    int64_t shown_calls; /* keys of the calls in a scene */
     uint32_t positions, next_key, blocks, shard_count, active, moving;
     bool rebalancing;
     store_shard *shards;
@@ -173,5 +175,20 @@ int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng, boo
 void dlab_partitioned_store_arrive(store *s);
 /* Continue a request after a CALL or ROUND event. */
 void dlab_partitioned_store_resume(store *s, const dlab_event *e);
+
+/* scene.c: call these only while a scene is recorded. */
+enum { NO_POSITION = -1 };
+void dlab_partitioned_store_show_open(store *s);
+/* All chunks with their owners and moves. */
+void dlab_partitioned_store_show_map(store *s);
+/* Where the most popular key is. */
+void dlab_partitioned_store_show_top_key(store *s);
+/* A shard has queued a call, which ends at its `free_at`. A call to all shards has NO_POSITION. */
+void dlab_partitioned_store_show_call(store *s, uint32_t shard, int64_t position, const store_request *r);
+/* A move has sent a batch. */
+void dlab_partitioned_store_show_batch(store *s, uint32_t source);
+/* Something happens at a shard, with another one or DLAB_NOBODY. */
+void dlab_partitioned_store_show_event(store *s, uint32_t shard, uint32_t other, const char *kind,
+                                       int64_t count);
 
 #endif

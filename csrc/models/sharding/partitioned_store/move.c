@@ -24,9 +24,12 @@ void dlab_partitioned_store_start_moves(store *s)
         source->move = (store_move){ .low = c->low,
                                      .cursor = c->low,
                                      .row = { now, NAN, NAN, c->owner, c->target, 0, 0 } };
+        if (dlab_recording(s->ctx))
+            dlab_partitioned_store_show_event(s, c->owner, c->target, "moves", c->keys);
         plan_batch(s, c->owner);
     }
     (void)dlab_step(s->ctx, 1 + i / 128);
+    if (dlab_recording(s->ctx)) dlab_partitioned_store_show_map(s);
     if (s->moving > 0 || !s->rebalancing) return;
     s->rebalancing = false;
     s->m->migration_time = now - s->p->change_at;
@@ -76,6 +79,7 @@ void dlab_partitioned_store_batch(store *s, uint32_t source)
     if (move->cursor < high) copy_keys(s, move, high);
     else resend_keys(s, move, true);
     if (move->cursor == high && s->bugs.skips_catch_up) resend_keys(s, move, false);
+    if (dlab_recording(s->ctx)) dlab_partitioned_store_show_batch(s, source);
     if (move->cursor < high || move->dirty > 0) {
         plan_batch(s, source);
         return;
@@ -111,5 +115,7 @@ void dlab_partitioned_store_cut_over(store *s, uint32_t source)
     s->m->keys_moved += c->keys;
     s->m->keys_resent += from->move.row.resent;
     s->moving--;
+    if (dlab_recording(s->ctx))
+        dlab_partitioned_store_show_event(s, source, c->owner, "cut over", from->move.row.resent);
     if (!dlab_emit(s->ctx, TABLE_MOVES, &from->move.row)) dlab_partitioned_store_start_moves(s);
 }

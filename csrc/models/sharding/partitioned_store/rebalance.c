@@ -27,6 +27,8 @@ static void split(store *s, size_t i, uint32_t at, uint32_t target)
     s->shards[lower->owner].chunks++;
     s->shards[target].incoming += upper->keys;
     s->m->splits++;
+    if (dlab_recording(s->ctx))
+        dlab_partitioned_store_show_event(s, lower->owner, target, "splits", upper->keys);
     (void)dlab_step(s->ctx, 1 + (at - lower->low) / 128 + s->chunks.count / 64);
 }
 
@@ -103,6 +105,8 @@ static void merge_small(store *s, double busy)
             lower->calls += upper->calls;
             s->shards[lower->owner].chunks--;
             s->m->merges++;
+            if (dlab_recording(s->ctx))
+                dlab_partitioned_store_show_event(s, lower->owner, DLAB_NOBODY, "merges", 0);
             continue;
         }
         if (fits) upper->target = lower->owner;
@@ -135,6 +139,9 @@ void dlab_partitioned_store_tick(store *s)
                                .alarm = (double)h->sampled > alarm };
         if (s->tick_at >= s->from && h->chunks > 0)
             tally(row.hot ? &s->m->detected : &s->m->false_alarms, row.alarm);
+        if (dlab_recording(s->ctx) && row.hot)
+            dlab_partitioned_store_show_event(s, i, DLAB_NOBODY, "hot",
+                                              (int64_t)(100 * (double)h->calls / calls));
         if (dlab_emit(s->ctx, TABLE_LOAD, &row)) return;
     }
     if (s->rows != NULL && now < s->until) {

@@ -21,10 +21,11 @@ int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng, boo
     return *free_at = work.end;
 }
 
-static void serve(store *s, store_request *r, uint32_t shard)
+static void serve(store *s, store_request *r, uint32_t shard, int64_t position)
 {
     store_shard *h = &s->shards[shard];
     int64_t end = dlab_partitioned_store_work(s, shard, &s->service, &r->failed);
+    if (dlab_recording(s->ctx)) dlab_partitioned_store_show_call(s, shard, position, r);
     h->calls++;
     h->measured += measuring(s);
     h->sampled += dlab_rng_unit(&s->samples) < s->p->sample_fraction;
@@ -59,9 +60,11 @@ static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uin
     const int64_t frozen_until = c->moving ? s->shards[c->owner].move.frozen_until : 0;
     if (shard != c->owner && !dlab_partitioned_store_serves(s, shard, position)) {
         s->m->misrouted.num += request_at(s, id)->start >= s->from;
+        if (dlab_recording(s->ctx)) dlab_partitioned_store_show_event(s, shard, c->owner, "misrouted", 0);
         *fetched(s, id, position) = now + 1;
         postpone(s, dlab_later(now, dlab_ns(s->p->routing_time)), id, call, position, c->owner);
     } else if (frozen_until > 0) {
+        if (dlab_recording(s->ctx)) dlab_partitioned_store_show_event(s, shard, DLAB_NOBODY, "held", 0);
         postpone(s, frozen_until, id, call, position, shard);
     } else {
         c->recent[c->calls++ % RECENT] = position;
@@ -69,7 +72,7 @@ static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uin
         const bool up = s->faults == NULL || !dlab_timeline_state(s->faults, shard, now).crashed;
         if (up && call == CALL_GET) dlab_partitioned_store_get(s, shard, position);
         if (up && call == CALL_PUT) dlab_partitioned_store_put(s, shard, c, position);
-        serve(s, request_at(s, id), shard);
+        serve(s, request_at(s, id), shard, position);
     }
 }
 
@@ -113,6 +116,8 @@ static void call_key(store *s, uint32_t id, uint32_t call, uint32_t rank)
         const bool hit = call == CALL_GET && s->cached[rank] > s->scheduler.now;
         if (!hit) s->cached[rank] = call == CALL_GET ? s->scheduler.now + dlab_ns(p->cache_ttl) : 0;
         s->m->hit_ratio.num += hit && measuring(s);
+        if (dlab_recording(s->ctx) && hit)
+            dlab_partitioned_store_show_event(s, DLAB_NOBODY, DLAB_NOBODY, "cached", 0);
         if (hit) return;
     }
     for (uint32_t piece = first; piece <= last; piece++) {
@@ -142,7 +147,7 @@ static void broadcast(store *s, uint32_t id)
     for (uint32_t shard = 0; shard < s->shard_count; shard++) {
         if (s->shards[shard].chunks == 0) continue;
         request_at(s, id)->calls++;
-        serve(s, request_at(s, id), shard);
+        serve(s, request_at(s, id), shard, NO_POSITION);
     }
     (void)dlab_step(s->ctx, s->shard_count / 8);
 }
@@ -212,6 +217,8 @@ static void proceed(store *s, uint32_t id)
                                  r->failed };
         (void)dlab_emit(s->ctx, TABLE_EVENTS, &row);
     }
+    if (dlab_recording(s->ctx) && !r->failed)
+        dlab_scene_sample(s->ctx->scene, r->end, DLAB_NOBODY, "latency", dlab_seconds(r->end - r->start));
     if (r->start >= s->from) tally(&m->success_ratio, !r->failed);
     if (r->start >= s->from && !r->failed) {
         dlab_histogram *latency[] = { &m->read_latency, &m->write_latency, &m->scan_latency,
@@ -237,6 +244,7 @@ static void shift_popularity(store *s)
     s->epoch = epoch;
     dlab_stream(s->ctx, &rng, dlab_purpose_of("sharding.store.ranks"), (uint64_t)epoch);
     s->rank_seed = dlab_rng_u64(&rng);
+    if (dlab_recording(s->ctx)) dlab_partitioned_store_show_top_key(s);
     memset(s->cached, 0, (size_t)s->p->cache_size * sizeof *s->cached);
     (void)dlab_step(s->ctx, (uint64_t)s->p->cache_size / 1024);
 }

@@ -39,6 +39,7 @@ static int begin(store *s)
         s->followers = p->zipf > 0 ? (double)(p->keys * p->fanout) * dlab_partitioned_store_top(p, 1)
                                    : (double)p->fanout;
     s->m->migration_time = NAN;
+    if (dlab_recording(ctx)) dlab_partitioned_store_show_open(s);
     if (p->change != 0) plan_event(s, dlab_ns(p->change_at), EVENT_CHANGE, 0);
     plan_arrival(s);
     plan_tick(s);
