@@ -147,5 +147,7 @@ dlab_core dlab_paxos_core(const dlab_paxos_group *c)
                         .check = check_agreement,
                         .role = role,
                         .lane = lane,
-                        .leader = leader };
+                        .leader = leader,
+                        .show = dlab_paxos_show,
+                        .describe = dlab_paxos_describe };
 }

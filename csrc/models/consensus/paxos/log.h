@@ -67,7 +67,14 @@ void dlab_paxos_log_client_step(const dlab_paxos_group *c, uint32_t node, void *
                                 dlab_outputs *out);
 void dlab_paxos_client_send(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out);
 
-/* CASPaxos. */
+/* CASPaxos: an acceptor's state of one register. `done` holds each client's last operation as sequence * 2 +
+ * failed. */
+typedef struct paxos_cell {
+    uint32_t promised, voted;
+    uint64_t value;
+    uint32_t done[];
+} paxos_cell;
+
 void dlab_paxos_register_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
                               dlab_outputs *out);
 void dlab_paxos_register_lay_out(dlab_paxos_group *c);

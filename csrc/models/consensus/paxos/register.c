@@ -11,14 +11,8 @@
  * the register. If another proposer has intervened, the acceptors refuse, and both phases follow. */
 #include "models/consensus/paxos/log.h"
 
-/* The content of a register is `value` and `done`, which holds each client's last operation as sequence * 2 +
- * failed. These two members end each struct below and take content_bytes together. */
-typedef struct cell { /* an acceptor's state of one register */
-    uint32_t promised, voted;
-    uint64_t value;
-    uint32_t done[];
-} cell;
-
+/* The content of a register, `value` and `done` (see paxos_cell), ends each struct below too. The two take
+ * content_bytes together. */
 enum { IDLE = PAXOS_IDLE, IN_LINE = PAXOS_DONE };
 typedef struct attempt { /* a proposer's operation for one client */
     uint64_t argument;
@@ -97,9 +91,9 @@ static void send(const register_context *t, uint32_t to, unsigned kind, uint32_t
 
 static void take_request(const register_context *t, const dlab_message *m)
 {
-    const uint32_t bytes = content_bytes(t->c), size = (uint32_t)offsetof(cell, value) + bytes;
+    const uint32_t bytes = content_bytes(t->c), size = (uint32_t)offsetof(paxos_cell, value) + bytes;
     const register_body *said = m->body;
-    cell *own = (cell *)(void *)(t->state + said->key * size);
+    paxos_cell *own = (paxos_cell *)(void *)(t->state + said->key * size);
     const bool votes = m->kind == DLAB_PAXOS_CHANGE;
     const uint32_t least = votes && t->c->bug == DLAB_PAXOS_FORGETS_PROMISE ? own->voted : own->promised;
     const register_body head = { .client = said->client, .key = said->key, .voted = own->voted };
@@ -333,7 +327,7 @@ void dlab_paxos_register_step(const dlab_paxos_group *c, uint32_t node, void *st
 
 void dlab_paxos_register_lay_out(dlab_paxos_group *c)
 {
-    const uint32_t bytes = c->clients.keys * ((uint32_t)offsetof(cell, value) + content_bytes(c));
+    const uint32_t bytes = c->clients.keys * ((uint32_t)offsetof(paxos_cell, value) + content_bytes(c));
     c->clients.reads_anywhere = c->clients.writes_anywhere = true;
     c->durable = bytes;
     c->machine_bytes = (uint32_t)offsetof(register_body, value) + content_bytes(c); /* the largest body */

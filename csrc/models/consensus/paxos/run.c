@@ -1,6 +1,7 @@
 /* See run.h. */
 #include "models/consensus/paxos/run.h"
 
+#include "engine/scene/scene.h"
 #include "models/consensus/paxos/internal.h"
 
 static int64_t start_of(const dlab_paxos_driver *d, uint32_t node) { return dlab_ns(d->stagger * node); }
@@ -40,6 +41,9 @@ static void check_vote(dlab_paxos_driver *d, dlab_world *w, uint32_t node, uint3
     v->votes |= UINT32_C(1) << (node - (uint32_t)d->group->p.proposers);
     if (__builtin_popcount(v->votes) < d->group->p.phase2_quorum || d->chosen == value) return;
     if (d->chosen != 0) dlab_world_break(w, DLAB_PAXOS_BROKEN_AGREEMENT);
+    if (dlab_recording(w->ctx))
+        dlab_scene_state(w->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "chosen=%c votes=%d",
+                         dlab_paxos_letter(value), __builtin_popcount(v->votes));
     d->chosen = value;
 }
 
@@ -58,6 +62,10 @@ int dlab_paxos_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab
         d->learned |= bit;
         d->m->undecided -= dlab_world_now(w) <= d->duration_ns;
         if (!d->over) dlab_histogram_record(d->latency, dlab_world_now(w) - start_of(d, node));
+    } else if (dlab_recording(w->ctx) && o->kind == DLAB_APPLY && o->message.kind == DLAB_PAXOS_APPLIED &&
+               paxos_applied_index(&o->message) > d->executed) {
+        d->executed = paxos_applied_index(&o->message);
+        dlab_scene_value(w->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "executed", d->executed);
     }
     return DLAB_OK;
 }

@@ -36,7 +36,8 @@ typedef struct dlab_paxos_driver {
     dlab_paxos_tally tallies[DLAB_PAXOS_TALLIES];
     dlab_paxos_vote votes[DLAB_PAXOS_TALLIES][DLAB_PAXOS_PROPOSERS_MAX + 1]; /* by ballot and value */
     uint32_t chosen;                                                         /* value; 0: none yet */
-    bool over;                                                               /* measurement has ended */
+    uint32_t executed; /* for a scene: the highest index that a leader has executed */
+    bool over;         /* measurement has ended */
 } dlab_paxos_driver;
 
 /* Hooks of a trial (distlab/trial.h); `arg` is the driver. A single-decree run ends when every proposer has

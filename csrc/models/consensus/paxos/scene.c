@@ -1,0 +1,96 @@
+/* What a scene shows of Paxos beyond its trace: the promises and votes of each acceptor, by ballot, by slot
+ * of the log or by register. */
+#include <stdio.h>
+
+#include "engine/scene/scene.h"
+#include "models/consensus/paxos/log.h"
+
+enum { CELLS_SHOWN = 24 };
+
+char dlab_paxos_letter(uint64_t value)
+{
+    static const char letters[DLAB_PAXOS_PROPOSERS_MAX + 2] = "?XYZWVUTRQNMLKJHG";
+    return letters[value <= DLAB_PAXOS_PROPOSERS_MAX ? value : 0];
+}
+
+static void show_proposer(const dlab_shown *n)
+{
+    const paxos_proposer *p = n->state;
+    dlab_scene_state(n->scene, n->time, n->node, "wants=%c letter=%c adopted=%u",
+                     dlab_paxos_letter(n->node + 1), dlab_paxos_letter(p->value), p->voted);
+}
+
+/* The cells of earlier ballots stay, although the acceptor remembers only its last promise and vote. */
+static void show_acceptor(const dlab_shown *n)
+{
+    const paxos_acceptor *a = n->state;
+    const dlab_place ballots = DLAB_PLACE("ballots", n->node);
+    const char letter = dlab_paxos_letter(a->value);
+    dlab_scene_state(n->scene, n->time, n->node, "promised=%u voted=%u letter=%c", a->promised, a->voted,
+                     letter);
+    dlab_scene_remove_range(n->scene, n->time, ballots, (int64_t)a->promised + 1, INT64_MAX, DLAB_ITEM_LOST);
+    if (a->voted != 0 && a->voted + CELLS_SHOWN > a->promised)
+        dlab_scene_put(n->scene, n->time, ballots, a->voted, "vote value=%u letter=%c", (unsigned)a->value,
+                       letter);
+    if (a->promised != a->voted) dlab_scene_put(n->scene, n->time, ballots, a->promised, "promise");
+    dlab_scene_remove_range(n->scene, n->time, ballots, 0, (int64_t)a->promised - CELLS_SHOWN,
+                            DLAB_ITEM_LEFT);
+}
+
+static void show_log(const dlab_paxos_group *c, const dlab_shown *n)
+{
+    const paxos_log *log = n->state;
+    const paxos_entry *ring = (const void *)((const unsigned char *)n->state + c->ring_offset);
+    const dlab_place slots = DLAB_PLACE("slots", n->node);
+    uint32_t last = 0;
+    for (uint32_t i = 0; i < c->window; i++)
+        if (ring[i].index > last) last = ring[i].index;
+    dlab_scene_state(n->scene, n->time, n->node, "promised=%u", log->ballot);
+    dlab_scene_remove_range(n->scene, n->time, slots, (int64_t)last + 1, INT64_MAX, DLAB_ITEM_LOST);
+    for (uint32_t i = last > CELLS_SHOWN ? last - CELLS_SHOWN + 1 : 1; i <= last; i++) {
+        const paxos_entry *e = &ring[i % c->window];
+        if (e->index == i)
+            dlab_scene_put(n->scene, n->time, slots, i, "%s ballot=%u", e->kind != 0 ? "entry" : "no-op",
+                           e->ballot);
+    }
+    dlab_scene_prune(n->scene, n->time, slots, DLAB_ITEM_LEFT);
+}
+
+static void show_registers(const dlab_paxos_group *c, const dlab_shown *n)
+{
+    const dlab_place registers = DLAB_PLACE("registers", n->node);
+    uint32_t promised = 0;
+    for (uint32_t key = 0; key < c->clients.keys; key++) {
+        const paxos_cell *cell =
+            (const void *)((const unsigned char *)n->state + key * (c->durable / c->clients.keys));
+        if (cell->promised > promised) promised = cell->promised;
+        if (key < CELLS_SHOWN && cell->voted != 0)
+            dlab_scene_put(n->scene, n->time, registers, key, "register writer=%u write=%u",
+                           (unsigned)(cell->value >> DLAB_CLIENT_NUMBER_BITS),
+                           (unsigned)(cell->value & DLAB_CLIENT_NUMBER_MASK));
+    }
+    dlab_scene_state(n->scene, n->time, n->node, "promised=%u", promised);
+    dlab_scene_prune(n->scene, n->time, registers, DLAB_ITEM_LOST);
+}
+
+void dlab_paxos_show(const dlab_core *core, const dlab_shown *node)
+{
+    const dlab_paxos_group *c = core->config;
+    if (node->node >= c->clients.servers) return;
+    if (node->node < c->p.proposers) {
+        if (c->p.protocol == DLAB_PAXOS_SINGLE) show_proposer(node);
+    } else if (c->p.protocol == DLAB_PAXOS_SINGLE) {
+        show_acceptor(node);
+    } else if (c->p.protocol == DLAB_PAXOS_MULTI) {
+        show_log(c, node);
+    } else {
+        show_registers(c, node);
+    }
+}
+
+void dlab_paxos_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size)
+{
+    const dlab_paxos_group *c = core->config;
+    if (c->p.protocol == DLAB_PAXOS_SINGLE && m->kind >= DLAB_PAXOS_REPORT && m->kind <= DLAB_PAXOS_ACCEPTED)
+        (void)snprintf(text, size, " letter=%c", dlab_paxos_letter(paxos_value(m)));
+}
