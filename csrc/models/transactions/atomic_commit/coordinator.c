@@ -1,4 +1,5 @@
 /* The coordinator of two-phase and three-phase commit. */
+#include "engine/scene/scene.h"
 #include "models/transactions/atomic_commit/internal.h"
 
 enum { DOUBLINGS_MAX = 5 }; /* of the time between repetitions of a decision */
@@ -58,6 +59,8 @@ static void answer(const step_context *t, uint32_t to)
 {
     const unsigned state = t->record->state;
     const bool forgotten = t->record->flag != 0 && !runs(t, COMMIT_THREE_PHASE);
+    if ((state == IS_UNKNOWN || forgotten) && t->out->scene != NULL)
+        dlab_scene_event(t->out->scene, t->out->scene_time, t->node, to, "presumes transaction=%u", t->id);
     if (state == IS_UNKNOWN || forgotten)
         send_to(t, to, runs(t, COMMIT_PRESUMED_COMMIT) ? MESSAGE_COMMIT : MESSAGE_ABORT, 0);
     else if (dlab_atomic_commit_is_decided(state)) send_to(t, to, message_for(state), 0);

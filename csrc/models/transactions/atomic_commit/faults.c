@@ -121,9 +121,11 @@ int dlab_atomic_commit_cut(commit_run *s, uint64_t members, int by)
             if (((members >> from ^ members >> to) & 1) != 0) dlab_net_cut(&w->net, from, to, by);
     if (dlab_step(s->ctx, nodes) || s->ctx->err.code != DLAB_OK) return s->ctx->err.code;
     s->repaired += by < 0;
+    s->splits += by > 0;
+    if (by > 0 && dlab_recording(s->ctx)) dlab_atomic_commit_show_split(s, members);
     if (by < 0 || s->p->partition.kind < 0) return DLAB_OK;
     return dlab_world_at(w, dlab_world_later(w, dlab_sample_ns(&s->partition, &s->repairs)), EVENT_MEND, 0,
-                         members, 0);
+                         members, s->splits);
 }
 
 size_t dlab_atomic_commit_fault_rows(const commit_run *s, dlab_fault_row *rows)

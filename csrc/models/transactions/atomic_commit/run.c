@@ -6,12 +6,6 @@
 
 enum { SECTOR = 256 * sizeof(dlab_atomic_commit_record) }; /* whole records, so that none is torn */
 
-/* The core's config in a simulation. The protocol's own functions read only the rules at its start. */
-typedef struct run_config {
-    dlab_atomic_commit_rules rules;
-    commit_run *run;
-} run_config;
-
 dlab_atomic_commit_rules dlab_atomic_commit_rules_of(const dlab_atomic_commit_params *p,
                                                      dlab_atomic_commit_bugs bugs)
 {
@@ -96,10 +90,12 @@ static void on_apply(commit_run *s, uint32_t node, unsigned what, uint32_t id)
     commit_part *part = part_of(s, id, node);
     if (what != IS_PREPARED) {
         if (x->hot && node == COMMIT_HOT_NODE && part->doubted != 0) note_gap(s, now(s) + 1 - part->doubted);
+        if (dlab_recording(s->ctx) && part->doubted != 0) dlab_atomic_commit_show_doubt(s, node, id, -1);
         release(s, part);
     } else if (part->doubted == 0) {
         part->doubted = now(s) + 1;
         s->doubts++;
+        if (dlab_recording(s->ctx)) dlab_atomic_commit_show_doubt(s, node, id, 1);
     }
 }
 
@@ -133,7 +129,7 @@ static void on_restart(commit_run *s, uint32_t node, const dlab_atomic_commit_re
 static void step_with_faults(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
                              dlab_outputs *out)
 {
-    commit_run *s = ((const run_config *)core->config)->run;
+    commit_run *s = ((const commit_config *)core->config)->run;
     const dlab_atomic_commit_params *p = s->p;
     if (in->kind == DLAB_ON_START && in->restarted) on_restart(s, node, state);
     s->m->timeouts += in->kind == DLAB_ON_TIMER;
@@ -178,8 +174,9 @@ static int arrive(commit_run *s)
 
 static int on_event(void *arg, dlab_world *w, const dlab_event *event)
 {
-    (void)w;
-    return event->kind == EVENT_ARRIVAL ? arrive(arg) : dlab_atomic_commit_cut(arg, event_members(event), -1);
+    if (event->kind == EVENT_ARRIVAL) return arrive(arg);
+    if (dlab_recording(w->ctx)) dlab_atomic_commit_show_mend(arg, event_split(event));
+    return dlab_atomic_commit_cut(arg, event_members(event), -1);
 }
 
 /* Has every coordinator ended this transaction, or never heard of it? Paxos Commit needs no end. */
@@ -293,10 +290,11 @@ int dlab_atomic_commit_run(const dlab_atomic_commit_params *p, dlab_atomic_commi
     dlab_fault_row rows[COMMIT_PARTICIPANTS_MAX + COMMIT_COORDINATORS_MAX + 1];
     s.protocol = dlab_atomic_commit_core(&s.rules);
     if (open_run(&s)) return ctx->err.code;
-    const run_config config = { s.rules, &s };
+    const commit_config config = { s.rules, &s };
     dlab_core core = s.protocol;
     core.config = &config;
     core.step = step_with_faults;
+    core.show = dlab_atomic_commit_show;
     const dlab_disks disks = {
         .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = SECTOR
     };

@@ -3,6 +3,7 @@
 #define DISTLAB_TRANSACTIONS_ATOMIC_COMMIT_RUN_H
 #include <distlab/world.h>
 
+#include "engine/scene/scene.h"
 #include "engine/sim/readings.h"
 #include "models/transactions/atomic_commit/atomic_commit.h"
 
@@ -44,8 +45,9 @@ enum { COIN_VOTE = DLAB_COIN_OWN, COIN_CRASH, COIN_LOSS, COIN_SPLIT, COIN_SIDE }
 enum { COMMIT_TRACE, COMMIT_TIMELINE, COMMIT_SERIES, COMMIT_INTERVALS = 100 };
 enum { EVENT_ARRIVAL = DLAB_EVENT_MODEL, EVENT_MEND };
 
-/* EVENT_MEND ends the partition that cut off this set of nodes. */
+/* EVENT_MEND ends the partition with this number, which cut off this set of nodes. */
 static inline uint64_t event_members(const dlab_event *e) { return e->a; }
+static inline uint64_t event_split(const dlab_event *e) { return e->b; }
 
 typedef struct dlab_atomic_commit_params {
     int32_t protocol, termination;
@@ -112,7 +114,8 @@ typedef struct commit_run {
     commit_part *parts;
     dlab_rng arrivals, votes, rows, coins, repairs;
     dlab_sampler restart, partition;
-    uint64_t tosses;
+    uint64_t tosses, splits;
+    uint32_t locks[COMMIT_PARTICIPANTS_MAX + 1]; /* for a scene: transactions in doubt, by node */
     int64_t faults, doubts;
     uint32_t arrived, closed, repaired;
     bool planned_done;
@@ -125,6 +128,12 @@ typedef struct commit_run {
     dlab_readings series;
 } commit_run;
 
+/* The core's config in a simulation. The protocol's own functions read only the rules at its start. */
+typedef struct commit_config {
+    dlab_atomic_commit_rules rules;
+    commit_run *run;
+} commit_config;
+
 dlab_atomic_commit_rules dlab_atomic_commit_rules_of(const dlab_atomic_commit_params *p,
                                                      dlab_atomic_commit_bugs bugs);
 int dlab_atomic_commit_run(const dlab_atomic_commit_params *p, dlab_atomic_commit_bugs bugs,
@@ -135,6 +144,13 @@ void dlab_atomic_commit_inject(commit_run *s, uint32_t node, dlab_outputs *out);
 
 /* Cut these nodes off from the others (by = 1), or mend that (-1). */
 int dlab_atomic_commit_cut(commit_run *s, uint64_t members, int by);
+
+/* Record for a scene: a node's log; that a participant comes into doubt (by = 1) or leaves it (-1); and the
+ * beginning of the latest partition at a step, or the end of one. */
+void dlab_atomic_commit_show(const dlab_core *core, const dlab_shown *node);
+DLAB_SCENE_CALL void dlab_atomic_commit_show_doubt(commit_run *s, uint32_t node, uint32_t id, int by);
+DLAB_SCENE_CALL void dlab_atomic_commit_show_split(const commit_run *s, uint64_t members);
+DLAB_SCENE_CALL void dlab_atomic_commit_show_mend(const commit_run *s, uint64_t split);
 
 /* Write the fault rows for crash_rate and partition_rate, and return their number, which is at most nodes +
  * 1. */
