@@ -179,5 +179,6 @@ dlab_core dlab_lease_lock_core(const dlab_lease_lock *l)
                         .check = take_violation,
                         .role = role,
                         .lane = lane,
-                        .leader = leader };
+                        .leader = leader,
+                        .show = dlab_lease_lock_show };
 }

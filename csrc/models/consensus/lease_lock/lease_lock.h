@@ -206,6 +206,9 @@ void dlab_lease_lock_client_step(const dlab_lease_lock *l, dlab_lease_lock_clien
 void dlab_lease_lock_store_step(const dlab_lease_lock *l, uint32_t node, dlab_lease_lock_store *s,
                                 const dlab_input *in, dlab_outputs *out);
 
+/* The hook `show` of the core. */
+void dlab_lease_lock_show(const dlab_core *core, const dlab_shown *node);
+
 /* The lock as a search target. Any client may be asked for an update, and the wall clock of a store may be
  * set. The target points into itself, so it must not be moved. */
 typedef struct dlab_lease_lock_search_target {

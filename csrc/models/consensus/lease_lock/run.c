@@ -8,6 +8,7 @@
 #include <math.h>
 
 #include "models/consensus/lease_lock/run.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/think.h"
 #include "engine/containers/sort.h"
 
@@ -145,6 +146,8 @@ int dlab_lease_lock_driver_event(void *arg, dlab_world *w, const dlab_event *eve
     dlab_lease_lock_driver *d = arg;
     if (event->kind == EVENT_WAKE) return dlab_world_wake(w, event->node);
     const int64_t at = dlab_world_later(w, dlab_sample_wait(&d->pause, rng_of(d, event->node)));
+    if (dlab_recording(d->ctx) && w->running[event->node])
+        dlab_scene_put(d->ctx->scene, dlab_world_now(w), DLAB_PLACE("holds", event->node), 0, "pause");
     return dlab_world_pause(w, event->node) || dlab_world_at(w, at, EVENT_WAKE, event->node, 0, 0)
                ? d->ctx->err.code
                : DLAB_OK;
@@ -184,12 +187,15 @@ static int64_t believes_until(const dlab_lease_lock_driver *d, const dlab_world 
 static void begin_hold(dlab_lease_lock_driver *d, int64_t now, uint32_t node)
 {
     int64_t *asked = &d->asked[node - d->lock->stores];
-    bool overlaps = false;
+    uint32_t rival = DLAB_NOBODY;
     advance(d, now);
-    for (uint32_t k = 0; k < d->holding_count; k++) overlaps |= d->holding[k].until > now;
+    for (uint32_t k = 0; k < d->holding_count; k++)
+        if (d->holding[k].until > now) rival = d->holding[k].node;
+    if (dlab_recording(d->ctx) && rival != DLAB_NOBODY)
+        dlab_scene_event(d->ctx->scene, now, node, rival, "overlaps");
     dlab_histogram_record(&d->m->wait, now - *asked);
     d->m->holds++;
-    d->m->overlaps += overlaps;
+    d->m->overlaps += rival != DLAB_NOBODY;
     d->holding[d->holding_count++] = (dlab_lease_lock_holder){ node, DLAB_TIME_MAX };
 }
 
@@ -225,6 +231,14 @@ static int want_again(dlab_lease_lock_driver *d, dlab_world *w, uint32_t node)
     return dlab_world_request(w, node, at, 0, DLAB_LEASE_LOCK_REQUEST_UPDATE, 0, 0);
 }
 
+static void count_write(dlab_lease_lock_driver *d, const dlab_world *w, uint32_t node)
+{
+    const bool late = lease_is_over(d, w, node);
+    d->m->overruns.den++;
+    d->m->overruns.num += late;
+    if (dlab_recording(d->ctx)) dlab_scene_value(d->ctx->scene, dlab_world_now(w), node, "late", late);
+}
+
 int dlab_lease_lock_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_lease_lock_driver *d = arg;
@@ -237,10 +251,7 @@ int dlab_lease_lock_driver_output(void *arg, dlab_world *w, uint32_t node, const
         open_write(d, w, node);
         if (d->p->pause.kind >= 0) return dlab_world_at(w, dlab_world_now(w), EVENT_PAUSE, node, 0, 0);
         break;
-    case DLAB_LEASE_LOCK_APPLY_SENDS:
-        m->overruns.den++;
-        m->overruns.num += lease_is_over(d, w, node);
-        break;
+    case DLAB_LEASE_LOCK_APPLY_SENDS: count_write(d, w, node); break;
     case DLAB_LEASE_LOCK_APPLY_LOSES: m->given_up.num++; break;
     case DLAB_LEASE_LOCK_APPLY_ACCEPTS: d->accepted++; break;
     case DLAB_LEASE_LOCK_APPLY_OVERWRITES: d->overwritten++; break;
