@@ -196,5 +196,6 @@ dlab_core dlab_leader_election_core(const dlab_leader_election *e)
                         .check = e->p.algorithm == DLAB_LEADER_ELECTION_LEASE ? check_one_leader : NULL,
                         .role = role,
                         .lane = lane,
-                        .leader = leader };
+                        .leader = leader,
+                        .show = dlab_leader_election_show };
 }

@@ -176,6 +176,9 @@ dlab_core dlab_leader_election_core(const dlab_leader_election *e);
 void dlab_leader_election_step(const dlab_leader_election *e, uint32_t node, void *state,
                                const dlab_input *in, dlab_outputs *out);
 
+/* The hook `show` of the core. */
+void dlab_leader_election_show(const dlab_core *core, const dlab_shown *node);
+
 /* The rest is shared by the files of the algorithms. */
 typedef struct dlab_leader_election_step_context { /* one step of one node */
     const dlab_leader_election *e;

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "models/consensus/leader_election/run.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/reach.h"
 
 enum { EVENT_FAIL = DLAB_EVENT_MODEL, EVENT_BACK, EVENT_REPORT, EVENT_FALSE_SUSPICION, EVENT_TRUST_AGAIN };
@@ -103,11 +104,30 @@ static int tell(dlab_world *w, uint32_t node, unsigned kind, uint32_t about, boo
     return dlab_world_request(w, node, dlab_world_now(w), 0, kind, about, starts);
 }
 
+static DLAB_SCENE_CALL void show_cut(const dlab_world *w, uint32_t node, int by)
+{
+    const dlab_leader_election *e = w->core->config;
+    dlab_scene *s = w->ctx->scene;
+    const uint64_t id = UINT64_C(1) << 40; /* that of no fault of a plan */
+    if (by < 0) {
+        dlab_scene_heal(s, dlab_world_now(w), id);
+        return;
+    }
+    dlab_scene_fault(s, dlab_world_now(w), id, node, DLAB_NOBODY, "isolate amount=0 by_hand=0");
+    /* With a store, nodes do not talk to each other. */
+    for (uint32_t i = dlab_leader_election_has_store(e) ? e->nodes : 0; i < w->core->nodes; i++) {
+        if (i == node) continue;
+        dlab_scene_fault_link(s, id, node, i);
+        dlab_scene_fault_link(s, id, i, node);
+    }
+}
+
 /* Isolate a node (by = 1) or reconnect it (by = -1). The trace numbers this fault after those of the plan. */
 static void cut(dlab_world *w, uint32_t node, int by)
 {
     dlab_world_tell(w, by > 0 ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, DLAB_FAULT_ISOLATE, node, DLAB_NO_NODE, 0,
                     (uint32_t)w->faults.row_count, 0);
+    if (dlab_recording(w->ctx)) show_cut(w, node, by);
     for (uint32_t i = 0; i < w->core->nodes; i++) {
         if (i == node) continue;
         dlab_net_cut(&w->net, node, i, by);
@@ -186,6 +206,7 @@ int dlab_leader_election_driver_begin(void *arg, dlab_world *w)
         dlab_world_at(w, dlab_world_later(w, dlab_sample_wait(&d->failure_time, &d->rng)), EVENT_FAIL, 0, 0,
                       0))
         return d->ctx->err.code;
+    if (dlab_recording(d->ctx)) dlab_scene_value(d->ctx->scene, 0, DLAB_NOBODY, "leaders", d->leading_count);
     const uint32_t first = starter(d);
     for (uint32_t i = 0; d->p->failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START && i < n; i++)
         if ((first == DLAB_NO_NODE || i == first) && tell(w, i, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true))
@@ -250,6 +271,8 @@ static void note_service(dlab_leader_election_driver *d, const dlab_world *w)
     d->blocks = w->net.blocks;
     d->faults = w->faults.begun;
     d->awake = count_awake(d, w);
+    if (dlab_recording(d->ctx))
+        dlab_scene_value(d->ctx->scene, now, DLAB_NOBODY, "leaders", d->leading_count);
     const bool served = d->awake > 0 && (dlab_net_is_whole(&w->net) || most_reach_a_leader(d, w));
     if (served == d->served) return;
     advance(d, now);
