@@ -150,5 +150,7 @@ dlab_core dlab_coordination_service_core(const dlab_coordination_service *k)
     core.observe = dlab_coordination_service_observe;
     core.check = dlab_coordination_service_check;
     core.lane = lane_of;
+    core.show = dlab_coordination_service_show;
+    core.describe = dlab_coordination_service_describe;
     return core;
 }

@@ -162,6 +162,11 @@ enum {
 void dlab_coordination_service_transfer_begin(client_context *x);
 int dlab_coordination_service_transfer_reply(client_context *x, uint32_t status, uint64_t value);
 
+/* scene.c: the hooks of the core. */
+void dlab_coordination_service_show(const dlab_core *core, const dlab_shown *node);
+void dlab_coordination_service_describe(const dlab_core *core, const dlab_message *m, char *text,
+                                        size_t size);
+
 /* check.c */
 size_t dlab_coordination_service_ghost_bytes(const dlab_coordination_service *k);
 void dlab_coordination_service_observe(const dlab_core *core, void *ghost, uint32_t node,

@@ -76,6 +76,8 @@ static void holds(dlab_coordination_service_driver *d, int64_t now, uint32_t cli
     if (!is_exclusive(d)) return;
     if (d->holders == 0 && d->released_at >= 0) record(&d->m->handoff, now - d->released_at);
     if (++d->holders == 2) d->two_since = now;
+    if (dlab_recording(d->ctx))
+        dlab_scene_value(d->ctx->scene, now, DLAB_NOBODY, "holders", (double)d->holders);
 }
 
 static void releases(dlab_coordination_service_driver *d, int64_t now, uint32_t client)
@@ -97,6 +99,8 @@ static void session_ends(dlab_coordination_service_driver *d, const dlab_world *
     if (session <= d->ended[client]) return;
     d->ended[client] = session;
     d->m->expired_sessions++;
+    if (dlab_recording(d->ctx))
+        dlab_scene_event(d->ctx->scene, dlab_world_now(w), node, DLAB_NOBODY, "expires");
     d->m->false_expiries +=
         w->nodes[node].status != DLAB_NODE_DOWN &&
         dlab_coordination_service_client_of(d->k, dlab_world_state(w, node))->session == session;
@@ -174,6 +178,7 @@ bool dlab_coordination_service_driver_after(void *arg, dlab_world *w)
 {
     dlab_coordination_service_driver *d = arg;
     look_for_leader(d, w);
+    if (dlab_recording(d->ctx)) dlab_coordination_service_show_tree(d, w);
     return d->m->finished == d->k->clients;
 }
 

@@ -4,6 +4,7 @@
 #include <distlab/client_watch.h>
 #include <distlab/world.h>
 
+#include "engine/scene/scene.h"
 #include "models/consensus/coordination_service/coordination_service.h"
 
 /* A model holds these as DLAB_GROUP(params, pauses, dlab_coordination_service_pause_fields). */
@@ -39,6 +40,7 @@ typedef struct dlab_coordination_service_driver {
     int64_t *written_at; /* time of each recent write, by revision modulo WRITES_KEPT */
     uint32_t written;    /* latest revision of the value */
     uint32_t term;       /* of the latest leader */
+    uint32_t shown;      /* for a scene: the last command that its tree reflects */
     int64_t holders, released_at, two_since;
 } dlab_coordination_service_driver;
 
@@ -50,5 +52,9 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *w, uint32_t n
 int dlab_coordination_service_driver_event(void *arg, dlab_world *w, const dlab_event *event);
 bool dlab_coordination_service_driver_after(void *arg, dlab_world *w);
 void dlab_coordination_service_driver_end(dlab_coordination_service_driver *d, const dlab_world *w);
+
+/* Record the newest tree that any server has, if it has changed. */
+DLAB_SCENE_CALL void dlab_coordination_service_show_tree(dlab_coordination_service_driver *d,
+                                                         const dlab_world *w);
 
 #endif
