@@ -32,6 +32,7 @@ static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool
     const bool crash = fault->blow.kind == DLAB_FAULT_CRASH;
     dlab_node_faults *node = &o->nodes[i];
     if (begins && faults->rows[fault->row].duration.kind < 0) o->gone |= 1u << i;
+    if (!begins && fault->repaired && faults->rows[fault->row].duration.kind < 0) o->gone &= ~(1u << i);
     if (!dlab_node_faults_count(node, fault->blow.kind, begins)) return DLAB_OK;
     const unsigned of_crash = begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART;
     const unsigned of_pause = begins ? DLAB_TRACE_PAUSE : DLAB_TRACE_WAKE;
@@ -70,12 +71,46 @@ void dlab_binary_outages_close(dlab_binary_outages *o)
     for (uint32_t i = 0; i < DLAB_BINARY_MAX; i++) dlab_rows_free(&o->of[i], memory);
 }
 
+bool dlab_binary_has_faults_by_hand(dlab_ref plan, dlab_ctx *ctx)
+{
+    size_t count = 0;
+    const dlab_fault_row *rows =
+        plan.count > 0 ? dlab_table_rows(ctx, &dlab_faults_table, plan, &count) : NULL;
+    for (size_t k = 0; rows != NULL && k < count; k++)
+        if (rows[k].by_hand) return true;
+    return false;
+}
+
+static const dlab_fault_row *row_of(const dlab_binary_outages *o, const dlab_binary_due *due)
+{
+    return &o->faults.rows[o->faults.processes[due->process].row];
+}
+
+double dlab_binary_outages_begin(const dlab_binary_outages *o)
+{
+    for (size_t k = 0; k < o->faults.row_count; k++)
+        if (!o->faults.rows[k].by_hand) return 0;
+    return o->due.count == 0 || o->skips_by_hand ? INFINITY : dlab_seconds(o->due.rows[0].time);
+}
+
+/* May a repair still end the faults of process i? */
+static bool awaits_repair(const dlab_binary_outages *o, uint32_t i)
+{
+    for (size_t k = 0; k < o->due.count; k++) {
+        const dlab_binary_due *due = &o->due.rows[k];
+        const uint32_t node = o->faults.processes[due->process].node;
+        if (row_of(o, due)->kind == DLAB_FAULT_REPAIR && (node == i || node == DLAB_NO_NODE)) return true;
+    }
+    return false;
+}
+
 /* Begin or end the next fault. False if none is due by this time, or after an error. */
 static bool carry_out_next(dlab_binary_outages *o, int64_t until)
 {
     if (o->due.count == 0 || o->due.rows[0].time > until || dlab_step(o->ctx, 1)) return false;
     const dlab_binary_due next = due_faults_pop(o->due.rows, o->due.count--);
     o->now = next.time;
+    if (o->skips_by_hand && row_of(o, &next)->by_hand) return true;
     if (o->faults.begun == FAULTS_MAX)
         return !dlab_fail(
             &o->ctx->err, DLAB_ELIMIT,
@@ -92,7 +127,8 @@ double dlab_binary_runs_at(dlab_binary_outages *o, uint32_t i, double at)
         const size_t k = DLAB_FIRST_WHERE(size_t, j, 0, o->of[i].count, o->of[i].rows[j].from > time);
         if (k == 0 || o->of[i].rows[k - 1].until <= time) return at;
         while (o->of[i].rows[k - 1].until == INT64_MAX)
-            if ((o->gone >> i & 1) != 0 || !carry_out_next(o, INT64_MAX)) return INFINITY;
+            if (((o->gone >> i & 1) != 0 && !awaits_repair(o, i)) || !carry_out_next(o, INT64_MAX))
+                return INFINITY;
         time = o->of[i].rows[k - 1].until;
     }
 }

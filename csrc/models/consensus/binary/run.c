@@ -20,8 +20,8 @@
 
 #include "engine/containers/rows.h"
 #include "engine/containers/sort.h"
-#include "models/consensus/binary/outages.h"
 #include "models/consensus/binary/series.h"
+#include "models/consensus/binary/simulation.h"
 
 #define MESSAGES(X)                  \
     X(REPORT, "report", "value")     \
@@ -43,40 +43,6 @@ const dlab_trace_schema dlab_binary_schema = { .messages = DLAB_LABELS(MESSAGES)
                                                .roles = roles };
 
 enum { NOBODY = DLAB_BINARY_MAX, FOLLOWED = 50 /* rounds simulated after the first decision */ };
-static const double TIME_MAX = 1e9; /* s */
-
-typedef struct trace_entry {
-    dlab_record record;
-    uint64_t number;
-} trace_entry;
-
-typedef struct simulation {
-    dlab_binary_run *run;
-    const dlab_binary *c;
-    dlab_ctx *ctx;
-    dlab_binary_state s;
-    dlab_binary_chance chance;
-    dlab_rng rng;
-    double said_at[2][DLAB_BINARY_MAX]; /* when each process sent its message of each phase */
-    uint32_t sent[2][DLAB_BINARY_MAX];  /* id of that message to process 0; others follow */
-    uint32_t proposer, ids;
-    int64_t round;
-    DLAB_TYPED_ROWS(trace_entry) entries; /* of the trace, not yet sorted by time */
-    bool records;                         /* the trace or the series is wanted */
-    dlab_binary_outages *outages;         /* NULL without a fault plan */
-    uint32_t stopped;                     /* the set of processes that the plan has stopped for good */
-} simulation;
-
-typedef struct delivery {
-    uint32_t from;
-    double at;
-} delivery;
-
-/* The messages that one process receives in a phase, in the order of arrival. */
-typedef struct arrivals {
-    delivery messages[DLAB_BINARY_MAX];
-    uint32_t count;
-} arrivals;
 
 static bool arrives_earlier(const delivery *a, const delivery *b) { return a->at < b->at; }
 
@@ -91,16 +57,10 @@ static dlab_record message_record(unsigned type, unsigned phase, uint8_t what)
 
 static inline __attribute__((always_inline)) int note(simulation *g, dlab_record record, double at)
 {
-    if (!g->records || !(at < TIME_MAX)) return DLAB_OK;
+    if (!g->records || !(at < BINARY_TIME_MAX)) return DLAB_OK;
     record.time = dlab_ns(at);
     const trace_entry e = { record, g->entries.count };
     return dlab_rows_push(&g->entries, g->ctx->arena.memory, &g->ctx->err, e);
-}
-
-/* When process i takes a step that is due at `at`; INFINITY: never. */
-static inline double step_time(simulation *g, uint32_t i, double at)
-{
-    return g->outages == NULL || !(at < TIME_MAX) ? at : dlab_binary_runs_at(g->outages, i, at);
 }
 
 static void stop(simulation *g, uint32_t i)
@@ -120,6 +80,7 @@ static int trace_broadcast(simulation *g, uint32_t i, unsigned phase, double at)
     const dlab_binary_process *p = &g->s.process[i];
     const uint8_t what = g->s.said[p->round][phase][i];
     g->said_at[phase][i] = at;
+    if (dlab_recording(g->ctx)) dlab_binary_show_phase(g, i, phase);
     g->sent[phase][i] = g->ids;
     g->ids += g->c->processes;
     for (uint32_t to = 0; to < g->c->processes; to++) {
@@ -197,12 +158,28 @@ static double arrival(simulation *g, double said, bool held)
     return r->timeout == 0 ? said + 2 * r->delay : fmax(said, r->gst) + share * r->delay;
 }
 
+/* Begin a turn of the replay: that of a process in a phase, or of the round itself. The common coin belongs
+ * to the round. Returns the senders of the noted turn. */
+static uint32_t take_turn(simulation *g, bool of_round, uint32_t i, unsigned phase, uint32_t senders)
+{
+    const uint64_t step = 3 * (uint64_t)g->round + (of_round ? 0 : 1 + phase);
+    dlab_binary_turn turn = { step * DLAB_BINARY_MAX + i, senders, g->rng, *g->chance.rng };
+    dlab_binary_take_turn(g->replay, &turn, g->ctx);
+    g->rng = turn.schedule;
+    if (of_round == (g->c->protocol == DLAB_BINARY_COMMON)) *g->chance.rng = turn.coins;
+    return turn.senders;
+}
+
 static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrivals *in)
 {
     const uint32_t all = dlab_binary_listens(g->c, i, phase), enough = dlab_binary_enough(g->c, i, phase);
     uint32_t heard[4] = { 0 }, left = 0;
     for (uint32_t from = 0; from < g->c->processes; from++)
         if (g->s.said[0][phase][from] != DLAB_UNSAID) left |= all & 1u << from;
+    /* A sender that speaks only because of a repair by hand is ranked last. */
+    const uint32_t first = g->replay != NULL ? take_turn(g, false, i, phase, left) : left;
+    /* A process that lags behind finds messages waiting, and its own still comes first. */
+    const double earliest = g->said_at[phase][i] >= g->lags_from ? g->said_at[phase][i] : 0;
     in->count = 0;
     if ((left >> i & 1) != 0) {
         in->messages[in->count++] = (delivery){ i, g->said_at[phase][i] };
@@ -210,10 +187,10 @@ static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrival
         left &= ~(1u << i);
     }
     while (left != 0) {
-        const uint32_t from = next_sender(g, i, phase, left, heard);
+        const uint32_t from = next_sender(g, i, phase, (left & first) != 0 ? left & first : left, heard);
         const double at = arrival(g, g->said_at[phase][from], in->count >= enough);
-        /* A process that lags behind finds messages waiting, and its own still comes first. */
-        const double earliest = g->outages != NULL ? g->said_at[phase][i] : 0;
+        if (dlab_recording(g->ctx))
+            dlab_binary_show_message(g, i, phase, (delivery){ from, at }, in->count >= enough);
         in->messages[in->count++] = (delivery){ from, at > earliest ? at : earliest };
         heard[g->s.said[0][phase][from]]++;
         left &= ~(1u << from);
@@ -261,6 +238,7 @@ static int decides(simulation *g, uint32_t i, double at)
         r->time = at;
     }
     r->time = fmin(r->time, at);
+    if (dlab_recording(g->ctx)) dlab_binary_show_decision(g, i, at);
     dlab_record says = value_record(DLAB_TRACE_APPLY, 0, value);
     says.node = (uint16_t)i;
     says.peer = DLAB_NO_NODE;
@@ -280,6 +258,7 @@ static bool run_phase(simulation *g, uint32_t i, unsigned phase)
     if (in.count < dlab_binary_enough(g->c, i, phase)) return false;
     const double at = step_time(g, i, phase_end(g, i, phase, &in, &count));
     if (trace_deliveries(g, i, phase, &in)) return false;
+    if (dlab_recording(g->ctx)) dlab_binary_show_heard(g, i, phase, &in, count, at);
     if (g->outages != NULL && isinf(at)) {
         stop(g, i);
         return g->ctx->err.code == DLAB_OK;
@@ -304,6 +283,8 @@ static bool run_round(simulation *g)
     const uint32_t before = g->chance.tossed;
     bool all = true;
     g->proposer = find_proposer(g);
+    if (g->replay != NULL) (void)take_turn(g, true, 0, 0, 0);
+    if (dlab_recording(g->ctx)) dlab_binary_show_round(g);
     for (unsigned phase = DLAB_REPORT; phase <= DLAB_PROPOSAL; phase++) {
         uint32_t in_phase = 0;
         for (uint32_t i = g->c->crashed; i < g->c->processes; i++)
@@ -352,10 +333,13 @@ static int emit_series(simulation *g, int64_t end)
 static void emit_tables(simulation *g)
 {
     const int64_t end = add_faults(g);
+    const dlab_window *window = &g->ctx->trace_window;
     trace_entry *entries = g->entries.rows;
     if (g->entries.count > 0) qsort(entries, g->entries.count, sizeof *entries, compare_times);
     for (size_t k = 0; k < g->entries.count && g->ctx->err.code == DLAB_OK; k++) {
         dlab_trace_row row;
+        const int64_t time = entries[k].record.time;
+        if (window->end > 0 && (time < window->begin || time > window->end)) continue;
         dlab_record_to_row(&entries[k].record, &row);
         (void)dlab_emit(g->ctx, g->run->trace, &row);
     }
@@ -387,11 +371,12 @@ static double latest_report(const simulation *g)
     return g->said_at[DLAB_REPORT][i];
 }
 
-int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
+static int run_rounds(dlab_binary_run *r, dlab_binary_replay *replay, dlab_ctx *ctx)
 {
     const dlab_binary *c = r->config;
     const uint32_t tolerated = c->protocol == DLAB_BINARY_LEADER ? 0 : c->faults;
-    simulation g = { .run = r, .c = c, .ctx = ctx };
+    simulation g = { .run = r, .c = c, .ctx = ctx, .replay = replay, .lags_from = INFINITY };
+    const bool noting = replay != NULL && replay->noting;
     dlab_rng coins;
     dlab_stream(ctx, &coins, dlab_purpose_of("consensus.binary.coins"), 0);
     dlab_stream(ctx, &g.rng, dlab_purpose_of("consensus.binary.schedule"), 0);
@@ -399,12 +384,16 @@ int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
     r->decision = r->broken = -1;
     r->rounds = r->rounds_max;
     dlab_binary_outages outages;
-    g.records = dlab_wants(ctx, r->trace) || dlab_wants(ctx, r->series);
+    g.records = !noting && (dlab_wants(ctx, r->trace) || dlab_wants(ctx, r->series));
+    if (dlab_recording(ctx)) dlab_binary_show_start(&g);
     g.outages = r->faults.count > 0 ? &outages : NULL;
-    if (g.outages == NULL || dlab_binary_outages_open(&outages, r->faults, c->processes, ctx) == DLAB_OK)
-        start_processes(&g);
+    if (g.outages != NULL && dlab_binary_outages_open(&outages, r->faults, c->processes, ctx) == DLAB_OK) {
+        outages.skips_by_hand = noting;
+        g.lags_from = dlab_binary_outages_begin(&outages);
+    }
+    if (ctx->err.code == DLAB_OK) start_processes(&g);
     for (g.round = 1; ctx->err.code == DLAB_OK && !dlab_binary_ended(c, &g.s); g.round++) {
-        const bool late = g.round > r->rounds_max || latest_report(&g) > TIME_MAX;
+        const bool late = g.round > r->rounds_max || latest_report(&g) > BINARY_TIME_MAX;
         if (late && r->decision < 0) break;
         if ((r->decision >= 0 && g.round > r->rounds + FOLLOWED) || !run_round(&g)) {
             const uint32_t crashes = c->crashed + (uint32_t)__builtin_popcount(g.stopped);
@@ -416,6 +405,24 @@ int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
         if (dlab_step(ctx, 1 + c->processes * c->processes / 16)) break;
     }
     if (g.records) emit_tables(&g);
+    if (dlab_recording(ctx) && ctx->err.code == DLAB_OK)
+        (void)step_time(&g, 0, g.shown_until); /* its faults */
     if (g.outages != NULL) dlab_binary_outages_close(&outages);
+    return ctx->err.code;
+}
+
+int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
+{
+    if (ctx->chooser != NULL || !dlab_binary_has_faults_by_hand(r->faults, ctx))
+        return run_rounds(r, NULL, ctx);
+    dlab_binary_replay replay = { .noting = true };
+    dlab_binary_run without = *r;
+    dlab_scene *scene = ctx->scene;
+    ctx->scene = NULL;
+    const int code = run_rounds(&without, &replay, ctx);
+    ctx->scene = scene;
+    replay.noting = false;
+    if (code == DLAB_OK) (void)run_rounds(r, &replay, ctx);
+    dlab_rows_free(&replay.turns, ctx->arena.memory);
     return ctx->err.code;
 }

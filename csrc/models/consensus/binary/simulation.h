@@ -1,0 +1,64 @@
+/* The state of a simulated run (run.c), and what it records for a scene (scene.c). */
+#ifndef DISTLAB_CONSENSUS_BINARY_SIMULATION_H
+#define DISTLAB_CONSENSUS_BINARY_SIMULATION_H
+#include "engine/scene/scene.h"
+#include "models/consensus/binary/outages.h"
+#include "models/consensus/binary/replay.h"
+
+#define BINARY_TIME_MAX 1e9 /* s */
+
+typedef struct trace_entry {
+    dlab_record record;
+    uint64_t number;
+} trace_entry;
+
+typedef struct simulation {
+    dlab_binary_run *run;
+    const dlab_binary *c;
+    dlab_ctx *ctx;
+    dlab_binary_state s;
+    dlab_binary_chance chance;
+    dlab_rng rng;
+    double said_at[2][DLAB_BINARY_MAX]; /* when each process sent its message of each phase */
+    uint32_t sent[2][DLAB_BINARY_MAX];  /* id of that message to process 0; others follow */
+    uint32_t proposer, ids;
+    int64_t round;
+    DLAB_TYPED_ROWS(trace_entry) entries; /* of the trace, not yet sorted by time */
+    bool records;                         /* the trace or the series is wanted */
+    dlab_binary_outages *outages;         /* NULL without a fault plan */
+    uint32_t stopped;                     /* the set of processes that the plan has stopped for good */
+    dlab_binary_replay *replay;           /* NULL without faults by hand */
+    double lags_from;                     /* s: from when on a fault may have delayed a process */
+    uint32_t helpers;   /* for a scene: the set of processes that had decided before this round */
+    double shown_until; /* s: the last arrival in that scene */
+} simulation;
+
+typedef struct delivery {
+    uint32_t from;
+    double at;
+} delivery;
+
+/* The messages that one process receives in a phase, in the order of arrival. */
+typedef struct arrivals {
+    delivery messages[DLAB_BINARY_MAX];
+    uint32_t count;
+} arrivals;
+
+/* When process i takes a step that is due at `at`; INFINITY: never. */
+static inline double step_time(simulation *g, uint32_t i, double at)
+{
+    return g->outages == NULL || !(at < BINARY_TIME_MAX) ? at : dlab_binary_runs_at(g->outages, i, at);
+}
+
+/* Record the processes; the beginning of a round; that process i enters a phase; a message to it; the first
+ * `count` messages, with which it ends its phase at time `at`; and its decision. */
+DLAB_SCENE_CALL void dlab_binary_show_start(const simulation *g);
+DLAB_SCENE_CALL void dlab_binary_show_round(simulation *g);
+DLAB_SCENE_CALL void dlab_binary_show_phase(const simulation *g, uint32_t i, unsigned phase);
+DLAB_SCENE_CALL void dlab_binary_show_message(simulation *g, uint32_t i, unsigned phase, delivery d,
+                                              bool held);
+DLAB_SCENE_CALL void dlab_binary_show_heard(simulation *g, uint32_t i, unsigned phase, const arrivals *in,
+                                            uint32_t count, double at);
+DLAB_SCENE_CALL void dlab_binary_show_decision(const simulation *g, uint32_t i, double at);
+
+#endif
