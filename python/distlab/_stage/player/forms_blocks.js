@@ -207,16 +207,12 @@ export const BARS = {
       line("tick", x, base, x + w, base) +
       bars +
       marks +
-      each(heads, (head, k) =>
-        k % every === 0 && (k + every / 2) * pitch <= w + 1
-          ? text(
-              `tiny faint${every > 1 ? "" : " middle"}`,
-              x + (k + (every > 1 ? 0 : 0.45)) * pitch,
-              base + 12,
-              head,
-            )
-          : "",
-      )
+      each(heads, (head, k) => {
+        const [centre, half] = [(k + 0.45) * pitch, widthOf(head, 10) / 2];
+        return k % every === 0 && centre + half <= w + 8
+          ? text("tiny faint middle", x + Math.max(centre, half - 8), base + 12, head)
+          : "";
+      })
     );
   },
 };

@@ -4,6 +4,7 @@ import { discAt, discRadius } from "./circle.js";
 import { slotsOf } from "./forms_rows.js";
 import { HEAD } from "./frame.js";
 import { FORMS, hasHead } from "./panels.js";
+import { groupRows } from "./shelf.js";
 import { clamp, widthOf } from "./svg.js";
 import { textOf } from "./values.js";
 
@@ -19,6 +20,27 @@ const STRIPS_MOST = 24; // or thin strips, up to this many, where layers go from
 const TILE = 22;
 
 /**
+ * The links without those that close a cycle, as a search from the first members on finds them.
+ * @param {[number, number][]} links
+ */
+function withoutCycles(links) {
+  const leaving = groupRows(links.length, (k) => links[k][0]);
+  const [open, seen, closing] = [new Set(), new Set(), new Set()];
+  const visit = (/** @type {number} */ member) => {
+    if (seen.has(member)) return;
+    seen.add(member);
+    open.add(member);
+    for (const k of leaving.get(member) ?? []) {
+      if (open.has(links[k][1])) closing.add(k);
+      else visit(links[k][1]);
+    }
+    open.delete(member);
+  };
+  for (const member of [...leaving.keys()].sort((a, b) => a - b)) visit(member);
+  return links.filter((_, k) => !closing.has(k));
+}
+
+/**
  * Members by layer: the one of their role or their field `layer`, or else one after their furthest caller.
  * @param {Member[]} members
  * @param {[number, number][]} links by numbers of members
@@ -26,7 +48,7 @@ const TILE = 22;
 function layersOf(members, links) {
   const given = members.map(({ actors }) => actors[0].design.layer ?? actors[0].fields.layer);
   const depth = given.map((layer) => Number(layer ?? 0));
-  const free = links.filter(([, to]) => given[to] === undefined);
+  const free = withoutCycles(links.filter(([, to]) => given[to] === undefined));
   for (let round = 0, changed = true; changed && round < Math.min(members.length, 64); round++) {
     changed = false;
     for (const [from, to] of free) {
