@@ -121,6 +121,7 @@ static void measure_served(events *v)
 
 static __attribute__((noinline)) int report_departure(events *v, const dlab_job *j, int outcome)
 {
+    if (v->scene != NULL) dlab_station_show_departure(v, j, outcome);
     if (dlab_wants(v->ctx, DLAB_JOBS_TABLE) &&
         dlab_station_emit_job(v->ctx, j->number, j->class, j->arrival, j->start, now_of(v), outcome))
         return v->ctx->err.code;
@@ -226,6 +227,7 @@ INLINE int arrive(events *v, uint32_t client_index, int64_t intended)
     dlab_job *const j = dlab_line_new_job(&f->line, v->ctx);
     if (j == NULL) return v->ctx->err.code;
     v->started = number + 1;
+    v->newest = j;
     j->number = number;
     j->arrival = now;
     j->intended = intended;
@@ -293,6 +295,7 @@ static __attribute__((noinline, cold)) int change_server(events *v)
 static __attribute__((noinline)) int record_event(events *v)
 {
     if (v->faults != NULL && dlab_server_faults_follow(v->faults)) return v->ctx->err.code;
+    if (v->scene != NULL) dlab_station_show_event(v);
     return v->series != NULL ? update_series(v) : DLAB_OK;
 }
 
@@ -375,7 +378,8 @@ static int open_events(events *v)
         v->series = dlab_queue_series_open(ctx, DLAB_QUEUE_TABLE);
         if (v->series == NULL) return ctx->err.code;
     }
-    if (w->faults.count > 0) {
+    if (dlab_recording(ctx) && dlab_station_show_open(v)) return ctx->err.code;
+    if (w->faults.count > 0 || v->scene != NULL) {
         v->faults = dlab_server_faults_open(&v->servers, w->faults);
         if (v->faults == NULL || plan_fault(v)) return ctx->err.code;
     }
@@ -425,7 +429,8 @@ int dlab_station_by_events(const dlab_station_setup *setup, dlab_measure *m, dla
                    .load = setup->station.workload.load,
                    .from_intended = setup->station.measure_from == DLAB_FROM_INTENDED,
                    .impatient = setup->station.patience.kind >= 0 };
-    v->reports_departures = v->load != DLAB_LOAD_OPEN || dlab_wants(ctx, DLAB_JOBS_TABLE);
+    v->reports_departures =
+        v->load != DLAB_LOAD_OPEN || dlab_wants(ctx, DLAB_JOBS_TABLE) || dlab_recording(ctx);
     m->on = m->skip == 0;
     if (dlab_servers_open(&v->servers, setup, ctx) == DLAB_OK && open_events(v) == DLAB_OK)
         (void)events_run(v);

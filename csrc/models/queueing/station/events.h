@@ -2,6 +2,7 @@
 #ifndef DISTLAB_QUEUEING_STATION_EVENTS_H
 #define DISTLAB_QUEUEING_STATION_EVENTS_H
 #include "engine/containers/pool.h"
+#include "engine/scene/scene.h"
 #include "models/queueing/station/server_faults.h"
 
 enum { BLOCK = DLAB_SERVED_MAX };
@@ -18,17 +19,18 @@ typedef struct events {
     dlab_measure *m;
     dlab_histogram *latency;
     dlab_ctx *ctx;
-    int64_t next_arrival; /* from outside; INT64_MAX: none */
-    int64_t started;      /* jobs that arrived */
-    int64_t jobs, skip;   /* as in `what` */
-    int64_t present;      /* jobs in the station */
-    int64_t capacity;     /* INT64_MAX: no limit */
-    int64_t unfinished;   /* measured jobs that have not left, those to come included */
-    int64_t next_mark;    /* the job whose arrival opens or closes the window of measurement */
+    int64_t next_arrival;   /* from outside; INT64_MAX: none */
+    int64_t started;        /* jobs that arrived */
+    int64_t jobs, skip;     /* as in `what` */
+    int64_t present;        /* jobs in the station */
+    int64_t capacity;       /* INT64_MAX: no limit */
+    int64_t unfinished;     /* measured jobs that have not left, those to come included */
+    int64_t next_mark;      /* the job whose arrival opens or closes the window of measurement */
+    const dlab_job *newest; /* the job that arrived last */
     int32_t load;
     bool from_intended, impatient;
-    bool reports_departures; /* a client or the table of jobs needs to know of each departure */
-    bool watched;            /* the series or the faults need to know of each event */
+    bool reports_departures; /* a client, the table of jobs or the scene needs to know of each departure */
+    bool watched;            /* the series, the faults or the scene need to know of each event */
     int gap_next, patience_next, served_count;
     dlab_queue_series *series;
     int64_t series_queue, series_system;
@@ -41,8 +43,15 @@ typedef struct events {
     int64_t gaps[BLOCK], patiences[BLOCK];
     int64_t works[BLOCK]; /* of job n at n % BLOCK, as is its class */
     int32_t classes[BLOCK];
-    dlab_served served[BLOCK];  /* not measured yet */
-    dlab_server_faults *faults; /* NULL: no plan */
+    dlab_served served[BLOCK];        /* not measured yet */
+    dlab_server_faults *faults;       /* NULL: no plan, and no scene that follows the servers */
+    struct dlab_station_scene *scene; /* NULL: nobody records */
 } events;
+
+/* Record for a scene (scene.c): the empty station, a job that leaves, and all else that an event has
+ * changed. */
+DLAB_SCENE_CALL int dlab_station_show_open(events *v);
+DLAB_SCENE_CALL void dlab_station_show_departure(events *v, const dlab_job *j, int outcome);
+DLAB_SCENE_CALL void dlab_station_show_event(events *v);
 
 #endif

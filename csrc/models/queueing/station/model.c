@@ -74,8 +74,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_station_setup setup = setup_of(p, ctx->pool);
     dlab_measure measure;
     dlab_measure_open(&measure, &setup);
-    if (is_recursive(p, &setup) ? dlab_station_by_recursion(&setup, &measure, &out->latency, ctx)
-                                : dlab_station_by_events(&setup, &measure, &out->latency, ctx))
+    const bool recursive = is_recursive(p, &setup) && ctx->scene == NULL; /* a scene follows the events */
+    if (recursive ? dlab_station_by_recursion(&setup, &measure, &out->latency, ctx)
+                  : dlab_station_by_events(&setup, &measure, &out->latency, ctx))
         return ctx->err.code;
     dlab_measure_close(&measure, p->station.servers, p->bug == BUG_SERVICE_COUNTED_AS_WAIT, out);
     return DLAB_OK;

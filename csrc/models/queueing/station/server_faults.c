@@ -59,7 +59,7 @@ int dlab_server_faults_follow(dlab_server_faults *s)
     }
     for (uint32_t k = 0; k < count; k++)
         if (s->fresh[k] != NULL && assign_server(s, s->fresh[k])) return f->ctx->err.code;
-    return dlab_step(f->ctx, s->count / 128);
+    return s->cursor.timeline != NULL ? dlab_step(f->ctx, s->count / 128) : DLAB_OK;
 }
 
 static int share_survivors(dlab_server_faults *s)

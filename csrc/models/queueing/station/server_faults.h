@@ -1,5 +1,5 @@
-/* Faults of the servers of a station. The simulation itself only counts its servers; with a fault plan, this
- * part follows each event and notes which server has which job. Free servers take jobs in turn.
+/* Faults of the servers of a station. The simulation itself only counts its servers; with a fault plan or a
+ * scene, this part follows each event and notes which server has which job. Free servers take jobs in turn.
  *
  * A crash ends the job of its server, and the last crash takes the queue with it. A paused server keeps its
  * job. With processor sharing no job belongs to a server, so the others take over from one that is down. */

@@ -159,7 +159,7 @@ int dlab_station_by_recursion(const dlab_station_setup *setup, dlab_measure *m, 
 int dlab_station_by_events(const dlab_station_setup *setup, dlab_measure *m, dlab_histogram *latency,
                            dlab_ctx *ctx);
 
-/* Whether the fast path of plain.c applies: open load, FIFO, no capacity, and no output tables.
+/* Whether the fast path of plain.c applies: open load, FIFO, no capacity, no tables and no scene.
  * dlab_station_by_events takes that path by itself. */
 bool dlab_station_is_plain(const dlab_station_setup *setup, const dlab_ctx *ctx);
 int dlab_station_plainly(const dlab_station_setup *setup, dlab_measure *m, dlab_histogram *latency,

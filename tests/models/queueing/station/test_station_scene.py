@@ -1,0 +1,61 @@
+"""The scene of a station against the run's table of jobs, under every discipline."""
+
+from itertools import pairwise
+
+import numpy as np
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "queueing.station"
+QUEUE, FIRST_SERVER = 1, 3
+FIXED = {"jobs": 60, "warmup_jobs": 0, "warmup_fraction": 0}
+DISCIPLINES = "fifo lifo lifo_preemptive adaptive_lifo random ps srpt priority priority_preemptive".split()
+
+
+@pytest.mark.parametrize("discipline", DISCIPLINES)
+def test_each_job_is_in_one_place_from_its_arrival_to_its_departure(discipline):
+    compared = 0
+    fixed = FIXED | {"discipline": discipline}
+    fixed |= {"classes": "share=1; share=2"} if "priority" in discipline else {}
+    for staged in variations(NAME, 3, seed=1 + DISCIPLINES.index(discipline), fixed=fixed):
+        jobs = staged.run(keep=["jobs"]).tables["jobs"]
+        for job in jobs[jobs["departure"] > jobs["arrival"]]:
+            rows = [row for row in staged.items if row.key == job["job"] and row.end > row.time]
+            assert [a.end for a in rows[:-1]] == [b.time for b in rows[1:]], staged
+            assert [rows[0].time, rows[-1].end] == pytest.approx([job["arrival"], job["departure"]]), staged
+            served = [row.time for row in rows if row.owner >= FIRST_SERVER]
+            if served and np.isfinite(job["start"]) and "pause" not in staged.params:
+                assert served[0] == pytest.approx(job["start"]), staged
+            compared += 1
+        for server in {row.owner for row in staged.items} - {QUEUE}:
+            rows = [row for row in staged.items if row.owner == server and row.end > row.time]
+            assert all(a.end <= b.time for a, b in pairwise(rows)), staged
+    assert compared > 60
+
+
+def test_the_drawn_queue_and_the_captions_agree_with_the_table():
+    staged = Staged(NAME, 272, example(NAME) | {"deadline": 0.03})
+    jobs = staged.run(keep=["jobs"]).tables["jobs"]
+    for time in np.linspace(0.1, 0.25, 7).tolist():
+        drawn = [item for item in staged.drawn(time)["items"] if item["owner"] == QUEUE]
+        waiting = jobs[(jobs["arrival"] <= time) & (time < jobs["start"])]
+        assert {item["key"]: item["tone"] == "grey" for item in drawn} == {
+            job["job"]: time > job["arrival"] + 0.03 for job in waiting
+        }
+    (pile,) = staged.moments("pile")
+    count = np.sum((jobs["arrival"] <= pile.time + 1e-10) & (pile.time < jobs["start"]))
+    assert f"{count} are waiting" in pile.caption
+    (late,) = staged.moments("late")
+    assert f"Job {jobs['job'][jobs['departure'] - jobs['arrival'] > 0.03][0]} " in late.caption
+
+
+def test_a_later_window_shows_the_same_jobs():
+    params = example(NAME) | {"servers": 2, "arrival_rate": 400, "jobs": 60, "deadline": 0.01}
+    whole, part = Staged(NAME, 1, params), Staged(NAME, 1, params, (0.04, 0.07))
+    for time in (0.04, 0.055, 0.07):
+        shown = [
+            {(row.owner, row.key, row.late) for row in staged.items if row.time <= time < row.end}
+            for staged in (whole, part)
+        ]
+        assert shown[0] == shown[1] != set()
