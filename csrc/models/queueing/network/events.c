@@ -69,6 +69,7 @@ static int begin_service(simulation *v, int k, uint32_t i)
     if (s->heap.count == 0) s->clock = 0; /* keeps small differences exact */
     j->end = s->clock + (double)dlab_sample_ns(&v->service[j->class * v->net->stations + k], &v->service_rng);
     service_heap_push(v, s->heap.rows, s->heap.count++, i);
+    if (dlab_recording(v->ctx)) dlab_queueing_network_show_job(v, i, false);
     return DLAB_OK;
 }
 
@@ -84,6 +85,7 @@ static int arrive(simulation *v, int k, uint32_t i)
         if (s->waiting++ == 0) s->head = i;
         else v->jobs.rows[s->tail].next = i;
         s->tail = i;
+        if (dlab_recording(v->ctx)) dlab_queueing_network_show_job(v, i, true);
         return DLAB_OK;
     }
     return begin_service(v, k, i) ? v->ctx->err.code : plan_departure(v, k);
@@ -171,6 +173,7 @@ static int end_request(simulation *v, uint32_t i, bool failed)
 {
     const job j = v->jobs.rows[i];
     const int64_t now = v->events.now;
+    if (dlab_recording(v->ctx)) dlab_queueing_network_show_end(v, i, failed);
     if (v->ctx->wanted != 0 && note_end(v, &j, failed)) return v->ctx->err.code;
     if (!failed) measure(v, j.class, j.due, j.sent, false);
     if (is_measured(v, j.due)) {
@@ -190,6 +193,7 @@ static int end_request(simulation *v, uint32_t i, bool failed)
         return schedule_send(v, now + (think > least ? think : least), j.client);
     }
     const int64_t pace = pace_of(v, j.class);
+    if (dlab_recording(v->ctx)) dlab_queueing_network_show_skipped(v, j.class, c->due, pace);
     for (; c->due < now; c->due += pace) {
         measure(v, j.class, c->due, now, true);
         if (dlab_step(v->ctx, 1)) return v->ctx->err.code;
@@ -199,7 +203,8 @@ static int end_request(simulation *v, uint32_t i, bool failed)
 
 static int route_job(simulation *v, uint32_t i)
 {
-    const int to = next_station(v, &v->jobs.rows[i]);
+    const int from = v->jobs.rows[i].station, to = next_station(v, &v->jobs.rows[i]);
+    if (dlab_recording(v->ctx)) dlab_queueing_network_show_hop(v, i, from, to);
     return to < 0 || v->stations[to].crashed ? end_request(v, i, to >= 0) : arrive(v, to, i);
 }
 
@@ -245,6 +250,7 @@ static int pause(simulation *v, bool begins)
 {
     for (int k = 0; k < v->net->stations; k++) update(v, k);
     v->paused = begins;
+    if (dlab_recording(v->ctx)) dlab_queueing_network_show_pause(v);
     for (int k = 0; k < v->net->stations; k++)
         if (plan_departure(v, k)) return v->ctx->err.code;
     if (!begins && isinf(v->how->pause_interval)) return DLAB_OK;
@@ -359,6 +365,7 @@ static int open_clients(simulation *v)
                        : dlab_to_ns((double)n * 1e9 / c->arrival_rate);
             v->clients[i] =
                 (customer){ .due = net->load == DLAB_QUEUEING_NETWORK_CLOSED ? 0 : first, .class = r };
+            if (dlab_recording(v->ctx)) dlab_queueing_network_show_client(v, r, i, true);
             if (schedule_send(v, first, i) || dlab_step(v->ctx, 1)) return v->ctx->err.code;
         }
     }

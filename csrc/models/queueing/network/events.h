@@ -29,6 +29,10 @@ typedef struct station {
     int64_t visits;
     double pace; /* 1 for a healthy station, less for a slow one, 0 for one that is down */
     bool crashed;
+    struct {
+        double area, share; /* of the servers that are busy */
+        int64_t since;
+    } shown; /* for a scene, which includes the warm-up */
 } station;
 
 typedef struct customer {
@@ -54,5 +58,15 @@ typedef struct simulation {
     dlab_intervals intervals;
     dlab_queueing_network_interval row;
 } simulation;
+
+/* Record for a scene (scene.c). Request i hops between stations; -1 stands for its client. */
+DLAB_SCENE_CALL void dlab_queueing_network_show_client(const simulation *v, int32_t class, uint32_t client,
+                                                       bool thinks);
+DLAB_SCENE_CALL void dlab_queueing_network_show_job(const simulation *v, uint32_t i, bool waits);
+DLAB_SCENE_CALL void dlab_queueing_network_show_hop(const simulation *v, uint32_t i, int from, int to);
+DLAB_SCENE_CALL void dlab_queueing_network_show_end(const simulation *v, uint32_t i, bool failed);
+DLAB_SCENE_CALL void dlab_queueing_network_show_skipped(const simulation *v, int32_t class, int64_t due,
+                                                        int64_t pace);
+DLAB_SCENE_CALL void dlab_queueing_network_show_pause(const simulation *v);
 
 #endif

@@ -11,6 +11,8 @@
 #define DISTLAB_QUEUEING_NETWORK_NETWORK_H
 #include <distlab/model.h>
 
+#include "engine/scene/scene.h"
+
 enum {
     DLAB_QUEUEING_NETWORK_STATIONS_MAX = 64,
     DLAB_QUEUEING_NETWORK_CLASSES_MAX = 8,
@@ -182,5 +184,12 @@ typedef struct dlab_queueing_network_measured {
 int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,
                                    const dlab_queueing_network_run *how, dlab_queueing_network_measured *seen,
                                    dlab_ctx *ctx);
+
+/* Record for a scene: stations, classes and routes; and the exact means, by station and by class. */
+DLAB_SCENE_CALL void dlab_queueing_network_show_layout(const dlab_queueing_network_layout *net,
+                                                       bool simulated, dlab_scene *s);
+DLAB_SCENE_CALL void dlab_queueing_network_show_means(const dlab_queueing_network_layout *net,
+                                                      const double *busy, const double *present,
+                                                      const double *throughput, dlab_scene *s);
 
 #endif

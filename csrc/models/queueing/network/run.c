@@ -96,6 +96,8 @@ static int run_exactly(const params *p, const dlab_queueing_network_layout *net,
     /* An overloaded station passes on what it can. */
     if (dlab_queueing_network_is_overloaded(net, 1))
         m->throughput.num = dlab_queueing_network_bound(net).throughput;
+    if (dlab_recording(ctx))
+        dlab_queueing_network_show_means(net, a->busy, a->present, a->throughput, ctx->scene);
     m->throughput.den = 1;
     m->success_ratio = (dlab_ratio){ 2, 2 }; /* no single trial, as for utilisation */
     m->response = (dlab_ratio){ mean_response(net, &means), 1 };
@@ -143,6 +145,7 @@ int dlab_queueing_network_evaluate(const params *p, metrics *m, dlab_ctx *ctx)
     dlab_queueing_network_layout net;
     answer a = { 0 };
     if (dlab_queueing_network_read(&p->net, &net, ctx) || open_answer(&net, &a, ctx)) return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_queueing_network_show_layout(&net, p->method != METHOD_EXACT, ctx->scene);
     if (p->method == METHOD_EXACT ? run_exactly(p, &net, &a, m, ctx) : run_events(p, &net, &a, m, ctx))
         return ctx->err.code;
     return report(&net, &a, m, ctx);
