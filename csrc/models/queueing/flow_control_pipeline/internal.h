@@ -6,6 +6,7 @@
 
 #include "models/queueing/flow_control_pipeline/flow_control_pipeline.h"
 #include "engine/containers/pool.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/scheduler_inline.h"
 #include "engine/sim/node_faults.h"
 
@@ -66,7 +67,8 @@ typedef struct station {
     int64_t works[BLOCK];
     int64_t touched; /* the four sums below are complete up to this time */
     double queue_time, busy_time, blocked_time, wait_time;
-    int64_t begun, left, lost; /* in the measured time */
+    int64_t begun, left, lost;          /* in the measured time */
+    int64_t credit_shown, losses_shown; /* for a scene: the credit of all streams; items of the whole run */
 } station;
 
 /* What plain.c keeps of a stage, beside the count of `held`. */
@@ -94,7 +96,7 @@ typedef struct flow {
     int64_t largest, deadline;
     int64_t skip;     /* items of the warm-up */
     uint32_t stream;  /* of the next item */
-    bool per_station; /* a table about the stations is wanted */
+    bool per_station; /* a table about the stations, or a scene, is wanted */
     bool stopped;     /* the source has stopped until its item is taken */
     bool out_of_memory;
     int64_t started, served, dropped; /* items in all */
@@ -270,5 +272,15 @@ int dlab_flow_control_next_arrival(flow *f);
 
 /* Fail because simulated time has reached its limit. */
 int dlab_flow_control_fail_time(flow *f);
+
+/* Record for a scene (scene.c): item `at` stays at station i, leaves it or is lost there; the credit for
+ * stage i changes, or the stage returns some. */
+enum { STAY_WAITING, STAY_SERVED, STAY_HELD };
+DLAB_SCENE_CALL void dlab_flow_control_show_open(flow *f);
+DLAB_SCENE_CALL void dlab_flow_control_show_item(flow *f, int i, uint32_t at, int stay);
+DLAB_SCENE_CALL void dlab_flow_control_show_left(flow *f, int i, uint32_t at);
+DLAB_SCENE_CALL void dlab_flow_control_show_lost(flow *f, int i, uint32_t at);
+DLAB_SCENE_CALL void dlab_flow_control_show_credit(flow *f, int i, int64_t change);
+DLAB_SCENE_CALL void dlab_flow_control_show_returned(flow *f, int i, int64_t amount);
 
 #endif

@@ -179,6 +179,7 @@ static int open_flow(flow *f)
     }
     for (int i = 1; i <= f->count; i++)
         if (open_stage(f, i, &stages[i - 1])) return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_flow_control_show_open(f);
     dlab_stream(ctx, &f->size_rng, dlab_purpose_of("queueing.flow.size"), 0);
     if (dlab_sampler_init(&f->sizes, &f->settings->item_size, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_arrivals_open(&f->arrivals, &f->settings->workload, ctx) || open_faults(f))
@@ -230,7 +231,7 @@ int dlab_flow_control_run(const dlab_flow_control *settings, dlab_flow_control_b
                  .gap_next = BLOCK,
                  .skip = (int64_t)(settings->warmup_fraction * (double)settings->jobs),
                  .per_station = dlab_wants(ctx, DLAB_FLOW_CONTROL_TOTALS) ||
-                                dlab_wants(ctx, DLAB_FLOW_CONTROL_OCCUPANCY),
+                                dlab_wants(ctx, DLAB_FLOW_CONTROL_OCCUPANCY) || dlab_recording(ctx),
                  .deadline = isinf(settings->deadline) ? INT64_MAX : dlab_ns(settings->deadline) };
     if (dlab_scheduler_open(&f->scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
         open_flow(f) == DLAB_OK) {

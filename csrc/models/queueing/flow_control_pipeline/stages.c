@@ -31,12 +31,14 @@ HOT int schedule_item(flow *f, int64_t wait, uint32_t kind, int i, uint32_t at)
 
 static int schedule_credit(flow *f, int i, uint64_t stream, int64_t amount)
 {
+    if (dlab_recording(f->ctx)) dlab_flow_control_show_returned(f, i, amount);
     return schedule(f, f->stations[i].one_way, EVENT_CREDIT, i, stream, amount);
 }
 
 static void lose(flow *f, int i, uint32_t at)
 {
     const item *it = &f->items.rows[at];
+    if (dlab_recording(f->ctx)) dlab_flow_control_show_lost(f, i, at);
     f->dropped++;
     f->stations[i].lost += f->counting;
     f->loads[i].lost.num++;
@@ -84,6 +86,15 @@ HOT bool may_send(const flow *f, int i, uint32_t at)
            (s->shared_portion == 0 || s->shared.left > 0);
 }
 
+static void note_begun(flow *f, int i, uint32_t at)
+{
+    station *s = &f->stations[i];
+    if (dlab_recording(f->ctx)) dlab_flow_control_show_item(f, i, at, STAY_SERVED);
+    if (!f->counting) return;
+    s->begun++;
+    s->wait_time += (double)(f->scheduler.now - f->items.rows[at].since) * 1e-9;
+}
+
 HOT int begin(flow *f, int i, uint32_t at)
 {
     station *s = &f->stations[i];
@@ -91,10 +102,7 @@ HOT int begin(flow *f, int i, uint32_t at)
     int64_t work = s->works[s->work_next++];
     if (__builtin_expect(s->faults.slow != 1, 0)) work = dlab_ns((double)work * s->faults.slow * 1e-9);
     s->busy++;
-    if (f->per_station && f->counting) {
-        s->begun++;
-        s->wait_time += (double)(f->scheduler.now - f->items.rows[at].since) * 1e-9;
-    }
+    if (f->per_station) note_begun(f, i, at);
     if (schedule_item(f, work, EVENT_SERVED, i, at)) return f->ctx->err.code;
     if (!s->has_credits || f->planted.credit_on_receive) return DLAB_OK;
     return give_back(f, i, f->items.rows[at].stream, price(s, &f->items.rows[at]));
@@ -153,6 +161,7 @@ HOT int stages_enter(flow *f, int i, uint32_t at)
     s->bytes += f->items.rows[at].bytes;
     s->credited += price(s, &f->items.rows[at]);
     append(f, &s->waiting, at);
+    if (dlab_recording(f->ctx)) dlab_flow_control_show_item(f, i, at, STAY_WAITING);
     if (s->asks || s->credited > s->buffer) check_buffer(f, s);
     return DLAB_OK;
 }
@@ -166,6 +175,7 @@ HOT int send(flow *f, int i, uint32_t at)
         s->streams[f->items.rows[at].stream].left -= price(s, &f->items.rows[at]);
         s->shared.left -= price(s, &f->items.rows[at]);
     }
+    if (s->asks && dlab_recording(f->ctx)) dlab_flow_control_show_credit(f, i, -price(s, &f->items.rows[at]));
     return s->one_way > 0 ? schedule_item(f, s->one_way, EVENT_DELIVERY, i, at) : stages_enter(f, i, at);
 }
 
@@ -175,6 +185,7 @@ HOT void leave(flow *f, int i, uint32_t at)
     station *s = &f->stations[i];
     s->bytes -= f->items.rows[at].bytes;
     if (!f->per_station) return;
+    if (dlab_recording(f->ctx)) dlab_flow_control_show_left(f, i, at);
     s->left += f->counting;
     f->loads[i].throughput.num++;
 }
@@ -258,6 +269,7 @@ int dlab_flow_control_served(flow *f, int i, uint32_t at)
         finish(f, at);
     } else if (next->held.count > 0 || !may_send(f, i + 1, at)) {
         append(f, &next->held, at);
+        if (dlab_recording(f->ctx)) dlab_flow_control_show_item(f, i, at, STAY_HELD);
         return DLAB_OK;
     } else {
         leave(f, i, at);
@@ -273,6 +285,7 @@ int dlab_flow_control_credit(flow *f, int i, uint64_t stream, int64_t amount)
     station *s = &f->stations[i];
     credit *c = stream < (uint64_t)f->settings->streams ? &s->streams[stream] : &s->shared;
     c->left += amount;
+    if (dlab_recording(f->ctx)) dlab_flow_control_show_credit(f, i, c == &s->shared ? 0 : amount);
     return take_held(f, i);
 }
 
@@ -298,6 +311,7 @@ int dlab_flow_control_arrive(flow *f, int64_t bytes, bool measured)
         return DLAB_OK;
     }
     append(f, &first->held, at);
+    if (dlab_recording(f->ctx)) dlab_flow_control_show_item(f, 0, at, STAY_HELD);
     f->stopped = f->settings->when_blocked == DLAB_FLOW_CONTROL_SOURCE_PAUSE;
     return DLAB_OK;
 }
