@@ -84,6 +84,8 @@ static void release(events *v, uint32_t slot)
 {
     request_state *const r = &v->requests.rows[slot];
     if (--r->references > 0) return;
+    if (dlab_recording(v->ctx))
+        dlab_fanout_show_request(v->f, r->number, r->arrival, r->latencies, v->scheduler.now);
     if (r->unanswered > 0) count_unanswered(v, r);
     dlab_pool_give(&v->requests, next_free, slot);
 }
@@ -112,7 +114,7 @@ static int emit_visit(events *v, uint64_t id, int outcome)
                                    .start = c->start < 0 ? NAN : (double)(c->start - r->arrival) * 1e-9,
                                    .end = (double)(v->scheduler.now - r->arrival) * 1e-9,
                                    .outcome = outcome };
-    return dlab_emit(v->ctx, DLAB_FANOUT_CALLS_TABLE, &row);
+    return dlab_fanout_report_call(v->f, &row);
 }
 
 /* A visit ends, in service or in the queue: count its server time and emit its row. */
@@ -125,7 +127,7 @@ static int leave(events *v, uint64_t id, int outcome)
     c->state = GONE;
     if (!free) v->finished += time;
     if (!free && r->number >= v->source.skip) v->f->m->server_time.num += time * 1e-9;
-    return dlab_wants(v->ctx, DLAB_FANOUT_CALLS_TABLE) ? emit_visit(v, id, outcome) : DLAB_OK;
+    return v->f->reports_calls ? emit_visit(v, id, outcome) : DLAB_OK;
 }
 
 static int cancel(events *v, uint64_t id);

@@ -17,6 +17,7 @@
 #include <distlab/model.h>
 
 #include "components/fault_timeline/fault_timeline.h"
+#include "engine/scene/scene.h"
 
 /* When the slower of a call and its copy is cancelled. */
 #define DLAB_FANOUT_CANCELS(X)                                              \
@@ -97,7 +98,20 @@ typedef struct dlab_fanout {
     bool common_per_call, copies_are_free; /* planted bugs */
     dlab_fault_timeline *faults;
     dlab_fanout_request *requests; /* of the whole run; NULL: there is no series */
+    bool reports_calls;            /* the table of calls or a scene needs each call */
+    /* For a scene: when the current request to idle servers is shown, the latest end of a call, and space. */
+    int64_t shown_from, shown_until, *shown_latencies;
 } dlab_fanout;
+
+/* Record for a scene (scene.c): the servers, a call that has ended, and a request whose calls all have. A
+ * latency of -1 is no reply; with too few replies the request fails `now`. */
+DLAB_SCENE_CALL void dlab_fanout_show_open(dlab_fanout *f);
+DLAB_SCENE_CALL void dlab_fanout_show_call(dlab_fanout *f, const dlab_fanout_call *call);
+DLAB_SCENE_CALL void dlab_fanout_show_request(dlab_fanout *f, int64_t number, int64_t arrival,
+                                              const int64_t *latencies, int64_t now);
+
+/* Give a call that has ended to the table of calls and to the scene. */
+int dlab_fanout_report_call(dlab_fanout *f, const dlab_fanout_call *call);
 
 /* Prepare a run. */
 int dlab_fanout_open(dlab_fanout *f, const dlab_fanout_params *p, dlab_fanout_metrics *m, dlab_ctx *ctx);

@@ -19,7 +19,7 @@ static int idle_emit(dlab_fanout *f, idle_visit v, int copy, int64_t start, int6
                                    .start = start < 0 ? NAN : (double)start * 1e-9,
                                    .end = (double)end * 1e-9,
                                    .outcome = outcome };
-    return dlab_emit(f->ctx, DLAB_FANOUT_CALLS_TABLE, &row);
+    return dlab_fanout_report_call(f, &row);
 }
 
 static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -30,8 +30,7 @@ static int64_t idle_hedge(dlab_fanout *f, idle_visit own, int64_t service, int64
     const int64_t sent = f->hedge_after;
     if (!dlab_fanout_spend(f)) {
         f->m->server_time.num += (double)service;
-        if (dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE))
-            (void)idle_emit(f, own, 0, 0, service, DLAB_CALL_FIRST);
+        if (f->reports_calls) (void)idle_emit(f, own, 0, 0, service, DLAB_CALL_FIRST);
         return service;
     }
     f->m->extra_load.num++;
@@ -44,7 +43,7 @@ static int64_t idle_hedge(dlab_fanout *f, idle_visit own, int64_t service, int64
     const int64_t stop = f->p->cancel == DLAB_CANCEL_REPLY ? latency + f->cancel_delay : INT64_MAX;
     f->m->server_time.num += (double)least(service, stop);
     if (!f->copies_are_free) f->m->server_time.num += (double)(least(end, stop) - sent);
-    if (dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE)) {
+    if (f->reports_calls) {
         const int first = service == latency ? DLAB_CALL_FIRST
                           : service > stop   ? DLAB_CALL_CANCELLED
                                              : DLAB_CALL_LATE;
@@ -70,7 +69,7 @@ static bool is_done_before_copies(const dlab_fanout *f, const int64_t *latencies
 /* Run one request. `servers` are the replicas of its calls; NULL if they do not matter. */
 static void serve(dlab_fanout *f, int64_t request, int64_t *latencies, const int64_t *servers, int64_t common)
 {
-    const bool emits = dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE);
+    const bool emits = f->reports_calls;
     const int64_t hedge_after = is_done_before_copies(f, latencies) ? INT64_MAX : f->hedge_after;
     dlab_u128 served = 0;
     for (int64_t i = 0; i < f->calls; i++) {
@@ -84,12 +83,13 @@ static void serve(dlab_fanout *f, int64_t request, int64_t *latencies, const int
     }
     f->m->server_time.num += (double)served;
     dlab_fanout_count(f, latencies);
+    if (dlab_recording(f->ctx)) dlab_fanout_show_request(f, request, f->shown_from, latencies, 0);
 }
 
 int dlab_fanout_by_draws(dlab_fanout *f)
 {
     const size_t n = (size_t)f->calls;
-    const bool placed = f->p->slow_replicas > 0 || dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE);
+    const bool placed = f->p->slow_replicas > 0 || f->reports_calls;
     int64_t *const latencies = dlab_alloc(f->ctx, n, sizeof *latencies), common = 0;
     int64_t *const servers = placed ? dlab_alloc(f->ctx, n, sizeof *servers) : NULL;
     if (f->ctx->err.code) return f->ctx->err.code;

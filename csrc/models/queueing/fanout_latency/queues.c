@@ -55,7 +55,7 @@ static int queues_emit(const recursion *d, int64_t call, int64_t server, int64_t
                                    .start = (double)(start - now) * 1e-9,
                                    .end = (double)(end - now) * 1e-9,
                                    .outcome = DLAB_CALL_FIRST };
-    return dlab_emit(d->source.f->ctx, DLAB_FANOUT_CALLS_TABLE, &row);
+    return dlab_fanout_report_call(d->source.f, &row);
 }
 
 /* Queue all calls of a request. `times` holds their service times before, and their latencies afterwards. */
@@ -63,7 +63,7 @@ static int queues_serve(recursion *d, int64_t *times)
 {
     dlab_fanout *const f = d->source.f;
     const int64_t now = d->source.next, replicas = f->p->replicas;
-    const bool emits = dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE);
+    const bool emits = f->reports_calls;
     double given = 0;
     for (int64_t i = 0; i < f->calls; i++) {
         const int64_t server = dlab_fanout_choose(f);
@@ -102,6 +102,7 @@ int dlab_fanout_by_recursion(dlab_fanout *f)
         dlab_fanout_draw(f, times, &common);
         if (queues_serve(&d, times)) return f->ctx->err.code;
         if (d.source.arrived >= d.source.skip) dlab_fanout_count(f, times);
+        if (dlab_recording(f->ctx)) dlab_fanout_show_request(f, d.source.arrived, d.source.next, times, 0);
         dlab_fanout_note(f, d.source.arrived, d.source.next, times, f->calls);
         if (dlab_step(f->ctx, 1 + (uint64_t)f->calls / 25)) return f->ctx->err.code;
     }

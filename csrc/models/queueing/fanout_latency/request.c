@@ -36,6 +36,8 @@ int dlab_fanout_open(dlab_fanout *f, const dlab_fanout_params *p, dlab_fanout_me
         f->hedge_after = limit_ns(dlab_fanout_call_quantile(p, ctx->pool, p->hedge_quantile));
     f->tokens_max = dlab_fanout_budget(p);
     f->tokens = f->tokens_max;
+    f->reports_calls = dlab_wants(ctx, DLAB_FANOUT_CALLS_TABLE) || dlab_recording(ctx);
+    if (dlab_recording(ctx)) dlab_fanout_show_open(f);
     dlab_stream(ctx, &f->choices, dlab_purpose_of("queueing.fanout.replica"), 0);
     dlab_stream(ctx, &f->first, DLAB_PURPOSE_SERVICE, 0);
     dlab_stream(ctx, &f->second, dlab_purpose_of("queueing.fanout.copies"), 0);
@@ -51,6 +53,12 @@ int dlab_fanout_open(dlab_fanout *f, const dlab_fanout_params *p, dlab_fanout_me
         if (ctx->err.code || dlab_timeline_open(&f->faults, &plan, ctx)) return ctx->err.code;
     }
     return dlab_sampler_init(&f->service, &p->service, ctx->pool, 0, &ctx->arena, &ctx->err);
+}
+
+int dlab_fanout_report_call(dlab_fanout *f, const dlab_fanout_call *call)
+{
+    if (dlab_recording(f->ctx)) dlab_fanout_show_call(f, call);
+    return dlab_emit(f->ctx, DLAB_FANOUT_CALLS_TABLE, call);
 }
 
 void dlab_fanout_draw(dlab_fanout *f, int64_t *services, int64_t *common)

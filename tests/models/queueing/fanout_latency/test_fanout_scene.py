@@ -1,0 +1,48 @@
+"""The scene of a fan-out against the run's table of calls and its latencies."""
+
+import numpy as np
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "queueing.fanout_latency"
+FIXED = {"jobs": 12, "fanout": 5, "warmup_fraction": 0}
+WAYS = {
+    "idle": {"utilisation": 0, "hedge_after": 0.02},
+    "queues": {"utilisation": 0.5},
+    "hedges": {"utilisation": 0.5, "hedge_after": 0.02},
+}
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_the_bars_are_the_calls_and_a_page_ends_with_the_reply_that_it_needs(way):
+    compared = 0
+    for staged in variations(NAME, 4, fixed=FIXED | WAYS[way]):
+        run = staged.run(keep=["calls"])
+        bars = [row for row in staged.items if row.place == "bars"]
+        served = {row.key: row for row in bars if row.kind in ("call", "copy")}
+        pages = {row.request: row for row in bars if row.kind == "request"}
+        calls = run.tables["calls"][run.tables["calls"]["end"] > run.tables["calls"]["start"]]
+        assert len(served) == len(calls), staged
+        for call in calls:
+            bar = served[2 * (5 * call["request"] + call["call"]) + call["copy"]]
+            begins = pages[call["request"]].time
+            assert [bar.time - begins, bar.end - begins] == pytest.approx(
+                [call["start"], call["end"]], abs=1e-8
+            ), staged
+            compared += 1
+        answered = [pages[event.request] for event in staged.events if event.kind == "answered"]
+        if answered:
+            assert np.mean([p.end - p.time for p in answered]) == pytest.approx(run.latency_mean), staged
+    assert compared > 100
+
+
+def test_a_slow_page_is_blamed_on_the_shard_of_its_last_reply():
+    staged = Staged(NAME, 1, example(NAME) | {"jobs": 30})
+    calls = staged.run(keep=["calls"]).tables["calls"]
+    assert staged.moments("tail")
+    for moment in staged.moments("tail"):
+        last = calls[np.argmin(abs(calls["arrival"] + calls["end"] - moment.time))]
+        assert last["end"] == calls["end"][calls["request"] == last["request"]].max()
+        assert moment.caption.startswith(f"Page {last['request']} ")
+        assert f"shard {last['call']}." in moment.caption
