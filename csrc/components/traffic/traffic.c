@@ -184,6 +184,7 @@ int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_
     out->records = dlab_alloc(ctx, (size_t)t->jobs, sizeof *out->records);
     if (free_at == NULL || out->latency == NULL || out->records == NULL) return ctx->err.code;
     out->n_records = 0;
+    out->faults = faults;
     for (int64_t i = 0; i < t->jobs; i++) {
         if (i % BLOCK == 0) {
             dlab_sample_fill_ns(&service, &rng, work, BLOCK);
@@ -204,7 +205,11 @@ int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_
             out->records[out->n_records++] = (dlab_traffic_record){ latency, place };
             last = place > last ? place : last;
         }
-        if (out->recorded != NULL) out->recorded[i] = recorded ? latency : -1;
+        if (out->recorded != NULL) {
+            out->recorded[i] = recorded ? latency : -1;
+            if (out->replies != NULL)
+                out->replies[i] = (dlab_traffic_reply){ sent < 0 ? -1 : done, latency, (uint32_t)server };
+        }
         if (++client == t->clients) client = 0;
         if (++server == t->servers) server = 0;
     }

@@ -46,12 +46,20 @@ typedef struct dlab_traffic_record {
     uint64_t place;
 } dlab_traffic_record;
 
+/* A reply with the latency that its server records, even if a crash loses the record later. */
+typedef struct dlab_traffic_reply {
+    int64_t time, latency; /* ns; time -1: the request was skipped */
+    uint32_t server;
+} dlab_traffic_reply;
+
 typedef struct dlab_measured {
     int64_t *latency; /* ns, as the user of each request sees it; in the order of the schedule */
     dlab_traffic_record *records;
     size_t n_records; /* sorted by place */
     int64_t
         *recorded; /* ns, in the order of the schedule; -1: not recorded. Filled if the caller provides it */
+    dlab_traffic_reply *replies;        /* in the order of the schedule. Filled if the caller provides both */
+    struct dlab_fault_timeline *faults; /* NULL: there is no plan */
 } dlab_measured;
 
 /* Send all requests. window: length of a window in ns. A server that crashes by the plan `faults` loses its

@@ -3,6 +3,7 @@
 #define DISTLAB_QUEUEING_QUANTILE_PIPELINE_INTERNAL_H
 #include "components/sketch/sketch.h"
 #include "components/traffic/traffic.h"
+#include "engine/scene/scene.h"
 
 enum { WINDOWS_TABLE, EVENTS_TABLE };
 
@@ -40,5 +41,20 @@ typedef struct events_row {
 /* One run. `traffic` and `aggregation` replace those of p, so that the caller can plant a bug. */
 int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int32_t aggregation, metrics *m,
                                dlab_ctx *ctx);
+
+/* A window for a scene. Its true quantile is known once all requests that were due in it are `answered`. */
+typedef struct shown_window {
+    int64_t end, answered; /* ns */
+    int64_t reports, values;
+    double shown, truth; /* s */
+} shown_window;
+
+/* Record for a scene (scene.c). The first sorts m->replies, which has space for twice the requests, and
+ * returns the time at which a single window for the whole run ends. */
+DLAB_SCENE_CALL int64_t dlab_quantile_pipeline_show_replies(const params *p, const dlab_measured *m,
+                                                            int64_t width, dlab_ctx *ctx);
+DLAB_SCENE_CALL void dlab_quantile_pipeline_show_report(dlab_scene *s, int64_t time, uint32_t server,
+                                                        double quantile);
+DLAB_SCENE_CALL void dlab_quantile_pipeline_show_window(dlab_scene *s, const shown_window *w);
 
 #endif

@@ -24,6 +24,7 @@ typedef struct pipeline {
     summary run, window;
     bool by_window;    /* results of single windows are needed */
     int64_t at, width; /* the current window; the length of all, in ns */
+    int64_t run_end;   /* for a scene: the end of a single window for the whole run */
     int64_t block[BLOCK];
     size_t filled;
     dlab_measured measured;
@@ -84,12 +85,30 @@ static double true_in_window(const pipeline *v)
     return 1e-9 * (double)dlab_value_of_rank(v->measured.latency + from, (size_t)n, rank);
 }
 
+static int64_t window_end(const pipeline *v)
+{
+    return v->width == DLAB_TIME_MAX ? v->run_end : dlab_later(v->at * v->width, v->width);
+}
+
+static DLAB_SCENE_CALL void show_window(const pipeline *v, double quantile)
+{
+    const dlab_traffic *t = &v->p->traffic;
+    const int64_t end = window_end(v), until = dlab_traffic_from(t, end);
+    shown_window w = { end, end, v->window.pieces, v->window.values, quantile, true_in_window(v) };
+    for (int64_t i = dlab_traffic_from(t, v->at * v->width); i < until; i++) {
+        const int64_t answered = dlab_later(dlab_traffic_due(t, i), v->measured.latency[i]);
+        if (answered > w.answered) w.answered = answered;
+    }
+    dlab_quantile_pipeline_show_window(v->ctx->scene, &w);
+}
+
 /* End windows until `next` is the current one. */
 static int end_windows(pipeline *v, int64_t next)
 {
     for (; v->by_window && v->at < next; v->at++) {
         const double quantile = shown(v, &v->window);
         if (!isinf(v->p->deadline)) dlab_ratio_add(&v->m->late_windows, quantile > v->p->deadline, 1);
+        if (dlab_recording(v->ctx)) show_window(v, quantile);
         if (dlab_wants(v->ctx, WINDOWS_TABLE)) {
             const windows_row row = { (double)(v->at * v->width) * 1e-9, v->window.values, quantile,
                                       true_in_window(v) };
@@ -116,6 +135,10 @@ static size_t take_piece(pipeline *v, size_t from)
     if (flush(v)) return i;
     const double quantile =
         v->aggregation == DLAB_AGGREGATE_MERGE ? 0 : dlab_sketch_quantile(&v->piece, v->p->quantile);
+    if (dlab_recording(v->ctx))
+        dlab_quantile_pipeline_show_report(v->ctx->scene, window_end(v),
+                                           (uint32_t)(place % (uint64_t)v->p->traffic.servers),
+                                           v->aggregation == DLAB_AGGREGATE_MERGE ? NAN : 1e-9 * quantile);
     dlab_ratio_add(&v->m->sketch_bytes, dlab_sketch_bytes(&v->piece), 1);
     if (include(v, &v->run, quantile) == DLAB_OK && v->by_window) (void)include(v, &v->window, quantile);
     return i;
@@ -190,7 +213,7 @@ static int evaluate(pipeline *v)
 static int emit_requests(const pipeline *v)
 {
     const dlab_traffic *t = &v->p->traffic;
-    for (int64_t i = 0; i < t->jobs && v->measured.recorded != NULL; i++) {
+    for (int64_t i = 0; i < t->jobs && dlab_wants(v->ctx, EVENTS_TABLE); i++) {
         const int64_t recorded = v->measured.recorded[i];
         const events_row row = { dlab_seconds(dlab_traffic_due(t, i)), i % t->servers,
                                  dlab_seconds(v->measured.latency[i]),
@@ -210,15 +233,18 @@ int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int
     v->ctx = ctx;
     v->aggregation = aggregation;
     v->width = isinf(p->scrape_interval) ? DLAB_TIME_MAX : dlab_ns(p->scrape_interval);
-    v->by_window = !isinf(p->deadline) || dlab_wants(ctx, WINDOWS_TABLE);
+    v->by_window = !isinf(p->deadline) || dlab_wants(ctx, WINDOWS_TABLE) || dlab_recording(ctx);
     dlab_sketch *const sketches[] = { &v->piece, &v->single, &v->run.merged, &v->window.merged };
     for (size_t i = 0; i < sizeof sketches / sizeof sketches[0]; i++)
         if (dlab_sketch_open(sketches[i], &p->sketch, ctx)) return ctx->err.code;
-    if (dlab_wants(ctx, EVENTS_TABLE))
+    if (dlab_recording(ctx))
+        v->measured.replies = dlab_alloc(ctx, 2 * (size_t)traffic->jobs, sizeof *v->measured.replies);
+    if (dlab_wants(ctx, EVENTS_TABLE) || dlab_recording(ctx))
         v->measured.recorded = dlab_alloc(ctx, (size_t)traffic->jobs, sizeof(int64_t));
     if (ctx->err.code || dlab_traffic_run(traffic, p->faults, v->width, &v->measured, ctx) ||
         emit_requests(v))
         return ctx->err.code;
+    if (dlab_recording(ctx)) v->run_end = dlab_quantile_pipeline_show_replies(p, &v->measured, v->width, ctx);
     dlab_histogram_record_all(&v->m->true_latency, v->measured.latency, (size_t)p->traffic.jobs);
     return take_all(v) ? ctx->err.code : evaluate(v);
 }
