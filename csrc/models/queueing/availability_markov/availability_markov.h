@@ -9,6 +9,8 @@
 #define DISTLAB_QUEUEING_AVAILABILITY_MARKOV_AVAILABILITY_MARKOV_H
 #include <distlab/model.h>
 
+#include "engine/scene/scene.h"
+
 enum {
     DLAB_AVAILABILITY_MARKOV_UNITS_MAX = 10000,
     DLAB_AVAILABILITY_MARKOV_SPARE_MAX = 100,
@@ -86,5 +88,22 @@ typedef struct dlab_availability_markov_path {
 int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t count, int64_t sites,
                                       double duration, double interval, dlab_histogram *outages,
                                       dlab_availability_markov_path *out, dlab_ctx *ctx);
+
+/* A block for a scene. Blocks are numbered site after site. */
+typedef struct dlab_shown_block {
+    const dlab_repairable *block;
+    uint32_t number;
+    int64_t failed;
+    bool struck; /* down by a common cause */
+} dlab_shown_block;
+
+/* Record for a scene (scene.c): a block at the start, a change of one, and the state of the service. */
+DLAB_SCENE_CALL void dlab_availability_markov_show_first(dlab_scene *s, const dlab_shown_block *b,
+                                                         uint32_t per_site);
+DLAB_SCENE_CALL void dlab_availability_markov_show_change(dlab_scene *s, double time,
+                                                          const dlab_shown_block *b, int32_t change,
+                                                          bool was_up, bool up);
+DLAB_SCENE_CALL void dlab_availability_markov_show_service(dlab_scene *s, double time, bool up,
+                                                           const dlab_availability_markov_path *so_far);
 
 #endif

@@ -135,6 +135,29 @@ static int emit_change(const region *r, const dlab_repairable *blocks, double no
     return dlab_emit(ctx, DLAB_PATH_EVENTS, &row);
 }
 
+static dlab_shown_block shown(const region *r, const block_state *p)
+{
+    return (dlab_shown_block){ p->block, (uint32_t)(p - r->block_states), p->failed, p->common_outage };
+}
+
+static DLAB_SCENE_CALL void show_start(const region *r, size_t count, dlab_scene *s)
+{
+    for (const block_state *p = r->block_states; p < r->block_states + r->count; p++) {
+        const dlab_shown_block b = shown(r, p);
+        dlab_availability_markov_show_first(s, &b, (uint32_t)count);
+    }
+    dlab_availability_markov_show_service(s, 0, r->sites_up > 0, &(dlab_availability_markov_path){ 0 });
+}
+
+static DLAB_SCENE_CALL void show_step(const region *r, double now, bool was_up,
+                                      const dlab_availability_markov_path *so_far, dlab_scene *s)
+{
+    dlab_availability_markov_show_service(s, now, r->sites_up > 0, so_far);
+    if (r->changed == NULL) return;
+    const dlab_shown_block b = shown(r, r->changed);
+    dlab_availability_markov_show_change(s, now, &b, r->change, was_up, r->sites_up > 0);
+}
+
 int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t count, int64_t sites,
                                       double duration, double interval, dlab_histogram *outages,
                                       dlab_availability_markov_path *out, dlab_ctx *ctx)
@@ -146,6 +169,7 @@ int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t coun
         dlab_intervals_open(&r.intervals, ctx, DLAB_PATH_SERIES, interval, &r.row, 1))
         return ctx->err.code;
     *out = (dlab_availability_markov_path){ 0 };
+    if (dlab_recording(ctx)) show_start(&r, count, ctx->scene);
     /* An outage that the path begins or ends with counts as downtime, but its length is not known. */
     double now = 0, since = NAN;
     while (now < duration) {
@@ -163,6 +187,7 @@ int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t coun
         }
         if (down && r.sites_up > 0 && !isnan(since))
             dlab_histogram_record(outages, (int64_t)((now - since) * 1e9));
+        if (dlab_recording(ctx)) show_step(&r, now, !down, out, ctx->scene);
         if (dlab_step(ctx, 1 + r.count / 20)) return ctx->err.code;
     }
     out->down = fmin(out->down, duration);
