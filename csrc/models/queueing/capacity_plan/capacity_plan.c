@@ -163,5 +163,7 @@ int dlab_capacity_plan_draw(const dlab_capacity_plan *c, int64_t servers, double
     *missed = (dlab_capacity_plan_risk){ misses(c, up, peak), misses(c, up, peak * hour / calm) };
     if (today > limit) *runway = 0;
     else *runway = growth > 0 ? fmin(dlab_log(limit / today) / growth, c->runway_max) : c->runway_max;
+    if (dlab_recording(ctx))
+        dlab_capacity_plan_show_future(c, future, today, growth, limit, *runway, ctx->scene);
     return dlab_step(ctx, erlang_steps(up) + (uint64_t)((double)servers * (1 - c->node_availability)) / 100);
 }

@@ -4,6 +4,8 @@
 #define DISTLAB_QUEUEING_CAPACITY_PLAN_CAPACITY_PLAN_H
 #include <distlab/model.h>
 
+#include "engine/scene/scene.h"
+
 #define DLAB_CAPACITY_MONTH (365 * 86400.0 / 12)
 
 typedef struct dlab_capacity_plan {
@@ -52,5 +54,10 @@ int dlab_capacity_plan_miss(const dlab_capacity_plan *c, int64_t servers, dlab_c
 /* Draw one future: whether it misses the target (0 or 1), and when its load reaches `limit`. */
 int dlab_capacity_plan_draw(const dlab_capacity_plan *c, int64_t servers, double limit, uint64_t future,
                             dlab_capacity_plan_risk *missed, double *runway, dlab_ctx *ctx);
+
+/* Record a future for a scene: its load today, and its growth rate per second. */
+DLAB_SCENE_CALL void dlab_capacity_plan_show_future(const dlab_capacity_plan *c, uint64_t future,
+                                                    double today, double growth, double limit, double runway,
+                                                    dlab_scene *s);
 
 #endif

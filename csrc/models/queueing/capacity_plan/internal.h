@@ -63,6 +63,10 @@ static inline const dlab_capacity_plan *plan_of(const void *params_)
     return &((const params *)params_)->plan;
 }
 
+/* Record the servers of a pool, the forecast and its dates for a scene. */
+DLAB_SCENE_CALL void dlab_capacity_plan_show(const dlab_capacity_plan *c, int64_t servers, double limit,
+                                             const metrics *m, dlab_scene *s);
+
 /* Compute the metrics and tables of one run. */
 int dlab_queueing_capacity_plan_run(const params *p, metrics *m, dlab_ctx *ctx);
 

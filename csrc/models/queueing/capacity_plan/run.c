@@ -80,6 +80,7 @@ static int assess(const dlab_capacity_plan *c, int64_t servers, metrics *m, dlab
         dlab_capacity_plan_runway(&further, dlab_normal_quantile(c->plan_quantile), limit) - c->lead_time;
     m->cost = all * c->unit_price;
     m->cost_per_million = m->cost * 1e6 / (3600 * mean_rate);
+    if (dlab_recording(ctx)) dlab_capacity_plan_show(c, servers, limit, m, ctx->scene);
 
     dlab_capacity_plan_risk risk;
     if (dlab_capacity_plan_miss(c, servers, &risk, ctx)) return ctx->err.code;
