@@ -28,6 +28,17 @@ const CURVES_MOST = 8;
 const DASHES = ["", "dash-1", "dash-2", "dash-3"];
 const MARKERS = ["dot", "diamond", "triangle", "square"];
 
+/**
+ * The rows with the least and the greatest value in each run of `size` rows, so that a line keeps its spikes.
+ * @type {(rows: number[], value: ArrayLike<number>, size: number) => number[]}
+ */
+const extremesOf = (rows, value, size) =>
+  range(Math.ceil(rows.length / size)).flatMap((k) => {
+    const part = rows.slice(k * size, (k + 1) * size);
+    const known = part.filter((row) => Number.isFinite(value[row])).sort((a, b) => value[a] - value[b]);
+    return [known[0] ?? part[0], known.at(-1) ?? part[0]].sort((a, b) => a - b);
+  });
+
 /** @type {(scene: Scene, series: Series, actor: Actor | undefined) => Point[]} */
 function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
   const { time, value, actor: actors } = messages ? scene.tables.messages : scene.tables.samples;
@@ -35,10 +46,14 @@ function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
     ? scene.messages.rows
     : (scene.samples.get(scene.numbers.get(sample ?? "") ?? -1) ?? []);
   const rows = named.filter((row) => !actor || actors[row] === actor.number);
-  if (draw === "dots" || draw === "line")
-    return rows
-      .filter((_, k) => k % Math.ceil(rows.length / 1200) === 0)
-      .map((row) => [time[row], value[row]]);
+  if (draw === "dots" || draw === "line") {
+    const every = Math.ceil(rows.length / 1200);
+    const some =
+      draw === "line" && every > 1
+        ? extremesOf(rows, value, 2 * every)
+        : rows.filter((_, k) => k % every === 0);
+    return some.map((row) => [time[row], value[row]]);
+  }
   const { begin, end } = scene;
   const step = draw === "total" ? (end - begin) / STEPS : scene.interval;
   const bins = range(Math.floor((end - begin) / step + 1e-9)).map(() => [0, 0]);
