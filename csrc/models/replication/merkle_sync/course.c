@@ -57,16 +57,14 @@ const dlab_table dlab_merkle_sync_tables[] = {
 };
 
 int dlab_merkle_sync_emit_course(const dlab_merkle_sync_params *p, const dlab_merkle_sync_cost *cost,
-                                 dlab_merkle_sync_timing timing, dlab_ctx *ctx)
+                                 dlab_ctx *ctx)
 {
     series_row so_far = { .divergent_keys = (double)p->differences };
     if (dlab_emit(ctx, DLAB_MERKLE_SYNC_SERIES_TABLE, &so_far)) return ctx->err.code;
     for (int k = 0; k < cost->step_count; k++) {
         const dlab_merkle_sync_step_cost *step = &cost->steps[k];
-        const double hashing = step->kind == DLAB_MERKLE_SYNC_HASHING ? timing.hash_time : 0;
         const events_row row = { .time = so_far.time,
-                                 .duration = hashing + step->round_trips * timing.rtt +
-                                             step->bytes / timing.bandwidth,
+                                 .duration = dlab_merkle_sync_duration(step, cost->timing),
                                  .step = step->kind,
                                  .bytes = step->bytes,
                                  .round_trips = step->round_trips };

@@ -52,6 +52,20 @@ static bool contains(const filter *f, uint64_t entry)
     return true;
 }
 
+/* The bits that the lookups of the keys in a scene find. */
+static void spell_lookups(const filter *f, const dlab_merkle_sync_hash *hash, dlab_merkle_sync_cost *out,
+                          dlab_ctx *ctx)
+{
+    for (int key = 0; key < out->shown_count; key++) {
+        const uint64_t entry = dlab_merkle_sync_entry(dlab_merkle_sync_key(hash, key), 0);
+        char bits[2 * HASHES_MAX + 1] = "";
+        uint32_t at[HASHES_MAX];
+        positions(f, entry, at);
+        for (int k = 0; k < f->hashes; k++) memcpy(bits + 2 * k, bit(f->words, at[k]) ? "1 " : "0 ", 2);
+        dlab_merkle_sync_show_lookup(out, key, bits, contains(f, entry), ctx);
+    }
+}
+
 /* Entries that both replicas have are certainly in the filter, so only the missed ones are looked up. */
 int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx)
 {
@@ -78,6 +92,7 @@ int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_merkle_sync_co
         if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_FILTER, (double)((f.bits + 7) / 8), 1);
+    if (dlab_recording(ctx)) spell_lookups(&f, &hash, out, ctx);
     out->missed = (double)missed;
     out->keys_sent = (double)(p->differences - missed);
     out->bytes = (double)((f.bits + 7) / 8) + out->keys_sent * p->value_bytes;
@@ -167,7 +182,8 @@ static int64_t count_entries(const dlab_merkle_sync_params *p, const dlab_merkle
 /* Build and decode one table. If *decoded is set, *fresh is the number of entries that the stale replica
  * lacks. */
 static int try_table(const dlab_merkle_sync_params *p, const dlab_merkle_sync_hash *hash, iblt *t,
-                     int64_t entries, int64_t *fresh, bool *decoded, dlab_ctx *ctx)
+                     int64_t entries, int64_t *fresh, bool *decoded, const dlab_merkle_sync_cost *cost,
+                     dlab_ctx *ctx)
 {
     const int64_t cells = (int64_t)t->part * t->hashes;
     if (entries > cells) return DLAB_OK; /* decoding needs at least one cell for each entry */
@@ -179,6 +195,8 @@ static int try_table(const dlab_merkle_sync_params *p, const dlab_merkle_sync_ha
         if (!dlab_merkle_sync_is_new(hash, key_hash)) add_entry(t, dlab_merkle_sync_entry(key_hash, 1), -1);
         if (key % 16 == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
+    for (const cell *c = t->cells; dlab_recording(ctx) && c < t->cells + cells; c++)
+        dlab_merkle_sync_show_cell(cost, c - t->cells, c->count, c->sum == 0, is_pure(c), ctx);
     *decoded = peel(t, fresh, ctx) == entries;
     return ctx->err.code;
 }
@@ -202,8 +220,9 @@ int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_merkle_sync_cos
             out->round_trips++;
             return DLAB_OK;
         }
-        if (try_table(p, &hash, &t, entries, &fresh, &decoded, ctx)) return ctx->err.code;
         dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_TABLE, bytes, 1);
+        if (try_table(p, &hash, &t, entries, &fresh, &decoded, out, ctx)) return ctx->err.code;
+        if (dlab_recording(ctx)) dlab_merkle_sync_show_table(out, (int64_t)t.part * t.hashes, decoded, ctx);
         out->tables++;
         out->round_trips++;
         out->bytes += bytes;
@@ -246,6 +265,8 @@ int dlab_merkle_sync_log(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost
     out->bytes = (double)p->writers * DLAB_MERKLE_SYNC_VERSION;
     out->round_trips = 1;
     dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_VERSIONS, out->bytes, 1);
+    if (dlab_recording(ctx))
+        dlab_merkle_sync_show_vectors(p, vector[NOW], vector[REPLICA], truncated, out, ctx);
     if (truncated) {
         dlab_merkle_sync_copy(p, out);
         return DLAB_OK;

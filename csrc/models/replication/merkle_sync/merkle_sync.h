@@ -18,6 +18,8 @@
 #define DISTLAB_REPLICATION_MERKLE_SYNC_MERKLE_SYNC_H
 #include <distlab/model.h>
 
+#include "engine/scene/scene.h"
+
 #define DLAB_MERKLE_SYNC_METHODS(X)            \
     X(DLAB_MERKLE_SYNC_FULL_COPY, "full_copy") \
     X(DLAB_MERKLE_SYNC_MERKLE, "merkle")       \
@@ -73,6 +75,19 @@ typedef struct dlab_merkle_sync_step_cost {
 } dlab_merkle_sync_step_cost;
 enum { DLAB_MERKLE_SYNC_STEPS_MAX = 64 + 3 };
 
+typedef struct dlab_merkle_sync_timing {
+    double hash_time, rtt, bandwidth; /* s, s, byte/s */
+} dlab_merkle_sync_timing;
+
+static inline double dlab_merkle_sync_duration(const dlab_merkle_sync_step_cost *step,
+                                               dlab_merkle_sync_timing t)
+{
+    const double hashing = step->kind == DLAB_MERKLE_SYNC_HASHING ? t.hash_time : 0;
+    return hashing + step->round_trips * t.rtt + step->bytes / t.bandwidth;
+}
+
+enum { DLAB_MERKLE_SYNC_KEYS_SHOWN = 6 };
+
 /* The cost of one synchronisation. The theory fills in the same members, with NaN where it has no closed
  * form. */
 typedef struct dlab_merkle_sync_cost {
@@ -81,6 +96,12 @@ typedef struct dlab_merkle_sync_cost {
     double tables, decoded; /* iblt: tables sent, and how many of them could be decoded */
     int step_count;         /* the theory has no steps */
     dlab_merkle_sync_step_cost steps[DLAB_MERKLE_SYNC_STEPS_MAX];
+    dlab_merkle_sync_timing timing;
+    int shown_count; /* the first differing keys, which a scene follows */
+    struct {
+        int64_t key;
+        bool missed;
+    } shown[DLAB_MERKLE_SYNC_KEYS_SHOWN];
 } dlab_merkle_sync_cost;
 
 /* Append a step to the course of a synchronisation. */
@@ -100,17 +121,27 @@ typedef struct dlab_merkle_sync_level_row {
 } dlab_merkle_sync_level_row;
 
 /* Emit the steps of a synchronisation, and its progress after each. */
-typedef struct dlab_merkle_sync_timing {
-    double hash_time, rtt, bandwidth; /* s, s, byte/s */
-} dlab_merkle_sync_timing;
 int dlab_merkle_sync_emit_course(const dlab_merkle_sync_params *p, const dlab_merkle_sync_cost *cost,
-                                 dlab_merkle_sync_timing timing, dlab_ctx *ctx);
+                                 dlab_ctx *ctx);
 
 /* One level of the tree, the leaves first: how many nodes it has, and how many were found to differ. */
 typedef struct dlab_merkle_sync_level {
     int64_t nodes, differing;
 } dlab_merkle_sync_level;
 enum { DLAB_MERKLE_SYNC_LEVELS_MAX = 24 };
+
+typedef struct dlab_merkle_sync_node {
+    uint32_t at;            /* its number in the level */
+    bool differs;           /* as found by the comparison */
+    uint64_t fresh, stale;  /* its hash at the up-to-date and at the stale replica */
+    uint32_t keys, changed; /* of a leaf: its keys, and how many of them differ */
+} dlab_merkle_sync_node;
+
+/* The nodes of one level that may differ, in order. */
+typedef struct dlab_merkle_sync_nodes {
+    size_t count;
+    dlab_merkle_sync_node *nodes;
+} dlab_merkle_sync_nodes;
 
 /* Planted bugs of the Merkle tree. */
 typedef struct dlab_merkle_sync_bugs {
@@ -191,5 +222,21 @@ static inline bool dlab_merkle_sync_is_new(const dlab_merkle_sync_hash *h, uint6
 }
 
 dlab_merkle_sync_hash dlab_merkle_sync_open_hash(const dlab_merkle_sync_params *p, const dlab_ctx *ctx);
+
+/* Record the scene (scene.c). The level above `level` follows it in memory; `depth` counts from the root. */
+void dlab_merkle_sync_show_open(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *c, dlab_ctx *ctx);
+void dlab_merkle_sync_show_level(const dlab_merkle_sync_params *p, const dlab_merkle_sync_nodes *level,
+                                 const dlab_merkle_sync_level *shape, int depth,
+                                 const dlab_merkle_sync_cost *c, dlab_ctx *ctx);
+void dlab_merkle_sync_show_lookup(dlab_merkle_sync_cost *c, int key, const char *bits, bool found,
+                                  dlab_ctx *ctx);
+void dlab_merkle_sync_show_cell(const dlab_merkle_sync_cost *c, int64_t number, int32_t count, bool empty,
+                                bool pure, dlab_ctx *ctx);
+void dlab_merkle_sync_show_table(const dlab_merkle_sync_cost *c, int64_t cells, bool decoded, dlab_ctx *ctx);
+void dlab_merkle_sync_show_vectors(const dlab_merkle_sync_params *p, const int64_t *source,
+                                   const int64_t *replica, bool truncated, const dlab_merkle_sync_cost *c,
+                                   dlab_ctx *ctx);
+void dlab_merkle_sync_show_course(const dlab_merkle_sync_params *p, const dlab_merkle_sync_cost *c,
+                                  dlab_ctx *ctx);
 
 #endif

@@ -129,7 +129,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_merkle_sync_cost r = { 0 };
+    dlab_merkle_sync_cost r = { .timing = { hash_time(p), p->rtt, p->bandwidth } };
+    if (dlab_recording(ctx)) dlab_merkle_sync_show_open(&p->sync, &r, ctx);
     if (hash_time(p) > 0) dlab_merkle_sync_note(&r, DLAB_MERKLE_SYNC_HASHING, 0, 0);
     switch (p->sync.method) {
     case DLAB_MERKLE_SYNC_MERKLE: (void)sync_by_tree(p, &r, ctx); break;
@@ -155,8 +156,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (r.tables > 0) m->decoded = (dlab_ratio){ r.decoded, r.tables };
     if (r.missed > 0 && p->sync.method != DLAB_MERKLE_SYNC_BLOOM)
         dlab_break(&m->invariants, INVARIANT_REPLICAS_EQUAL);
-    return dlab_merkle_sync_emit_course(&p->sync, &r,
-                                        (dlab_merkle_sync_timing){ m->hash_time, p->rtt, p->bandwidth }, ctx);
+    if (dlab_recording(ctx)) dlab_merkle_sync_show_course(&p->sync, &r, ctx);
+    return dlab_merkle_sync_emit_course(&p->sync, &r, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

@@ -7,18 +7,8 @@
 enum { TREE_BLOCK = 512 }; /* keys hashed for one unit of work */
 enum { FRESH = 1, STALE = 2 };
 
-typedef struct node {
-    uint32_t at;            /* its number in the level */
-    bool differs;           /* as found by the comparison */
-    uint64_t fresh, stale;  /* its hash at the up-to-date and at the stale replica */
-    uint32_t keys, changed; /* of a leaf: its keys, and how many of them differ */
-} node;
-
-/* The nodes of one level that may differ, in order. */
-typedef struct level {
-    size_t count;
-    node *nodes;
-} level;
+typedef dlab_merkle_sync_node node;
+typedef dlab_merkle_sync_nodes level;
 
 typedef struct tree {
     const dlab_merkle_sync_params *p;
@@ -208,15 +198,19 @@ static int compare_trees(const tree *t, bool first_only, dlab_merkle_sync_level 
     out->hashes_sent = out->round_trips = 1;
     dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_HASHES,
                           (t->p->whole_tree ? (double)t->p->leaves : 1) * t->p->hash_bytes, 1);
-    if (root->count > 0 && root->nodes->fresh != root->nodes->stale) {
-        root->nodes->differs = true;
-        shape[count - 1].differing = 1;
+    const bool differs = root->count > 0 && root->nodes->fresh != root->nodes->stale;
+    if (differs) root->nodes->differs = true;
+    shape[count - 1].differing = differs;
+    if (dlab_recording(ctx)) dlab_merkle_sync_show_level(t->p, root, &shape[count - 1], 0, out, ctx);
+    if (differs) {
         for (int k = count - 2; k >= 0; k--) {
             const double hashes = (double)count_children(&levels[k + 1], fanout, shape[k].nodes);
             out->hashes_sent += hashes;
             if (!t->p->whole_tree)
                 dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_HASHES, hashes * t->p->hash_bytes, 1);
             shape[k].differing = compare_children(&levels[k + 1], &levels[k], fanout, first_only);
+            if (dlab_recording(ctx))
+                dlab_merkle_sync_show_level(t->p, &levels[k], &shape[k], count - 1 - k, out, ctx);
         }
         out->round_trips = count;
     }
@@ -226,6 +220,18 @@ static int compare_trees(const tree *t, bool first_only, dlab_merkle_sync_level 
     }
     for (int k = 0; k < count; k++) out->differing_nodes += (double)shape[k].differing;
     return DLAB_OK;
+}
+
+/* Find the keys that a scene follows, and whether their leaves were found to differ. */
+static void follow_keys(const tree *t, dlab_merkle_sync_cost *out)
+{
+    int64_t key = 0;
+    for (int k = 0; k < out->shown_count; k++, key++) {
+        while (t->changed != NULL && !tree_bit(t->changed, key)) key++;
+        const int64_t leaf = leaf_of(t, key, dlab_merkle_sync_key(&t->hash, key));
+        out->shown[k].key = key;
+        out->shown[k].missed = !t->leaves.nodes[t->slot[leaf]].differs;
+    }
 }
 
 int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_bugs planted,
@@ -251,5 +257,6 @@ int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_bug
                               1);
     if (in_leaves > 0) dlab_merkle_sync_note(out, DLAB_MERKLE_SYNC_REQUEST, 0, 1);
     out->missed = (double)(p->differences - repaired);
+    follow_keys(&t, out);
     return DLAB_OK;
 }
