@@ -23,7 +23,7 @@ typedef struct span {
 typedef struct trace_entry {
     double due, first, last, bytes;
     uint32_t trace;
-    bool failed, keep;
+    bool failed, keep, evicted;
 } trace_entry;
 
 static inline bool is_before(const span *a, const span *b)
@@ -71,8 +71,14 @@ static void count_waiting(tracing *t, trace_pipeline_host *h, double now)
     h->counted = now;
 }
 
-/* Export the batches of a host that begin by `now`. Only a tail sampler needs the arrival times of spans;
- * without one, the queue is just a counter. */
+/* Only a tail sampler and a scene need the arrival times of spans; without them, a queue is just a
+ * counter. */
+static bool lists_spans(const tracing *t)
+{
+    return t->p->sampling == TRACE_PIPELINE_TAIL || dlab_recording(t->ctx);
+}
+
+/* Export the batches of a host that begin by `now`. */
 static void export_until(tracing *t, trace_pipeline_host *h, span *spans, double now)
 {
     const dlab_trace_pipeline_params *p = t->p;
@@ -86,7 +92,7 @@ static void export_until(tracing *t, trace_pipeline_host *h, span *spans, double
         h->free_at = start + p->export_time;
         h->timer = h->free_at + p->export_interval;
         for (int64_t k = 0; k < p->export_batch && h->waiting > 0; k++, h->waiting--) {
-            if (p->sampling != TRACE_PIPELINE_TAIL) continue;
+            if (!lists_spans(t)) continue;
             spans[h->first].time = h->free_at;
             h->first = spans[h->first].next;
         }
@@ -109,7 +115,7 @@ static void export_all(tracing *t, span *spans, size_t count)
         if (full) continue;
         if (h->waiting == 0 && h->timer < now)
             h->timer += ceil((now - h->timer) / p->export_interval) * p->export_interval;
-        if (p->sampling == TRACE_PIPELINE_TAIL) *(h->waiting == 0 ? &h->first : &spans[h->last].next) = i;
+        if (lists_spans(t)) *(h->waiting == 0 ? &h->first : &spans[h->last].next) = i;
         count_waiting(t, h, now);
         h->waiting++;
         h->last = i;
@@ -119,12 +125,16 @@ static void export_all(tracing *t, span *spans, size_t count)
 }
 
 /* Uniform bits that all collectors derive from a trace, as they would from its id. */
-static uint64_t hash_of(const tracing *t, uint32_t trace) { return dlab_child_key(t->ctx->key, trace); }
+static uint64_t hash_of(const tracing *t, uint32_t trace)
+{
+    return dlab_child_key(t->ctx->key, trace_pipeline_label(t, trace));
+}
 
 /* Decide whether the tail sampler keeps a trace. */
 static void conclude(tracing *t, trace_entry *e, bool evicted)
 {
     const bool lucky = (double)(int64_t)(hash_of(t, e->trace) >> 11) < t->p->sample_rate * 0x1p53;
+    e->evicted = evicted;
     e->keep = !evicted && (e->failed || e->last - e->first >= t->p->slow_trace || lucky);
     dlab_ratio_add(&t->m->evicted_traces, evicted, 1);
 }
@@ -147,6 +157,7 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, trace_entry *en
         }
         if (latest[trace] <= oldest) {
             if (p->buffer_traces > 0 && used - oldest == (size_t)p->buffer_traces && oldest++ == undecided) {
+                entries[undecided].due = s->time;
                 conclude(t, &entries[undecided], true);
                 bytes -= entries[undecided++].bytes;
             }
@@ -169,6 +180,13 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, trace_entry *en
     }
     for (; undecided < used; undecided++) conclude(t, &entries[undecided], false);
     for (span *s = spans; s < spans + count; s++) s->call->kept[s->side] = entries[s->next].keep;
+    for (span *s = spans; dlab_recording(t->ctx) && s < spans + count; s++) {
+        const trace_entry *e = &entries[s->next];
+        dlab_trace_pipeline_note(t, fmax(s->time, e->due), e->trace,
+                                 e->keep      ? TRACE_PIPELINE_STORED
+                                 : e->evicted ? TRACE_PIPELINE_EVICTED
+                                              : TRACE_PIPELINE_DISCARDED);
+    }
     t->m->buffer_peak += peak;
     return used;
 }
@@ -246,8 +264,14 @@ int dlab_trace_pipeline_collect(tracing *t, double until)
     if (!t->ctx->err.code && !sort(t->ctx, spans, count, aside)) export_all(t, spans, count);
     for (size_t h = 0; until == INFINITY && h < t->host_count && !t->ctx->err.code; h++)
         export_until(t, &t->hosts[h], spans, INFINITY);
+    const int32_t arrives =
+        t->p->sampling == TRACE_PIPELINE_TAIL ? TRACE_PIPELINE_HELD : TRACE_PIPELINE_STORED;
+    for (span *s = spans; dlab_recording(t->ctx) && !t->ctx->err.code && s < spans + count; s++)
+        dlab_trace_pipeline_note(t, s->time, s->call->trace[s->side],
+                                 s->call->kept[s->side] ? arrives : TRACE_PIPELINE_DROPPED);
     if (!t->ctx->err.code && t->p->sampling == TRACE_PIPELINE_TAIL)
         (void)collect_tail(t, spans, count, aside);
+    if (!t->ctx->err.code && dlab_recording(t->ctx)) (void)dlab_trace_pipeline_show_back_end(t);
     t->exported_until = until;
     dlab_memory_free(memory, spans, bytes);
     return t->ctx->err.code;

@@ -183,6 +183,7 @@ static void count_request(tracing *t, const trace_pipeline_call *calls, size_t c
 
 int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t count)
 {
+    if (t->past != NULL) dlab_trace_pipeline_inherit_streams(t, calls);
     begin_request(t, calls);
     bool any = calls[0].sampled;
     for (trace_pipeline_call *c = calls + 1; c < calls + count; c++) {
@@ -192,11 +193,16 @@ int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t
         if (!trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER)) continue;
         const bool has_state = c->truth.trace == 1 && caller->context.low == calls[0].context.low;
         const int32_t library = library_of(t->p, c);
+        if (t->past != NULL) dlab_trace_pipeline_inherit_streams(t, c);
         c->continued = carry(t, caller, c, library, has_state ? t->state_bytes : 0);
         if (!c->continued || t->bugs.new_id_per_hop) new_id(t, c);
         c->sampled = !records_nothing(library) && decide(t, c, c->continued, &share);
         any |= c->kept[TRACE_PIPELINE_SERVER] = c->sampled;
     }
+    if (t->past != NULL && any && dlab_trace_pipeline_inherit_labels(t, calls, count))
+        return t->ctx->err.code;
+    if (t->past != NULL && t->past->rehearsal) return dlab_step(t->ctx, count);
+    if (dlab_recording(t->ctx)) dlab_trace_pipeline_show_request(t, calls, count);
     count_request(t, calls, count);
     if (dlab_step(t->ctx, count) || !any) return t->ctx->err.code;
     for (trace_pipeline_call *c = calls; c < calls + count; c++) {

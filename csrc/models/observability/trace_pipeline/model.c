@@ -57,9 +57,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                   .bugs = { .new_id_per_hop = p->bug == BUG_NEW_TRACE_ID_PER_HOP,
                             .zero_id_accepted = p->bug == BUG_ZERO_ID_ACCEPTED } };
     dlab_trace_pipeline_open(&t);
-    if (!dlab_trace_pipeline_trees(&t)) (void)dlab_trace_pipeline_finish(&t);
+    trace_pipeline_past past = { 0 };
+    if (!dlab_trace_pipeline_trees(&t, &past)) (void)dlab_trace_pipeline_finish(&t);
+    dlab_rows_free(&past.calls, ctx->arena.memory);
+    dlab_rows_free(&past.labels, ctx->arena.memory);
     dlab_rows_free(&t.calls, ctx->arena.memory);
     dlab_rows_free(&t.ids, ctx->arena.memory);
+    dlab_rows_free(&t.notes, ctx->arena.memory);
     dlab_rows_free(&t.series, ctx->arena.memory);
     return ctx->err.code;
 }

@@ -182,7 +182,8 @@ static int emit(const scored_request *r, size_t k, int32_t side)
                              .asynchronous = c->asynchronous,
                              .critical_time = r->places[k].time[0][TRACE_PIPELINE_SERVER],
                              .critical_seen = r->places[k].time[1][TRACE_PIPELINE_SERVER] };
-    if (trace != r->calls[0].trace[TRACE_PIPELINE_SERVER]) row.call.trace = r->t->p->jobs + trace;
+    if (trace != r->calls[0].trace[TRACE_PIPELINE_SERVER])
+        row.call.trace = r->t->p->jobs + trace_pipeline_label(r->t, trace);
     row.call.arrived += there;
     row.call.began += there;
     row.call.finished += there;

@@ -5,9 +5,10 @@
  *   collect.c  recorded spans pass the export queue of their host, and a tail sampler
  *   score.c    what was stored is compared with the truth
  *   series.c   the course over time, to which each stage adds
+ *   past.c     a fault by hand leaves the draws of earlier calls as they were
  *
  * A long run of synthetic trees passes these stages in batches, so that it holds only the requests that are
- * under way. Tail sampling needs all spans at once.
+ * under way. Tail sampling and the recording of a scene need all spans at once.
  *
  * As in OpenTelemetry, a call has two spans: a client span at the caller and a server span at the service.
  * The request itself has only the second. Tracing does not change the timing of the calls. */
@@ -16,6 +17,7 @@
 #include "models/observability/trace_pipeline/trace_context.h"
 #include "components/call_graph/call_graph.h"
 #include "engine/containers/rows.h"
+#include "engine/scene/scene.h"
 
 enum { TRACE_PIPELINE_CALLS_MAX = 10000 };
 
@@ -121,6 +123,37 @@ typedef struct trace_pipeline_host {
     int64_t waiting;
 } trace_pipeline_host;
 
+/* What a call has drawn: the streams as it found them, and the label of the trace that it began, or 0. */
+typedef struct trace_pipeline_draws {
+    dlab_rng hop, id, sample;
+    uint32_t label;
+    bool asynchronous;
+} trace_pipeline_draws;
+
+typedef struct trace_pipeline_past {
+    uint32_t faults; /* by hand, in this simulation */
+    double until;    /* the time of the last one */
+    bool rehearsal;  /* more of them follow, so nothing is measured */
+    uint32_t last_label;
+    DLAB_TYPED_ROWS(trace_pipeline_draws) calls; /* by span */
+    DLAB_TYPED_ROWS(uint32_t) labels;            /* by trace */
+} trace_pipeline_past;
+
+/* For a scene: what becomes of a recorded span. A tail sampler holds it first. */
+enum {
+    TRACE_PIPELINE_DROPPED,
+    TRACE_PIPELINE_HELD,
+    TRACE_PIPELINE_STORED,
+    TRACE_PIPELINE_DISCARDED,
+    TRACE_PIPELINE_EVICTED,
+    TRACE_PIPELINE_FATES
+};
+typedef struct trace_pipeline_note {
+    double time;
+    uint32_t trace;
+    int32_t fate;
+} trace_pipeline_note;
+
 typedef struct tracing {
     const dlab_traced_system *system;
     const dlab_trace_pipeline_params *p;
@@ -137,7 +170,16 @@ typedef struct tracing {
     double rate, window_end, window_count; /* of the sampler at the root */
     double interval, series_end;           /* series_end: the latest time that was counted */
     DLAB_TYPED_ROWS(trace_pipeline_interval) series;
+    trace_pipeline_past *past; /* NULL without faults by hand */
+    DLAB_TYPED_ROWS(trace_pipeline_note) notes;
+    bool shown; /* the latest request that the scene has recorded began within its window */
 } tracing;
+
+/* The number by which outputs and collectors know a trace. */
+static inline uint32_t trace_pipeline_label(const tracing *t, uint32_t trace)
+{
+    return t->past != NULL ? t->past->labels.rows[trace - 1] : trace;
+}
 
 static inline bool trace_pipeline_is_error(int32_t status)
 {
@@ -156,8 +198,9 @@ static inline bool trace_pipeline_failed(const trace_pipeline_call *c, int side)
 /* The number of calls in a synthetic tree, without the request itself. */
 double dlab_trace_pipeline_hops(int64_t depth, int64_t fanout);
 
-/* Make the hosts and the tree of each request, and hand each tree to dlab_trace_pipeline_propagate. */
-int dlab_trace_pipeline_trees(tracing *t);
+/* Make the hosts and the tree of each request, and hand each tree to dlab_trace_pipeline_propagate.
+ * `past` is empty, and becomes t->past if it is needed. */
+int dlab_trace_pipeline_trees(tracing *t, trace_pipeline_past *past);
 
 /* Read the headers that come with the first request. */
 void dlab_trace_pipeline_open(tracing *t);
@@ -188,5 +231,17 @@ static inline trace_pipeline_interval *trace_pipeline_row_at(tracing *t, double 
 
 /* Emit the series, once all requests are scored. */
 int dlab_trace_pipeline_emit_series(tracing *t);
+
+/* With t->past: settle whether a call goes through a queue, set the streams before a call draws from them,
+ * and label the traces of a request. */
+void dlab_trace_pipeline_inherit_queue(tracing *t, trace_pipeline_call *c);
+void dlab_trace_pipeline_inherit_streams(tracing *t, const trace_pipeline_call *c);
+int dlab_trace_pipeline_inherit_labels(tracing *t, const trace_pipeline_call *calls, size_t count);
+
+/* Record the scene: the services of a synthetic tree, a request, and the back end from all notes. */
+void dlab_trace_pipeline_show_tree(tracing *t, const trace_pipeline_call *calls, size_t count);
+void dlab_trace_pipeline_show_request(tracing *t, const trace_pipeline_call *calls, size_t count);
+void dlab_trace_pipeline_note(tracing *t, double time, uint32_t trace, int32_t fate);
+int dlab_trace_pipeline_show_back_end(tracing *t);
 
 #endif

@@ -142,10 +142,11 @@ static int synthetic(tracing *t)
     const int64_t ahead = arrivals.steady ? GAPS : 1;
     int64_t gaps[GAPS];
     const bool tail = t->p->sampling == TRACE_PIPELINE_TAIL;
-    size_t batch = BATCH_CALLS;
+    size_t batch = dlab_recording(ctx) ? SIZE_MAX : BATCH_CALLS;
     if (tail && t->p->old_services == 0 && dlab_trace_pipeline_reserve(t, (double)t->p->jobs, g.count))
         return ctx->err.code;
     shape(&g);
+    if (dlab_recording(ctx)) dlab_trace_pipeline_show_tree(t, g.calls, g.count);
     for (int64_t r = 0, now = 0; r < t->p->jobs; r++) {
         const int64_t at = r & (ahead - 1), left = t->p->jobs - r;
         if (at == 0 && dlab_arrivals_fill(&arrivals, ctx, gaps, (size_t)(left < ahead ? left : ahead))) break;
@@ -189,6 +190,8 @@ static int replay(tracing *t, const dlab_graph_span *spans, size_t count, const 
     dlab_rng rng;
     uint32_t *next = dlab_alloc(ctx, count, sizeof *next), *place = dlab_alloc(ctx, count, sizeof *place);
     uint32_t *last = dlab_alloc(ctx, (size_t)t->p->jobs + 1, sizeof *last);
+    if (t->past != NULL && count > t->past->calls.count && !ctx->err.code)
+        (void)dlab_rows_extend(&t->past->calls, count - t->past->calls.count, ctx->arena.memory, &ctx->err);
     if (ctx->err.code) return ctx->err.code;
     trace_pipeline_call *calls = dlab_alloc(ctx, chain(spans, count, next, place, last), sizeof *calls);
     dlab_stream(ctx, &rng, dlab_purpose_of("observability.tracing.trees"), 0);
@@ -205,12 +208,13 @@ static int replay(tracing *t, const dlab_graph_span *spans, size_t count, const 
                                        .host = first_host[spans[i].service] +
                                                (uint32_t)(spans[i].replica > 0 ? spans[i].replica : 0),
                                        .asynchronous = dlab_rng_unit(&rng) < t->p->async_share };
+        for (size_t k = 1; t->past != NULL && k < n; k++) dlab_trace_pipeline_inherit_queue(t, &calls[k]);
         (void)dlab_trace_pipeline_propagate(t, calls, n);
     }
     return ctx->err.code;
 }
 
-static int simulated(tracing *t)
+static int simulated(tracing *t, dlab_ref faults)
 {
     const dlab_traced_system *s = t->system;
     dlab_ctx *ctx = t->ctx;
@@ -219,7 +223,7 @@ static int simulated(tracing *t)
     dlab_call_graph graph = { .workload = &s->workload,
                               .requests = t->p->jobs,
                               .interval = 1,
-                              .faults = s->faults,
+                              .faults = faults,
                               .clients = &clients,
                               .spans = &spans,
                               .options = { .span_sampling = 1, .spans_max = INT64_MAX } };
@@ -242,7 +246,37 @@ static int simulated(tracing *t)
     return ctx->err.code;
 }
 
-int dlab_trace_pipeline_trees(tracing *t)
+/* Simulate with a part of the plan, only for the draws that t->past keeps. */
+static int rehearse(const tracing *t, dlab_ref faults)
 {
-    return t->system->topology.count > 0 ? simulated(t) : synthetic(t);
+    dlab_ctx *ctx = t->ctx;
+    dlab_scene *scene = ctx->scene;
+    dlab_trace_pipeline_metrics unused = { 0 };
+    tracing copy = *t;
+    copy.m = &unused;
+    ctx->scene = NULL;
+    if (!dlab_histogram_open(&unused.latency, &ctx->arena, &ctx->err)) (void)simulated(&copy, faults);
+    ctx->scene = scene;
+    dlab_rows_free(&copy.ids, ctx->arena.memory);
+    return ctx->err.code;
+}
+
+int dlab_trace_pipeline_trees(tracing *t, trace_pipeline_past *past)
+{
+    if (t->system->topology.count == 0) return synthetic(t);
+    dlab_ref plan = t->system->faults;
+    const uint32_t count = plan.count;
+    const dlab_fault_row *rows =
+        count > 0 ? (const dlab_fault_row *)t->ctx->pool->tables[plan.table].rows + plan.first : NULL;
+    while (plan.count > 0 && rows[plan.count - 1].by_hand) plan.count--;
+    if (plan.count < count) t->past = past;
+    for (; plan.count < count; plan.count++) {
+        past->rehearsal = true;
+        if (rehearse(t, plan)) return t->ctx->err.code;
+        past->rehearsal = false;
+        past->until = rows[plan.count].time;
+        past->labels.count = 0;
+        past->faults++;
+    }
+    return simulated(t, plan);
 }

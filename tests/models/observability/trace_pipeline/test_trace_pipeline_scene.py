@@ -1,0 +1,84 @@
+"""The scene of tracing against the run's stored spans, and the past of those spans after faults by hand."""
+
+from collections import Counter
+
+import numpy as np
+import pytest
+
+import distlab as dl
+from staging import example, variations
+
+NAME = "observability.trace_pipeline"
+CLIENT, BOTH = 0, 2  # in the column `side`
+BUSY = {
+    "topology": "name=web, calls=cart, workers=50, timeout=2s; name=cart, calls=db, workers=50, timeout=1s;"
+    " name=db, workers=50, service=exponential(100ms), timeout=500ms, max_attempts=2",
+    "arrival_rate": 100, "jobs": 400, "propagate": 0.8, "sample_rate": 0.5, "async_share": 0.3,
+    "clock_skew": 0,
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("sampling", ["head", "independent", "tail"])
+@pytest.mark.parametrize("topology", [example(NAME)["topology"], None], ids=["graph", "synthetic"])
+def test_the_back_end_shows_the_stored_spans(sampling, topology):
+    compared = 0
+    fixed = {"sampling": sampling, "sample_rate": 0.7, "jobs": 12, "topology": topology, "depth": 3}
+    for staged in variations(NAME, 2, fixed=fixed, clicks=2 if topology else 0):
+        rows = staged.run(keep=["spans"]).tables["spans"]
+        stored = Counter()
+        for row in rows:
+            stored[row["request"], row["trace"]] += 2 if row["side"] == BOTH else 1
+        shown = [t for t in staged.held("traces", -1, staged.end).values() if t.kind == "stored"]
+        assert sorted((t.request, t.foreign, t.spans) for t in shown) == sorted(
+            (request, trace != request, spans) for (request, trace), spans in stored.items()
+        ), staged
+        recorded = {item.key for item in staged.items if item.kind == "span"}
+        assert set(rows["span"][rows["side"] != CLIENT]) <= recorded, staged
+        compared += len(shown)
+    assert compared > 5
+
+
+@pytest.mark.parametrize("sampling", ["head", "independent", "adaptive", "tail"])
+def test_faults_by_hand_leave_the_spans_of_earlier_requests_as_they_were(sampling):
+    params = BUSY | {"sampling": sampling}
+    params |= {"decision_wait": 0.05, "export_interval": 0.01} if sampling == "tail" else {}
+
+    def earlier(faults, time, requests=None):
+        """The rows of the requests that were over, and decided, before a time."""
+        rows = dl.run(NAME, seed=1, keep=["spans"], faults="; ".join(faults) or None, **params).tables[
+            "spans"
+        ]
+        if requests is None:
+            everything = params | {"sampling": "head", "sample_rate": 1, "decision_wait": 30}
+            all_ = dl.run(
+                NAME, seed=1, keep=["spans"], faults="; ".join(faults) or None, **everything
+            ).tables["spans"]
+            ends = np.fmax(all_["end"], all_["finished"])
+            requests = np.setdiff1d(
+                all_["request"], all_["request"][~(ends < time - 0.1 * (sampling == "tail"))]
+            )
+        return requests, repr(rows[np.isin(rows["request"], requests)].tolist())
+
+    faults = []
+    for row, time in (
+        ("kind=crash, node=2, lasts=1s", 2),
+        ("kind=repair, node=2", 2.6),
+        ("kind=pause, node=1, lasts=1s", 1),
+    ):
+        requests, before = earlier(faults, time)
+        faults.append(f"{row}, at={time}, by_hand=true")
+        assert len(requests) > 50
+        assert earlier(faults, time, requests)[1] == before
+
+
+def test_contexts_travel_with_the_same_probabilities_after_a_fault_by_hand():
+    faults = "kind=slow, node=1, amount=1.01, at=1ms, lasts=1ms, by_hand=true"
+    run = dl.run(
+        NAME,
+        seed=1,
+        faults=faults,
+        **BUSY | {"jobs": 4000, "id_bits": 64, "topology": "name=a, calls=b, workers=50; name=b, workers=50"},
+    )
+    assert run.intact_ratio == pytest.approx(0.8**2, abs=0.03)
+    assert run.complete_ratio == pytest.approx(0.5 * 0.8**2, abs=0.03)
+    assert run.id_collisions == 0
