@@ -11,6 +11,7 @@ static int64_t free_lines(const dlab_log_agent *a)
 
 static void lose(dlab_log_agent *a, dlab_log_batch *b, int64_t lines, int64_t *counter)
 {
+    if (a->scene != NULL) dlab_log_pipeline_show_loss(a, b, lines, counter);
     b->request.lost += lines;
     *(a->drops_count_as_sent ? &a->m->lines_sent : counter) += lines;
 }
@@ -20,6 +21,7 @@ static void consume(dlab_log_agent *a, int64_t lines)
 {
     a->reading->unread -= lines;
     a->unread -= lines;
+    if (a->scene != NULL && a->reading->buffered > 0) dlab_log_pipeline_show_batch(a, a->reading);
     while (a->reading != NULL && a->reading->unread == 0) {
         if (a->fresh == a->reading) a->fresh = a->reading->next;
         a->reading = a->reading->next;
@@ -61,6 +63,7 @@ static void send_for(dlab_log_agent *a, double time)
         b->request.delivered += lines;
         a->buffered -= lines;
         left -= lines;
+        if (a->scene != NULL) dlab_log_pipeline_show_sent(a, b, lines);
     }
 }
 
@@ -108,6 +111,7 @@ void dlab_log_agent_advance(dlab_log_agent *a, double time)
         } else {
             return;
         }
+        if (a->scene != NULL) dlab_log_pipeline_show_counts(a);
     }
 }
 
@@ -126,6 +130,7 @@ void dlab_log_agent_apply_fault(dlab_log_agent *a, uint32_t node, dlab_node_stat
         b->buffered = 0;
     }
     a->progress = 0;
+    if (a->scene != NULL) dlab_log_pipeline_show_counts(a);
 }
 
 void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *b)

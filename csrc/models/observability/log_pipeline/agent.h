@@ -6,6 +6,7 @@
  * a chunk, which is abandoned when its last retry fails. */
 #ifndef DISTLAB_OBSERVABILITY_LOG_PIPELINE_AGENT_H
 #define DISTLAB_OBSERVABILITY_LOG_PIPELINE_AGENT_H
+#include "engine/scene/scene.h"
 #include "models/observability/log_pipeline/log_pipeline.h"
 
 /* The lines of one request. */
@@ -15,6 +16,7 @@ typedef struct dlab_log_batch {
     int64_t unread, buffered;
     double read_at, expires;
     bool incident;
+    int64_t number; /* of the request in a scene, from 1 */
 } dlab_log_batch;
 
 typedef struct dlab_log_agent {
@@ -28,6 +30,8 @@ typedef struct dlab_log_agent {
     double now, progress, file_bytes; /* progress: the part of the next line that has been sent */
     dlab_node_state nodes[LOG_PIPELINE_NODES];
     double store_crashed_at; /* the start of the store's current crash */
+    dlab_scene *scene;       /* NULL unless one is recorded */
+    int64_t shown_requests, shown_received, shown_lost;
 } dlab_log_agent;
 
 /* Send, read and lose lines until this time. */
@@ -41,5 +45,15 @@ void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *batch);
 
 /* Remove the oldest batch if the fate of all its lines is known; otherwise NULL. */
 dlab_log_batch *dlab_log_agent_finished(dlab_log_agent *a);
+
+/* Record the scene (scene.c). A loss is shown before the lines leave their batch; `counter` says why. */
+void dlab_log_pipeline_show_open(const dlab_log_agent *a, double length);
+void dlab_log_pipeline_show_phase(const dlab_log_agent *a, const dlab_log_pipeline_phase *phase);
+void dlab_log_pipeline_show_request(dlab_log_agent *a, dlab_log_batch *b);
+void dlab_log_pipeline_show_batch(const dlab_log_agent *a, const dlab_log_batch *b);
+void dlab_log_pipeline_show_sent(dlab_log_agent *a, const dlab_log_batch *b, int64_t lines);
+void dlab_log_pipeline_show_loss(dlab_log_agent *a, const dlab_log_batch *b, int64_t lines,
+                                 const int64_t *counter);
+void dlab_log_pipeline_show_counts(const dlab_log_agent *a);
 
 #endif

@@ -161,7 +161,12 @@ static int request(host *h, const dlab_log_pipeline_phase *phase, double time)
         dlab_ratio_add(&m->errors_whole, whole, 1);
         dlab_ratio_add(&m->errors_partial, r->kept > 0 && !whole, 1);
     }
+    if (dlab_recording(h->ctx)) dlab_log_pipeline_show_request(&h->agent, b);
     dlab_log_agent_write(&h->agent, b);
+    if (dlab_recording(h->ctx)) {
+        dlab_log_pipeline_show_batch(&h->agent, b);
+        dlab_log_pipeline_show_counts(&h->agent);
+    }
     return DLAB_OK;
 }
 
@@ -193,9 +198,11 @@ static int simulate(host *h, double length)
                                       .nodes = LOG_PIPELINE_NODES,
                                       .kinds = DLAB_KINDS_CRASH | 1u << DLAB_FAULT_SLOW,
                                       .names = names };
+    if (dlab_recording(h->ctx)) dlab_log_pipeline_show_open(&h->agent, length);
     if (dlab_cursor_open_plan(&h->faults, &plan, h->ctx)) return h->ctx->err.code;
     for (size_t i = 0; i < dlab_log_pipeline_phases(h->p); i++) {
         const dlab_log_pipeline_phase phase = dlab_log_pipeline_phase_at(h->p, h->ctx->pool, i);
+        if (dlab_recording(h->ctx)) dlab_log_pipeline_show_phase(&h->agent, &phase);
         for (double time = phase.begin; phase.rate > 0;) {
             time += dlab_rng_exponential(&h->arrivals) / phase.rate;
             if (time >= phase.end) break;
@@ -212,6 +219,7 @@ int dlab_log_pipeline_run(const dlab_log_pipeline_params *p, dlab_log_pipeline_b
     host h = { .p = p, .m = m, .ctx = ctx, .second_count = (int64_t)ceil(length) };
     h.agent = (dlab_log_agent){ .p = p,
                                 .m = m,
+                                .scene = ctx->scene,
                                 .drops_count_as_sent = bugs.drops_count_as_sent,
                                 .nodes = { DLAB_HEALTHY_NODE, DLAB_HEALTHY_NODE } };
     h.by_line = p->sample_by == LOG_PIPELINE_BY_LINE || bugs.samples_lines;
