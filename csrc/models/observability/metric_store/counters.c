@@ -138,10 +138,12 @@ static int store(dlab_metric_store_run *r, series *s, int64_t server)
             dlab_ratio_add(&r->m->encoded_bytes, (double)bytes / (double)n, (double)n);
             if (dlab_step(r->ctx, n / 4)) return r->ctx->err.code;
         }
-        if (!dlab_wants(r->ctx, DLAB_METRIC_STORE_SCRAPES_TABLE)) continue;
+        const bool shown = dlab_recording(r->ctx) && server == 0 && i > 0;
+        if (!dlab_wants(r->ctx, DLAB_METRIC_STORE_SCRAPES_TABLE) && !shown) continue;
         first = first_after(s, first, at->time - r->p->rate_window);
         const dlab_metric_store_scrape_row row = { server, at->time, at->value,
                                                    rate_of(s, first, i + 1, at->time, r->p->rate_window) };
+        if (shown) dlab_metric_store_show_counter(r, at, s->from, row.rate);
         if (dlab_emit(r->ctx, DLAB_METRIC_STORE_SCRAPES_TABLE, &row)) return r->ctx->err.code;
     }
     r->m->peak_rate = fmax(r->m->peak_rate, peak_rate(s, 0));

@@ -239,15 +239,21 @@ const dlab_table dlab_metric_store_outputs[] = {
     { .name = NULL },
 };
 
-double dlab_metric_store_label_sets(const dlab_metric_store *p, const dlab_pool *pool, double *targets)
+const dlab_metric_store_label *dlab_metric_store_labels(const dlab_metric_store *p, const dlab_pool *pool,
+                                                        size_t *count)
 {
     static const dlab_metric_store_label usual[] = { { { "region" }, 10, true },
                                                      { { "service" }, 50, true },
                                                      { { "endpoint" }, 20, false },
                                                      { { "status" }, 6, false } };
-    const dlab_metric_store_label *rows =
-        p->labels.count > 0 ? DLAB_METRIC_STORE_ROWS(dlab_metric_store_label, pool, p->labels) : usual;
-    const size_t n = p->labels.count > 0 ? p->labels.count : sizeof usual / sizeof usual[0];
+    *count = p->labels.count > 0 ? p->labels.count : sizeof usual / sizeof usual[0];
+    return p->labels.count > 0 ? DLAB_METRIC_STORE_ROWS(dlab_metric_store_label, pool, p->labels) : usual;
+}
+
+double dlab_metric_store_label_sets(const dlab_metric_store *p, const dlab_pool *pool, double *targets)
+{
+    size_t n;
+    const dlab_metric_store_label *rows = dlab_metric_store_labels(p, pool, &n);
     double others = 1;
     *targets = 1;
     for (size_t i = 0; i < n; i++) *(rows[i].target ? targets : &others) *= (double)rows[i].values;

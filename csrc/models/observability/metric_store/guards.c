@@ -135,11 +135,13 @@ int dlab_metric_store_guards(dlab_metric_store_run *r)
         const uint64_t user =
             p->zipf > 0 ? (uint64_t)dlab_zipf_draw(&zipf, &rng) : dlab_rng_below(&rng, (uint64_t)users);
         const uint64_t who = dlab_hash_mix(user + salt);
-        const uint64_t hash =
-            dlab_hash_mix((r->adds_labels ? user + salt : who) + dlab_rng_below(&rng, (uint64_t)sets));
+        const uint64_t others = dlab_rng_below(&rng, (uint64_t)sets);
+        const uint64_t hash = dlab_hash_mix((r->adds_labels ? user + salt : who) + others);
         const uint8_t rank = (uint8_t)(1 + __builtin_clzll(hash << bits | UINT64_C(1) << (bits - 1)));
         if (rank > registers[hash >> (64 - bits)]) registers[hash >> (64 - bits)] = rank;
-        (void)number_of(&seen, hash);
+        const uint32_t number = number_of(&seen, hash);
+        if (dlab_recording(ctx))
+            dlab_metric_store_show_request(r, i, number, (dlab_metric_store_label_set){ user, others });
         if (ranked) count_user(&t, number_of(&t.users, who));
         if (i % 64 == 0 && dlab_step(ctx, 16)) return ctx->err.code;
     }

@@ -147,6 +147,7 @@ int dlab_metric_store_head(dlab_metric_store_run *r)
         m->head_series = fmax(m->head_series, at.active_series + at.dead_series);
         m->dropped_series = fmax(m->dropped_series, at.dropped_series);
         m->memory = fmax(m->memory, at.memory);
+        const char *event = NULL;
         if (now == shown) {
             if (dlab_emit(r->ctx, DLAB_METRIC_STORE_HEAD_TABLE, &at)) return r->ctx->err.code;
             row++;
@@ -154,13 +155,20 @@ int dlab_metric_store_head(dlab_metric_store_run *r)
             *(now <= cut - p->block_duration / 2 ? &h.old : &h.recent) += at.active_series;
             h.born = now;
             rollouts++;
+            event = "rollout";
         } else {
+            event = h.old > 0 ? "cut" : NULL;
             h.old = h.recent;
             h.recent = 0;
             cut += p->block_duration;
         }
+        if (dlab_recording(r->ctx)) {
+            const dlab_metric_store_head_row after = head_at(&h, now);
+            dlab_metric_store_show_head(r, &after, event);
+        }
         if (dlab_step(r->ctx, 1 + (uint64_t)h.classes->n / 8)) return r->ctx->err.code;
     }
+    if (dlab_recording(r->ctx)) dlab_metric_store_show_scales(r);
     fill_costs(r, area / p->duration);
     return DLAB_OK;
 }

@@ -8,6 +8,8 @@
 #define DISTLAB_OBSERVABILITY_METRIC_STORE_METRIC_STORE_H
 #include <distlab/model.h>
 
+#include "engine/scene/scene.h"
+
 #define DLAB_METRIC_STORE_TYPES(X)          \
     X(DLAB_METRIC_STORE_COUNTER, "counter") \
     X(DLAB_METRIC_STORE_CLASSIC, "classic") X(DLAB_METRIC_STORE_NATIVE, "native")
@@ -63,6 +65,12 @@ typedef struct dlab_metric_store_metrics {
     double max_quantile, native_buckets;
 } dlab_metric_store_metrics;
 
+/* A label set: the value of the user label, and the number of the combination of the others. */
+typedef struct dlab_metric_store_label_set {
+    uint64_t user, others;
+} dlab_metric_store_label_set;
+enum { DLAB_METRIC_STORE_SETS_SHOWN = 8 };
+
 /* One run: its inputs, its planted bugs, and the invariants that it found violated. */
 typedef struct dlab_metric_store_run {
     const dlab_metric_store *p;
@@ -71,6 +79,8 @@ typedef struct dlab_metric_store_run {
     bool ignores_resets, averages_histograms, adds_labels;
     bool negative_rate, outside_bucket, chunk_differs, count_outside_bound;
     double classic_bounds; /* their number; set by dlab_metric_store_quantiles */
+    uint32_t shown_sets;   /* for a scene: the label sets so far, and the last ones in a ring */
+    dlab_metric_store_label_set newest[DLAB_METRIC_STORE_SETS_SHOWN];
 } dlab_metric_store_run;
 
 extern const dlab_field dlab_metric_store_fields[], dlab_metric_store_metric_fields[];
@@ -81,6 +91,10 @@ extern const dlab_table dlab_metric_store_outputs[];
 
 /* Do the parameters fit together? */
 int dlab_metric_store_check(const dlab_metric_store *p, const dlab_pool *pool, dlab_error *err);
+
+/* The given labels, or the usual ones. */
+const dlab_metric_store_label *dlab_metric_store_labels(const dlab_metric_store *p, const dlab_pool *pool,
+                                                        size_t *count);
 
 /* The number of label sets without the user label; *targets is the part that the target labels make. */
 double dlab_metric_store_label_sets(const dlab_metric_store *p, const dlab_pool *pool, double *targets);
@@ -99,5 +113,17 @@ int dlab_metric_store_head(dlab_metric_store_run *r);
  * number of bytes, or 0 if the decoded samples differ. */
 enum { DLAB_METRIC_STORE_CHUNK = 120 };
 size_t dlab_metric_store_compress(const dlab_metric_store_sample *samples, size_t n);
+
+/* Record the scene (scene.c). A request has the label set of this number, from 1. A sample of the counter is
+ * not its first, which was at `since`. The latencies of server i are start[i] .. start[i + 1] - 1, in ns. */
+void dlab_metric_store_show_request(dlab_metric_store_run *r, int64_t request, uint32_t number,
+                                    dlab_metric_store_label_set set);
+void dlab_metric_store_show_counter(const dlab_metric_store_run *r, const dlab_metric_store_sample *at,
+                                    double since, double rate);
+void dlab_metric_store_show_histograms(const dlab_metric_store_run *r, const int64_t *ns, const size_t *start,
+                                       size_t servers, const int64_t *bounds, size_t n);
+void dlab_metric_store_show_head(const dlab_metric_store_run *r, const dlab_metric_store_head_row *at,
+                                 const char *event);
+void dlab_metric_store_show_scales(const dlab_metric_store_run *r);
 
 #endif

@@ -162,8 +162,11 @@ int dlab_metric_store_quantiles(dlab_metric_store_run *r)
         bounds[i] = dlab_ns(dlab_pow(2, (double)(NATIVE_FIRST + i) / PER_DOUBLING));
     server_latencies l = { .n = 0 };
     dlab_sketch classic, native;
-    if (gather(r, &l) || summarise(r, &l) || dlab_sketch_open(&classic, &linear, ctx) ||
-        open_with(&native, &exponential, bounds, NATIVE_BOUNDS, ctx))
+    if (gather(r, &l) || dlab_sketch_open(&classic, &linear, ctx)) return ctx->err.code;
+    if (dlab_recording(ctx))
+        dlab_metric_store_show_histograms(r, l.ns, l.start, l.servers, classic.as.buckets.bounds,
+                                          classic.as.buckets.n);
+    if (summarise(r, &l) || open_with(&native, &exponential, bounds, NATIVE_BOUNDS, ctx))
         return ctx->err.code;
     m->classic_quantile = merged(r, &l, &classic);
     if (ctx->err.code) return ctx->err.code;
