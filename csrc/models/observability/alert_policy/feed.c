@@ -2,6 +2,7 @@
 #include <distlab/real.h>
 
 #include "models/observability/alert_policy/feed.h"
+#include "models/observability/alert_policy/scene.h"
 #include "engine/containers/pool.h"
 
 enum { INCIDENT, BLIP, KINDS };
@@ -85,6 +86,7 @@ static int begin(dlab_feed *f, dlab_episode e)
     e.next = f->episodes;
     *place = e;
     f->episodes = place;
+    if (dlab_recording(f->ctx)) dlab_alert_policy_show_episode(f, place);
     return dlab_step(f->ctx, 1);
 }
 

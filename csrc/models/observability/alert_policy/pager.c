@@ -2,6 +2,7 @@
 #include <distlab/vocabulary.h>
 
 #include "models/observability/alert_policy/pager.h"
+#include "models/observability/alert_policy/scene.h"
 
 const dlab_field dlab_paging_fields[] = {
     DLAB_FIELD(dlab_paging, grouping, .dflt = 1, .group = "Paging",
@@ -94,6 +95,7 @@ static int page(dlab_pager *p, int64_t first, int64_t end, int64_t at)
     p->shift_pages++;
     p->metrics->pages++;
     dlab_ratio_add(&p->metrics->page_precision, row.justified, 1);
+    if (dlab_recording(p->ctx)) dlab_alert_policy_show_page(p, at, &row);
     return dlab_emit(p->ctx, p->table, &row);
 }
 

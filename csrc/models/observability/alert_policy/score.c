@@ -1,6 +1,8 @@
 /* See score.h. Each check reads the metric, evaluates the alerts, sends pages and follows incidents. */
 #include "models/observability/alert_policy/score.h"
 
+#include "models/observability/alert_policy/scene.h"
+
 /* An alert and what it reads. */
 typedef struct monitor {
     dlab_alert alert;
@@ -130,6 +132,21 @@ static int evaluate_all(scorer *s)
     return s->setup->total ? evaluate(s, 0, total, worst) : DLAB_OK;
 }
 
+static void show_check(const scorer *s)
+{
+    const dlab_alert_rule *rule = s->setup->rule;
+    const bool by_value = rule->policy == DLAB_ALERT_THRESHOLD || rule->policy == DLAB_ALERT_EWMA;
+    const double sign = s->feed.sign, own_sign = by_value ? sign : 1;
+    double reading = NAN, statistic = NAN;
+    for (int64_t i = 0; i < s->pager.count; i++) {
+        const monitor *w = &s->monitors[i];
+        if (w->reading.den > 0) reading = fmax(reading, sign * w->reading.num / w->reading.den);
+        statistic = fmax(statistic, own_sign * w->alert.statistic);
+        dlab_alert_policy_show_alert(&s->pager, s->feed.now, i, &w->alert, w->truth == DLAB_FEED_ONGOING);
+    }
+    dlab_alert_policy_show_check(&s->feed, sign * reading, own_sign * statistic);
+}
+
 /* Record the time from `from` to `at` and return it in seconds. If `at` is 0, nothing happened: return
  * NaN. */
 static double record(dlab_histogram *h, int64_t from, int64_t at)
@@ -151,6 +168,8 @@ static int close_incident(scorer *s, dlab_episode *e)
                                         .page_time = record(&m->page_time, e->begin, e->paged_at),
                                         .reset_time = record(&m->reset_time, e->end, e->cleared_at) };
     e->closed = true;
+    if (dlab_recording(s->ctx) && e->detected_at == 0 && e->truth == DLAB_FEED_HEALTHY)
+        dlab_alert_policy_show_outcome(&s->feed, e);
     m->incident_count++;
     dlab_ratio_add(&m->recall, e->detected_at > 0, 1);
     dlab_ratio_add(&m->paged_share, e->paged_at > 0, 1);
@@ -195,6 +214,7 @@ static int follow(scorer *s, dlab_episode *e)
     if (e->paged_at == 0) {
         e->spent += budget_of(s, r.reading, s->feed.interval_ns);
         if (r.notice.paged) e->paged_at = r.notice.paged_at > now ? r.notice.paged_at : now;
+        if (r.notice.paged && dlab_recording(s->ctx)) dlab_alert_policy_show_outcome(&s->feed, e);
     }
     e->answered |= r.notice.answered;
     return DLAB_OK;
@@ -224,9 +244,11 @@ int dlab_alert_policy_run(const dlab_alert_policy *setup, dlab_alert_policy_metr
     scorer s = { .setup = setup, .m = m, .ctx = ctx };
     m->first_alert = NAN;
     if (open_all(&s)) return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_alert_policy_show_open(setup, &s.feed);
     while (s.feed.checks < s.feed.shape.checks) {
         if (dlab_feed_next(&s.feed) || evaluate_all(&s) || dlab_pager_dispatch(&s.pager, s.feed.now))
             return ctx->err.code;
+        if (dlab_recording(ctx)) show_check(&s);
         for (dlab_episode *e = s.feed.episodes; e != NULL; e = e->next)
             if (!e->blip && follow(&s, e)) return ctx->err.code;
     }
