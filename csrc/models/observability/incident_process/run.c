@@ -2,7 +2,7 @@
  * Candidates arrive at the original rate and are thinned, so the run knows which ones were prevented. */
 #include <distlab/real.h>
 
-#include "models/observability/incident_process/incident_process.h"
+#include "models/observability/incident_process/scene.h"
 #include "engine/containers/bisect.h"
 #include "engine/containers/pool.h"
 
@@ -13,7 +13,7 @@ enum { DETECT, ACKNOWLEDGE, DIAGNOSE, MITIGATE, PARTS };
 typedef struct incident {
     struct incident *next;
     double start, end;
-    int64_t cause, actions;
+    int64_t number, cause, actions;
 } incident;
 
 typedef struct cause {
@@ -41,7 +41,14 @@ static int64_t draw_cause(simulation *h)
     return DLAB_FIRST_WHERE(int64_t, k, 0, last, u < h->causes[k].below);
 }
 
-static int log_incident(simulation *h, int64_t k, const double *part)
+static void show_cause(const simulation *h, int64_t k)
+{
+    const double weight = h->causes[k].below - (k > 0 ? h->causes[k - 1].below : 0);
+    dlab_incident_process_show_cause(h->ctx->scene, h->now, k,
+                                     weight / h->causes[h->p->root_causes - 1].below, h->causes[k].remaining);
+}
+
+static int log_incident(simulation *h, int64_t number, int64_t k, const double *part)
 {
     dlab_incident_process_row row = {
         .start = h->now, .cause = k, .repeat = h->causes[k].seen > 1, .runbook = h->causes[k].runbook
@@ -52,6 +59,8 @@ static int log_incident(simulation *h, int64_t k, const double *part)
         time += part[i];
         *moments[i] = time <= h->p->duration ? time : NAN;
     }
+    if (dlab_recording(h->ctx))
+        dlab_incident_process_show_incident(h->ctx->scene, number, &row, part, h->p->duration);
     return dlab_emit(h->ctx, INCIDENT_PROCESS_LOG, &row);
 }
 
@@ -66,6 +75,8 @@ static int begin_incident(simulation *h)
     const bool after = h->now >= h->p->duration / 2;
     const bool prevented = dlab_rng_unit(&h->failures) >= c->remaining * (after ? 1 - h->p->improvement : 1);
     dlab_ratio_add(&m->prevented_share, prevented, 1);
+    if (prevented && dlab_recording(h->ctx))
+        dlab_incident_process_show_prevented(h->ctx->scene, h->now, k, !after || h->p->improvement == 0);
     if (prevented) return DLAB_OK;
 
     incident *fresh = dlab_free_chain_pop(&h->spare, next);
@@ -83,12 +94,14 @@ static int begin_incident(simulation *h)
     dlab_ratio_add(&m->top_cause_share, k < INCIDENT_PROCESS_TOP, 1);
     ++*(after ? &m->incidents_after : &m->incidents_before);
     m->open_incidents++;
+    fresh->number = m->incidents_before + m->incidents_after;
 
     incident **place = &h->open;
     while (*place != NULL && (*place)->end <= fresh->end) place = &(*place)->next;
     fresh->next = *place;
     *place = fresh;
-    return dlab_wants(h->ctx, INCIDENT_PROCESS_LOG) ? log_incident(h, k, part) : DLAB_OK;
+    const bool logged = dlab_wants(h->ctx, INCIDENT_PROCESS_LOG) || dlab_recording(h->ctx);
+    return logged ? log_incident(h, fresh->number, k, part) : DLAB_OK;
 }
 
 static void start_action(simulation *h)
@@ -116,6 +129,8 @@ static void mitigate(simulation *h)
     c->last = done;
     h->m->actions_filed += done->actions;
     h->m->actions_open += done->actions;
+    if (dlab_recording(h->ctx))
+        dlab_incident_process_show_filed(h->ctx->scene, h->now, done->number, done->cause, done->actions);
     if (isinf(h->next_close)) start_action(h);
 }
 
@@ -136,6 +151,11 @@ static void close_action(simulation *h)
     best->remaining *= dlab_pow(1 - h->p->fix_efficacy, 1 / (double)h->p->action_items);
     h->m->actions_open--;
     h->m->actions_closed++;
+    if (dlab_recording(h->ctx)) {
+        dlab_incident_process_show_closed(h->ctx->scene, h->now, source->number, source->cause,
+                                          source->actions - 1, best->remaining);
+        show_cause(h, source->cause);
+    }
     if (--source->actions == 0) {
         best->first = source->next;
         release(h, source);
@@ -192,6 +212,7 @@ static int prepare(simulation *h)
         total += dlab_pow((double)(k + 1), -p->zipf);
         h->causes[k] = (cause){ .below = total, .remaining = 1, .runbook = k < p->runbooks };
     }
+    for (int64_t k = 0; dlab_recording(ctx) && k < p->root_causes; k++) show_cause(h, k);
     dlab_stream(ctx, &h->failures, dlab_purpose_of("observability.incidents.failures"), 0);
     dlab_stream(ctx, &h->team, dlab_purpose_of("observability.incidents.actions"), 0);
     return DLAB_OK;
@@ -215,6 +236,7 @@ int dlab_incident_process_run(const dlab_incident_process_params *p, bool forget
             shown = (dlab_incident_process_backlog){ h.now, m->open_incidents, m->actions_open };
             if (dlab_emit(ctx, INCIDENT_PROCESS_BACKLOG, &shown)) return ctx->err.code;
         }
+        if (dlab_recording(ctx)) dlab_incident_process_show_counts(ctx->scene, h.now, m);
         const double end = h.open != NULL ? h.open->end : INFINITY;
         const double next = fmin(fmin(failure, end), h.next_close);
         pass_time(&h, fmin(next, p->duration));
@@ -229,6 +251,7 @@ int dlab_incident_process_run(const dlab_incident_process_params *p, bool forget
             close_action(&h);
         }
     }
+    if (dlab_recording(ctx)) dlab_incident_process_show_counts(ctx->scene, h.now, m);
     finish(&h, forgets_open);
     return DLAB_OK;
 }

@@ -1,0 +1,35 @@
+"""The scene of incidents against the run's log and its timeline."""
+
+import numpy as np
+import pytest
+
+from staging import variations
+
+PHASES = {
+    "unnoticed": "start",
+    "waiting": "detected",
+    "diagnosing": "acknowledged",
+    "mitigating": "diagnosed",
+}
+
+
+def test_phases_and_action_items_agree_with_the_tables():
+    compared = prevented = 0
+    for staged in variations("observability.incident_process", 6, fixed={"duration": 2e5}):
+        run = staged.run(keep=["incident_log", "timeline"])
+        log, timeline = run.tables["incident_log"], run.tables["timeline"]
+        for kind, column in PHASES.items():
+            bars = sorted((r.key, r.time, r.cause) for r in staged.items if r.kind == kind)
+            rows = log[np.isfinite(log[column])]
+            assert [time for _, time, _ in bars] == pytest.approx(rows[column].tolist()), staged
+            assert [cause for *_, cause in bars] == rows["cause"].tolist(), staged
+            compared += len(bars)
+        for row in timeline:
+            assert len(staged.held("actions", -1, row["time"] + 1e-6)) == row["actions_open"], staged
+            assert len(staged.held("phases", -1, row["time"] + 1e-6)) == row["open_incidents"], staged
+        closed = [e for e in staged.events if e.kind == "closed"]
+        assert len(closed) == run.actions_closed, staged
+        for event in (e for e in staged.events if e.kind == "prevented" and e.fixed):
+            assert any(c.cause == event.cause and c.time < event.time for c in closed), staged
+            prevented += 1
+    assert compared > 40 and prevented > 3
