@@ -332,7 +332,7 @@ export function drawIslands({ scene, layout: { spots, w }, time }) {
           text(
             "small bold toned middle",
             clamp(x, half, w - half),
-            between ? y + 4 : over ? top - 16 - clear : bottom + 25 + clear,
+            between ? y + (members.length === 2 ? -8 : 4) : over ? top - 16 - clear : bottom + 25 + clear,
             members.some((spot) => spot.name === name && spot.r >= 19) ? "" : name,
           ),
       );

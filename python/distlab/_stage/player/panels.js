@@ -60,6 +60,16 @@ export function viewsOf(scene) {
 export const hasHead = ({ design }) => FORMS[design.form].head !== undefined && design.head !== "";
 
 /**
+ * Nobody's log leaves room for the names of the first log with several owners, so that cells line up.
+ * @type {(scene: Scene, view: View) => string[]}
+ */
+function namesOfOtherLogs(scene, { design }) {
+  if (design.form !== "log" || design.of) return [];
+  const other = viewsOf(scene).find((view) => view.design.form === "log" && view.owners.length > 1);
+  return other?.owners.map((owner) => owner?.name ?? "") ?? [];
+}
+
+/**
  * A place with its heading and its owners, from a corner on.
  * @param {Scene} scene
  * @param {View} all
@@ -90,7 +100,10 @@ export function placePanel(scene, all, x, y, w) {
   if (form.owners === "shared") {
     panel.parts = [{ owner: undefined, name: "", box: { x, y: top, w, h: form.height(scene, view, w) } }];
   } else if (form.owners === "rows") {
-    const gutter = Math.min(w / 4, Math.max(...names.map((name) => (name ? widthOf(name, 11.5) + 11 : 0))));
+    const widths = [...names, ...namesOfOtherLogs(scene, view)].map((name) =>
+      name ? widthOf(name, 11.5) + 11 : 0,
+    );
+    const gutter = Math.min(w / 4, Math.max(...widths));
     const h = form.height(scene, view, w - gutter);
     const gap = owners.length > 7 ? 5 : w < 380 ? 8 : 15;
     if (hasHead(view)) panel.head = { x: x + gutter, y: top, w: w - gutter, h: HEAD };
