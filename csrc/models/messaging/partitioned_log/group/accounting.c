@@ -60,6 +60,7 @@ void dlab_consumers_moved(void *self, uint32_t p, int64_t before)
     w->progress[p].end = end;
     w->lag += end - before;
     if (end < before) follow_truncation(w, p, end);
+    if (recording(w)) dlab_consumers_show_partition(w, p);
     if (w->lag > w->m->peak_lag) w->m->peak_lag = w->lag;
 }
 
@@ -90,11 +91,13 @@ static void effect(group_run *w, uint32_t c, uint32_t p, int64_t offset)
         const bool repeated = behind && (*mark & DONE) && !(*mark & COPIED);
         if (repeated && (at_most_once || !w->disturbed)) dlab_log_break(w->log, DLAB_LOG_NOTHING_REPEATED);
         note(w, DLAB_LOG_PROCESSED, c, p, offset);
+        show_slot(w, p, offset, *mark & DONE ? "repeated" : "processed");
         dlab_consumers_done(w, slot.record);
     } else if (!(*mark & GIVEN_UP)) {
         dlab_ctx *ctx = w->log->ctx;
         *mark |= GIVEN_UP;
         note(w, DLAB_LOG_SET_ASIDE, c, p, offset);
+        show_slot(w, p, offset, "set aside");
         if (w->p->dead_letter)
             (void)dlab_rows_push(&w->dead_letters, ctx->arena.memory, &ctx->err, slot.record);
     }
@@ -160,6 +163,7 @@ void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, 
         w->lag -= value;
         if (now <= w->log->stop_ns) w->m->committed_throughput.num += (double)value;
         note(w, DLAB_LOG_OFFSET_SAVED, c, p, w->group.committed[p]);
+        if (recording(w)) dlab_consumers_show_commit(w, p);
         break;
     case DLAB_GROUP_COMMITTED:
         w->m->offset_commits += value;
@@ -174,6 +178,7 @@ void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, 
     case DLAB_GROUP_GATHERING: after(w, dlab_ns(w->p->initial_rebalance_delay), GATHERED, 0, 0); break;
     case DLAB_GROUP_CHANGED: w->changed = true; break;
     }
+    if (recording(w) && update <= DLAB_GROUP_ADVANCED) dlab_consumers_show_partition(w, p);
 }
 
 /* Count the records at these offsets that were not processed, given up or skipped by a reset. Each is counted

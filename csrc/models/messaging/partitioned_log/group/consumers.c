@@ -228,6 +228,8 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, dlab_co
                                  .close = on_close };
     w->part = dlab_log_attach(log, &part);
     w->first_node = dlab_log_add_nodes(log, DLAB_LOG_CONSUMER, rules.consumers);
+    log->shows_readers = true;
+    dlab_log_show_partitions(log);
     begin(w);
     return ctx->err.code;
 }

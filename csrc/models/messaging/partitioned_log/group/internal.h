@@ -4,6 +4,7 @@
 #include <distlab/intervals.h>
 
 #include "engine/containers/rows.h"
+#include "engine/scene/scene.h"
 #include "models/messaging/partitioned_log/group/consumers.h"
 
 /* Events. Those before EXPIRY are ignored if their consumer has restarted since they were scheduled. */
@@ -133,6 +134,19 @@ void dlab_consumers_take(group_run *w, const dlab_consumers_step *step);
 
 /* The process of a consumer has crashed or shut down: cancel its events, and schedule its restart. */
 void dlab_consumers_ended(group_run *w, uint32_t c);
+
+/* For a scene (scene.c): show a consumer's partitions and positions, and the offsets and the reader of a
+ * partition. */
+void dlab_consumers_show(const group_run *w, uint32_t c);
+void dlab_consumers_show_partition(const group_run *w, uint32_t p);
+/* Let the scene forget the records far behind the committed offset. */
+void dlab_consumers_show_commit(const group_run *w, uint32_t p);
+
+static inline bool recording(const group_run *w) { return dlab_recording(w->log->ctx); }
+static inline void show_slot(const group_run *w, uint32_t p, int64_t offset, const char *kind)
+{
+    if (recording(w)) dlab_log_show_slot(w->log, p, offset, kind);
+}
 
 static inline uint8_t *mark_of(const group_run *w, uint32_t record) { return &w->marks.rows[record]; }
 

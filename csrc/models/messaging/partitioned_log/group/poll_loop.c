@@ -38,6 +38,11 @@ static bool fetch(group_run *w, uint32_t c)
         if (k->position < v->start) reset_offset(w, c, k, latest ? limit : v->start);
         while (k->fetched < dlab_log_limit(v) && capacity > 0) capacity -= !v->slots[k->fetched++].hidden;
         offsets += k->fetched - k->position;
+        if (recording(w) && k->fetched > k->position)
+            dlab_scene_message(w->log->ctx->scene,
+                               (dlab_hop){ v->leader, w->first_node + c, dlab_log_now(w->log),
+                                           dlab_log_now(w->log), DLAB_ARRIVED },
+                               "poll");
         me->next_cursor = at + 1;
     }
     dlab_step(w->log->ctx, (uint64_t)(owned + offsets) / 64);
@@ -153,7 +158,10 @@ void dlab_consumers_attempted(group_run *w, uint32_t c, uint32_t record)
     /* The log may have removed the previous record. */
     if (r->record != record) *r = (retry){ .record = record };
     const bool failed = fails(w, record, &w->consumers[c].work);
-    if (failed) note(w, DLAB_LOG_ATTEMPT_FAILED, c, k->partition, k->position);
+    if (failed) {
+        note(w, DLAB_LOG_ATTEMPT_FAILED, c, k->partition, k->position);
+        show_slot(w, k->partition, k->position, "failing");
+    }
     if (!failed || (++r->failures >= w->p->max_deliveries && w->p->max_deliveries > 0)) {
         r->failures = 0;
         *mark_of(w, record) = (uint8_t)((*mark_of(w, record) & ~FAILED) | (failed ? FAILED : 0));
@@ -237,5 +245,7 @@ void dlab_consumers_loop(group_run *w, uint32_t c)
         case DLAB_GROUP_WAIT: more = false; break;
         }
     }
-    if (dlab_tracing(&w->log->trace)) trace_state(w, c);
+    if (!dlab_tracing(&w->log->trace)) return;
+    trace_state(w, c);
+    if (recording(w)) dlab_consumers_show(w, c);
 }

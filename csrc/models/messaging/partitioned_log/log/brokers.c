@@ -119,6 +119,7 @@ static void stop(cluster *c, uint32_t number, int32_t keep, bool planned)
         replica *r = replica_on(c, p, number);
         if (r != NULL && planned) dlab_log_write_back(r, NEVER);
         if (r != NULL) lose_memory(c, r, keep);
+        if (r != NULL && recording(c)) dlab_log_show_replica(c, p, r, "crash");
     }
     for (uint32_t i = 0; !b->restarting && i < c->producer_count; i++) {
         if (keep == DLAB_KEEP_WRITTEN) dlab_log_hang_up(c, connection_at(c, i, number));

@@ -7,6 +7,7 @@
 #include <distlab/keys.h>
 
 #include "engine/containers/rows.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/node_faults.h"
 #include "models/messaging/partitioned_log/log/log.h"
 #include "models/messaging/partitioned_log/log/rules.h"
@@ -113,6 +114,7 @@ typedef struct replica {
     dlab_log_replica state;
     DLAB_TYPED_ROWS(dlab_log_entry) entries; /* `count` stays 0: the length is state.length */
     uint32_t broker, checked;                /* checked: entries that were compared with what consumers see */
+    uint32_t recorded;                       /* entries that a scene knows of */
     int64_t flush_at;
     bool damaged; /* it may lack committed entries through no fault of the protocol */
     /* The state of its current fetch, and what its leader remembers of the previous one. */
@@ -131,6 +133,7 @@ typedef struct partition {
     uint32_t guaranteed_from; /* the invariants hold from this epoch on: that of the last damaged leader */
     int64_t measured_at;
     uint32_t isr_size;
+    const replica *recorded_leader; /* the one that a scene knows of */
     bool writable, timed;
 } partition;
 
@@ -141,6 +144,13 @@ typedef struct broker {
     int64_t free_at;
     dlab_handle session;
 } broker;
+
+/* What a scene knows of a batch: its copies in each replica, and what has become of its acknowledgement. */
+typedef struct batch_fate {
+    uint8_t copies[DLAB_LOG_REPLICAS_MAX];
+    bool acknowledged, in_transit; /* in_transit: acknowledged with acks = none, and not served yet */
+    uint8_t verdict;
+} batch_fate;
 
 typedef struct cluster {
     dlab_topic log; /* must be first: cluster_of casts its address */
@@ -167,6 +177,10 @@ typedef struct cluster {
     dlab_intervals series;
     dlab_log_series_row row;
     int64_t sample_at;
+    bool keeps_trace;
+    DLAB_TYPED_ROWS(dlab_record) windowed; /* the trace, if it has a window */
+    DLAB_TYPED_ROWS(batch_fate) fates;     /* by batch, for a scene */
+    int64_t endangered;                    /* acknowledged records that a scene shows as missing or lost */
 } cluster;
 
 #define X(code, name) void dlab_log_on_##name(cluster *c, const dlab_event *e);
@@ -230,6 +244,26 @@ void dlab_log_sample(cluster *c, int64_t time);
 /* accounting.c: compare what producers were told with what the logs hold. */
 void dlab_log_account(cluster *c);
 
+/* scene.c. Call these only while a scene is recorded. */
+
+/* Show the links of brokers and producers, once they are declared. */
+void dlab_log_show_cluster(cluster *c);
+/* Show a record of the trace. */
+void dlab_log_show_record(cluster *c, const dlab_record *record);
+/* Call when a replica's log or watermark may have changed, with the cause of any entries that it lost. */
+void dlab_log_show_replica(cluster *c, partition *p, replica *r, const char *cause);
+/* Call when the leader or the ISR may have changed, or when the end of the view has moved. */
+void dlab_log_show_control(cluster *c, partition *p);
+void dlab_log_show_view(cluster *c, const partition *p, int64_t before);
+/* A producer knows the outcome of a batch. */
+void dlab_log_show_outcome(cluster *c, uint32_t id, uint8_t outcome);
+/* The requests of a connection from `served` to `end` have been stored, refused or dropped. */
+void dlab_log_show_served(cluster *c, const connection *k, size_t end);
+/* A connection is closed with all that is under way on it. */
+void dlab_log_show_reset(cluster *c, const connection *k);
+/* A fetch or its reply is due, but the fetch was given up. */
+void dlab_log_show_abandoned(cluster *c, const partition *p, const dlab_event *e);
+
 /* Make space for `total` rows in all in a typed array. The result is false after an error. */
 #define RESERVE(c, array, total)             \
     ((size_t)(total) <= (array)->capacity || \
@@ -243,6 +277,7 @@ static inline int64_t span(double seconds) { return dlab_ns(seconds < 1e9 ? seco
 static inline int64_t after(const cluster *c, double seconds) { return now(c) + span(seconds); }
 static inline bool failed(const cluster *c) { return c->log.ctx->err.code != DLAB_OK; }
 static inline bool tracing(const cluster *c) { return dlab_tracing(&c->log.trace); }
+static inline bool recording(const cluster *c) { return dlab_recording(c->log.ctx); }
 static inline void charge(cluster *c, uint64_t steps) { c->log.ctx->steps += steps; }
 static inline dlab_log_entry *entries(const replica *r) { return r->entries.rows; }
 static inline uint32_t end_of(const replica *r) { return dlab_log_offset(entries(r), r->state.length); }

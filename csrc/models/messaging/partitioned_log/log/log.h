@@ -79,6 +79,8 @@ typedef struct dlab_topic {
     double pace;      /* factor on the arrival rate */
     double hot_share; /* share of new records that go to hot_partition, whatever the partitioner says */
     uint32_t hot_partition;
+    bool shows_partitions; /* a scene has the partitions as consumers see them */
+    bool shows_readers;    /* and keeps their records until the offsets are committed */
     dlab_scheduler scheduler;
     dlab_trace trace;
     dlab_violations *violations;
@@ -132,6 +134,21 @@ void dlab_log_trace(dlab_topic *log, unsigned type, unsigned label, uint32_t nod
 /* Trace a message that is sent now and arrives after `delay` ns. It has no effect on the run. */
 void dlab_log_trace_message(dlab_topic *log, unsigned message, uint32_t from, uint32_t to, int64_t delay,
                             uint32_t a, uint64_t b);
+
+/* For a scene (scene.c), which has the last DLAB_LOG_SHOWN records of each log. */
+enum { DLAB_LOG_SHOWN = 48 };
+
+/* Show the partitions as consumers see them. A part asks for this when it is opened. */
+void dlab_log_show_partitions(dlab_topic *log);
+
+/* Show the record at an offset of a partition as an item of this kind. */
+void dlab_log_show_slot(dlab_topic *log, uint32_t partition, int64_t offset, const char *kind);
+
+/* Retention or compaction has removed the offsets first .. end - 1. */
+void dlab_log_show_removal(dlab_topic *log, uint32_t partition, int64_t first, int64_t end);
+
+/* In a scene, a partition is an actor, which owns its records and its offsets. */
+static inline uint32_t dlab_log_partition_actor(uint32_t partition) { return DLAB_NO_NODE + 1 + partition; }
 
 /* Brokers are the first nodes; the controller, the producers and the coordinator follow. */
 static inline uint32_t dlab_log_producer_node(const dlab_topic *log, uint32_t producer)

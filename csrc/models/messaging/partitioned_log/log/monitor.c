@@ -13,6 +13,7 @@ static void move_view(cluster *c, const partition *p)
     if (before == (int64_t)p->slots.count) return;
     v->end = (int64_t)p->slots.count;
     if (v->start > v->end) v->start = v->end;
+    if (c->log.shows_partitions) dlab_log_show_view(c, p, before);
     CALL_HOOKS(c, moved, p->number, before);
     dlab_log_wake(&c->log, p->number);
 }
@@ -38,6 +39,7 @@ void dlab_log_monitor_replica(cluster *c, partition *p, replica *r)
 {
     const bool leads = dlab_log_leads(&r->state);
     const uint32_t end = leads ? dlab_log_readable(&c->rules, &r->state) : r->state.watermark;
+    if (recording(c)) dlab_log_show_replica(c, p, r, "leader");
     if (r->checked > end) r->checked = end;
     if (r->checked == end || r->state.epoch < p->guaranteed_from) return;
     if (end > r->state.watermark) dlab_log_break(&c->log, DLAB_LOG_READS_COMMITTED);
@@ -99,6 +101,7 @@ void dlab_log_monitor_control(cluster *c, partition *p)
     const uint32_t before = v->leader;
     p->writable = serves && is_writable(c, p, leader);
     v->leader = serves ? leader->broker : NONE;
+    if (recording(c)) dlab_log_show_control(c, p);
     if (serves && before != v->leader) dlab_log_wake(&c->log, p->number);
 }
 

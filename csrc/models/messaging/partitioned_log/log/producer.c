@@ -160,6 +160,7 @@ static void settle(cluster *c, uint32_t id, bool written)
     while (l->oldest != NONE && batch_at(c, l->oldest)->state == BATCH_SETTLED)
         l->oldest = batch_at(c, l->oldest)->later;
     if (!is_coordinator(c, b->producer)) count_outcome(c, b, outcome);
+    if (recording(c) && !is_coordinator(c, b->producer)) dlab_log_show_outcome(c, id, outcome);
     if (!written) note(c, DLAB_LOG_GAVE_UP, dlab_log_producer_node(&c->log, b->producer), b->partition, id);
     for (uint32_t i = b->first; i != NONE; i = c->log.records[i].next) {
         c->log.records[i].outcome = outcome;
@@ -335,6 +336,7 @@ void dlab_log_on_reply(cluster *c, const dlab_event *e)
 /* Requests that the broker has not begun are lost with the connection, but the producer cannot tell which. */
 static void reconnect(cluster *c, connection *k)
 {
+    if (recording(c)) dlab_log_show_reset(c, k);
     if (k->answered < k->request_parts.count)
         note(c, DLAB_LOG_DISCONNECTED, dlab_log_producer_node(&c->log, k->producer), k->broker, 0);
     for (uint32_t i = k->answered; i < k->request_parts.count; i++)

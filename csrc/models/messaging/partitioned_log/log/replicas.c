@@ -174,6 +174,7 @@ void dlab_log_on_fetch(cluster *c, const dlab_event *e)
 {
     partition *p = &c->partitions[e->node];
     replica *r = follower_of(p, e);
+    if (r == NULL && recording(c)) dlab_log_show_abandoned(c, p, e);
     if (r == NULL) return;
     replica *leader = &p->replicas[r->state.leader];
     dlab_log_message(c, DLAB_TRACE_DELIVER, DLAB_LOG_FOLLOW, leader->broker, r->broker, fetch_message_id(e),
@@ -190,6 +191,7 @@ void dlab_log_on_copy(cluster *c, const dlab_event *e)
 {
     partition *p = &c->partitions[e->node];
     replica *r = follower_of(p, e);
+    if (r == NULL && recording(c)) dlab_log_show_abandoned(c, p, e);
     if (r == NULL || !RESERVE(c, &r->entries, r->copy.length)) return;
     const replica *leader = &p->replicas[r->state.leader];
     const uint32_t before = end_of(r);

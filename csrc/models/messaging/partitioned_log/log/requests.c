@@ -56,6 +56,7 @@ static void store_request(cluster *c, connection *k)
     const bool breaks = happens(c, c->p.disconnects), before = breaks && happens(c, 0.5);
     for (uint32_t i = k->served; !before && i < request_part_at(k, k->served)->request_end; i++)
         request_part_at(k, i)->answer = store(c, k, request_part_at(k, i));
+    if (recording(c)) dlab_log_show_served(c, k, request_part_at(k, k->served)->request_end);
     k->serving = SERVING_WAIT;
     if (breaks) dlab_log_hang_up(c, k);
 }
@@ -131,6 +132,7 @@ void dlab_log_on_request(cluster *c, const dlab_event *e)
             dlab_log_message(c, DLAB_TRACE_DELIVER, DLAB_LOG_PRODUCE, k->broker, from, x->message,
                              partition_of(c, x)->number, x->entry.batch);
     }
+    if (k->broken && recording(c)) dlab_log_show_served(c, k, end);
     k->arrived = end;
     serve(c, k);
 }

@@ -73,7 +73,11 @@ uint32_t dlab_log_message(cluster *c, unsigned type, unsigned label, uint32_t no
     const dlab_record record = {
         now(c), (uint16_t)type, (uint16_t)label, (uint16_t)node, (uint16_t)peer, id, a, b
     };
-    dlab_trace_put(&c->log.trace, &record);
+    dlab_ctx *ctx = c->log.ctx;
+    if (ctx->trace_window.end == 0) dlab_trace_put(&c->log.trace, &record);
+    else if (c->keeps_trace && now(c) >= ctx->trace_window.begin && now(c) <= ctx->trace_window.end)
+        (void)dlab_rows_push(&c->windowed, ctx->arena.memory, &ctx->err, record);
+    if (recording(c)) dlab_log_show_record(c, &record);
     return id;
 }
 
@@ -86,7 +90,11 @@ void dlab_log_trace_message(dlab_topic *log, unsigned message, uint32_t from, ui
                             uint32_t a, uint64_t b)
 {
     cluster *c = cluster_of(log);
-    if (!tracing(c)) return;
+    if (recording(c))
+        dlab_scene_message(log->ctx->scene,
+                           (dlab_hop){ from, to, now(c), dlab_later(delay, now(c)), DLAB_ARRIVED }, "%s",
+                           dlab_log_schema.messages[message].name);
+    if (!c->keeps_trace) return;
     const uint32_t id = dlab_log_message(c, DLAB_TRACE_SEND, message, from, to, 0, a, b);
     dlab_log_schedule(c, dlab_later(delay, now(c)), ON_ARROW + message, arrow_nodes(from, to),
                       arrow_payload(id, a), b);
@@ -100,6 +108,10 @@ uint32_t dlab_log_add_nodes(dlab_topic *log, unsigned role, uint32_t count)
         memset(c->roles.rows + first, (int)role, count);
         c->roles.count += count;
     }
+    const bool shown = recording(c) && role != DLAB_LOG_CONTROLLER && role != DLAB_LOG_COORDINATOR;
+    for (uint32_t node = (uint32_t)first; shown && node < first + count; node++)
+        dlab_scene_actor(log->ctx->scene, node, role == DLAB_LOG_BROKER ? node : DLAB_NOBODY, "%s",
+                         dlab_log_schema.roles[role]);
     return (uint32_t)first;
 }
 
@@ -166,15 +178,19 @@ static int open_random_streams(cluster *c, dlab_ctx *ctx)
 static int open_outputs(cluster *c, dlab_ctx *ctx)
 {
     dlab_topic *log = &c->log;
-    if (dlab_wants(ctx, dlab_log_table(log, "trace"))) {
-        log->trace.ring = dlab_alloc(ctx, DLAB_TRACE_DEFAULT, sizeof(dlab_record));
+    c->keeps_trace = dlab_wants(ctx, dlab_log_table(log, "trace"));
+    if (c->keeps_trace || recording(c)) {
+        /* With a window, or for a scene alone, the ring only says that somebody is tracing. */
+        const size_t capacity = c->keeps_trace && ctx->trace_window.end == 0 ? DLAB_TRACE_DEFAULT : 1;
+        log->trace.ring = dlab_alloc(ctx, capacity, sizeof(dlab_record));
         if (failed(c)) return ctx->err.code;
-        log->trace.capacity = DLAB_TRACE_DEFAULT;
+        log->trace.capacity = capacity;
     }
     dlab_log_add_nodes(log, DLAB_LOG_BROKER, c->broker_count);
     dlab_log_add_nodes(log, DLAB_LOG_CONTROLLER, 1);
     dlab_log_add_nodes(log, DLAB_LOG_PRODUCER, c->producer_count - 1);
     dlab_log_add_nodes(log, DLAB_LOG_COORDINATOR, 1);
+    if (recording(c)) dlab_log_show_cluster(c);
     const int series = dlab_log_table(log, "series");
     c->sample_at = dlab_wants(ctx, series) || dlab_wants(ctx, dlab_log_table(log, "replicas")) ? 0 : NEVER;
     return failed(c) ? ctx->err.code
@@ -227,13 +243,15 @@ static void handle(cluster *c, const dlab_event *e)
 static void emit_trace(cluster *c)
 {
     const int table = dlab_log_table(&c->log, "trace");
-    const size_t nodes = c->roles.count, count = nodes + dlab_trace_count(&c->log.trace);
+    const dlab_record *windowed = c->windowed.rows;
+    const size_t nodes = c->roles.count, count = nodes + c->windowed.count + dlab_trace_count(&c->log.trace);
     for (size_t k = 0; k < count; k++) {
-        const dlab_record record = k >= nodes ? *dlab_trace_at(&c->log.trace, k - nodes)
-                                              : (dlab_record){ .type = DLAB_TRACE_START,
-                                                               .label = (uint16_t)c->roles.rows[k],
-                                                               .node = (uint16_t)k,
-                                                               .peer = DLAB_NO_NODE };
+        const dlab_record record =
+            k >= nodes ? *(windowed ? &windowed[k - nodes] : dlab_trace_at(&c->log.trace, k - nodes))
+                       : (dlab_record){ .type = DLAB_TRACE_START,
+                                        .label = (uint16_t)c->roles.rows[k],
+                                        .node = (uint16_t)k,
+                                        .peer = DLAB_NO_NODE };
         dlab_trace_row row;
         dlab_record_to_row(&record, &row);
         if (dlab_step(c->log.ctx, 1) || dlab_emit(c->log.ctx, table, &row)) return;
@@ -264,7 +282,7 @@ int dlab_log_run(dlab_topic *log)
     dlab_log_account(c);
     for (uint32_t i = 0; i < c->part_count && !failed(c); i++)
         if (c->parts[i].finish != NULL) c->parts[i].finish(c->parts[i].self);
-    if (tracing(c) && !failed(c)) emit_trace(c);
+    if (c->keeps_trace && !failed(c)) emit_trace(c);
     return ctx->err.code;
 }
 
@@ -286,5 +304,7 @@ void dlab_log_close(dlab_topic *log)
     dlab_rows_free(&c->records, memory);
     dlab_rows_free(&c->batches, memory);
     dlab_rows_free(&c->roles, memory);
+    dlab_rows_free(&c->windowed, memory);
+    dlab_rows_free(&c->fates, memory);
     dlab_scheduler_close(&log->scheduler);
 }

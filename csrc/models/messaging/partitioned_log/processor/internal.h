@@ -1,6 +1,7 @@
 /* The nodes of a processor's protocol: one or two instances, then the broker, then the sink. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_PROCESSOR_INTERNAL_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_PROCESSOR_INTERNAL_H
+#include "engine/scene/scene.h"
 #include "models/messaging/partitioned_log/processor/processor.h"
 #include "models/messaging/partitioned_log/transaction/rules.h"
 
@@ -16,6 +17,7 @@ typedef struct dlab_processor_rules {
     uint32_t broker, sink; /* nodes */
     bool timed;            /* work takes time, and the sampler is open */
     dlab_sampler service;
+    struct dlab_processor_scene *scene; /* NULL unless a scene is recorded */
 } dlab_processor_rules;
 
 /* Identifies a request: the number of a connection, and of the request on it. */
@@ -57,5 +59,13 @@ void dlab_processor_broker_step(const dlab_processor_rules *r, dlab_processor_br
                                 dlab_outputs *out);
 void dlab_processor_sink_step(const dlab_processor_rules *r, dlab_processor_sink *s, const dlab_input *in,
                               dlab_outputs *out);
+
+/* For a scene (scene.c). Declare the actors before the world does, because no fault plan can name them. */
+int dlab_processor_open_scene(dlab_processor_rules *r, dlab_ctx *ctx);
+/* The hook `show` of the core. */
+void dlab_processor_show(const dlab_core *core, const dlab_shown *node);
+/* The sink accepts a write or a marker, or a record takes effect. */
+void dlab_processor_show_input(const dlab_processor_rules *r, const dlab_message *m, const dlab_outputs *out);
+void dlab_processor_show_effect(const dlab_processor_rules *r, uint32_t record, const dlab_outputs *out);
 
 #endif

@@ -44,7 +44,8 @@ static dlab_core core_of(const dlab_processor_rules *r)
                         .schema = &dlab_log_schema,
                         .step = step,
                         .check = violated_invariant,
-                        .role = role };
+                        .role = role,
+                        .show = dlab_processor_show };
 }
 
 typedef struct driver {
@@ -96,6 +97,7 @@ int dlab_processor_run(const dlab_processor *x, dlab_processor_metrics *m, dlab_
                  .done_ns = -1 };
     if (dlab_sampler_init(&d.rules.service, &x->service, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
+    if (dlab_recording(ctx) && dlab_processor_open_scene(&d.rules, ctx)) return ctx->err.code;
     const dlab_core core = core_of(&d.rules);
     const dlab_network network = { .delay = x->delay, .bandwidth = INFINITY, .link_queue = INFINITY };
     const dlab_fault_rates rates = { .crash_rate = x->crash_rate,

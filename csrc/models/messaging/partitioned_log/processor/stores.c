@@ -111,20 +111,24 @@ void dlab_processor_broker_step(const dlab_processor_rules *r, dlab_processor_br
     }
 }
 
-static void take_effect(const dlab_processor_rules *r, dlab_processor_sink *s, uint32_t record)
+static void take_effect(const dlab_processor_rules *r, dlab_processor_sink *s, uint32_t record,
+                        const dlab_outputs *out)
 {
+    if (r->scene != NULL) dlab_processor_show_effect(r, record, out);
     if (s->records[record].done && r->x.p.sink != DLAB_PROCESSOR_IDEMPOTENT) s->repeats++;
     s->records[record].done = true;
     while (s->prefix < r->x.p.input_records && s->records[s->prefix].done) s->prefix++;
 }
 
-static void apply_marker(const dlab_processor_rules *r, dlab_processor_sink *s, const dlab_message *m)
+static void apply_marker(const dlab_processor_rules *r, dlab_processor_sink *s, const dlab_message *m,
+                         const dlab_outputs *out)
 {
     if (message_epoch(m) <= s->txn.epoch) return;
     s->txn.epoch = message_epoch(m);
+    if (r->scene != NULL) dlab_processor_show_input(r, m, out);
     for (uint32_t k = s->low; k < s->high; k++)
         for (; s->records[k].pending > 0; s->records[k].pending--)
-            if (m->kind == DLAB_LOG_COMMIT_MARKER) take_effect(r, s, k);
+            if (m->kind == DLAB_LOG_COMMIT_MARKER) take_effect(r, s, k, out);
     s->low = s->high = 0;
 }
 
@@ -136,12 +140,13 @@ static void write_result(const dlab_processor_rules *r, dlab_processor_sink *s, 
     const bool accepted = !dlab_txn_is_fenced(&s->txn, message_epoch(m));
     reply(out, m, accepted, message_offset(m));
     if (!accepted) return;
+    if (r->scene != NULL) dlab_processor_show_input(r, m, out);
     if (topic && r->x.transactional && r->x.txn.isolation == DLAB_TXN_READ_COMMITTED) {
         s->records[message_offset(m)].pending++;
         if (s->high == 0 || message_offset(m) < s->low) s->low = message_offset(m);
         if (message_offset(m) >= s->high) s->high = message_offset(m) + 1;
     } else {
-        take_effect(r, s, message_offset(m));
+        take_effect(r, s, message_offset(m), out);
     }
 }
 
@@ -153,7 +158,7 @@ void dlab_processor_sink_step(const dlab_processor_rules *r, dlab_processor_sink
     } else if (in->message->kind == DLAB_LOG_ASK_WRITE) {
         write_result(r, s, in->message, out);
     } else {
-        apply_marker(r, s, in->message);
+        apply_marker(r, s, in->message, out);
         reply(out, in->message, true, 0);
     }
 }

@@ -61,6 +61,7 @@ void dlab_retention_compact(dlab_retention *r, uint32_t partition)
             dlab_log_segment_at(s, one.segment)->records--;
             s->records--;
             r->m->records_compacted++;
+            if (dlab_recording(log->ctx)) dlab_log_show_removal(log, partition, one.offset, one.offset + 1);
         } else {
             all[--kept] = one;
             if (one.expires_ns < s->expires_ns) s->expires_ns = one.expires_ns;

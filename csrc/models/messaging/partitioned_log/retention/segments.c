@@ -81,6 +81,7 @@ static void expire(dlab_retention *r, uint32_t partition)
         s->dirty_records -= g->records;
     }
     if (v->start == start) return;
+    if (dlab_recording(log->ctx)) dlab_log_show_removal(log, partition, start, v->start);
     if (v->leader != DLAB_LOG_NONE)
         dlab_log_trace(log, DLAB_TRACE_NOTE, DLAB_LOG_SEGMENTS_DELETED, v->leader, partition,
                        (uint64_t)v->start);
@@ -164,6 +165,7 @@ int dlab_retention_open(dlab_topic *log, const dlab_retention_params *p, dlab_re
         .self = r, .event = on_event, .moved = moved, .finish = finish, .close = release
     };
     r->number = dlab_log_attach(log, &part);
+    if (dlab_ns(p->cleanup_interval) <= log->end_ns) dlab_log_show_partitions(log);
     after(r, dlab_ns(p->cleanup_interval), EVENT_CLEAN);
     if (isfinite(p->replay_at)) after(r, dlab_ns(p->replay_at), EVENT_REPLAY);
     if (dlab_wants(ctx, dlab_log_table(log, "storage"))) after(r, 0, EVENT_SAMPLE);

@@ -2,6 +2,7 @@
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_TRANSACTION_INTERNAL_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_TRANSACTION_INTERNAL_H
 #include "engine/containers/rows.h"
+#include "engine/scene/scene.h"
 #include "models/messaging/partitioned_log/transaction/rules.h"
 #include "models/messaging/partitioned_log/transaction/transaction.h"
 

@@ -261,6 +261,9 @@ int dlab_txn_open(dlab_topic *log, const dlab_txn_params *p, dlab_txn_metrics *m
                                  .finish = dlab_txn_finish,
                                  .close = release };
     t->number = dlab_log_attach(log, &part);
+    dlab_log_show_partitions(log);
+    if (dlab_recording(ctx))
+        dlab_scene_actor(ctx->scene, dlab_log_coordinator_node(log), DLAB_NOBODY, "coordinator");
     if (dlab_wants(ctx, dlab_log_table(log, "stability"))) after(t, producers, 0, EVENT_SAMPLE);
     return ctx->err.code;
 }

@@ -22,6 +22,11 @@ int dlab_txn_open_partitions(dlab_txn_part *t)
     return DLAB_OK;
 }
 
+static void show_slot(const dlab_txn_part *t, const dlab_log_view *v, int64_t offset, const char *kind)
+{
+    if (dlab_recording(t->log->ctx)) dlab_log_show_slot(t->log, (uint32_t)(v - t->log->views), offset, kind);
+}
+
 /* Apply the marker at offset `end` to the records of its producer from `first` on. */
 static void resolve(dlab_txn_part *t, dlab_log_view *v, const dlab_txn_entry *e, int64_t first, int64_t end)
 {
@@ -30,6 +35,7 @@ static void resolve(dlab_txn_part *t, dlab_log_view *v, const dlab_txn_entry *e,
         dlab_log_record *r = &t->log->records[v->slots[k].record];
         if (r->producer != e->producer) continue;
         r->flags &= (uint8_t)~DLAB_TXN_UNDECIDED;
+        show_slot(t, v, k, e->decision == DLAB_TXN_COMMITTING ? "stored" : "aborted");
         if (e->decision == DLAB_TXN_COMMITTING) continue;
         if (t->p->isolation == DLAB_TXN_READ_COMMITTED) v->slots[k].hidden |= DLAB_TXN_HIDDEN;
         r->flags |= DLAB_TXN_ABORTED;
@@ -42,6 +48,10 @@ static void take_in(dlab_txn_part *t, dlab_txn_partition *x, dlab_log_view *v, i
     if (r->tag == 0) return;
     const dlab_txn_entry *e = dlab_txn_entry_of(t, r->tag);
     int64_t *first = &x->first[e->producer];
+    show_slot(t, v, offset,
+              !r->control                          ? "undecided"
+              : e->decision == DLAB_TXN_COMMITTING ? "commit"
+                                                   : "abort");
     if (*first == INT64_MAX) {
         if (!r->control) *first = offset;
     } else if (r->control && r->tag >= records[v->slots[*first].record].tag) { /* else a late duplicate */
@@ -93,6 +103,9 @@ void dlab_txn_moved(void *self, uint32_t partition, int64_t before)
     }
     if (t->p->isolation == DLAB_TXN_READ_COMMITTED && t->log->bug != DLAB_LOG_BUG_CONSUME_ABOVE_WATERMARK)
         v->stable = stable;
+    if (dlab_recording(t->log->ctx))
+        dlab_scene_value(t->log->ctx->scene, dlab_log_now(t->log), dlab_log_partition_actor(partition),
+                         "stable", v->stable == INT64_MAX ? NAN : (double)v->stable);
     for (; x->shown < dlab_log_limit(v); x->shown++) show(t, x, &v->slots[x->shown]);
 }
 

@@ -1,0 +1,114 @@
+"""The scene of the partitioned log against the run's tables and its accounting."""
+
+import re
+
+import numpy as np
+import pytest
+
+import distlab as dl
+from staging import Staged, example, variations
+
+NAME = "messaging.partitioned_log"
+CLUSTER = {"scenario": "cluster", "cleanup": "delete", "transaction_interval": None}
+
+
+def last(staged, place, owner=-1):
+    """The last description of each key that a place has had."""
+    rows = [row for row in staged.items if row.place == place and row.owner == owner]
+    return {row.key: row for row in sorted(rows, key=lambda row: (row.time, row.end))}
+
+
+def test_logs_watermarks_and_the_in_sync_set_agree_with_the_samples():
+    compared = 0
+    for staged in variations(NAME, 5, fixed=CLUSTER | {"interval": 0.173}):
+        rows = staged.run(keep=["replicas"]).tables["replicas"]
+        for row in rows[(rows["time"] > 0) & (rows["time"] < staged.end)]:
+            broker, time = row["broker"], row["time"]
+            assert max(staged.held("log", broker, time), default=-1) + 1 == row["log_end"], staged
+            assert staged.state(broker, "watermark", time) == row["watermark"], staged
+            assert staged.state(broker, "in_sync", time) == row["in_sync"], staged
+            compared += 1
+    assert compared > 100
+
+
+@pytest.mark.parametrize("acks", ["none", "leader", "all"])
+def test_the_records_shown_as_missing_or_lost_are_those_that_the_accounting_finds(acks):
+    lost = saved = 0
+    for staged in variations(NAME, 6, fixed=CLUSTER | {"acks": acks}):
+        if staged.whole:
+            run = staged.run(keep=["records"])
+            rows, told = run.tables["records"], last(staged, "told")
+            shown = {key for key, item in told.items() if item.kind in ("missing", "lost")}
+            assert len(shown) == run.records_lost, staged
+            assert shown <= set(rows["record"][rows["copies"] == 0].tolist()), staged
+            lost, saved = lost + len(shown), saved + sum(item.kind == "saved" for item in told.values())
+    assert saved > 30 and (lost > 0 or acks == "all")
+
+
+def test_the_captions_name_the_records_that_are_lost():
+    staged = Staged(NAME, 4, example(NAME))
+    rows = staged.run(keep=["records"]).tables["records"]
+    lost = rows["record"][rows["copies"] == 0].tolist()
+    for name in ("elected", "undone"):
+        (moment,) = staged.moments(name)
+        assert [int(word) for word in re.findall(r"\b\d+\b", moment.caption)] == [lost[0], lost[-1]]
+    assert {item["key"] for item in staged.drawn(moment.time)["items"] if item["look"] == "struck"} == set(
+        lost
+    )
+    assert any(row.kind == "fetch" and row.fate == "discarded" for row in staged.messages)
+
+
+def test_readers_and_repeated_records_agree_with_the_group():
+    group = {
+        "partitions": 4,
+        "consumers": 2,
+        "change_at": 1.5,
+        "group_change": "crash",
+        "session_timeout": 0.5,
+    }
+    staged = Staged(
+        NAME, 1, example(NAME) | group | {"heartbeat_interval": 0.1, "faults": None, "acks": "all"}
+    )
+    run = staged.run(keep=["ownership"])
+    partitions = [actor.actor for actor in staged.actors if actor.kind == "partition"]
+    consumers = [actor.actor for actor in staged.actors if actor.kind == "consumer"]
+    rows = run.tables["ownership"].tolist()
+    for partition, consumer, begin, end in rows:
+        assert staged.state(partitions[partition], "reader", (begin + end) / 2) == consumers[consumer]
+    assert len(rows) > 4
+    assert sum(row.kind == "repeated" for row in staged.items) == run.reprocessed > 0
+
+
+def test_aborted_records_are_those_of_aborted_transactions():
+    given = {
+        "transaction_interval": 0.3,
+        "transaction_aborts": 0.4,
+        "producers": 1,
+        "acks": "all",
+        "faults": None,
+    }
+    staged = Staged(NAME, 2, example(NAME) | given | {"replica_delay": "5ms", "isolation": "read_committed"})
+    assert sum(row.kind == "aborted" for row in staged.items) == staged.run().records_aborted > 0
+
+
+@pytest.mark.parametrize("sink", ["topic", "email", "idempotent"])
+@pytest.mark.parametrize("commit", ["before", "after", "txn"])
+def test_the_effects_of_a_processor_are_those_that_it_counts(sink, commit):
+    given = {"scenario": "processor", "input_records": 6, "poll_records": 3, "crash_point": "after_write"}
+    given |= {"crash_record": 1, "consumer_restart": 0.01, "sink": sink, "commit": commit}
+    staged = Staged(NAME, 1, given | ({"isolation": "read_committed"} if commit == "txn" else {}))
+    times, run = [item.times for item in last(staged, "effects", 2).values()], staged.run()
+    assert (len(times), sum(times) - len(times)) == (run.effects, run.effects_repeated)
+    assert bool(staged.moments("twice")) == (run.effects_repeated > 0)
+    aborted = [item.record for item in last(staged, "output", 2).values() if item.kind == "aborted"]
+    assert aborted == ([0, 1] if (sink, commit) == ("topic", "txn") else [])
+    assert staged.drawn(staged.end)["problems"] == []
+
+
+@pytest.mark.parametrize("name", [NAME, "messaging.queue", "messaging.outbox_relay"])
+def test_a_window_of_the_trace_is_that_part_of_the_whole(name):
+    whole = dl.run(name, keep=["trace"], **example(name)).tables["trace"]
+    part = dl.run(name, trace=(1, 2.5), **example(name)).tables["trace"]
+    starts = whole["type"] == whole["type"][0]
+    assert len(part) > starts.sum()
+    assert np.array_equal(part, whole[starts | ((whole["time"] >= 1) & (whole["time"] <= 2.5))])
