@@ -4,7 +4,13 @@
 void dlab_queue_record(queue_run *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
                        uint32_t a)
 {
-    if (!dlab_wants(q->ctx, TABLE_TRACE)) return;
+    if (!q->traced) return;
+    if (recording(q))
+        dlab_queue_show_record(q, &(dlab_record){ now(q), (uint16_t)type, (uint16_t)label, (uint16_t)node,
+                                                  (uint16_t)peer, id, a, 0 });
+    const dlab_window *window = &q->ctx->trace_window;
+    if (window->end > 0 && type != DLAB_TRACE_START && (now(q) < window->begin || now(q) > window->end))
+        return;
     const dlab_trace_row row = { dlab_seconds(now(q)), type, label, node, peer, id, a, 0 };
     (void)dlab_emit(q->ctx, TABLE_TRACE, &row);
 }
@@ -63,6 +69,7 @@ void dlab_queue_count_attempt(queue_run *q, uint32_t node, int32_t outcome)
     if (effect) note(q, NOTE_EFFECT, node, m);
     fate_of(c)->effects += effect;
     q->totals[node].effects += effect;
+    if (recording(q)) dlab_queue_show_attempt(q, node, outcome);
     if (!dlab_wants(q->ctx, TABLE_ATTEMPTS)) return;
     const attempts_row row = { m->id,
                                node,

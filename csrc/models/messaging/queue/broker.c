@@ -33,6 +33,7 @@ static void lock(queue_run *q, copy *c, uint32_t node)
     if (c->next != NULL) c->next->link = &c->next;
     to->locks = c;
     if (q->p->mode != QUEUE_RPC) c->timer = after(q, q->p->visibility_timeout, UNLOCK, q->broker, c);
+    if (recording(q)) dlab_queue_show_lock(q, c, node);
 }
 
 static void hand_out(queue_run *q, copy *c, uint32_t node, int64_t arrival)
@@ -193,11 +194,13 @@ static void on_timer(queue_run *q, copy *c, uint32_t kind)
     dispatch(q, &q->subscriptions[c->subscription]);
 }
 
-void dlab_queue_extend_lock(queue_run *q, const delivery *d)
+void dlab_queue_extend_lock(queue_run *q, uint32_t node)
 {
+    const delivery *d = q->consumers[node].first;
     if (!holds_lock(d) || q->p->mode == QUEUE_RPC) return;
     cancel(q, &d->copy->timer);
     d->copy->timer = after(q, q->p->visibility_timeout, UNLOCK, q->broker, d->copy);
+    if (recording(q)) dlab_queue_show_lock(q, d->copy, node);
 }
 
 void dlab_queue_broker_step(queue_run *q, const dlab_event *e)

@@ -7,7 +7,7 @@ static void renew(queue_run *q, uint32_t node)
 {
     consumer *c = &q->consumers[node];
     if (now(q) - c->began >= dlab_ns(q->p->lock_renewal)) return;
-    if (c->faults.pauses == 0) dlab_queue_extend_lock(q, c->first);
+    if (c->faults.pauses == 0) dlab_queue_extend_lock(q, node);
     c->renewal = after(q, q->p->visibility_timeout / 2, RENEW, node, NULL);
 }
 
@@ -35,7 +35,8 @@ static void begin_work(queue_run *q, uint32_t node)
     c->began = now(q);
     c->due = now(q) + work_time(q, c);
     c->work = at(q, c->due, WORKED, node, NULL, 0);
-    if (q->bugs.lock_starts_with_work) dlab_queue_extend_lock(q, c->first);
+    if (q->bugs.lock_starts_with_work) dlab_queue_extend_lock(q, node);
+    if (recording(q)) dlab_queue_show_delivery(q, node, c->first);
     renew(q, node);
 }
 
@@ -67,6 +68,7 @@ static void answer(queue_run *q, uint32_t node, bool failed)
     const uint32_t kind = q->deletes_on_delivery ? CREDIT : failed ? reactions[q->p->on_failure] : ACK;
     const bool lost = kind != CREDIT && dlab_queue_loses(q, q->p->ack_loss);
     const uint32_t packet = kind == CREDIT ? 0 : trace_send(q, kind, node, q->broker, d->copy->message, lost);
+    if (recording(q)) dlab_queue_show_end(q, node, d, false);
     c->first = d->next;
     (void)at(q, arrival_time(q, &c->upstream), lost ? CREDIT : kind, node, d, packet_payload(packet, 0));
 }
@@ -92,6 +94,7 @@ static void on_delivery(queue_run *q, const dlab_event *e)
     }
     *(c->first == NULL ? &c->first : &c->last->next) = d;
     c->last = d;
+    if (recording(q)) dlab_queue_show_delivery(q, e->node, d);
     begin_work(q, e->node);
 }
 
@@ -110,6 +113,7 @@ void dlab_queue_consumer_crash(queue_run *q, uint32_t node, bool begins)
     while (c->first != NULL) {
         delivery *d = c->first;
         c->first = d->next;
+        if (recording(q)) dlab_queue_show_end(q, node, d, true);
         free_delivery(q, d);
     }
     (void)at(q, arrival_time(q, &c->upstream), begins ? DISCONNECT : CONNECT, node, NULL, ++c->incarnation);

@@ -7,6 +7,7 @@
 #include <distlab/keys.h>
 
 #include "engine/containers/pool.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/node_faults.h"
 #include "engine/sim/scheduler_inline.h"
 #include "models/messaging/queue/queue.h"
@@ -163,6 +164,7 @@ typedef struct queue_run {
     uint32_t broker, subscription_count; /* nodes: the consumers, the broker, the producers */
     int64_t prefetch, from, until, lock_time;
     bool deletes_on_delivery, ended, was_stuck, redriving;
+    bool traced; /* for the table or for a scene */
 
     producer *producers;
     consumer *consumers;
@@ -318,8 +320,8 @@ void dlab_queue_consumer_step(queue_run *q, const dlab_event *e);
 void dlab_queue_broker_crash(queue_run *q, bool begins);
 void dlab_queue_consumer_crash(queue_run *q, uint32_t node, bool begins);
 void dlab_queue_consumer_pause(queue_run *q, uint32_t node, bool begins);
-/* Start the visibility timeout of a delivery again, if it still holds the lock. */
-void dlab_queue_extend_lock(queue_run *q, const delivery *d);
+/* Start the visibility timeout of a consumer's first delivery again, if it still holds the lock. */
+void dlab_queue_extend_lock(queue_run *q, uint32_t node);
 
 /* faults.c */
 
@@ -341,6 +343,21 @@ void dlab_queue_count_time(queue_run *q, int64_t since);
 void dlab_queue_count_attempt(queue_run *q, uint32_t node, int32_t outcome);
 /* Check the invariants and compute the metrics at the end of the run. */
 void dlab_queue_report(queue_run *q);
+
+/* scene.c. Call these only while a scene is recorded. */
+
+/* Show a record of the trace. */
+void dlab_queue_show_record(const queue_run *q, const dlab_record *r);
+/* Show the state of a copy, or that a consumer has just got or renewed its lock. */
+void dlab_queue_show_copy(const queue_run *q, const copy *c);
+void dlab_queue_show_lock(const queue_run *q, const copy *c, uint32_t node);
+/* Show a delivery in the buffer of a consumer, or its end. */
+void dlab_queue_show_delivery(const queue_run *q, uint32_t node, const delivery *d);
+void dlab_queue_show_end(const queue_run *q, uint32_t node, const delivery *d, bool lost);
+/* Show a consumer's attempt that has just been accounted for. */
+void dlab_queue_show_attempt(const queue_run *q, uint32_t node, int32_t outcome);
+
+static inline bool recording(const queue_run *q) { return dlab_recording(q->ctx); }
 
 static inline void note(queue_run *q, uint32_t label, uint32_t node, const message *m)
 {

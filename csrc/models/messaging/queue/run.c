@@ -134,6 +134,7 @@ int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_bugs bugs, dlab_queu
     queue_run *q = dlab_alloc(ctx, 1, sizeof *q);
     if (q == NULL) return ctx->err.code;
     *q = (queue_run){ .p = p, .bugs = bugs, .out = out, .ctx = ctx };
+    q->traced = dlab_wants(ctx, TABLE_TRACE) || recording(q);
     q->subscription_count = (uint32_t)dlab_queue_subscriptions(p);
     q->broker = q->subscription_count * (uint32_t)p->consumers;
     q->prefetch = p->mode == QUEUE_RPC ? 1 : p->prefetch > 0 ? p->prefetch : INT64_MAX;

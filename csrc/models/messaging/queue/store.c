@@ -54,6 +54,7 @@ void dlab_queue_move(queue_run *q, copy *c, uint32_t state)
     q->count[before]--;
     q->count[state]++;
     c->state = state;
+    if (recording(q)) dlab_queue_show_copy(q, c);
     if (state == READY) push_ready(q, s, c);
     if (state <= LOCKED) return;
 
@@ -82,6 +83,7 @@ void dlab_queue_store(queue_run *q, message *m, uint32_t k, uint32_t attempt)
     q->count[DELAYED]++;
     q->subscriptions[k].length++;
     c->expiry = after(q, q->p->retention, EXPIRE, q->broker, c);
+    if (recording(q)) dlab_queue_show_copy(q, c);
     if (q->p->delivery_delay > 0) c->timer = after(q, q->p->delivery_delay, ADMIT, q->broker, c);
     else dlab_queue_admit(q, c);
 }

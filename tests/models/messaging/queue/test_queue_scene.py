@@ -1,0 +1,37 @@
+"""The scene of a broker against the run's table of attempts and its final audit."""
+
+from collections import Counter
+
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "messaging.queue"
+
+
+@pytest.mark.parametrize("mode", ["queue", "pubsub", "rpc"])
+def test_work_and_queues_agree_with_the_attempts_and_the_audit(mode):
+    compared = 0
+    for staged in (s for s in variations(NAME, 5, fixed={"mode": mode}) if s.whole):
+        run = staged.run(keep=["attempts"])
+        for row in run.tables["attempts"][:40]:
+            if row["end"] > row["start"] + 1e-6:
+                (item,) = staged.held("work", row["consumer"], (row["start"] + row["end"]) / 2).values()
+                assert (item.message, item.deliveries) == (row["message"], row["delivery"]), staged
+                compared += 1
+        left = Counter(row.kind for row in staged.items if row.end > staged.end)
+        assert left["ready"] + left["blocked"] == run.waiting, staged
+        assert (left["hidden"], left["dead"]) == (run.in_flight, run.dead_letters), staged
+        repeated = sum(row.kind == "finishes" and row.times > 1 for row in staged.events)
+        assert repeated == run.duplicates or staged.params.get("warmup"), staged
+    assert compared > 15
+
+
+def test_a_lock_expires_when_the_table_says_so_and_the_message_is_then_done_twice():
+    staged = Staged(NAME, 6, example(NAME))
+    (expires,), (twice,) = staged.moments("expires"), staged.moments("twice")
+    lock = next(row for row in staged.items if row.kind == "hidden" and row.end == expires.time)
+    assert lock.until == pytest.approx(expires.time, abs=1e-3)
+    rows = staged.run(keep=["attempts"]).tables["attempts"]
+    assert rows["end"][rows["message"] == lock.message].tolist()[1:] == [pytest.approx(twice.time)]
+    assert [i["key"] for i in staged.drawn(twice.time)["items"] if i["text"] == "2×"] == [lock.message]
