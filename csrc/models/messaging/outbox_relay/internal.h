@@ -5,6 +5,7 @@
 #include <distlab/scheduler.h>
 
 #include "engine/containers/rows.h"
+#include "engine/scene/scene.h"
 #include "models/messaging/outbox_relay/outbox_relay.h"
 
 /* The value of a row is the number of the change that wrote it, from 1, or one of these. */
@@ -25,6 +26,7 @@ typedef struct change {
     int32_t previous, waiter;     /* the previous commit on its key; the next waiter for the lock */
     uint16_t done, failures;      /* steps taken; failed attempts to publish */
     bool deletes, applied, ahead; /* ahead: a relay or its writer has yet to send it */
+    bool passed;                  /* for a scene: its relay or its table has moved past it */
 } change;
 
 /* A key in the database and in the sink. */
@@ -48,8 +50,10 @@ typedef struct reader {
     DLAB_TYPED_ROWS(int32_t) queue;  /* the input of a relay: numbers of changes */
     DLAB_TYPED_ROWS(record) records; /* the input of a sink task: its partition of the broker */
     size_t stored, next, end;        /* next .. end - 1 is the batch of a relay */
+    size_t recorded;                 /* `stored` as far as a scene knows */
     uint32_t node, role, last_id, chunks_applied;
     int64_t poll_phase_ns, offset_phase_ns, idle_since_ns;
+    uint32_t message; /* the id of its latest request in the trace */
     dlab_handle work, flush;
     dlab_rng crashes;
     bool down, idle;
@@ -74,6 +78,7 @@ typedef struct pipeline {
     snapshot snapshot;
     uint32_t relays, reader_count, keys, broker_node, ids, messages;
     uint32_t readable_from; /* the connector has the wrong schema for earlier entries of the log */
+    bool traced;            /* for the table or for a scene */
     int64_t arrived, faults, deadline_ns;
     uint64_t tosses;
     double queries;
@@ -151,6 +156,26 @@ void dlab_outbox_trace_instant(pipeline *s, uint32_t step, uint32_t from, uint32
 void dlab_outbox_emit_progress(pipeline *s);
 /* Fill in the metrics and check the invariants at the end of the run. */
 void dlab_outbox_report(pipeline *s, bool at_rest);
+
+/* scene.c. Call these only while a scene is recorded. */
+
+static inline bool recording(const pipeline *s) { return dlab_recording(s->ctx); }
+
+/* Declare the actors and their links. */
+void dlab_outbox_show_nodes(const pipeline *s);
+/* Show a record of the trace. */
+void dlab_outbox_show_record(const pipeline *s, const dlab_trace_row *item);
+/* A change has been committed or published. */
+void dlab_outbox_show_change(pipeline *s, int32_t number);
+/* A writer has crashed, or the broker has not confirmed its event. */
+void dlab_outbox_show_failure(const pipeline *s, int32_t number, uint32_t message, bool crashed);
+/* The broker has appended a record to a task's partition. */
+void dlab_outbox_show_append(const pipeline *s, const reader *task);
+/* A task has read a record, with an outcome such as "applies". */
+void dlab_outbox_show_apply(const pipeline *s, const reader *task, const record *item, const char *outcome);
+/* A relay or a task has taken a step, or is about to lose its memory. */
+void dlab_outbox_show_reader(pipeline *s, reader *r);
+void dlab_outbox_show_stop(const pipeline *s, const reader *r);
 
 /* writer.c */
 

@@ -155,6 +155,7 @@ static bool find_position(pipeline *s, reader *r)
     s->m->retention_needed = fmax(s->m->retention_needed, age_of_next(s, r));
     if (age_of_next(s, r) <= s->p->log_retention) return true;
     s->m->purges++;
+    if (recording(s)) dlab_scene_event(s->ctx->scene, now(s), r->node, DLAB_NOBODY, "purged");
     if (s->p->on_purge == OUTBOX_SKIP) {
         while (age_of_next(s, r) > s->p->log_retention) r->next++;
         r->stored = r->next;
@@ -183,7 +184,8 @@ static void request(pipeline *s, reader *r, uint32_t step, int64_t wait_ns)
 {
     const int64_t delay =
         dlab_outbox_delay(s, r->node, step == STEP_FORWARD ? &s->broker_delay : &s->database_delay);
-    schedule_work(s, r, dlab_later(wait_ns, delay), step, trace(s, r, step, 0));
+    r->message = trace(s, r, step, 0);
+    schedule_work(s, r, dlab_later(wait_ns, delay), step, r->message);
 }
 
 static void fetch(pipeline *s, reader *r)

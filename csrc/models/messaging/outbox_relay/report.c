@@ -4,10 +4,14 @@
 
 uint32_t dlab_outbox_trace(pipeline *s, dlab_trace_row item)
 {
-    if (!dlab_wants(s->ctx, OUTBOX_TRACE_TABLE)) return 0;
+    if (!s->traced) return 0;
+    const dlab_window *window = &s->ctx->trace_window;
     item.time = dlab_seconds(now(s));
     if (item.type == DLAB_TRACE_SEND) item.id = ++s->messages;
-    (void)dlab_emit(s->ctx, OUTBOX_TRACE_TABLE, &item);
+    if (window->end == 0 || item.type == DLAB_TRACE_START ||
+        (now(s) >= window->begin && now(s) <= window->end))
+        (void)dlab_emit(s->ctx, OUTBOX_TRACE_TABLE, &item);
+    if (recording(s)) dlab_outbox_show_record(s, &item);
     return (uint32_t)item.id;
 }
 

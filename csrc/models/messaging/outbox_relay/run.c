@@ -49,12 +49,14 @@ static void schedule_crash(pipeline *s, reader *r, int64_t from_ns)
 static void stop(pipeline *s, reader *r, uint32_t step)
 {
     dlab_outbox_crashed(s, r->node, step);
+    if (recording(s)) dlab_outbox_show_stop(s, r);
     if (r->role == OUTBOX_RELAY) dlab_outbox_relay_wake(s, r);
     (void)dlab_cancel(&s->scheduler, r->work);
     (void)dlab_cancel(&s->scheduler, r->flush);
     r->work = r->flush = (dlab_handle){ 0 };
     r->next = r->end = r->stored;
     r->down = true;
+    if (recording(s)) dlab_outbox_show_reader(s, r);
 }
 
 /* Crash a relay or a task, and return the time until its restart. */
@@ -111,6 +113,7 @@ static void reader_event(pipeline *s, reader *r, const dlab_event *e)
     else if (dlab_outbox_crashes(s, r->role)) (void)crash(s, r, e->kind);
     else if (r->role == OUTBOX_RELAY) dlab_outbox_relay_step(s, r, e->kind, event_message_id(e));
     else dlab_outbox_sink_step(s, r, e->kind);
+    if (recording(s)) dlab_outbox_show_reader(s, r);
 }
 
 /* Is all work done? Each reader always has its next crash scheduled, and any other event is work. */
@@ -142,6 +145,8 @@ static void start_nodes(pipeline *s)
     const dlab_outbox_params *p = s->p;
     const double poll = p->pattern == OUTBOX_POLLING ? p->poll_interval : p->cdc_poll;
     s->broker_node = 1 + (uint32_t)p->writers + s->relays;
+    s->traced = dlab_wants(s->ctx, OUTBOX_TRACE_TABLE) || recording(s);
+    if (recording(s)) dlab_outbox_show_nodes(s);
     trace_node(s, DLAB_TRACE_START, OUTBOX_DATABASE, DATABASE_NODE);
     for (uint32_t k = 1; k <= p->writers; k++) trace_node(s, DLAB_TRACE_START, OUTBOX_WRITER, k);
     trace_node(s, DLAB_TRACE_START, OUTBOX_BROKER, s->broker_node);

@@ -23,6 +23,7 @@ void dlab_outbox_append(pipeline *s, int64_t task, record item)
 {
     reader *r = &s->readers[s->relays + task];
     if (dlab_step(s->ctx, 1) || dlab_rows_push(&r->records, s->ctx->arena.memory, &s->ctx->err, item)) return;
+    if (recording(s)) dlab_outbox_show_append(s, r);
     dlab_outbox_sink_continue(s, r);
 }
 
@@ -36,6 +37,7 @@ void dlab_outbox_publish(pipeline *s, int32_t number, bool garbled)
     if (first) c->published_ns = now(s);
     s->m->duplicates += !first;
     s->m->misread += garbled;
+    if (recording(s)) dlab_outbox_show_change(s, number);
     dlab_outbox_append(s, c->key % s->p->tasks, (record){ c->key, version, 0, number, first, garbled });
 }
 
@@ -60,11 +62,16 @@ static void apply(pipeline *s, const reader *task, const record *item)
     if (!again && c->position != 0) dlab_histogram_record(&s->m->sink_latency, now(s) - c->committed_ns);
 
     if (c->deletes && !s->p->tombstones) return;
-    if ((s->p->sink == OUTBOX_INBOX && again) || (s->p->sink == OUTBOX_VERSIONED && older)) return;
+    if ((s->p->sink == OUTBOX_INBOX && again) || (s->p->sink == OUTBOX_VERSIONED && older)) {
+        if (recording(s)) dlab_outbox_show_apply(s, task, item, "ignores");
+        return;
+    }
     s->m->sink_duplicates += s->p->sink == OUTBOX_APPEND && again;
     s->m->regressions += older;
     r->sink_version = item->version;
     set_value(s, r, &r->sink, c->deletes ? VALUE_ABSENT : item->garbled ? VALUE_GARBLED : item->change);
+    if (recording(s))
+        dlab_outbox_show_apply(s, task, item, older ? "goes back" : again ? "repeats" : "applies");
 }
 
 void dlab_outbox_sink_step(pipeline *s, reader *r, uint32_t step)

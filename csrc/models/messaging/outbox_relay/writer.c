@@ -78,6 +78,7 @@ static void commit(pipeline *s, int32_t number)
         c->previous = r->latest;
         r->latest = number;
         set_value(s, r, &r->source, c->deletes ? VALUE_ABSENT : number);
+        if (recording(s)) dlab_outbox_show_change(s, number);
         if (s->relays > 0) dlab_outbox_relay_offer(s, number);
     }
     advance(s, number);
@@ -95,10 +96,14 @@ static void publish(pipeline *s, int32_t number)
 {
     const attempt a = dlab_outbox_attempt(s);
     if (a.stored) dlab_outbox_publish(s, number, false);
-    if (a.acknowledged) advance(s, number);
-    else if (s->changes[number].failures++ < s->p->retries)
+    if (a.acknowledged) {
+        advance(s, number);
+    } else if (s->changes[number].failures++ < s->p->retries) {
         writer_request(s, number, dlab_ns(s->p->retry_delay));
-    else give_up(s, number);
+    } else {
+        if (recording(s)) dlab_outbox_show_failure(s, number, 0, false);
+        give_up(s, number);
+    }
 }
 
 void dlab_outbox_writer_begin(pipeline *s, int32_t number)
@@ -120,6 +125,7 @@ void dlab_outbox_writer_step(pipeline *s, int32_t number, uint32_t step, uint32_
         dlab_outbox_trace(
             s,
             (dlab_trace_row){ .type = DLAB_TRACE_RESTART, .label = OUTBOX_WRITER, .node = node, .peer = -1 });
+        if (recording(s)) dlab_outbox_show_failure(s, number, message, true);
         give_up(s, number);
         return;
     }

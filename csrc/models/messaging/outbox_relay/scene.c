@@ -1,0 +1,145 @@
+/* What a scene shows of a pipeline: the committed changes (the outbox, or the log of the database), the
+ * partitions of the broker, and the rows in the database and in the sink. */
+#include "engine/sim/trace_scene.h"
+#include "models/messaging/outbox_relay/internal.h"
+
+/* Cells of a log or a row of keys; changes that stay in their table when all is done with them. */
+enum { CELLS = 48, PASSED_SHOWN = 3, UNRELAYED_SHOWN = 6 };
+
+static dlab_place changes_place(void) { return DLAB_PLACE("changes", DATABASE_NODE); }
+static uint32_t partition_of(const reader *task) { return DLAB_NO_NODE + task->node; }
+
+/* With `keys`, the first rows are shown. Otherwise each change has a new row, and the latest are shown. */
+static void show_row(const pipeline *s, uint32_t key)
+{
+    dlab_scene *scene = s->ctx->scene;
+    const row *r = &s->rows[key];
+    const uint32_t owners[] = { DATABASE_NODE, s->broker_node + 1 + key % (uint32_t)s->p->tasks };
+    const int32_t values[] = { r->source, r->sink };
+    dlab_scene_value(scene, now(s), DLAB_NOBODY, "divergent", (double)s->m->divergent_keys);
+    for (int k = 0; k < 2 && (s->p->keys == 0 || key < CELLS); k++) {
+        const dlab_place place = DLAB_PLACE(s->p->keys > 0 ? "rows" : "new rows", owners[k]);
+        if (s->p->keys == 0)
+            dlab_scene_remove_range(scene, now(s), place, 0, (int64_t)key - CELLS, DLAB_ITEM_LEFT);
+        if (values[k] == VALUE_ABSENT) dlab_scene_remove(scene, now(s), place, key, DLAB_ITEM_LEFT);
+        else
+            dlab_scene_put(scene, now(s), place, key, "row value=%d differs=%d", values[k],
+                           values[k] != r->source);
+    }
+}
+
+void dlab_outbox_show_nodes(const pipeline *s)
+{
+    dlab_scene *scene = s->ctx->scene;
+    const uint32_t broker = s->broker_node, first_relay = broker - s->relays;
+    dlab_scene_actor(scene, DATABASE_NODE, DATABASE_NODE, "database");
+    dlab_scene_actor(scene, broker, broker, "broker");
+    for (uint32_t node = 1; node < broker; node++) {
+        const bool writes = node < first_relay;
+        dlab_scene_actor(scene, node, node, "%s", writes ? "writer" : "relay");
+        dlab_scene_link(scene, 0, writes ? node : DATABASE_NODE, writes ? DATABASE_NODE : node, "connection");
+        if (!writes || s->relays == 0) dlab_scene_link(scene, 0, node, broker, "connection");
+    }
+    for (uint32_t node = broker + 1; node <= broker + s->p->tasks; node++) {
+        dlab_scene_actor(scene, node, node, "sink");
+        dlab_scene_actor(scene, DLAB_NO_NODE + node, DLAB_NOBODY, "partition");
+        dlab_scene_link(scene, 0, broker, node, "connection");
+    }
+    for (uint32_t key = 0; key < s->p->keys && key < CELLS; key++) show_row(s, key);
+}
+
+void dlab_outbox_show_record(const pipeline *s, const dlab_trace_row *item)
+{
+    const dlab_record r = { now(s),
+                            (uint16_t)item->type,
+                            (uint16_t)item->label,
+                            (uint16_t)item->node,
+                            (uint16_t)item->peer,
+                            (uint32_t)item->id,
+                            (uint32_t)item->a,
+                            (uint64_t)item->b };
+    /* A writer's crash ends one request, and dlab_outbox_show_failure tells of it. */
+    const bool of_writer = r.node >= 1 && r.node <= s->p->writers;
+    if (r.type == DLAB_TRACE_SEND || r.type == DLAB_TRACE_DELIVER ||
+        (!of_writer && r.type != DLAB_TRACE_START))
+        dlab_scene_of_record(s->ctx->scene, &dlab_outbox_schema, &r, "");
+}
+
+static void put_change(const pipeline *s, int32_t number)
+{
+    const change *c = &s->changes[number];
+    dlab_scene_put(s->ctx->scene, now(s), changes_place(), number, "change row=%u copies=%u passed=%d",
+                   c->key, c->copies, c->passed);
+}
+
+void dlab_outbox_show_change(pipeline *s, int32_t number)
+{
+    const change *c = &s->changes[number];
+    if (c->position == 0 || c->passed) return;
+    put_change(s, number);
+    show_row(s, c->key);
+    if (s->relays > 0 || number <= UNRELAYED_SHOWN) return;
+    s->changes[number - UNRELAYED_SHOWN].passed = true;
+    dlab_scene_remove(s->ctx->scene, now(s), changes_place(), number - UNRELAYED_SHOWN, DLAB_ITEM_LEFT);
+}
+
+void dlab_outbox_show_failure(const pipeline *s, int32_t number, uint32_t message, bool crashed)
+{
+    const change *c = &s->changes[number];
+    dlab_scene_receive(s->ctx->scene, now(s), message, DLAB_LOST);
+    dlab_scene_event(s->ctx->scene, now(s), writer_node(s, number), DLAB_NOBODY,
+                     "gives up change=%d crashed=%d committed=%d published=%d", number, crashed,
+                     c->position > 0, c->copies > 0);
+}
+
+void dlab_outbox_show_append(const pipeline *s, const reader *task)
+{
+    const dlab_place topic = DLAB_PLACE("topic", partition_of(task));
+    const int64_t offset = (int64_t)task->records.count - 1;
+    const record *item = &task->records.rows[offset];
+    const bool event = item->change > 0 && s->changes[item->change].copies > 0 && item->bulk == 0;
+    dlab_scene_put(s->ctx->scene, now(s), topic, offset, "%s change=%d",
+                   item->first ? "event"
+                   : event     ? "duplicate"
+                               : "snapshot",
+                   item->change);
+    dlab_scene_remove(s->ctx->scene, now(s), topic, offset - CELLS, DLAB_ITEM_LEFT);
+    dlab_scene_value(s->ctx->scene, now(s), DLAB_NOBODY, "duplicates", (double)s->m->duplicates);
+}
+
+void dlab_outbox_show_apply(const pipeline *s, const reader *task, const record *item, const char *outcome)
+{
+    dlab_scene_event(s->ctx->scene, now(s), task->node, DLAB_NOBODY, "%s change=%d row=%u", outcome,
+                     item->change, item->key);
+    show_row(s, item->key);
+}
+
+void dlab_outbox_show_reader(pipeline *s, reader *r)
+{
+    dlab_scene *scene = s->ctx->scene;
+    if (r->role == OUTBOX_SINK) {
+        dlab_scene_value(scene, now(s), partition_of(r), "read", (double)r->next);
+        dlab_scene_value(scene, now(s), partition_of(r), "stored", (double)r->stored);
+        dlab_scene_value(scene, now(s), DLAB_NOBODY, "divergent", (double)s->m->divergent_keys);
+        return;
+    }
+    for (; r->recorded < r->stored; r->recorded++) {
+        s->changes[entries(r)[r->recorded]].passed = true;
+        put_change(s, entries(r)[r->recorded]);
+        if (r->recorded >= PASSED_SHOWN)
+            dlab_scene_remove(scene, now(s), changes_place(), entries(r)[r->recorded - PASSED_SHOWN],
+                              DLAB_ITEM_LEFT);
+    }
+    dlab_scene_value(scene, now(s), r->node, "holds", r->end > r->next ? (double)(r->end - r->next) : 0);
+    if (s->snapshot.chunks > 0)
+        dlab_scene_value(scene, now(s), r->node, "copied", (double)s->snapshot.next / s->snapshot.chunks);
+}
+
+void dlab_outbox_show_stop(const pipeline *s, const reader *r)
+{
+    uint32_t again = r->role == OUTBOX_SINK ? (uint32_t)(r->next - r->stored) : 0;
+    for (size_t k = r->stored; r->role == OUTBOX_RELAY && k < r->end; k++)
+        again += s->changes[entries(r)[k]].copies > 0;
+    dlab_scene_receive(s->ctx->scene, now(s), r->message, DLAB_LOST);
+    dlab_scene_event(s->ctx->scene, now(s), r->node, DLAB_NOBODY, "stops again=%u", again);
+}

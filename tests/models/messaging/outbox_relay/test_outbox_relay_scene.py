@@ -1,0 +1,46 @@
+"""The scene of the pipeline against the run's table of changes and its comparison of the stores."""
+
+from collections import Counter
+
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "messaging.outbox_relay"
+
+
+@pytest.mark.parametrize("pattern", ["database_first", "broker_first", "polling", "log_tailing"])
+def test_tables_topics_and_rows_agree_with_the_fate_of_each_change(pattern):
+    fixed = {"pattern": pattern, "faults": None, "step_crash": 0.05, "snapshot_mode": "never", "keys": 3}
+    compared = 0
+    for staged in (s for s in variations(NAME, 4, fixed=fixed | {"events": 12}) if s.whole):
+        run = staged.run(keep=["changes"])
+        copies = Counter(row.change for row in staged.items if row.place == "topic")
+        for row in run.tables["changes"]:
+            assert copies[row["change"]] == row["copies"], staged
+            times = [
+                item.time for item in staged.items if item.place == "changes" and item.key == row["change"]
+            ]
+            assert not times or min(times) == pytest.approx(row["committed_at"]), staged
+            compared += bool(times)
+        rows = [row for row in staged.items if row.place == "rows" and row.end > staged.end]
+        source, sink = ({r.key: r.value for r in rows if (r.owner == 0) == side} for side in (True, False))
+        assert sum(source.get(key) != sink.get(key) for key in range(3)) == run.divergent_keys, staged
+    assert compared > 15
+
+
+def test_the_events_that_the_relay_has_not_noted_are_stored_again():
+    staged = Staged(NAME, 8, example(NAME))
+    (stops,) = staged.moments("harm")
+    unmarked = [key for key, row in staged.held("changes", 0, stops.time).items() if row.copies > row.passed]
+    rows = staged.run(keep=["changes"]).tables["changes"]
+    assert sorted(unmarked) == rows["change"][rows["copies"] == 2].tolist()
+    assert f"forwarded {len(unmarked)} events" in stops.caption
+
+
+def test_the_dual_write_of_the_example_loses_the_event_that_its_caption_names():
+    dual = {"pattern": "database_first", "faults": "kind=crash, node=writer, at=3.45s, lasts=0.1s"}
+    staged = Staged(NAME, 8, example(NAME) | dual)
+    rows = staged.run(keep=["changes"]).tables["changes"]
+    (lost,) = rows["change"][(rows["copies"] == 0) & (rows["committed_at"] > 0)].tolist()
+    assert [f"change {lost} " in moment.caption for moment in staged.moments("gives up")] == [True]
