@@ -8,6 +8,7 @@
 
 #include "models/messaging/idempotent_consumer/idempotent_consumer.h"
 #include "models/messaging/idempotent_consumer/key_filter.h"
+#include "models/messaging/idempotent_consumer/scene.h"
 
 /* Events, in their order at equal times. INTERRUPT is a crash of the fault plan, and ranks as a STEP. */
 enum { SEND, STEP, LOOKUP, FORGET, INTERRUPT };
@@ -76,11 +77,30 @@ static inline delivery delivery_of(const dlab_event *e)
     };
 }
 
+static uint32_t node_of(delivery d) { return (d.command + d.number) % CONSUMER_NODES; }
+
+static dlab_inbox_shown shown(const simulation *s, delivery d, int64_t time)
+{
+    const sent_command *c = &s->commands[d.command];
+    return (dlab_inbox_shown){ .scene = s->ctx->scene,
+                               .p = s->p,
+                               .time = time,
+                               .node = node_of(d),
+                               .command = d.command,
+                               .delivery = d.number,
+                               .key = c->key,
+                               .account = c->account,
+                               .key_state = s->entries[c->key].key.state,
+                               .effects = c->core.effects,
+                               .version = c->core.version,
+                               .balances = s->accounts[c->account] };
+}
+
 /* Schedule the end of a worker's work, or the crash of its instance that comes first, and return that time. A
  * new delivery waits until its instance runs. */
 static int64_t schedule_work(simulation *s, uint32_t kind, delivery d, int64_t from, int64_t work_ns)
 {
-    const uint32_t node = (d.command + d.number) % CONSUMER_NODES;
+    const uint32_t node = node_of(d);
     int64_t end = dlab_timeline_done(s->timeline, node, from, work_ns);
     if (s->timeline != NULL && s->commands[d.command].crashes < s->p->crashes_max) {
         const int64_t start = d.worker.position == 0 ? dlab_timeline_done(s->timeline, node, from, 0) : from;
@@ -102,13 +122,17 @@ static int64_t proceed(simulation *s, delivery d, int64_t from)
     const int64_t added = parts != 0 && parts != CONSUMER_APPLY ? draw(&s->store) : 0;
     const int64_t length = dlab_later(added, parts & CONSUMER_APPLY ? draw(&s->service) : 0);
     d.added_ns = dlab_later(d.added_ns, added);
+    if (dlab_recording(s->ctx))
+        dlab_inbox_show_work(shown(s, d, dlab_timeline_done(s->timeline, node_of(d), from, 0)), parts);
     return schedule_work(s, parts & CONSUMER_CHECK ? LOOKUP : STEP, d, from, length);
 }
 
 static void deliver(simulation *s, uint32_t i, int64_t time)
 {
+    const delivery d = { .command = i, .number = s->commands[i].core.deliveries++ };
     s->sample.queue_length++;
-    proceed(s, (delivery){ .command = i, .number = s->commands[i].core.deliveries++ }, time);
+    if (dlab_recording(s->ctx)) dlab_inbox_show_delivery(shown(s, d, s->scheduler.now), time);
+    proceed(s, d, time);
 }
 
 static void send(simulation *s, uint32_t i, int64_t now)
@@ -224,12 +248,14 @@ static void step(simulation *s, delivery d, int64_t now, bool interrupted)
         !interrupted && !waits && c->crashes < p->crashes_max &&
         coin(s, COIN_CRASH, (uint64_t)d.command << 16 | d.number << 8 | parts, p->crash_probability);
     const int effects = c->core.effects;
+    const uint32_t balance = s->accounts[c->account].balance;
     const int result = dlab_idempotent_consumer_step(
         p, (dlab_idempotent_consumer_step_context){ &d.worker, &c->core, &e->key, &s->accounts[c->account] },
         crashes || interrupted);
     s->sample.double_effects += effects > 0 && c->core.effects > effects;
     if (!known && e->key.state == CONSUMER_DONE) remember(s, c->key, now);
     observe(s, &d, parts, result, now);
+    if (dlab_recording(s->ctx)) dlab_inbox_show_step(shown(s, d, now), result, balance);
     if (result == CONSUMER_CRASHED) {
         c->crashes += crashes;
         deliver(s, d.command, dlab_later(now, draw(&s->redelivery)));
@@ -314,6 +340,7 @@ int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
 {
     simulation s = { .p = p, .intended = intended, .m = m, .ctx = ctx };
     if (begin(&s)) return ctx->err.code;
+    if (dlab_recording(ctx)) dlab_inbox_show_nodes(ctx->scene);
     const double span = (double)p->commands / p->arrival_rate;
     const dlab_node_group nodes[] = { { "consumer", CONSUMER_NODES }, { NULL, 0 } };
     const dlab_timeline_plan plan = { .faults = p->faults,
@@ -332,6 +359,7 @@ int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
         } else if (e.kind == FORGET) {
             s.entries[e.node].key.state = CONSUMER_FREE;
             s.stored--;
+            if (dlab_recording(ctx)) dlab_inbox_show_expiry(ctx->scene, e.time, e.node);
         } else {
             step(&s, delivery_of(&e), e.time, e.kind == INTERRUPT);
         }

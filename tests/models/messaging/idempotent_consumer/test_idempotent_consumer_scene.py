@@ -1,0 +1,34 @@
+"""The scene of the consumer against the run's table of steps and its audit."""
+
+import pytest
+
+from staging import Staged, example, variations
+
+NAME = "messaging.idempotent_consumer"
+DATABASE = 3
+
+
+@pytest.mark.parametrize("guard", ["transaction", "check_then_act", "record_first", "lease"])
+def test_balances_and_effects_agree_with_the_steps_and_the_audit(guard):
+    compared = 0
+    for staged in variations(NAME, 4, fixed={"guard": guard, "commands": 12, "crash_probability": 0.1}):
+        run = staged.run(keep=["steps"])
+        last = {(row["time"], row["account"]): row["balance"] for row in run.tables["steps"]}
+        for (time, account), balance in last.items():
+            assert staged.held("accounts", DATABASE, time * (1 + 1e-12))[account].balance == balance, staged
+            compared += 1
+        times = [item.times for item in staged.held("effects", -1, staged.end).values()]
+        assert sum(times) - len(times) == run.double_effects, staged
+        assert sum(row.kind == "command" for row in staged.messages) == run.deliveries, staged
+        assert not staged.held("workers", 0, staged.end) and not staged.held("workers", 1, staged.end), staged
+    assert compared > 60
+
+
+def test_only_the_handler_that_checks_and_then_acts_deposits_twice():
+    racing = Staged(NAME, 5, example(NAME))
+    (race,) = racing.moments("race")
+    workers = [item["text"] for item in racing.drawn(race.time)["items"] if item["place"] == "workers"]
+    assert workers == ["3", "3"] and 3 not in racing.held("keys", DATABASE, race.time)
+    assert len(racing.moments("twice")) == racing.run().double_effects == 1
+    atomic = Staged(NAME, 5, example(NAME) | {"guard": "transaction"})
+    assert len(atomic.moments("twice")) == atomic.run().double_effects == 0
