@@ -1,10 +1,8 @@
 /* The protocols of a transfer as step functions. See reliable_channel.h. */
 #include <math.h>
 
-#include "engine/containers/ring.h"
-#include "models/links/reliable_channel/reliable_channel.h"
+#include "models/links/reliable_channel/ends.h"
 
-enum { IN_FLIGHT, ACKED, LOST };
 /* The initial window in packets (RFC 6928), and how many later transmissions must arrive for a packet to
  * count as lost. */
 enum { FIRST_WINDOW = 10, REORDER_THRESHOLD = 3 };
@@ -18,23 +16,14 @@ const dlab_trace_schema dlab_reliable_channel_schema = {
     .invariants = DLAB_NAMES(DLAB_RELIABLE_CHANNEL_INVARIANTS),
 };
 
-typedef dlab_reliable_channel_sender sender;
-
-typedef struct receiver {
-    uint64_t expected; /* everything before has been delivered */
-    struct early {
-        uint32_t content;
-        bool here;
-    } cells[];
-} receiver;
-
 /* A stand-in for the bytes of a packet, which differs between nearby packets. */
 static uint32_t content_of(uint64_t packet) { return (uint32_t)packet * 2654435761u + 1; }
 
-/* The cell of a packet or of a transmission. Both sides keep their cells in a ring. */
-static size_t slot_of(const dlab_reliable_channel *c, uint64_t number)
+static void tell(const dlab_outputs *out, uint32_t node, const char *event, uint64_t packet)
 {
-    return dlab_ring_slot(0, (size_t)number, c->capacity);
+    if (out->scene != NULL)
+        dlab_scene_event(out->scene, out->scene_time, node, DLAB_NOBODY, "%s packet=%u", event,
+                         (uint32_t)packet);
 }
 
 /* --- The sender */
@@ -70,6 +59,7 @@ static void fill_window(const dlab_reliable_channel *c, sender *s, dlab_outputs 
         while (is_aimd && s->lost_from < s->next && s->cells[slot_of(c, s->lost_from)].status != LOST)
             s->lost_from++;
         if (is_aimd && s->lost_from < s->next) {
+            if (s->timeouts == 0) tell(out, DLAB_RELIABLE_CHANNEL_SENDER, "repeats", s->lost_from);
             transmit(c, s, s->lost_from++, out);
         } else {
             if (s->next == c->packets || s->next - s->base >= c->window) return;
@@ -213,6 +203,7 @@ static void step_sender(const dlab_reliable_channel *c, sender *s, const dlab_in
         fill_window(c, s, out);
         arm(c, s, out);
     } else if (in->kind == DLAB_ON_TIMER && !s->done) {
+        tell(out, DLAB_RELIABLE_CHANNEL_SENDER, "times out", in->ticket > 0 ? in->ticket - 1 : s->base);
         time_out(c, s, in->ticket, out);
     }
 }
@@ -227,6 +218,8 @@ static void step_receiver(const dlab_reliable_channel *c, receiver *r, const dla
     const uint64_t ahead = (message_number(m) + c->numbers - r->expected % c->numbers) % c->numbers;
     const bool keeps =
         c->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT || c->protocol == DLAB_RELIABLE_CHANNEL_AIMD;
+    if (ahead > 0 && ahead < c->window)
+        tell(out, DLAB_RELIABLE_CHANNEL_RECEIVER, keeps ? "keeps" : "discards", message_number(m));
     if (ahead < (keeps ? c->window : 1)) {
         struct early *cell = &r->cells[slot_of(c, r->expected + ahead)];
         if (!cell->here) *cell = (struct early){ .content = data_content(m), .here = true };
@@ -303,5 +296,6 @@ dlab_core dlab_reliable_channel_core(dlab_reliable_channel *c)
         .check = check_invariants,
         .role = role,
         .node_name = node_name,
+        .show = dlab_reliable_channel_show,
     };
 }

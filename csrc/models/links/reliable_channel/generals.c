@@ -41,6 +41,8 @@ dlab_generals dlab_generals_try(int messages, double loss)
             if (alone < g.disagreement || (alone == g.disagreement && both > g.attack)) {
                 g.disagreement = alone;
                 g.attack = both;
+                g.first = first;
+                g.second = second;
             }
         }
     return g;

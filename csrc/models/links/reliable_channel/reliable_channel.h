@@ -111,7 +111,11 @@ typedef struct dlab_generals {
     int64_t safe_rules;      /* useful pairs that never let one attack alone */
     double disagreement;     /* smallest probability that one attacks alone, of all useful pairs */
     double attack;           /* probability that both attack, with that pair */
+    unsigned first, second;  /* that pair: bit n is set if the general attacks after receiving n messages */
 } dlab_generals;
 dlab_generals dlab_generals_try(int messages, double loss);
+
+/* For a scene (scene.c): play the chain once for each number of messages that can arrive. */
+void dlab_generals_show(struct dlab_scene *s, const dlab_generals *g, int messages);
 
 #endif

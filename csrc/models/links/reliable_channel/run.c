@@ -3,6 +3,7 @@
 
 #include <distlab/intervals.h>
 
+#include "engine/scene/scene.h"
 #include "engine/sim/world_internal.h"
 #include "models/links/reliable_channel/internal.h"
 
@@ -15,9 +16,10 @@ static void compute_limits(const params *p, metrics *m)
     m->transfer_rate_limit = rate * mss;
 }
 
-static void run_generals(const params *p, metrics *m)
+static void run_generals(const params *p, metrics *m, const dlab_ctx *ctx)
 {
     const dlab_generals g = dlab_generals_try((int)p->exchange, p->loss);
+    if (dlab_recording(ctx)) dlab_generals_show(ctx->scene, &g, (int)p->exchange);
     m->lone_attack = g.disagreement;
     m->joint_attack = g.attack;
     m->safe_rules = (double)g.safe_rules;
@@ -136,7 +138,7 @@ int dlab_links_reliable_channel_run(const params *p, metrics *m, dlab_ctx *ctx)
 {
     m->lone_attack = m->joint_attack = m->safe_rules = NAN;
     if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) {
-        run_generals(p, m);
+        run_generals(p, m, ctx);
         return dlab_step(ctx, 10);
     }
     const double packets = packets_of(p);

@@ -144,6 +144,7 @@ int dlab_rpc_open(dlab_rpc *rpc, const dlab_rpc_params *params, int64_t calls, d
                          .check = check_invariants,
                          .role = role,
                          .node_name = node_name,
-                         .lane = lane };
+                         .lane = lane,
+                         .show = dlab_rpc_show };
     return DLAB_OK;
 }

@@ -96,6 +96,7 @@ static void finish_job(const dlab_rpc *rpc, void *state, const dlab_input *in, d
     if (rpc->p.dedup != DLAB_RPC_DEDUP_NONE && job->keyed) {
         int64_t *key = key_of(rpc, state, job->call);
         *key = (in->wall > 0 ? in->wall : 0) + 1;
+        if (out->scene != NULL) dlab_rpc_show_key(rpc, job->call, out);
         if (rpc->p.dedup_durable)
             dlab_persist(out, (size_t)((unsigned char *)key - (unsigned char *)state), sizeof *key, false, 0);
     }

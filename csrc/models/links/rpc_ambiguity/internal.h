@@ -1,6 +1,7 @@
 /* The parameters, metrics and tables that model.c describes and run.c uses. */
 #ifndef DISTLAB_LINKS_RPC_AMBIGUITY_INTERNAL_H
 #define DISTLAB_LINKS_RPC_AMBIGUITY_INTERNAL_H
+#include "engine/scene/scene.h"
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
 
 typedef struct params {
@@ -33,6 +34,19 @@ enum { TRACE_TABLE, CALLS_TABLE, SERIES_TABLE };
 typedef struct dlab_rpc_ambiguity_bugs {
     bool replies_first, retries_unkeyed;
 } dlab_rpc_ambiguity_bugs;
+
+/* What happened to one call. */
+typedef struct call_record {
+    int64_t start, end; /* ns */
+    uint32_t executions, attempts;
+    int32_t outcome;
+    bool aside;
+} call_record;
+
+/* For a scene (scene.c): a call has begun, ended or been executed. `ended` calls are over. */
+void dlab_rpc_show_call(dlab_scene *s, int64_t now, const call_record *calls, uint32_t call, uint32_t ended);
+/* A node has executed a call, which has now happened so many times. */
+void dlab_rpc_show_execution(dlab_scene *s, int64_t now, uint32_t node, uint32_t call, uint32_t times);
 
 /* Simulate one run (run.c). */
 int dlab_rpc_ambiguity_run(const params *p, dlab_rpc_ambiguity_bugs planted, metrics *m, dlab_ctx *ctx);

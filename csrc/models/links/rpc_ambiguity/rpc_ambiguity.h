@@ -179,6 +179,10 @@ void dlab_rpc_client_step(const dlab_rpc *rpc, void *state, const dlab_input *in
 void dlab_rpc_executor_step(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab_outputs *out);
 void dlab_rpc_broker_step(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab_outputs *out);
 
+/* For a scene (scene.c): the hook `show` of the core, and a key that the executor has just stored. */
+void dlab_rpc_show(const dlab_core *core, const dlab_shown *node);
+void dlab_rpc_show_key(const dlab_rpc *rpc, uint32_t call, const dlab_outputs *out);
+
 static inline void *dlab_rpc_volatile(const dlab_rpc *rpc, void *state)
 {
     return (unsigned char *)state + rpc->durable;

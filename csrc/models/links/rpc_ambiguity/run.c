@@ -6,14 +6,6 @@
 
 #include "models/links/rpc_ambiguity/internal.h"
 
-/* What happened to one call. */
-typedef struct call_record {
-    int64_t start, end; /* ns */
-    uint32_t executions, attempts;
-    int32_t outcome;
-    bool aside;
-} call_record;
-
 /* The state of a run: it starts each call, and records what happens to it. */
 typedef struct run_state {
     dlab_ctx *ctx;
@@ -28,6 +20,12 @@ typedef struct run_state {
 
 enum { EVENT_CALL = DLAB_EVENT_MODEL };
 
+static void show_call(const run_state *state, const dlab_world *w, uint32_t call)
+{
+    if (dlab_recording(state->ctx))
+        dlab_rpc_show_call(state->ctx->scene, dlab_world_now(w), state->calls, call, state->current);
+}
+
 static void close_call(run_state *state, dlab_world *w, int32_t outcome, uint32_t attempts)
 {
     call_record *call = &state->calls[state->current++];
@@ -35,6 +33,9 @@ static void close_call(run_state *state, dlab_world *w, int32_t outcome, uint32_
     call->outcome = outcome;
     call->attempts = attempts;
     state->open = false;
+    show_call(state, w, state->current - 1);
+    if (dlab_recording(state->ctx) && outcome == DLAB_RPC_OUTCOME_OK)
+        dlab_scene_sample(state->ctx->scene, call->end, 0, "succeeded", 1);
     if (state->current == state->count) return;
     const int64_t at = call->end + dlab_rpc_draw(&state->think, &state->rng, 1);
     (void)dlab_world_at(w, at < DLAB_TIME_MAX ? at : DLAB_TIME_MAX, EVENT_CALL, 0, state->current, 0);
@@ -49,6 +50,7 @@ static int begin_call(void *arg, dlab_world *w, const dlab_event *event)
         return state->ctx->err.code;
     }
     state->open = true;
+    show_call(state, w, state->current);
     state->incarnation = (uint32_t)w->nodes[0].lives;
     return dlab_world_request(w, 0, event->time, state->current + 1, DLAB_RPC_ASK_CALL, state->current, 0);
 }
@@ -57,9 +59,12 @@ static int record_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
 {
     run_state *state = arg;
     const uint32_t call = message_call(&o->message);
-    (void)node;
     if (o->kind == DLAB_APPLY && o->message.kind == DLAB_RPC_APPLY_EXECUTE) {
         state->calls[call].executions++;
+        show_call(state, w, call);
+        if (dlab_recording(state->ctx))
+            dlab_rpc_show_execution(state->ctx->scene, dlab_world_now(w), node, call,
+                                    state->calls[call].executions);
     } else if (o->kind == DLAB_APPLY) {
         state->calls[call].aside = true;
         state->set_aside++;
