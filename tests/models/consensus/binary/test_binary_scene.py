@@ -61,3 +61,10 @@ def test_a_repair_ends_a_crash_that_has_no_duration():
     assert dl.run(MODEL, protocol="ben_or", faults=crashes).decided == 0
     run = dl.run(MODEL, protocol="ben_or", faults=f"{crashes}; kind=repair, node=1, at=1s, by_hand=true")
     assert run.decided == 1 and run.latency_mean > 1
+
+
+def test_the_trace_keeps_a_window():
+    whole = dl.run(MODEL, keep="trace", **example(MODEL)).tables["trace"]
+    part = dl.run(MODEL, keep="trace", trace=(0.012, 0.028), **example(MODEL)).tables["trace"]
+    inside = whole[(whole["time"] >= 0.012) & (whole["time"] <= 0.028)]
+    assert len(inside) > 10 and part.tolist() == inside.tolist()
