@@ -158,8 +158,12 @@ export const BARS = {
     const get = scene.lookup(owner, time);
     const keys = keysOf(scene, view).slice(0, Math.floor(w / 2));
     const pitch = Math.min(w / Math.max(keys.length, 1), view.design.cell ?? 56);
-    const [base, high] = [y + h - 15, numberOf(view.design.high, get) || tallestOf(scene, view)];
-    const topOf = (/** @type {number} */ value) => base - (h - 29) * clamp(value / high, 0, 1);
+    const words = h > 40; // in a compact box, bars have none
+    const [base, high] = [
+      y + h - (words ? 15 : 0),
+      numberOf(view.design.high, get) || tallestOf(scene, view),
+    ];
+    const topOf = (/** @type {number} */ value) => base - (h - (words ? 29 : 0)) * clamp(value / high, 0, 1);
     const items = itemsOf(frame, view, owner).filter(
       ({ key, age }) => age === undefined && keys.includes(key),
     );
@@ -189,7 +193,7 @@ export const BARS = {
             "tiny bold toned middle",
             left + width / 2,
             top - 4,
-            widthOf(item.text, 10) < pitch + 2 ? item.text : "",
+            words && widthOf(item.text, 10) < pitch + 2 ? item.text : "",
           ),
       );
     });
@@ -209,7 +213,7 @@ export const BARS = {
       marks +
       each(heads, (head, k) => {
         const [centre, half] = [(k + 0.45) * pitch, widthOf(head, 10) / 2];
-        return k % every === 0 && centre + half <= w + 8
+        return words && k % every === 0 && centre + half <= w + 8
           ? text("tiny faint middle", x + Math.max(centre, half - 8), base + 12, head)
           : "";
       })

@@ -293,7 +293,8 @@ export const PACK = {
   owners: "rows",
   least: 36,
   height(scene, view, width) {
-    const pitch = packPitch(scene, view, width);
+    const single = width / slotsOf(scene, view); // a short queue reads best as one line
+    const pitch = Math.min(packPitch(scene, view, width), single >= 19 ? single - 1e-6 : Infinity);
     const deep = Math.ceil(slotsOf(scene, view) / Math.max(1, Math.floor(width / pitch)));
     return Math.min(deep * pitch, view.peers.length > 3 ? 44 : 124) + sayHeight(view);
   },

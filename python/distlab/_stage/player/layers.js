@@ -124,11 +124,12 @@ function stackInside(scene, views, top, width) {
 }
 
 /**
- * The packs and gauges of a compact box, in one line after its name and without words.
+ * The packs, gauges and bars of a compact box, in one line after its name and without words.
  * @type {(scene: Scene, views: View[], width: number, height: number) => Panel[]}
  */
 function lineInside(scene, views, width, height) {
-  const fitting = views.filter(({ design }) => design.form === "pack" || design.form === "gauge");
+  const forms = ["pack", "gauge", ...(height >= 30 ? ["bars"] : [])];
+  const fitting = views.filter(({ design }) => forms.includes(design.form));
   const start = Math.min(96, 0.42 * width);
   const needs = fitting.map((view) =>
     view.design.form === "pack" ? clamp(slotsOf(scene, view), 2, 16) : 10,
@@ -139,9 +140,11 @@ function lineInside(scene, views, width, height) {
     const w = unit * needs[k];
     const pitch = view.design.form === "gauge" ? 10 : w / slotsOf(scene, view);
     const h =
-      pitch >= 7
-        ? Math.min(pitch, 14, height - 6)
-        : 7 * Math.min(Math.floor((height - 3) / 7), Math.ceil(7 / pitch));
+      view.design.form === "bars"
+        ? height - 10
+        : pitch >= 7
+          ? Math.min(pitch, 14, height - 6)
+          : 7 * Math.min(Math.floor((height - 3) / 7), Math.ceil(7 / pitch));
     const box = { x, y: (height - h) / 2, w, h };
     return {
       view: { ...view, design: { ...view.design, say: undefined, marks: undefined } },

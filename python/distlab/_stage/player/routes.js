@@ -130,7 +130,8 @@ export class Routes {
     const sign = Math.sign(b.layer - a.layer);
     const apart =
       Math.abs(b.layer - a.layer) === 1 && !a.r && !b.r && this.crowds[from] === 1 && this.crowds[to] === 1;
-    const offset = apart ? -sign * Math.min(down ? 43 : 37, 0.24 * Math.min(a[wide], b[wide])) : 0;
+    const twoWay = [from, to].every((end) => this.used.some(([p, q]) => p === end && q === from + to - end));
+    const offset = apart && twoWay ? -sign * Math.min(down ? 43 : 37, 0.24 * Math.min(a[wide], b[wide])) : 0;
     /** @type {(spot: Spot, other: Spot, towards: number) => Point} */
     const port = (spot, other, towards) =>
       spot.r
