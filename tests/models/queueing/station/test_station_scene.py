@@ -10,7 +10,8 @@ from staging import Staged, example, variations
 NAME = "queueing.station"
 QUEUE, FIRST_SERVER = 1, 3
 FIXED = {"jobs": 60, "warmup_jobs": 0, "warmup_fraction": 0}
-DISCIPLINES = "fifo lifo lifo_preemptive adaptive_lifo random ps srpt priority priority_preemptive".split()
+DISCIPLINES = ["fifo", "lifo", "lifo_preemptive", "adaptive_lifo", "random", "ps", "srpt", "priority",
+               "priority_preemptive"]  # fmt: skip
 
 
 @pytest.mark.parametrize("discipline", DISCIPLINES)
