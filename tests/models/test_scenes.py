@@ -32,7 +32,7 @@ def keys_of(type_name):
 
 def test_the_design_has_only_keys_that_are_read(name):
     design = designs.load(name)
-    assert set(design) <= keys_of("Design") | {"example", "faults", "strip", "question", "topic"}
+    assert set(design) <= keys_of("Design") | {"example", "faults", "strip", "question", "topic", "rows"}
     assert design["kind"] in ("cluster", "path", "log", "store", "ring", "lanes")
     assert set(design["example"]) <= {"seed", "window", "lasts", "slowed", "set", "controls"}
     for section, type_name in SECTIONS.items():

@@ -1,4 +1,4 @@
-"""Scenes for tests: a model's example under other settings and faults, with all that was recorded as plain rows."""
+"""Scenes for tests: a model's example under other settings and faults, and its recording as plain rows."""
 
 import json
 import math
@@ -50,9 +50,9 @@ def described(text):
 class Staged:
     """One run of a model with its recording, by default of the whole run.
 
-    `actors`, `faults`, `cuts`, `links`, `states`, `samples`, `events`, `messages` and `items` are lists of rows
-    with the columns of csrc/engine/scene/internal.h and the fields of their texts as attributes. `from` and `to`
-    are `source` and `target`, and a state's text is its `value`.
+    `actors`, `faults`, `cuts`, `links`, `states`, `samples`, `events`, `messages` and `items` are lists of
+    rows with the columns of csrc/engine/scene/internal.h and the fields of their texts as attributes. `from`
+    and `to` are `source` and `target`, and a state's text is its `value`.
     """
 
     def __init__(self, name, seed, params, window=(0, math.inf)):
@@ -147,9 +147,9 @@ def with_rows(params, *rows):
 
 
 def variations(name, count, *, seed=1, fixed=None, clicks=2):
-    """The example with other seeds, up to four random parameters from their typical ranges, and random clicks.
+    """The example with other seeds, up to four random but typical parameters, and random clicks.
 
-    `fixed` has parameters that stay as given. Settings that the model refuses, or that take long, are passed over.
+    `fixed` has parameters that stay as given. Settings that are refused or take long are passed over.
     """
     model, index = dl.Model(name), 0
     while count > 0:

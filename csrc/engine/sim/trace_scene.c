@@ -121,11 +121,17 @@ void dlab_scene_of_record(dlab_scene *s, const dlab_trace_schema *schema, const 
     }
 }
 
+/* What the records of a fault and of its healing have in common. */
+static inline uint64_t fault_id(const dlab_record *r)
+{
+    return (uint64_t)r->a << 32 | (uint64_t)r->label << 16 | r->node;
+}
+
 void dlab_scene_of_trace_record(dlab_scene *s, const dlab_trace_schema *schema, const dlab_record *r,
                                 uint32_t nodes, const char *more)
 {
     const dlab_blow fault = { .kind = r->label, .nodes = nodes, .victim = r->node, .peer = r->peer };
-    const uint64_t id = (uint64_t)r->a << 32 | (uint64_t)r->label << 16 | r->node;
+    const uint64_t id = fault_id(r);
     if (r->type == DLAB_TRACE_HEAL) dlab_scene_heal(s, r->time, id);
     dlab_scene_of_record(s, schema, r, more);
     if (r->type != DLAB_TRACE_FAULT) return;

@@ -1,1 +1,1 @@
-"""The stage: a run as a moving picture. The core records it, a design says how it looks, and player/ draws it."""
+"""The stage: a moving picture of a run. The core records, a design says how it looks, and player/ draws."""

@@ -12,7 +12,7 @@ from pathlib import Path
 from distlab._base.aliases import JsonObject
 
 PACKAGE = Path(__file__).resolve().parent.parent
-# The row that each way of breaking something adds to `faults`. A design chooses among them, and may reword them.
+# The row that each way of breaking something adds to `faults`. A design chooses some, and may reword them.
 HARMS = {
     "crash": "kind=crash",
     "pause": "kind=pause",

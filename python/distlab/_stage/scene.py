@@ -76,6 +76,7 @@ class Scene:
         """Without a design, the scene gets a plain one. An example brings its own window."""
         self._source, self._example = source, example or {}
         self._remark = (design or {}).get("remark", "")
+        self._rows = (design or {}).get("rows", ROWS_RECORDED) if not example else ROWS_RECORDED
         self._names = None if design is None else _design.recorded_names(design)
         if window is not None:
             self._asked = check_window(window)
@@ -118,7 +119,7 @@ class Scene:
         return take
 
     def _fitting(self, begin: float, end: float = math.inf) -> Take:
-        take = self._record((begin, end), ROWS_RECORDED)
+        take = self._record((begin, end), self._rows)
         for _ in range(3):
             if (size := len(pack(take.recording))) <= PACKED_MAX:
                 break

@@ -104,6 +104,7 @@ function drawDisc({ focus, layout }, spot, { status, harm, isolated, label, badg
   const second = r < 19 ? "" : fit(badge, 2 * r - 2, 9.5);
   const shown = fit(words, r < 19 ? 76 : 150, 11.5);
   const half = widthOf(shown, 11.5) / 2;
+  const ink = harm ? "bold red toned" : look === "plain" ? "soft" : "bold toned";
   return group(
     down ? "grey" : tone,
     (spot.actors.some((actor) => actor === focus) && !merged
@@ -122,12 +123,24 @@ function drawDisc({ focus, layout }, spot, { status, harm, isolated, label, badg
       text(`tiny middle ${on || "soft"}`, x, y + 13, second) +
       drawSign(status, x + 0.72 * r, y - 0.72 * r, r < 19 ? 6.5 : 9) +
       text(
-        `${r < 19 ? "tiny" : "small"} middle ${harm ? "bold red toned" : look === "plain" ? "soft" : "bold toned"}`,
+        `${r < 19 ? "tiny" : "small"} middle ${ink}`,
         clamp(x + (above || r < 19 ? 14 * spot.lean : 0), half, layout.w - half),
         above ? y - r - (r < 19 ? 9 : 17) : y + r + (r < 19 ? 17 : 25),
         shown,
       ),
   );
+}
+
+/** @type {(spot: Spot, note: string, style: string) => string} */
+function drawCompactTexts(spot, note, style) {
+  const [x, y] = [spot.x - spot.w / 2 + 9, spot.y - spot.h / 2];
+  const free = spot.panels.length > 0 ? spot.panels[0].box.x - x - 2 : spot.w - 16;
+  const after = widthOf(spot.name, 9.5) + 6;
+  return spot.h < 20
+    ? text("tiny bold", x, y + 12, fit(spot.name, free, 9.5)) +
+        text(`tiny ${style}`, x + after, y + 12, free > after + 20 ? fit(note, free - after, 9.5) : "")
+    : text("small bold", x, y + (note ? 15 : 22), fit(spot.name, free, 11.5)) +
+        text(`tiny ${style}`, x, y + 28, fit(note, free, 9.5));
 }
 
 /** @type {(frame: Frame, spot: Spot, is: Appearance) => string} */
@@ -140,16 +153,10 @@ function drawBox({ scene, time, focus }, spot, { status, harm, label, tone, look
   } = spot;
   const [x, y, corner] = [spot.x - w / 2, spot.y - h / 2, size === "full" && w > 90 ? 14 : h < 20 ? 4 : 9];
   const marked = !harm && look !== "plain";
+  const dashed = status === "down" || look === "ring" ? " dashed" : "";
   const frame =
     (focus === actor ? rect("halo", x - 3.5, y - 3.5, w + 7, h + 7, corner + 3) : "") +
-    rect(
-      `box${harm ? " harmed" : marked ? ` marked ${tone}` : ""}${status === "down" || look === "ring" ? " dashed" : ""}`,
-      x,
-      y,
-      w,
-      h,
-      corner,
-    );
+    rect(`box${harm ? " harmed" : marked ? ` marked ${tone}` : ""}${dashed}`, x, y, w, h, corner);
   const note = harm || label;
   const noteStyle = harm ? "bold red toned" : marked ? `bold toned ${tone}` : "soft";
   if (size === "tile")
@@ -161,26 +168,7 @@ function drawBox({ scene, time, focus }, spot, { status, harm, label, tone, look
           ? rect(`fill ${tone}`, x + 4, y + 4, w - 8, h - 8, 2)
           : "")
     );
-  if (size === "compact") {
-    const free = spot.panels.length > 0 ? spot.panels[0].box.x - x - 11 : w - 16;
-    const after = widthOf(spot.name, 9.5) + 6;
-    if (h < 20)
-      return (
-        frame +
-        text("tiny bold", x + 9, y + 12, fit(spot.name, free, 9.5)) +
-        text(
-          `tiny ${noteStyle}`,
-          x + 9 + after,
-          y + 12,
-          free > after + 20 ? fit(note, free - after, 9.5) : "",
-        )
-      );
-    return (
-      frame +
-      text("small bold", x + 9, y + (note ? 15 : 22), fit(spot.name, free, 11.5)) +
-      text(`tiny ${noteStyle}`, x + 9, y + 28, fit(note, free, 9.5))
-    );
-  }
+  if (size === "compact") return frame + drawCompactTexts(spot, note, noteStyle);
   const [pad, get] = [w < 110 ? 7 : 14, scene.lookup(actor, time)];
   const style = widthOf(spot.name, 15) > w - 2 * pad ? "small bold" : "name";
   const name = fit(spot.name, w - 2 * pad + 4, style === "name" ? 15 : 11);
@@ -223,7 +211,7 @@ export function drawActor(frame, spot) {
 }
 
 /**
- * Dots have no room for names. The one that a caption is about gets its name, and so do a few harmed ones.
+ * Dots have no space for names. The one that a caption is about gets its name, and so do a few harmed ones.
  * @param {Frame} frame
  */
 export function drawDotNames({ scene, layout, time, focus }) {

@@ -20,7 +20,7 @@ import { formatted, holds, niceBelow, niceTime, numberOf, textOf } from "./value
 /** @import {Actor} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
 /** @import {Box, Chart, Point, Series} from "./types.js" */
-/** @typedef {{points: Point[], say: string, tone: string, draw: string, area?: boolean}} Curve points: time, value */
+/** @typedef {{points: Point[], say: string, tone: string, draw: string, area?: boolean}} Curve */
 
 export const CHART_HEIGHT = 84;
 const STEPS = 240;
@@ -55,6 +55,15 @@ function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
     return some.map((row) => [time[row], value[row]]);
   }
   const { begin, end } = scene;
+  if (draw === "total" && rows.length <= 4 * STEPS) {
+    let sum = 0;
+    /** @type {Point[]} */
+    const steps = rows.map((row) => {
+      sum += messages ? 1 : value[row];
+      return [Math.max(begin, time[row]), sum];
+    });
+    return [[begin, 0], ...steps, [end, sum]];
+  }
   const step = draw === "total" ? (end - begin) / STEPS : scene.interval;
   const bins = range(Math.floor((end - begin) / step + 1e-9)).map(() => [0, 0]);
   for (const row of rows) {
@@ -147,7 +156,7 @@ function drawCurve({ points, draw, tone, area }, k, x, y) {
   for (const [time, value] of points) {
     const piece = pieces[pieces.length - 1];
     const previous = piece.at(-1);
-    if (draw === "step" && previous) piece.push([x(time), previous[1]]);
+    if ((draw === "step" || draw === "total") && previous) piece.push([x(time), previous[1]]);
     if (Number.isFinite(value)) piece.push([x(time), y(value)]);
     else if (previous) pieces.push([]);
   }

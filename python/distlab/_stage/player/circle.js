@@ -1,4 +1,4 @@
-/* Actors as discs on a circle, with others in its centre or at its sides. Very many become a field of dots. */
+/* Actors as discs on a circle, with others in its centre or beside it. Very many become a field of dots. */
 
 import { around, clamp, widthOf } from "./svg.js";
 

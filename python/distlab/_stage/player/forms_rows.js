@@ -196,7 +196,7 @@ function sayOf({ scene, time }, view, owner) {
   return words && capacity > 0 && Number.isFinite(capacity) ? `${words} of ${grouped(capacity)}` : words;
 }
 
-/** @type {(words: string, width: number) => string} without what stands before a colon, if that does not fit */
+/** @type {(words: string, width: number) => string} too long: only what follows a colon */
 const shortened = (words, width) =>
   fit(widthOf(words, 11.5) > width + 8 ? words.replace(/^.*: /, "") : words, width + 8, 11);
 
@@ -309,7 +309,7 @@ export const PACK = {
     const all = itemsOf(frame, view, owner);
     const items = all.length > slots || scene.design.flow ? all.filter(({ age }) => age === undefined) : all;
     if (moving && items.length > 24 && scene.clock.speed(time) > scene.clock.cruise / 5)
-      items.sort((a, b) => (a.tone < b.tone ? 1 : a.tone > b.tone ? -1 : 0)); // in a hurry, order is only flicker
+      items.sort((a, b) => (a.tone < b.tone ? 1 : a.tone > b.tone ? -1 : 0)); // order would flicker
     const used = Math.ceil(slots / deep) * pitch;
     const right = box.x + (view.owners.length > 1 || used < 0.8 * box.w ? used : box.w);
     const shown = Math.min(slots, Math.max(items.length, capacityOf(scene, view, owner, time) || slots));

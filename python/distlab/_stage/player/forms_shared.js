@@ -40,7 +40,7 @@ const drawPoint = (item, x, y) =>
     1 - (item.age ?? 0),
   );
 
-/** @type {Form} Points `at` a share of a circle, and arcs from there `upto` another. `track` counts inwards. */
+/** @type {Form} Points `at` a share of a circle, and arcs from there `upto` another, on a `track`. */
 export const RING = {
   owners: "shared",
   least: 220,
@@ -158,7 +158,7 @@ function drawScale({ design }, low, high, { x, y, w }) {
   );
 }
 
-/** @type {Form} Points `at` a number and bars from there `upto` another, such as events in windows of time. */
+/** @type {Form} Points `at` a number and bars from there `upto` another: events in windows of time. */
 export const AXIS = {
   owners: "shared",
   least: 260,

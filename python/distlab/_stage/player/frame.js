@@ -22,9 +22,9 @@ import { numberOf } from "./values.js";
  * A place as it is laid out. `peers` are all owners that show it, in this view or in others.
  * @typedef {{design: Place, name: string, owners: Owner[], peers: Owner[], key: string}} View
  */
-/** @typedef {Style & {row: number, key: number, age: number | undefined, get: Lookup}} Item `age`: it is lost */
+/** @typedef {Style & {row: number, key: number, age: number | undefined, get: Lookup}} Item lost if aged */
 /**
- * How a place is drawn. Its owners have a row each, with their names at the left, or a block each, or share it.
+ * How a place is drawn. Its owners have a named row each, or a block each, or share it.
  * @typedef {object} Form
  * @property {"rows" | "blocks" | "shared"} owners
  * @property {number} least the width that it needs

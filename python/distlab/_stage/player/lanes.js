@@ -1,5 +1,5 @@
-/* Lanes along the time axis: items as bars, and the space-time diagram. Both are drawn once, and a veil covers
- * what is yet to come. */
+/* Lanes along the time axis: items as bars, and the space-time diagram. Both are drawn once, and a veil
+ * covers what is yet to come. */
 
 import { byName, laneOf } from "./forms_shared.js";
 import { rowsOfView } from "./frame.js";
@@ -126,6 +126,25 @@ function drawHarms(scene, view, lane, left, y, h) {
   });
 }
 
+/**
+ * A bar's text where it fits, and a cross at the end of a lost one.
+ * @type {(bar: Box, style: {tone: string, look: string, text: string}, lost: boolean) => string}
+ */
+function drawOnBar({ x, y, w, h }, { tone, look, text: words }, lost) {
+  const r = Math.min(7, h / 2);
+  const [end, middle] = [x + w - r - 1.3, y + h / 2];
+  const spare = w - widthOf(words, 10) - (lost ? 2 * r + 2 : 0);
+  const style = `tiny bold ${look === "solid" ? "on" : "toned"}`;
+  return (
+    (lost
+      ? group("red", disc("paper", end, middle, r) + outline("stroke", crossData(end, middle, r / 2.2)))
+      : "") +
+    (h > 11 && words && spare > 3
+      ? group(tone, text(style, x + Math.min(7, spare / 2), middle + 3.5, words))
+      : "")
+  );
+}
+
 /** @type {(scene: Scene, view: View, box: Box) => string} */
 function drawLanes(scene, view, box) {
   const { lanes, more } = lanesOf(scene, view);
@@ -166,24 +185,7 @@ function drawLanes(scene, view, box) {
         `M${px(from)} ${px(y)}h${px(width)}v${px(tall)}h${px(-width)}z`,
       );
       const lost = items.fate[bar.row] === 2 && items.end[bar.row] <= scene.end;
-      const r = Math.min(7, tall / 2);
-      if (lost)
-        front += group(
-          "red",
-          disc("paper", to - r - 2, y + tall / 2, r) +
-            outline("stroke", crossData(to - r - 2, y + tall / 2, r / 2.2)),
-        );
-      const spare = width - widthOf(words, 10) - (lost ? 2 * r + 2 : 0);
-      if (level > 13 && words && spare > 3)
-        front += group(
-          tone,
-          text(
-            `tiny bold ${look === "solid" ? "on" : "toned"}`,
-            from + Math.min(7, spare / 2),
-            y + tall / 2 + 3.5,
-            words,
-          ),
-        );
+      front += drawOnBar({ x: from, y, w: width, h: tall }, { tone, look, text: words }, lost);
     }
     for (const row of lane.events.filter((_, k) => k % Math.ceil(lane.events.length / SHAPES_MOST) === 0)) {
       const { tone, shape, size, text: words } = scene.style("events", row, events.time[row]);
@@ -232,7 +234,7 @@ function partAt(scene, time, most) {
   };
 }
 
-/** @type {(scene: Scene, rows: number[], left: (time: number) => number, top: (actor: number) => number) => string} */
+/** @type {(scene: Scene, rows: number[], left: Scene["share"], top: (actor: number) => number) => string} */
 function drawArrows(scene, rows, left, top) {
   const { time, end, from, to, fate } = scene.tables.messages;
   const arrows = rows
@@ -312,10 +314,9 @@ export function spaceTime(scene, layout, time) {
   };
   const still = scene.once(`space-time ${w} ${part.from}`, () => {
     const omitted = layout.members.length - members.length;
+    const said = (/** @type {number} */ at) => scene.timeText(at, (part.to - part.from) / 50);
     const notes = [
-      part.whole
-        ? ""
-        : `From ${scene.timeText(part.from, (part.to - part.from) / 50)} to ${scene.timeText(part.to, (part.to - part.from) / 50)}`,
+      part.whole ? "" : `From ${said(part.from)} to ${said(part.to)}`,
       omitted > 0 ? `${omitted} more lanes are left out` : "",
     ];
     const rows = scene.messages.during(part.from, part.to);

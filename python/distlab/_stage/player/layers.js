@@ -173,7 +173,8 @@ function barsInside(scene, views) {
 
 /**
  * The members of one layer as spots at 0, 0, each with a width of at most `width`.
- * @type {(scene: Scene, views: View[], layer: Member[], width: number, size: Spot["size"], narrow: boolean) => Spot[]}
+ * @type {(scene: Scene, views: View[], layer: Member[], width: number, size: Spot["size"], narrow: boolean)
+ *   => Spot[]}
  */
 function sized(scene, views, layer, width, size, narrow) {
   const owners = layer.map(({ actors }) => actors[0]);

@@ -12,7 +12,7 @@ import { textOf } from "./values.js";
 /** @import {Actor} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
 /** @import {Box} from "./types.js" */
-/** @typedef {{actors: Actor[], name: string, group: string, merged: boolean}} Member one actor, or a merged role */
+/** @typedef {{actors: Actor[], name: string, group: string, merged: boolean}} Member an actor or a role */
 /**
  * A member as a disc with a radius, or as a box with r = 0. x and y are its centre.
  * @typedef {Member & Box & {r: number, layer: number, lean: number, above: boolean, panels: Panel[],
@@ -109,7 +109,10 @@ function stackPanels(scene, views, x, y, w, pairs = w > 600) {
   return { panels, bottom };
 }
 
-/** @type {(scene: Scene, members: Member[], views: View[], narrow: boolean) => {spots: Spot[], routes: Routes, h: number, half: boolean}} */
+/**
+ * @type {(scene: Scene, members: Member[], views: View[], narrow: boolean)
+ *   => {spots: Spot[], routes: Routes, h: number, half: boolean}}
+ */
 function placeDiagram(scene, members, views, narrow) {
   const arrangement =
     textOf(scene.design.arrange, scene.lookup(undefined, scene.begin)) || ARRANGEMENTS[scene.design.kind];

@@ -27,7 +27,8 @@ function isDark() {
  */
 export async function mount(host, payload, css, { simulate, without, before = "" }) {
   const shadow = host.shadowRoot ?? host.attachShadow({ mode: "open" });
-  shadow.innerHTML = `<style>${css}</style><div class="theme${before ? " page" : ""}">${before}<div class="player"></div></div>`;
+  shadow.innerHTML = `<style>${css}</style>
+    <div class="theme${before ? " page" : ""}">${before}<div class="player"></div></div>`;
   const theme = /** @type {HTMLElement} */ (shadow.lastElementChild);
   const follow = () => theme.classList.toggle("dark", isDark());
   follow();

@@ -1,4 +1,4 @@
-/* The player: caption, picture, time line and controls, in a shadow root so that no page's style reaches it. */
+/* The player: caption, picture, time line and controls, in a shadow root that no page's style reaches. */
 
 import { MARGIN } from "./lanes.js";
 import { layoutOf } from "./layout.js";
@@ -48,11 +48,16 @@ function paint(element, { w, h, layers }) {
   for (const [k, layer] of layers.entries()) replace(element.children[0].children[k], layer);
 }
 
-/** @type {(group: string, name: string, options: string[][], chosen: string) => string} options: value and words */
+/**
+ * Radio buttons. An option is a value, and the words for it if they differ.
+ * @type {(group: string, name: string, options: string[][], chosen: string) => string}
+ */
 function choice(group, name, options, chosen) {
   const one = (/** @type {string[]} */ [value, words = value]) =>
-    `<label><input type="radio" name="${safe(group)}" value="${safe(value)}"${value === chosen ? " checked" : ""}><span>${safe(words)}</span></label>`;
-  return `<div class="choice" role="radiogroup" aria-label="${safe(name)}"><span>${safe(name)}</span><div>${each(options, one)}</div></div>`;
+    `<label><input type="radio" name="${safe(group)}" value="${safe(value)}"
+      ${value === chosen ? "checked" : ""}><span>${safe(words)}</span></label>`;
+  return `<div class="choice" role="radiogroup" aria-label="${safe(name)}"
+    ><span>${safe(name)}</span><div>${each(options, one)}</div></div>`;
 }
 
 /** @param {Session} session */
@@ -60,10 +65,12 @@ function skeleton(session) {
   const harms = session.harms();
   const hand = [...harms, "repair"].map((harm) => [harm, HARM_WORDS[harm]]);
   const noun = session.payload.design.noun ?? "node";
+  const invitation = `Click ${/^[aeio]/.test(noun) ? "an" : "a"} ${noun} to`;
   return `<section class="card" tabindex="-1" aria-label="${safe(session.payload.question)}">
     <p class="say"><span class="count"></span><span class="words" aria-live="polite"></span></p>
     <div class="view"><div class="picture" role="img"></div><div class="targets"></div></div>
-    <div class="line" role="slider" tabindex="0" aria-label="Time" aria-valuemin="0" aria-valuemax="100"></div>
+    <div class="line" role="slider" tabindex="0" aria-label="Time"
+      aria-valuemin="0" aria-valuemax="100"></div>
     <div class="bar">
       <div class="transport">
         <button class="play"></button>
@@ -74,12 +81,13 @@ function skeleton(session) {
       </div>
       ${choice("view", "View", [["scene"], ["space-time"]], "scene")}
     </div>
-    <div class="hand">${harms.length > 0 ? choice("harm", `Click ${/^[aeio]/.test(noun) ? "an" : "a"} ${noun} to`, hand, harms[0]) : ""}
+    <div class="hand">${harms.length > 0 ? choice("harm", invitation, hand, harms[0]) : ""}
       <div class="named"></div></div>
     <p class="note" role="status"></p>
   </section>
   <form class="controls"></form>
-  <footer><p class="about"></p><details class="code"><summary>The same in Python</summary><code></code></details>
+  <footer><p class="about"></p>
+    <details class="code"><summary>The same in Python</summary><code></code></details>
     <details class="all"><summary>All captions</summary><ol></ol></details></footer>`;
 }
 
@@ -347,7 +355,8 @@ export class Player {
       !seed ? "" : faults === null ? "It takes no faults by hand." : simulate ? "" : this.without,
     ];
     const moves = [earlier ? "earlier" : "", later ? "later" : ""].filter((where) => where && simulate);
-    return `${safe(sentences.filter(Boolean).join(" "))}${each(moves, (where) => ` <button value="${where}">Show ${where}</button>`)}${KEYS}`;
+    const buttons = each(moves, (where) => ` <button value="${where}">Show ${where}</button>`);
+    return safe(sentences.filter(Boolean).join(" ")) + buttons + KEYS;
   }
 
   show() {

@@ -4,7 +4,7 @@ import { clamp, range } from "./svg.js";
 
 /** @import {Spot} from "./layout.js" */
 /** @import {Point} from "./types.js" */
-/** @typedef {(share: number, side?: number) => Point} Way the point at a share of it, and so far to its right */
+/** @typedef {(share: number, side?: number) => Point} Way a share along it, and so far to its right */
 
 const LANE = 4; // tokens keep this far to the right of a wire that serves both directions
 const BEND = 40;

@@ -10,7 +10,9 @@ import { evaluate, namesIn, textOf, timeUnit } from "./values.js";
 /** @import {Recording} from "./recording.js" */
 /** @import {Actor, Outcome} from "./run.js" */
 /** @import {Design, Kind, Lookup, Value} from "./types.js" */
-/** @typedef {{shape: string, tone: string, look: string, text: string, size: number, hidden: boolean}} Style */
+/**
+ * @typedef {{shape: string, tone: string, look: string, text: string, size: number, hidden: boolean}} Style
+ */
 /** @typedef {{from: number, to: number, say: string, tone: string, look: string}} Span */
 
 const SIZES = { dot: 4, ring: 3, square: 6.5, draft: 6.5, diamond: 5.5, triangle: 5.5, cross: 3.5 };
@@ -151,7 +153,7 @@ export class Scene extends Run {
   }
 
   /**
-   * The times during which a text about an actor stays the same, with its tone and look. None while it is down.
+   * The times during which a text about an actor stays the same, with its tone and look; none while down.
    * @param {Actor} actor
    * @param {Value} value
    */

@@ -5,7 +5,8 @@ import { Scene } from "./scene.js";
 /** @import {Recording} from "./recording.js" */
 /** @import {Outcome} from "./run.js" */
 /** @import {Design, Plain} from "./types.js" */
-/** @typedef {{set: Record<string, string>, literals: Record<string, string>, params: Record<string, Plain>}} Option */
+/** @typedef {Record<string, string>} Texts */
+/** @typedef {{set: Texts, literals: Texts, params: Record<string, Plain>}} Option */
 /**
  * What page.py writes.
  * @typedef {object} Payload
@@ -158,6 +159,7 @@ export class Session {
     const given = Object.assign({}, literals, ...this.options(this.changes).map((option) => option.literals));
     if (faults) given.faults = JSON.stringify(faults);
     const run = [call[0], ...Object.entries(given).map((pair) => pair.join("="))].join(", ") + call[1];
-    return `${run}.show(window=(${this.changes.window.map((time) => Number(time.toPrecision(12))).join(", ")}))`;
+    const window = this.changes.window.map((time) => Number(time.toPrecision(12)));
+    return `${run}.show(window=(${window.join(", ")}))`;
   }
 }

@@ -30,7 +30,9 @@ const requestOf = ({ title, seed, rep, rowsMax, names }, core, set, window) =>
     ...(names?.split("\n") ?? []).map((name) => `name ${name}`),
   ].join("\n");
 
-/** @type {(worker: Worker, message: object) => Promise<{error?: string, broken?: boolean, bytes: ArrayBuffer, values: Float64Array}>} */
+/** @typedef {{error?: string, broken?: boolean, bytes: ArrayBuffer, values: Float64Array}} Answer */
+
+/** @type {(worker: Worker, message: object) => Promise<Answer>} */
 const answerOf = (worker, message) =>
   new Promise((resolve, reject) => {
     worker.onmessage = ({ data }) => resolve(data);

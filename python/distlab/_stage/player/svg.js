@@ -81,7 +81,10 @@ export const around = (x, y, r, share) => [
   y - r * Math.cos(2 * Math.PI * share),
 ];
 
-/** @type {(style: string, x: number, y: number, r: number, from: number, share: number, width?: number) => string} */
+/**
+ * @type {(style: string, x: number, y: number, r: number, from: number, share: number, width?: number)
+ *   => string}
+ */
 export function arc(style, x, y, r, from, share, width) {
   const [[x1, y1], [x2, y2]] = [around(x, y, r, from), around(x, y, r, from + Math.min(share, 0.998))];
   return outline(
@@ -188,7 +191,10 @@ export const SHAPES = {
   dashes: (x, y, r) => line("mark dashed", x, y - r, x, y + r),
 };
 
-/** @type {(style: string, ink: string, x: number, y: number, r: number, corner: number, words?: string) => string} */
+/**
+ * @type {(style: string, ink: string, x: number, y: number, r: number, corner: number, words?: string)
+ *   => string}
+ */
 function plate(style, ink, x, y, r, corner, words) {
   const half = words ? Math.max(r, widthOf(words, 10) / 2 + 3.5) : r;
   return (

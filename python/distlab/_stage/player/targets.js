@@ -1,5 +1,5 @@
-/* Breaking things by hand. Real buttons lie over the picture, which is replaced in every frame and would lose the
- * focus. */
+/* Breaking things by hand. Real buttons lie over the picture, which is replaced in every frame and would
+ * lose the focus. */
 
 import { each, safe } from "./svg.js";
 
@@ -25,12 +25,13 @@ const UNDONE = { pause: ["pause"], slow: ["slow", "slow_link", "disk_slow"], iso
 const nodeOf = ({ actors, merged }) => (merged ? -1 : actors[0].node);
 
 /**
- * The buttons of a layout. Each names its spots by their numbers in the routes; one without a spot names a member.
+ * The buttons of a layout. Each names an actor, or the two at the ends of a link.
  * @type {(layout: Layout, h: number, harm: string) => string}
  */
 export function targetsOf({ w, routes }, h, harm) {
   const button = (/** @type {string} */ value, /** @type {Box} */ box, /** @type {string} */ style) =>
-    `<button value="${value}" class="${style}" style="left:${(100 * (box.x - box.w / 2)) / w}%;top:${(100 * (box.y - box.h / 2)) / h}%;` +
+    `<button value="${value}" class="${style}" ` +
+    `style="left:${(100 * (box.x - box.w / 2)) / w}%;top:${(100 * (box.y - box.h / 2)) / h}%;` +
     `width:${(100 * box.w) / w}%;height:${(100 * box.h) / h}%"></button>`;
   const nodes = each(routes.spots, (spot) => {
     const margin = spot.r >= 14 ? 14 : spot.r ? 4 : 0;

@@ -1,8 +1,21 @@
-/* The time line: charts, bands, a ruler, a dot for each moment, and the cursor. What is yet to come is pale. */
+/* The time line: charts, bands, a ruler, a dot for each moment, and the cursor. The future is pale. */
 
 import { CHART_HEIGHT, chartsOf, drawChart, drawKeys } from "./chart.js";
 import { MARGIN } from "./lanes.js";
-import { disc, each, group, line, outline, range, rect, text, through, toneOf, widthOf } from "./svg.js";
+import {
+  clamp,
+  disc,
+  each,
+  group,
+  line,
+  outline,
+  range,
+  rect,
+  text,
+  through,
+  toneOf,
+  widthOf,
+} from "./svg.js";
 import { niceBelow, timeUnit } from "./values.js";
 
 /** @import {Scene} from "./scene.js" */
@@ -13,7 +26,7 @@ const BAND = 19;
 const BAND_LANES = 4;
 
 /**
- * What the design says of actors for a time, such as who leads, and then the faults; each in the first free lane.
+ * What the design says of actors for a time, such as who leads, and then the faults, in the first free lanes.
  * @param {Scene} scene
  * @returns {Band[]}
  */
@@ -71,14 +84,18 @@ function drawRuler(scene, x, base, w) {
       [last, base + 6],
       [last, base + (isMajor ? 13 : 9.5)],
     ]);
-    if (!isMajor || last - half < Math.max(free, 0) || last + half > w) continue;
-    labels += text("tiny faint middle", last, base + 25, words);
-    free = last + half + 10;
+    const middle = clamp(last, half + 6, w - half - 6);
+    if (!isMajor || middle - half < free) continue;
+    labels += text("tiny faint middle", middle, base + 25, words);
+    free = middle + half + 10;
   }
   return outline("tick", ticks) + labels;
 }
 
-/** @type {(scene: Scene, w: number, left: number) => {fixed: string, above: string, top: number, base: number, veils: number[][]}} */
+/**
+ * @type {(scene: Scene, w: number, left: number)
+ *   => {fixed: string, above: string, top: number, base: number, veils: number[][]}}
+ */
 function drawFixed(scene, w, left) {
   const width = w - MARGIN - left;
   const x = (/** @type {number} */ time) => left + width * scene.share(time);

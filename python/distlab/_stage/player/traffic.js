@@ -127,7 +127,7 @@ export function drawWires(frame) {
 }
 
 /**
- * A switch on a link, as in a wiring diagram. Where links are many, it is small and shown only when not closed.
+ * A switch on a link, as in a wiring diagram. Among many links it is small, and hidden while closed.
  * @param {Frame} frame
  */
 export function drawGates(frame) {
@@ -206,7 +206,7 @@ const flowsOf = (scene, routes) =>
     return { flows, most };
   });
 
-/** @type {(scene: Scene, stripe: Stripe, time: number) => number} messages a second, in the interval before */
+/** @type {(scene: Scene, stripe: Stripe, time: number) => number} messages a second, just before */
 function rateOf({ begin, interval }, { times }, time) {
   const until = Math.max(time, begin + interval);
   return (
@@ -222,13 +222,14 @@ function drawRates({ scene, layout: { routes }, time }, pair, stripes) {
   const [from, to] = [Math.floor(pair / 4096), pair % 4096];
   const { way, apart, length } = routes.between(from, to);
   if (!apart) return "";
-  const until = scene.begin + Math.floor((2 * (time - scene.begin)) / scene.interval) * (scene.interval / 2); // steadier
+  const step = scene.interval / 2; // numbers that change with each frame cannot be read
+  const until = scene.begin + Math.floor((time - scene.begin) / step) * step;
   const [per, unit] =
     scene.interval >= 600 ? [3600, "an hour"] : scene.interval >= 10 ? [60, "a minute"] : [1, "a second"];
-  const nouns = [...groupRows(stripes.length, (k) => stripes[k].noun)].map(
-    ([noun, found]) =>
-      `${rounded(Number((per * found.reduce((sum, k) => sum + rateOf(scene, stripes[k], until), 0)).toPrecision(3)))} ${noun}`,
-  );
+  const nouns = [...groupRows(stripes.length, (k) => stripes[k].noun)].map(([noun, found]) => {
+    const rate = per * found.reduce((sum, k) => sum + rateOf(scene, stripes[k], until), 0);
+    return `${rounded(Number(rate.toPrecision(3)))} ${noun}`;
+  });
   const [x, y] = way(0.5);
   const back = routes.spots[to].layer < routes.spots[from].layer;
   const whole = `${nouns.join(", ")} ${unit}`;
