@@ -16,7 +16,8 @@ static PyObject *names_of(const dlab_playbook *playbook, uint64_t places)
 {
     PyObject *list = PyList_New(0);
     for (int k = 0; list != NULL && playbook->places[k].name != NULL; k++)
-        if ((places & DLAB_PLACE(k)) != 0) list = with(list, PyUnicode_FromString(playbook->places[k].name));
+        if ((places & DLAB_PLACE_BIT(k)) != 0)
+            list = with(list, PyUnicode_FromString(playbook->places[k].name));
     return list;
 }
 

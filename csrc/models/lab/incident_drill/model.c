@@ -214,7 +214,7 @@ static int check_move(const dlab_playbook *playbook, const move_row *row, const 
     const uint64_t targets = playbook->actions[k].targets;
     if (targets == 0 && *target != '\0')
         return dlab_fail(err, DLAB_EINVAL, "moves: %s takes no target", action);
-    if (targets != 0 && (place < 0 || (targets & DLAB_PLACE(place)) == 0))
+    if (targets != 0 && (place < 0 || (targets & DLAB_PLACE_BIT(place)) == 0))
         return REFUSE("moves: target", target, playbook->places, targets);
     if (row->time >= playbook->duration)
         return dlab_fail(err, DLAB_EINVAL, "moves: time = %g s, but the drill ends at %g s", row->time,

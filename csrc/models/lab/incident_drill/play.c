@@ -72,8 +72,9 @@ void dlab_drill_make(dlab_drill_game *g, double time, const char *action_name, c
     *turn = (dlab_drill_turn){ time, time + playbook->interval, action_name, target_name, false };
     if (action < 0) return;
     const dlab_drill_action *a = &playbook->actions[action];
-    const bool aimed = a->targets == 0 ? *target_name == '\0'
-                                       : target >= 0 && (a->targets & d->present & DLAB_PLACE(target)) != 0;
+    const bool aimed = a->targets == 0
+                           ? *target_name == '\0'
+                           : target >= 0 && (a->targets & d->present & DLAB_PLACE_BIT(target)) != 0;
     turn->done = time + a->takes;
     turn->applied = aimed && turn->done < playbook->duration;
     if (!turn->applied) return;

@@ -17,8 +17,8 @@
 enum { DLAB_DRILL_MOVES_MAX = 20, DLAB_DRILL_LIST_MAX = 64, DLAB_DRILL_NONE = -1 };
 
 /* Sets of places: one place, and the places first .. last. */
-#define DLAB_PLACE(k) (UINT64_C(1) << (k))
-#define DLAB_PLACES(first, last) ((DLAB_PLACE(last) - DLAB_PLACE(first)) | DLAB_PLACE(last))
+#define DLAB_PLACE_BIT(k) (UINT64_C(1) << (k))
+#define DLAB_PLACES(first, last) ((DLAB_PLACE_BIT(last) - DLAB_PLACE_BIT(first)) | DLAB_PLACE_BIT(last))
 
 /* A node, service, link or region: a place where signals are measured, faults occur and actions apply. */
 typedef struct dlab_drill_place {

@@ -180,7 +180,7 @@ int dlab_drill_emit(const dlab_drill_game *g)
         if (dlab_emit(ctx, PLAYED, &row)) return ctx->err.code;
     }
     for (int32_t k = 0; d->playbook->places[k].name != NULL; k++)
-        if ((d->present & DLAB_PLACE(k)) != 0 && dlab_emit(ctx, PLACES, &(places_row){ place_of(d, k) }))
+        if ((d->present & DLAB_PLACE_BIT(k)) != 0 && dlab_emit(ctx, PLACES, &(places_row){ place_of(d, k) }))
             return ctx->err.code;
     for (size_t i = 0; i < g->record.tallies.count; i++)
         if (dlab_emit(ctx, HARM, &g->record.tallies.rows[i])) return ctx->err.code;

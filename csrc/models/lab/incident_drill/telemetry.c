@@ -77,7 +77,7 @@ static uint64_t speakers(const dlab_drill *d)
     uint64_t places = 0;
     for (size_t i = 0; i < d->record->samples.count; i++)
         if (samples[i].place >= 0 && samples[i].time < d->playbook->paged)
-            places |= DLAB_PLACE(samples[i].place);
+            places |= DLAB_PLACE_BIT(samples[i].place);
     return places;
 }
 
@@ -92,7 +92,7 @@ void dlab_drill_distract(dlab_drill *d)
     dlab_stream(d->ctx, &rng, dlab_purpose_of("lab.drill.decoys"), 0);
     for (int k = 0; decoys != 0 && k < DECOYS_A_LEVEL * (d->difficulty - 1); k++) {
         const int32_t sentence = dlab_drill_pick(&rng, decoys), place = dlab_drill_pick(&rng, places);
-        const int32_t other = dlab_drill_pick(&rng, place >= 0 ? places & ~DLAB_PLACE(place) : 0);
+        const int32_t other = dlab_drill_pick(&rng, place >= 0 ? places & ~DLAB_PLACE_BIT(place) : 0);
         const int32_t peer = strstr(sentences[sentence].text, "{peer}") != NULL ? other : DLAB_DRILL_NONE;
         const double time = dlab_rng_unit(&rng) * d->playbook->duration, most = sentences[sentence].decoy;
         const double a = fmin(most, 1 + floor(dlab_rng_unit(&rng) * most));

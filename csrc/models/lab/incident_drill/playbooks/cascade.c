@@ -56,8 +56,9 @@ static int draw(dlab_drill *drill, dlab_rng *rng)
     s->rate = dlab_system_between(rng, 18, 22);
     const double middle = 2.5 / s->rate, work = REPLICAS * load / s->rate / (indexed ? 1 : 2);
     s->services[WEB] = (dlab_system_service){ DLAB_PLACES(ORDERS, SEARCH), 1, 100, 40, 1, 0.005, 6 };
-    s->services[ORDERS] = (dlab_system_service){ DLAB_PLACE(DB), 4, 5, 10, 1, middle, 2.5 };
-    s->services[SEARCH] = (dlab_system_service){ DLAB_PLACE(indexed ? INDEX : DB), 4, 5, 10, 1, middle, 2.5 };
+    s->services[ORDERS] = (dlab_system_service){ DLAB_PLACE_BIT(DB), 4, 5, 10, 1, middle, 2.5 };
+    s->services[SEARCH] =
+        (dlab_system_service){ DLAB_PLACE_BIT(indexed ? INDEX : DB), 4, 5, 10, 1, middle, 2.5 };
     s->services[DB] = (dlab_system_service){ 0, REPLICAS, 1, 20, 2, work, 1.2 };
     s->services[INDEX] = (dlab_system_service){ 0, REPLICAS, 1, 20, 2, REPLICAS * index_load / s->rate, 1.2 };
     drill->present = DLAB_PLACES(WEB, s->count - 1);

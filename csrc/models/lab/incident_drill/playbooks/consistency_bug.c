@@ -29,16 +29,16 @@ static const dlab_drill_place places[] = {
 enum { TOKEN_UNCHECKED, TOKEN_FORGOTTEN, DEPOSED_LEADER, DOUBLE_APPLY, WRITE_SKEW, LOST_UPDATE, CAUSES };
 static const dlab_drill_cause causes[] = {
     { "token_unchecked", "Followers answer without comparing their position with the session's token.",
-      DLAB_PLACE(PROFILES), 0 },
+      DLAB_PLACE_BIT(PROFILES), 0 },
     { "token_forgotten", "After a failover, the tokens of the previous leader count as fulfilled.",
-      DLAB_PLACE(PROFILES), 0 },
-    { "deposed_leader", "A leader answers reads without asking whether it still leads.", DLAB_PLACE(LOCKS),
-      0 },
-    { "double_apply", "A command that a client sends again is executed again.", DLAB_PLACE(LOCKS), 0 },
+      DLAB_PLACE_BIT(PROFILES), 0 },
+    { "deposed_leader", "A leader answers reads without asking whether it still leads.",
+      DLAB_PLACE_BIT(LOCKS), 0 },
+    { "double_apply", "A command that a client sends again is executed again.", DLAB_PLACE_BIT(LOCKS), 0 },
     { "write_skew", "Transactions run under snapshot isolation, which does not check what they read.",
-      DLAB_PLACE(ACCOUNTS), 0 },
+      DLAB_PLACE_BIT(ACCOUNTS), 0 },
     { "lost_update", "A transaction may overwrite a row that has changed since its snapshot.",
-      DLAB_PLACE(ACCOUNTS), 0 },
+      DLAB_PLACE_BIT(ACCOUNTS), 0 },
     { .name = NULL },
 };
 static const char *const planted[CAUSES] = {

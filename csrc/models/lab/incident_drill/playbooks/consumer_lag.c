@@ -371,7 +371,7 @@ static void reference(const dlab_drill_view *v, dlab_drill_plan *plan)
     const int32_t none = DLAB_DRILL_NONE;
     if (v->move_count > dlab_drill_made(v, DESCRIBE, none)) return;
     int32_t worst = P0, partitions = 0, slowest = none;
-    for (int32_t p = P0; p < C0 && (v->present & DLAB_PLACE(p)) != 0; p++, partitions++)
+    for (int32_t p = P0; p < C0 && (v->present & DLAB_PLACE_BIT(p)) != 0; p++, partitions++)
         if (dlab_drill_last(v, LAG, p) > dlab_drill_last(v, LAG, worst)) worst = p;
     for (int32_t c = C0; c < C0 + SHOWN; c++)
         if (growth(v, PROCESSING_TIME, c) > 2) slowest = c;

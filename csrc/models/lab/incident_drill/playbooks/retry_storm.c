@@ -52,8 +52,8 @@ static int draw(dlab_drill *drill, dlab_rng *rng)
                         .value = 10,
                         .released = DLAB_DRILL_NONE };
     s->rate = dlab_system_between(rng, 22, 28);
-    s->services[WEB] = (dlab_system_service){ DLAB_PLACE(API), 1, 8, 1000, 1, 0.002, 10 };
-    s->services[API] = (dlab_system_service){ DLAB_PLACE(DB), 1, 2, 300, 2, 0.01, 1.5 };
+    s->services[WEB] = (dlab_system_service){ DLAB_PLACE_BIT(API), 1, 8, 1000, 1, 0.002, 10 };
+    s->services[API] = (dlab_system_service){ DLAB_PLACE_BIT(DB), 1, 2, 300, 2, 0.01, 1.5 };
     s->services[DB] = (dlab_system_service){ 0, 1, 2, 300, 1, 0.01, 0.8 };
     dlab_system_service *one = &s->services[bottleneck];
     one->work = one->workers * load / s->rate;

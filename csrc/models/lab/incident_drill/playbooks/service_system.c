@@ -35,7 +35,7 @@ static void write_topology(dlab_drill *drill)
                          nodes_of(drill, k) > 1 ? "replica" : "service", k > 0 ? s->behind : "");
         const char *lead = ", calls=";
         for (int32_t callee = 0; callee < s->count; callee++) {
-            if (!(one->calls & DLAB_PLACE(callee))) continue;
+            if (!(one->calls & DLAB_PLACE_BIT(callee))) continue;
             dlab_drill_write(drill, "%s%s", lead, places[callee].name);
             lead = "|";
         }

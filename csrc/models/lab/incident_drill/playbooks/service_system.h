@@ -10,16 +10,16 @@ enum { SYSTEM_PLACES_MAX = 8, SYSTEM_PAGED = 50, SYSTEM_DURATION = 140, SYSTEM_I
 /* Seven actions of both playbooks; the eighth is shorten_queue in one, stop_ejecting in the other. */
 enum { SHED_LOAD, RESTORE_LOAD, LIMIT_RETRIES, OPEN_BREAKER, RESTART, ADD_REPLICAS, ROLL_BACK, OWN_ACTION };
 
-#define SYSTEM_ACTIONS(behind)                                                                            \
-    { "shed_load", "Turn away 80 % of new requests; they are not retried.", DLAB_PLACE(0), .takes = 2 },  \
-        { "restore_load", "Let all requests in again.", DLAB_PLACE(0), .takes = 2 },                      \
-        { "limit_retries", "Allow the callers of a service one retry for every ten calls.", behind,       \
-          .takes = 4 },                                                                                   \
-        { "open_breaker", "Fail all new calls to a service for 10 s.", behind, .takes = 2 },              \
-        { "restart", "Empty its queue; down for 3 s, then at half speed for 10 s.", behind, .takes = 2 }, \
-        { "add_replicas", "Add as many replicas to a service as it had at first.", behind, .takes = 16 }, \
-    {                                                                                                     \
-        "roll_back", "Return a service to its previous release.", behind, .takes = 10                     \
+#define SYSTEM_ACTIONS(behind)                                                                               \
+    { "shed_load", "Turn away 80 % of new requests; they are not retried.", DLAB_PLACE_BIT(0), .takes = 2 }, \
+        { "restore_load", "Let all requests in again.", DLAB_PLACE_BIT(0), .takes = 2 },                     \
+        { "limit_retries", "Allow the callers of a service one retry for every ten calls.", behind,          \
+          .takes = 4 },                                                                                      \
+        { "open_breaker", "Fail all new calls to a service for 10 s.", behind, .takes = 2 },                 \
+        { "restart", "Empty its queue; down for 3 s, then at half speed for 10 s.", behind, .takes = 2 },    \
+        { "add_replicas", "Add as many replicas to a service as it had at first.", behind, .takes = 16 },    \
+    {                                                                                                        \
+        "roll_back", "Return a service to its previous release.", behind, .takes = 10                        \
     }
 
 enum {

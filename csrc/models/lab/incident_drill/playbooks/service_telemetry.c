@@ -51,7 +51,7 @@ static void report_facts(dlab_drill *drill)
     for (int32_t k = 0; k < s->count; k++) {
         const dlab_system_service *one = &s->services[k];
         for (int32_t callee = 0; callee < s->count; callee++)
-            if (one->calls & DLAB_PLACE(callee)) dlab_drill_log(drill, 0, LINE_CALLS, k, callee, 0, 0);
+            if (one->calls & DLAB_PLACE_BIT(callee)) dlab_drill_log(drill, 0, LINE_CALLS, k, callee, 0, 0);
         if (k == 0) continue;
         dlab_drill_log(drill, 0, LINE_SIZE, k, DLAB_DRILL_NONE, one->replicas * one->workers / one->work,
                        one->replicas);
