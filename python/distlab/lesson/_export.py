@@ -24,7 +24,7 @@ def page(notebook: NotebookNode, theme: str = "light") -> str:
     config.HTMLExporter.preprocessors = ["nbconvert.preprocessors.TagRemovePreprocessor"]
     exporter = HTMLExporter(config=config, theme=theme, exclude_input_prompt=True, exclude_output_prompt=True)
     html, _ = exporter.from_notebook_node(notebook)
-    return _offline.make_interactive(_offline.close_below(without_network(html)))
+    return _offline.make_interactive(_offline.close_below(without_icons(without_network(html))))
 
 
 def without_network(html: str) -> str:
@@ -33,3 +33,9 @@ def without_network(html: str) -> str:
     return re.sub(
         r"<script(?:(?!</script>).)*?https?://(?:(?!</script>).)*</script>", "", html, flags=re.DOTALL
     )
+
+
+def without_icons(html: str) -> str:
+    """Drop the icons of JupyterLab's buttons from the style: a page has none of them, and they take 80 kB."""
+    head, end, body = html.partition("</head>")
+    return re.sub(r"--jp-icon-[\w-]+: url\(data:[^)]*\);", "", head) + end + body
