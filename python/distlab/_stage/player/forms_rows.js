@@ -261,8 +261,9 @@ export const CELLS = {
  * Many shapes as one path for each style, so that a frame stays a few dozen elements.
  * @param {{item: Item | undefined, x: number, y: number}[]} spots
  * @param {number} r
+ * @param {number} empty the radius of a spot without an item
  */
-export function drawSpots(spots, r) {
+export function drawSpots(spots, r, empty = r) {
   /** @type {Record<string, string[]>} */
   const paths = {};
   for (const { item, x, y } of spots) {
@@ -275,7 +276,7 @@ export function drawSpots(spots, r) {
         : `${hollow ? "hollow thin" : "solid"} ${item.tone}`;
     const shape = OUTLINES[item?.shape === "draft" ? "square" : (item?.shape ?? "dot")] ?? OUTLINES.dot;
     paths[style] ??= [];
-    paths[style].push(lost ? crossData(x, y, 0.7 * r) : shape(x, y, hollow ? r - 0.6 : r));
+    paths[style].push(lost ? crossData(x, y, 0.7 * r) : shape(x, y, !item ? empty : hollow ? r - 0.6 : r));
   }
   return each(Object.entries(paths), ([style, data]) => outline(style, data.join("")));
 }
@@ -334,7 +335,12 @@ export const PACK = {
                   ),
                 ),
           );
-    return drawSpots(spots, 0.41 * pitch) + words + drawSay(frame, view, box, owner, box.w < 60 && tall > 70);
+    const limited = capacityOf(scene, view, owner, time) > 0; // or else empty spots are no places to count
+    return (
+      drawSpots(spots, 0.41 * pitch, (limited ? 0.41 : 0.15) * pitch) +
+      words +
+      drawSay(frame, view, box, owner, view.beside)
+    );
   },
 };
 

@@ -18,6 +18,7 @@ const FULL_MOST = 4; // with more boxes in a layer, they are compact
 const COMPACT_MOST = 12; // with more, they are tiles
 const STRIPS_MOST = 24; // or thin strips, up to this many, where layers go from left to right
 const TILE = 22;
+const GUTTER = 14; // left free on both sides for ways that pass a layer, where layers go downwards
 
 /**
  * The links without those that close a cycle, as a search from the first members on finds them.
@@ -105,7 +106,7 @@ function stackInside(scene, views, top, width) {
     );
     return [
       panelOf(fitting[0], { x: pad, y: top, w: w - column - 16, h }),
-      panelOf(fitting[1], { x: pad + w - column, y: top, w: column, h }),
+      panelOf({ ...fitting[1], beside: true }, { x: pad + w - column, y: top, w: column, h }),
     ];
   }
   let y = top;
@@ -297,14 +298,21 @@ function downwards(scene, views, layers, width, narrow) {
  * @param {View[]} views
  * @param {Member[]} members
  * @param {[number, number][]} links
+ * @param {[number, number][]} used the pairs between which messages go
  * @param {number} width
  * @param {boolean} narrow
  */
-export function arrangeLayers(scene, views, members, links, width, narrow) {
+export function arrangeLayers(scene, views, members, links, used, width, narrow) {
   const layers = layersOf(members, links);
-  const down = narrow || layers.length > ACROSS_MOST;
-  return {
-    down,
-    spots: down ? downwards(scene, views, layers, width, narrow) : across(scene, views, layers, width),
-  };
+  if (!narrow && layers.length <= ACROSS_MOST)
+    return { down: false, spots: across(scene, views, layers, width) };
+  const depths = members.map((member) => layers.findIndex((layer) => layer.includes(member)));
+  const boxes = layers.map((layer) => !layer.every(isDisc));
+  const passes = [...links, ...used].some(([a, b]) =>
+    boxes.some((has, k) => has && (k - depths[a]) * (k - depths[b]) < 0),
+  );
+  const gutter = passes ? GUTTER : 0;
+  const spots = downwards(scene, views, layers, width - 2 * gutter, narrow);
+  for (const spot of spots) spot.x += gutter;
+  return { down: true, spots };
 }

@@ -118,6 +118,7 @@ function placeDiagram(scene, members, views, narrow) {
     textOf(scene.design.arrange, scene.lookup(undefined, scene.begin)) || ARRANGEMENTS[scene.design.kind];
   const shown = arrangement === "none" ? [] : members;
   const links = pairsOf(shown, scene.tables.links);
+  const used = pairsOf(shown, scene.tables.messages);
   const discs =
     arrangement === "circle" ||
     (shown.every(({ actors }) => actors[0].design.shape === "disc") &&
@@ -126,9 +127,8 @@ function placeDiagram(scene, members, views, narrow) {
   const width = (narrow ? 360 : half ? HALF : 960) - 2 * MARGIN;
   const { spots, down } =
     arrangement === "layers"
-      ? arrangeLayers(scene, views, shown, links, width, narrow)
+      ? arrangeLayers(scene, views, shown, links, used, width, narrow)
       : { spots: arrangeCircle(shown, width + 2 * MARGIN, narrow), down: false };
-  const used = pairsOf(shown, scene.tables.messages);
   const byMember = shown.map(
     ({ actors }) => /** @type {Spot} */ (spots.find((spot) => spot.actors === actors)),
   );

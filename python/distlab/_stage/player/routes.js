@@ -9,9 +9,16 @@ import { clamp, range } from "./svg.js";
 const LANE = 4; // tokens keep this far to the right of a wire that serves both directions
 const BEND = 40;
 const MESH_MOST = 9;
+const CLEARANCE = 13; // between a detour and the boxes that it passes
 
 /** @type {(spot: Spot, x: number, y: number) => boolean} */
 const covers = (spot, x, y) => Math.abs(x - spot.x) < spot.w / 2 + 2 && Math.abs(y - spot.y) < spot.h / 2 + 2;
+
+/** @type {(a: Point, b: Point) => number} */
+export const distance = (a, b) => Math.hypot(b[0] - a[0], b[1] - a[1]);
+
+/** @type {(way: Way, spot: Spot) => boolean} */
+const passes = (way, spot) => range(15).some((k) => covers(spot, ...way((k + 1) / 16)));
 
 /**
  * The point of a spot's outline that faces another point.
@@ -26,10 +33,20 @@ function rimOf({ x, y, w, h, r }, [toX, toY]) {
 }
 
 /**
- * A cubic Bézier curve as a way.
+ * A line, a cubic Bézier curve, or two curves with a line between them, as a way.
  * @type {(points: Point[], lane: number) => Way}
  */
 function wayThrough(points, lane) {
+  if (points.length === 8) {
+    const parts = [points.slice(0, 4), points.slice(3, 5), points.slice(4)];
+    const ways = parts.map((part) => wayThrough(part, lane));
+    const lengths = parts.map((part) => distance(part[0], part[part.length - 1]) || 1);
+    return (t, side) => {
+      let [k, left] = [0, t * (lengths[0] + lengths[1] + lengths[2])];
+      while (k < 2 && left > lengths[k]) left -= lengths[k++];
+      return ways[k](left / lengths[k], side);
+    };
+  }
   const [a, b, c, d] =
     points.length === 4
       ? points
@@ -45,6 +62,16 @@ function wayThrough(points, lane) {
     const step = (lane + side) / (Math.hypot(dx, dy) || 1);
     return [x - dy * step, y + dx * step];
   };
+}
+
+/** @param {string} direction in which layers follow each other */
+function axesOf(direction) {
+  const down = direction === "down";
+  const [along, side] = down ? /** @type {const} */ (["y", "x"]) : /** @type {const} */ (["x", "y"]);
+  const [long, wide] = down ? /** @type {const} */ (["h", "w"]) : /** @type {const} */ (["w", "h"]);
+  /** @type {(u: number, v: number) => Point} */
+  const point = (u, v) => (down ? [v, u] : [u, v]);
+  return { down, along, side, long, wide, point };
 }
 
 export class Routes {
@@ -106,7 +133,7 @@ export class Routes {
         wire: wayThrough(points, 0),
         bent: points.length > 2,
         apart,
-        length: Math.hypot(last[0] - first[0], last[1] - first[1]),
+        length: distance(first, last),
       };
       this.known.set(key, route);
     }
@@ -122,11 +149,7 @@ export class Routes {
     const [a, b] = [this.spots[from], this.spots[to]];
     const straight = [rimOf(a, [b.x, b.y]), rimOf(b, [a.x, a.y])];
     if (this.direction === "circle") return { points: straight, apart: false };
-    const down = this.direction === "down";
-    const [along, side] = down ? /** @type {const} */ (["y", "x"]) : /** @type {const} */ (["x", "y"]);
-    const [long, wide] = down ? /** @type {const} */ (["h", "w"]) : /** @type {const} */ (["w", "h"]);
-    /** @type {(u: number, v: number) => Point} */
-    const point = (u, v) => (down ? [v, u] : [u, v]);
+    const { down, along, side, long, wide, point } = axesOf(this.direction);
     const sign = Math.sign(b.layer - a.layer);
     const apart =
       Math.abs(b.layer - a.layer) === 1 && !a.r && !b.r && this.crowds[from] === 1 && this.crowds[to] === 1;
@@ -149,9 +172,9 @@ export class Routes {
         spot !== a &&
         spot !== b &&
         spot.size !== "tile" &&
-        (sign === 0 || (spot.layer !== a.layer && spot.layer !== b.layer)),
+        (sign === 0 || (spot.layer - a.layer) * (spot.layer - b.layer) < 0),
     );
-    const crossed = others.filter((spot) => range(15).some((k) => covers(spot, ...way((k + 1) / 16))));
+    const crossed = others.filter((spot) => passes(way, spot));
     if (crossed.length === 0) return { points, apart };
     if (sign === 0) {
       const edge =
@@ -160,23 +183,61 @@ export class Routes {
       const ends = [a, b].map((spot) => point(spot[along] + spot[long] / 2, spot[side]));
       return { points: [ends[0], point(edge, a[side]), point(edge, b[side]), ends[1]], apart: false };
     }
+    return { points: this.arc(a, b, crossed) ?? this.detour(a, b), apart: false };
+  }
+
+  /**
+   * An arc from the side of one spot to the side of another, unless it leaves the picture or meets a box.
+   * @param {Spot} a
+   * @param {Spot} b
+   * @param {Spot[]} crossed by the straight way
+   */
+  arc(a, b, crossed) {
+    const { down, along, side, wide, point } = axesOf(this.direction);
     const towards = a[side] + b[side] > 2 * crossed[0][side] + 1 ? 1 : -1;
     const outer = towards * Math.max(...crossed.map((spot) => towards * spot[side] + spot[wide] / 2));
     const ends = [a, b].map((spot) => spot[side] + (towards * spot[wide]) / 2);
-    const reach = ends.map((end) =>
-      down
-        ? clamp(outer + towards * BEND, -2, 2 * this.middle() + 2)
-        : outer + towards * BEND + 0.45 * (outer - end),
-    );
-    return {
-      points: [
-        point(a[along], ends[0]),
-        point(a[along], reach[0]),
-        point(b[along], reach[1]),
-        point(b[along], ends[1]),
-      ],
-      apart: false,
+    const reach = ends.map((end) => outer + towards * BEND + (down ? 0 : 0.45 * (outer - end)));
+    const points = [
+      point(a[along], ends[0]),
+      point(a[along], reach[0]),
+      point(b[along], reach[1]),
+      point(b[along], ends[1]),
+    ];
+    const way = wayThrough(points, 0);
+    const outside = down && Math.abs(reach[0] - this.middle()) > this.middle() + 2;
+    const isMet = (/** @type {Spot} */ spot) =>
+      spot === a || spot === b
+        ? !spot.r && covers({ ...spot, w: spot.w - 8, h: spot.h - 8 }, ...way(spot === a ? 0.1 : 0.9))
+        : passes(way, spot);
+    return outside || this.spots.some(isMet) ? undefined : points;
+  }
+
+  /**
+   * A way along the nearest line that is free in all layers between two spots.
+   * @param {Spot} a
+   * @param {Spot} b
+   */
+  detour(a, b) {
+    const { along, side, long, wide, point } = axesOf(this.direction);
+    const around = this.spots.filter(({ layer }) => (layer - a.layer) * (layer - b.layer) < 0);
+    const isFree = (/** @type {number} */ at) =>
+      around.every((spot) => Math.abs(at - spot[side]) > spot[wide] / 2 + CLEARANCE / 2);
+    const cost = (/** @type {number} */ at) => Math.abs(at - a[side]) + Math.abs(at - b[side]);
+    const [lane] = around
+      .flatMap((spot) => [-1, 1].map((sign) => spot[side] + sign * (spot[wide] / 2 + CLEARANCE)))
+      .filter(isFree)
+      .sort((p, q) => Math.round(cost(p) - cost(q)));
+    const half = (/** @type {Spot} */ spot, /** @type {number} */ sign) => {
+      const start = spot[along] + (sign * spot[long]) / 2;
+      const end = sign * Math.min(...around.map((other) => sign * other[along] - other[long] / 2));
+      const port =
+        spot[side] + (spot.r ? 0 : clamp(lane - spot[side], -0.42 * spot[wide], 0.42 * spot[wide]));
+      const middle = (start + end) / 2;
+      return [point(start, port), point(middle, port), point(middle, lane), point(end, lane)];
     };
+    const sign = Math.sign(b.layer - a.layer);
+    return [...half(a, sign), ...half(b, -sign).reverse()];
   }
 
   middle() {

@@ -1,6 +1,7 @@
 /* What lies between actors: wires with their cuts and gates, flows as thick as their rates, and tokens. */
 
 import { ageOf } from "./frame.js";
+import { distance } from "./routes.js";
 import { groupRows, upTo } from "./shelf.js";
 import {
   clamp,
@@ -33,7 +34,7 @@ const SLOWING = ["clog", "slow_link", "degrade"];
 
 /** @type {(way: Way, bent: boolean, from?: number, to?: number, side?: number) => string} */
 function along(way, bent, from = 0, to = 1, side = 0) {
-  const steps = bent ? 12 : 1;
+  const steps = bent ? clamp(Math.ceil(distance(way(from), way(to)) / 10), 12, 64) : 1;
   return through(range(steps + 1).map((k) => way(from + ((to - from) * k) / steps, side)));
 }
 
@@ -218,12 +219,12 @@ function rateOf({ begin, interval }, { times }, time) {
 /** @typedef {Map<number, Map<string, {side: number, width: number}>>} Stripes */
 
 /** @type {(frame: Frame, pair: number, stripes: Stripe[]) => string} */
-function drawRates({ scene, layout: { routes }, time }, pair, stripes) {
+function drawRates({ scene, layout: { routes }, time, moving }, pair, stripes) {
   const [from, to] = [Math.floor(pair / 4096), pair % 4096];
   const { way, apart, length } = routes.between(from, to);
   if (!apart) return "";
   const step = scene.interval / 2; // numbers that change with each frame cannot be read
-  const until = scene.begin + Math.floor((time - scene.begin) / step) * step;
+  const until = moving ? scene.begin + Math.floor((time - scene.begin) / step) * step : time;
   const [per, unit] =
     scene.interval >= 600 ? [3600, "an hour"] : scene.interval >= 10 ? [60, "a minute"] : [1, "a second"];
   const nouns = [...groupRows(stripes.length, (k) => stripes[k].noun)].map(([noun, found]) => {
@@ -283,14 +284,16 @@ export function drawFlows(frame, placed) {
       pair,
       new Map([...kinds.keys()].map((kind, k) => [kind, { side: sides[k], width: widths[k] }])),
     );
-    const tip = 1 - 9 / length;
+    const [tip, middle] = apart ? [1 - 9 / length, 0] : [0.5, total / 2 - 3];
     return (
       each([...kinds.values()], ({ tone }, k) =>
         widths[k] > 0
           ? outline(`flow ${tone}`, along(way, bent, 0, 1, sides[k]), Math.max(widths[k], 1))
           : "",
       ) +
-      (apart ? path("arrow", [way(tip, -4), way(0.5 + tip / 2), way(tip, 4)]) : "") +
+      (apart || (bent && total > 0)
+        ? path("arrow", [way(tip, middle - 4), way(tip + 4.5 / length, middle), way(tip, middle + 4)])
+        : "") +
       drawRates(frame, pair, [...kinds.values()])
     );
   });
