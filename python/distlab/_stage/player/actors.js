@@ -211,21 +211,30 @@ export function drawActor(frame, spot) {
 }
 
 /**
- * Dots have no space for names. The one that a caption is about gets its name, and so do a few harmed ones.
+ * Dots have no space for names. Short names stand around a circle that is not crowded. Elsewhere, the dot
+ * that a caption is about gets its name, and so do a few harmed ones.
  * @param {Frame} frame
  */
 export function drawDotNames({ scene, layout, time, focus }) {
   const dots = layout.spots.filter(({ r, merged }) => r > 0 && r < 11 && !merged);
   const harmed = dots.filter(({ actors }) => scene.harmAt(actors[0], time));
-  const named = dots.filter((dot) => dot.actors[0] === focus || (harmed.length <= 4 && harmed.includes(dot)));
-  return each(named, (dot) =>
-    text(
-      `tiny bold middle backed${harmed.includes(dot) ? " red toned" : ""}`,
-      dot.x,
-      dot.y + dot.r + 12,
-      dot.name,
-    ),
+  const circle = dots.filter(
+    ({ actors }) => actors[0].role === dots.find(({ lean }) => lean)?.actors[0].role,
   );
+  const around = circle.length <= 32 && circle.every(({ name }) => name.length <= 4) ? circle : [];
+  const named = dots.filter(
+    (dot) => around.includes(dot) || dot.actors[0] === focus || (harmed.length <= 4 && harmed.includes(dot)),
+  );
+  return each(named, (dot) => {
+    const outside = around.includes(dot);
+    const down = outside ? (dot.above ? -1 : 1) * Math.sqrt(Math.max(0, 1 - dot.lean ** 2)) : 1;
+    return text(
+      `tiny bold middle backed${harmed.includes(dot) ? " red toned" : ""}`,
+      dot.x + (outside ? (dot.r + 15) * dot.lean : 0),
+      dot.y + 3.5 + (dot.r + 8.5) * down,
+      dot.name,
+    );
+  });
 }
 
 /**

@@ -173,30 +173,21 @@ export const BARS = {
       ),
     );
     const every = Math.ceil((Math.max(0, ...heads.map((head) => widthOf(head, 10))) + 5) / pitch);
-    const bars = each(items, (item) => {
-      const [left, top] = [
-        x + keys.indexOf(item.key) * pitch,
-        topOf(numberOf(view.design.value ?? "{value}", item.get) || 0),
-      ];
-      const width = pitch - Math.min(4, pitch / 5);
-      return group(
-        item.tone,
-        rect(
-          item.look === "solid" ? "fill" : "tint outlined",
-          left,
-          top,
-          width,
-          base - top,
-          Math.min(3, pitch / 5),
-        ) +
-          text(
-            "tiny bold toned middle",
-            left + width / 2,
-            top - 4,
-            words && widthOf(item.text, 10) < pitch + 2 ? item.text : "",
-          ),
-      );
+    const width = pitch - Math.min(4, pitch / 5);
+    const placed = items.map((item) => ({
+      item,
+      left: x + keys.indexOf(item.key) * pitch,
+      top: topOf(numberOf(view.design.value ?? "{value}", item.get) || 0),
+    }));
+    const bars = each(placed, ({ item, left, top }) => {
+      const style = item.look === "solid" ? "fill" : "tint outlined";
+      return group(item.tone, rect(style, left, top, width, base - top, Math.min(3, pitch / 5)));
     });
+    const values = each(placed, ({ item, left, top }) =>
+      words && item.text && widthOf(item.text, 10) < pitch + 2
+        ? group(item.tone, text("tiny bold toned middle backed", left + width / 2, top - 4, item.text))
+        : "",
+    );
     const marks = each(view.design.marks ?? [], (mark) => {
       const top = topOf(numberOf(mark.at, get));
       return Number.isNaN(top)
@@ -211,6 +202,7 @@ export const BARS = {
       line("tick", x, base, x + w, base) +
       bars +
       marks +
+      values +
       each(heads, (head, k) => {
         const [centre, half] = [(k + 0.45) * pitch, widthOf(head, 10) / 2];
         return words && k % every === 0 && centre + half <= w + 8

@@ -40,6 +40,29 @@ const drawPoint = (item, x, y) =>
     1 - (item.age ?? 0),
   );
 
+/** @typedef {{item: Item, at: number, upto: number, r: number}} Sector */
+
+/** @type {(sector: Sector) => number} */
+const shareOf = ({ at, upto }) => (upto > at ? upto - at : upto - at + 1);
+
+/** @type {(sectors: Sector[], x: number, y: number) => string} Neighbours with the same text share it. */
+function drawSectorTexts(sectors, x, y) {
+  /** @type {Sector[]} */
+  const runs = [];
+  const live = sectors.filter(({ item }) => item.text && item.age === undefined);
+  for (const sector of live.sort((a, b) => a.r - b.r || a.at - b.at)) {
+    const last = runs.at(-1);
+    if (last?.upto === sector.at && last.r === sector.r && last.item.text === sector.item.text)
+      last.upto = sector.upto;
+    else runs.push({ ...sector });
+  }
+  return each(runs, (run) => {
+    const [left, top] = around(x, y, run.r + 19, run.at + shareOf(run) / 2);
+    const fits = shareOf(run) * 2 * Math.PI * run.r > widthOf(run.item.text, 11);
+    return fits ? group(run.item.tone, text("small bold toned middle", left, top + 4, run.item.text)) : "";
+  });
+}
+
 /** @type {Form} Points `at` a share of a circle, and arcs from there `upto` another, on a `track`. */
 export const RING = {
   owners: "shared",
@@ -55,21 +78,16 @@ export const RING = {
         r: r - TRACK * Number(item.get("track") ?? 0),
       }))
       .filter(({ at }) => Number.isFinite(at));
-    const arcs = each(
-      items.filter(({ upto }) => Number.isFinite(upto)),
-      ({ item, at, upto, r: radius }) => {
-        const share = upto > at ? upto - at : upto - at + 1;
-        const gap = Math.min(share / 4, 0.002);
-        const [left, top] = around(x, y, radius + 19, at + share / 2);
-        const fits = share * 2 * Math.PI * radius > widthOf(item.text, 11);
-        return group(
-          item.age === undefined ? item.tone : "red",
-          arc(`sector ${item.look}`, x, y, radius, at + gap, share - 2 * gap, 11) +
-            text("small bold toned middle", left, top + 4, fits ? item.text : ""),
-          1 - (item.age ?? 0),
-        );
-      },
-    );
+    const sectors = items.filter(({ upto }) => Number.isFinite(upto));
+    const arcs = each(sectors, (sector) => {
+      const { item, at } = sector;
+      const gap = Math.min(shareOf(sector) / 4, 0.002);
+      return group(
+        item.age === undefined ? item.tone : "red",
+        arc(`sector ${item.look}`, x, y, sector.r, at + gap, shareOf(sector) - 2 * gap, 11),
+        1 - (item.age ?? 0),
+      );
+    });
     const points = items
       .filter(({ upto }) => !Number.isFinite(upto))
       .map(({ item, at, r: radius }) => {
@@ -81,6 +99,7 @@ export const RING = {
     return (
       disc("track", x, y, r) +
       arcs +
+      drawSectorTexts(sectors, x, y) +
       drawSpots(
         points.filter(({ item }) => many || !item.text),
         points.length > 200 ? 2.6 : 4,
