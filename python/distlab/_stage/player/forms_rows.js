@@ -244,7 +244,8 @@ export const CELLS = {
     const count = live.length + frame.scene.omitted(view.name, numberOfOwner(owner));
     const fits = across * down;
     const shown = count > fits ? live.slice(0, fits - 1) : items.length > fits ? live : items;
-    const slots = range(Math.min(fits, capacityOf(frame.scene, view, owner, frame.time) || fits)).map(boxAt);
+    const room = view.design.bare ? 1 : capacityOf(frame.scene, view, owner, frame.time) || fits;
+    const slots = range(Math.min(fits, room)).map(boxAt);
     const more = boxAt(fits - 1);
     return (
       each(slots, ({ x, y, w }) => rect("slot", x, y, w, h, 4)) +

@@ -46,6 +46,7 @@
  * @property {Value} [heading]
  * @property {boolean} [inside]
  * @property {boolean} [half]
+ * @property {boolean} [bare]
  * @property {boolean} [optional]
  * @property {Condition} [if]
  * @property {string} [order]
