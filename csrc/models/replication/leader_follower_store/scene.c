@@ -32,12 +32,14 @@ void dlab_leader_follower_store_show(const dlab_core *core, const dlab_shown *no
 void dlab_leader_follower_store_describe(const dlab_core *core, const dlab_message *m, char *text,
                                          size_t size)
 {
+    const dlab_leader_follower_store *c = core->config;
     const leader_follower_ship *ship = m->body;
-    (void)core;
     if (m->kind != DLAB_LEADER_FOLLOWER_STORE_SHIP) return;
     const leader_follower_entry *entries = (const leader_follower_entry *)(const void *)(ship + 1);
-    (void)snprintf(text, size, " entries=%u write=%u by=%u", ship->count,
-                   ship->count == 1 ? entries->value : 0, ship->leader);
+    const bool single = ship->count == 1;
+    (void)snprintf(text, size, " entries=%u write=%u first=%d by=%u", ship->count,
+                   single ? entries->value : 0, single && !(entries->weight > 0),
+                   single ? entries->epoch % c->servers : ship->leader);
 }
 
 void dlab_leader_follower_store_show_truncation(const dlab_outputs *out, uint32_t node, uint32_t end,

@@ -8,7 +8,7 @@ enum { KEYS_SHOWN = 6, SIBLINGS_SHOWN = 3, FIELDS_MAX = 96 };
 
 static dlab_value_name name_of(uint32_t value)
 {
-    return value == LEADERLESS_TOMBSTONE ? (dlab_value_name){ "deleted" } : dlab_value_name_of(value);
+    return value == LEADERLESS_TOMBSTONE ? (dlab_value_name){ "a delete" } : dlab_value_name_of(value);
 }
 
 /* The fields of a cell: a number that gives its value a tone, its number of siblings, and its values. */
@@ -43,6 +43,7 @@ void dlab_leaderless_quorum_kv_show(const dlab_core *core, const dlab_shown *nod
     }
     dlab_scene_prune(node->scene, node->time, copies, node->down ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
     dlab_scene_value(node->scene, node->time, node->node, "hints", hints);
+    dlab_scene_value(node->scene, node->time, DLAB_NOBODY, "overlap", c->p.r + c->p.w > c->p.n);
 }
 
 void dlab_leaderless_quorum_kv_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size)

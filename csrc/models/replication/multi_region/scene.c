@@ -19,16 +19,19 @@ static uint32_t origin_of(const dlab_multi_region *c, uint32_t value)
     return value == 0 ? 0 : c->place[dlab_value_writer(value) - 1] + 1u;
 }
 
-/* What a region does, as far as it knows. */
-static const char *duty_of(const dlab_multi_region *c, const multi_region_region *own, uint32_t node)
+/* What a region does, as far as it knows, and for how many homes it acts. */
+static void show_duty(const dlab_multi_region *c, const multi_region_region *own, const dlab_shown *node)
 {
-    if (!own->ready) return "catching up";
-    if (!dlab_multi_region_has_homes(c)) return "peer";
-    for (uint32_t key = 0; key < c->regions && key < c->clients.keys; key++) {
+    const bool has_homes = dlab_multi_region_has_homes(c);
+    uint32_t homes = 0;
+    for (uint32_t key = 0; own->ready && has_homes && key < c->regions && key < c->clients.keys; key++) {
         const uint32_t home = dlab_multi_region_home(c, key);
-        if (own->map.acting[home] == node && own->served[home] == own->map.since[home]) return "home";
+        if (own->map.acting[home] == node->node && own->served[home] == own->map.since[home])
+            homes |= 1u << home;
     }
-    return "copy";
+    const char *duty = homes != 0 ? "home" : has_homes ? "copy" : "peer";
+    dlab_scene_state(node->scene, node->time, node->node, "homes=%d duty=%s", __builtin_popcount(homes),
+                     own->ready ? duty : "catching up");
 }
 
 static void show_region(const dlab_multi_region *c, const dlab_shown *node)
@@ -44,14 +47,15 @@ static void show_region(const dlab_multi_region *c, const dlab_shown *node)
                            dlab_value_name_of(value).text);
     }
     dlab_scene_prune(s, node->time, copies, DLAB_ITEM_LOST);
-    for (uint32_t k = 0; !node->down && k < own->count; k++) {
+    if (node->down) return; /* its unsent writes stay in sight: only a failover loses them */
+    for (uint32_t k = 0; k < own->count; k++) {
         const uint32_t value = ring[dlab_ring_slot(own->first, k, c->ring_size)].change.value;
         dlab_scene_put(s, node->time, unsent, (int64_t)own->first + k, "unsent by=%u label=%s",
                        origin_of(c, value), dlab_value_name_of(value).text);
     }
-    dlab_scene_prune(s, node->time, unsent, node->down ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
-    dlab_scene_value(s, node->time, node->node, "unsent", node->down ? 0 : own->count);
-    if (!node->down) dlab_scene_state(s, node->time, node->node, "duty=%s", duty_of(c, own, node->node));
+    dlab_scene_prune(s, node->time, unsent, DLAB_ITEM_LEFT);
+    dlab_scene_value(s, node->time, node->node, "unsent", own->count);
+    show_duty(c, own, node);
 }
 
 void dlab_multi_region_show(const dlab_core *core, const dlab_shown *node)

@@ -23,7 +23,7 @@ const HARMS = {
   isolate: "cut off",
   flapping: "cut off",
   one_way: "not heard",
-  clog: "held up",
+  clog: "link clogged",
   slow_link: "slow link",
   degrade: "loses {amount:%}",
   gray: "fails {amount:%}",

@@ -57,3 +57,9 @@ def test_the_first_crash_leaves_the_earlier_rows_of_the_trace_as_they_were():
 
     assert len(past()) > 100
     assert past() == past(faults="kind=crash, node=1, at=1, lasts=0.3, by_hand=true")
+
+
+def test_the_ending_does_not_deny_an_early_answer_of_the_warm_up():
+    staged = Staged(NAME, 209, example(NAME) | {"mode": "eventual", "warmup": 2, "duration": 8})
+    assert staged.moments("early")[0].time < 2 and staged.run().overtaken == 0
+    assert "after its warm-up" in staged.scene.moments[-1].caption

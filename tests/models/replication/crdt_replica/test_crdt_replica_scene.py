@@ -3,7 +3,7 @@
 import pytest
 
 import distlab as dl
-from staging import Staged, example, variations
+from staging import Staged, example, variations, with_rows
 
 NAME = "replication.crdt_replica"
 
@@ -56,3 +56,17 @@ def test_the_first_crash_leaves_the_earlier_rows_of_the_trace_as_they_were():
 
     assert len(past()) > 100
     assert past() == past(faults="kind=crash, node=1, at=1, lasts=0.3, by_hand=true")
+
+
+def test_a_click_at_the_end_of_the_example_still_has_an_effect():
+    end = dl.show(NAME).window[1]
+    staged = Staged(
+        NAME, 2440, with_rows(example(NAME), f"kind=crash, node=0, at={end}, lasts=1, by_hand=true")
+    )
+    assert [fault.time for fault in staged.faults if fault.kind == "crash"] == [pytest.approx(end)]
+
+
+def test_a_removal_is_said_to_spare_unseen_tags_only_without_the_bug():
+    for bug in ("none", "untagged_remove"):
+        (moment,) = Staged(NAME, 2440, example(NAME) | {"bug": bug}).moments("removes")
+        assert ("only the tags that it has seen" in moment.caption) == (bug == "none")

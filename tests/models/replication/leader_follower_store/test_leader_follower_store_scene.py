@@ -47,3 +47,18 @@ def test_an_acknowledgement_counts_the_other_logs_that_have_the_write():
             assert event.copies == sum(any(e.write == event.write for e in log) for log in logs), staged
             counts.add(event.copies)
     assert 0 in counts
+
+
+def test_a_leader_that_has_just_taken_over_is_not_said_to_go_on():
+    staged = Staged(NAME, 1, example(NAME) | {"faults": "kind=crash, node=leader, at=2s, lasts=2.6s"})
+    (alone,) = staged.moments("alone")
+    assert alone.time > staged.moments("takes over")[0].time and alone.caption.startswith("S2 reports")
+
+
+def test_a_message_with_one_entry_names_it_like_the_log_of_its_sender():
+    staged = Staged(NAME, 1, example(NAME))
+    singles = [m for m in staged.messages if m.kind == "log" and m.entries == 1]
+    for message in singles:
+        log = staged.held("log", message.source, message.time).values()
+        assert (message.first, message.write, message.by) in {(e.kind == "start", e.write, e.by) for e in log}
+    assert {message.first for message in singles} == {0, 1}

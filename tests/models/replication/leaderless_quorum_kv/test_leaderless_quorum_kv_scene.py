@@ -37,3 +37,20 @@ def test_a_read_is_stale_only_if_its_set_can_miss_the_write_set():
             assert all(event.label != event.missed for event in events), staged
             stale[r] += len(events)
     assert stale[1] > 0 and stale[2] == 0
+
+
+def test_the_ending_does_not_deny_a_stale_read_of_the_warm_up():
+    assert Staged(NAME, 40, example(NAME)).moments("stale")[0].time < 5.5
+    ending = Staged(NAME, 40, example(NAME) | {"warmup": 5.5}).scene.moments[-1].caption
+    assert ending.startswith("No read was stale in the run after its warm-up")
+
+
+def test_a_stale_read_is_blamed_on_the_quorums_only_if_they_need_not_overlap():
+    for more, blamed in (({"r": 1}, True), ({"r": 1, "w": 3, "bug": "hint_counts_as_write"}, False)):
+        moments = Staged(NAME, 40, example(NAME) | more).moments("stale")
+        assert {"r + w ≤ n" in moment.caption for moment in moments} == {blamed}
+
+
+def test_a_delete_reads_as_a_noun():
+    (moment,) = Staged(NAME, 40, example(NAME) | {"delete_fraction": 0.5}).moments("read")
+    assert moment.caption.endswith("finds a delete.")

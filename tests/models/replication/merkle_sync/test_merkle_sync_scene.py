@@ -2,6 +2,7 @@
 
 import pytest
 
+import distlab as dl
 from staging import Staged, example, variations
 
 NAME = "replication.merkle_sync"
@@ -44,3 +45,11 @@ def test_false_positives_stay_outdated_and_the_caption_says_so():
     }
     assert 0 < len(missed) == round(6 * staged.run().still_different)
     assert f"but {len(missed)} key" in staged.moments("done")[0].caption
+
+
+def test_the_example_is_long_enough_for_its_slowest_option():
+    assert [moment.name for moment in dl.show(NAME, differences=40).moments].count("done") == 1
+
+
+def test_a_replica_without_differences_is_not_said_to_have_missed_writes():
+    assert "has missed no write" in Staged(NAME, 1, {"keys": 1000, "differences": 0}).scene.moments[0].caption

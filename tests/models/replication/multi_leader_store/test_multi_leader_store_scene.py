@@ -38,3 +38,14 @@ def test_after_a_conflict_the_site_shows_what_the_caption_says():
                 )
                 conflicts += 1
     assert conflicts > 10
+
+
+def test_the_example_tells_of_the_key_whose_vector_it_draws():
+    staged = Staged(NAME, 154, example(NAME))
+    told = [moment.caption for name in ("copy", "unheard", "conflict") for moment in staged.moments(name)]
+    assert len(told) == 4 and all("key 0" in caption for caption in told)
+
+
+def test_a_tie_is_not_said_to_be_decided_by_timestamps():
+    staged = Staged(NAME, 154, example(NAME) | {"bug": "ties_by_arrival", "timestamp_step": 5})
+    assert "timestamp" not in staged.moments("conflict")[0].caption

@@ -39,3 +39,21 @@ def test_users_stand_with_their_region_under_its_name():
     staged = Staged(NAME, 1, example(NAME))
     names = [staged.state(actor.actor, "name", 0) for actor in staged.actors if actor.kind != "controller"]
     assert names == ["Virginia", "Ireland", "Tokyo", *["Virginia"] * 2, *["Ireland"] * 2, *["Tokyo"] * 2]
+
+
+def test_unsent_writes_stay_in_sight_and_survive_an_outage_without_a_failover():
+    staged = Staged(NAME, 1, example(NAME) | {"outage": "1s"})
+    unsent = staged.held("unsent", 0, 4).values()
+    assert len(unsent) == 2 and staged.run().lost == 0
+    assert {item.fate for item in unsent} == {"left"}
+
+
+def test_a_home_that_gets_more_keys_is_said_to_take_over():
+    (moment, *_) = Staged(NAME, 1, example(NAME) | {"pattern": "home_per_key"}).moments("takes over")
+    assert moment.caption.startswith("Ireland takes over as the home of more keys.")
+
+
+def test_the_ending_does_not_deny_the_writes_that_conflicts_overwrite():
+    staged = Staged(NAME, 1, example(NAME) | {"pattern": "active_active"})
+    assert staged.run().conflicts > 0 == staged.run().lost
+    assert "lost" not in staged.scene.moments[-1].caption
