@@ -58,9 +58,12 @@ void dlab_alert_policy_show_page(const dlab_pager *p, int64_t at, const dlab_pag
                      row->justified, row->answered, (long long)row->alerts);
 }
 
-void dlab_alert_policy_show_outcome(const dlab_feed *f, const dlab_episode *e)
+void dlab_alert_policy_show_outcome(const dlab_feed *f, const dlab_episode *e, bool masked)
 {
     const int64_t time = e->paged_at > 0 ? e->paged_at : f->now;
     dlab_scene_event(f->ctx->scene, time, (uint32_t)e->first, DLAB_NOBODY, "%s delay=%.9g",
-                     e->paged_at > 0 ? "reported" : "missed", dlab_seconds(time - e->begin));
+                     masked            ? "masked"
+                     : e->paged_at > 0 ? "reported"
+                                       : "missed",
+                     dlab_seconds(time - e->begin));
 }

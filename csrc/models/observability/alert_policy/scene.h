@@ -17,7 +17,8 @@ void dlab_alert_policy_show_check(const dlab_feed *f, double reading, double sta
 
 void dlab_alert_policy_show_page(const dlab_pager *p, int64_t at, const dlab_page_row *row);
 
-/* An incident is reported by its first page, or given up as missed. */
-void dlab_alert_policy_show_outcome(const dlab_feed *f, const dlab_episode *e);
+/* An incident is reported by its first page, or given up as missed. It is `masked` if its alert is still
+ * firing and has paged before the incident's first check. */
+void dlab_alert_policy_show_outcome(const dlab_feed *f, const dlab_episode *e, bool masked);
 
 #endif

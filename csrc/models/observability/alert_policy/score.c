@@ -169,7 +169,7 @@ static int close_incident(scorer *s, dlab_episode *e)
                                         .reset_time = record(&m->reset_time, e->end, e->cleared_at) };
     e->closed = true;
     if (dlab_recording(s->ctx) && e->detected_at == 0 && e->truth == DLAB_FEED_HEALTHY)
-        dlab_alert_policy_show_outcome(&s->feed, e);
+        dlab_alert_policy_show_outcome(&s->feed, e, false);
     m->incident_count++;
     dlab_ratio_add(&m->recall, e->detected_at > 0, 1);
     dlab_ratio_add(&m->paged_share, e->paged_at > 0, 1);
@@ -214,7 +214,8 @@ static int follow(scorer *s, dlab_episode *e)
     if (e->paged_at == 0) {
         e->spent += budget_of(s, r.reading, s->feed.interval_ns);
         if (r.notice.paged) e->paged_at = r.notice.paged_at > now ? r.notice.paged_at : now;
-        if (r.notice.paged && dlab_recording(s->ctx)) dlab_alert_policy_show_outcome(&s->feed, e);
+        if (r.notice.paged && dlab_recording(s->ctx))
+            dlab_alert_policy_show_outcome(&s->feed, e, r.notice.paged_at < now);
     }
     e->answered |= r.notice.answered;
     return DLAB_OK;

@@ -25,8 +25,9 @@ void dlab_incident_process_show_incident(dlab_scene *s, int64_t number, const dl
     char past[128] = "";
     double time = row->start;
     if (time <= last)
-        dlab_scene_event(s, dlab_ns(time), DLAB_NOBODY, DLAB_NOBODY, "strikes cause=%lld",
-                         (long long)row->cause);
+        dlab_scene_event(s, dlab_ns(time), DLAB_NOBODY, DLAB_NOBODY,
+                         "strikes cause=%lld number=%lld repeat=%d", (long long)row->cause, (long long)number,
+                         row->repeat);
     for (int i = 0, used = 0; i <= PHASES && time <= last; i++) {
         if (i > 0)
             used += snprintf(past + used, sizeof past - (size_t)used, " %s=%.4g", names[i - 1], parts[i - 1]);

@@ -79,6 +79,7 @@ typedef struct dlab_metric_store_run {
     bool ignores_resets, averages_histograms, adds_labels;
     bool negative_rate, outside_bucket, chunk_differs, count_outside_bound;
     double classic_bounds; /* their number; set by dlab_metric_store_quantiles */
+    uint32_t marked_set;   /* for a scene: that of the last request */
     uint32_t shown_sets;   /* for a scene: the label sets so far, and the last ones in a ring */
     dlab_metric_store_label_set newest[DLAB_METRIC_STORE_SETS_SHOWN];
 } dlab_metric_store_run;

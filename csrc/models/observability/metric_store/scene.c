@@ -41,12 +41,18 @@ void dlab_metric_store_show_request(dlab_metric_store_run *r, int64_t request, u
     const int64_t done = request + 1, jobs = r->p->jobs, time = time_of(r->p, done, jobs);
     if (number > r->shown_sets) r->newest[(r->shown_sets = number) % DLAB_METRIC_STORE_SETS_SHOWN] = set;
     else if (jobs <= STEPS) dlab_scene_event(s, time, DLAB_NOBODY, DLAB_NOBODY, "repeats row=%u", number);
-    if (jobs <= STEPS) dlab_scene_put(s, time, DLAB_PLACE("all", DLAB_NOBODY), number, "dot");
+    if (jobs <= STEPS) {
+        const dlab_place all = DLAB_PLACE("all", DLAB_NOBODY);
+        if (request > 0 && r->marked_set != number)
+            dlab_scene_put(s, time, all, r->marked_set, "dot marked=0");
+        dlab_scene_put(s, time, all, number, "dot marked=1");
+    }
+    r->marked_set = number;
     if (done * STEPS / jobs == request * STEPS / jobs) return;
     for (uint32_t k = r->shown_sets; k > 0 && k + DLAB_METRIC_STORE_SETS_SHOWN > r->shown_sets; k--) {
         char text[200];
         spell(r, &r->newest[k % DLAB_METRIC_STORE_SETS_SHOWN], text, sizeof text);
-        dlab_scene_put(s, time, place, k, "set newest=%d name=%s", k == r->shown_sets, text);
+        dlab_scene_put(s, time, place, k, "set marked=%d name=%s", k == number, text);
     }
     dlab_scene_prune(s, time, place, DLAB_ITEM_LEFT);
     dlab_scene_state(s, time, DLAB_NOBODY, "requests=%lld sets=%u", (long long)done, r->shown_sets);

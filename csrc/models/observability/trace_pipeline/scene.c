@@ -116,10 +116,13 @@ static void show_trace(tracing *t, const trace_pipeline_note *n, const shown_tra
                          ? 0
                          : spans[TRACE_PIPELINE_HELD] - stored - evicted - spans[TRACE_PIPELINE_DISCARDED];
     const char *kind = stored > 0 ? "stored" : held > 0 ? "held" : evicted > 0 ? "evicted" : "discarded";
-    dlab_scene_put(t->ctx->scene, ns_of(n->time), DLAB_PLACE("traces", DLAB_NOBODY),
-                   trace_pipeline_label(t, n->trace), "%s id=#%04x request=%lld root=%u foreign=%d spans=%d",
-                   kind, id_of(trace->first), (long long)trace->first->truth.trace, actor_of(trace->first),
-                   trace->first->truth.parent != 0, stored > 0 ? stored : spans[TRACE_PIPELINE_HELD]);
+    const trace_pipeline_call *origin = trace->first;
+    while (origin->truth.parent != 0) origin--;
+    dlab_scene_put(
+        t->ctx->scene, ns_of(n->time), DLAB_PLACE("traces", DLAB_NOBODY), trace_pipeline_label(t, n->trace),
+        "%s id=#%04x origin=#%04x request=%lld root=%u foreign=%d spans=%d", kind, id_of(trace->first),
+        id_of(origin), (long long)trace->first->truth.trace, actor_of(trace->first),
+        trace->first->truth.parent != 0, stored > 0 ? stored : spans[TRACE_PIPELINE_HELD]);
 }
 
 int dlab_trace_pipeline_show_back_end(tracing *t)

@@ -246,16 +246,21 @@ static int simulated(tracing *t, dlab_ref faults)
     return ctx->err.code;
 }
 
-/* Simulate with a part of the plan, only for the draws that t->past keeps. */
+/* Simulate with a part of the plan, only for the draws that t->past keeps. Its own arena keeps the memory
+ * of a run from growing with each fault. */
 static int rehearse(const tracing *t, dlab_ref faults)
 {
     dlab_ctx *ctx = t->ctx;
     dlab_scene *scene = ctx->scene;
+    const dlab_arena arena = ctx->arena;
     dlab_trace_pipeline_metrics unused = { 0 };
     tracing copy = *t;
     copy.m = &unused;
     ctx->scene = NULL;
+    ctx->arena = (dlab_arena){ .memory = arena.memory };
     if (!dlab_histogram_open(&unused.latency, &ctx->arena, &ctx->err)) (void)simulated(&copy, faults);
+    dlab_arena_free(&ctx->arena);
+    ctx->arena = arena;
     ctx->scene = scene;
     dlab_rows_free(&copy.ids, ctx->arena.memory);
     return ctx->err.code;

@@ -3,8 +3,9 @@
 import numpy as np
 import pytest
 
-from staging import variations
+from staging import Staged, example, variations
 
+NAME = "observability.incident_process"
 PHASES = {
     "unnoticed": "start",
     "waiting": "detected",
@@ -15,7 +16,7 @@ PHASES = {
 
 def test_phases_and_action_items_agree_with_the_tables():
     compared = prevented = 0
-    for staged in variations("observability.incident_process", 6, fixed={"duration": 2e5}):
+    for staged in variations(NAME, 6, fixed={"duration": 2e5}):
         run = staged.run(keep=["incident_log", "timeline"])
         log, timeline = run.tables["incident_log"], run.tables["timeline"]
         for kind, column in PHASES.items():
@@ -33,3 +34,17 @@ def test_phases_and_action_items_agree_with_the_tables():
             assert any(c.cause == event.cause and c.time < event.time for c in closed), staged
             prevented += 1
     assert compared > 40 and prevented > 3
+
+
+def test_an_incident_that_is_detected_at_once_has_a_beginning():
+    staged = Staged(NAME, 1, example(NAME) | {"time_to_detect": 0})
+    (begins,) = staged.moments("begins")
+    assert begins.time == pytest.approx(staged.table("incident_log")[0].start)
+    assert "Nobody knows" not in begins.caption
+
+
+def test_the_picture_says_when_it_leaves_causes_out():
+    for causes in (10, 11):
+        staged = Staged(NAME, 1, example(NAME) | {"root_causes": causes})
+        assert len(staged.held("causes", -1, 0)) == 10
+        assert ("first 10 causes" in staged.scene.still(0).svg) == (causes > 10)

@@ -2,8 +2,9 @@
 
 import pytest
 
-from staging import variations
+from staging import Staged, example, variations
 
+NAME = "observability.log_pipeline"
 FIXED = {"traffic": 2, "hosts": 1, "duration": 30, "line_size": 100, "bug": "none"}
 
 
@@ -14,7 +15,7 @@ def lines_in(staged, place, owner, time):
 @pytest.mark.parametrize("source", ["file", "socket"])
 def test_every_line_is_in_one_place_or_lost(source):
     lost = 0
-    for staged in variations("observability.log_pipeline", 5, fixed=FIXED | {"log_source": source}):
+    for staged in variations(NAME, 5, fixed=FIXED | {"log_source": source}):
         run = staged.run(keep=["timeline"])
         for time in range(1, 31):
             kept = sum(sample.value for sample in staged.samples if sample.time <= time)
@@ -29,3 +30,16 @@ def test_every_line_is_in_one_place_or_lost(source):
         assert bool(reasons & {"full", "crashed"}) == (run.lines_dropped > 0), staged
         lost += staged.state(-1, "missing", 30)
     assert lost > 20
+
+
+def test_a_socket_drops_lines_that_are_too_many_for_an_empty_buffer():
+    changed = {"log_source": "socket", "agent_buffer": 300, "agent_bandwidth": 1e6}
+    staged = Staged(NAME, 1, example(NAME) | changed)
+    lost = staged.moments("lost")[0]
+    assert staged.held("buffer", 0, lost.time) and "do not fit" in lost.caption
+
+
+def test_lines_that_still_wait_are_not_told_as_stored():
+    staged = Staged(NAME, 1, example(NAME) | {"agent_buffer": 1e5, "agent_bandwidth": 100})
+    pending = staged.run().lines_pending
+    assert pending > 1 and f"{pending:.0f} lines still wait" in staged.scene.moments[-1].caption

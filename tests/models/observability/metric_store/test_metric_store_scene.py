@@ -31,3 +31,19 @@ def test_the_histograms_add_up_and_hold_the_true_quantile():
     assert sum(b.value for b in total) == 120
     k = next(k for k in range(len(total)) if sum(b.value for b in total[: k + 1]) >= 108)
     assert total[k - 1].bound < 1e9 * staged.run().true_quantile <= total[k].bound
+
+
+def test_a_repeated_label_set_is_the_marked_one():
+    staged = Staged(NAME, 1, example(NAME))
+    repeats = [event for event in staged.events if event.kind == "repeats"]
+    assert len(repeats) > 10
+    for event in repeats:
+        for place in ("all", "sets"):
+            held = staged.held(place, -1, event.time)
+            assert {key for key, item in held.items() if item.marked} == {event.row} & set(held)
+
+
+def test_label_sets_that_the_bug_confuses_are_not_told_as_equal():
+    staged = Staged(NAME, 1, example(NAME) | {"bug": "label_values_added"})
+    assert "add up to the same" in staged.moments("repeats")[0].caption
+    assert f"the bug counts {staged.run().seen_label_sets:.0f} " in staged.scene.moments[-1].caption

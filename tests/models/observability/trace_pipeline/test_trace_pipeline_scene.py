@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from staging import example, variations
+from staging import Staged, example, variations
 
 NAME = "observability.trace_pipeline"
 CLIENT, BOTH = 0, 2  # in the column `side`
@@ -82,3 +82,25 @@ def test_contexts_travel_with_the_same_probabilities_after_a_fault_by_hand():
     assert run.intact_ratio == pytest.approx(0.8**2, abs=0.03)
     assert run.complete_ratio == pytest.approx(0.5 * 0.8**2, abs=0.03)
     assert run.id_collisions == 0
+
+
+def test_many_faults_by_hand_fit_into_the_memory_of_a_few():
+    faults = "; ".join(f"kind=crash, node=2, at={k / 20}, lasts=10ms, by_hand=true" for k in range(1, 61))
+    run = dl.run(NAME, seed=1, faults=faults, budget={"memory": 6e6}, **BUSY)
+    assert 0 < run.intact_ratio < 1
+
+
+def test_a_broken_trace_names_the_id_with_which_its_request_began():
+    staged = Staged(NAME, 1, example(NAME) | {"propagate": 0.5, "sample_rate": 1})
+    ids = [event.id for event in staged.events if event.kind == "begins"]
+    broken = [item for item in staged.items if item.place == "traces" and item.foreign]
+    assert broken and all(item.origin == ids[item.request - 1] != item.id for item in broken)
+
+
+@pytest.mark.parametrize("kind", ["crash", "pause"])
+def test_a_service_that_is_not_running_is_not_told_to_read_headers(kind):
+    staged = Staged(
+        NAME, 1, example(NAME) | {"propagate": 0, "faults": f"kind={kind}, node=1, at=1, lasts=9"}
+    )
+    captions = [moment.caption for moment in staged.moments("restarts")]
+    assert captions and not any("to cart" in caption for caption in captions)
