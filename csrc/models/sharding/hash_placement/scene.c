@@ -6,8 +6,11 @@
 #include "models/sharding/hash_placement/internal.h"
 
 enum { KEYS_SHOWN = 24, KEYS_WALKED = 2, STRIDES = 16, POINTS_SHOWN = 16, ARCS_SHOWN = 1200, TRACKS = 3 };
+enum { BARS_SHOWN = 160 }; /* servers whose loads fit on a phone */
 enum { WALK_AT = 1, REST_AT = 5, LOAD_AT = 7, CHANGE_AT = 8, MOVE_AT = 9, DONE_AT = 12, END_AT = 13 }; /* s */
 enum { FIRST_POINT = 100, WALK = 999, FIRST_ARC = 1000 }; /* keys of items; those below are the data's */
+
+static const double FAIL_AT = 7.4, BACK_AT = 7.8; /* s */
 
 #define RING DLAB_PLACE("ring", DLAB_NOBODY)
 
@@ -100,6 +103,13 @@ static int track_of(const double *positions, const int *tracks, int k)
     return TRACKS;
 }
 
+static void show_on_ring(dlab_scene *s, int64_t time, const char *kind, int k, double at, int track,
+                         uint32_t node)
+{
+    dlab_scene_put(s, time, RING, k, "%s id=%d at=%.4f track=%g node=%u hue=%u", kind, k, at,
+                   1.3 + 1.05 * track, node, node + 1);
+}
+
 static void show_copies(dlab_scene *s, const dlab_placement *t, int k, int64_t time, const char *kind)
 {
     for (int i = 0; i < t->copies; i++) {
@@ -122,6 +132,37 @@ static void show_walk(dlab_scene *s, const dlab_placement *t, int k, double from
     dlab_scene_remove(s, dlab_ns(start + 1.9), RING, WALK, DLAB_ITEM_LEFT);
 }
 
+/* The first of the random failures hits the first placement, and is then undone. */
+static void show_failure(dlab_scene *s, const dlab_placement *t, int count, const double *positions,
+                         const int *tracks)
+{
+    const int64_t time = dlab_ns(FAIL_AT), back = dlab_ns(BACK_AT);
+    int down = 0, lost = 0;
+    for (uint32_t node = 0; node < t->nodes; node++) {
+        if (!(t->down[node] & 1)) continue;
+        down++;
+        dlab_scene_state(s, time, node, "status=down");
+        dlab_scene_state(s, back, node, "status=up");
+    }
+    if (down == 0) return;
+    for (int k = 0; k < count; k++) {
+        const uint16_t *homes = dlab_placement_homes(t, k);
+        int left = t->copies;
+        for (int i = 0; i < t->copies; i++) {
+            if (!(t->down[homes[i]] & 1)) continue;
+            left--;
+            dlab_scene_put(s, time, DLAB_PLACE("keys", homes[i]), k + i * KEYS_SHOWN, "failed id=%d", k);
+        }
+        show_copies(s, t, k, back, "key");
+        if (left > 0) continue;
+        lost++;
+        show_on_ring(s, time, "failed", k, positions[k], tracks[k], homes[0]);
+        show_on_ring(s, back, "key", k, positions[k], tracks[k], homes[0]);
+    }
+    dlab_scene_event(s, time, DLAB_NOBODY, DLAB_NOBODY, "failure down=%d destroyed=%d", down, lost);
+    dlab_scene_event(s, back, DLAB_NOBODY, DLAB_NOBODY, "undone");
+}
+
 /* Keys are looked up one after the other: the first ones slowly, and again after the change. */
 static void show_keys(dlab_scene *s, const dlab_change *c, int side, const uint64_t *hashes, int count)
 {
@@ -136,12 +177,9 @@ static void show_keys(dlab_scene *s, const dlab_change *c, int side, const uint6
         const int64_t time = dlab_ns(start + slowly);
         positions[k] = position_of(t, k, hashes[k]);
         tracks[k] = track_of(positions, tracks, k);
-        const double track = 1.3 + 1.05 * tracks[k];
-        if (slowly)
-            dlab_scene_put(s, dlab_ns(start), RING, k, "new id=%d at=%.4f track=%g", k, positions[k], track);
+        if (slowly) show_on_ring(s, dlab_ns(start), "new", k, positions[k], tracks[k], node);
         if (slowly && t->point != NULL) show_walk(s, t, k, positions[k], start);
-        dlab_scene_put(s, time, RING, k, "%s id=%d at=%.4f track=%g node=%u hue=%u", moved ? "moved" : "key",
-                       k, positions[k], track, node, node + 1);
+        show_on_ring(s, time, moved ? "moved" : "key", k, positions[k], tracks[k], node);
         if (side == 1) show_copies(s, &c->sides[0], k, time, NULL);
         show_copies(s, t, k, time, moved ? "moved" : "key");
         moves += moved;
@@ -150,6 +188,7 @@ static void show_keys(dlab_scene *s, const dlab_change *c, int side, const uint6
             dlab_scene_event(s, time, DLAB_NOBODY, DLAB_NOBODY, "%s id=%d node=%u old=%u sector=%u",
                              moved ? "handed over" : "placed", k, node, old, t->found ? t->found[k] : node);
     }
+    if (side == 0) show_failure(s, t, count, positions, tracks);
 }
 
 void dlab_sharding_hash_placement_show_keys(const dlab_change *c, const uint64_t *hashes, int count,
@@ -158,7 +197,8 @@ void dlab_sharding_hash_placement_show_keys(const dlab_change *c, const uint64_t
     dlab_scene *s = ctx->scene;
     const int shown = count < KEYS_SHOWN ? count : KEYS_SHOWN;
     show_change(s, c);
-    dlab_scene_state(s, 0, DLAB_NOBODY, "shown=%d servers=%u moves=0 placed=0", shown, c->sides[0].nodes);
+    dlab_scene_state(s, 0, DLAB_NOBODY, "shown=%d part=%d servers=%u many=%d moves=0 placed=0", shown,
+                     shown<count, c->sides[0].nodes, c->census.count> BARS_SHOWN);
     for (int side = 0; side < 2; side++) {
         show_servers(s, c, side, dlab_ns(side * CHANGE_AT));
         show_keys(s, c, side, hashes, shown);

@@ -61,7 +61,10 @@ void dlab_partitioned_store_put(store *s, uint32_t shard, store_chunk *chunk, ui
     hold(row, shard, ++row->acknowledged, chunk->owner);
     if (!chunk->moving || position >= move->cursor || row->dirty) return;
     row->dirty = true;
-    if (dlab_recording(s->ctx)) dlab_partitioned_store_show_event(s, shard, chunk->target, "dirty", 0);
+    if (dlab_recording(s->ctx)) {
+        dlab_partitioned_store_show_event(s, shard, chunk->target, "dirty", 0);
+        dlab_partitioned_store_show_dirty(s, position, true);
+    }
     if (move->dirty++ == 0) move->first = position;
     else s->rows[move->last].next = position;
     move->last = position;

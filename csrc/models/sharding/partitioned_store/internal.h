@@ -185,6 +185,8 @@ void dlab_partitioned_store_show_map(store *s);
 void dlab_partitioned_store_show_top_key(store *s);
 /* A shard has queued a call, which ends at its `free_at`. A call to all shards has NO_POSITION. */
 void dlab_partitioned_store_show_call(store *s, uint32_t shard, int64_t position, const store_request *r);
+/* The copy of the key at a position is out of date, or has been sent again. */
+void dlab_partitioned_store_show_dirty(store *s, uint32_t position, bool dirty);
 /* A move has sent a batch. */
 void dlab_partitioned_store_show_batch(store *s, uint32_t source);
 /* Something happens at a shard, with another one or DLAB_NOBODY. */

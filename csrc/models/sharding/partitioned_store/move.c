@@ -58,6 +58,7 @@ static void resend_keys(store *s, store_move *move, bool really)
         if (really) dlab_partitioned_store_copy(row, (uint32_t)move->row.source, (uint32_t)move->row.target);
         move->row.resent += really;
         row->dirty = false;
+        if (dlab_recording(s->ctx)) dlab_partitioned_store_show_dirty(s, move->first, false);
         move->first = row->next;
     }
 }

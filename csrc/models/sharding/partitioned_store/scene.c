@@ -9,6 +9,7 @@ enum { CHUNKS_SHOWN = 1024 };                /* a map with more chunks is only c
 #define COPY_KEY(source) (-1 - (int64_t)(source))
 #define CALL_KEY(number) (-(int64_t)ROUTERS - (number))
 #define TOP_KEY ((int64_t)UINT32_MAX + 1)
+#define DIRTY_KEY(position) (TOP_KEY + 1 + (position))
 #define MAP DLAB_PLACE("map", DLAB_NOBODY)
 
 static double share_of(const store *s, double position) { return position / s->positions; }
@@ -30,6 +31,14 @@ static void put_copy(store *s, uint32_t source)
         dlab_scene_put(s->ctx->scene, s->scheduler.now, MAP, COPY_KEY(source),
                        "copy at=%.9f upto=%.9f track=1 shard=%d colour=%d", share_of(s, move->low),
                        share_of(s, move->cursor), (int)move->row.target, (int)move->row.target + 1);
+}
+
+void dlab_partitioned_store_show_dirty(store *s, uint32_t position, bool dirty)
+{
+    if (dirty)
+        dlab_scene_put(s->ctx->scene, s->scheduler.now, MAP, DIRTY_KEY(position), "outdated at=%.9f track=1",
+                       share_of(s, position + 0.5));
+    else dlab_scene_remove(s->ctx->scene, s->scheduler.now, MAP, DIRTY_KEY(position), DLAB_ITEM_LEFT);
 }
 
 void dlab_partitioned_store_show_top_key(store *s)
@@ -54,6 +63,8 @@ void dlab_partitioned_store_show_map(store *s)
     for (uint32_t i = 0; i < s->shard_count && i < DLAB_SCENE_ROLE_MAX; i++) {
         const store_shard *h = &s->shards[i];
         if (h->sends) put_copy(s, i);
+        for (uint32_t k = 0, at = h->move.first; h->sends && k < h->move.dirty; k++, at = s->rows[at].next)
+            dlab_partitioned_store_show_dirty(s, at, true);
         dlab_scene_state(scene, now, i, "status=%s colour=%u chunks=%lld does=%s",
                          i < s->active || h->chunks > 0 ? "up" : "absent", i + 1, (long long)h->chunks,
                          h->sends      ? "sends"

@@ -37,5 +37,20 @@ def test_the_caption_counts_the_keys_that_moved():
         staged = Staged(NAME, 1, example(NAME) | {"change": change})
         assert staged.moments("change")[0].caption.startswith(words)
         assert staged.moments("result")[0].caption.startswith(
-            f"{round(24 * staged.run().moved)} of these 24 keys"
+            f"{round(24 * staged.run().moved)} of the 24 keys"
         )
+
+
+@pytest.mark.parametrize(("replicas", "failures"), [(1, 2), (2, 4), (3, 2)])
+def test_the_failure_destroys_the_keys_whose_servers_are_all_down(replicas, failures):
+    staged = Staged(
+        NAME, 2, example(NAME) | {"nodes": 5, "vnodes": 4, "replicas": replicas, "failures": failures}
+    )
+    (failure,), (undone,) = staged.moments("failure"), staged.moments("undone")
+    down = {node for node in range(5) if staged.state(node, "status", failure.time) == "down"}
+    rows = staged.table("lookups")
+    lost = set(range(24)) - {row.key for row in rows if row.node not in down}
+    assert len(down) == failures and bool(lost) == (replicas <= failures)
+    assert {k for k, item in staged.held("ring", -1, failure.time).items() if item.kind == "failed"} == lost
+    assert (f"shown, {len(lost)} ha" if lost else "still has a copy") in failure.caption
+    assert all(item.end == undone.time for item in staged.items if item.kind == "failed")

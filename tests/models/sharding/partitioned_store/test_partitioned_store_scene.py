@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 
-from staging import variations
+from staging import Staged, example, variations
 
 NAME = "sharding.partitioned_store"
 FIXED = {"bug": "none", "sequential": False, "keys": 100, "split_hot": True}
@@ -32,3 +32,28 @@ def test_the_arcs_cover_the_ring_and_have_the_owners_of_the_ledger():
             assert [c.shard for c in chunks if c.key <= row["position"]][-1] == row["shard"], staged
             keys += 1
     assert keys >= 300 and moves >= 3
+
+
+def test_each_outdated_copy_is_marked_until_it_is_sent_again():
+    staged = Staged(NAME, 1, example(NAME) | {"duration": 15})
+    (move,) = staged.table("moves")
+    marks = [item for item in staged.items if item.kind == "outdated"]
+    assert len(marks) == move.resent > 1
+    assert all(move.copied < mark.end <= move.end for mark in marks)
+
+
+def test_the_only_shard_gives_no_keys_to_itself():
+    staged = Staged(NAME, 1, example(NAME) | {"shards": 1, "split_keys": 30})
+    told = [moment.caption for moment in staged.scene.moments if "splits" in moment.caption]
+    assert told and all("keeps both parts" in caption for caption in told)
+
+
+@pytest.mark.parametrize("changed", [{}, {"hot_period": 5}, {"salt": 4}, {"cache_size": 3}])
+def test_a_share_is_told_of_one_key_only_if_it_is_that_of_one_key(changed):
+    last = Staged(NAME, 1, example(NAME) | changed).scene.moments[-1]
+    assert ("One key had" in last.caption) == (not changed)
+
+
+def test_twenty_shards_have_their_names_at_their_dots_and_at_their_arcs():
+    svg = Staged(NAME, 1, {"duration": 0.05}).scene.still(0.01).svg
+    assert [svg.count(f">S{k}<") for k in range(20)] == [2] * 20
