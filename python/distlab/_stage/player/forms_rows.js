@@ -46,9 +46,9 @@ const headOf = ({ scene, time }, view, key) =>
  * @param {View} view
  * @param {number} width
  */
-function slotsOfLog({ scene, time }, view, width) {
+function slotsOfLog({ scene, time }, view, width, pitch = pitchOf(scene, view, width)) {
   const { key } = scene.tables.items;
-  const count = Math.floor((width + GAP) / pitchOf(scene, view, width));
+  const count = Math.floor((width + GAP) / pitch);
   const least = numberOf(view.design.first, scene.lookup(undefined, time));
   const first = scene.once(`first ${view.key} ${count}`, () => ({ time: Number.NaN, key: 0 }));
   if (first.time !== time) {
@@ -147,8 +147,12 @@ export const LOG = {
   height: (_, view, width) => cellHeight(view, width) + marksHeight(view),
   head: (frame, view, box) =>
     drawHeads(frame, view, box, slotsOfLog(frame, view, box.w), pitchOf(frame.scene, view, box.w)),
-  draw: (frame, view, box, owner) =>
-    drawSlots(frame, view, box, owner, slotsOfLog(frame, view, box.w), pitchOf(frame.scene, view, box.w)),
+  draw(frame, view, box, owner) {
+    const pitch = pitchOf(frame.scene, view, box.w);
+    const own = { ...view, peers: [owner], key: `${view.key} of ${numberOfOwner(owner)}` };
+    const keys = slotsOfLog(frame, view.design.apart ? own : view, box.w, pitch);
+    return drawSlots(frame, view, box, owner, keys, pitch);
+  },
 };
 
 /** @type {Form} A column for each key, such as the entries of vector clocks or the keys of replicas. */

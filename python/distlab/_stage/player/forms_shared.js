@@ -177,6 +177,30 @@ function drawScale({ design }, low, high, { x, y, w }) {
   );
 }
 
+/** @type {(item: Item, from: number, to: number, y: number) => string} with an edge, for bars that overlap */
+function drawBar(item, from, to, y) {
+  const w = Math.max(2, to - from - 1);
+  return (
+    (w > 8 && item.age === undefined ? rect("paper", from - 0.5, y + 3, w + 2, 22, 5) : "") +
+    drawCell({ ...item, shape: "square" }, { x: from + 0.5, y: y + 3, w, h: 22 })
+  );
+}
+
+/**
+ * A point that would hide an earlier one moves up or down within its lane.
+ * @param {{item: Item, x: number, y: number}[]} points
+ */
+function dodged(points) {
+  /** @type {typeof points} */
+  const placed = [];
+  for (const { item, x, y } of points) {
+    const hidden = (/** @type {number} */ top) =>
+      placed.filter((other) => other.y === top && Math.abs(other.x - x) < item.size + 1).length;
+    placed.push({ item, x, y: [y, y - 8, y + 8].sort((a, b) => hidden(a) - hidden(b))[0] });
+  }
+  return placed;
+}
+
 /** @type {Form} Points `at` a number and bars from there `upto` another: events in windows of time. */
 export const AXIS = {
   owners: "shared",
@@ -203,13 +227,7 @@ export const AXIS = {
       .filter(({ at, y }) => y >= top && at <= high);
     const bars = each(
       items.filter(({ upto }) => upto >= low),
-      ({ item, at, upto, y }) => {
-        const [from, to] = [Math.max(x, left(at)), Math.min(x + w, left(upto))];
-        return drawCell(
-          { ...item, shape: "square" },
-          { x: from + 0.5, y: y + 3, w: Math.max(2, to - from - 1), h: 22 },
-        );
-      },
+      ({ item, at, upto, y }) => drawBar(item, Math.max(x, left(at)), Math.min(x + w, left(upto)), y),
     );
     const points = items
       .filter(({ at, upto }) => Number.isNaN(upto) && at >= low)
@@ -244,11 +262,11 @@ export const AXIS = {
             fit(more > 0 && k === lanes.length - 1 ? `${lane} +${more}` : lane, gutter - 8, 11),
           ),
       ) +
+      drawn +
       bars +
       (points.length > 60
         ? drawSpots(points, 3.2)
-        : each(points, (point) => drawPoint(point.item, point.x, point.y))) +
-      drawn +
+        : each(dodged(points), (point) => drawPoint(point.item, point.x, point.y))) +
       drawScale(view, low, high, { x, y: base, w, h: 0 })
     );
   },

@@ -62,6 +62,7 @@
  * @property {Value} [high]
  * @property {Value} [span]
  * @property {Value} [follow]
+ * @property {boolean} [apart]
  * @property {Value} [arity]
  * @property {Value} [tone]
  * @property {string[]} [lanes]
