@@ -34,6 +34,18 @@ const CUTS = ["partition", "bridge", "majority_ring"];
  */
 const COMMON_RULES = [
   {
+    fault: ["crash", "pause", "slow"],
+    name: "harm",
+    if: { "actor.status": "absent" },
+    say: "A fault is aimed at {actor}, which is not running.",
+  },
+  {
+    heal: ["crash", "pause", "slow"],
+    name: "heal",
+    if: { "actor.status": "absent" },
+    say: "The fault that was aimed at {actor} ends.",
+  },
+  {
     fault: "any",
     name: "harm",
     tone: "red",

@@ -188,6 +188,8 @@ export const SHAPES = {
   target: (x, y, r) => disc("hollow thin", x, y, r - 1) + disc("fill", x, y, r / 2.4),
   timer: (x, y, r) => disc("track", x, y, r) + arc("timer", x, y, r, 0, 0.65),
   mark: (x, y, r) => line("mark", x, y - r, x, y + r),
+  bar: (x, y, r) =>
+    rect("slot", x - r - 1, y - 3, 2 * r + 3, 6, 3) + rect("fill", x - r - 1, y - 3, 11, 6, 3),
   dashes: (x, y, r) => line("mark dashed", x, y - r, x, y + r),
 };
 
