@@ -284,10 +284,14 @@ static inline int64_t now_of(const graph *g) { return g->scheduler.now; }
 static inline int error_of(const graph *g) { return g->ctx->err.code; }
 static inline bool chance(dlab_rng *rng, double p) { return p > 0 && dlab_rng_unit(rng) < p; }
 
+DLAB_SCENE_CALL void dlab_call_graph_show_broken(graph *g, int32_t invariant);
+
 /* Record a violation of the invariant unless the condition holds. */
 static inline void check_invariant(graph *g, bool holds, int32_t invariant)
 {
-    if (RARELY(!holds)) dlab_break(&g->out->invariants, invariant);
+    if (!RARELY(!holds)) return;
+    dlab_break(&g->out->invariants, invariant);
+    if (dlab_recording(g->ctx)) dlab_call_graph_show_broken(g, invariant);
 }
 
 static inline void stop_timer(graph *g, dlab_handle *timer)

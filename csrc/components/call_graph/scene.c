@@ -129,6 +129,15 @@ void dlab_call_graph_show_ended(graph *g, const job *j, int status)
     dlab_call_graph_show_job(g, j);
 }
 
+void dlab_call_graph_show_broken(graph *g, int32_t invariant)
+{
+#define X(code, name) [code] = name,
+    static const char *const names[] = { DLAB_GRAPH_INVARIANTS(X) };
+#undef X
+    dlab_scene_event(g->ctx->scene, now_of(g), DLAB_NOBODY, DLAB_NOBODY, "broken invariant=%s",
+                     names[invariant]);
+}
+
 void dlab_call_graph_show_change(graph *g, const dlab_graph_change *change)
 {
     const service *s = &g->services[change->service];

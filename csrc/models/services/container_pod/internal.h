@@ -94,8 +94,8 @@ void dlab_container_pod_show_entry(const chain *c, int32_t id, bool taken);
 /* What a thread does: "running" or "throttled"; NULL: nothing. */
 void dlab_container_pod_show_thread(const chain *c, const thread *t, const char *state);
 void dlab_container_pod_show_end(const chain *c, int32_t id, bool served);
-/* A period ends while this thread is throttled. */
-void dlab_container_pod_show_refill(const chain *c, const thread *t);
+/* A period of this control group ends. */
+void dlab_container_pod_show_refill(const chain *c, int32_t hop, int which);
 /* A container loses its requests. */
 void dlab_container_pod_show_drop(const chain *c, const pod_state *at, int which);
 /* Something happens in a container. */

@@ -318,7 +318,7 @@ static void refill(chain *c, int32_t hop, int which)
                   &(dlab_container_pod_period_row){ dlab_seconds(c->events.now), hop, which,
                                                     dlab_seconds(g->used), g->first != NULL });
     }
-    if (dlab_recording(c->ctx) && g->first != NULL) dlab_container_pod_show_refill(c, g->first);
+    if (dlab_recording(c->ctx)) dlab_container_pod_show_refill(c, hop, which);
     g->used = 0;
     if (dlab_cfs_refill(&g->cfs, g->first != NULL)) after(c, g->cfs.period, REFILL, hop, which, 0);
     unthrottle(c, g);

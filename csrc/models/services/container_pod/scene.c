@@ -31,9 +31,10 @@ void dlab_container_pod_show_open(const chain *c)
             const int which = c->p->pattern == POD_SIDECAR ? POD_PROXY - k : k;
             const cgroup *own = &c->pods[hop].groups[which], *whole = &c->pods[hop].groups[POD_WHOLE];
             dlab_scene_actor(scene, actor_of(hop, which), (uint32_t)hop,
-                             "%s pod=%d layer=%d threads=%lld quota=%lld pod_quota=%lld",
+                             "%s pod=%d layer=%d threads=%lld quota=%lld most=%lld pod_quota=%lld",
                              which == POD_APP ? "app" : "proxy", hop, 1 + count * hop + k,
-                             (long long)own->threads, (long long)(own->cfs.quota + own->cfs.burst),
+                             (long long)own->threads, (long long)own->cfs.quota,
+                             (long long)(own->cfs.quota + own->cfs.burst),
                              (long long)(whole->cfs.quota + whole->cfs.burst));
         }
     dlab_container_pod_show_pods(c);
@@ -84,8 +85,11 @@ void dlab_container_pod_show_thread(const chain *c, const thread *t, const char 
                    state, t->request == A_SCRAPE, t->request);
 }
 
-void dlab_container_pod_show_refill(const chain *c, const thread *t)
+void dlab_container_pod_show_refill(const chain *c, int32_t hop, int which)
 {
+    const thread *t = c->pods[hop].groups[which].first;
+    dlab_container_pod_show_event(c, &c->pods[hop], which == POD_WHOLE ? POD_APP : which, "period");
+    if (t == NULL) return;
     dlab_scene_event(c->ctx->scene, c->events.now, actor_of(t->hop, t->container), DLAB_NOBODY,
                      "refill waited=%lld", (long long)(c->events.now - t->since));
 }

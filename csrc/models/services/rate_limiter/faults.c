@@ -53,6 +53,7 @@ static int inject(void *self, dlab_faults *plan, const dlab_fault *fault, bool b
     const dlab_quota_params *p = &s->p->quota;
     const uint32_t node = fault->blow.victim;
     (void)plan;
+    if (dlab_recording(s->ctx)) dlab_rate_limiter_show_gossip(s, o->scheduler.now);
     if (!dlab_node_faults_count(&o->of[node], fault->blow.kind, begins)) return DLAB_OK;
     const bool crashes = begins && fault->blow.kind == DLAB_FAULT_CRASH;
     /* A node that returns to the gossip reads all counts at once, and forgets what it has not reported. */
@@ -117,6 +118,11 @@ int dlab_rate_limiter_advance_faults(simulation *s, int64_t now)
             break;
     count_pairs(s, now);
     return s->ctx->err.code;
+}
+
+bool dlab_rate_limiter_is_down(const simulation *s, int64_t node)
+{
+    return s->outages != NULL && s->outages->of[node].crashes > 0;
 }
 
 int64_t dlab_rate_limiter_receiver(simulation *s, int64_t node)

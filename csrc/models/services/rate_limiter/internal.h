@@ -86,6 +86,7 @@ typedef struct simulation {
     load_row load;
     struct outages *outages; /* NULL: there are no faults */
     double pair_time;        /* with faults: measured time that ordered pairs of nodes can gossip */
+    int64_t shown_turns;     /* of the gossip, that a scene has gone through */
 } simulation;
 
 /* The nodes of a fault plan. A store comes last. */
@@ -111,13 +112,17 @@ void dlab_rate_limiter_close_faults(simulation *s);
 /* Begin and end the faults that are due by this time. */
 int dlab_rate_limiter_advance_faults(simulation *s, int64_t now);
 
+bool dlab_rate_limiter_is_down(const simulation *s, int64_t node);
+
 /* The node that gets a request which is meant for `node`; -1: all nodes are down. */
 int64_t dlab_rate_limiter_receiver(simulation *s, int64_t node);
 
 /* scene.c: call these only while a scene is recorded. */
 void dlab_rate_limiter_show_open(const simulation *s);
+/* The turns of the gossip up to this time. Call it before the faults change. */
+void dlab_rate_limiter_show_gossip(simulation *s, int64_t now);
 /* A request has been decided. Its node is -1 if all nodes are down. */
-void dlab_rate_limiter_show_request(const simulation *s, int64_t now, const limit *l, int64_t node,
+void dlab_rate_limiter_show_request(simulation *s, int64_t now, const limit *l, int64_t meant, int64_t node,
                                     dlab_quota_decision d, bool by_single);
 
 /* Set values[0] to the admitted rate and values[1] to the rejected share; NaN where no closed form holds. */

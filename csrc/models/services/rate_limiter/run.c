@@ -89,7 +89,7 @@ static int request(simulation *s, int64_t now)
         up >= 0 ? dlab_quota_admit(&l->quota, node, now) : (dlab_quota_decision){ .wait = -1 };
     const bool admitted = d.wait >= 0, by_single = dlab_limiter_admit(&l->single, now) >= 0;
     const bool measured = now >= dlab_ns(s->p->warmup);
-    if (dlab_recording(s->ctx)) dlab_rate_limiter_show_request(s, now, l, up, d, by_single);
+    if (dlab_recording(s->ctx)) dlab_rate_limiter_show_request(s, now, l, meant, up, d, by_single);
     s->load.offered.num++;
     s->load.admitted.num += admitted;
     if (measured) {

@@ -6,12 +6,17 @@ enum { USERS, SERVICE, FIRST_NODE };
 
 static uint32_t actor_of(int64_t node) { return FIRST_NODE + (uint32_t)node; }
 
+static int64_t left_at(const simulation *s, const limit *l, int64_t node, int64_t now)
+{
+    return dlab_rate_limiter_is_down(s, node) ? 0 : dlab_quota_left(&l->quota, node, now);
+}
+
 static void show_buckets(const simulation *s, int64_t now)
 {
     const dlab_quota_params *p = &s->p->quota;
     for (int64_t node = 0; node < fault_nodes(s->p) && p->limit.limiter != DLAB_LIMITER_NONE; node++)
         dlab_scene_value(s->ctx->scene, now, actor_of(node), "left",
-                         (double)dlab_quota_left(&s->limits->quota, node, now));
+                         (double)left_at(s, s->limits, node, now));
 }
 
 void dlab_rate_limiter_show_open(const simulation *s)
@@ -34,25 +39,47 @@ void dlab_rate_limiter_show_open(const simulation *s)
     show_buckets(s, 0);
 }
 
-/* Why a request was rejected, and what the other nodes would still have admitted. */
-static void show_rejection(const simulation *s, int64_t now, const dlab_quota *q, int64_t node,
-                           bool by_single)
+/* The nodes take turns, as in dlab_quota_exchange, which catches up on them only at the next request. */
+void dlab_rate_limiter_show_gossip(simulation *s, int64_t now)
 {
+    const dlab_quota *q = &s->limits->quota;
+    const int64_t nodes = q->p->nodes;
+    const double gap = q->p->gossip_interval / (double)nodes;
+    int64_t before;
+    if (q->p->coordination != DLAB_QUOTA_GOSSIP || nodes == 1) return;
+    if (dlab_scene_opens(s->ctx->scene, now, &before))
+        s->shown_turns = (int64_t)(dlab_seconds(before + 1) / gap + q->phase);
+    const int64_t due = (int64_t)(dlab_seconds(now) / gap + q->phase);
+    for (int64_t turn = s->shown_turns, silent = 0; turn < due && silent < nodes; turn++) {
+        const int64_t time = dlab_ns(((double)turn + 1 - q->phase) * gap);
+        if (!dlab_scene_covers(s->ctx->scene, time)) break;
+        silent = q->cut_off != NULL && q->cut_off[turn % nodes] ? silent + 1 : 0;
+        if (!silent) dlab_scene_event(s->ctx->scene, time, actor_of(turn % nodes), DLAB_NOBODY, "gossip");
+    }
+    s->shown_turns = due;
+}
+
+/* Why a request was rejected, and what the other nodes would still have admitted. */
+static void show_rejection(const simulation *s, int64_t now, const limit *l, int64_t node, bool by_single)
+{
+    const dlab_quota *q = &l->quota;
     const bool alone = dlab_quota_has_store(q->p) && q->cut_off != NULL && q->cut_off[node];
     int64_t spare = 0;
     /* With gossip, all nodes count the same tokens. */
     for (int64_t other = 0; other < q->p->nodes && q->p->coordination != DLAB_QUOTA_GOSSIP; other++)
-        if (q->cut_off == NULL || !q->cut_off[other]) spare += dlab_quota_left(q, other, now);
+        spare += left_at(s, l, other, now);
     dlab_scene_message(s->ctx->scene, (dlab_hop){ actor_of(node), USERS, now, now, DLAB_ARRIVED },
-                       "rejected alone=%d spare=%lld by_single=%d", alone, (long long)spare, by_single);
+                       "rejected shown=%d alone=%d spare=%lld by_single=%d", l == s->limits, alone,
+                       (long long)spare, by_single);
 }
 
-void dlab_rate_limiter_show_request(const simulation *s, int64_t now, const limit *l, int64_t node,
+void dlab_rate_limiter_show_request(simulation *s, int64_t now, const limit *l, int64_t meant, int64_t node,
                                     dlab_quota_decision d, bool by_single)
 {
     dlab_scene *scene = s->ctx->scene;
     const dlab_quota_params *p = &s->p->quota;
     const uint32_t actor = actor_of(node);
+    dlab_rate_limiter_show_gossip(s, now);
     if (!dlab_scene_covers(scene, now)) return;
     show_buckets(s, now);
     dlab_scene_sample(scene, now, DLAB_NOBODY, "offered", 1);
@@ -63,8 +90,9 @@ void dlab_rate_limiter_show_request(const simulation *s, int64_t now, const limi
         dlab_scene_message(
             scene, (dlab_hop){ actor, actor_of(p->nodes), now, now + dlab_ns(p->central_rtt), DLAB_ARRIVED },
             "ask");
-    if (d.wait < 0) show_rejection(s, now, &l->quota, node, by_single);
+    if (d.wait < 0) show_rejection(s, now, l, node, by_single);
     else
         dlab_scene_message(scene, (dlab_hop){ actor, SERVICE, now, dlab_later(now, d.wait), DLAB_ARRIVED },
-                           "admitted unchecked=%d by_single=%d", d.unchecked, by_single);
+                           "admitted shown=%d unchecked=%d by_single=%d instead_of=%d", l == s->limits,
+                           d.unchecked, by_single, meant != node ? (int)actor_of(meant) : 0);
 }

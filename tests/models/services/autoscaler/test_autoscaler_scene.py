@@ -1,6 +1,6 @@
 """The scene of the autoscaler against the run's tables of the fleet and of its changes."""
 
-from staging import variations
+from staging import Staged, example, variations
 
 NAME, FIRST_REPLICA = "services.autoscaler", 3
 
@@ -22,3 +22,11 @@ def test_the_drawn_replicas_and_the_backlog_are_those_of_the_tables():
         told = [event.count for event in staged.events if event.kind != "holds"]
         assert told == changes["count"].tolist(), staged
     assert compared > 20
+
+
+def test_a_replica_that_is_not_running_is_not_said_to_crash_or_restart():
+    faults = "kind=crash, node=6, at=30s, lasts=60s; kind=crash, node=0, at=40s, lasts=5s"
+    staged = Staged(NAME, 1, example(NAME) | {"faults": faults})
+    told = {moment.time: moment.caption for moment in staged.scene.moments}
+    assert (told[40], told[45]) == ("R0 crashes.", "R0 restarts.")
+    assert "not running" in told[30] and "restarts" not in told[90]

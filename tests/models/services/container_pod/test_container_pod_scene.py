@@ -2,6 +2,7 @@
 
 import pytest
 
+import distlab as dl
 from staging import Staged, example, variations
 
 NAME = "services.container_pod"
@@ -33,3 +34,15 @@ def test_a_refill_is_told_for_each_period_that_ends_with_a_throttled_thread():
     assert len(told) > 5 and told == pytest.approx(periods["time"][periods["throttled"] != 0].tolist())
     for stop in (row for row in staged.items if row.kind == "throttled"):
         assert staged.state(stop.owner, "runtime", stop.time) == 0
+
+
+def test_each_period_is_marked_and_a_burst_is_not_called_the_quota():
+    staged = Staged(NAME, 1, example(NAME) | {"quota_burst": 1, "jobs": 30})
+    marks = [event.time for event in staged.events if event.kind == "period"]
+    assert len(marks) > 5 and marks == pytest.approx([row.time for row in staged.table("periods")])
+    assert "gets 100\xa0ms" in staged.moments("runs")[0].caption
+
+
+@pytest.mark.parametrize("changes", [{}, {"quota_burst": 1}, {"cpu_quota": 2}, {"app_threads": 1}])
+def test_each_option_of_the_example_ends_the_throttling(changes):
+    assert any(moment.name == "throttled" for moment in dl.show(NAME, **changes).moments) == (not changes)

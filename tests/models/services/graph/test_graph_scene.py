@@ -37,3 +37,26 @@ def test_the_storm_is_called_stuck_only_where_it_does_not_recover():
         staged = Staged("services.graph", 1, example("services.graph") | changes)
         assert (staged.run().recovered == 0) == stuck
         assert any(moment.name == "stuck" for moment in dl.show("services.graph", **changes).moments) == stuck
+
+
+def test_hedges_are_not_called_failures():
+    changes = {"hedge_after": "20ms", "hedge_copies": 4, "service": "200ms", "workers": 99, "jobs": 100}
+    staged = Staged(
+        "services.graph", 1, example("services.graph") | changes | {"faults": None, "max_attempts": 1}
+    )
+    assert staged.moments("hedge")
+    assert ["fail" in moment.caption.lower() for moment in staged.moments("storm")] == [False]
+
+
+def test_a_burst_of_answers_in_a_storm_is_no_recovery():
+    faults = {"faults": "kind=pause, node=0, at=7s, lasts=3s", "jobs": 500}
+    staged = Staged("services.graph", 1, example("services.graph") | faults)
+    assert staged.moments("stuck") and not staged.moments("recovered")
+
+
+def test_a_crowd_and_a_violated_invariant_are_told():
+    crowd = Staged("services.graph", 1, {"crowd": 300, "crowd_time": 0.5, "jobs": 400})
+    assert [moment.time for moment in crowd.moments("crowd")] == [0.5]
+    changes = {"bug": "retry_non_idempotent", "idempotent": False, "timeout": "10ms", "jobs": 100}
+    captions = [moment.caption for moment in Staged("services.graph", 1, changes).scene.moments]
+    assert any("at_most_once" in caption for caption in captions)

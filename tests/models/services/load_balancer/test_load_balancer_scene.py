@@ -4,7 +4,7 @@ from collections import Counter
 
 import pytest
 
-from staging import variations
+from staging import Staged, example, variations
 
 NAME, FIRST_SERVER = "services.load_balancer", 3
 
@@ -40,3 +40,15 @@ def test_a_server_that_is_called_idle_has_no_job_and_a_removed_one_gets_none():
                 assert staged.state(row.actor, "listed", message.time) == 1, staged
                 compared["listed"] += 1
     assert compared["idle"] > 5 and compared["listed"] > 5
+
+
+def test_a_server_that_is_removed_and_taken_back_at_once_is_not_called_new():
+    staged = Staged(NAME, 1, example(NAME) | {"probe_loss": 0.5, "duration": 14})
+    changes = Counter((row.actor, row.time) for row in staged.states if row.name == "standing")
+    assert max(changes.values()) == 2
+    assert {"new" in moment.caption for moment in staged.moments("back")} == {False}
+
+
+def test_connections_are_not_said_to_be_balanced_by_the_request():
+    staged = Staged(NAME, 1, example(NAME) | {"layer": "l4", "connections": 8, "duration": 3})
+    assert staged.moments("connections") and not staged.moments("calm")

@@ -1,5 +1,7 @@
 """The scene of the rate limiter against the run's table of decisions."""
 
+from itertools import pairwise
+
 import numpy as np
 import pytest
 
@@ -32,3 +34,40 @@ def test_a_bar_is_empty_at_each_rejection_and_never_longer_than_its_bucket(limit
         assert bars[message.source - FIRST_NODE] == 0 and sum(bars) == message.spare
     size = 10 if "bucket" not in limiter and limiter != "gcra" else 30
     assert max(row.value for row in staged.states if row.name == "left") == size
+
+
+def test_the_spare_tokens_of_a_caption_are_those_of_the_bars():
+    faults = "kind=isolate, node=1, at=1s, lasts=9s; kind=crash, node=2, at=1s, lasts=9s"
+    changes = {"per_tenant": True, "tenants": 3, "arrival_rate": 100, "duration": 5, "faults": faults}
+    staged = Staged(NAME, 1, example(NAME) | changes)
+    (moment,) = staged.moments("spare")
+    bars = [staged.state(FIRST_NODE + node, "left", moment.time) for node in range(4)]
+    assert bars[0] == bars[2] == 0 and f" {sum(bars):.0f} tokens" in moment.caption
+
+
+def test_nodes_that_fail_open_are_not_said_to_fail_closed():
+    changes = {"coordination": "leased", "arrival_rate": 300, "duration": 4}
+    for fail_open in (False, True):
+        faults = {"fail_open": fail_open, "faults": "kind=isolate, node=4, at=3s, lasts=1s"}
+        staged = Staged(NAME, 1, example(NAME) | changes | faults)
+        assert any(message.kind == "rejected" and message.alone for message in staged.messages)
+        assert bool(staged.moments("closed")) != fail_open
+
+
+def test_gossip_is_shown_when_a_node_learns_of_the_others():
+    changes = {"coordination": "gossip", "gossip_interval": 2, "arrival_rate": 80, "duration": 9}
+    params = example(NAME) | changes | {"faults": "kind=isolate, node=3, at=3s, lasts=9s"}
+    staged = Staged(NAME, 1, params)
+    turns = [(event.time, event.actor) for event in staged.events if event.kind == "gossip"]
+    assert np.diff([time for time, actor in turns if actor == FIRST_NODE]) == pytest.approx(2)
+    assert max(time for time, actor in turns if actor == FIRST_NODE + 3) < 3
+    part = Staged(NAME, 1, params, window=(4, 7))
+    assert [(event.time, event.actor) for event in part.events] == [t for t in turns if 4 <= t[0] <= 7]
+    drops = 0
+    for node in range(FIRST_NODE, FIRST_NODE + 4):
+        bar = [row for row in staged.states if row.actor == node and row.name == "left"]
+        for before, row in pairwise(bar):
+            if row.value < before.value - 1:
+                assert any(actor == node and before.time < time <= row.time for time, actor in turns)
+                drops += 1
+    assert drops > 3
