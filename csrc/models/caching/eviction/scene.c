@@ -1,5 +1,5 @@
 /* What a scene shows of the cache: the latest requests, the cached keys in the policy's order, and the latest
- * victims. A key's `rank` is higher the further it is from eviction.
+ * victims and ghosts. A key's `rank` is higher the further it is from eviction.
  *
  * The view remembers each entry as it was shown. A policy changes the entries that it spares on its way to a
  * victim, and those are neighbours in its queue, so a request costs the view as much as the policy. */
@@ -14,6 +14,7 @@ typedef struct shown {
     uint64_t rank;
     uint32_t hits;
     uint8_t place, credit;
+    bool swept; /* it was evicted for a key of a scan */
 } shown;
 
 struct dlab_eviction_view {
@@ -24,6 +25,7 @@ struct dlab_eviction_view {
     shown *keys;
     uint64_t stamps;
     uint32_t request, victims;
+    uint32_t hand;         /* of sieve: the key at which the next search begins */
     int64_t previous, now; /* ns: the times of the previous request and of the current one */
     bool open;             /* the window has begun */
 };
@@ -54,9 +56,10 @@ static void put_key(const dlab_eviction_view *v, uint32_t key, int64_t time)
     const int32_t policy = v->cache->policy;
     const bool has_credit = policy >= DLAB_EVICT_CLOCK && policy <= DLAB_EVICT_S3_FIFO;
     if (v->open)
-        dlab_scene_put(v->scene, time, place_of(s), key, "entry " KEY " rank=%llu marks=%u", KEY_OF(v, key),
-                       (unsigned long long)s->rank,
-                       policy == DLAB_EVICT_LFU ? s->hits : has_credit * s->credit);
+        dlab_scene_put(v->scene, time, place_of(s), key, "entry " KEY " rank=%llu marks=%u hand=%d",
+                       KEY_OF(v, key), (unsigned long long)s->rank,
+                       policy == DLAB_EVICT_LFU ? s->hits : has_credit * s->credit,
+                       policy == DLAB_EVICT_SIEVE && key == v->hand);
 }
 
 /* Bring a key up to date. `moved`: it has gone to the young end of its queue. */
@@ -71,15 +74,37 @@ static void update(dlab_eviction_view *v, uint32_t key, bool moved)
     put_key(v, key, v->now);
 }
 
+static void move_hand(dlab_eviction_view *v, int64_t time)
+{
+    const dlab_cache *c = v->cache;
+    const uint32_t keys[] = { v->hand, c->hand < c->keys ? c->hand : c->entries[c->hand].newer };
+    v->hand = keys[1];
+    for (int k = 0; k < 2; k++)
+        if (keys[k] < c->keys && v->keys[keys[k]].place != DLAB_CACHE_ABSENT) put_key(v, keys[k], time);
+}
+
+static void put_ghosts(const dlab_eviction_view *v, int64_t time)
+{
+    const dlab_cache *c = v->cache;
+    const dlab_place ghosts = DLAB_PLACE("ghosts", CACHE);
+    uint32_t key = c->entries[c->keys + DLAB_CACHE_GHOST].older;
+    for (int k = 0; k < VICTIMS_KEPT && key < c->keys; k++, key = c->entries[key].older)
+        dlab_scene_put(v->scene, time, ghosts, key, "ghost " KEY " rank=%llu", KEY_OF(v, key),
+                       (unsigned long long)v->keys[key].rank);
+    dlab_scene_prune(v->scene, time, ghosts, DLAB_ITEM_LEFT);
+}
+
 /* Go to the time of the next request. The first one within the window records all that is cached. */
 static void reach_request(dlab_eviction_view *v)
 {
     int64_t before;
     v->previous = v->now;
     if (v->request < v->demand->count) v->now = dlab_to_ns(1e9 * dlab_demand_time(v->demand, v->request));
-    if (!dlab_scene_opens(v->scene, v->now, &before)) return;
-    v->open = true;
-    for (uint32_t key = 0; key < v->demand->keys; key++)
+    const bool opens = dlab_scene_opens(v->scene, v->now, &before);
+    v->open |= opens;
+    if (v->cache->policy == DLAB_EVICT_SIEVE) move_hand(v, v->previous);
+    if (v->cache->policy == DLAB_EVICT_S3_FIFO && v->open) put_ghosts(v, v->previous);
+    for (uint32_t key = 0; opens && key < v->demand->keys; key++)
         if (v->keys[key].place != DLAB_CACHE_ABSENT) put_key(v, key, v->previous);
 }
 
@@ -116,12 +141,13 @@ void dlab_eviction_show_evicted(dlab_eviction_view *v, uint32_t key)
 {
     const dlab_place victims = DLAB_PLACE("evicted", CACHE);
     const uint32_t hits = v->keys[key].hits;
+    const bool for_scan = is_scanned(v, v->demand->key[v->request]);
     dlab_scene_remove(v->scene, v->now, place_of(&v->keys[key]), key, DLAB_ITEM_LEFT);
-    v->keys[key] = (shown){ 0 };
+    v->keys[key] = (shown){ .rank = ++v->stamps, .swept = for_scan };
     if (!v->open) return;
     dlab_scene_remove(v->scene, v->now, victims, (int64_t)v->victims - VICTIMS_KEPT, DLAB_ITEM_LEFT);
     dlab_scene_put(v->scene, v->now, victims, v->victims++, "victim " KEY " hits=%u for_scan=%d",
-                   KEY_OF(v, key), hits, is_scanned(v, v->demand->key[v->request]));
+                   KEY_OF(v, key), hits, for_scan);
 }
 
 /* Update the keys that the policy has spared: those before the hand of sieve, or at the young end of the
@@ -157,13 +183,14 @@ void dlab_eviction_show_request(dlab_eviction_view *v, bool hit)
 {
     const uint32_t key = v->demand->key[v->request];
     const bool expired = !hit && v->keys[key].place != DLAB_CACHE_ABSENT,
-               stored = dlab_cache_has(v->cache, key);
+               stored = dlab_cache_has(v->cache, key), swept = v->keys[key].swept;
+    v->keys[key].swept = false;
     if (stored) update_requested(v, key, hit);
     if (dlab_scene_covers(v->scene, v->now)) {
         const dlab_place requests = DLAB_PLACE("requests", DLAB_NOBODY);
         dlab_scene_remove(v->scene, v->now, requests, (int64_t)v->request - REQUESTS_KEPT, DLAB_ITEM_LEFT);
-        dlab_scene_put(v->scene, v->now, requests, v->request, "%s " KEY " expired=%d stored=%d",
-                       hit ? "hit" : "miss", KEY_OF(v, key), expired, stored);
+        dlab_scene_put(v->scene, v->now, requests, v->request, "%s " KEY " expired=%d stored=%d swept=%d",
+                       hit ? "hit" : "miss", KEY_OF(v, key), expired, stored, swept);
         for (uint32_t to = CACHE; to <= (hit ? CACHE : ORIGIN); to++)
             dlab_scene_message(v->scene, (dlab_hop){ to - 1, to, v->now, v->now, DLAB_ARRIVED }, "get " KEY,
                                KEY_OF(v, key));

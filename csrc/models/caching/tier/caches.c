@@ -127,7 +127,7 @@ void dlab_tier_stored(tier *t, slot *s, const job *j)
     if (s->entry.version >= s->notified) return;
     t->m->stale_sets += measured(t, j);
     dlab_tier_note(t, DLAB_TRACE_NOTE, NOTE_STALE, s->node, j->key, j->version);
-    if (t->guarantees_order) dlab_break(&t->m->invariants, TIER_NO_STALE_SET);
+    if (t->guarantees_order) dlab_tier_break(t, TIER_NO_STALE_SET);
 }
 
 void dlab_tier_empty(tier *t, uint32_t node)

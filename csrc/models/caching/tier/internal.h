@@ -181,6 +181,8 @@ void dlab_tier_resume(tier *t, job *j);
 void dlab_tier_wake(tier *t, uint32_t node);
 /* Add a record to the trace. */
 void dlab_tier_note(tier *t, int32_t type, int label, uint32_t node, int64_t a, int64_t b);
+/* Count a violation of this invariant. */
+void dlab_tier_break(tier *t, int32_t invariant);
 /* Does a fault make this node refuse a request? With a gray failure the result is random. */
 bool dlab_tier_refuses(tier *t, uint32_t node);
 stage dlab_tier_at_origin;
@@ -246,6 +248,7 @@ void dlab_tier_show_job(tier *t, const job *j, const char *place, const char *st
 /* Something has happened to a job at its node. */
 void dlab_tier_show_event(tier *t, const job *j, const char *kind, int64_t count);
 void dlab_tier_show_note(tier *t, int label, uint32_t node, int64_t a, int64_t b);
+void dlab_tier_show_broken(tier *t, int32_t invariant);
 void dlab_tier_show_sample(tier *t, const char *name);
 
 #endif

@@ -52,6 +52,12 @@ static bool is_traced(const tier *t, int32_t type)
                                                     (now(t) >= window->begin && now(t) <= window->end));
 }
 
+void dlab_tier_break(tier *t, int32_t invariant)
+{
+    dlab_break(&t->m->invariants, invariant);
+    if (dlab_recording(t->ctx)) dlab_tier_show_broken(t, invariant);
+}
+
 void dlab_tier_note(tier *t, int32_t type, int label, uint32_t node, int64_t a, int64_t b)
 {
     if (dlab_recording(t->ctx) && type == DLAB_TRACE_NOTE) dlab_tier_show_note(t, label, node, a, b);

@@ -55,7 +55,7 @@ static void fetch(tier *t, job *j, slot *s, bool was_fetching)
 {
     j->tickets[j->level] = (ticket){ .slot = s, .since_ns = now(t), .generation = s->entry.generation };
     j->held = s->entry.present ? s->entry.version + 1 : 0;
-    if (t->guarantees_one_flight && was_fetching) dlab_break(&t->m->invariants, TIER_SINGLE_FLIGHT);
+    if (t->guarantees_one_flight && was_fetching) dlab_tier_break(t, TIER_SINGLE_FLIGHT);
     if (j->level == t->inner && measured(t, j)) {
         t->m->herd_size.num++;
         t->m->herd_size.den += s->fetches == 0;
@@ -106,7 +106,7 @@ static void check_age(tier *t, const job *j)
     const int64_t replaced_ns = j->version == 0 ? r->replaced_ns : revision_of(t, j->version)->replaced_ns;
     const double lifetime = fmax(p->ttl, p->negative_ttl) * (1 + p->ttl_jitter) + p->stale_while_revalidate;
     const double bound = (lifetime + dlab_seconds(t->transit_ns)) * (p->age_counts ? 1 : (double)p->levels);
-    if (dlab_seconds(now(t) - replaced_ns) > bound) dlab_break(&t->m->invariants, TIER_STALENESS_BOUND);
+    if (dlab_seconds(now(t) - replaced_ns) > bound) dlab_tier_break(t, TIER_STALENESS_BOUND);
 }
 
 static void answer(tier *t, job *j, uint32_t version, int64_t expiry_ns)

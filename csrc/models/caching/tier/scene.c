@@ -84,7 +84,11 @@ void dlab_tier_show_expiries(tier *t, int64_t until_ns)
     for (dlab_event e; dlab_next(t->expiries, until_ns, &e);) {
         const slot *s = (const slot *)(uintptr_t)e.a;
         if (!s->entry.present) continue;
+        const uint32_t key = s->item / (uint32_t)t->p->variants;
         show_entry(t, s, e.time);
+        if (e.time == s->entry.expiry && s->entry.version < t->records[key].stored)
+            dlab_scene_event(t->ctx->scene, e.time, s->node, DLAB_NOBODY, "stale expires of=%u version=%u",
+                             key, s->entry.version);
         if (t->rules.sliding > 0) plan_expiry(t, s, e.time);
     }
 }
@@ -146,6 +150,15 @@ void dlab_tier_show_note(tier *t, int label, uint32_t node, int64_t a, int64_t b
                      : label == NOTE_STALE ? "stale set of"
                                            : "refused set of",
                      (long long)a, (long long)b);
+}
+
+void dlab_tier_show_broken(tier *t, int32_t invariant)
+{
+#define X(code, name) [code] = name,
+    static const char *const names[] = { DLAB_TIER_INVARIANTS(X) };
+#undef X
+    dlab_scene_event(t->ctx->scene, now(t), DLAB_NOBODY, DLAB_NOBODY, "broken invariant=%s",
+                     names[invariant]);
 }
 
 void dlab_tier_show_sample(tier *t, const char *name)

@@ -44,3 +44,34 @@ def test_the_order_and_the_marks_are_the_policys(policy):
         before = cached(staged, victim.time - 1e-6).values()
         gone = next(entry for entry in before if (entry.scan, entry.of) == (victim.scan, victim.of))
         assert gone.marks == 0 or not any(e.marks for e in cached(staged, victim.time).values())
+
+
+def test_the_hand_of_sieve_leads_to_the_next_victim():
+    staged = Staged(NAME, 3, example(NAME) | {"policy": "sieve", "keys": 30, "request_count": 150})
+    victims = [row for row in staged.items if row.kind == "victim"]
+    assert len(victims) > 30
+    for victim in victims:
+        keys = sorted(cached(staged, victim.time - 1e-6).values(), key=lambda entry: entry.rank)
+        (hand,) = (k for k, entry in enumerate(keys) if entry.hand)
+        found = next((entry for entry in keys[hand:] + keys[:hand] if not entry.marks), keys[hand])
+        assert (found.scan, found.of) == (victim.scan, victim.of)
+
+
+def test_a_key_goes_straight_to_the_main_queue_if_and_only_if_it_is_a_ghost():
+    changes = {"policy": "s3_fifo", "keys": 20, "capacity": 9, "request_count": 400}
+    staged = Staged(NAME, 3, example(NAME) | changes)
+    returns, full = 0, min(row.time for row in staged.items if row.kind == "victim")
+    for miss in (row for row in staged.items if row.kind == "miss" and row.time > full):
+        ghosts, main = staged.held("ghosts", CACHE, miss.time - 1e-6), staged.held("keys", CACHE, miss.time)
+        was, now = (
+            (miss.scan, miss.of) in {(r.scan, r.of) for r in rows.values()} for rows in (ghosts, main)
+        )
+        assert was == now
+        returns += was
+    assert returns > 3
+
+
+@pytest.mark.parametrize(("changes", "blamed"), [({}, True), ({"capacity": 1}, False)])
+def test_the_scan_is_blamed_only_for_a_key_that_it_has_evicted(changes, blamed):
+    captions = [moment.caption for moment in Staged(NAME, 1, example(NAME) | changes).moments("after")]
+    assert any("is now a miss" in caption for caption in captions) == blamed

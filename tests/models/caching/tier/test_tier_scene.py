@@ -3,7 +3,7 @@
 from collections import Counter
 
 import distlab as dl
-from staging import example, variations
+from staging import Staged, example, variations
 
 NAME = "caching.tier"
 
@@ -40,3 +40,20 @@ def test_the_trace_keeps_a_window_and_the_starts():
     inside = (whole["time"] >= 5) & (whole["time"] <= 9)
     assert inside.sum() > 10 and len(part) < len(whole)
     assert part.tolist() == whole[inside | (whole["type"] == whole["type"][0])].tolist()
+
+
+def test_an_entry_is_said_to_expire_only_when_it_does():
+    compared = 0
+    for seed in range(6):
+        staged = Staged(NAME, seed, example(NAME) | {"invalidate": "none", "write_rate": 1, "ttl": 4})
+        for moment in staged.moments("ends"):
+            before = staged.held("entries", 1, moment.time - 1e-9)
+            (key,) = (k for k, row in staged.held("entries", 1, moment.time).items() if row != before.get(k))
+            assert getattr(before[key], "is") == "stale", staged
+            compared += 1
+    assert compared > 2
+
+
+def test_a_violated_invariant_is_told():
+    moments = dl.show(NAME, bug="set_after_delete_race", lease=5).moments
+    assert [moment.name for moment in moments if "no_stale_set" in moment.caption] == ["stale set"]
