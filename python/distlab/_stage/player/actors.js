@@ -12,6 +12,7 @@ import {
   group,
   outline,
   path,
+  range,
   rect,
   SHAPES,
   text,
@@ -55,7 +56,7 @@ function appearanceOf(frame, { actors: [actor], merged }) {
     badge: textOf(design.badge, get),
     tone: toneOf(evaluate(design.tone, get) ?? "grey"),
     look: textOf(design.look, get) || "plain",
-    timer: due > time ? clamp((due - time) / (due - set), 0, 1) : Number.NaN,
+    timer: due - time > 1e-12 * due ? clamp((due - time) / (due - set), 0, 1) : Number.NaN,
   };
   frame.drawn?.actors.push({ number: actor.number, name: actor.name, merged, ...appearance });
   return appearance;
@@ -85,9 +86,47 @@ function drawDot({ focus }, { x, y, r, actors }, { status, harm, tone, look }) {
   );
 }
 
+/**
+ * The height of the label of a disc, and how far from its middle the nearest way crosses that line.
+ * @type {(frame: Frame, spot: Spot) => {y: number, free: number}}
+ */
+const labelLineOf = ({ scene, layout: { routes, w } }, { x, y: centre, r, above, actors }) =>
+  scene.once(`label ${w} ${actors[0].number}`, () => {
+    const y = above ? centre - r - (r < 19 ? 9 : 17) : centre + r + (r < 19 ? 17 : 25);
+    const points = [...routes.wires, ...routes.used].slice(0, 200).flatMap(([a, b]) => {
+      const { wire, length } = routes.between(a, b);
+      return range(length / 8).map((k) => wire((8 * k) / length));
+    });
+    const near = points.filter(([, top]) => Math.abs(top - y + 4) < 8);
+    return { y, free: Math.min(...near.map(([left]) => Math.abs(left - x))) };
+  });
+
+/**
+ * A label that a way would cross stands beside its disc if that is alone in its line, or else on paper.
+ * @type {(frame: Frame, spot: Spot, words: string, ink: string) => string}
+ */
+function drawLabel(frame, spot, words, ink) {
+  if (!words) return "";
+  const { x, r, above, lean } = spot;
+  const { w, spots, routes } = frame.layout;
+  const { y, free } = labelLineOf(frame, spot);
+  const [style, size] = r < 19 ? [`tiny ${ink}`, 10] : [`small ${ink}`, 11.5];
+  const shown = fit(words, r < 19 ? 76 : 150, 11.5);
+  const half = widthOf(shown, size) / 2;
+  const middle = clamp(x + (above || r < 19 ? 14 * lean : 0), half, w - half);
+  const alone = spots.every((other) => other === spot || Math.abs(other.y - spot.y) > r + other.h / 2);
+  if (free < 12 && alone && routes.direction !== "across")
+    return text(style, x + r + 15, spot.y + 4, fit(words, w - x - r - 15, size));
+  return (
+    (free < half ? rect("paper", middle - half, y - size, 2 * half, size + 4, 4) : "") +
+    text(`${style} middle`, middle, y, shown)
+  );
+}
+
 /** @type {(frame: Frame, spot: Spot, is: Appearance) => string} */
-function drawDisc({ focus, layout }, spot, { status, harm, isolated, label, badge, tone, look: own, timer }) {
-  const { x, y, r, above, merged } = spot;
+function drawDisc(frame, spot, { status, harm, isolated, label, badge, tone, look: own, timer }) {
+  const { focus, layout } = frame;
+  const { x, y, r, merged } = spot;
   const down = status === "down";
   const [look, ringed] = [down ? "down" : own, timer >= 0];
   const words = down ? harm : [label, harm].filter(Boolean).join(", ");
@@ -102,8 +141,6 @@ function drawDisc({ focus, layout }, spot, { status, harm, isolated, label, badg
         ? "small bold"
         : "name";
   const second = r < 19 ? "" : fit(badge, 2 * r - 2, 9.5);
-  const shown = fit(words, r < 19 ? 76 : 150, 11.5);
-  const half = widthOf(shown, 11.5) / 2;
   const ink = harm ? "bold red toned" : look === "plain" ? "soft" : "bold toned";
   return group(
     down ? "grey" : tone,
@@ -122,12 +159,7 @@ function drawDisc({ focus, layout }, spot, { status, harm, isolated, label, badg
       ) +
       text(`tiny middle ${on || "soft"}`, x, y + 13, second) +
       drawSign(status, x + 0.72 * r, y - 0.72 * r, r < 19 ? 6.5 : 9) +
-      text(
-        `${r < 19 ? "tiny" : "small"} middle ${ink}`,
-        clamp(x + (above || r < 19 ? 14 * spot.lean : 0), half, layout.w - half),
-        above ? y - r - (r < 19 ? 9 : 17) : y + r + (r < 19 ? 17 : 25),
-        shown,
-      ),
+      drawLabel(frame, spot, words, ink),
   );
 }
 

@@ -117,11 +117,12 @@ function drawHarms(scene, view, lane, left, y, h) {
   const owner = view.owners.find((one) => one?.name === lane.name);
   return each(owner ? scene.harms(owner).slice(0, SHAPES_MOST) : [], ({ from, to, say }) => {
     const [x, width] = [left(from), left(to) - left(from)];
-    const free = h > 13 && !lane.bars.some(({ row }) => time[row] < to && end[row] > from);
+    const covering = lane.bars.filter(({ row }) => time[row] < to && end[row] > from);
+    const free = covering.reduce((least, { row }) => Math.min(least, left(time[row]) - x), width);
     return group(
       "red",
       rect("tint outlined dashed", x, y, width, h, 3) +
-        text("tiny bold toned", x + 5, y + h / 2 + 3.5, free && widthOf(say, 10) + 8 < width ? say : ""),
+        text("tiny bold toned", x + 5, y + h / 2 + 3.5, h > 13 && widthOf(say, 10) + 8 < free ? say : ""),
     );
   });
 }
@@ -260,7 +261,8 @@ function drawArrows(scene, rows, left, top) {
 }
 
 /**
- * A lane for each actor with its label and its faults, and the messages between them.
+ * A lane for each actor with its label (or a badge that keeps changing) and its faults, and the messages
+ * between them.
  * @param {Scene} scene
  * @param {Layout} layout
  * @param {number} time
@@ -279,11 +281,12 @@ export function spaceTime(scene, layout, time) {
   );
   const drawLane = (/** @type {(typeof members)[0]} */ { actors, name }, /** @type {number} */ k) => {
     const [actor, y] = [actors[0], box.y + (k + 0.5) * pitch];
+    const [labels, badges] = [actor.design.label, actor.design.badge].map((one) => scene.spans(actor, one));
     const spans =
       actors.length > 1
         ? []
         : [
-            ...scene.spans(actor, actor.design.label),
+            ...(labels.length === 0 && badges.length > 2 ? badges : labels),
             ...scene.harms(actor).map((span) => ({ ...span, tone: "red", look: "harm" })),
           ];
     return (

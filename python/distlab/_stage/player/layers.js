@@ -287,7 +287,9 @@ function downwards(scene, views, layers, width, narrow) {
         above: spot.r > 0 && k === 0 && layers.length > 1,
       });
     });
-    y += Math.ceil(layer.length / side) * step + (layers.length > 4 ? 52 : scene.design.flow ? 80 : 62);
+    const pair = layers.length === 2 && layers.every((one) => one.length === 1 && isDisc(one[0]));
+    const gap = layers.length > 4 ? 52 : pair ? 110 : scene.design.flow ? 80 : 62;
+    y += Math.ceil(layer.length / side) * step + gap;
     return spots;
   });
 }

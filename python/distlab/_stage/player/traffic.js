@@ -72,8 +72,12 @@ function linkAt({ scene, layout, time }, from, to) {
     : scene.description(scene.tables.links.text[row]);
 }
 
+/** @type {(wire: Way, step: number) => string} an arrow at the middle; `step` is a pixel towards its tail */
+const drawHeadOn = (wire, step) =>
+  path("stroke", [wire(0.5 + 14 * step, -4), wire(0.5 + 9 * step), wire(0.5 + 14 * step, 4)]);
+
 /**
- * A wire is dotted while an end is down. A cut has a cross, which stands near the sender if it is one-way.
+ * A wire is dotted while an end is down. A cut has a cross, and an arrow towards it if it is one-way.
  * @param {Frame} frame
  */
 export function drawWires(frame) {
@@ -108,7 +112,7 @@ export function drawWires(frame) {
           : statuses[a] === "down" || statuses[b] === "down" || links.some((link) => link?.kind === "cut")
             ? "wire broken"
             : "wire";
-    const { wire, bent, apart } = routes.between(a, b);
+    const { wire, bent, apart, length } = routes.between(a, b);
     paths[style] +=
       along(wire, bent) +
       (apart && routes.used.some(([from, to]) => from === b && to === a)
@@ -122,7 +126,7 @@ export function drawWires(frame) {
         back,
       });
     if ((there || back) && routes.wires.length < 40)
-      marks += cross(...wire(there && back ? 0.5 : there ? 0.2 : 0.8), 3.2);
+      marks += cross(...wire(0.5), 3.2) + (there && back ? "" : drawHeadOn(wire, (there ? -1 : 1) / length));
   }
   return each(Object.entries(paths), ([style, data]) => outline(style, data)) + group("red", marks);
 }
