@@ -260,6 +260,7 @@ static DLAB_SCENE_CALL void show_clocks(const issuer *m, dlab_fault_timeline *ti
     generator *all = dlab_id_has_time(m->p) ? open_generators(m, timeline) : NULL;
     for (uint32_t k = 0; all != NULL && k < m->p->generators && k < DLAB_SCENE_ROLE_MAX; k++)
         for (int64_t now = 0; now <= until;) {
+            if (all[k].set_back == now) dlab_scene_event(m->ctx->scene, now, k, DLAB_NOBODY, "is set back");
             const int64_t offset = read_clock(m, &all[k], now) - DLAB_ID_START - now;
             dlab_scene_value(m->ctx->scene, now, k, "offset", dlab_seconds(offset));
             now += 1 + (now > duration ? now : duration) / READINGS;

@@ -26,29 +26,33 @@ static double sort_key(const dlab_id_params *p, dlab_id id, dlab_id first)
 }
 
 /* The timestamp of an id is shown in ticks or milliseconds since the start of the run. */
+static int64_t timestamp_of(const dlab_id_params *p, dlab_id id)
+{
+    if (p->scheme != DLAB_ID_SNOWFLAKE)
+        return dlab_id_has_time(p) ? (int64_t)(id.high >> 16) - DLAB_ID_START / MILLISECOND_NS : 0;
+    const int64_t tick = (int64_t)rint(p->tick * 1e9);
+    return (int64_t)(id.low >> p->sequence_bits >> p->worker_bits) + DLAB_ID_TWITTER * MILLISECOND_NS / tick -
+           DLAB_ID_START / tick;
+}
+
 static void put_id(dlab_scene *s, const dlab_id_params *p, const dlab_issued *ids, int64_t k,
                    const char *order)
 {
     const dlab_id id = ids[k].id;
     const dlab_string text = dlab_id_text(p, id);
     const char *rest = text.text;
-    int64_t stamp = 0;
     uint64_t worker = 0, sequence = 0;
     if (p->scheme == DLAB_ID_SNOWFLAKE) {
-        const int64_t tick = (int64_t)rint(p->tick * 1e9);
-        stamp = (int64_t)(id.low >> p->sequence_bits >> p->worker_bits) +
-                DLAB_ID_TWITTER * MILLISECOND_NS / tick - DLAB_ID_START / tick;
         worker = id.low >> p->sequence_bits & ((UINT64_C(1) << p->worker_bits) - 1);
         sequence = id.low & ((UINT64_C(1) << p->sequence_bits) - 1);
     } else if (dlab_id_has_time(p)) {
-        stamp = (int64_t)(id.high >> 16) - DLAB_ID_START / MILLISECOND_NS;
         rest += p->scheme == DLAB_ID_ULID || p->scheme == DLAB_ID_ULID_MONOTONIC ? ULID_TIME_DIGITS
                                                                                  : UUID_TIME_DIGITS;
     }
-    dlab_scene_put(s, ids[k].time, DLAB_PLACE("ids", DLAB_NOBODY), k + 1,
-                   "id by=%u order=%s sorts=%.17g stamp=%" PRId64 " worker=%" PRIu64 " sequence=%" PRIu64
-                   " name=%s",
-                   ids[k].generator, order, sort_key(p, id, ids->id), stamp, worker, sequence, rest);
+    dlab_scene_put(
+        s, ids[k].time, DLAB_PLACE("ids", DLAB_NOBODY), k + 1,
+        "id by=%u order=%s sorts=%.17g stamp=%" PRId64 " worker=%" PRIu64 " sequence=%" PRIu64 " name=%s",
+        ids[k].generator, order, sort_key(p, id, ids->id), timestamp_of(p, id), worker, sequence, rest);
 }
 
 int dlab_id_show_ids(const dlab_id_params *p, const dlab_issued *ids, dlab_ctx *ctx)
@@ -68,7 +72,9 @@ int dlab_id_show_ids(const dlab_id_params *p, const dlab_issued *ids, dlab_ctx *
                           DLAB_ITEM_LEFT);
         put_id(s, p, ids, k, order);
         dlab_scene_message(s, (dlab_hop){ id->generator, INDEX_ACTOR, id->time, id->time, DLAB_ARRIVED },
-                           "insert number=%u order=%s other=%u", k + 1, order, 1 + (twice ? below : highest));
+                           "insert number=%u order=%s other=%u earlier=%d", k + 1, order,
+                           1 + (twice ? below : highest),
+                           timestamp_of(p, id->id) < timestamp_of(p, ids[highest].id));
         dlab_scene_sample(s, id->time, DLAB_NOBODY, "issued", 1);
         if (late) dlab_scene_sample(s, id->time, DLAB_NOBODY, "late", 1);
         if (twice) dlab_scene_sample(s, id->time, DLAB_NOBODY, "duplicate", 1);

@@ -122,15 +122,15 @@ static void show_event(const shown *v, const dlab_truth *truth, uint32_t event)
     if (e->kind == DLAB_LOGICAL_RECEIVE) {
         const bool has_earlier = e->earlier != DLAB_LOGICAL_NO_EVENT;
         dlab_scene_remove(s, e->time, DLAB_PLACE("inbox", e->process), e->cause, DLAB_ITEM_LEFT);
-        dlab_scene_event(s, e->time, e->process, e->peer, "receives carried=%s order=%d jump=%u lead=%g",
-                         text_of(v, e->cause).text,
-                         dlab_logical_compare(v->scheme, v->c, v->vectors, e->cause, event),
+        dlab_scene_event(s, e->time, e->process, e->peer,
+                         "receives carried=%s stamp=%s order=%d jump=%u lead=%g", text_of(v, e->cause).text,
+                         stamp.text, dlab_logical_compare(v->scheme, v->c, v->vectors, e->cause, event),
                          e->lamport - (has_earlier ? events[e->earlier].lamport : 0),
                          dlab_seconds(dlab_hlc_lead(v->c, e)));
     } else if (event > 0 && !dlab_happened_before(truth, event - 1, event)) {
-        dlab_scene_event(s, e->time, e->process, e[-1].process, "concurrent other=%s order=%d",
-                         text_of(v, event - 1).text,
-                         dlab_logical_compare(v->scheme, v->c, v->vectors, event - 1, event));
+        dlab_scene_event(s, e->time, e->process, e[-1].process,
+                         "concurrent first=%u other=%s stamp=%s order=%d", event, text_of(v, event - 1).text,
+                         stamp.text, dlab_logical_compare(v->scheme, v->c, v->vectors, event - 1, event));
     }
     if (v->c->p->jump != 0 && event + 1 == (v->c->p->events < 4 ? 1 : v->c->p->events / 4))
         dlab_scene_event(s, e->time, 0, DLAB_NOBODY, "jumps");

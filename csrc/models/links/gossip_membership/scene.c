@@ -61,11 +61,21 @@ static void show_member(const dlab_swim *s, uint32_t member)
     }
     const uint32_t alive = counts[DLAB_MEMBER_ALIVE], suspect = counts[DLAB_MEMBER_SUSPECT],
                    dead = counts[DLAB_MEMBER_DEAD];
-    dlab_scene_state(scene, s->scheduler.now, member, "suspected_by=%u dead_to=%u", suspect, dead);
     if (suspect + dead > 0 || (!s->running[member] && alive > 0))
-        dlab_scene_put(scene, s->scheduler.now, place, member, "member runs=%d alive=%u suspect=%u dead=%u",
-                       s->running[member], alive, suspect, dead);
+        dlab_scene_put(scene, s->scheduler.now, place, member,
+                       "member runs=%d alive=%u suspect=%u dead=%u asked=%u", s->running[member], alive,
+                       suspect, dead, alive + suspect + dead);
     else dlab_scene_remove(scene, s->scheduler.now, place, member, DLAB_ITEM_LEFT);
+}
+
+/* Places of nobody hold the nodes by their latest news, so that a chart can count them. */
+static void count_news(const dlab_swim *s, uint32_t node, int opinion)
+{
+    for (int k = DLAB_MEMBER_SUSPECT; k <= DLAB_MEMBER_DEAD && node < DLAB_SCENE_ROLE_MAX; k++) {
+        const dlab_place place = DLAB_PLACE(opinion_names[k], DLAB_NOBODY);
+        if (k == opinion) dlab_scene_put(s->ctx->scene, s->scheduler.now, place, node, "hearer");
+        else dlab_scene_remove(s->ctx->scene, s->scheduler.now, place, node, DLAB_ITEM_LEFT);
+    }
 }
 
 void dlab_swim_show_start(const dlab_swim *s)
@@ -73,7 +83,7 @@ void dlab_swim_show_start(const dlab_swim *s)
     dlab_scene *scene = s->ctx->scene;
     for (uint32_t k = 0; k < s->count; k++) {
         dlab_scene_actor(scene, k, k, "node");
-        dlab_scene_state(scene, 0, k, "status=%s suspected_by=0 dead_to=0", s->running[k] ? "up" : "absent");
+        dlab_scene_state(scene, 0, k, "status=%s", s->running[k] ? "up" : "absent");
         for (uint32_t member = 0; s->p->nodes <= VIEWS_SHOWN && s->running[k] && member < s->count; member++)
             show_view(s, k, member);
     }
@@ -84,6 +94,7 @@ void dlab_swim_show_node(const dlab_swim *s, uint32_t node)
 {
     dlab_scene_state(s->ctx->scene, s->scheduler.now, node, "status=%s heard=nothing",
                      s->running[node] ? "up" : "down");
+    count_news(s, node, DLAB_MEMBER_ALIVE);
     show_member(s, node);
     for (uint32_t member = 0; node < DLAB_SCENE_ROLE_MAX && member < s->count; member++) {
         if (s->running[node]) show_view(s, node, member);
@@ -96,6 +107,7 @@ void dlab_swim_show_claim(const dlab_swim *s, uint32_t node, const dlab_swim_upd
     if (node >= DLAB_SCENE_ROLE_MAX) return;
     dlab_scene_state(s->ctx->scene, s->scheduler.now, node, "heard=%s about=%u",
                      opinion_names[dlab_claim_opinion(update->claim)], update->member);
+    count_news(s, node, (int)dlab_claim_opinion(update->claim));
     show_view(s, node, update->member);
     show_member(s, update->member);
 }

@@ -169,6 +169,9 @@ static void time_out(const dlab_reliable_channel *c, sender *s, uint64_t ticket,
         s->timeouts++;
         fill_window(c, s, out);
     } else {
+        if (out->scene != NULL)
+            dlab_scene_state(out->scene, out->scene_time, DLAB_RELIABLE_CHANNEL_SENDER,
+                             "again_from=%u again_to=%u", (uint32_t)s->base, (uint32_t)s->next - 1);
         for (uint64_t packet = s->base; packet < s->next; packet++) transmit(c, s, packet, out);
     }
     arm(c, s, out);

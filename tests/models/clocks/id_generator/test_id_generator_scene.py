@@ -40,3 +40,28 @@ def test_duplicates_have_the_same_three_fields():
     told = [message for message in staged.messages if message.order == "duplicate"]
     assert all(fields[message.number] == fields[message.other] for message in told)
     assert len(told) == staged.run().duplicates == len(fields) - len(set(fields.values())) > 0
+
+
+def test_a_stopped_generator_is_not_said_to_make_ids_again():
+    faults = example(NAME)["faults"] + "; kind=crash, node=1, at=0.23s, lasts=0.1s"
+    staged = Staged(NAME, 1, example(NAME) | {"faults": faults})
+    (moment,) = (m for m in staged.scene.moments if "G1 has stopped" in m.caption)
+    assert not [m for m in staged.moments("resumes") if 0.23 <= m.time < 0.33]
+    assert pytest.approx(moment.time) in [row.time for row in staged.table("ids") if row.generator == 1]
+
+
+def test_a_clock_that_is_set_back_is_told_when_its_offset_falls():
+    staged = Staged(NAME, 1, example(NAME) | {"faults": "none", "rollback": 0.05})
+    told = [event for event in staged.events if event.kind == "is set back"]
+    for event in told:
+        before, after = (staged.state(event.actor, "offset", event.time + d) for d in (-1e-9, 0))
+        assert before - after == pytest.approx(0.05)
+    assert len(told) == len(staged.moments("set back")) > 0
+
+
+def test_an_earlier_timestamp_is_blamed_only_if_the_id_has_one():
+    staged = Staged(NAME, 1, example(NAME) | {"ids": 200, "faults": "none"})
+    stamps = {item.key: item.stamp for item in staged.items if item.kind == "id"}
+    late = [m for m in staged.messages if m.order == "late"]
+    assert all(m.earlier == (stamps[m.number] < stamps[m.other]) for m in late)
+    assert {m.earlier for m in late} == {0, 1}

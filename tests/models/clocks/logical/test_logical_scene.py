@@ -64,3 +64,18 @@ def test_a_repair_ends_a_crash_that_had_stopped_everything_for_good():
     faults = "kind=crash, node=0, at=0.1s; kind=repair, node=0, at=0.5s"
     times = dl.run(NAME, processes=1, events=50, faults=faults, keep=["events"]).tables["events"]["time"]
     assert len(times) == 50 and times[-1] > 0.5 and not ((times > 0.1) & (times < 0.5)).any()
+
+
+def test_concurrent_events_are_named_by_the_columns_that_hold_their_timestamps():
+    staged = Staged(NAME, 1, example(NAME))
+    cells = {item.key: (item.owner, item.stamp) for item in staged.items if item.place == "events"}
+    told = [event for event in staged.events if event.kind == "concurrent"]
+    for event in told:
+        assert cells[event.first] == (event.peer, event.other)
+        assert cells[event.first + 1] == (event.actor, event.stamp)
+    assert len(told) > 5
+
+
+def test_pruned_vectors_end_with_what_they_miss():
+    staged = Staged(NAME, 1, example(NAME) | {"vector": "pruned", "vector_entries": 1})
+    assert f"{100 * staged.run().false_concurrency:.0f}\xa0%" in staged.scene.moments[-1].caption

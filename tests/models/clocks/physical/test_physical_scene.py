@@ -44,3 +44,12 @@ def test_a_commit_wait_ends_when_the_interval_is_past_the_timestamp():
         interval = staged.held("clock", write["node"], write["end"])[0]
         assert write["end"] + interval.at > write["timestamp"] - 0.002  # the drift within one sample
     assert len(writes) >= 4 and not staged.moments("lost")
+
+
+@pytest.mark.parametrize("more", [{"loss": 0.3}, {"faults": "kind=isolate, node=1, at=0s"}])
+def test_a_lost_exchange_has_no_messages_because_the_model_does_not_know_which_was_lost(more):
+    staged = Staged(NAME, 1, example(NAME) | {"sync_interval": 0.5} | more)
+    replies = [(m.end, m.target) for m in staged.messages if m.kind == "reply"]
+    assert {m.fate for m in staged.messages} == {"arrived"} and len(staged.messages) == 2 * len(replies)
+    assert until_the_end(replies) == until_the_end((row.time, row.node) for row in staged.table("syncs"))
+    assert staged.moments("unanswered")

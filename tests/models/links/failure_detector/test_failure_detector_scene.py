@@ -5,7 +5,7 @@ import math
 import numpy as np
 import pytest
 
-from staging import variations
+from staging import Staged, example, variations
 
 CRASH = 3  # among the kinds of troubles
 NAME = "links.failure_detector"
@@ -44,3 +44,9 @@ def test_a_suspicion_is_called_right_only_while_the_process_is_down():
                 assert any(start <= moment.time < end for start, end in crashes) == (name == "right"), staged
                 told[name] += 1
     assert min(told.values()) > 0
+
+
+def test_a_timer_that_has_run_out_is_not_drawn():
+    staged = Staged(NAME, 1, example(NAME))
+    (moment,) = staged.moments("right")
+    assert [a["timer"] for a in staged.drawn(moment.time)["actors"]] == [None] * 4

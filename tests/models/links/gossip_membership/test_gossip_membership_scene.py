@@ -2,7 +2,7 @@
 
 import pytest
 
-from staging import Staged, variations
+from staging import Staged, example, variations
 
 DEAD_TO_ALL = 7  # among the kinds of events
 NAME = "links.gossip_membership"
@@ -27,9 +27,19 @@ def test_the_views_agree_with_the_counts_and_with_the_events():
             time, member = float(event["time"]) + 1e-10, int(event["member"])
             running = [k for k in range(9) if k != member and staged.state(k, "status", time) == "up"]
             opinions = [staged.held("view", k, time)[member].opinion for k in running]
-            assert opinions.count("suspect") == staged.state(member, "suspected_by", time), staged
-            assert opinions.count("dead") == staged.state(member, "dead_to", time), staged
+            row = staged.held("members", -1, time).get(member)
+            counts = (row.suspect, row.dead) if row else (0, 0)
+            assert (opinions.count("suspect"), opinions.count("dead")) == counts, staged
             if event["kind"] == DEAD_TO_ALL:
                 assert set(opinions) <= {"dead", "unknown"}, staged
                 agreed += 1
     assert agreed >= 3
+
+
+def test_a_large_cluster_counts_the_nodes_in_the_picture_also_for_a_member_outside_it():
+    staged = Staged(NAME, 1, example(NAME) | {"nodes": 300, "faults": "kind=crash, node=290, at=0.5s"})
+    for name, place, tone in (("spreads", "suspect", "amber"), ("dead spreads", "dead", "violet")):
+        (moment,) = staged.moments(name)
+        coloured = sum(actor["tone"] == tone for actor in staged.drawn(moment.time)["actors"])
+        assert f"Of 256 running nodes in the picture, {coloured} now" in moment.caption
+        assert len(staged.held(place, -1, moment.time)) == coloured > 100

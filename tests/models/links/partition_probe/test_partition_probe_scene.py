@@ -2,7 +2,7 @@
 
 import pytest
 
-from staging import variations
+from staging import Staged, example, variations
 
 NAME = "links.partition_probe"
 VERDICTS = {"cut": 1, "?": 2}  # the codes of the matrix; 0 is "up"
@@ -32,3 +32,16 @@ def test_a_direction_is_reported_after_as_many_lost_probes_as_the_caption_says()
             assert set(latest) == {"lost"}, staged
             reports += len(latest) == event.losses
     assert reports > 0
+
+
+def test_a_verdict_is_called_right_only_while_the_truth_agrees():
+    flapping = {"kind": "flapping", "flap_period": 1.3, "probes_per_verdict": 1, "cut_links": 3}
+    told = {"verdict": 0, "late verdict": 0}
+    for more in ({}, flapping, {"faults": "kind=isolate, node=1, at=1s, lasts=2.8s"}):
+        staged = Staged(NAME, 1, example(NAME) | more)
+        reports = {event.time: event for event in staged.events if event.kind == "reports"}
+        for moment in staged.moments("verdict"):
+            event = reports[moment.time]
+            assert staged.held("truth", event.actor, event.time)[event.peer].kind == "down", staged
+        told = {name: count + len(staged.moments(name)) for name, count in told.items()}
+    assert min(told.values()) > 0

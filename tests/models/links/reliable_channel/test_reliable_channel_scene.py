@@ -42,3 +42,26 @@ def test_the_cases_with_a_lone_general_have_the_probability_of_the_run(messages)
     alone = [0.8**n * (0.2 if n < messages else 1) for n, case in cases.items() if case.attackers == 1]
     assert len(cases) == messages + 1 and sum(alone) == pytest.approx(staged.run().lone_attack)
     assert staged.drawn(staged.end)["problems"] == []
+
+
+def test_the_caption_names_the_packets_that_go_back_n_repeats():
+    (moment,) = Staged(NAME, 7, example(NAME)).moments("again")
+    assert moment.caption.startswith("Packet 5 ") and moment.caption.endswith("up to 9.")
+
+
+def test_a_sequence_number_that_wraps_is_not_called_the_number_of_the_packet():
+    staged = Staged(NAME, 7, example(NAME) | {"sequence_bits": 2, "send_window": 3})
+    assert staged.moments("lost")[0].caption.startswith("A packet with the sequence number 1 ")
+
+
+def test_a_packet_is_not_called_lost_before_its_receiver_has_crashed():
+    staged = Staged(NAME, 7, example(NAME) | {"loss": 0, "faults": "kind=crash, node=1, at=0.3s, lasts=0.6s"})
+    assert min(moment.time for moment in staged.moments("lost")) > 0.3
+
+
+def test_the_end_says_so_if_the_transfer_fails_or_no_general_is_ever_alone():
+    for more, words in (
+        ({"faults": "kind=crash, node=1, at=0.7s", "send_window": 1}, "never completed"),
+        ({"protocol": "two_generals", "loss": 0}, "never occurs"),
+    ):
+        assert words in Staged(NAME, 7, example(NAME) | more).scene.moments[-1].caption

@@ -26,3 +26,13 @@ def test_two_timeouts_look_the_same_but_only_one_call_was_executed():
         (moment,) = staged.moments(name)
         assert calls["executions"][abs(calls["end"] - moment.time) < 1e-9].tolist() == [executions]
     assert [item["text"] for item in staged.drawn(moment.time)["items"]].count("timeout") == 2
+
+
+def test_a_request_is_not_called_lost_before_the_server_has_crashed():
+    more = {"request_loss": 0, "faults": "kind=crash, node=1, at=0.15s, lasts=0.5s"}
+    assert [m.time for m in Staged(NAME, 34, example(NAME) | more).moments("request lost")] == [0.2]
+
+
+def test_a_crash_right_after_an_execution_is_told_with_it():
+    (moment,) = Staged(NAME, 34, example(NAME) | {"crash_after": 0.5}).moments("executes")
+    assert moment.caption == "The server executes call 0. The server crashes."
