@@ -3,7 +3,7 @@
 #include "models/queueing/availability_markov/availability_markov.h"
 
 enum { SERVICE, FIRST_BLOCK };
-enum { UNITS_SHOWN = 48 };
+enum { UNITS_SHOWN = 288 }; /* as many as a pack can draw */
 
 static const char *const change_names[] = { DLAB_PATH_CHANGES(DLAB_NAME_) };
 
@@ -46,6 +46,7 @@ void dlab_availability_markov_show_service(dlab_scene *s, double time, bool up,
 {
     const int64_t now = dlab_ns(time);
     dlab_scene_state(s, now, SERVICE, "serves=%d outages=%lld", up, (long long)so_far->outages);
+    dlab_scene_value(s, now, DLAB_NOBODY, "available", up);
     dlab_scene_value(s, now, SERVICE, "downtime", so_far->down);
     if (up) dlab_scene_remove(s, now, DLAB_PLACE("spans", SERVICE), 0, DLAB_ITEM_LEFT);
     else dlab_scene_put(s, now, DLAB_PLACE("spans", SERVICE), 0, "down");

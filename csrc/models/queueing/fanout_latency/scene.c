@@ -53,7 +53,8 @@ void dlab_fanout_show_call(dlab_fanout *f, const dlab_fanout_call *c)
     if (end > f->shown_until) f->shown_until = end;
     if (end == DLAB_TIME_MAX) return;
     dlab_scene_stay(s, sent, start, bars, key, "queued lane=%d", lane);
-    dlab_scene_stay(s, start, end, bars, key, "%s lane=%d replica=%lld", kind, lane, (long long)c->server);
+    dlab_scene_stay(s, start, end, bars, key, "%s lane=%d shard=%lld replica=%lld", kind, lane,
+                    (long long)c->call, (long long)c->server);
     dlab_scene_stay(s, start, end, DLAB_PLACE("serving", server), key, "%s", kind);
     dlab_scene_message(s, (dlab_hop){ CALLER, server, sent, sent, DLAB_ARRIVED }, "%s", kind);
     if (c->outcome == DLAB_CALL_FIRST || c->outcome == DLAB_CALL_LATE)

@@ -46,11 +46,14 @@ void dlab_queueing_network_show_means(const dlab_queueing_network_layout *net, c
 {
     const int bottleneck = dlab_queueing_network_bound(net).bottleneck;
     for (int r = 0; r < net->classes; r++) dlab_scene_value(s, 0, clients_of(r), "replies", throughput[r]);
+    double all = 0;
     for (int k = 0; k < net->stations; k++) {
         const double servers = (double)net->station[k].is.servers;
         if (servers > 0) dlab_scene_value(s, 0, (uint32_t)k, "busy", fmin(1, busy[k] / servers));
         dlab_scene_value(s, 0, (uint32_t)k, "present", present[k]);
+        all += present[k];
     }
+    dlab_scene_value(s, 0, DLAB_NOBODY, "scale", fmax(1, all));
     if (bottleneck >= 0) dlab_scene_event(s, 500000000, (uint32_t)bottleneck, DLAB_NOBODY, "bottleneck");
     (void)dlab_scene_covers(s, 1000000000);
 }
@@ -86,17 +89,18 @@ void dlab_queueing_network_show_job(const simulation *v, uint32_t i, bool waits)
     show_busy(v, j->station);
 }
 
-/* Tell if requests wait at a station or share its servers, and whether it holds most of them. */
+/* A request is about to arrive at a station. Tell if requests will then wait there or share its servers, and
+ * whether it holds most of them. */
 static void show_load(const simulation *v, int k)
 {
     const station *s = &v->stations[k];
-    const int64_t now = v->events.now, servers = v->net->station[k].is.servers;
-    const int64_t here = (int64_t)s->heap.count + s->waiting;
-    show_busy(v, k);
-    if (servers > 0 && here > servers)
-        dlab_scene_event(v->ctx->scene, now, (uint32_t)k, DLAB_NOBODY,
+    const dlab_queueing_network_station *is = &v->net->station[k].is;
+    const int64_t here = (int64_t)s->heap.count + s->waiting + 1;
+    if (is->servers > 0 && here > is->servers)
+        dlab_scene_event(v->ctx->scene, v->events.now, (uint32_t)k, DLAB_NOBODY,
                          "crowded here=%lld all=%lld most=%d shares=%d", (long long)here,
-                         (long long)v->row.in_system, 2 * here > v->row.in_system, s->waiting == 0);
+                         (long long)v->row.in_system, 2 * here > v->row.in_system,
+                         is->discipline != DLAB_QUEUEING_NETWORK_FIFO);
 }
 
 void dlab_queueing_network_show_hop(const simulation *v, uint32_t i, int from, int to)
@@ -109,7 +113,8 @@ void dlab_queueing_network_show_hop(const simulation *v, uint32_t i, int from, i
                            to >= 0 && v->stations[to].crashed ? DLAB_DISCARDED : DLAB_ARRIVED };
     if (from < 0) dlab_queueing_network_show_client(v, j->class, j->client, false);
     else dlab_scene_remove(s, now, DLAB_PLACE("requests", from), i, DLAB_ITEM_LEFT);
-    if (from >= 0) show_load(v, from);
+    if (from >= 0) show_busy(v, from);
+    if (to >= 0 && !v->stations[to].crashed) show_load(v, to);
     if (hop.from != hop.to)
         dlab_scene_message(s, hop, "%s", to < 0 ? "reply" : to < from ? "again" : "request");
 }

@@ -44,7 +44,7 @@ int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int
 
 /* A window for a scene. Its true quantile is known once all requests that were due in it are `answered`. */
 typedef struct shown_window {
-    int64_t end, answered; /* ns */
+    int64_t end, answered, next_end; /* ns */
     int64_t reports, values;
     double shown, truth; /* s */
 } shown_window;
@@ -53,8 +53,8 @@ typedef struct shown_window {
  * returns the time at which a single window for the whole run ends. */
 DLAB_SCENE_CALL int64_t dlab_quantile_pipeline_show_replies(const params *p, const dlab_measured *m,
                                                             int64_t width, dlab_ctx *ctx);
-DLAB_SCENE_CALL void dlab_quantile_pipeline_show_report(dlab_scene *s, int64_t time, uint32_t server,
-                                                        double quantile);
+DLAB_SCENE_CALL void dlab_quantile_pipeline_show_report(dlab_scene *s, int64_t time, int64_t until,
+                                                        uint32_t server, double quantile);
 DLAB_SCENE_CALL void dlab_quantile_pipeline_show_window(dlab_scene *s, const shown_window *w);
 
 #endif

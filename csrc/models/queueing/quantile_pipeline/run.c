@@ -94,7 +94,9 @@ static DLAB_SCENE_CALL void show_window(const pipeline *v, double quantile)
 {
     const dlab_traffic *t = &v->p->traffic;
     const int64_t end = window_end(v), until = dlab_traffic_from(t, end);
-    shown_window w = { end, end, v->window.pieces, v->window.values, quantile, true_in_window(v) };
+    shown_window w = {
+        end, end, dlab_later(end, v->width), v->window.pieces, v->window.values, quantile, true_in_window(v)
+    };
     for (int64_t i = dlab_traffic_from(t, v->at * v->width); i < until; i++) {
         const int64_t answered = dlab_later(dlab_traffic_due(t, i), v->measured.latency[i]);
         if (answered > w.answered) w.answered = answered;
@@ -136,7 +138,7 @@ static size_t take_piece(pipeline *v, size_t from)
     const double quantile =
         v->aggregation == DLAB_AGGREGATE_MERGE ? 0 : dlab_sketch_quantile(&v->piece, v->p->quantile);
     if (dlab_recording(v->ctx))
-        dlab_quantile_pipeline_show_report(v->ctx->scene, window_end(v),
+        dlab_quantile_pipeline_show_report(v->ctx->scene, window_end(v), dlab_later(window_end(v), v->width),
                                            (uint32_t)(place % (uint64_t)v->p->traffic.servers),
                                            v->aggregation == DLAB_AGGREGATE_MERGE ? NAN : 1e-9 * quantile);
     dlab_ratio_add(&v->m->sketch_bytes, dlab_sketch_bytes(&v->piece), 1);
@@ -244,7 +246,10 @@ int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int
     if (ctx->err.code || dlab_traffic_run(traffic, p->faults, v->width, &v->measured, ctx) ||
         emit_requests(v))
         return ctx->err.code;
-    if (dlab_recording(ctx)) v->run_end = dlab_quantile_pipeline_show_replies(p, &v->measured, v->width, ctx);
+    if (dlab_recording(ctx)) {
+        dlab_scene_value(ctx->scene, 0, DLAB_NOBODY, "merges", aggregation == DLAB_AGGREGATE_MERGE);
+        v->run_end = dlab_quantile_pipeline_show_replies(p, &v->measured, v->width, ctx);
+    }
     dlab_histogram_record_all(&v->m->true_latency, v->measured.latency, (size_t)p->traffic.jobs);
     return take_all(v) ? ctx->err.code : evaluate(v);
 }

@@ -1,5 +1,6 @@
 /* What a scene shows of monitoring: the latencies that each server has recorded in the current window, and
- * the sum of their last reports. The bars count the same values as the sketches, in buckets of their own. */
+ * their last reports or the sum of those. The bars count the same values as the sketches, in buckets of their
+ * own. */
 #include <math.h>
 
 #include "components/fault_timeline/fault_timeline.h"
@@ -134,22 +135,28 @@ int64_t dlab_quantile_pipeline_show_replies(const params *p, const dlab_measured
     return run_end;
 }
 
-void dlab_quantile_pipeline_show_report(dlab_scene *s, int64_t time, uint32_t server, double quantile)
+void dlab_quantile_pipeline_show_report(dlab_scene *s, int64_t time, int64_t until, uint32_t server,
+                                        double quantile)
 {
     dlab_scene_message(s, (dlab_hop){ FIRST_SERVER + server, DASHBOARD, time, time, DLAB_ARRIVED }, "report");
+    if (isnan(quantile)) return;
     dlab_scene_value(s, time, FIRST_SERVER + server, "own", quantile);
+    dlab_scene_stay(s, time, until, DLAB_PLACE("reports", DASHBOARD), server, "reported value=%.6g",
+                    quantile);
 }
 
 void dlab_quantile_pipeline_show_window(dlab_scene *s, const shown_window *w)
 {
     if (w->end == DLAB_TIME_MAX) return;
     dlab_scene_value(s, w->end, DASHBOARD, "shown", w->shown);
-    dlab_scene_sample(s, w->end, DLAB_NOBODY, "shown", w->shown);
+    dlab_scene_value(s, w->end, DASHBOARD, "actual", NAN);
     dlab_scene_event(s, w->end, DASHBOARD, DLAB_NOBODY, "scrapes reports=%lld values=%lld",
                      (long long)w->reports, (long long)w->values);
     if (isnan(w->truth) || w->answered == DLAB_TIME_MAX) return;
     dlab_scene_sample(s, w->answered, DLAB_NOBODY, "truth", w->truth);
+    if (w->answered < w->next_end) dlab_scene_value(s, w->answered, DASHBOARD, "actual", w->truth);
     if (!isnan(w->shown))
-        dlab_scene_event(s, w->answered, DASHBOARD, DLAB_NOBODY, "compares said=%.6g truth=%.6g share=%.3g",
-                         w->shown, w->truth, w->shown / w->truth);
+        dlab_scene_event(s, w->answered, DASHBOARD, DLAB_NOBODY,
+                         "compares said=%.6g truth=%.6g share=%.3g ended=%.9g", w->shown, w->truth,
+                         w->shown / w->truth, dlab_seconds(w->end));
 }

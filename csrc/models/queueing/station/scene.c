@@ -11,6 +11,7 @@ typedef struct shown_job {
     const dlab_job *job; /* NULL: there is none */
     uint32_t actor;
     bool late;
+    int64_t since, waited; /* ns: when it came to this actor, and its earlier times in the queue */
 } shown_job;
 
 struct dlab_station_scene {
@@ -66,6 +67,8 @@ static void move_job(const events *v, shown_job *at, uint32_t to)
 {
     take_job(v, at, DLAB_ITEM_LEFT);
     send_job(v, at->actor, to, "job");
+    if (at->actor == QUEUE) at->waited += scene_now(v) - at->since;
+    at->since = scene_now(v);
     at->actor = to;
     v->scene->waiting += to == QUEUE;
     put_job(v, at, scene_now(v));
@@ -114,7 +117,7 @@ static bool show_arrival(events *v)
     }
     own->arrived++;
     own->waiting++;
-    own->jobs[j->index] = (shown_job){ j, QUEUE, false };
+    own->jobs[j->index] = (shown_job){ j, QUEUE, false, scene_now(v), 0 };
     put_job(v, &own->jobs[j->index], scene_now(v));
     send_job(v, SOURCE, QUEUE, "job");
     return true;
@@ -143,10 +146,11 @@ static void show_served(const events *v, const shown_job *at)
     dlab_scene_value(s, now, SINK, "last", (double)latency);
     dlab_scene_sample(s, now, DLAB_NOBODY, "latency", dlab_seconds(latency));
     dlab_scene_sample(s, now, DLAB_NOBODY, "work", dlab_seconds(j->work));
+    const int64_t queued = at->actor == QUEUE ? now - at->since : at->waited; /* or shared the servers */
     dlab_scene_event(s, now, at->actor, DLAB_NOBODY,
-                     "leaves job=%lld latency=%lld work=%lld size=%.1f stretch=%.1f late=%d",
-                     (long long)j->number, (long long)latency, (long long)j->work,
-                     (double)j->work / v->scene->mean_work, (double)latency / fmax(1, (double)j->work),
+                     "leaves job=%lld latency=%lld work=%lld queued=%lld size=%.1f stretch=%.1f late=%d",
+                     (long long)j->number, (long long)latency, (long long)j->work, (long long)queued,
+                     (double)j->work / v->scene->mean_work, (double)queued / fmax(1, (double)j->work),
                      at->late);
 }
 

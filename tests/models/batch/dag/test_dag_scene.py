@@ -2,6 +2,7 @@
 
 import pytest
 
+import distlab as dl
 from staging import Staged, example, variations
 
 
@@ -25,3 +26,23 @@ def test_a_winning_copy_kills_its_rival_and_opens_the_barrier():
     assert sorted((r.reason, r.outcome) for r in ended) == [("copy", "committed"), ("first", "killed")]
     assert f"copy of task {ended[0].item} " in wins.caption and "barrier opens" in wins.caption
     assert staged.table("stage_totals")[1].start == pytest.approx(wins.time)
+
+
+def test_a_stage_that_has_enough_results_does_not_wait_for_its_last_task():
+    graphs = ["name=a, tasks=12", "name=a, tasks=12, wait_for=11"]
+    scenes = [Staged("batch.dag", 1, example("batch.dag") | {"graph": graph}) for graph in graphs]
+    assert [len(staged.moments("last")) for staged in scenes] == [1, 0]
+
+
+def test_a_job_with_dead_letters_is_not_called_done():
+    staged = Staged("batch.dag", 1, example("batch.dag") | {"error_probability": 0.6, "max_attempts": 2})
+    assert (
+        f"has failed: it has given up {staged.run().dead_letters:g} tasks" in staged.scene.moments[-1].caption
+    )
+
+
+@pytest.mark.parametrize("speculate_at", ["none", 0.75])
+@pytest.mark.parametrize("fault", ["kind=crash, lasts=4s", "kind=slow, amount=12, lasts=60s"])
+def test_the_example_lasts_until_the_job_is_done(speculate_at, fault):
+    scene = dl.show("batch.dag", speculate_at=speculate_at, faults=f"{fault}, node=2, at=3.2s")
+    assert "The job is done" in scene.moments[-1].caption

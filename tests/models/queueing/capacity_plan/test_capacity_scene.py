@@ -31,3 +31,10 @@ def test_an_order_on_the_last_day_arrives_as_the_forecast_reaches_the_limit():
     assert early.time - order.time == pytest.approx(42 * 86400)
     before, after = (staged.state(NOBODY, "planned", early.time + days * 86400) for days in (-1, 4))
     assert before < staged.state(NOBODY, "limit", 0) < after
+
+
+def test_a_pool_that_is_too_small_from_the_start_says_so():
+    small, usual = (Staged(NAME, 1, example(NAME) | {"servers": n}).scene.moments for n in (2, 240))
+    assert "work for about 100 servers. The pool has 2," in small[0].caption
+    assert "overdue" in small[0].caption and "overdue" not in usual[0].caption
+    assert "from the first day on" in small[-1].caption and "from the first day on" not in usual[-1].caption

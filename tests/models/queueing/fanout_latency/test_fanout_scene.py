@@ -46,3 +46,10 @@ def test_a_slow_page_is_blamed_on_the_shard_of_its_last_reply():
         assert last["end"] == calls["end"][calls["request"] == last["request"]].max()
         assert moment.caption.startswith(f"Page {last['request']} ")
         assert f"shard {last['call']}." in moment.caption
+
+
+def test_a_call_in_the_shared_lane_names_its_server():
+    staged = Staged(NAME, 1, {"fanout": 12, "jobs": 3})
+    calls = staged.run(keep=["calls"]).tables["calls"]
+    shown = [(row.shard, row.replica) for row in staged.items if getattr(row, "lane", 0) == -1]
+    assert sorted(shown) == sorted(calls[calls["call"] >= 8][["call", "server"]].tolist()) != []

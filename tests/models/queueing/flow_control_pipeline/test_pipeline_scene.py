@@ -34,3 +34,10 @@ def test_credit_is_conserved_and_a_blocked_sender_has_none():
             assert left + len(flying) + len(staged.held("buffer", stage, time)) == 4
     for name, sender in (("blocked", 1), ("source", 0)):
         assert [staged.state(sender, "credit", moment.time) for moment in staged.moments(name)] == [0]
+
+
+@pytest.mark.parametrize("when_blocked", ["wait", "pause"])
+def test_new_items_are_said_to_wait_at_the_source_only_if_it_goes_on_producing(when_blocked):
+    staged = Staged(NAME, 1, example(NAME) | {"when_blocked": when_blocked})
+    (moment,) = staged.moments("source")
+    assert ("new items wait" in moment.caption) == (len(staged.held("buffer", 0, moment.time + 1)) > 1)

@@ -1,8 +1,10 @@
 """The scene of a network against the run's tables of requests and of stations."""
 
+import re
+
 import pytest
 
-from staging import Staged, variations
+from staging import Staged, example, variations
 
 NAME = "queueing.network"
 FIXED = {"method": "simulation", "duration": 6, "warmup": 0, "bug": "none"}
@@ -32,6 +34,44 @@ def test_the_requests_at_each_station_add_up_to_its_mean_number():
 def test_the_exact_method_shows_its_means_and_its_bottleneck():
     staged = Staged(NAME, 1, LOOP)
     stations = staged.run(keep=["station_load"]).tables["station_load"]
-    gauges = [gauge["value"] for gauge in staged.drawn(0.5)["gauges"] if gauge["high"] == 1]
-    assert gauges == pytest.approx(stations["utilisation"])
-    assert any(moment.caption.startswith("b has the most work") for moment in staged.scene.moments)
+    gauges = staged.drawn(0.5)["gauges"]
+    assert [gauge["value"] for gauge in gauges[::2]] == pytest.approx(stations["utilisation"])
+    assert [gauge["value"] for gauge in gauges[1::2]] == pytest.approx(stations["in_system"])
+    assert {gauge["high"] for gauge in gauges} == {1}  # less than one request does not fill a bar
+    assert any(moment.caption.startswith("b is a bottleneck") for moment in staged.scene.moments)
+
+
+def test_a_pile_is_told_with_the_numbers_that_are_drawn_even_while_its_station_is_paused():
+    staged = Staged(NAME, 1, example(NAME) | {"faults": "kind=pause, node=0, at=3s, lasts=2s"})
+    piles = staged.moments("bottleneck")
+    for pile in piles:
+        counts = [len(staged.held("requests", k, pile.time)) for k in range(3)]
+        assert f"holds {max(counts)} of the {sum(counts)} " in pile.caption
+    staged = Staged(NAME, 1, example(NAME) | {"faults": "kind=pause, node=0, at=0, lasts=2s"})
+    first = staged.moments("bottleneck")[0]
+    assert piles and first.time < 2 and "at Web" in first.caption
+
+
+def test_an_overloaded_network_has_no_steady_state():
+    captions = [
+        Staged(NAME, 1, {"load": "open", "arrival_rate": r}).scene.moments[0].caption for r in (50, 300)
+    ]
+    assert ["no steady state" in caption for caption in captions] == [False, True]
+
+
+@pytest.mark.parametrize("narrow", [False, True])
+def test_no_route_passes_behind_a_box_or_leaves_the_picture(narrow):
+    routes = [("a", "b", 0.3), ("a", "c", 0.3), ("a", "e", 0.4), ("c", "d", 0.4), ("c", "e", 0.4)]
+    params = {
+        "stations": "; ".join(f"name={name}" for name in "abcde"),
+        "routes": "; ".join(f"origin={a}, target={b}, probability={p}" for a, b, p in routes),
+        "clients": 200,
+    }
+    svg = Staged(NAME, 1, FIXED | params | {"duration": 2}).scene.still(1, narrow=narrow).svg
+    boxes = re.findall(r'class="box" x="(\S+)" y="(\S+)" width="(\S+)" height="(\S+)"', svg)
+    paths = "".join(re.findall(r'class="(?:wire|flow \w+)" d="([^"]+)"', svg))
+    points = [(float(x), float(y)) for x, y in re.findall(r"[ML](-?[\d.]+) (-?[\d.]+)", paths)]
+    assert len(boxes) == 6 and len(points) > 100
+    assert all(4 < x < (356 if narrow else 956) for x, _ in points)
+    for left, top, w, h in (map(float, box) for box in boxes):
+        assert not any(left + 2 < x < left + w - 2 and top + 2 < y < top + h - 2 for x, y in points)

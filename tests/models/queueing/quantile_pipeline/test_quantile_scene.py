@@ -43,3 +43,22 @@ def test_a_freeze_is_the_same_with_and_without_a_plan():
     planned = Staged(NAME, 1, params | {"faults": "kind=slow, node=1, amount=2, at=12s, lasts=1s"})
     assert len(plain.faults) == 3
     assert sorted(map(repr, plain.faults)) == sorted(repr(f) for f in planned.faults if f.kind == "pause")
+
+
+@pytest.mark.parametrize("given", [{}, {"aggregation": "merge", "bug": "average_of_percentiles"}])
+def test_a_dashboard_that_averages_has_only_the_quantiles_that_were_sent(given):
+    staged = Staged(NAME, 1, example(NAME) | given)
+    assert {item["place"] for item in staged.drawn(5)["items"] if item["owner"] == DASHBOARD} == {"reports"}
+    first = staged.run(keep=["windows"]).tables["windows"][0]
+    sent = [row.value for row in staged.held("reports", DASHBOARD, 5).values()]
+    assert np.mean(sent) == pytest.approx(first["shown_quantile"], rel=1e-5)
+    assert staged.state(DASHBOARD, "actual", 5) == first["true_quantile"]
+    assert "averages" in staged.moments("scrape")[0].caption
+
+
+def test_a_true_quantile_that_is_known_late_names_its_window():
+    staged = Staged(NAME, 1, example(NAME) | {"faults": "kind=crash, node=0, at=3s, lasts=6s"})
+    first = staged.run(keep=["windows"]).tables["windows"][0]
+    (moment,) = [m for m in staged.moments("truth") if "up to 4\u00a0s" in m.caption]
+    assert moment.time > 8 and f"is {first['true_quantile']:.3g}" in moment.caption
+    assert staged.state(DASHBOARD, "actual", moment.time) != first["true_quantile"]

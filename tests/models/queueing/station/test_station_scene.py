@@ -5,6 +5,7 @@ from itertools import pairwise
 import numpy as np
 import pytest
 
+import distlab as dl
 from staging import Staged, example, variations
 
 NAME = "queueing.station"
@@ -60,3 +61,40 @@ def test_a_later_window_shows_the_same_jobs():
             for staged in (whole, part)
         ]
         assert shown[0] == shown[1] != set()
+
+
+TIES = {"service": "constant(30ms)", "interarrival": "constant(1)", "arrival_rate": 100, "servers": 2}
+
+
+@pytest.mark.parametrize("given", [{}, {"servers": 3, "arrival_rate": 290}, {"capacity": 3}, TIES,
+                                   TIES | {"capacity": 4}, {"profile": "bursts", "period": 1}])  # fmt: skip
+def test_the_scene_of_a_recursion_has_its_results_and_its_times_to_the_nanosecond(given):
+    staged = Staged(NAME, 3, {"jobs": 1100} | given)
+    run = staged.run(method="recursion")
+    results = {name: value for name, value in staged.take.result.items() if value is not None}
+    assert results == {name: getattr(run, name) for name in results} != {}
+    jobs = staged.run(method="recursion", keep=["jobs"]).tables["jobs"]
+    served = jobs[jobs["departure"] > jobs["start"]]
+    shown = sorted((row.key, row.time, row.end) for row in staged.items if row.kind == "serving")
+    wanted = served[["job", "start", "departure"]].tolist()
+    assert np.array_equal(np.rint(1e9 * np.array(shown)), np.rint(1e9 * np.array(wanted)))
+
+
+@pytest.mark.parametrize("given", [{}, {"load": "paced", "clients": 1, "arrival_rate": 120}])
+def test_a_job_is_said_to_have_waited_for_as_long_as_it_was_drawn_in_the_queue(given):
+    staged = Staged(NAME, 272, example(NAME) | given)
+    for event in (event for event in staged.events if event.kind == "leaves"):
+        rows = [row for row in staged.items if row.key == event.job and row.owner == QUEUE]
+        assert event.queued / 1e9 == pytest.approx(sum(row.end - row.time for row in rows), abs=1e-9)
+    assert len(staged.moments("victim")) == (0 if given else 1)
+
+
+def test_a_slow_server_is_not_taken_for_sharing():
+    slow = {"discipline": "ps", "faults": "kind=slow, node=0, amount=10, at=0, lasts=1s"}
+    assert Staged(NAME, 272, example(NAME) | {"discipline": "ps"}).moments("victim")
+    assert not Staged(NAME, 272, example(NAME) | slow).moments("victim")
+
+
+def test_a_long_run_opens_with_so_few_jobs_that_each_can_be_followed():
+    begin, end = dl.run(NAME).show().window
+    assert 30 < 80 * (end - begin) < 150

@@ -129,6 +129,8 @@ void dlab_dag_show_commit(job *j, uint32_t task)
     const uint32_t stage = task_of(j, task)->stage;
     const struct job_progress *now = &j->stages[stage].now;
     dlab_dag_show_task(j, task);
+    const int64_t wait_for = j->stages[stage].spec->row.own.wait_for;
+    if (wait_for > 0 && now->totals.committed >= wait_for) return; /* the stage waits for no more */
     if (now->closed && now->totals.committed + now->totals.dead_letters + 1 == now->totals.tasks)
         show_last(j, stage);
 }
@@ -142,6 +144,8 @@ void dlab_dag_show_event(job *j, uint32_t task, const char *kind)
 
 void dlab_dag_show_end(job *j)
 {
+    int64_t dead = 0;
+    for (uint32_t k = 0; k < j->plan->count; k++) dead += j->stages[k].now.totals.dead_letters;
     dlab_dag_show_progress(j);
-    dlab_scene_event(j->scene, j->scheduler.now, DLAB_NOBODY, DLAB_NOBODY, "done");
+    dlab_scene_event(j->scene, j->scheduler.now, DLAB_NOBODY, DLAB_NOBODY, "done dead=%lld", (long long)dead);
 }
