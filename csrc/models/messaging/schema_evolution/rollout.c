@@ -49,7 +49,7 @@ static int32_t version_at(const rollout *s, instance *who, double time)
 /* A run can be longer than times in nanoseconds allow. Faults have ended by then. */
 static int64_t fault_time(double time) { return dlab_ns(fmin(time, dlab_seconds(DLAB_TIME_MAX) - 1)); }
 
-static bool is_down(const rollout *s, uint32_t node, double time)
+static inline bool is_down(const rollout *s, uint32_t node, double time)
 {
     if (s->timeline == NULL) return false;
     const dlab_node_state state = dlab_timeline_state(s->timeline, node, fault_time(time));
@@ -58,7 +58,7 @@ static bool is_down(const rollout *s, uint32_t node, double time)
 
 /* The first time from this one on at which an instance runs. A crash since its last record empties its
  * cache. */
-static double resume(const rollout *s, instance *who, uint32_t node, double time)
+static inline double resume(const rollout *s, instance *who, uint32_t node, double time)
 {
     if (s->timeline == NULL) return time;
     const int64_t due = fault_time(time), up = dlab_timeline_done(s->timeline, node, due, 0);
@@ -67,8 +67,8 @@ static double resume(const rollout *s, instance *who, uint32_t node, double time
     return up > due ? dlab_seconds(up) : time;
 }
 
-static bool look_up(const rollout *s, instance *who, int32_t version, double time,
-                    dlab_schema_evolution_metrics *m)
+static inline bool look_up(const rollout *s, instance *who, int32_t version, double time,
+                           dlab_schema_evolution_metrics *m)
 {
     const dlab_schema_evolution_params *p = s->p;
     if ((who->cached >> version & 1u) != 0) return true;
@@ -82,14 +82,16 @@ static bool look_up(const rollout *s, instance *who, int32_t version, double tim
     return true;
 }
 
-static int32_t decode(const rollout *s, int32_t writer, int32_t reader, const uint32_t *values)
+static inline int32_t decode(const rollout *s, int32_t writer, int32_t reader, const uint32_t *values)
 {
     if (s->h->verdicts[writer][reader].outcome == SCHEMA_RIGHT) return SCHEMA_RIGHT;
     return dlab_schema_evolution_read(s->h, writer, reader, values);
 }
 
-static void send_record(rollout *s, double now, dlab_rng *rng, dlab_schema_evolution_metrics *m,
-                        dlab_ctx *ctx)
+/* `shown` is a constant at each call, so the loop over consumers does not test it. */
+static inline __attribute__((always_inline)) void send_record(rollout *s, double now, dlab_rng *rng,
+                                                              bool shown, dlab_schema_evolution_metrics *m,
+                                                              dlab_ctx *ctx)
 {
     const dlab_schema_evolution_params *p = s->p;
     instance *producer = &s->producers[dlab_rng_below(rng, (uint64_t)p->producers)];
@@ -100,7 +102,6 @@ static void send_record(rollout *s, double now, dlab_rng *rng, dlab_schema_evolu
     const uint32_t node = 1 + (uint32_t)row.producer;
     if (is_down(s, node, now) || !look_up(s, producer, writer, resume(s, producer, node, now), m)) return;
     const int64_t offset = m->messages++;
-    const bool shown = s->scene != NULL && offset % s->stride == 0;
     if (shown) dlab_schema_evolution_show_write(s, now, node, offset, writer);
     int32_t decoded_by = -1, outcome = SCHEMA_RIGHT;
     for (instance *c = s->consumers; c < s->consumers + p->consumers; c++) {
@@ -150,7 +151,8 @@ static int send_records(rollout *s, dlab_schema_evolution_metrics *m, dlab_ctx *
         const double until = s->end * k / SAMPLES;
         for (; now < until; now += dlab_rng_exponential(&rng) / p->arrival_rate) {
             if (dlab_step(ctx, 1 + (uint64_t)p->consumers / 16)) return ctx->err.code;
-            send_record(s, now, &rng, m, ctx);
+            if (dlab_recording(ctx) && m->messages % s->stride == 0) send_record(s, now, &rng, true, m, ctx);
+            else send_record(s, now, &rng, false, m, ctx);
             if (ctx->err.code) return ctx->err.code;
         }
         if (!dlab_wants(ctx, SCHEMA_SERIES_TABLE)) continue;
