@@ -14,6 +14,7 @@ import {
   line,
   outline,
   px,
+  range,
   rect,
   SHAPES,
   text,
@@ -169,6 +170,7 @@ function drawLanes(scene, view, box) {
         fit(lane.name, x - 10, h < 16 ? 9.5 : 11),
       ) +
       drawHarms(scene, view, lane, left, top, h - 2);
+    const written = range(lane.levels).map(() => 0); // bars of a full lane overlap, but not their texts
     for (const bar of lane.bars) {
       const {
         tone,
@@ -186,7 +188,9 @@ function drawLanes(scene, view, box) {
         `M${px(from)} ${px(y)}h${px(width)}v${px(tall)}h${px(-width)}z`,
       );
       const lost = items.fate[bar.row] === 2 && items.end[bar.row] <= scene.end;
-      front += drawOnBar({ x: from, y, w: width, h: tall }, { tone, look, text: words }, lost);
+      const fitting = from >= written[bar.level] && widthOf(words, 10) + 3 < width ? words : "";
+      if (fitting) written[bar.level] = from + Math.min(width, widthOf(words, 10) + 9);
+      front += drawOnBar({ x: from, y, w: width, h: tall }, { tone, look, text: fitting }, lost);
     }
     for (const row of lane.events.filter((_, k) => k % Math.ceil(lane.events.length / SHAPES_MOST) === 0)) {
       const { tone, shape, size, text: words } = scene.style("events", row, events.time[row]);

@@ -1,5 +1,7 @@
 """The scene of a fan-out against the run's table of calls and its latencies."""
 
+import re
+
 import numpy as np
 import pytest
 
@@ -53,3 +55,9 @@ def test_a_call_in_the_shared_lane_names_its_server():
     calls = staged.run(keep=["calls"]).tables["calls"]
     shown = [(row.shard, row.replica) for row in staged.items if getattr(row, "lane", 0) == -1]
     assert sorted(shown) == sorted(calls[calls["call"] >= 8][["call", "server"]].tolist()) != []
+
+
+def test_the_texts_of_a_full_lane_do_not_cover_each_other():
+    svg = Staged(NAME, 1, {"fanout": 40, "service": "uniform(1s, 2s)", "jobs": 2}).scene.still(0.5).svg
+    spots = re.findall(r'x="([\d.]+)" y="([\d.]+)"[^>]*>S\d+[abc]<', svg)
+    assert len(spots) == len(set(spots)) >= 6
