@@ -14,10 +14,10 @@ static void show_account(simulation *s, uint32_t key)
 {
     const aggregate *a = &s->aggregates[key];
     dlab_scene_state(s->ctx->scene, s->scheduler.now, ACCOUNT_ACTORS + key, "balance=%lld length=%lld",
-                     (long long)a->balance, (long long)(a->version - a->initial + 1));
-    if (a->snapshot_version == a->version && a->version > a->initial)
+                     (long long)a->balance, (long long)a->version + 1);
+    if (a->snapshot_version == a->version && a->version > 0)
         dlab_scene_state(s->ctx->scene, s->scheduler.now, ACCOUNT_ACTORS + key, "saved=%lld snapshot=%lld",
-                         (long long)a->balance, (long long)(a->version - a->initial + 1));
+                         (long long)a->balance, (long long)a->version + 1);
 }
 
 void dlab_event_store_show_open(simulation *s)
@@ -58,7 +58,7 @@ void dlab_event_store_show_load(simulation *s, uint32_t id)
     const aggregate *a = &s->aggregates[c->aggregate];
     if (is_shown(s, id))
         dlab_scene_event(s->ctx->scene, s->scheduler.now, STORE_NODE, DLAB_NOBODY,
-                         "loads account=%u skipped=%lld replayed=%lld balance=%lld", c->aggregate,
+                         "loads id=%u account=%u skipped=%lld replayed=%lld balance=%lld", id, c->aggregate,
                          (long long)a->snapshot_version, (long long)(a->version - a->snapshot_version),
                          (long long)a->balance);
 }
@@ -71,7 +71,7 @@ void dlab_event_store_show_stored(simulation *s, uint32_t id)
     const int64_t now = s->scheduler.now;
     const long long amount = c->amount > 0 ? c->amount : -c->amount;
     if (!is_shown(s, id)) return;
-    dlab_scene_put(scene, now, DLAB_PLACE("stream", ACCOUNT_ACTORS + c->aggregate), a->version - a->initial,
+    dlab_scene_put(scene, now, DLAB_PLACE("stream", ACCOUNT_ACTORS + c->aggregate), a->version,
                    "event deposit=%d amount=%lld", c->amount > 0, amount);
     show_account(s, c->aggregate);
     dlab_scene_event(scene, now, STORE_NODE, DLAB_NOBODY,
@@ -85,7 +85,8 @@ void dlab_event_store_show_stored(simulation *s, uint32_t id)
         dlab_scene_message(scene, (dlab_hop){ STORE_NODE, FIRST_PROJECTION + k, now, visible, DLAB_ARRIVED },
                            "event deposit=%d amount=%lld", c->amount > 0, amount);
         dlab_scene_put(scene, visible, DLAB_PLACE("view", FIRST_PROJECTION + k), c->aggregate,
-                       "row balance=%lld version=%lld", balance, (long long)a->version);
+                       "row balance=%lld version=%lld stored=%lld differs=%d", balance, (long long)a->version,
+                       (long long)a->balance, balance != a->balance);
         dlab_scene_sample(scene, visible, FIRST_PROJECTION + k, "lag", dlab_seconds(visible - now));
     }
 }

@@ -43,6 +43,7 @@ typedef struct record {
     uint32_t key, version, bulk;
     int32_t change;
     bool first, garbled; /* first: no earlier copy of this event is in the broker */
+    bool copied;         /* a row of a snapshot, not an event */
 } record;
 
 /* A relay or a sink task. It reads its input in order, and after a crash resumes at the offset `stored`. */

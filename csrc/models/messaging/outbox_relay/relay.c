@@ -97,8 +97,9 @@ static void copy_row(pipeline *s, const reader *r, uint32_t key)
         return;
     }
     if (s->changes[number].deletes) return;
-    dlab_outbox_append(s, key % s->p->tasks,
-                       (record){ .key = key, .version = s->changes[number].id, .change = number });
+    dlab_outbox_append(
+        s, key % s->p->tasks,
+        (record){ .key = key, .version = s->changes[number].id, .change = number, .copied = true });
 }
 
 static void copy_chunk(pipeline *s, const reader *r)

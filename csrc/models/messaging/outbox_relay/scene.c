@@ -21,7 +21,8 @@ static void show_row(const pipeline *s, uint32_t key)
         const dlab_place place = DLAB_PLACE(s->p->keys > 0 ? "rows" : "new rows", owners[k]);
         if (s->p->keys == 0)
             dlab_scene_remove_range(scene, now(s), place, 0, (int64_t)key - CELLS, DLAB_ITEM_LEFT);
-        if (values[k] == VALUE_ABSENT) dlab_scene_remove(scene, now(s), place, key, DLAB_ITEM_LEFT);
+        if (values[k] == VALUE_ABSENT && r->source == VALUE_ABSENT)
+            dlab_scene_remove(scene, now(s), place, key, DLAB_ITEM_LEFT);
         else
             dlab_scene_put(scene, now(s), place, key, "row value=%d differs=%d", values[k],
                            values[k] != r->source);
@@ -97,7 +98,7 @@ void dlab_outbox_show_append(const pipeline *s, const reader *task)
     const dlab_place topic = DLAB_PLACE("topic", partition_of(task));
     const int64_t offset = (int64_t)task->records.count - 1;
     const record *item = &task->records.rows[offset];
-    const bool event = item->change > 0 && s->changes[item->change].copies > 0 && item->bulk == 0;
+    const bool event = !item->copied && item->bulk == 0;
     dlab_scene_put(s->ctx->scene, now(s), topic, offset, "%s change=%d",
                    item->first ? "event"
                    : event     ? "duplicate"

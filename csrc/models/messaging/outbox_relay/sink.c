@@ -38,7 +38,8 @@ void dlab_outbox_publish(pipeline *s, int32_t number, bool garbled)
     s->m->duplicates += !first;
     s->m->misread += garbled;
     if (recording(s)) dlab_outbox_show_change(s, number);
-    dlab_outbox_append(s, c->key % s->p->tasks, (record){ c->key, version, 0, number, first, garbled });
+    dlab_outbox_append(s, c->key % s->p->tasks,
+                       (record){ c->key, version, 0, number, first, garbled, false });
 }
 
 static void apply_bulk(pipeline *s, reader *r, const record *item)

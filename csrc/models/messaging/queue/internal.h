@@ -175,6 +175,7 @@ typedef struct queue_run {
     copy *first_dead, *last_dead, *last_to_redrive;
     dlab_handle redrive;
     delivery *spare;
+    bool shown_again; /* for a scene: the copy that was locked last has been delivered before */
     char *block;
     size_t block_left;
     int64_t count[STATES], unanswered, under_way, connected, flushed_at;
@@ -350,7 +351,7 @@ void dlab_queue_report(queue_run *q);
 void dlab_queue_show_record(const queue_run *q, const dlab_record *r);
 /* Show the state of a copy, or that a consumer has just got or renewed its lock. */
 void dlab_queue_show_copy(const queue_run *q, const copy *c);
-void dlab_queue_show_lock(const queue_run *q, const copy *c, uint32_t node);
+void dlab_queue_show_lock(queue_run *q, const copy *c, uint32_t node);
 /* Show a delivery in the buffer of a consumer, or its end. */
 void dlab_queue_show_delivery(const queue_run *q, uint32_t node, const delivery *d);
 void dlab_queue_show_end(const queue_run *q, uint32_t node, const delivery *d, bool lost);

@@ -27,7 +27,8 @@ void dlab_queue_show_record(const queue_run *q, const dlab_record *r)
 {
     if (r->type == DLAB_TRACE_START) declare(q, r);
     else if (r->type != DLAB_TRACE_NOTE || r->label != NOTE_EFFECT)
-        dlab_scene_of_record(q->ctx->scene, &dlab_queue_schema, r, "");
+        dlab_scene_of_record(q->ctx->scene, &dlab_queue_schema, r,
+                             r->label == DELIVER && q->shown_again ? " again=1" : "");
 }
 
 void dlab_queue_show_copy(const queue_run *q, const copy *c)
@@ -55,9 +56,10 @@ void dlab_queue_show_copy(const queue_run *q, const copy *c)
     dlab_scene_value(s, now(q), DLAB_NOBODY, "dead", (double)q->count[DEAD]);
 }
 
-void dlab_queue_show_lock(const queue_run *q, const copy *c, uint32_t node)
+void dlab_queue_show_lock(queue_run *q, const copy *c, uint32_t node)
 {
     const bool timed = q->lock_time < INT64_MAX;
+    q->shown_again = c->receipt > 1;
     dlab_scene_put(q->ctx->scene, now(q), DLAB_PLACE("queue", owner_of(q, c->subscription)), c->sequence,
                    "hidden message=%u deliveries=%u holder=%u until=%.3f", c->message->id, c->receipt, node,
                    timed ? dlab_seconds(now(q) + q->lock_time) : 0);

@@ -1,5 +1,6 @@
 /* What a scene shows of the rollouts: the versions in the registry, the version of each instance, the records
  * of the topic, and what each consumer makes of them. Of many records it shows an even selection. */
+#include <stdio.h>
 #include <string.h>
 
 #include "models/messaging/schema_evolution/internal.h"
@@ -30,10 +31,12 @@ static void show_version(const rollout *s, int32_t v)
     const int32_t slot = v == 0 || h->kinds[v] >= SCHEMA_REORDER_FIELDS ? -1 : h->schemas[v].edited;
     const char *before = slot < 0 ? "none" : type_of(&h->schemas[base].fields[slot]);
     const char *after = slot < 0 ? "none" : type_of(&h->schemas[v].fields[slot]);
+    char change[40];
+    (void)snprintf(change, sizeof change, "%s", v > 0 ? change_names[h->kinds[v]] : "none");
+    for (char *gap = change; (gap = strchr(gap, '_')) != NULL;) *gap = ' ';
     dlab_scene_put(s->scene, dlab_ns(time), DLAB_PLACE("versions", REGISTRY_NODE), v + 1,
                    "version accepted=%d change=%s field=%s before=%s after=%s retyped=%d", h->accepted[v],
-                   v > 0 ? change_names[h->kinds[v]] : "none", slot_names[1 + slot], before, after,
-                   strcmp(before, after) != 0);
+                   change, slot_names[1 + slot], before, after, strcmp(before, after) != 0);
 }
 
 static void show_instance(const rollout *s, const instance *who, uint32_t node, const char *role)

@@ -49,7 +49,7 @@ void dlab_stream_show_open(dlab_stream_job *j)
     dlab_scene_link(scene, 0, SOURCE_ACTOR, JOB_ACTOR, "feeds");
     dlab_scene_link(scene, 0, JOB_ACTOR, SINK_ACTOR, "feeds");
     const double width = p->operation == STREAM_JOIN         ? p->join_window
-                         : p->operation == STREAM_TABLE_JOIN ? 1
+                         : p->operation == STREAM_TABLE_JOIN ? 5
                          : p->window_kind == STREAM_SESSION  ? 2 * p->session_gap
                                                              : p->window_size;
     const double span = 4 * width + 2 * (p->watermark_lag + p->lateness);
@@ -70,7 +70,10 @@ void dlab_stream_show_state(dlab_stream_job *j)
         uint32_t id = j->entries.rows[j->shown.groups[k]].older;
         for (int n = 0; id >= j->groups && n < ENTRIES_SHOWN; n++) {
             const dlab_stream_entry *x = &j->entries.rows[id];
-            if (x->step == 0)
+            if (j->p->operation == STREAM_TABLE_JOIN)
+                dlab_scene_put(scene, j->now, place, id, "held at=%.9g step=%u tier=0",
+                               dlab_seconds(x->start), x->step);
+            else if (x->step == 0)
                 dlab_scene_put(scene, j->now, place, id,
                                "window at=%.9g upto=%.9g value=%lld passed=%d journey=%u tier=%u",
                                dlab_seconds(x->start), dlab_seconds(x->end), (long long)x->value,
@@ -113,26 +116,30 @@ void dlab_stream_show_change(dlab_stream_job *j, const dlab_stream_change *c, bo
     if (!is_shown(j, owner)) return;
     const dlab_place place = DLAB_PLACE("axis", SINK_ACTOR);
     const int64_t key =
-        (int64_t)(dlab_hash_mix((uint64_t)r.start ^ dlab_hash_mix((uint64_t)r.end + r.task)) >> 24);
-    const bool counts = j->p->operation == STREAM_COUNT, ended = j->at.watermark == STREAM_NEVER;
+        (int64_t)(dlab_hash_mix((uint64_t)r.start ^ dlab_hash_mix((uint64_t)r.end + r.task) ^ r.key) >> 24);
+    const bool ended = j->at.watermark == STREAM_NEVER;
     dlab_scene_event(scene, j->now, JOB_ACTOR, SINK_ACTOR,
-                     "%s at=%.9g upto=%.9g value=%lld again=%d why=%s pair=%d",
+                     "%s at=%.9g upto=%.9g value=%lld again=%d why=%s found=%d",
                      c->sign > 0 ? "writes" : "retracts", dlab_seconds(r.start), dlab_seconds(r.end),
                      (long long)r.value, !first,
                      ended                      ? "flush"
                      : r.end <= j->at.watermark ? "passed"
                                                 : "early",
-                     j->p->operation == STREAM_JOIN && r.value > 0);
+                     r.value > 0);
     if (c->sign < 0) {
         dlab_scene_remove(scene, j->now, place, key, DLAB_ITEM_LEFT);
         return;
     }
     dlab_scene_message(scene, (dlab_hop){ JOB_ACTOR, SINK_ACTOR, j->now, j->now, DLAB_ARRIVED }, "result");
     dlab_scene_value(scene, j->now, DLAB_NOBODY, "written", (double)++j->shown.written);
-    if (counts)
-        dlab_scene_put(scene, j->now, place, key, "result at=%.9g upto=%.9g value=%lld again=%d tier=%u",
-                       dlab_seconds(r.start), dlab_seconds(r.end), (long long)r.value, !first,
-                       tier_of(j, owner, r.start));
+    if (j->p->operation == STREAM_TABLE_JOIN)
+        dlab_scene_put(scene, j->now, place, key, "joined at=%.9g found=%d again=%d tier=0",
+                       dlab_seconds(r.start), r.value > 0, !first);
+    else
+        dlab_scene_put(
+            scene, j->now, place, key, "result at=%.9g upto=%.9g value=%lld again=%d journey=%u tier=%u",
+            dlab_seconds(r.start < r.end ? r.start : r.end), dlab_seconds(r.start < r.end ? r.end : r.start),
+            (long long)r.value, !first, r.key, tier_of(j, owner, r.start));
 }
 
 void dlab_stream_show_crash(dlab_stream_job *j, int64_t until)

@@ -49,8 +49,22 @@ static void show_versions(dlab_db *db, uint32_t key)
     dlab_scene_prune(db->scene, db->now, place, DLAB_ITEM_LEFT);
 }
 
+/* Put a waiting request into its session's lane, and return the nearest lock that is in its way. */
+static const dlab_db_lock *show_blocker(dlab_db *db, const dlab_db_lock *l)
+{
+    const dlab_db_lock *other = l;
+    do other = &db->locks.rows[other->before];
+    while (other->before != 0 && (other->session == l->session || !(l->exclusive || other->exclusive)));
+    dlab_scene_put(db->scene, db->now, DLAB_PLACE("statements", SESSION_ACTORS + l->session), 0,
+                   "wait other=%u", number_of(db, other->session));
+    return other;
+}
+
 void dlab_db_show_locks(dlab_db *db, uint32_t key)
 {
+    for (uint32_t k = db->rows[key].first_lock; k != 0; k = db->locks.rows[k].behind)
+        if (db->sessions[db->locks.rows[k].session].waits_for == k)
+            (void)show_blocker(db, &db->locks.rows[k]);
     if (!is_shown(db, key)) return;
     const dlab_place place = DLAB_PLACE("locks", ROW_ACTORS + key);
     uint32_t position = 0;
@@ -67,21 +81,17 @@ void dlab_db_show_locks(dlab_db *db, uint32_t key)
 /* The search for a cycle charges steps, which a recording must not. */
 static void show_wait(dlab_db *db, uint32_t session)
 {
-    const dlab_db_lock *l = &db->locks.rows[db->sessions[session].waits_for], *other = l;
-    do other = &db->locks.rows[other->before];
-    while (other->before != 0 && (other->session == session || !(l->exclusive || other->exclusive)));
+    const dlab_db_lock *l = &db->locks.rows[db->sessions[session].waits_for], *other = show_blocker(db, l);
     const uint64_t steps = db->ctx->steps;
     const bool cycle = dlab_db_is_deadlocked(db, session);
     const uint32_t t = number_of(db, session), blocker = number_of(db, other->session);
     db->ctx->steps = steps;
-    dlab_scene_put(db->scene, db->now, DLAB_PLACE("statements", SESSION_ACTORS + session), 0, "wait other=%u",
-                   blocker);
     dlab_scene_event(db->scene, db->now, SESSION_ACTORS + session, DLAB_NOBODY,
                      "waits t=%u other=%u row=%u holds=%d cycle=%d", t, blocker, l->key, other->granted,
                      cycle);
 }
 
-static void show_read(dlab_db *db, uint32_t session, const dlab_db_access *x)
+static void show_read(dlab_db *db, uint32_t session, dlab_db_statement st, const dlab_db_access *x)
 {
     const dlab_db_version *v = dlab_db_version_at(db, x->version);
     const dlab_db_attempt *writer = dlab_db_writer_of(db, x->version);
@@ -89,9 +99,10 @@ static void show_read(dlab_db *db, uint32_t session, const dlab_db_access *x)
     const bool own = writer == dlab_db_attempt_of(db, session);
     const bool old = !own && newer != 0 && dlab_db_writer_of(db, newer)->end == DB_COMMITTED;
     dlab_scene_event(db->scene, db->now, SESSION_ACTORS + session, DLAB_NOBODY,
-                     "reads t=%u row=%u other=%u dirty=%d old=%d", number_of(db, session), x->key,
+                     "reads t=%u row=%u other=%u dirty=%d old=%d first=%u last=%u ranged=%d",
+                     number_of(db, session), x->key,
                      old ? dlab_db_writer_of(db, newer)->number : writer->number,
-                     !own && writer->end != DB_COMMITTED, old);
+                     !own && writer->end != DB_COMMITTED, old, st.key, st.key + st.span - 1, st.span > 1);
 }
 
 void dlab_db_show_statement(dlab_db *db, uint32_t session, dlab_db_statement st, dlab_db_result result)
@@ -107,7 +118,7 @@ void dlab_db_show_statement(dlab_db *db, uint32_t session, dlab_db_statement st,
                    session + 1, st.key, st.span > 1, st.key + (st.span > 0 ? st.span - 1 : 0));
     if (db->slot > 0) dlab_scene_remove(db->scene, db->now, lane, key, DLAB_ITEM_LEFT);
     if (st.verb != DB_WRITE) {
-        show_read(db, session, dlab_db_access_at(db, access));
+        show_read(db, session, st, dlab_db_access_at(db, access));
         return;
     }
     show_versions(db, st.key);

@@ -2,14 +2,16 @@
 
 import pytest
 
-from staging import variations
+from distlab._stage import design as designs
+from staging import Staged, example, variations
 
+NAME = "messaging.event_store"
 FIXED = {"commands": 20, "aggregates": 3, "skip_probability": 0, "bug": "none", "command_rate": 0.5}
 
 
 def test_streams_balances_and_projections_are_folds_of_the_stored_events():
     compared = conflicts = misses = 0
-    for staged in variations("messaging.event_store", 8, fixed=FIXED):
+    for staged in variations(NAME, 8, fixed=FIXED):
         run = staged.run(keep=["events"])
         rows = run.tables["events"]
         accounts = [actor.actor for actor in staged.actors if actor.kind == "account"]
@@ -29,3 +31,26 @@ def test_streams_balances_and_projections_are_folds_of_the_stored_events():
         conflicts += run.conflicts
         misses += kinds.count("misses")
     assert compared > 100 and conflicts > 3 and misses > 3
+
+
+def test_events_stand_under_their_versions_and_each_stream_shows_its_end():
+    staged = Staged(NAME, 178, example(NAME) | {"initial_events": "uniform(100, 900)"})
+    rows, svg = staged.table("events"), staged.scene.still(staged.end).svg
+    assert sorted(r.key for r in staged.items if r.place == "stream") == sorted(r.version for r in rows)
+    for row in rows:
+        assert f">{row.amount:+d}<".replace("-", "−") in svg
+
+
+def test_a_projection_that_skips_events_is_marked():
+    for share in (0, 0.4):
+        staged = Staged(NAME, 178, example(NAME) | {"skip_probability": share})
+        balances = {(row.aggregate, row.version): row.balance for row in staged.table("events")}
+        for view in (r for r in staged.items if r.place == "view"):
+            assert view.differs == (view.balance != balances[view.key, view.version])
+        assert bool(staged.moments("differs")) == (share > 0)
+
+
+def test_a_fault_acts_until_the_end_of_the_example():
+    time = designs.load(NAME)["example"]["window"][1] - 0.1
+    staged = Staged(NAME, 178, example(NAME) | {"faults": f"kind=crash, node=0, at={time}, lasts=1"})
+    assert [fault.time for fault in staged.faults] == [pytest.approx(time)]

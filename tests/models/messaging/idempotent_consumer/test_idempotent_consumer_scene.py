@@ -32,3 +32,13 @@ def test_only_the_handler_that_checks_and_then_acts_deposits_twice():
     assert len(racing.moments("twice")) == racing.run().double_effects == 1
     atomic = Staged(NAME, 5, example(NAME) | {"guard": "transaction"})
     assert len(atomic.moments("twice")) == atomic.run().double_effects == 0
+
+
+@pytest.mark.parametrize(
+    ("guard", "bug", "early"),
+    [("record_first", "check_then_act", False), ("transaction", "record_before_effect", True)],
+)
+def test_the_caption_of_a_recorded_key_follows_the_steps_and_not_the_guard(guard, bug, early):
+    staged = Staged(NAME, 5, example(NAME) | {"guard": guard, "bug": bug})
+    first = next(moment for moment in staged.scene.moments if "records the key" in moment.caption)
+    assert ("no effect" in first.caption) == (not staged.held("effects", -1, first.time)) == early

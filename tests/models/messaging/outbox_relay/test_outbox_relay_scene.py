@@ -25,6 +25,7 @@ def test_tables_topics_and_rows_agree_with_the_fate_of_each_change(pattern):
             compared += bool(times)
         rows = [row for row in staged.items if row.place == "rows" and row.end > staged.end]
         source, sink = ({r.key: r.value for r in rows if (r.owner == 0) == side} for side in (True, False))
+        assert sum(row.differs for row in rows) == run.divergent_keys, staged
         assert sum(source.get(key) != sink.get(key) for key in range(3)) == run.divergent_keys, staged
     assert compared > 15
 
@@ -39,8 +40,15 @@ def test_the_events_that_the_relay_has_not_noted_are_stored_again():
 
 
 def test_the_dual_write_of_the_example_loses_the_event_that_its_caption_names():
-    dual = {"pattern": "database_first", "faults": "kind=crash, node=writer, at=3.45s, lasts=0.1s"}
+    dual = {"pattern": "database_first", "faults": "kind=crash, node=writer, at=3.45s, lasts=0.3s"}
     staged = Staged(NAME, 8, example(NAME) | dual)
     rows = staged.run(keep=["changes"]).tables["changes"]
     (lost,) = rows["change"][(rows["copies"] == 0) & (rows["committed_at"] > 0)].tolist()
     assert [f"change {lost} " in moment.caption for moment in staged.moments("gives up")] == [True]
+
+
+def test_a_row_of_a_snapshot_is_not_drawn_as_a_duplicate():
+    given = {"pattern": "log_tailing", "snapshot_mode": "incremental", "snapshot_rows": 6, "chunk_rows": 2}
+    staged = Staged(NAME, 8, example(NAME) | given | {"snapshot_rate": 3})
+    assert any(row.kind == "snapshot" and row.change > 0 for row in staged.items)
+    assert sum(row.kind == "duplicate" for row in staged.items) == staged.run().duplicates

@@ -112,3 +112,20 @@ def test_a_window_of_the_trace_is_that_part_of_the_whole(name):
     starts = whole["type"] == whole["type"][0]
     assert len(part) > starts.sum()
     assert np.array_equal(part, whole[starts | ((whole["time"] >= 1) & (whole["time"] <= 2.5))])
+
+
+def test_without_acknowledgements_nothing_speaks_of_an_answer():
+    staged = Staged(NAME, 4, example(NAME) | {"acks": "none"})
+    (elected,) = staged.moments("elected")
+    assert not any(row.kind == "ack" for row in staged.messages)
+    assert "lacks" in elected.caption and "answer" not in elected.caption
+    assert "were told" not in staged.scene.still(elected).svg
+
+
+def test_processed_records_of_a_compacted_log_keep_their_keys_and_tombstones():
+    given = {"faults": None, "cleanup": "compact", "keys": 3, "consumers": 1, "cleanup_interval": 0.5}
+    for share, prefix in ((0, ""), (1, "−")):
+        staged = Staged(NAME, 4, example(NAME) | given | {"tombstone_share": share})
+        texts = {item["text"] for item in staged.drawn(3)["items"] if item["place"] == "partition"}
+        assert any(row.kind == "processed" for row in staged.items)
+        assert texts == {prefix + key for key in "abc"}

@@ -1,5 +1,6 @@
 """The scene of a broker against the run's table of attempts and its final audit."""
 
+import re
 from collections import Counter
 
 import pytest
@@ -35,3 +36,18 @@ def test_a_lock_expires_when_the_table_says_so_and_the_message_is_then_done_twic
     rows = staged.run(keep=["attempts"]).tables["attempts"]
     assert rows["end"][rows["message"] == lock.message].tolist()[1:] == [pytest.approx(twice.time)]
     assert [i["key"] for i in staged.drawn(twice.time)["items"] if i["text"] == "2×"] == [lock.message]
+
+
+def test_messages_that_are_drawn_as_delivered_again_are_the_later_attempts():
+    staged = Staged(NAME, 6, example(NAME))
+    again = [row.message for row in staged.messages if row.kind == "deliver" and hasattr(row, "again")]
+    assert again == [row.message for row in staged.table("attempts") if row.delivery > 1] != []
+
+
+def test_other_subscriptions_and_direct_calls_are_not_said_to_hide_a_message():
+    fanned = Staged(NAME, 6, example(NAME) | {"mode": "pubsub"})
+    assert sum(row.message == 1 for row in fanned.table("attempts")) > 1
+    assert "of its queue" in fanned.moments("hidden")[0].caption
+    direct = Staged(NAME, 6, example(NAME) | {"mode": "rpc"})
+    for moment in direct.scene.moments:
+        assert not re.search("message|hidden|lock|dead letter", moment.caption, re.IGNORECASE)

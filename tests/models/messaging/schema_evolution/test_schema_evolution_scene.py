@@ -30,3 +30,15 @@ def test_the_order_of_upgrades_decides_whether_a_caption_tells_of_a_failure():
     for order, fails in (("producers_first", True), ("consumers_first", False)):
         staged = Staged(NAME, 1, example(NAME) | {"upgrade_order": order})
         assert bool(staged.moments("fails")) == (staged.run().undecodable > 0) == fails
+
+
+def test_the_caption_of_the_replay_tells_of_wrong_values_and_needs_a_record():
+    staged = Staged(NAME, 1, example(NAME) | {"schema_change": "change_meaning"})
+    assert f"misreads {staged.run().replay_wrong_values:.0f}." in staged.moments("replay")[0].caption
+    assert not Staged(NAME, 1, example(NAME) | {"retention": 0.001}).moments("replay")
+
+
+def test_a_registry_that_is_down_is_not_said_to_accept_a_schema():
+    staged = Staged(NAME, 1, example(NAME) | {"faults": "kind=crash, node=0, at=11s, lasts=4s"})
+    (release,) = staged.moments("release")
+    assert 11 < release.time < 15 and "accepts" not in release.caption

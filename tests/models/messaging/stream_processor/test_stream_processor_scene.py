@@ -2,7 +2,8 @@
 
 import pytest
 
-from staging import variations
+from distlab._stage import design as designs
+from staging import Staged, example, variations
 
 NAME = "messaging.stream_processor"
 FIXED = {"keys": 1, "event_rate": 1, "duration": 40, "operation": "count", "repartition": True, "bug": "none"}
@@ -35,3 +36,19 @@ def test_an_open_window_counts_the_events_that_are_drawn_in_it():
         for write in (e for e in staged.events if e.kind == "writes" and e.why == "passed"):
             assert not staged.state(-1, "watermark", write.time) < write.upto, staged
     assert compared > 40
+
+
+@pytest.mark.parametrize("operation", ["funnel", "stream_join", "table_join"])
+def test_the_results_of_joins_and_funnels_are_drawn(operation):
+    given = {"operation": operation, "step_gap": "exponential(3s)", "join_window": 10, "table_rate": 0.2}
+    staged = Staged(NAME, 77, example(NAME) | given)
+    keys = {row.journey for row in staged.items if row.kind == "event"}
+    wanted = sorted(row.start for row in staged.table("output") if row.key in keys)
+    drawn = sorted(row.at for row in staged.items if row.kind in ("result", "joined"))
+    assert drawn == pytest.approx(wanted) and len(drawn) > 1
+
+
+def test_a_fault_acts_until_the_end_of_the_example():
+    time = designs.load(NAME)["example"]["window"][1] - 0.1
+    staged = Staged(NAME, 77, example(NAME) | {"faults": f"kind=crash, node=0, at={time}, lasts=1"})
+    assert staged.run().crashes == 1

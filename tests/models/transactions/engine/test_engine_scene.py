@@ -49,3 +49,17 @@ def test_a_cycle_of_waits_is_followed_by_the_abort_of_a_deadlock():
         assert found == staged.run().deadlocks, staged
         cycles += found
     assert cycles > 0
+
+
+def test_a_transaction_waits_only_for_one_that_still_has_a_lock():
+    staged = Staged(NAME, 1, example(NAME) | {"transaction_count": 8, "concurrency": 4, "for_update": True})
+    locks = [row for row in staged.items if row.place == "locks"]
+    waits = [row for row in staged.items if row.kind == "wait" and row.end > row.time + 1e-6]
+    for wait in waits:
+        assert any(row.t == wait.other and row.time <= wait.end - 1e-6 < row.end for row in locks)
+    assert len(waits) > 3
+
+
+def test_the_caption_of_a_range_read_names_the_range():
+    staged = Staged(NAME, 1, {"script": "r1[a..c] w2[b] c2 c1", "interleave": "written"})
+    assert staged.scene.moments[0].caption == "T1 reads the rows from a to c."

@@ -79,6 +79,8 @@ typedef struct dlab_topic {
     double pace;      /* factor on the arrival rate */
     double hot_share; /* share of new records that go to hot_partition, whatever the partitioner says */
     uint32_t hot_partition;
+    double tombstone_share; /* set by the part for retention */
+    uint64_t tombstone_key;
     bool shows_partitions; /* a scene has the partitions as consumers see them */
     bool shows_readers;    /* and keeps their records until the offsets are committed */
     dlab_scheduler scheduler;
@@ -161,6 +163,12 @@ static inline uint32_t dlab_log_coordinator_node(const dlab_topic *log)
 }
 
 /* The simulated time in ns. */
+static inline bool dlab_log_is_tombstone(const dlab_topic *log, uint32_t record)
+{
+    return log->tombstone_share > 0 &&
+           (double)(dlab_child_key(log->tombstone_key, record) >> 11) * 0x1p-53 < log->tombstone_share;
+}
+
 static inline int64_t dlab_log_now(const dlab_topic *log) { return log->scheduler.now; }
 
 /* The offset at which consumers have to stop. */

@@ -249,7 +249,8 @@ void dlab_log_show_slot(dlab_topic *log, uint32_t number, int64_t offset, const 
     const uint32_t record = log->views[number].slots[offset].record;
     if (offset >= log->views[number].start)
         dlab_scene_put(log->ctx->scene, dlab_log_now(log), view_of(number), offset,
-                       "%s record=%u record_key=%u", kind, record, log->records[record].key);
+                       "%s record=%u record_key=%u tombstone=%d", kind, record, log->records[record].key,
+                       dlab_log_is_tombstone(log, record));
 }
 
 void dlab_log_show_view(cluster *c, const partition *p, int64_t before)

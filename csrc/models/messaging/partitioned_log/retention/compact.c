@@ -24,7 +24,7 @@ static int gather(dlab_retention *r, dlab_log_storage *s, const dlab_log_view *v
             const dlab_log_slot slot = v->slots[k];
             if (r->log->records[slot.record].control || (slot.hidden & DLAB_RETENTION_HIDDEN)) continue;
             const dlab_survivor one = { k,
-                                        dlab_retention_is_tombstone(r, slot.record) ? expires_ns : INT64_MAX,
+                                        dlab_log_is_tombstone(r->log, slot.record) ? expires_ns : INT64_MAX,
                                         s->dirty };
             if (dlab_rows_push(&s->survivors, ctx->arena.memory, &ctx->err, one)) return ctx->err.code;
         }

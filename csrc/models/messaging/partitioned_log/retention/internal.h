@@ -38,7 +38,7 @@ typedef struct dlab_retention {
     dlab_retention_metrics *m;
     dlab_log_storage *storage; /* one for each partition */
     uint32_t number, next_partition;
-    uint64_t tombstone_key, pass;
+    uint64_t pass;
     uint64_t *seen;  /* for each key, the last pass over the log that saw it */
     uint32_t *table; /* for each key, 1 + the record that the replay has for it; 0: none */
     bool damaged;    /* records below a watermark were lost */
@@ -51,12 +51,6 @@ static inline dlab_log_segment *dlab_log_segment_at(const dlab_log_storage *s, s
 }
 
 /* Does this record delete its key? */
-static inline bool dlab_retention_is_tombstone(const dlab_retention *r, uint32_t record)
-{
-    return r->p->tombstone_share > 0 &&
-           (double)(dlab_child_key(r->tombstone_key, record) >> 11) * 0x1p-53 < r->p->tombstone_share;
-}
-
 /* Mark a key as seen in the current pass, and return whether it already was. */
 static inline bool dlab_retention_mark_seen(dlab_retention *r, uint32_t key)
 {

@@ -4,7 +4,7 @@
 
 static uint32_t value_of(const dlab_retention *r, uint32_t record)
 {
-    return dlab_retention_is_tombstone(r, record) ? 0 : record + 1;
+    return dlab_log_is_tombstone(r->log, record) ? 0 : record + 1;
 }
 
 /* Tables hold committed data only, whatever the isolation of the consumers is. */

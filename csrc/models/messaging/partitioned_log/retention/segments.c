@@ -159,7 +159,8 @@ int dlab_retention_open(dlab_topic *log, const dlab_retention_params *p, dlab_re
     for (uint32_t k = 0; k < log->partitions; k++) r->storage[k].expires_ns = INT64_MAX;
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("messaging.retention.tombstones"), 0);
-    r->tombstone_key = dlab_rng_u64(&rng);
+    log->tombstone_key = dlab_rng_u64(&rng);
+    log->tombstone_share = p->tombstone_share;
     m->replay_time = NAN;
     const dlab_log_part part = {
         .self = r, .event = on_event, .moved = moved, .finish = finish, .close = release
