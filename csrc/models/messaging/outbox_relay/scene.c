@@ -46,6 +46,7 @@ void dlab_outbox_show_nodes(const pipeline *s)
         dlab_scene_actor(scene, DLAB_NO_NODE + node, DLAB_NOBODY, "partition");
         dlab_scene_link(scene, 0, broker, node, "connection");
     }
+    dlab_scene_value(scene, 0, DLAB_NOBODY, "partly", s->p->keys > CELLS);
     for (uint32_t key = 0; key < s->p->keys && key < CELLS; key++) show_row(s, key);
 }
 

@@ -52,3 +52,11 @@ def test_a_row_of_a_snapshot_is_not_drawn_as_a_duplicate():
     staged = Staged(NAME, 8, example(NAME) | given | {"snapshot_rate": 3})
     assert any(row.kind == "snapshot" and row.change > 0 for row in staged.items)
     assert sum(row.kind == "duplicate" for row in staged.items) == staged.run().duplicates
+
+
+def test_a_heading_says_when_rows_are_left_out():
+    for keys in (3, 100):
+        staged = Staged(NAME, 8, example(NAME) | {"keys": keys})
+        shown = {row.key for row in staged.items if row.place == "rows"}
+        changed = {row.row for row in staged.items if row.place == "changes"}
+        assert ("some of the rows" in staged.scene.still(5).svg) == bool(changed - shown) == (keys == 100)
