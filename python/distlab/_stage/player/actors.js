@@ -123,6 +123,13 @@ function drawLabel(frame, spot, words, ink) {
   );
 }
 
+/**
+ * Discs that are named like their groups leave the names to the islands if one of them would be cut.
+ * @type {(spots: Spot[]) => boolean}
+ */
+const namesAreCut = (spots) =>
+  spots.some(({ name, group: island, r }) => name === island && widthOf(name, 9.5) > 2 * r + 2);
+
 /** @type {(frame: Frame, spot: Spot, is: Appearance) => string} */
 function drawDisc(frame, spot, { status, harm, isolated, label, badge, tone, look: own, timer }) {
   const { focus, layout } = frame;
@@ -137,7 +144,7 @@ function drawDisc(frame, spot, { status, harm, isolated, label, badge, tone, loo
   const size =
     merged || r < 19 || widthOf(longest, 11.5) > 2 * r - 4
       ? "tiny"
-      : widthOf(longest, 15) > 2 * r - 10
+      : widthOf(longest, 15) > 2 * r - (badge ? 14 : 10)
         ? "small bold"
         : "name";
   const second = r < 19 ? "" : fit(badge, 2 * r - 2, 9.5);
@@ -155,7 +162,7 @@ function drawDisc(frame, spot, { status, harm, isolated, label, badge, tone, loo
         `${size} middle ${merged && !on ? "soft" : on}`,
         x,
         y + (second ? -1 : size === "name" ? 5 : 3.5),
-        fit(spot.name, 2 * r + 2, 9.5),
+        spot.name === spot.group && namesAreCut(layout.spots) ? "" : fit(spot.name, 2 * r + 2, 9.5),
       ) +
       text(`tiny middle ${on || "soft"}`, x, y + 13, second) +
       drawSign(status, x + 0.72 * r, y - 0.72 * r, r < 19 ? 6.5 : 9) +
@@ -295,7 +302,9 @@ export function drawEvents(frame) {
     const { tone, shape, size, text: words, hidden } = scene.style("events", row, time);
     const { x, y, r, w, h } = routes.spots[k];
     const half = Math.max(size, widthOf(words, 10) / 2 + 4);
-    const [left, top] = r ? [Math.max(half, x - 0.6 * r - half), y + 0.75 * r] : [x, y + h / 2];
+    const [left, top] = r
+      ? [Math.max(half, x - (words ? 0.9 : 0.6) * r - half), y + 0.75 * r]
+      : [x, y + h / 2];
     const drawn = (SHAPES[shape] ?? SHAPES.dot)(left, top, size, w < 24 ? "" : words);
     if (!hidden) latest.set(k, group(tone, drawn, 1 - ageOf(frame, events.time[row]) ** 3));
   }
@@ -362,7 +371,7 @@ export function drawIslands({ scene, layout: { spots, w }, time }) {
             "small bold toned middle",
             clamp(x, half, w - half),
             between ? y + (members.length === 2 ? -8 : 4) : over ? top - 16 - clear : bottom + 25 + clear,
-            members.some((spot) => spot.name === name && spot.r >= 19) ? "" : name,
+            members.some((spot) => spot.name === name && spot.r >= 19) && !namesAreCut(spots) ? "" : name,
           ),
       );
     },

@@ -283,7 +283,7 @@ export function spaceTime(scene, layout, time) {
   const middles = new Map(
     members.flatMap(({ actors }, k) => actors.map(({ number }) => [number, box.y + (k + 0.5) * pitch])),
   );
-  const drawLane = (/** @type {(typeof members)[0]} */ { actors, name }, /** @type {number} */ k) => {
+  const drawLane = (/** @type {(typeof members)[0]} */ { actors, name, merged }, /** @type {number} */ k) => {
     const [actor, y] = [actors[0], box.y + (k + 0.5) * pitch];
     const [labels, badges] = [actor.design.label, actor.design.badge].map((one) => scene.spans(actor, one));
     const spans =
@@ -295,6 +295,7 @@ export function spaceTime(scene, layout, time) {
           ];
     return (
       text("small bold soft end", x - 8, y + 4, fit(name, x - 10, 11)) +
+      text("tiny soft end", x - 8, y + 15, merged ? fit(actor.group, x - 10, 9.5) : "") +
       line("tick", x, y, x + box.w, y) +
       each(spans.filter(({ from, to }) => to > part.from && from < part.to).slice(0, SHAPES_MOST), (span) => {
         const [from, width] = [left(span.from), left(span.to) - left(span.from)];

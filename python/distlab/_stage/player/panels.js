@@ -86,7 +86,9 @@ export function placePanel(scene, all, x, y, w) {
   const more =
     all.owners.length - owners.length + (all.design.of ? scene.omitted(owners[0]?.role ?? "", -1) : 0);
   const names = owners.map((owner) =>
-    owners.length > 1 || (owner && view.design.inside) ? (owner?.name ?? "") : "",
+    owner && (owners.length > 1 || view.design.inside || scene.actorsOf(owner.role).length > 1)
+      ? owner.name
+      : "",
   );
   let top = y + 16 * heading.length + (heading.length ? 5 : 0);
   /** @type {Panel} */

@@ -352,7 +352,7 @@ function drawToken(frame, row, stripes, crowded) {
 }
 
 /**
- * Of very many messages, every so many is drawn. On a crowded way they have no texts.
+ * Of very many messages, every so many is drawn. Those with texts lie on top, and lose them on a crowded way.
  * @type {(frame: Frame, stripes: Stripes) => string}
  */
 export function drawTokens(frame, stripes) {
@@ -365,8 +365,9 @@ export function drawTokens(frame, stripes) {
   const wayOf = (/** @type {number} */ row) => `${from[row]} ${to[row]}`;
   /** @type {Map<string, number>} */
   const labels = new Map();
-  for (const row of shown)
-    if (end[row] > time && scene.style("messages", row, time).text)
-      labels.set(wayOf(row), (labels.get(wayOf(row)) ?? 0) + 1);
-  return each(shown, (row) => drawToken(frame, row, stripes, (labels.get(wayOf(row)) ?? 0) > LABELS_MOST));
+  const worded = new Set(shown.filter((row) => end[row] > time && scene.style("messages", row, time).text));
+  for (const row of worded) labels.set(wayOf(row), (labels.get(wayOf(row)) ?? 0) + 1);
+  return each([...shown.filter((row) => !worded.has(row)), ...worded], (row) =>
+    drawToken(frame, row, stripes, (labels.get(wayOf(row)) ?? 0) > LABELS_MOST),
+  );
 }

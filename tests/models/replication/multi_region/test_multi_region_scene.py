@@ -57,3 +57,10 @@ def test_the_ending_does_not_deny_the_writes_that_conflicts_overwrite():
     staged = Staged(NAME, 1, example(NAME) | {"pattern": "active_active"})
     assert staged.run().conflicts > 0 == staged.run().lost
     assert "lost" not in staged.scene.moments[-1].caption
+
+
+@pytest.mark.parametrize("regions", [4, 6])
+def test_no_name_of_a_region_is_cut(regions):
+    scene = Staged(NAME, 1, example(NAME) | {"regions": regions, "clients": 12}).scene
+    for narrow in (False, True):
+        assert "…" not in scene.still(1, narrow=narrow).svg
