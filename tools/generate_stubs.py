@@ -61,7 +61,8 @@ ARGUMENTS = {
     "confidence": "float",
     "errors": 'Literal["raise", "mask"]',
     "keep": "_Keep",
-    "trace": "bool",
+    "trace": "bool | tuple[_Real, _Real | None]",
+    "window": "tuple[_Real, _Real | None] | None",
     "precision": "_Precision",
     "reps_max": "int",
     "keep_max": "int | str",
@@ -204,6 +205,7 @@ NUMBERS = {
     "slow",
 }
 RETURNS = {
+    "show": "Scene",
     "run": "Run",
     "sweep": "Sweep",
     "find": "Hits",

@@ -426,7 +426,7 @@ def run(
     *,
     seed: int | None = 1,
     keep: _Keep = None,
-    trace: bool = False,
+    trace: bool | tuple[_Real, _Real | None] = False,
     budget: _Budget = None,
     token: Token | None = None,
     record: bool = False,
@@ -440,7 +440,7 @@ def run_setup(
     /,
     *,
     keep: _Keep = None,
-    trace: bool = False,
+    trace: bool | tuple[_Real, _Real | None] = False,
     budget: _Budget = None,
     token: Token | None = None,
 ) -> Run: ...
@@ -481,7 +481,14 @@ def search_schedules(
     **settings: Any,
 ) -> Any: ...
 def setup(model: str | Model, /, *texts: Any, **values: Any) -> str: ...
-def show(model: str | Model, /, *, seed: int | None = None, window: Any = None, **params: Any) -> Any: ...
+def show(
+    model: str | Model,
+    /,
+    *,
+    seed: int | None = None,
+    window: tuple[_Real, _Real | None] | None = None,
+    **params: Any,
+) -> Scene: ...
 def solve(
     model: str | Model,
     /,

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
+from distlab._base.aliases import Traced
 from distlab._base.checks import SEED_MAX, boolean, check_seed, check_trace, integer, short, unknown, warn
 from distlab._base.vocabulary import PARAMETERS
 from distlab._engine.unused import Unused
@@ -192,7 +193,7 @@ def run_setup(
     /,
     *,
     keep: object = None,
-    trace: bool = False,
+    trace: Traced = False,
     budget: Mapping[str, object] | None = None,
     token: Token | None = None,
 ) -> Run:

@@ -47,8 +47,9 @@ def show(
     if params:
         with unused.collected() as sentences:  # the example's own settings may lose their effect in silence
             run(model, seed=seed, **given)
-        for sentence in (s for s in sentences if params.keys() & set(re.findall(r"[\w.]+", s))):
-            warn(sentence)
+        for clause in (c for s in sentences for c in s.removeprefix(f"{model.name}: ").split("; ")):
+            if params.keys() & set(re.findall(r"[\w.]+", clause.partition(" no effect")[0])):
+                warn(f"{model.name}: {clause}")
     free = [c for c in controls if not any(params.keys() & set(option) for option in c["options"].values())]
     slowed = [name for name in example.get("slowed", []) if name not in params]
     staged = example and example | {"controls": free, "slowed": slowed}

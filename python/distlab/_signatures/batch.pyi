@@ -62,7 +62,7 @@ class _BatchDag(Model):
         bug: Literal["none", "speculative_double_commit", "reducer_as_combiner"] = "none",
         seed: int | None = 1,
         keep: _Keep = None,
-        trace: bool = False,
+        trace: bool | tuple[_Real, _Real | None] = False,
         budget: _Budget = None,
         token: Token | None = None,
         record: bool = False,

@@ -86,7 +86,7 @@ function pointsOfLevels(scene, { state, place, merge = "sum" }, actors) {
   const changes = state
     ? numbers.flatMap((number) => scene.history(number, state)).map((row) => scene.tables.states.time[row])
     : [];
-  const steps = actors.length > 16 ? STEPS / 4 : STEPS;
+  const steps = actors.length > 64 ? STEPS / 2 : STEPS;
   const times =
     state && changes.length * actors.length < 16 * STEPS
       ? changes
@@ -147,7 +147,11 @@ function drawCurve({ points, draw, tone, area }, k, x, y) {
       `solid faded ${tone}`,
       each(points, ([time, value]) =>
         Number.isFinite(value)
-          ? OUTLINES[MARKERS[k % 4]](x(time), y(value), points.length > 300 ? 1.5 : 2.4)
+          ? OUTLINES[MARKERS[k % 4]](
+              x(time),
+              y(value),
+              points.length > 300 ? 1.5 : points.length > 40 ? 2.4 : 3.4,
+            )
           : "",
       ),
     );
@@ -193,6 +197,19 @@ export function drawKeys(curves, { x, y, w }) {
 }
 
 /**
+ * How many curves pass through a box, or close by it.
+ * @type {(curves: Curve[], box: Box, x: (time: number) => number, y: (value: number) => number) => number}
+ */
+const crossingsOf = (curves, box, x, y) =>
+  curves.filter(({ points }) =>
+    points.some(([time, value], k) => {
+      const [later, next] = points[k + 1] ?? [time, value];
+      const [upper, lower] = [y(Math.max(value, next)), y(Math.min(value, next))];
+      return x(later) >= box.x && x(time) <= box.x + box.w && lower >= box.y && upper <= box.y + box.h;
+    }),
+  ).length;
+
+/**
  * The curves of a chart and, apart from them, its scale.
  * @type {(scene: Scene, chart: Chart, curves: Curve[], box: Box) => {drawn: string, scale: string}}
  */
@@ -212,9 +229,16 @@ export function drawChart(scene, chart, curves, { x, y, w, h }) {
   const marked = Number((Math.floor(high / step + 1e-9) * step).toPrecision(12));
   const top = (/** @type {number} */ value) => y + h - (h - 14) * clamp((value - low) / (high - low), 0, 1);
   const left = (/** @type {number} */ time) => x + w * scene.share(time);
-  const rule = (/** @type {string} */ style, /** @type {number} */ value, /** @type {string} */ words) =>
-    line(style, x, top(value), x + w, top(value)) +
-    text("tiny faint end backed", x + w, top(value) - 4, words);
+  const rule = (/** @type {string} */ style, /** @type {number} */ value, /** @type {string} */ words) => {
+    const [wide, high] = [widthOf(words, 10), top(value)];
+    const crossings = (/** @type {number} */ from) =>
+      crossingsOf(curves, { x: from - 3, y: high - 14, w: wide + 6, h: 13 }, left, top);
+    const atLeft = crossings(x) < crossings(x + w - wide);
+    return (
+      line(style, x, high, x + w, high) +
+      text(`tiny faint backed${atLeft ? "" : " end"}`, atLeft ? x : x + w, high - 4, words)
+    );
+  };
   const named = (/** @type {number} */ value) =>
     `${value === 0 ? 0 : formatted(value, chart.unit ?? "g")} ${chart.say ?? ""}`.trim();
   const clear = !(Math.abs(top(level) - top(marked)) < 12);

@@ -26,11 +26,28 @@ import { grouped, holds, textOf } from "./values.js";
 const KEY_SIZES = { dot: 4.5, ring: 3.4, diamond: 5, triangle: 5 };
 
 /**
- * The keys of the design that apply to this run, in lines from a height on.
- * @type {(scene: Scene, w: number, y: number) => {drawn: string, h: number}}
+ * The keys that explain the messages of a run, which are all the marks that a space-time diagram has.
+ * @type {<Key extends {shape: string, tone?: unknown}>(scene: Scene, keys: Key[]) => Key[]}
  */
-export const drawLegend = (scene, w, y) =>
-  scene.once(`legend ${w} ${y}`, () => {
+function keysOfMessages(scene, keys) {
+  const { time, text: texts } = scene.tables.messages;
+  const rows = new Map(Array.from(texts, (number, row) => [number, row]));
+  const styles = [...rows.values()].slice(0, 2000).map((row) => scene.style("messages", row, time[row]));
+  const fitting = styles
+    .filter(({ hidden }) => !hidden)
+    .map(({ shape, tone }) => {
+      const alike = keys.filter((key) => key.shape === shape);
+      return alike.find((key) => key.tone === tone) ?? (alike.length === 1 ? alike[0] : undefined);
+    });
+  return keys.filter((key) => fitting.includes(key));
+}
+
+/**
+ * The keys of the design that apply to this run, in lines from a height on.
+ * @type {(scene: Scene, w: number, y: number, view?: string) => {drawn: string, h: number}}
+ */
+export const drawLegend = (scene, w, y, view = "scene") =>
+  scene.once(`legend ${w} ${y} ${view}`, () => {
     const get = scene.lookup(undefined, scene.begin);
     const kinds = scene.once(
       "kinds",
@@ -53,12 +70,12 @@ export const drawLegend = (scene, w, y) =>
         : [];
     }).flat();
     let [left, top] = [MARGIN, y];
-    const drawn = each([...keys, ...notes], (key) => {
+    const drawn = each([...(view === "scene" ? keys : keysOfMessages(scene, keys)), ...notes], (key) => {
       const words = textOf(key.say, get);
       const size = key.text ? 8 : (KEY_SIZES[key.shape] ?? 6.5);
       const half = key.shape ? Math.max(7, key.text ? widthOf(key.text, 10) / 2 + 4 : 0) : -3;
       const width = 2 * half + 24 + widthOf(words, 11.5);
-      if (left > MARGIN && left + width - 18 > w) [left, top] = [MARGIN, top + 21];
+      if (left > MARGIN && left + width - 18 > w - MARGIN) [left, top] = [MARGIN, top + 21];
       left += width;
       return (
         group(
@@ -121,6 +138,6 @@ export function picture(
     view === "space-time"
       ? spaceTime(scene, layout, time)
       : { ...layout, layers: layersOfFrame({ scene, layout, time, since, moving, focus, drawn }) };
-  const keys = legend ? drawLegend(scene, w, h) : { drawn: "", h: 0 };
+  const keys = legend ? drawLegend(scene, w, h, view) : { drawn: "", h: 0 };
   return { w, h: h + keys.h, layers: [...layers, keys.drawn] };
 }

@@ -43,7 +43,11 @@ const bandsOf = (scene) =>
     const harms = actors.flatMap((actor) =>
       scene
         .harms(actor)
-        .map((span) => ({ ...span, tone: "red", words: [`${actor.name} ${span.say}`, actor.name] })),
+        .map((span) => ({
+          ...span,
+          tone: "red",
+          words: [`${actor.name}${/^\d/.test(span.say) ? ":" : ""} ${span.say}`, actor.name],
+        })),
     );
     const splits = scene.faults
       .filter(({ kind }) => ["partition", "bridge", "majority_ring"].includes(kind))
@@ -120,15 +124,20 @@ function drawFixed(scene, w, left) {
   const lanes = Math.max(0, ...bands.map(({ lane }) => lane + 1));
   above += each(bands.slice(0, 300), (band) => {
     const [from, long, top] = [x(band.from), Math.max(2, x(band.to) - x(band.from)), y + BAND * band.lane];
+    const next = bands.find((other) => other.lane === band.lane && other.from > band.from);
+    const after = (next ? x(next.from) : left + width) - from - long;
+    const fitting = band.words.flatMap((words) => {
+      const needed = widthOf(words, 10.3) + 9;
+      return needed < long
+        ? [{ words, at: from + 6 }]
+        : needed < after
+          ? [{ words, at: from + long + 4 }]
+          : [];
+    });
     return group(
       toneOf(band.tone),
       rect("wash", from, top, long, BAND - 2, 4) +
-        text(
-          "tiny bold toned",
-          from + 6,
-          top + 12,
-          band.words.find((words) => widthOf(words, 10.3) + 9 < long),
-        ),
+        each(fitting.slice(0, 1), ({ words, at }) => text("tiny bold toned", at, top + 12, words)),
     );
   });
   const base = y + BAND * lanes + 9;
