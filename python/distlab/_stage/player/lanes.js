@@ -18,7 +18,6 @@ import {
   rect,
   SHAPES,
   text,
-  through,
   widthOf,
 } from "./svg.js";
 
@@ -239,29 +238,24 @@ function partAt(scene, time, most) {
   };
 }
 
-/** @type {(scene: Scene, rows: number[], left: Scene["share"], top: (actor: number) => number) => string} */
+/**
+ * The lines of messages, which lie under the lanes, and their heads, which lie on them.
+ * @type {(scene: Scene, rows: number[], left: Scene["share"], top: (actor: number) => number) => string[]}
+ */
 function drawArrows(scene, rows, left, top) {
   const { time, end, from, to, fate } = scene.tables.messages;
   const arrows = rows
     .map((row) => ({ row, ...scene.style("messages", row, time[row]) }))
     .filter(({ row, hidden }) => !hidden && Number.isFinite(top(from[row]) + top(to[row])));
-  return each(arrows, ({ row, tone, shape, size }) => {
+  const drawn = arrows.map(({ row, tone, shape, size }) => {
     const reach = fate[row] === 1 ? 0.5 : 1;
     const [x, y] = [left(end[row]), top(from[row]) + reach * (top(to[row]) - top(from[row]))];
     const head = fate[row]
       ? group("red", SHAPES.cross(x, y, 2.6))
       : (SHAPES[shape] ?? SHAPES.dot)(x, y, Math.min(size, 5.5) * 0.7 + (size > 7 ? 2 : 0), "");
-    return group(
-      tone,
-      outline(
-        "thread",
-        through([
-          [left(time[row]), top(from[row])],
-          [x, y],
-        ]),
-      ) + head,
-    );
+    return [line(`thread ${tone}`, left(time[row]), top(from[row]), x, y), group(tone, head)];
   });
+  return [0, 1].map((k) => each(drawn, (parts) => parts[k]));
 }
 
 /**
@@ -328,10 +322,9 @@ export function spaceTime(scene, layout, time) {
       omitted > 0 ? `${omitted} more lanes are left out` : "",
     ];
     const rows = scene.messages.during(part.from, part.to);
+    const [threads, heads] = drawArrows(scene, rows, left, (actor) => middles.get(actor) ?? Number.NaN);
     return (
-      drawArrows(scene, rows, left, (actor) => middles.get(actor) ?? Number.NaN) +
-      each(members, drawLane) +
-      text("tiny soft", x, 12, notes.filter(Boolean).join(". "))
+      threads + each(members, drawLane) + heads + text("tiny soft", x, 12, notes.filter(Boolean).join(". "))
     );
   });
   return { w, h: box.y + box.h + 12, layers: [still, drawVeil(left(time), { ...box, h: box.h + 8 })] };

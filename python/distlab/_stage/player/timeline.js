@@ -41,13 +41,11 @@ const bandsOf = (scene) =>
         scene.spans(actor, actor.design.band).map((span) => ({ ...span, words: [span.say, actor.name] })),
       );
     const harms = actors.flatMap((actor) =>
-      scene
-        .harms(actor)
-        .map((span) => ({
-          ...span,
-          tone: "red",
-          words: [`${actor.name}${/^\d/.test(span.say) ? ":" : ""} ${span.say}`, actor.name],
-        })),
+      scene.harms(actor).map((span) => ({
+        ...span,
+        tone: "red",
+        words: [`${actor.name}${/^\d/.test(span.say) ? ":" : ""} ${span.say}`, actor.name],
+      })),
     );
     const splits = scene.faults
       .filter(({ kind }) => ["partition", "bridge", "majority_ring"].includes(kind))
@@ -144,7 +142,7 @@ function drawFixed(scene, w, left) {
   return {
     fixed,
     above: above + drawRuler(scene, x, base, w) + line("rail", left, base, w - MARGIN, base),
-    top: veils[0]?.[0] ?? 2,
+    top: veils.at(-1)?.[0] ?? 2,
     base,
     veils,
   };
@@ -179,7 +177,9 @@ export function timeline(scene, time, w, left) {
       above,
       line("rail done", left, base, x(time), base),
       dots,
-      line("cursor", x(time), top, x(time), base) + disc("knob", x(time), base, 7),
+      each(veils.slice(0, -1), ([y, h]) => line("cursor", x(time), y, x(time), y + h)) +
+        line("cursor", x(time), top, x(time), base) +
+        disc("knob", x(time), base, 7),
     ],
   };
 }
