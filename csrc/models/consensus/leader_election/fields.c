@@ -46,7 +46,8 @@ const dlab_field dlab_leader_election_driver_fields[] = {
         .doc = "Which of the remaining nodes start an election when they notice the failure, or in a cold "
                "start."),
     DLAB_FIELD(dlab_leader_election_driver_params, detection, DURATION, .text = "1s", .low = 0.01, .high = 60,
-               .group = "Detector", .when = FAILS " and (algorithm != lease|lock or keep = trace)",
+               .group = "Detector",
+               .when = "(" FAILS " or faults) and (algorithm != lease|lock or keep = trace)",
                .doc = "Time until the failure detector of a node notices a failure, or its end."),
     DLAB_FIELD(dlab_leader_election_driver_params, false_suspicion, .unit = "1/s", .max = 1e3, .high = 0.1,
                .doc = "Rate at which the failure detector of a node suspects a healthy leader."),

@@ -6,8 +6,8 @@
  * Assumptions: a failure detector tells each node, after `detection`, that the leader has failed or returned.
  * A ring skips suspected nodes, and ids do not change. Without a cold start, the highest id leads from the
  * beginning. The store never fails. The fault plan cuts only links between nodes, while cut_off also cuts the
- * leader off from the store. A paused leader still counts as a leader. Protocols and sources are in
- * leader_election.h, closed forms in theory.c. */
+ * leader off from the store. Faults by hand do so too, and detectors notice them. A paused leader still
+ * counts as a leader. Protocols and sources are in leader_election.h, closed forms in theory.c. */
 #include <math.h>
 #include <stdio.h>
 
@@ -160,6 +160,15 @@ static double least_wait(const params *p, const dlab_pool *pool)
     }
 }
 
+static bool has_unnoticed_crash(dlab_ref plan, const dlab_pool *pool)
+{
+    if (!dlab_faults_has(plan, pool, 1u << DLAB_FAULT_CRASH)) return false;
+    const dlab_fault_row *rows = pool->tables[plan.table].rows;
+    for (uint32_t k = plan.first; k < plan.first + plan.count; k++)
+        if (rows[k].kind == DLAB_FAULT_CRASH && !rows[k].by_hand) return true;
+    return false;
+}
+
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
@@ -176,7 +185,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "failure_time, %g s on average, is not before duration = %g s: hardly any leader fails", when,
             p->duration);
     else if (!dlab_leader_election_has_store(&(dlab_leader_election){ .p = *e }) &&
-             dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CRASH))
+             has_unnoticed_crash(p->faults, pool))
         (void)snprintf(
             text, size,
             "no failure detector notices a crash of the fault plan; it notices that of failure=crash");
@@ -257,8 +266,9 @@ const dlab_model dlab_consensus_leader_election = {
     .doc =
         "The leader fails and the other nodes find a new one: by the bully, Chang-Roberts or "
         "Hirschberg-Sinclair algorithm, through a lease or a lock in a store, or from a list of priorities. "
-        "Failure detectors take time and make mistakes, and clocks drift; detectors report the failure, not "
-        "the faults of a plan. The model counts messages and the time without a leader or with two.",
+        "Failure detectors take time and make mistakes, and clocks drift; detectors report the failure and "
+        "faults by hand, not the other faults of a plan. The model counts messages and the time without a "
+        "leader or with two.",
     .leaves_out = "clients, a replicated log, and how a failure is detected",
     .source = "Garcia-Molina (IEEE ToC C-31(1), 1982); Chang and Roberts (CACM 22(5), 1979); Hirschberg and "
               "Sinclair (CACM 23(11), 1980); Gray and Cheriton, Leases (SOSP 1989)",

@@ -1,13 +1,24 @@
 /* See run.h. Failure detectors are abstract: each node notices a failure, and its end, after a random
  * detection time. False suspicions arrive at a constant rate while a node has none. Each is withdrawn after a
- * random time, unless the suspected leader has really failed meanwhile. */
+ * random time, unless the suspected leader has really failed meanwhile.
+ *
+ * A fault by hand is treated like the model's own failure: detectors notice it, and it reaches the link to
+ * the store. A repair also ends the model's own failure. */
 #include <math.h>
 
 #include "models/consensus/leader_election/run.h"
 #include "engine/scene/scene.h"
+#include "engine/sim/faults_plan.h"
 #include "engine/sim/reach.h"
 
-enum { EVENT_FAIL = DLAB_EVENT_MODEL, EVENT_BACK, EVENT_REPORT, EVENT_FALSE_SUSPICION, EVENT_TRUST_AGAIN };
+enum {
+    EVENT_FAIL = DLAB_EVENT_MODEL,
+    EVENT_BACK,
+    EVENT_REPORT,
+    EVENT_FALSE_SUSPICION,
+    EVENT_TRUST_AGAIN,
+    EVENT_CHECK
+};
 
 /* EVENT_REPORT is a detector's report: a kind of request, the node that it is about, and whether the
   * receiver starts an election. */
@@ -16,7 +27,7 @@ static inline uint32_t report_about(const dlab_event *e) { return (uint32_t)(e->
 static inline bool report_starts_election(const dlab_event *e) { return (e->a & 1u) != 0; }
 static inline unsigned report_kind(const dlab_event *e) { return (unsigned)e->b; }
 
-/* EVENT_TRUST_AGAIN withdraws the false suspicion of this node. */
+/* EVENT_TRUST_AGAIN withdraws the false suspicion of this node, and EVENT_CHECK looks at it anew. */
 static inline uint32_t event_suspect(const dlab_event *e) { return (uint32_t)e->a; }
 
 /* Entity numbers of the two random streams that belong to no node. */
@@ -104,18 +115,26 @@ static int tell(dlab_world *w, uint32_t node, unsigned kind, uint32_t about, boo
     return dlab_world_request(w, node, dlab_world_now(w), 0, kind, about, starts);
 }
 
+static DLAB_SCENE_CALL void show_store_link(const dlab_world *w, uint32_t node)
+{
+    const dlab_leader_election *e = w->core->config;
+    if (dlab_leader_election_has_store(e))
+        dlab_scene_link(w->ctx->scene, dlab_world_now(w), node, e->nodes, "%s",
+                        dlab_net_link(&w->net, node, e->nodes)->cut != 0 ? "severed" : "calls");
+}
+
 static DLAB_SCENE_CALL void show_cut(const dlab_world *w, uint32_t node, int by)
 {
     const dlab_leader_election *e = w->core->config;
     dlab_scene *s = w->ctx->scene;
     const uint64_t id = UINT64_C(1) << 40; /* that of no fault of a plan */
+    show_store_link(w, node);
     if (by < 0) {
         dlab_scene_heal(s, dlab_world_now(w), id);
         return;
     }
-    dlab_scene_fault(s, dlab_world_now(w), id, node, DLAB_NOBODY, "isolate amount=0 by_hand=0");
-    /* With a store, nodes do not talk to each other. */
-    for (uint32_t i = dlab_leader_election_has_store(e) ? e->nodes : 0; i < w->core->nodes; i++) {
+    dlab_scene_fault(s, dlab_world_now(w), id, node, DLAB_NOBODY, "isolate amount=0 by_hand=0 own=1");
+    for (uint32_t i = 0; i < e->nodes; i++) {
         if (i == node) continue;
         dlab_scene_fault_link(s, id, node, i);
         dlab_scene_fault_link(s, id, i, node);
@@ -127,12 +146,12 @@ static void cut(dlab_world *w, uint32_t node, int by)
 {
     dlab_world_tell(w, by > 0 ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, DLAB_FAULT_ISOLATE, node, DLAB_NO_NODE, 0,
                     (uint32_t)w->faults.row_count, 0);
-    if (dlab_recording(w->ctx)) show_cut(w, node, by);
     for (uint32_t i = 0; i < w->core->nodes; i++) {
         if (i == node) continue;
         dlab_net_cut(&w->net, node, i, by);
         dlab_net_cut(&w->net, i, node, by);
     }
+    if (dlab_recording(w->ctx)) show_cut(w, node, by);
 }
 
 /* The current leader with the highest id. */
@@ -156,19 +175,110 @@ static int fail(dlab_leader_election_driver *d, dlab_world *w)
     return schedule_reports(d, w, DLAB_LEADER_ELECTION_REQUEST_SUSPECT);
 }
 
+/* Should the detector of a node suspect this other one? */
+static bool is_missed(const dlab_leader_election_driver *d, const dlab_world *w, uint32_t node,
+                      uint32_t about)
+{
+    for (size_t k = 0; d->harmed && k < w->faults.count; k++) {
+        const dlab_fault *f = &w->faults.processes[k];
+        const int32_t kind = f->blow.kind;
+        if (!f->active || !w->faults.rows[f->row].by_hand) continue;
+        const bool silences =
+            kind == DLAB_FAULT_CRASH || kind == DLAB_FAULT_PAUSE || kind == DLAB_FAULT_ISOLATE;
+        if (silences && f->blow.victim == about) return true;
+        if (kind == DLAB_FAULT_PARTIAL && dlab_fault_affects(&f->blow, about, node)) return true;
+    }
+    return about == d->failed;
+}
+
+static int64_t detection_time(dlab_leader_election_driver *d, const dlab_world *w, uint32_t node)
+{
+    return dlab_world_later(w, dlab_sample_wait(&d->detection, &d->rngs[node]));
+}
+
+/* Let the detectors of the others look at a node anew, and its own at them. */
+static int plan_checks(dlab_leader_election_driver *d, dlab_world *w, uint32_t node)
+{
+    for (uint32_t i = 0; i < d->election->nodes; i++)
+        if (i != node && (dlab_world_at(w, detection_time(d, w, i), EVENT_CHECK, i, node, 0) ||
+                          dlab_world_at(w, detection_time(d, w, node), EVENT_CHECK, node, i, 0)))
+            return d->ctx->err.code;
+    return DLAB_OK;
+}
+
+/* A node starts an election if its leader is gone, or if a higher id is back. */
+static int check_on(dlab_leader_election_driver *d, dlab_world *w, uint32_t node, uint32_t about)
+{
+    const dlab_leader_election_node *v = dlab_world_state(w, node);
+    const bool gone = is_missed(d, w, node, about);
+    if (dlab_step(d->ctx, w->faults.count / 64) || gone == (v->suspects[about] != 0)) return d->ctx->err.code;
+    return gone ? tell(w, node, DLAB_LEADER_ELECTION_REQUEST_SUSPECT, about, d->ids[about] == v->leader)
+                : tell(w, node, DLAB_LEADER_ELECTION_REQUEST_TRUST, about, d->ids[about] > v->leader);
+}
+
+/* A node that returns starts an election when it sees the others again. */
+static int plan_return(dlab_leader_election_driver *d, dlab_world *w, uint32_t node)
+{
+    return dlab_world_at(w, detection_time(d, w, node), EVENT_REPORT, node, report_payload(node, true),
+                         DLAB_LEADER_ELECTION_REQUEST_BEGIN);
+}
+
 static int come_back(dlab_leader_election_driver *d, dlab_world *w)
 {
+    if (d->failed == DLAB_NO_NODE) return DLAB_OK; /* it was repaired */
     if (schedule_reports(d, w, DLAB_LEADER_ELECTION_REQUEST_TRUST)) return d->ctx->err.code;
     const uint32_t node = d->failed;
     d->failed = DLAB_NO_NODE;
-    const int64_t at =
-        dlab_world_later(w, dlab_sample_wait(&d->detection, &d->rngs[node])); /* it sees the others again */
-    if (dlab_world_at(w, at, EVENT_REPORT, node, report_payload(node, true),
-                      DLAB_LEADER_ELECTION_REQUEST_BEGIN))
-        return d->ctx->err.code;
+    if (plan_return(d, w, node) || (d->harmed && plan_checks(d, w, node))) return d->ctx->err.code;
     if (d->p->failure != DLAB_LEADER_ELECTION_FAILURE_CUT_OFF) return dlab_world_restart(w, node);
     cut(w, node, -1);
     return DLAB_OK;
+}
+
+/* --- Faults by hand */
+
+/* The plan knows only the links between nodes. Give the link to the store the same fault. */
+static int reach_store(const dlab_leader_election_driver *d, dlab_world *w, const dlab_fault *f)
+{
+    const uint32_t node = f->blow.victim, store = d->election->nodes;
+    double slow = 1;
+    if (f->blow.kind == DLAB_FAULT_ISOLATE) {
+        dlab_net_cut(&w->net, node, store, f->active ? 1 : -1);
+        dlab_net_cut(&w->net, store, node, f->active ? 1 : -1);
+        if (dlab_recording(d->ctx)) show_store_link(w, node);
+    }
+    if (f->blow.kind != DLAB_FAULT_SLOW_LINK) return d->ctx->err.code;
+    for (const dlab_fault *g = w->faults.processes; g < w->faults.processes + w->faults.count; g++)
+        if (g->active && g->blow.kind == DLAB_FAULT_SLOW_LINK && g->blow.victim == node &&
+            g->blow.peer == DLAB_NO_NODE && w->faults.rows[g->row].by_hand)
+            slow *= w->faults.rows[g->row].amount;
+    return dlab_net_slow(&w->net, node, store, slow);
+}
+
+/* A fault by hand has begun or ended. */
+static int follow_fault(dlab_leader_election_driver *d, dlab_world *w, const dlab_fault *f)
+{
+    const bool was_away = f->blow.kind == DLAB_FAULT_PAUSE || f->blow.kind == DLAB_FAULT_ISOLATE;
+    if (f->blow.victim == DLAB_NO_NODE) return DLAB_OK;
+    if (dlab_leader_election_has_store(d->election)) return reach_store(d, w, f);
+    d->harmed = true;
+    if (plan_checks(d, w, f->blow.victim)) return d->ctx->err.code;
+    return was_away && !f->active ? plan_return(d, w, f->blow.victim) : DLAB_OK;
+}
+
+static void follow_plan(dlab_leader_election_driver *d, dlab_world *w)
+{
+    int code = dlab_step(d->ctx, w->faults.count / 64);
+    for (size_t k = 0; k < w->faults.count && code == DLAB_OK; k++) {
+        const dlab_fault *f = &w->faults.processes[k];
+        const dlab_fault_row *row = &w->faults.rows[f->row];
+        const dlab_leader_election_seen was = d->seen[k];
+        d->seen[k] = (dlab_leader_election_seen){ f->order, f->active };
+        if (row->by_hand && f->active != was.active) code = follow_fault(d, w, f);
+        else if (row->kind == DLAB_FAULT_REPAIR && f->order != was.order && f->blow.victim == d->failed &&
+                 f->blow.peer == DLAB_NO_NODE)
+            code = come_back(d, w);
+    }
 }
 
 /* --- False suspicions */
@@ -193,7 +303,8 @@ static int suspect_wrongly(dlab_leader_election_driver *d, dlab_world *w, uint32
 static int trust_again(dlab_leader_election_driver *d, dlab_world *w, const dlab_event *event)
 {
     const uint32_t about = event_suspect(event);
-    if (about != d->failed && tell(w, event->node, DLAB_LEADER_ELECTION_REQUEST_TRUST, about, true))
+    if (!is_missed(d, w, event->node, about) &&
+        tell(w, event->node, DLAB_LEADER_ELECTION_REQUEST_TRUST, about, true))
         return d->ctx->err.code;
     return plan_false_suspicion(d, w, event->node);
 }
@@ -207,6 +318,12 @@ int dlab_leader_election_driver_begin(void *arg, dlab_world *w)
                       0))
         return d->ctx->err.code;
     if (dlab_recording(d->ctx)) dlab_scene_value(d->ctx->scene, 0, DLAB_NOBODY, "leaders", d->leading_count);
+    for (uint32_t i = 0; dlab_recording(d->ctx) && i < n; i++) show_store_link(w, i);
+    for (size_t k = 0; k < w->faults.row_count && d->seen == NULL; k++) {
+        if (!w->faults.rows[k].by_hand && w->faults.rows[k].kind != DLAB_FAULT_REPAIR) continue;
+        d->seen = dlab_alloc(d->ctx, w->faults.count, sizeof *d->seen);
+        if (d->seen == NULL) return d->ctx->err.code;
+    }
     const uint32_t first = starter(d);
     for (uint32_t i = 0; d->p->failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START && i < n; i++)
         if ((first == DLAB_NO_NODE || i == first) && tell(w, i, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true))
@@ -224,11 +341,12 @@ int dlab_leader_election_driver_event(void *arg, dlab_world *w, const dlab_event
     case EVENT_BACK: return come_back(d, w);
     case EVENT_FALSE_SUSPICION: return suspect_wrongly(d, w, event->node);
     case EVENT_TRUST_AGAIN: return trust_again(d, w, event);
+    case EVENT_CHECK: return check_on(d, w, event->node, event_suspect(event));
     default: break;
     }
     const uint32_t about = report_about(event);
     const bool gone = report_kind(event) == DLAB_LEADER_ELECTION_REQUEST_SUSPECT;
-    if (gone != (about == d->failed)) return DLAB_OK; /* the report is outdated */
+    if (gone != is_missed(d, w, event->node, about)) return DLAB_OK; /* the report is outdated */
     return tell(w, event->node, report_kind(event), about, report_starts_election(event));
 }
 
@@ -296,14 +414,20 @@ static void begin_leadership(dlab_leader_election_driver *d, const dlab_world *w
     note_service(d, w);
 }
 
-bool dlab_leader_election_driver_after(void *arg, dlab_world *w)
+static void update_leaders(dlab_leader_election_driver *d, const dlab_world *w)
 {
-    dlab_leader_election_driver *d = arg;
     for (uint32_t k = d->leading_count; k-- > 0;)
         if (w->nodes[d->leading[k]].status == DLAB_NODE_DOWN) end_leadership(d, w, k);
     if (d->blocks != w->net.blocks || d->faults != w->faults.begun || d->awake != count_awake(d, w) ||
         (!d->served && dlab_net_has_losses(&w->net)))
         note_service(d, w);
+}
+
+bool dlab_leader_election_driver_after(void *arg, dlab_world *w)
+{
+    dlab_leader_election_driver *d = arg;
+    if (d->seen != NULL) follow_plan(d, w);
+    update_leaders(d, w);
     return false;
 }
 
@@ -311,7 +435,7 @@ int dlab_leader_election_driver_output(void *arg, dlab_world *w, uint32_t node, 
 {
     dlab_leader_election_driver *d = arg;
     if (o->kind != DLAB_APPLY) return DLAB_OK;
-    (void)dlab_leader_election_driver_after(d, w); /* one event may have crashed and restarted a node */
+    update_leaders(d, w); /* one event may have crashed and restarted a node */
     if (o->message.kind == DLAB_LEADER_ELECTION_APPLY_LEADS) {
         begin_leadership(d, w, node);
         return DLAB_OK;

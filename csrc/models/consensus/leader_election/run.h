@@ -42,6 +42,12 @@ typedef struct dlab_leader_election_metrics {
 } dlab_leader_election_metrics;
 extern const dlab_field dlab_leader_election_metric_fields[];
 
+/* What the driver has last seen of a process of the fault plan. */
+typedef struct dlab_leader_election_seen {
+    uint64_t order;
+    bool active;
+} dlab_leader_election_seen;
+
 typedef struct dlab_leader_election_driver {
     const dlab_leader_election_driver_params *p;
     dlab_leader_election_metrics *m;
@@ -60,6 +66,8 @@ typedef struct dlab_leader_election_driver {
     uint32_t *leading, leading_count;
     uint64_t leaderships;
     uint64_t sent[DLAB_LEADER_ELECTION_PURPOSES];
+    dlab_leader_election_seen *seen; /* NULL unless the plan has repairs or faults by hand */
+    bool harmed;                     /* a fault by hand has begun */
 } dlab_leader_election_driver;
 
 /* Assign the ids and open the random streams. Call it before creating the core. */
@@ -68,7 +76,7 @@ int dlab_leader_election_driver_open(dlab_leader_election_driver *d, int32_t ord
 /* The following functions are hooks of a trial (distlab/trial.h). This one schedules the failure, the false
  * suspicions and the first elections of a cold start. */
 int dlab_leader_election_driver_begin(void *arg, dlab_world *w);
-/* After each event, remove the leaders that have crashed and update the availability. */
+/* After each event, follow the faults by hand, remove crashed leaders and update the availability. */
 bool dlab_leader_election_driver_after(void *arg, dlab_world *w);
 int dlab_leader_election_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_leader_election_driver_event(void *arg, dlab_world *w, const dlab_event *event);
