@@ -1,6 +1,8 @@
 /* See outages.h. */
 #include "models/consensus/binary/outages.h"
 
+#include <math.h>
+
 #include "engine/containers/bisect.h"
 #include "engine/containers/heap.h"
 
@@ -59,7 +61,7 @@ int dlab_binary_outages_open(dlab_binary_outages *o, dlab_ref plan, uint32_t pro
                                    .now = plan_now,
                                    .at = plan_at,
                                    .strike = strike };
-    *o = (dlab_binary_outages){ .ctx = ctx };
+    *o = (dlab_binary_outages){ .ctx = ctx, .skips_from = SIZE_MAX };
     return dlab_faults_open(&o->faults, plan, NULL, 0, &host);
 }
 
@@ -71,26 +73,24 @@ void dlab_binary_outages_close(dlab_binary_outages *o)
     for (uint32_t i = 0; i < DLAB_BINARY_MAX; i++) dlab_rows_free(&o->of[i], memory);
 }
 
-bool dlab_binary_has_faults_by_hand(dlab_ref plan, dlab_ctx *ctx)
-{
-    size_t count = 0;
-    const dlab_fault_row *rows =
-        plan.count > 0 ? dlab_table_rows(ctx, &dlab_faults_table, plan, &count) : NULL;
-    for (size_t k = 0; rows != NULL && k < count; k++)
-        if (rows[k].by_hand) return true;
-    return false;
-}
-
 static const dlab_fault_row *row_of(const dlab_binary_outages *o, const dlab_binary_due *due)
 {
     return &o->faults.rows[o->faults.processes[due->process].row];
 }
 
+static bool is_skipped(const dlab_binary_outages *o, const dlab_binary_due *due)
+{
+    return o->faults.processes[due->process].row >= o->skips_from && row_of(o, due)->by_hand;
+}
+
 double dlab_binary_outages_begin(const dlab_binary_outages *o)
 {
+    double first = INFINITY;
     for (size_t k = 0; k < o->faults.row_count; k++)
         if (!o->faults.rows[k].by_hand) return 0;
-    return o->due.count == 0 || o->skips_by_hand ? INFINITY : dlab_seconds(o->due.rows[0].time);
+    for (const dlab_binary_due *due = o->due.rows; due < o->due.rows + o->due.count; due++)
+        if (!is_skipped(o, due)) first = fmin(first, dlab_seconds(due->time));
+    return first;
 }
 
 /* May a repair still end the faults of process i? */
@@ -110,7 +110,7 @@ static bool carry_out_next(dlab_binary_outages *o, int64_t until)
     if (o->due.count == 0 || o->due.rows[0].time > until || dlab_step(o->ctx, 1)) return false;
     const dlab_binary_due next = due_faults_pop(o->due.rows, o->due.count--);
     o->now = next.time;
-    if (o->skips_by_hand && row_of(o, &next)->by_hand) return true;
+    if (is_skipped(o, &next)) return true;
     if (o->faults.begun == FAULTS_MAX)
         return !dlab_fail(
             &o->ctx->err, DLAB_ELIMIT,

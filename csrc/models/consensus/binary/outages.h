@@ -28,14 +28,12 @@ typedef struct dlab_binary_outages {
     DLAB_TYPED_ROWS(dlab_record) records; /* crashes, restarts, pauses and wakes so far, for the trace */
     DLAB_TYPED_ROWS(dlab_binary_outage) of[DLAB_BINARY_MAX];
     dlab_node_faults nodes[DLAB_BINARY_MAX];
-    uint32_t gone;      /* the processes with a fault that has no end, as bits */
-    bool skips_by_hand; /* faults by hand are not carried out */
+    uint32_t gone;     /* the processes with a fault that has no end, as bits */
+    size_t skips_from; /* faults by hand from this row on are not carried out */
 } dlab_binary_outages;
 
 int dlab_binary_outages_open(dlab_binary_outages *o, dlab_ref plan, uint32_t processes, dlab_ctx *ctx);
 void dlab_binary_outages_close(dlab_binary_outages *o);
-
-bool dlab_binary_has_faults_by_hand(dlab_ref plan, dlab_ctx *ctx);
 
 /* The time (s) before which the plan changes nothing: 0, unless all its faults are by hand. */
 double dlab_binary_outages_begin(const dlab_binary_outages *o);

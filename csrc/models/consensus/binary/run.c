@@ -159,15 +159,30 @@ static double arrival(simulation *g, double said, bool held)
 }
 
 /* Begin a turn of the replay: that of a process in a phase, or of the round itself. The common coin belongs
- * to the round. Returns the senders of the noted turn. */
-static uint32_t take_turn(simulation *g, bool of_round, uint32_t i, unsigned phase, uint32_t senders)
+ * to the round. */
+static dlab_binary_turn take_turn(simulation *g, bool of_round, uint32_t i, unsigned phase, uint32_t senders)
 {
     const uint64_t step = 3 * (uint64_t)g->round + (of_round ? 0 : 1 + phase);
-    dlab_binary_turn turn = { step * DLAB_BINARY_MAX + i, senders, g->rng, *g->chance.rng };
+    dlab_binary_turn turn = { step * DLAB_BINARY_MAX + i, senders, g->rng, *g->chance.rng, { 0 } };
     dlab_binary_take_turn(g->replay, &turn, g->ctx);
     g->rng = turn.schedule;
     if (of_round == (g->c->protocol == DLAB_BINARY_COMMON)) *g->chance.rng = turn.coins;
-    return turn.senders;
+    return turn;
+}
+
+/* The senders that may get this rank, so that messages from before the latest fault by hand keep theirs. */
+static uint32_t free_for_rank(const simulation *g, const dlab_binary_turn *turn, unsigned phase,
+                              uint32_t rank, uint32_t among)
+{
+    uint32_t kept = 0;
+    for (uint32_t k = 0; k < g->c->processes; k++) {
+        const uint32_t from = turn->ranked[k] - 1u;
+        if (turn->ranked[k] == 0 || (among >> from & 1) == 0) continue;
+        if (g->said_at[phase][from] >= g->replay->keeps_to) continue;
+        if (k <= rank) return 1u << from;
+        kept |= 1u << from;
+    }
+    return (among & ~kept) != 0 ? among & ~kept : among;
 }
 
 static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrivals *in)
@@ -177,7 +192,10 @@ static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrival
     for (uint32_t from = 0; from < g->c->processes; from++)
         if (g->s.said[0][phase][from] != DLAB_UNSAID) left |= all & 1u << from;
     /* A sender that speaks only because of a repair by hand is ranked last. */
-    const uint32_t first = g->replay != NULL ? take_turn(g, false, i, phase, left) : left;
+    dlab_binary_turn turn;
+    uint8_t ranked[DLAB_BINARY_MAX] = { 0 };
+    if (g->replay != NULL) turn = take_turn(g, false, i, phase, left);
+    const uint32_t first = g->replay != NULL ? turn.senders : left;
     /* A process that lags behind finds messages waiting, and its own still comes first. */
     const double earliest = g->said_at[phase][i] >= g->lags_from ? g->said_at[phase][i] : 0;
     in->count = 0;
@@ -187,7 +205,10 @@ static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrival
         left &= ~(1u << i);
     }
     while (left != 0) {
-        const uint32_t from = next_sender(g, i, phase, (left & first) != 0 ? left & first : left, heard);
+        uint32_t among = (left & first) != 0 ? left & first : left;
+        if (g->replay != NULL) among = free_for_rank(g, &turn, phase, in->count, among);
+        const uint32_t from = next_sender(g, i, phase, among, heard);
+        ranked[in->count] = (uint8_t)(from + 1);
         const double at = arrival(g, g->said_at[phase][from], in->count >= enough);
         if (dlab_recording(g->ctx))
             dlab_binary_show_message(g, i, phase, (delivery){ from, at }, in->count >= enough);
@@ -196,6 +217,9 @@ static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrival
         left &= ~(1u << from);
     }
     sort_deliveries_insert(in->messages, in->count);
+    if (g->replay == NULL) return;
+    memcpy(turn.ranked, ranked, sizeof ranked);
+    dlab_binary_note_turn(g->replay, &turn, g->ctx);
 }
 
 /* The time at which process i ends its phase. `count` receives the number of messages that it has by then. */
@@ -283,7 +307,10 @@ static bool run_round(simulation *g)
     const uint32_t before = g->chance.tossed;
     bool all = true;
     g->proposer = find_proposer(g);
-    if (g->replay != NULL) (void)take_turn(g, true, 0, 0, 0);
+    if (g->replay != NULL) {
+        const dlab_binary_turn turn = take_turn(g, true, 0, 0, 0);
+        dlab_binary_note_turn(g->replay, &turn, g->ctx);
+    }
     if (dlab_recording(g->ctx)) dlab_binary_show_round(g);
     for (unsigned phase = DLAB_REPORT; phase <= DLAB_PROPOSAL; phase++) {
         uint32_t in_phase = 0;
@@ -376,7 +403,7 @@ static int run_rounds(dlab_binary_run *r, dlab_binary_replay *replay, dlab_ctx *
     const dlab_binary *c = r->config;
     const uint32_t tolerated = c->protocol == DLAB_BINARY_LEADER ? 0 : c->faults;
     simulation g = { .run = r, .c = c, .ctx = ctx, .replay = replay, .lags_from = INFINITY };
-    const bool noting = replay != NULL && replay->noting;
+    const bool noting = replay != NULL && !replay->last;
     dlab_rng coins;
     dlab_stream(ctx, &coins, dlab_purpose_of("consensus.binary.coins"), 0);
     dlab_stream(ctx, &g.rng, dlab_purpose_of("consensus.binary.schedule"), 0);
@@ -388,7 +415,7 @@ static int run_rounds(dlab_binary_run *r, dlab_binary_replay *replay, dlab_ctx *
     if (dlab_recording(ctx)) dlab_binary_show_start(&g);
     g.outages = r->faults.count > 0 ? &outages : NULL;
     if (g.outages != NULL && dlab_binary_outages_open(&outages, r->faults, c->processes, ctx) == DLAB_OK) {
-        outages.skips_by_hand = noting;
+        if (noting) outages.skips_from = replay->rows;
         g.lags_from = dlab_binary_outages_begin(&outages);
     }
     if (ctx->err.code == DLAB_OK) start_processes(&g);
@@ -413,16 +440,23 @@ static int run_rounds(dlab_binary_run *r, dlab_binary_replay *replay, dlab_ctx *
 
 int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
 {
-    if (ctx->chooser != NULL || !dlab_binary_has_faults_by_hand(r->faults, ctx))
-        return run_rounds(r, NULL, ctx);
-    dlab_binary_replay replay = { .noting = true };
-    dlab_binary_run without = *r;
+    size_t count = 0;
+    const dlab_fault_row *rows = ctx->chooser == NULL && r->faults.count > 0
+                                     ? dlab_table_rows(ctx, &dlab_faults_table, r->faults, &count)
+                                     : NULL;
+    dlab_binary_replay replay = { .first = true };
     dlab_scene *scene = ctx->scene;
+    const bool bivalent = r->adversary == DLAB_SCHEDULE_BIVALENT;
     ctx->scene = NULL;
-    const int code = run_rounds(&without, &replay, ctx);
+    for (size_t k = 0; rows != NULL && k < count && (bivalent || replay.first); k++) {
+        if (!rows[k].by_hand) continue;
+        dlab_binary_run without = *r;
+        if (dlab_step(ctx, count) || run_rounds(&without, &replay, ctx)) break;
+        dlab_binary_replay_again(&replay, k + 1, bivalent && rows[k].time > 0 ? rows[k].time : 0, ctx);
+    }
     ctx->scene = scene;
-    replay.noting = false;
-    if (code == DLAB_OK) (void)run_rounds(r, &replay, ctx);
-    dlab_rows_free(&replay.turns, ctx->arena.memory);
+    replay.last = true;
+    if (ctx->err.code == DLAB_OK) (void)run_rounds(r, replay.first ? NULL : &replay, ctx);
+    for (int k = 0; k < 2; k++) dlab_rows_free(&replay.turns[k], ctx->arena.memory);
     return ctx->err.code;
 }

@@ -56,6 +56,24 @@ def test_a_second_click_changes_no_earlier_coin_or_delay(protocol):
     assert changed > 12
 
 
+@pytest.mark.parametrize(
+    ("processes", "earlier", "time"),
+    [
+        (3, "pause, node=1, at=0.009271, lasts=30ms; crash, node=2, at=0.017525, lasts=5ms", 0.036785),
+        (4, "crash, node=2, at=0.016121, lasts=12ms", 0.027826),
+    ],
+)
+def test_the_adversary_holds_back_the_same_messages_before_a_later_click(processes, earlier, time):
+    rows = [f"kind={row}, by_hand=true" for row in earlier.split("; ")]
+    params = with_rows(example(MODEL) | {"processes": processes}, *rows)
+    click = f"kind=crash, node={processes - 2}, at={time}, lasts=30ms, by_hand=true"
+    before, after = (
+        sorted((r.time, r.source, r.target, r.held) for r in Staged(MODEL, 1, p).messages if r.time < time)
+        for p in (params, with_rows(params, click))
+    )
+    assert before == after and len(before) > 20
+
+
 def test_a_repair_ends_a_crash_that_has_no_duration():
     crashes = "kind=crash, node=0, at=1ms; kind=crash, node=1, at=1ms"
     assert dl.run(MODEL, protocol="ben_or", faults=crashes).decided == 0
