@@ -1,11 +1,12 @@
 /* What a scene shows of the coordination service beyond its trace: the tree, and what each client owns,
- * watches and knows. */
+ * watches and knows, and when the leader will end its session. */
+#include <math.h>
 #include <stdio.h>
 
 #include "models/consensus/coordination_service/internal.h"
 #include "models/consensus/coordination_service/run.h"
 
-enum { PATH_BYTES = 24 };
+enum { PATH_BYTES = 24, COUNTDOWNS_MAX = 24 };
 
 static const char *path_of(char *text, uint32_t directory, uint32_t name)
 {
@@ -18,12 +19,35 @@ static const char *path_of(char *text, uint32_t directory, uint32_t name)
     return text;
 }
 
+/* A countdown begins whenever the newest leader hears of a session. While none runs, nobody counts. */
+static void show_countdowns(const dlab_coordination_service_driver *d, const dlab_world *w)
+{
+    const dlab_coordination_service *k = d->k;
+    const int64_t now = dlab_world_now(w);
+    for (uint32_t i = 0; i < k->raft.servers; i++) {
+        const server_context x = server_at(k, i, (void *)(uintptr_t)dlab_world_state(w, i));
+        if (w->nodes[i].status != DLAB_NODE_UP || !coordination_leads(&x) ||
+            dlab_raft_hard_of(x.state)->term != d->term)
+            continue;
+        const dlab_clock *clock = &w->nodes[i].clock;
+        for (uint32_t slot = 0; slot < k->clients * DLAB_COORDINATION_SERVICE_SESSIONS; slot++)
+            if (coordination_sessions(x.tree)[slot] != 0 && x.heard[slot] == dlab_clock_mono(clock, now))
+                dlab_scene_value(d->ctx->scene, now,
+                                 k->raft.servers + slot / DLAB_COORDINATION_SERVICE_SESSIONS, "session_due",
+                                 dlab_seconds(dlab_clock_after(clock, now, k->session_ns)));
+        return;
+    }
+    for (uint32_t i = 0; i < k->clients; i++)
+        dlab_scene_value(d->ctx->scene, now, k->raft.servers + i, "session_due", NAN);
+}
+
 void dlab_coordination_service_show_tree(dlab_coordination_service_driver *d, const dlab_world *w)
 {
     const dlab_coordination_service *k = d->k;
     const dlab_place place = DLAB_PLACE("tree", DLAB_NOBODY);
     const int64_t now = dlab_world_now(w);
     char path[PATH_BYTES];
+    if (k->clients <= COUNTDOWNS_MAX) show_countdowns(d, w);
     for (uint32_t i = 0; i < k->raft.servers; i++) {
         const dlab_coordination_service_tree *tree =
             dlab_coordination_service_tree_of(k, dlab_world_state(w, i));

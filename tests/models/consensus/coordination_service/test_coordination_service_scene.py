@@ -37,3 +37,13 @@ def test_watchers_learn_only_revisions_that_the_tree_has_shown(system):
     shown = {row.modified: row.time for row in staged.items if row.place == "tree"}
     learned = [row for row in staged.events if row.kind == "apply learns a value" and row.revision]
     assert len(learned) > 10 and all(shown[row.revision] < row.time for row in learned)
+
+
+@pytest.mark.parametrize("drift", [0, 20_000])
+def test_a_session_ends_at_the_first_check_after_its_countdown(drift):
+    staged = Staged(MODEL, design.load(MODEL)["example"]["seed"], example(MODEL) | {"drift": drift})
+    (end,) = [row for row in staged.events if row.kind == "expires"]
+    due = staged.state(end.actor, "session_due", end.time)
+    assert 0 < end.time - due < staged.params["tick_time"] + 0.1
+    (client,) = [actor for actor in staged.drawn(due - 0.5)["actors"] if actor["number"] == end.actor]
+    assert client["timer"] == pytest.approx(0.5 / staged.params["session_timeout"], rel=0.03)
