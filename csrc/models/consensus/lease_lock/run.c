@@ -146,7 +146,7 @@ int dlab_lease_lock_driver_event(void *arg, dlab_world *w, const dlab_event *eve
     dlab_lease_lock_driver *d = arg;
     if (event->kind == EVENT_WAKE) return dlab_world_wake(w, event->node);
     const int64_t at = dlab_world_later(w, dlab_sample_wait(&d->pause, rng_of(d, event->node)));
-    if (dlab_recording(d->ctx) && w->running[event->node])
+    if (dlab_recording(d->ctx) && w->running[event->node] && at > dlab_world_now(w))
         dlab_scene_put(d->ctx->scene, dlab_world_now(w), DLAB_PLACE("holds", event->node), 0, "pause");
     return dlab_world_pause(w, event->node) || dlab_world_at(w, at, EVENT_WAKE, event->node, 0, 0)
                ? d->ctx->err.code

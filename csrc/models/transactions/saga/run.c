@@ -384,9 +384,9 @@ int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metr
         const uint32_t centre = saga_orchestrated(p)    ? ROLE_ORCHESTRATOR
                                 : isfinite(p->watchdog) ? ROLE_WATCHDOG
                                                         : ROLE_CALLER;
-        if (dlab_recording(ctx)) dlab_saga_show_open(&e);
         mark(&e, DLAB_TRACE_START, centre, CENTRE);
         for (uint32_t k = 1; k <= e.services; k++) mark(&e, DLAB_TRACE_START, ROLE_SERVICE, k);
+        if (dlab_recording(ctx)) dlab_saga_show_open(&e);
         if (p->notify != SAGA_SILENT) mark(&e, DLAB_TRACE_START, ROLE_CALLER, e.services + 1);
         plan(&e, 0, EVENT_ARRIVAL, 0, 0, 0);
         plan_crash(&e);

@@ -15,7 +15,7 @@ void dlab_saga_show_open(saga_run *e)
     dlab_scene_actor(scene, SAGA_ACTOR, DLAB_NOBODY, "saga");
     for (uint32_t step = 0; step < e->steps; step++) {
         const uint32_t sender = saga_orchestrated(e->p) || step == 0 ? CENTRE : node_of(e, step - 1);
-        dlab_scene_actor(scene, STEP_ACTORS + step, DLAB_NOBODY, "step");
+        dlab_scene_actor(scene, STEP_ACTORS + step, DLAB_NOBODY, "step service=%u", node_of(e, step));
         dlab_scene_link(scene, 0, sender, node_of(e, step), "calls");
     }
     if (e->p->notify != SAGA_SILENT) dlab_scene_link(scene, 0, e->services + 1, CENTRE, "calls");
@@ -84,8 +84,9 @@ void dlab_saga_show_handled(saga_run *e, const saga_step_context *t, saga_messag
         const saga_row *row = &e->rows[row_index(e, n, step)];
         if (out->what == OUT_SEND) sent = out;
         if (event_of(*out) == NULL) continue;
-        dlab_scene_event(scene, now(e), node_of(e, step), DLAB_NOBODY, "%s saga=%u step=%u effects=%d off=%d",
-                         event_of(*out), n, step + 1, t->parts[step].effects, row->value - row->effects);
+        dlab_scene_event(scene, now(e), node_of(e, step), DLAB_NOBODY,
+                         "%s saga=%u step=%u effects=%d off=%d key=%u", event_of(*out), n, step + 1,
+                         t->parts[step].effects, row->value - row->effects, (unsigned)e->jobs[n].key);
         if (out->what == OUT_APPLY || out->what == OUT_REVERT) show_row(e, n, step);
     }
     if (input.kind <= SAGA_UNDO) dlab_saga_show_step(e, n, input.step, NULL);

@@ -52,6 +52,7 @@ const COMMON_RULES = [
     say: {
       by: "kind",
       crash: "{actor} crashes.",
+      needless: "{actor} is down already, so another fault changes nothing for now.",
       pause: "{actor} is paused: it does nothing, and loses nothing.",
       slow: "{actor} now takes {amount} times as long for its work.",
       isolate: "{actor} is cut off from the others.",
@@ -155,7 +156,14 @@ function faultTriggers(run, rule) {
   const kinds = [rule.fault ?? rule.heal].flat();
   const actors = [...run.actors.values()];
   const actorAt = (/** @type {number} */ node) => actors.find((actor) => node >= 0 && actor.node === node);
+  const wasDown = (/** @type {Actor | undefined} */ actor, /** @type {number} */ time) =>
+    actor !== undefined && time > 0 && run.status(actor, time * (1 - 1e-14)) === "down";
   return run.faults
+    .map((fault) =>
+      rule.fault && ["crash", "pause"].includes(fault.kind) && wasDown(actorAt(fault.node), fault.time)
+        ? { ...fault, kind: "needless" }
+        : fault,
+    )
     .filter(({ kind }) => kinds.includes("any") || kinds.includes(kind))
     .map(({ kind, fields, time, end, node, peer }) => ({
       time: rule.fault ? time : end,

@@ -31,3 +31,21 @@ def test_only_the_resource_stops_the_late_write(fencing):
     assert staged.moments("late") and run.overruns > 0
     assert bool(staged.moments("bounces")) == (run.rejected > 0) == (fencing == "resource")
     assert bool(staged.moments("lost")) == (run.corrupted > 0) == (fencing != "resource")
+
+
+def test_one_store_of_redlock_is_not_said_to_give_the_lock():
+    staged = Staged(MODEL, 1, example(MODEL) | {"algorithm": "redlock"})
+    assert "majority" in staged.moments("granted")[0].caption
+
+
+def test_a_pause_of_no_length_is_not_told():
+    staged = Staged(MODEL, 1, example(MODEL) | {"pause": 0})
+    assert staged.moments("written") and not staged.moments("pause")
+
+
+@pytest.mark.parametrize("recovery", ["durable", "empty", "delayed"])
+def test_a_store_that_is_said_to_forget_repeats_a_token(recovery):
+    crash = {"recovery": recovery, "faults": "kind=crash, node=0, at=1, lasts=0.3"}
+    staged = Staged(MODEL, design.load(MODEL)["example"]["seed"], example(MODEL) | crash)
+    tokens = [row.token for row in staged.messages if row.kind == "granted"]
+    assert bool(staged.moments("forgets")) == (tokens.count(1) > 1) == (recovery != "durable")

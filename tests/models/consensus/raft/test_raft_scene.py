@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from staging import variations
+from staging import Staged, example, variations
 
 FIXED = {"bug": "none", "sample_interval": 0.0173}
 
@@ -37,3 +37,25 @@ def test_a_crashed_server_shows_the_log_with_which_it_restarts():
             assert {k: e.term for k, e in logs[0].items()} == {k: e.term for k, e in logs[1].items()}, staged
             restarts += bool(logs[0])
     assert restarts >= 3
+
+
+def captions(**changes):
+    staged = Staged("consensus.raft", 21, example("consensus.raft") | changes)
+    return " ".join(moment.caption for moment in staged.scene.moments)
+
+
+def test_no_caption_says_that_entries_have_survived_the_loss_of_all_disks():
+    said = captions(faults="kind=crash, target=each, at=0.8s, lasts=1.05s, disk=lost")
+    assert "commits it" in said and "entry was lost" not in said
+
+
+def test_a_log_that_is_dropped_by_the_bug_is_not_said_to_differ():
+    said = captions(bug="truncate_on_delayed_append", duplicate=0.5, faults=None)
+    assert "drops its log" in said and "differs" not in said
+
+
+def test_a_server_that_is_down_is_not_said_to_crash_again():
+    said = captions(
+        faults="kind=crash, node=2, at=0.8s; kind=crash, node=2, at=1.2s, lasts=0.2s, by_hand=true"
+    )
+    assert said.count("crashes") == 1 and "S2 is down already" in said and "restarts" not in said

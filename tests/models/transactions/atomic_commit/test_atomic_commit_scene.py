@@ -43,3 +43,8 @@ def test_a_partition_at_a_step_is_drawn_where_the_metrics_have_it():
     (fault,) = staged.faults
     assert fault.end - fault.time == pytest.approx(2)
     assert sum(1 << row.target for row in staged.cuts if row.source == 0) == staged.run().cut_off
+
+
+def test_the_end_tells_of_a_doubt_that_never_ends():
+    staged = Staged(MODEL, design.load(MODEL)["example"]["seed"], example(MODEL) | {"termination": "none"})
+    assert staged.run().unresolved == 1 and "1 transaction was" in staged.moments("unresolved")[0].caption

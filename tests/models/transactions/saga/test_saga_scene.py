@@ -36,3 +36,17 @@ def test_the_trace_keeps_a_window_and_the_starts():
     part = staged.run(trace=(2, 4)).tables["trace"]
     kept = (whole["type"] == whole["type"][0]) | ((whole["time"] >= 2) & (whole["time"] <= 4))
     assert np.array_equal(part, whole[kept]) and 4 < len(part) < len(whole)
+
+
+def test_a_table_with_a_part_of_the_keys_says_so():
+    for keys in (6, 7):
+        staged = Staged(NAME, 1, example(NAME) | {"keys": keys, "sagas": 30, "arrival_rate": 3})
+        assert {row.key for row in staged.items if row.kind == "row"} == set(range(6))
+        assert (f"first 6 of {keys} keys" in staged.scene.still(5.0).svg) == (keys > 6)
+
+
+def test_the_drawn_links_are_those_that_carry_commands():
+    for style in ("orchestration", "choreography"):
+        staged = Staged(NAME, 1, example(NAME) | {"style": style})
+        used = {(row.source, row.target) for row in staged.messages if row.kind == "do"}
+        assert {(row.source, row.target) for row in staged.links} == used and len(used) == 3
