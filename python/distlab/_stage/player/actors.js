@@ -12,6 +12,7 @@ import {
   group,
   outline,
   path,
+  px,
   range,
   rect,
   SHAPES,
@@ -182,6 +183,14 @@ function drawCompactTexts(spot, note, style) {
         text(`tiny ${style}`, x, y + 28, fit(note, free, 9.5));
 }
 
+/** @type {(words: string, x: number, y: number, width: number) => string} smaller where it is too wide */
+function drawFigure(words, x, y, width) {
+  const scale = Math.min(1, width / widthOf(words, 31));
+  if (!(scale < 1)) return text("figure toned", x, y, words);
+  const shrunk = `translate(${px(x)} ${px(y)}) scale(${scale.toFixed(2)})`;
+  return `<g transform="${shrunk}">${text("figure toned", 0, 0, words)}</g>`;
+}
+
 /** @type {(frame: Frame, spot: Spot, is: Appearance) => string} */
 function drawBox({ scene, time, focus }, spot, { status, harm, label, tone, look }) {
   const {
@@ -220,6 +229,7 @@ function drawBox({ scene, time, focus }, spot, { status, harm, label, tone, look
   const figure = actor.design.figure === undefined ? 0 : 34;
   const top = y + 38 + (under ? 15 : 0);
   const lines = (actor.design.lines ?? []).map((one) => textOf(one, get));
+  const brief = widthOf(note, 9.5) > w - 2 * pad + 4 ? note.replace(" times slower", "× slow") : note;
   return (
     frame +
     text(style, x + pad, y + 26, name) +
@@ -228,10 +238,10 @@ function drawBox({ scene, time, focus }, spot, { status, harm, label, tone, look
           `${w < 110 ? "tiny" : "small"} ${noteStyle}`,
           x + pad,
           y + 42,
-          fit(note, w - 2 * pad + 4, w < 110 ? 9.5 : 11),
+          fit(brief, w - 2 * pad + 4, w < 110 ? 9.5 : 11),
         )
       : beside) +
-    group(tone, text("figure toned", x + pad, top + 25, figure ? textOf(actor.design.figure, get) : "")) +
+    group(tone, drawFigure(textOf(actor.design.figure, get), x + pad, top + 25, w - 2 * pad)) +
     each(lines, (words, k) =>
       text("small soft", x + pad, top + figure + 9 + 16 * k, fit(words, w - 2 * pad + 6, 11)),
     ) +
@@ -302,9 +312,8 @@ export function drawEvents(frame) {
     const { tone, shape, size, text: words, hidden } = scene.style("events", row, time);
     const { x, y, r, w, h } = routes.spots[k];
     const half = Math.max(size, widthOf(words, 10) / 2 + 4);
-    const [left, top] = r
-      ? [Math.max(half, x - (words ? 0.9 : 0.6) * r - half), y + 0.75 * r]
-      : [x, y + h / 2];
+    const onBox = routes.spots[k].size === "compact" ? [x - w / 2 - half + 4, y] : [x, y + h / 2];
+    const [left, top] = r ? [Math.max(half, x - (words ? 0.9 : 0.6) * r - half), y + 0.75 * r] : onBox;
     const drawn = (SHAPES[shape] ?? SHAPES.dot)(left, top, size, w < 24 ? "" : words);
     if (!hidden) latest.set(k, group(tone, drawn, 1 - ageOf(frame, events.time[row]) ** 3));
   }

@@ -136,7 +136,8 @@ function lineInside(scene, views, width, height) {
     view.design.form === "pack" ? clamp(slotsOf(scene, view), 2, 16) : 10,
   );
   const unit = (width - start - 8 * fitting.length) / needs.reduce((sum, need) => sum + need, 0);
-  return (width < 130 ? [] : fitting).map((view, k) => {
+  if (width < 130) return barsInside(scene, views, 0.75 * width - 6, 0.25 * width, height / 2 + 0.5);
+  return fitting.map((view, k) => {
     const x = start + 8 * k + unit * needs.slice(0, k).reduce((sum, need) => sum + need, 0);
     const w = unit * needs[k];
     const pitch = view.design.form === "gauge" ? 10 : w / slotsOf(scene, view);
@@ -157,13 +158,13 @@ function lineInside(scene, views, width, height) {
 }
 
 /**
- * The packs and gauges of a tile, as thin bars.
- * @type {(scene: Scene, views: View[]) => Panel[]}
+ * The packs and gauges of a tile or a narrow box, as thin bars.
+ * @type {(scene: Scene, views: View[], x?: number, w?: number, middle?: number) => Panel[]}
  */
-function barsInside(scene, views) {
+function barsInside(scene, views, x = 3, w = TILE - 10, middle = 9.5) {
   const fitting = views.filter(({ design }) => design.form === "pack" || design.form === "gauge").slice(0, 2);
   return fitting.map((view, k) => {
-    const box = { x: 3, y: 9.5 - 2.5 * fitting.length + 5 * k, w: TILE - 10, h: 4 };
+    const box = { x, y: middle - 2.5 * fitting.length + 5 * k, w, h: 4 };
     const design =
       view.design.form === "gauge"
         ? { ...view.design, say: undefined, marks: undefined }
@@ -203,6 +204,12 @@ function sized(scene, views, layer, width, size, narrow) {
   return spots;
 }
 
+/** @type {(scene: Scene, member: Member) => number} */
+function linesWidth(scene, { actors: [actor] }) {
+  const get = scene.lookup(actor, scene.begin);
+  return Math.max(0, ...(actor.design.lines ?? []).map((one) => widthOf(textOf(one, get), 11.5)));
+}
+
 /** @type {(views: View[], layer: Member[], scene: Scene) => number} the width that a layer would like */
 function wishOf(views, layer, scene) {
   if (layer.every(isDisc)) return layer.length > COMPACT_MOST ? TILE * Math.ceil(layer.length / 14) : 70;
@@ -212,9 +219,8 @@ function wishOf(views, layer, scene) {
     const needs = inside.map(({ design }) =>
       design.form === "pack" ? 50 + 110 * inside.length : design.form === "gauge" ? 160 : 270,
     );
-    const get = scene.lookup(member.actors[0], scene.begin);
-    const lines = (member.actors[0].design.lines ?? []).map((one) => widthOf(textOf(one, get), 11.5) + 36);
-    return Math.max(126, Math.min(190, widthOf(member.name, 15) + 30), ...lines, ...needs);
+    const name = Math.min(190, widthOf(member.name, 15) + 30);
+    return Math.max(126, name, linesWidth(scene, member) + 36, ...needs);
   });
   return Math.max(...wishes);
 }
@@ -230,10 +236,16 @@ function across(scene, views, layers, width) {
   const wanted = wishes.reduce((sum, wish) => sum + wish, 0);
   const least = (scene.design.flow ? 150 : 96) - 14 * Math.max(0, gaps - 2);
   const scale = clamp((width - gaps * least) / wanted, 0.3, 1.15);
-  const gap = Math.min(230, (width - scale * wanted) / Math.max(gaps, 1));
-  let x = (width - scale * wanted - gaps * gap) / 2;
+  const widths = layers.map((layer, k) => {
+    const lines = layer.length > FULL_MOST ? 0 : Math.max(...layer.map((one) => linesWidth(scene, one)));
+    const legible = Math.min(lines + (lines > 99 ? 20 : 8), 126, wishes[k]);
+    return Math.max(scale * wishes[k], Math.min(legible, scale * wishes[k] + 50));
+  });
+  const free = width - widths.reduce((sum, w) => sum + w, 0);
+  const gap = Math.min(230, free / Math.max(gaps, 1));
+  let x = (free - gaps * gap) / 2;
   const columns = layers.map((layer, k) => {
-    const w = scale * wishes[k];
+    const w = widths[k];
     const most = layer.every(isDisc) ? COMPACT_MOST : STRIPS_MOST;
     const size = layer.length > most ? "tile" : layer.length > FULL_MOST ? "compact" : "full";
     const spots = sized(scene, views, layer, w, size, false);

@@ -160,6 +160,7 @@ export function drawPanel(frame, { view, box, heading, head, parts, more }) {
           : text(style, at.x, at.y - 6, name);
       const drawn =
         group(toneOf(evaluate(owner?.design.tone, get)), label) + form.draw(frame, view, at, owner);
+      if (status === "absent" && view.design.inside && !name) return "";
       return status === "down" || status === "absent" ? group("", drawn, 0.45) : drawn;
     }),
   ];

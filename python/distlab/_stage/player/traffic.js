@@ -233,7 +233,8 @@ function drawRates({ scene, layout: { routes }, time, moving }, pair, stripes) {
     scene.interval >= 600 ? [3600, "an hour"] : scene.interval >= 10 ? [60, "a minute"] : [1, "a second"];
   const nouns = [...groupRows(stripes.length, (k) => stripes[k].noun)].map(([noun, found]) => {
     const rate = per * found.reduce((sum, k) => sum + rateOf(scene, stripes[k], until), 0);
-    return `${rounded(Number(rate.toPrecision(3)))} ${noun}`;
+    const count = rounded(Number(rate.toPrecision(3)));
+    return `${count} ${noun.split("|").at(count === "1" ? 0 : -1)}`;
   });
   const [x, y] = way(0.5);
   const back = routes.spots[to].layer < routes.spots[from].layer;
@@ -304,7 +305,18 @@ export function drawFlows(frame, placed) {
 }
 
 /**
+ * The share of a way that a token needs at one end, so that no part of it is under the spot there.
+ * @type {(way: Way, end: number, style: {size: number, text: string}) => number}
+ */
+function marginOf(way, end, { size, text: words }) {
+  const [a, b] = [way(end), way(Math.abs(end - 0.1))];
+  const half = words ? Math.max(size, widthOf(words, 10) / 2 + 3.5) : size;
+  return Math.min(0.3, (half + 2) / Math.abs(b[0] - a[0]) / 10, (size + 2) / Math.abs(b[1] - a[1]) / 10);
+}
+
+/**
  * A token has a trail, and leaves a cross where it is lost. One that is lost on the way gets half as far.
+ * It is still there at the very time of its arrival, which a caption may be about.
  * @type {(frame: Frame, row: number, stripes: Stripes, crowded: boolean) => string}
  */
 function drawToken(frame, row, stripes, crowded) {
@@ -327,27 +339,29 @@ function drawToken(frame, row, stripes, crowded) {
   const glow = time < ended ? 1 : 1 - ageOf(frame, ended);
   const shape = SHAPES[style.shape] ?? SHAPES.dot;
   if (time < ended) frame.drawn?.messages.push({ row, share });
+  const [first, last] = [marginOf(way, 0, style), 1 - marginOf(way, 1, style)];
+  const at = ended > sent ? first + share * (last - first) : Math.min(0.8, last);
+  const gone = time > ended || (time === ended && fate > 0);
   const stripe = stripes.get(from * 4096 + to)?.get(scene.description(table.text[row]).kind);
   if (stripe) {
     const side = stripe.side + (((row * 0.618034) % 1) - 0.5) * Math.max(0, stripe.width - 6);
-    if (time >= ended) return fate ? group("red", cross(...way(share, side), 3), glow) : "";
-    return seen < FOLLOWABLE / 3
-      ? ""
-      : group(style.tone, shape(...way(share, side), style.size, style.text), seen / FOLLOWABLE);
+    if (gone) return fate ? group("red", cross(...way(at, side), 3), glow) : "";
+    const clear = ended > sent ? seen / FOLLOWABLE : 1;
+    return clear < 1 / 3 ? "" : group(style.tone, shape(...way(at, side), style.size, style.text), clear);
   }
-  const wreck = fate && time >= ended ? group("red", cross(...way(share), 3.5), glow) : "";
+  const wreck = fate && time >= ended ? group("red", cross(...way(Math.min(share, last)), 3.5), glow) : "";
   if (seen < FOLLOWABLE) {
-    const instant = ended === sent && !fate ? shape(...way(0.8), style.size, style.text) : "";
+    const instant = ended === sent && !fate ? shape(...way(at), style.size, style.text) : "";
     return (
       group(style.tone, outline("trail", along(way, bent, 0, share)) + instant, glow * (instant ? 1 : 0.6)) +
       wreck
     );
   }
-  if (time >= ended) return wreck;
-  const tail = style.size >= 8 && !style.text ? 0 : Math.max(0, share - 0.22);
+  if (gone) return wreck;
+  const tail = style.size >= 8 && !style.text ? 0 : Math.max(0, at - 0.22);
   return group(
     style.tone,
-    outline("trail", along(way, bent, tail, share)) + shape(...way(share), style.size, style.text),
+    outline("trail", along(way, bent, tail, at)) + shape(...way(at), style.size, style.text),
   );
 }
 

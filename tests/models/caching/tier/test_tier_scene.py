@@ -1,5 +1,6 @@
 """The scene of a cache tier against the run's trace and metrics."""
 
+import re
 from collections import Counter
 
 import distlab as dl
@@ -57,3 +58,10 @@ def test_an_entry_is_said_to_expire_only_when_it_does():
 def test_a_violated_invariant_is_told():
     moments = dl.show(NAME, bug="set_after_delete_race", lease=5).moments
     assert [moment.name for moment in moments if "no_stale_set" in moment.caption] == ["stale set"]
+
+
+def test_the_delete_is_seen_beside_the_cache_when_its_caption_is_shown():
+    svg = dl.show(NAME).still("race").svg
+    (token,) = re.findall(r'"violet"><path class="trail"[^>]*><circle [^>]*cx="(.*?)".*? r="(.*?)"', svg)
+    cache = float(re.findall(r'<rect class="box" x="(.*?)"', svg)[1])
+    assert cache - 5 < sum(map(float, token)) <= cache

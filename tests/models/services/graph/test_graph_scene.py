@@ -1,5 +1,6 @@
 """The scene of a graph of services against the run's spans."""
 
+import re
 from collections import Counter
 
 import numpy as np
@@ -60,3 +61,13 @@ def test_a_crowd_and_a_violated_invariant_are_told():
     changes = {"bug": "retry_non_idempotent", "idempotent": False, "timeout": "10ms", "jobs": 100}
     captions = [moment.caption for moment in Staged("services.graph", 1, changes).scene.moments]
     assert any("at_most_once" in caption for caption in captions)
+
+
+def test_narrow_boxes_keep_their_figures_lines_and_workers():
+    calls = {0: [1], 1: [2], 2: [3], 3: range(4, 18)}
+    rows = [f"name=s{k}, calls={'|'.join(f's{c}' for c in calls[k])}" for k in calls]
+    topology = "; ".join(rows + [f"name=s{k}" for k in calls[3]])
+    scene = dl.run("services.graph", topology=topology, arrival_rate=1e6, service="0.1us", jobs=200).show()
+    svg = scene.still("calm").svg
+    assert ">answers a second<" in svg and "Busy workers" not in svg
+    assert re.search(r'scale\(0\.\d+\)"><text class="figure', svg)

@@ -4,6 +4,7 @@ from collections import Counter
 
 import pytest
 
+import distlab as dl
 from staging import Staged, example, variations
 
 NAME, FIRST_SERVER = "services.load_balancer", 3
@@ -52,3 +53,11 @@ def test_a_server_that_is_removed_and_taken_back_at_once_is_not_called_new():
 def test_connections_are_not_said_to_be_balanced_by_the_request():
     staged = Staged(NAME, 1, example(NAME) | {"layer": "l4", "connections": 8, "duration": 3})
     assert staged.moments("connections") and not staged.moments("calm")
+
+
+def test_a_refused_request_is_seen_and_counted_when_its_caption_is_shown():
+    scene = dl.show(NAME)
+    (time,) = (moment.time for moment in scene.moments if moment.name == "refused")
+    then, later = (scene.still(at).svg for at in (time, time + 1e-6))
+    assert ", 1 error" in then and ", 1 errors" not in then
+    assert then.count('<g class="red">') == later.count('<g class="red">') + 2
