@@ -239,8 +239,10 @@ export function drawChart(scene, chart, curves, { x, y, w, h }) {
       text(`tiny faint backed${atLeft ? "" : " end"}`, atLeft ? x : x + w, high - 4, words)
     );
   };
-  const named = (/** @type {number} */ value) =>
-    `${value === 0 ? 0 : formatted(value, chart.unit ?? "g")} ${chart.say ?? ""}`.trim();
+  const named = (/** @type {number} */ value) => {
+    const number = value === 0 ? "0" : formatted(value, chart.unit ?? "g");
+    return !chart.say ? number : number === "1" ? `${chart.say}: 1` : `${number} ${chart.say}`;
+  };
   const clear = !(Math.abs(top(level) - top(marked)) < 12);
   return {
     drawn: each(curves, (curve, k) => drawCurve(curve, k, left, top)),

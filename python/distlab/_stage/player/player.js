@@ -280,6 +280,8 @@ export class Player {
     const scene = await this.simulated(changes);
     if (!scene) return;
     const moment = scene.changes.find((at) => Math.abs(at - time) <= 1e-9 + 1e-15 * time);
+    if (moment === undefined && click.harm === "repair")
+      return this.note("The model makes this fault by itself, so a click cannot end it.");
     if (moment === undefined || moment >= scene.end)
       return this.note("It is too late in this run to change anything. Go back a little.");
     const [was, is] = [before, scene].map(({ recording }) => pastOf(recording, moment));
