@@ -240,9 +240,14 @@ function partAt(scene, time, most) {
 
 /**
  * The lines of messages, which lie under the lanes, and their heads, which lie on them.
- * @type {(scene: Scene, rows: number[], left: Scene["share"], top: (actor: number) => number) => string[]}
+ * A message that was sent before the diagram begins enters it between the lanes.
+ * @param {Scene} scene
+ * @param {number[]} rows
+ * @param {Scene["share"]} left
+ * @param {(actor: number) => number} top
+ * @param {number} begin
  */
-function drawArrows(scene, rows, left, top) {
+function drawArrows(scene, rows, left, top, begin) {
   const { time, end, from, to, fate } = scene.tables.messages;
   const arrows = rows
     .map((row) => ({ row, ...scene.style("messages", row, time[row]) }))
@@ -250,10 +255,12 @@ function drawArrows(scene, rows, left, top) {
   const drawn = arrows.map(({ row, tone, shape, size }) => {
     const reach = fate[row] === 1 ? 0.5 : 1;
     const [x, y] = [left(end[row]), top(from[row]) + reach * (top(to[row]) - top(from[row]))];
+    const gone = time[row] < begin ? Math.min(1, (begin - time[row]) / (end[row] - time[row])) : 0;
+    const start = top(from[row]) + gone * (y - top(from[row]));
     const head = fate[row]
       ? group("red", SHAPES.cross(x, y, 2.6))
       : (SHAPES[shape] ?? SHAPES.dot)(x, y, Math.min(size, 5.5) * 0.7 + (size > 7 ? 2 : 0), "");
-    return [line(`thread ${tone}`, left(time[row]), top(from[row]), x, y), group(tone, head)];
+    return [line(`thread ${tone}`, left(time[row]), start, x, y), group(tone, head)];
   });
   return [0, 1].map((k) => each(drawn, (parts) => parts[k]));
 }
@@ -322,7 +329,13 @@ export function spaceTime(scene, layout, time) {
       omitted > 0 ? `${omitted} more lanes are left out` : "",
     ];
     const rows = scene.messages.during(part.from, part.to);
-    const [threads, heads] = drawArrows(scene, rows, left, (actor) => middles.get(actor) ?? Number.NaN);
+    const [threads, heads] = drawArrows(
+      scene,
+      rows,
+      left,
+      (actor) => middles.get(actor) ?? Number.NaN,
+      part.from,
+    );
     return (
       threads + each(members, drawLane) + heads + text("tiny soft", x, 12, notes.filter(Boolean).join(". "))
     );
