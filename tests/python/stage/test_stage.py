@@ -48,6 +48,12 @@ def test_a_long_run_opens_shortly_before_its_first_fault_in_a_small_page(tmp_pat
     assert (tmp_path / "a.html").stat().st_size < 300_000
 
 
+def test_a_caption_counts_the_faults_that_begin_with_its_own():
+    faults = "; ".join(f"kind=crash, node={node}, at=0.8s, lasts=0.5s" for node in (0, 1, 3))
+    (harm,) = [moment for moment in dl.show(RAFT, faults=faults).moments if moment.time == 0.8]
+    assert harm.caption.endswith(" 2 more faults begin at the same time.")
+
+
 def test_a_window_begins_with_the_state_that_the_whole_run_has_there():
     given = {"duration": 3, "client_rate": 20, "crash_rate": 0.5}
     whole, part = Staged(RAFT, 3, given), Staged(RAFT, 3, given, (1.7, 2.2))

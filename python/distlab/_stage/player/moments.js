@@ -323,5 +323,10 @@ export function momentsOf(run, problems) {
       joined = true;
     }
   }
+  for (const moment of moments.filter(({ name }) => name === "harm")) {
+    const more = run.faults.filter(({ time }) => time === moment.time).length - 1;
+    if (more > 0)
+      moment.say += ` ${more > 1 ? `${more} more faults begin` : "Another fault begins"} at the same time.`;
+  }
   return moments;
 }
