@@ -76,8 +76,8 @@ const dlab_field dlab_id_fields[] = {
     DLAB_FIELD(
         dlab_id_params, faults,
         DLAB_PLAN_FIELD("Crashes, pauses, and jumps and drifts of clocks; the generators are the nodes. "
-                        "Requests go to those that are up. One that crashes forgets its last id and its "
-                        "cached numbers.")),
+                        "Requests go to those that are up, also if they were waiting at one that stops. A "
+                        "generator that crashes forgets its last id and its cached numbers.")),
     DLAB_FIELD(dlab_id_params, interval, DLAB_INTERVAL, .dflt = 0.1, .low = 0.001, .high = 10,
                .group = "Series"),
     DLAB_END,

@@ -1,10 +1,13 @@
 /* Generators issue ids, each by its own clock. See id_generator.h.
  *
  * Requests are a Poisson process, and each goes to any generator with equal probability. A generator issues
- * in the order of its requests. Time starts on 1 January 2026; clocks are synchronised at multiples of
- * sync_interval, and each is set back once by `rollback`, at a random time. */
+ * in the order of its requests, and if it stops, those that wait there go to the next one. Time starts on 1
+ * January 2026; clocks are synchronised at multiples of sync_interval, and each is set back once by
+ * `rollback`, at a random time. */
 #include <math.h>
 
+#include "engine/containers/heap.h"
+#include "engine/containers/rows.h"
 #include "models/clocks/id_generator/id_generator.h"
 
 #define MILLISECOND INT64_C(1000000)
@@ -26,6 +29,19 @@ typedef struct generator {
     dlab_fault_cursor faults;
 } generator;
 
+typedef struct request {
+    int64_t time; /* when it looks for a generator: when it was asked, or when its generator stopped */
+    int64_t asked;
+    uint32_t generator;
+} request;
+
+static inline bool comes_first(const request *a, const request *b)
+{
+    return a->time != b->time ? a->time < b->time : a->asked < b->asked;
+}
+
+DLAB_DEFINE_HEAP(stranded, request, comes_first);
+
 typedef struct issuer {
     const dlab_id_params *p;
     dlab_id_bugs planted;
@@ -37,8 +53,16 @@ typedef struct issuer {
     uint64_t fetched;        /* numbers of the sequence that were given to generators */
     uint64_t overflows;
     dlab_id_metrics *out;
-    dlab_fault_cursor faults; /* at the latest request */
-    int64_t resumed;          /* the last time at which a generator came back after all were down */
+    dlab_fault_cursor faults;          /* at the latest request */
+    int64_t resumed;                   /* the last time at which a generator came back after all were down */
+    DLAB_TYPED_ROWS(request) stranded; /* a heap of the requests whose generators stop before they answer */
+    generator *all;
+    dlab_issued *ids;
+    size_t issued;
+    uint64_t delayed;
+    int64_t latest;               /* the time of the last id */
+    bool ordered;                 /* the ids are in the order of their times */
+    int64_t waits[DLAB_ID_BLOCK]; /* those that are not yet in the histogram */
 } issuer;
 
 static void set_back(const issuer *m, generator *g)
@@ -82,10 +106,11 @@ static inline int64_t read_clock(const issuer *m, generator *g, int64_t now)
 }
 
 /* The earliest time from `now` on at which the clock reads `wanted`, allowing for synchronisations, a
- * rollback and faults meanwhile. */
+ * rollback and faults meanwhile, or at which the generator stops. */
 static int64_t wait_for(const issuer *m, generator *g, int64_t now, int64_t wanted)
 {
     for (int64_t reading; (reading = read_clock(m, g, now)) < wanted && !dlab_step(m->ctx, 1);) {
+        if (dlab_cursor_stops(&g->faults, g->index)) break;
         int64_t next = dlab_clock_after(&g->clock, now, wanted - reading);
         const int64_t sync = m->sync > 0 ? ((int64_t)g->syncs + 1) * m->sync : INT64_MAX;
         if (sync < next) next = sync;
@@ -102,7 +127,7 @@ static int64_t milliseconds(const issuer *m, generator *g, int64_t now)
 }
 
 /* Advance a Snowflake generator to the timestamp and sequence of its next id. Returns the time at which that
- * is issued. */
+ * is issued, or at which the generator stops without one. */
 static int64_t next_in_tick(const issuer *m, generator *g, int64_t now)
 {
     while (!m->ctx->err.code) {
@@ -133,6 +158,7 @@ static int64_t next_in_tick(const issuer *m, generator *g, int64_t now)
             break;
         }
         now = wait_for(m, g, now, (g->last + full) * m->tick);
+        if (dlab_cursor_stops(&g->faults, g->index)) break;
     }
     return now;
 }
@@ -292,16 +318,86 @@ static bool reroute(issuer *m, int64_t asked, uint32_t *which)
     return true;
 }
 
-/* `asked` is the time of the last request in ns, and `latest` that of the last id. */
-static void measure_issue(const issuer *m, double asked, int64_t latest, uint64_t delayed)
+static bool is_down(const issuer *m, const generator *g, int64_t time)
+{
+    return !dlab_node_is_up(dlab_timeline_state(m->faults.timeline, g->index, time));
+}
+
+/* When a request that waits from `start` to `end` loses its generator; INT64_MAX if it gets its id. */
+static int64_t stranded_at(const issuer *m, const generator *g, int64_t start, int64_t end)
+{
+    const int64_t crash = dlab_timeline_next_crash(m->faults.timeline, g->index, start, end);
+    return crash == INT64_MAX && is_down(m, g, end) ? end : crash;
+}
+
+static inline void count_id(issuer *m, const generator *g, int64_t asked)
+{
+    m->ids[m->issued].time = g->free;
+    m->ids[m->issued].generator = g->index;
+    m->waits[m->issued++ % DLAB_ID_BLOCK] = g->free - asked;
+    if (m->issued % DLAB_ID_BLOCK == 0) dlab_histogram_record_all(&m->out->latency, m->waits, DLAB_ID_BLOCK);
+    m->delayed += g->free > asked;
+    m->ordered = m->ordered && g->free >= m->latest;
+    if (g->free > m->latest) m->latest = g->free;
+}
+
+/* Give a request its id, or leave it stranded until its generator stops. False if the run ends. */
+DLAB_INLINE bool serve(issuer *m, request r)
+{
+    const bool faulty = m->faults.timeline != NULL, is_new = r.time == r.asked;
+    if (faulty && !reroute(m, r.time, &r.generator)) return false;
+    const int64_t taken = m->resumed > r.time ? m->resumed : r.time;
+    generator *g = &m->all[r.generator];
+    if (m->p->scheme == DLAB_ID_SNOWFLAKE && is_new) count_request(m, g, r.asked);
+    /* A generator makes one id after the other, but can wait for many numbers of a database at once. */
+    const int64_t start = m->p->scheme != DLAB_ID_SEQUENCE && g->free > taken ? g->free : taken;
+    if (!(faulty && start > taken && is_down(m, g, start)))
+        g->free = make(m, g, start, &m->ids[m->issued].id);
+    r.time = faulty && g->free > taken ? stranded_at(m, g, start, g->free) : INT64_MAX;
+    if (dlab_recording(m->ctx) && g->free > taken)
+        dlab_scene_stay(m->ctx->scene, taken, r.time < g->free ? r.time : g->free,
+                        DLAB_PLACE("waiting", g->index), r.asked, "request");
+    if (r.time == INT64_MAX) count_id(m, g, r.asked);
+    else if (!dlab_rows_reserve(&m->stranded, 1, m->ctx->arena.memory, &m->ctx->err))
+        stranded_push(m->stranded.rows, m->stranded.count++, r);
+    return !m->ctx->err.code && !dlab_step(m->ctx, 1);
+}
+
+/* Serve the requests whose generators have stopped by `until`. False if the run ends. */
+static bool serve_stranded(issuer *m, int64_t until)
+{
+    while (m->stranded.count > 0 && m->stranded.rows->time <= until)
+        if (!serve(m, stranded_pop(m->stranded.rows, m->stranded.count--))) return false;
+    return true;
+}
+
+/* Draw and serve all requests. Returns the time of the last one in ns. */
+static double serve_all(issuer *m)
+{
+    dlab_rng arrivals, choices;
+    double time = 0;
+    dlab_stream(m->ctx, &arrivals, DLAB_PURPOSE_ARRIVAL, 0);
+    dlab_stream(m->ctx, &choices, dlab_purpose_of("clocks.ids.generator"), 0);
+    for (int64_t i = 0; i < m->p->ids; i++) {
+        time += dlab_rng_exponential(&arrivals) * 1e9 / m->p->arrival_rate;
+        const int64_t asked = (int64_t)time;
+        const request r = { asked, asked, (uint32_t)dlab_rng_below(&choices, (uint64_t)m->p->generators) };
+        if ((m->stranded.count > 0 && !serve_stranded(m, asked)) || !serve(m, r)) return time;
+    }
+    (void)serve_stranded(m, INT64_MAX);
+    return time;
+}
+
+/* `asked` is the time of the last request in ns. */
+static void measure_issue(const issuer *m, double asked)
 {
     const dlab_id_params *p = m->p;
     dlab_id_metrics *out = m->out;
     out->time_left = p->scheme == DLAB_ID_SNOWFLAKE
                          ? ldexp(p->tick, (int)(63 - p->worker_bits - p->sequence_bits)) - SINCE_TWITTER
                          : NAN;
-    out->delayed = (dlab_ratio){ (double)delayed, (double)p->ids };
-    out->throughput = (dlab_ratio){ (double)p->ids, (double)latest / 1e9 };
+    out->delayed = (dlab_ratio){ (double)m->delayed, (double)p->ids };
+    out->throughput = (dlab_ratio){ (double)p->ids, (double)m->latest / 1e9 };
     if (p->scheme == DLAB_ID_SNOWFLAKE) {
         /* The last tick may have just begun, and clocks that are set back repeat some ticks. */
         const double ticks = (double)p->generators * (floor(asked / (double)m->tick) + 1);
@@ -324,59 +420,33 @@ static dlab_issued *in_order(const dlab_issued *ids, size_t count, dlab_ctx *ctx
 dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dlab_fault_timeline *timeline,
                                      dlab_id_metrics *out, dlab_ctx *ctx)
 {
-    const size_t count = (size_t)p->ids;
-    const bool faulty = p->faults.count > 0, synced = !isinf(p->clocks.sync_interval);
+    const bool synced = !isinf(p->clocks.sync_interval);
     issuer m = { .p = p,
                  .planted = planted,
                  .ctx = ctx,
                  .out = out,
+                 .ordered = true,
                  .tick = (int64_t)rint(p->tick * 1e9),
                  .sync = synced ? (int64_t)(p->clocks.sync_interval * 1e9) : 0,
                  .rtt = (int64_t)(p->rtt * 1e9),
                  .limit = UINT64_C(1) << p->sequence_bits };
     m.epoch = DLAB_ID_TWITTER * MILLISECOND / m.tick;
-    dlab_issued *ids = dlab_alloc(ctx, count, sizeof *ids);
-    generator *all = open_generators(&m, timeline);
-    dlab_rng arrivals, choices;
-    double time = 0;
-    int64_t latest = 0, waits[DLAB_ID_BLOCK];
-    uint64_t delayed = 0;
-    bool ordered = true;
-    if (ids == NULL || all == NULL || dlab_cursor_open(&m.faults, timeline)) return NULL;
-    dlab_stream(ctx, &arrivals, DLAB_PURPOSE_ARRIVAL, 0);
-    dlab_stream(ctx, &choices, dlab_purpose_of("clocks.ids.generator"), 0);
+    m.ids = dlab_alloc(ctx, (size_t)p->ids, sizeof *m.ids);
+    m.all = open_generators(&m, timeline);
+    if (m.ids == NULL || m.all == NULL || dlab_cursor_open(&m.faults, timeline)) return NULL;
     dlab_stream(ctx, &m.rng, dlab_purpose_of("clocks.ids.random"), 0);
-    size_t i = 0;
-    for (; i < count; i++) {
-        time += dlab_rng_exponential(&arrivals) * 1e9 / p->arrival_rate;
-        const int64_t asked = (int64_t)time;
-        uint32_t which = (uint32_t)dlab_rng_below(&choices, (uint64_t)p->generators);
-        if (faulty && !reroute(&m, asked, &which)) break;
-        const int64_t taken = m.resumed > asked ? m.resumed : asked;
-        generator *g = &all[which];
-        if (p->scheme == DLAB_ID_SNOWFLAKE) count_request(&m, g, asked);
-        /* A generator makes one id after the other, but can wait for many numbers of a database at once. */
-        const bool busy = p->scheme != DLAB_ID_SEQUENCE && g->free > taken;
-        g->free = make(&m, g, busy ? g->free : taken, &ids[i].id);
-        ids[i].time = g->free;
-        ids[i].generator = which;
-        if (dlab_recording(ctx) && g->free > taken)
-            dlab_scene_stay(ctx->scene, taken, g->free, DLAB_PLACE("waiting", which), taken, "request");
-        waits[i % DLAB_ID_BLOCK] = g->free - asked;
-        if ((i + 1) % DLAB_ID_BLOCK == 0) dlab_histogram_record_all(&out->latency, waits, DLAB_ID_BLOCK);
-        delayed += g->free > asked;
-        ordered = ordered && g->free >= latest;
-        if (g->free > latest) latest = g->free;
-        if (dlab_step(ctx, 1)) return NULL;
-    }
-    if (dlab_recording(ctx)) show_clocks(&m, timeline, latest);
-    if (i == 0)
+    const double asked = serve_all(&m);
+    dlab_rows_free(&m.stranded, ctx->arena.memory);
+    if (ctx->err.code) return NULL;
+    if (dlab_recording(ctx)) show_clocks(&m, timeline, m.latest);
+    if (m.issued == 0)
         (void)dlab_fail(&ctx->err, DLAB_ERANGE, "faults: all generators stop for good before the first id");
     if (ctx->err.code) return NULL;
-    p->ids = (int64_t)i;
-    if (i % DLAB_ID_BLOCK > 0) dlab_histogram_record_all(&out->latency, waits, i % DLAB_ID_BLOCK);
-    measure_issue(&m, time, latest, delayed);
-    return ordered ? ids : in_order(ids, i, ctx);
+    p->ids = (int64_t)m.issued;
+    if (m.issued % DLAB_ID_BLOCK > 0)
+        dlab_histogram_record_all(&out->latency, m.waits, m.issued % DLAB_ID_BLOCK);
+    measure_issue(&m, asked);
+    return m.ordered ? m.ids : in_order(m.ids, m.issued, ctx);
 }
 
 int dlab_id_generator_check(const dlab_id_params *p, dlab_error *err)

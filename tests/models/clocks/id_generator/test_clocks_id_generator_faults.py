@@ -40,3 +40,22 @@ def test_a_crash_leaves_a_gap_in_a_cached_sequence(kind, gaps):
     plan = f"kind={kind}, node=0, time=0.25s, duration=0.1s"
     run = dl.run(MODEL, **ONE, scheme="sequence", sequence_cache=1000, faults=plan, keep="events")
     assert (np.diff(np.sort(run.table("events")["id"].astype(int))) > 1).sum() == gaps
+
+
+@pytest.mark.parametrize("kind", ["crash", "pause"])
+@pytest.mark.parametrize("generators", [1, 3])
+@pytest.mark.parametrize("waits", [{}, {"scheme": "sequence", "sequence_cache": 1, "rtt": 0.08}])
+def test_a_stopped_generator_issues_nothing_and_its_waiting_requests_are_served(kind, generators, waits):
+    """Requests wait at generator 0: its clock is behind until 0.7 s, or a fetch takes 80 ms."""
+    plan = f"{BACK}; kind={kind}, node=0, time=0.55s, duration=0.2s"
+    run = dl.run(MODEL, **ONE | {"generators": generators}, **waits, faults=plan, keep="events")
+    ids = run.table("events")
+    stopped = (ids["generator"] == 0) & (ids["time"] >= 0.55) & (ids["time"] < 0.75)
+    assert not stopped.any() and len(ids) == 10000 and run.duplicates == 0
+    if not waits:
+        assert run.latency_max == pytest.approx(0.25 if generators == 1 else 0.05, abs=0.002)
+
+
+def test_requests_that_wait_at_the_last_generator_get_no_id_if_it_stops_for_good():
+    run = dl.run(MODEL, **ONE, faults=f"{BACK}; kind=crash, node=0, time=0.55s", keep="events")
+    assert 0.49 < run.table("events")["time"].max() <= 0.5

@@ -45,9 +45,11 @@ def test_duplicates_have_the_same_three_fields():
 def test_a_stopped_generator_is_not_said_to_make_ids_again():
     faults = example(NAME)["faults"] + "; kind=crash, node=1, at=0.23s, lasts=0.1s"
     staged = Staged(NAME, 1, example(NAME) | {"faults": faults})
-    (moment,) = (m for m in staged.scene.moments if "G1 has stopped" in m.caption)
+    (moment,) = (m for m in staged.scene.moments if "was waiting at G1" in m.caption)
     assert not [m for m in staged.moments("resumes") if 0.23 <= m.time < 0.33]
-    assert pytest.approx(moment.time) in [row.time for row in staged.table("ids") if row.generator == 1]
+    made = [row.generator for row in staged.table("ids") if row.time == pytest.approx(0.23)]
+    assert moment.time == pytest.approx(0.23) and set(made) == {2}
+    assert not [m for m in staged.messages if m.source == 1 and 0.23 <= m.time < 0.33]
 
 
 def test_a_clock_that_is_set_back_is_told_when_its_offset_falls():
