@@ -16,9 +16,12 @@ static int64_t time_after(int64_t now, double ns)
 int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_physical_bugs bugs,
                        dlab_fault_timeline *timeline, dlab_ctx *ctx)
 {
-    *d = (dlab_physical){
-        .p = p, .bugs = bugs, .ctx = ctx, .half_rtt = dlab_ns(p->rtt / 2), .timeline = timeline
-    };
+    *d = (dlab_physical){ .p = p,
+                          .bugs = bugs,
+                          .ctx = ctx,
+                          .half_rtt = dlab_ns(p->rtt / 2),
+                          .timeline = timeline,
+                          .last = DLAB_TIME_MAX };
     d->interval = isinf(p->clocks.sync_interval) ? INT64_MAX : dlab_ns(p->clocks.sync_interval);
     d->exchange_loss = 1 - (1 - p->loss) * (1 - p->loss);
     (void)dlab_sampler_init_optional(&d->queueing, &p->queueing, ctx->pool, &ctx->arena, &ctx->err);
@@ -78,7 +81,17 @@ static dlab_exchange ask(dlab_synced_clock *k, int64_t now, int64_t *end)
     return x;
 }
 
-/* All exchanges of one synchronisation. Its result is applied when the last reply is there. */
+dlab_node_state dlab_synced_clock_state(const dlab_synced_clock *k, int64_t time)
+{
+    const dlab_physical *d = k->by;
+    if (d->timeline == NULL) return DLAB_HEALTHY_NODE;
+    return dlab_timeline_state(d->timeline, k->node, time < d->last ? time : d->last);
+}
+
+static bool reaches_server(dlab_node_state node) { return dlab_node_is_up(node) && !node.isolated; }
+
+/* All exchanges of one synchronisation. Its result is applied when the last reply is there. An exchange needs
+ * its node when the request leaves and when the reply arrives, and a crash erases what was measured. */
 static void begin(dlab_synced_clock *k, int64_t now)
 {
     const dlab_physical *d = k->by;
@@ -91,7 +104,14 @@ static void begin(dlab_synced_clock *k, int64_t now)
         const dlab_exchange x = ask(k, sent, &at);
         const bool lost = d->exchange_loss > 0 && dlab_rng_unit(&k->link) < d->exchange_loss;
         if (k->scene != NULL) dlab_physical_show_exchange(k, sent, at, lost);
-        if (lost) continue;
+        const dlab_node_state before = dlab_synced_clock_state(k, sent),
+                              after = dlab_synced_clock_state(k, at);
+        if (after.crashes != before.crashes) {
+            k->heard = false;
+            offsets = trips = count = 0;
+            continue;
+        }
+        if (lost || !reaches_server(before) || !reaches_server(after)) continue;
         if (!k->heard || (d->p->filter == DLAB_FILTER_FASTEST && x.round_trip < k->found.round_trip)) {
             k->found = x;
             k->first = sent;
@@ -130,8 +150,7 @@ static int finish(dlab_synced_clock *k, int64_t now)
     k->ends_at = INT64_MAX;
     k->begins_at = dlab_clock_after(&k->clock, k->began, d->interval);
     if (k->begins_at <= now) k->begins_at = now + 1;
-    if (k->faults.in_progress > 0 &&
-        (dlab_cursor_stops(&k->faults, k->node) || dlab_cursor_state(&k->faults, k->node).isolated))
+    if (k->faults.in_progress > 0 && !reaches_server(dlab_cursor_state(&k->faults, k->node)))
         return DLAB_CLOCK_CHANGED;
     if (d->p->sync == DLAB_SYNC_GPS) {
         const int64_t left = dlab_clock_leftover(clocks, d->ctx, k->node, ++k->syncs);

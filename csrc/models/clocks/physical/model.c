@@ -4,7 +4,8 @@
  * happens to writes that are ordered by such clocks (order.h).
  *
  * Assumptions: the time server is right; replicas are always up to date, so that only timestamps matter; all
- * keys are written alike, so one stands for all. */
+ * keys are written alike, so one stands for all; a write that has begun is completed even if its node
+ * stops. */
 #include <math.h>
 
 #include "models/clocks/physical/internal.h"
@@ -156,7 +157,8 @@ const dlab_model dlab_clocks_physical = {
         "Cristian's algorithm, NTP and PTP, or by GPS receivers. The model measures their distance from "
         "true time, the error bound that they claim, and how many writes are lost when the last writer wins "
         "by timestamp. With commit-wait, writes wait until their timestamp has surely passed.",
-    .leaves_out = "time servers that are wrong, and clocks that are corrected gradually",
+    .leaves_out = "time servers that are wrong, clocks that are corrected gradually, and writes that fail "
+                  "because their node stops",
     .source = "Cristian (Distributed Computing 3, 1989); Mills et al. (RFC 5905); Corbett et al., Spanner "
               "(OSDI 2012)",
     .outputs = output_tables,

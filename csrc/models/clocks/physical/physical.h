@@ -64,6 +64,7 @@ typedef struct dlab_physical {
     int64_t interval, half_rtt; /* ns */
     double exchange_loss;
     dlab_fault_timeline *timeline;
+    int64_t last; /* ns: the end of the run, beyond which the timeline is not read */
 } dlab_physical;
 
 /* The result of one exchange, ns: what to add to the clock, and the round trip without the server's time. */
@@ -124,6 +125,9 @@ static inline uint64_t dlab_synced_clock_cost(const dlab_synced_clock *k)
 
 /* Handle all events of the clock that are due by `now`. The result is nonzero if the budget is exhausted. */
 int dlab_synced_clock_advance(dlab_synced_clock *k, int64_t now);
+
+/* What the fault plan has done to the clock's node at a time. */
+dlab_node_state dlab_synced_clock_state(const dlab_synced_clock *k, int64_t time);
 
 /* The time of day that the node reads, leap second included. */
 int64_t dlab_synced_clock_reads(const dlab_synced_clock *k, int64_t now);

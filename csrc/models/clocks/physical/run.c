@@ -93,6 +93,7 @@ static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, 
     const dlab_physical_bugs planted = { .half_rtt_not_added = p->bug == BUG_HALF_RTT_NOT_ADDED,
                                          .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
     if (dlab_physical_open(&d, &p->discipline, planted, timeline, ctx)) return ctx->err.code;
+    d.last = dlab_ns(p->duration);
     const reader r = { open_clocks(p, &d, ctx), dlab_ns(p->warmup), m, ctx };
     if (r.clocks != NULL && dlab_recording(ctx))
         dlab_physical_show_nodes(ctx->scene, r.clocks, (uint32_t)p->nodes);
@@ -101,7 +102,7 @@ static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, 
                           .clocks = open_clocks(p, &d, ctx),
                           .nodes = (uint32_t)p->nodes,
                           .from = r.from,
-                          .last = dlab_ns(p->duration),
+                          .last = d.last,
                           .writes_table = WRITES_TABLE,
                           .history_table = HISTORY_TABLE,
                           .by_uptime = p->bug == BUG_STAMPED_WITH_UPTIME,

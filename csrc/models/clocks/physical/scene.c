@@ -21,25 +21,20 @@ void dlab_physical_show_nodes(dlab_scene *s, dlab_synced_clock *clocks, uint32_t
     }
 }
 
-static dlab_node_state state_at(const dlab_synced_clock *k, int64_t time)
-{
-    return k->by->timeline != NULL ? dlab_timeline_state(k->by->timeline, k->node, time) : DLAB_HEALTHY_NODE;
-}
-
 /* The model does not say which message of an exchange is lost, only that no reply comes. So a lost exchange
  * has no messages, and neither has one that begins while its node is stopped or isolated. */
 void dlab_physical_show_exchange(const dlab_synced_clock *k, int64_t sent, int64_t back, bool lost)
 {
-    const dlab_node_state before = state_at(k, sent), after = state_at(k, back);
+    const dlab_node_state before = dlab_synced_clock_state(k, sent), after = dlab_synced_clock_state(k, back);
+    const bool awaited = dlab_node_is_up(after) && after.crashes == before.crashes;
     const dlab_hop request = { k->node, TIME_SERVER, sent, k->served, DLAB_ARRIVED };
     const dlab_hop reply = { TIME_SERVER, k->node, k->replied, back,
-                             after.isolated           ? DLAB_LOST
-                             : dlab_node_is_up(after) ? DLAB_ARRIVED
-                                                      : DLAB_DISCARDED };
+                             after.isolated ? DLAB_LOST
+                             : awaited      ? DLAB_ARRIVED
+                                            : DLAB_DISCARDED };
     if (!dlab_node_is_up(before)) return;
     if (lost || before.isolated) {
-        if ((lost || after.isolated) && dlab_node_is_up(after))
-            dlab_scene_event(k->scene, back, k->node, DLAB_NOBODY, "unanswered");
+        if (awaited) dlab_scene_event(k->scene, back, k->node, DLAB_NOBODY, "unanswered");
         return;
     }
     dlab_scene_message(k->scene, request, "request");

@@ -32,3 +32,29 @@ def test_the_closed_form_of_lost_updates_needs_a_warmup_that_outlasts_the_skew()
     assert "skew" in dl.run(MODEL, **how).why_no_theory("lost_updates")
     run = dl.run(MODEL, **how, warmup=400)
     assert run.lost_updates == pytest.approx(run.theory["lost_updates"], rel=0.15)
+
+
+def syncs(samples=1, **more):
+    """The synchronisations of node 0, whose exchanges take a second each."""
+    how = {"nodes": 2, "rtt": 1, "queueing": None, "service": None, "sync_interval": 10, "write_gap": None}
+    run = dl.run(MODEL, **how, samples=samples, duration=50, warmup=0, keep="syncs", seed=1, **more)
+    return [row["time"] for row in run.table("syncs") if row["node"] == 0]
+
+
+@pytest.mark.parametrize(
+    ("kind", "samples", "before_end", "fails"),
+    [
+        ("crash", 1, 1.2, True),  # when the request would leave
+        ("pause", 1, 1.2, True),
+        ("isolate", 1, 1.2, True),
+        ("crash", 1, 0.7, True),  # between request and reply
+        ("pause", 1, 0.7, False),
+        ("isolate", 1, 0.7, False),
+        ("crash", 2, 2.2, False),  # the second exchange succeeds
+        ("crash", 2, 0.7, True),  # the first one is forgotten
+    ],
+)
+def test_an_exchange_needs_its_node_at_both_ends_and_no_crash_between(kind, samples, before_end, fails):
+    usual = syncs(samples)
+    plan = f"kind={kind}, node=0, time={usual[2] - before_end}, duration=0.4s"
+    assert syncs(samples, faults=plan) == (usual[:2] + usual[3:] if fails else usual)
