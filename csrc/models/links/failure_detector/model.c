@@ -11,7 +11,9 @@
  * Assumptions: heartbeat i is due after i intervals on a clock that all share; pauses, cuts and gray failures
  * are alternating renewal processes; suspecting a paused or gray process is a mistake, because it is alive.
  * A fault plan can also crash the process for a while. That time is left out of the mistakes, and a suspicion
- * in it counts as a detection. The detectors and their theory are in detector.h. */
+ * in it counts as a detection. An observer that is crashed or paused counts as one whose link is cut: it
+ * hears nothing, but its detector runs on, and its suspicions are measured. The detectors and their theory
+ * are in detector.h. */
 #include <math.h>
 #include <stdio.h>
 
@@ -60,7 +62,8 @@ static const dlab_field param_fields[] = {
                .doc = "Time before mistakes are counted."),
     DLAB_FIELD(params, faults,
                DLAB_PLAN_FIELD("Crashes, pauses and faults of links. Node 0 is `process`, and node k + 1 is "
-                               "`observer.k`. A node that is down neither sends nor hears heartbeats.")),
+                               "`observer.k`. A node that is down neither sends nor hears heartbeats. An "
+                               "observer that is down still suspects, like one whose link is cut.")),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 10, .low = 0.1, .high = 100, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -217,7 +220,8 @@ const dlab_model dlab_links_failure_detector = {
         "failures "
         "cause wrong suspicions. The model measures how often they occur, how long they last, how soon the "
         "crash is detected, and when observers disagree.",
-    .leaves_out = "clocks that disagree, and what follows from a suspicion",
+    .leaves_out =
+        "clocks that disagree, detectors that stop with their observers, and what follows from a suspicion",
     .source =
         "Chen, Toueg and Aguilera (IEEE Transactions on Computers 51(5), 2002); Hayashibara et al. (SRDS "
         "2004); Huang et al., Gray Failure (HotOS 2017)",

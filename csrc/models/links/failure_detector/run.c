@@ -12,6 +12,16 @@ static int by_arrival(const void *x, const void *y)
     return a->number < b->number ? -1 : a->number > b->number;
 }
 
+/* An observer that is down does not hear a heartbeat that arrives. The plan counts only until the end. */
+static dlab_message_end end_at(const run_state *w, uint32_t observer, int64_t at)
+{
+    dlab_fault_timeline *plan = w->faults.timeline;
+    return plan == NULL ||
+                   dlab_node_is_up(dlab_timeline_state(plan, node_of(observer), at < w->end ? at : w->end))
+               ? DLAB_ARRIVED
+               : DLAB_DISCARDED;
+}
+
 /* Fill w->arrivals with the heartbeats that reach one observer, in order of arrival. Returns their number, or
  * -1 with the error set. Every heartbeat draws a delay and two random numbers, whether it is sent or not, so
  * that trouble does not change the fate of other heartbeats. */
@@ -49,9 +59,10 @@ static int64_t arrivals_of(run_state *w, uint32_t observer)
                        !dlab_cursor_loses(&w->faults, PROCESS_NODE, to, &degraded);
             delayed = dlab_cursor_delay(&w->faults, PROCESS_NODE, to, delayed);
         }
+        const dlab_message_end end = arrives ? end_at(w, observer, due + delayed) : DLAB_LOST;
+        arrives = end == DLAB_ARRIVED;
         if (arrives) w->arrivals[count++] = (beat){ due + delayed, i };
-        const dlab_hop hop = { PROCESS_NODE, node_of(observer), due, due + delayed,
-                               arrives ? DLAB_ARRIVED : DLAB_LOST };
+        const dlab_hop hop = { PROCESS_NODE, node_of(observer), due, due + delayed, end };
         if (dlab_recording(w->ctx))
             dlab_scene_message(w->ctx->scene, hop, "%s", client ? "reply" : "heartbeat");
         const beats_row row = { observer, i, dlab_seconds(due), arrives ? dlab_seconds(due + delayed) : NAN };

@@ -45,3 +45,19 @@ def test_a_degraded_link_is_as_bad_as_loss():
 def test_the_pauses_are_those_of_the_table():
     run = dl.run(MODEL, pause_rate=0.05, keep="troubles", seed=1)
     assert run.pauses == len(run.table("troubles")) - 1 > 10
+
+
+@pytest.mark.parametrize("kind", ["crash", "pause"])
+def test_an_observer_that_is_down_counts_as_cut_off(kind):
+    down, cut = (
+        dl.run(MODEL, **EXACT, faults=f"kind={fault}, node=2, time=20.5s, duration=10s")
+        for fault in (kind, "isolate")
+    )
+    assert down.accuracy == cut.accuracy < 1 and down.disagreement == cut.disagreement > 0
+
+
+@pytest.mark.parametrize("kind", ["crash", "pause"])
+def test_an_observer_that_is_down_does_not_hear_a_heartbeat_that_was_under_way(kind):
+    plan = f"kind={kind}, node=1, time=20.005s, duration=0.5s"
+    beats = dl.run(MODEL, **EXACT, faults=plan, keep="beats").table("beats")
+    assert beats[np.isnan(beats["arrived"])][["observer", "number"]].tolist() == [(0, 20)]
