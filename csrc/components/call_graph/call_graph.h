@@ -249,7 +249,8 @@ typedef struct dlab_call_graph {
     const dlab_service_options *clients; /* call_order and wait_for of requests */
     dlab_request_options options;
     dlab_graph_bugs bugs;
-    dlab_buffer *spans; /* if not NULL, gets the rows of dlab_graph_span; the caller frees it */
+    dlab_buffer *spans;   /* if not NULL, gets the rows of dlab_graph_span; the caller frees it */
+    dlab_buffer *crashed; /* likewise, as int64_t: the numbers of the spans that a crash refused or ended */
 } dlab_call_graph;
 
 /* Check that the rows of a topology form a graph without cycles, in which every request ends. */

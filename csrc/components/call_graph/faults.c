@@ -82,6 +82,7 @@ static int lose(graph *g, job *j)
 {
     stop_timer(g, &j->event);
     j->is.has_worker = false;
+    dlab_call_graph_note_crashed(g, j);
     return dlab_call_graph_withdraw(g, j) ? error_of(g) : dlab_call_graph_reply(g, j, DLAB_CALL_ERROR);
 }
 

@@ -398,6 +398,7 @@ void dlab_call_graph_note_request(graph *g, job *j);
 void dlab_call_graph_note_sent(graph *g, job *j, int status);
 void dlab_call_graph_note_arrived(graph *g, const job *j);
 void dlab_call_graph_note_began(graph *g, const job *j);
+void dlab_call_graph_note_crashed(graph *g, const job *j);
 void dlab_call_graph_note_served(graph *g, const job *j);
 void dlab_call_graph_note_finished(graph *g, const job *j, int status);
 void dlab_call_graph_note_ended(graph *g, const job *j, int status);

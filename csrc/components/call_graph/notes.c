@@ -68,6 +68,13 @@ void dlab_call_graph_note_began(graph *g, const job *j)
     if (j->is.span != 0) span_of(g, j)->began = seconds(g);
 }
 
+void dlab_call_graph_note_crashed(graph *g, const job *j)
+{
+    const int64_t span = j->is.span;
+    if (span != 0 && g->what.crashed != NULL)
+        (void)dlab_buffer_push(g->what.crashed, g->ctx->arena.memory, &span, 1, &g->ctx->err);
+}
+
 void dlab_call_graph_note_served(graph *g, const job *j)
 {
     const int64_t latency = now_of(g) - j->arrived;

@@ -152,7 +152,10 @@ int dlab_call_graph_deliver(graph *g, job *j)
     j->arrived = now_of(g);
     if (RARELY(s->detailed)) {
         if (g->observed) dlab_call_graph_note_arrived(g, j);
-        if (r->crashed) return dlab_call_graph_reply(g, j, DLAB_CALL_UNAVAILABLE);
+        if (r->crashed) {
+            dlab_call_graph_note_crashed(g, j);
+            return dlab_call_graph_reply(g, j, DLAB_CALL_UNAVAILABLE);
+        }
         if (is_expired(g, j)) return dlab_call_graph_reply(g, j, DLAB_CALL_TIMEOUT);
         if (g->what.bugs.retry_does_not_hold_worker && j->call->tries > 1) return begin_work(g, s, j);
     }

@@ -206,8 +206,11 @@ int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t
     count_request(t, calls, count);
     if (dlab_step(t->ctx, count) || !any) return t->ctx->err.code;
     for (trace_pipeline_call *c = calls; c < calls + count; c++) {
-        c->kept[TRACE_PIPELINE_SERVER] &= !isnan(c->truth.finished); /* a span is exported when it ends */
-        c->trace[TRACE_PIPELINE_CLIENT] = calls[c->up].trace[TRACE_PIPELINE_SERVER];
+        /* A span is exported when it ends, unless its host crashes first. */
+        const trace_pipeline_call *caller = &calls[c->up];
+        c->kept[TRACE_PIPELINE_SERVER] &= !isnan(c->truth.finished) && !c->crashed;
+        c->kept[TRACE_PIPELINE_CLIENT] &= !caller->crashed || c->truth.end < caller->truth.finished;
+        c->trace[TRACE_PIPELINE_CLIENT] = caller->trace[TRACE_PIPELINE_SERVER];
         c->trace[TRACE_PIPELINE_SERVER] = c->new_trace ? ++t->traces : c->trace[TRACE_PIPELINE_CLIENT];
     }
     if (count > t->largest) t->largest = count;

@@ -169,9 +169,8 @@ const dlab_model dlab_observability_trace_pipeline = {
         "context travels with them and can get lost. Spans are sampled at the head or the tail, wait in "
         "export queues and carry the times of skewed clocks. The stored traces are scored against the truth. "
         "Faults need a topology, whose services are the nodes, as in services.graph.",
-    .leaves_out =
-        "span links, retries of exports, the delay that tracing adds to requests, and the merging of "
-        "traces whose ids collide",
+    .leaves_out = "span links, retries of exports, export queues that are lost in a crash, the delay that "
+                  "tracing adds to requests, and the merging of traces whose ids collide",
     .source =
         "Sigelman et al., Dapper (2010); W3C Trace Context; OpenTelemetry specification and tail sampling "
         "processor; Zhang et al., CRISP (USENIX ATC 2022)",

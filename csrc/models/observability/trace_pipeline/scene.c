@@ -84,7 +84,8 @@ void dlab_trace_pipeline_show_request(tracing *t, const trace_pipeline_call *cal
                             "%s id=#%04x foreign=%d", c->sampled ? "span" : "unsampled", id_of(c),
                             is_foreign(calls, c));
         if (end < INT64_MAX && trace_pipeline_failed(c, TRACE_PIPELINE_SERVER))
-            dlab_scene_event(s, end, actor_of(c), DLAB_NOBODY, "fails sampled=%d", c->sampled);
+            dlab_scene_event(s, end, actor_of(c), DLAB_NOBODY, "%s sampled=%d",
+                             c->crashed ? "loses span" : "fails", c->sampled);
     }
     dlab_scene_sample(s, ns_of(calls->truth.start), DLAB_NOBODY, "requests", 1);
 }

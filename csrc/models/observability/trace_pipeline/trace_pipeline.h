@@ -11,7 +11,10 @@
  * under way. Tail sampling and the recording of a scene need all spans at once.
  *
  * As in OpenTelemetry, a call has two spans: a client span at the caller and a server span at the service.
- * The request itself has only the second. Tracing does not change the timing of the calls. */
+ * The request itself has only the second. Tracing does not change the timing of the calls.
+ *
+ * A call to a crashed replica has no server span, and a crash loses the spans that are open at its replica.
+ * Spans that have ended are exported all the same, as if an agent outside the process held the queue. */
 #ifndef DISTLAB_OBSERVABILITY_TRACE_PIPELINE_TRACE_PIPELINE_H
 #define DISTLAB_OBSERVABILITY_TRACE_PIPELINE_TRACE_PIPELINE_H
 #include "models/observability/trace_pipeline/trace_context.h"
@@ -112,6 +115,7 @@ typedef struct trace_pipeline_call {
     uint32_t up, host;        /* place of the parent in the request; number of the callee's host */
     uint32_t trace[2];        /* by side: number of the trace among those with a recorded span, from 1 */
     bool asynchronous, has_baggage, continued, new_trace, sampled;
+    bool crashed; /* its replica crashed while it had the call */
     bool kept[2]; /* by side: recorded, and not lost so far */
 } trace_pipeline_call;
 

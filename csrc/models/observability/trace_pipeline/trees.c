@@ -184,12 +184,26 @@ static size_t chain(const dlab_graph_span *spans, size_t count, uint32_t *next, 
     return longest;
 }
 
-static int replay(tracing *t, const dlab_graph_span *spans, size_t count, const uint32_t *first_host)
+/* Mark the spans whose work a crash has ended. A call that found its replica down never reached a service. */
+static const bool *ended_by_crashes(dlab_graph_span *spans, size_t count, dlab_buffer crashed, dlab_ctx *ctx)
+{
+    bool *ended = dlab_alloc(ctx, count + 1, sizeof *ended);
+    for (size_t k = 0; ended != NULL && k < crashed.count; k++) {
+        const int64_t i = DLAB_ROWS_OF(const int64_t, crashed)[k] - 1;
+        if (spans[i].outcome == DLAB_CALL_UNAVAILABLE) spans[i].arrived = spans[i].finished = NAN;
+        else ended[i] = true;
+    }
+    return ended;
+}
+
+static int replay(tracing *t, dlab_graph_span *spans, size_t count, dlab_buffer crashed,
+                  const uint32_t *first_host)
 {
     dlab_ctx *ctx = t->ctx;
     dlab_rng rng;
     uint32_t *next = dlab_alloc(ctx, count, sizeof *next), *place = dlab_alloc(ctx, count, sizeof *place);
     uint32_t *last = dlab_alloc(ctx, (size_t)t->p->jobs + 1, sizeof *last);
+    const bool *ended = crashed.count > 0 ? ended_by_crashes(spans, count, crashed, ctx) : NULL;
     if (t->past != NULL && count > t->past->calls.count && !ctx->err.code)
         (void)dlab_rows_extend(&t->past->calls, count - t->past->calls.count, ctx->arena.memory, &ctx->err);
     if (ctx->err.code) return ctx->err.code;
@@ -207,6 +221,7 @@ static int replay(tracing *t, const dlab_graph_span *spans, size_t count, const 
                                        .up = place[spans[i].parent - 1],
                                        .host = first_host[spans[i].service] +
                                                (uint32_t)(spans[i].replica > 0 ? spans[i].replica : 0),
+                                       .crashed = ended != NULL && ended[i],
                                        .asynchronous = dlab_rng_unit(&rng) < t->p->async_share };
         for (size_t k = 1; t->past != NULL && k < n; k++) dlab_trace_pipeline_inherit_queue(t, &calls[k]);
         (void)dlab_trace_pipeline_propagate(t, calls, n);
@@ -218,7 +233,7 @@ static int simulated(tracing *t, dlab_ref faults)
 {
     const dlab_traced_system *s = t->system;
     dlab_ctx *ctx = t->ctx;
-    dlab_buffer spans = { .row_size = sizeof(dlab_graph_span) };
+    dlab_buffer spans = { .row_size = sizeof(dlab_graph_span) }, crashed = { .row_size = sizeof(int64_t) };
     const dlab_service_options clients = { .call_order = DLAB_CALL_GRAPH_SEQUENTIAL };
     dlab_call_graph graph = { .workload = &s->workload,
                               .requests = t->p->jobs,
@@ -226,6 +241,7 @@ static int simulated(tracing *t, dlab_ref faults)
                               .faults = faults,
                               .clients = &clients,
                               .spans = &spans,
+                              .crashed = &crashed,
                               .options = { .span_sampling = 1, .spans_max = INT64_MAX } };
     uint32_t first_host[DLAB_SERVICES_MAX + 1] = { 1 };
     graph.services = dlab_table_rows(ctx, &dlab_traced_topology, s->topology, &graph.count);
@@ -241,8 +257,10 @@ static int simulated(tracing *t, dlab_ref faults)
     (void)dlab_call_graph_run(&graph, &measured, ctx);
     ctx->wanted = wanted;
     t->m->latency = measured.latency;
-    if (!ctx->err.code) (void)replay(t, DLAB_ROWS_OF(const dlab_graph_span, spans), spans.count, first_host);
+    if (!ctx->err.code)
+        (void)replay(t, DLAB_ROWS_OF(dlab_graph_span, spans), spans.count, crashed, first_host);
     dlab_buffer_free(&spans, ctx->arena.memory);
+    dlab_buffer_free(&crashed, ctx->arena.memory);
     return ctx->err.code;
 }
 

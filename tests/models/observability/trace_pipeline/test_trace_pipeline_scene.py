@@ -104,3 +104,18 @@ def test_a_service_that_is_not_running_is_not_told_to_read_headers(kind):
     )
     captions = [moment.caption for moment in staged.moments("restarts")]
     assert captions and not any("to cart" in caption for caption in captions)
+
+
+@pytest.mark.parametrize("sampling", ["head", "tail"])
+def test_no_span_of_a_service_ends_while_it_is_down(sampling):
+    params = BUSY | {"sampling": sampling, "sample_rate": 1, "faults": "kind=crash, node=1, at=1, lasts=1"}
+    staged = Staged(NAME, 1, params)
+    rows = staged.run(keep=["spans"]).tables["spans"]
+    served = rows[(rows["service"] == 1) & (rows["side"] != CLIENT) & (rows["caller"] == 0)]
+    called = rows[(rows["caller"] == 1) & np.isin(rows["side"], (CLIENT, BOTH))]
+    for ends in (served["finished"], called["end"]):
+        assert ends.min() < 1 and ends.max() > 2 and not ((ends >= 1) & (ends < 2)).any()
+    refused = rows[(rows["service"] == 1) & (rows["start"] > 1) & (rows["start"] < 1.9)]
+    assert len(refused) > 50 and set(refused["side"]) == {CLIENT}
+    assert {event.time for event in staged.events if event.kind == "loses span"} == {1}
+    assert any("open at cart is lost" in moment.caption for moment in staged.scene.moments)
