@@ -53,6 +53,6 @@ void dlab_eviction_show_crash(dlab_eviction_view *v, dlab_fault_timeline *faults
 /* The current request has evicted a key. */
 void dlab_eviction_show_evicted(dlab_eviction_view *v, uint32_t key);
 /* The current request has been served. */
-void dlab_eviction_show_request(dlab_eviction_view *v, bool hit);
+void dlab_eviction_show_request(dlab_eviction_view *v, bool hit, bool down);
 
 #endif

@@ -159,12 +159,12 @@ static int serve_all(const dlab_eviction_params *p, replay *r, dlab_ctx *ctx)
         if (i + AHEAD < d->count) __builtin_prefetch(&r->cache.entries[d->key[i + AHEAD]]);
         const uint32_t key = d->key[i];
         const int64_t size = d->size != NULL ? d->size[key] : 1;
-        const bool hit = !(r->faults.timeline != NULL && is_down(r, i, ctx)) && serve(p, r, i);
+        const bool down = r->faults.timeline != NULL && is_down(r, i, ctx), hit = !down && serve(p, r, i);
         r->tally.hits += hit;
         r->tally.bytes += size;
         r->tally.hit_bytes += hit * size;
         if (!watched) continue;
-        if (r->view != NULL) dlab_eviction_show_request(r->view, hit);
+        if (r->view != NULL) dlab_eviction_show_request(r->view, hit, down);
         if (dlab_emit(ctx, STREAM_TABLE, &(stream_row){ i, key, size, hit })) break;
         hits += hit;
         if (i + 1 - start < window && i + 1 < d->count) continue;

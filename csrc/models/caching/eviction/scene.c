@@ -179,7 +179,7 @@ static void update_requested(dlab_eviction_view *v, uint32_t key, bool hit)
     update(v, key, !ranked && (!hit || policy == DLAB_EVICT_LRU || policy == DLAB_EVICT_SAMPLED_LRU));
 }
 
-void dlab_eviction_show_request(dlab_eviction_view *v, bool hit)
+void dlab_eviction_show_request(dlab_eviction_view *v, bool hit, bool down)
 {
     const uint32_t key = v->demand->key[v->request];
     const bool expired = !hit && v->keys[key].place != DLAB_CACHE_ABSENT,
@@ -191,9 +191,9 @@ void dlab_eviction_show_request(dlab_eviction_view *v, bool hit)
         dlab_scene_remove(v->scene, v->now, requests, (int64_t)v->request - REQUESTS_KEPT, DLAB_ITEM_LEFT);
         dlab_scene_put(v->scene, v->now, requests, v->request, "%s " KEY " expired=%d stored=%d swept=%d",
                        hit ? "hit" : "miss", KEY_OF(v, key), expired, stored, swept);
-        for (uint32_t to = CACHE; to <= (hit ? CACHE : ORIGIN); to++)
-            dlab_scene_message(v->scene, (dlab_hop){ to - 1, to, v->now, v->now, DLAB_ARRIVED }, "get " KEY,
-                               KEY_OF(v, key));
+        const dlab_hop hops[] = { { USERS, CACHE, v->now, v->now, down ? DLAB_DISCARDED : DLAB_ARRIVED },
+                                  { down ? USERS : CACHE, ORIGIN, v->now, v->now, DLAB_ARRIVED } };
+        for (int k = 0; k < 2 - hit; k++) dlab_scene_message(v->scene, hops[k], "get " KEY, KEY_OF(v, key));
         dlab_scene_sample(v->scene, v->now, CACHE, hit ? "hits" : "misses", 1);
     }
     v->request++;

@@ -2,7 +2,9 @@
  * entries expire together, a fill comes late, or a cache crashes.
  *
  * Assumptions: reads and writes are Poisson streams, all clocks agree, and tombstones and leases are never
- * evicted. The patterns are in tier.h, the decisions about an entry in rules.c. */
+ * evicted. Requests that wait at a cache or have passed it go on when it crashes, and work that a crash of
+ * the origin has lost keeps its worker until it would have ended. The patterns are in tier.h, the decisions
+ * about an entry in rules.c. */
 #include "models/caching/tier/tier.h"
 
 #define BUGS(X)                                                                                         \

@@ -124,7 +124,12 @@ void dlab_tier_show_message(tier *t, const job *j, int64_t delay_ns)
     };
     const dlab_hop hop = { actor_of(t, j->from), actor_of(t, j->node), now(t), dlab_later(now(t), delay_ns),
                            DLAB_ARRIVED };
-    dlab_scene_message(t->ctx->scene, hop, "%s of=%u version=%u", names[j->message], j->key, j->version);
+    /* A crashed cache neither looks a key up nor stores it: its client gets an error. */
+    const bool refused =
+        (j->message == MESSAGE_MISS || (j->message == MESSAGE_DONE && j->kind != JOB_WRITE)) &&
+        j->from < t->nodes && t->servers[j->from].faults.crashes > 0;
+    dlab_scene_message(t->ctx->scene, hop, "%s of=%u version=%u", names[refused ? MESSAGE_ERROR : j->message],
+                       j->key, j->version);
 }
 
 void dlab_tier_show_job(tier *t, const job *j, const char *place, const char *state)

@@ -116,8 +116,10 @@ void dlab_swim_show_message(const dlab_swim *s, const dlab_swim_message *message
                             bool lost)
 {
     static const char *const kinds[] = { "ping", "ack", "ask", "nack", "gossip", "question" };
+    const bool taken =
+        s->running[to] && !dlab_timeline_state(s->faults.timeline, to, s->scheduler.now + hop).crashed;
     const dlab_message_end end = lost || !dlab_swim_same_side(s, message->from, to) ? DLAB_LOST
-                                 : s->running[to]                                   ? DLAB_ARRIVED
+                                 : taken                                            ? DLAB_ARRIVED
                                                                                     : DLAB_DISCARDED;
     const dlab_hop way = { message->from, to, s->scheduler.now, s->scheduler.now + hop, end };
     const char *news =

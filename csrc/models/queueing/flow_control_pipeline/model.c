@@ -4,7 +4,9 @@
  *
  * Assumptions: a stage has equal servers and one buffer, served in order; messages are neither lost nor
  * reordered; a stage hands on each item as one item. Credits follow HTTP/2 (RFC 9113, section 5.2): they
- * count what is on the way and not yet taken from the buffer, per stream and, if wanted, for all together. */
+ * count what is on the way and not yet taken from the buffer, per stream and, if wanted, for all together.
+ * A crashed stage returns the credits of the items that it loses, so no flow has to be set up again, and an
+ * item in service keeps its server until it would have been done. */
 #include <stdio.h>
 
 #include "models/queueing/flow_control_pipeline/flow_control_pipeline.h"

@@ -16,7 +16,8 @@
  * that a shard other than the owner answers.
  *
  * A shard that crashes keeps its keys. Its calls fail, although a write that it has queued takes effect, and
- * batches of its moves are repeated. */
+ * batches of its moves are repeated. It still turns away the calls of routers with an old map, and its
+ * chunks still split. */
 #ifndef DISTLAB_SHARDING_PARTITIONED_STORE_PARTITIONED_STORE_H
 #define DISTLAB_SHARDING_PARTITIONED_STORE_PARTITIONED_STORE_H
 #include <distlab/vocabulary.h>

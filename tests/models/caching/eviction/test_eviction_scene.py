@@ -75,3 +75,9 @@ def test_a_key_goes_straight_to_the_main_queue_if_and_only_if_it_is_a_ghost():
 def test_the_scan_is_blamed_only_for_a_key_that_it_has_evicted(changes, blamed):
     captions = [moment.caption for moment in Staged(NAME, 1, example(NAME) | changes).moments("after")]
     assert any("is now a miss" in caption for caption in captions) == blamed
+
+
+def test_users_ask_the_origin_themselves_while_the_cache_is_down():
+    staged = Staged(NAME, 1, example(NAME) | {"faults": "kind=crash, node=0, at=5s, lasts=5s"})
+    ways = {(m.source, m.target, m.fate) for m in staged.messages if 5 <= m.time < 10}
+    assert ways == {(0, CACHE, "discarded"), (0, 2, "arrived")}

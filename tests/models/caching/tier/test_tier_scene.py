@@ -65,3 +65,8 @@ def test_the_delete_is_seen_beside_the_cache_when_its_caption_is_shown():
     (token,) = re.findall(r'"violet"><path class="trail"[^>]*><circle [^>]*cx="(.*?)".*? r="(.*?)"', svg)
     cache = float(re.findall(r'<rect class="box" x="(.*?)"', svg)[1])
     assert cache - 5 < sum(map(float, token)) <= cache
+
+
+def test_a_crashed_cache_answers_only_with_errors():
+    staged = Staged(NAME, 279, example(NAME) | {"faults": "kind=crash, node=1, at=8.14s, lasts=6s"})
+    assert {m.kind for m in staged.messages if m.source == 1 and 8.14 < m.time < 14.14} == {"error"}

@@ -2,7 +2,7 @@
 
 import pytest
 
-from staging import Staged, example, variations
+from staging import Staged, example, variations, with_rows
 
 DEAD_TO_ALL = 7  # among the kinds of events
 NAME = "links.gossip_membership"
@@ -43,3 +43,11 @@ def test_a_large_cluster_counts_the_nodes_in_the_picture_also_for_a_member_outsi
         coloured = sum(actor["tone"] == tone for actor in staged.drawn(moment.time)["actors"])
         assert f"Of 256 running nodes in the picture, {coloured} now" in moment.caption
         assert len(staged.held(place, -1, moment.time)) == coloured > 100
+
+
+def test_a_message_under_way_to_a_node_that_crashes_is_discarded():
+    first = next(m for m in Staged(NAME, 1, example(NAME)).messages if m.time > 1 and m.fate == "arrived")
+    crash = f"kind=crash, node={first.target}, at={(first.time + first.end) / 2}, by_hand=true"
+    staged = Staged(NAME, 1, with_rows(example(NAME), crash))
+    fates = {m.fate for m in staged.messages if (m.time, m.target) == (first.time, first.target)}
+    assert fates == {"discarded"}
