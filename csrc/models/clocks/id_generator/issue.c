@@ -342,7 +342,7 @@ static inline void count_id(issuer *m, const generator *g, int64_t asked)
 }
 
 /* Give a request its id, or leave it stranded until its generator stops. False if the run ends. */
-DLAB_INLINE bool serve(issuer *m, request r)
+static bool serve(issuer *m, request r)
 {
     const bool faulty = m->faults.timeline != NULL, is_new = r.time == r.asked;
     if (faulty && !reroute(m, r.time, &r.generator)) return false;
@@ -363,28 +363,26 @@ DLAB_INLINE bool serve(issuer *m, request r)
     return !m->ctx->err.code && !dlab_step(m->ctx, 1);
 }
 
-/* Serve the requests whose generators have stopped by `until`. False if the run ends. */
-static bool serve_stranded(issuer *m, int64_t until)
-{
-    while (m->stranded.count > 0 && m->stranded.rows->time <= until)
-        if (!serve(m, stranded_pop(m->stranded.rows, m->stranded.count--))) return false;
-    return true;
-}
-
-/* Draw and serve all requests. Returns the time of the last one in ns. */
+/* Serve new and stranded requests in the order of their times. Returns the time of the last new one in ns. */
 static double serve_all(issuer *m)
 {
     dlab_rng arrivals, choices;
     double time = 0;
     dlab_stream(m->ctx, &arrivals, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(m->ctx, &choices, dlab_purpose_of("clocks.ids.generator"), 0);
-    for (int64_t i = 0; i < m->p->ids; i++) {
-        time += dlab_rng_exponential(&arrivals) * 1e9 / m->p->arrival_rate;
-        const int64_t asked = (int64_t)time;
-        const request r = { asked, asked, (uint32_t)dlab_rng_below(&choices, (uint64_t)m->p->generators) };
-        if ((m->stranded.count > 0 && !serve_stranded(m, asked)) || !serve(m, r)) return time;
+    for (int64_t left = m->p->ids; left >= 0; left--) {
+        request next = { .time = INT64_MAX }; /* after the last one, only stranded requests remain */
+        if (left > 0) {
+            time += dlab_rng_exponential(&arrivals) * 1e9 / m->p->arrival_rate;
+            next.time = next.asked = (int64_t)time;
+            next.generator = (uint32_t)dlab_rng_below(&choices, (uint64_t)m->p->generators);
+        }
+        for (bool earlier = true; earlier;) {
+            earlier = m->stranded.count > 0 && m->stranded.rows->time <= next.time;
+            if (!earlier && left == 0) break;
+            if (!serve(m, earlier ? stranded_pop(m->stranded.rows, m->stranded.count--) : next)) return time;
+        }
     }
-    (void)serve_stranded(m, INT64_MAX);
     return time;
 }
 
