@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "engine/protocol/trial_series.h"
+#include "engine/scene/scene.h"
 #include "engine/sim/reach.h"
 #include "engine/sim/world_internal.h"
 
@@ -300,6 +301,8 @@ static int heal(dlab_trial *t, demand *d, bool *stuck)
     const dlab_trial_params *p = t->params;
     dlab_world *w = &t->world;
     if ((t->heal != NULL && t->heal(t->arg, w)) || dlab_faults_heal(&w->faults)) return -1;
+    if (dlab_recording(w->ctx))
+        dlab_scene_state(w->ctx->scene, dlab_ns(p->duration), DLAB_NOBODY, "healing=1");
     *d = demand_now(t);
     const int end = run_until(t, dlab_ns(p->duration) + dlab_ns(p->heal_time));
     *stuck = end == 0 && w->broken < 0 && is_stuck(d, w);

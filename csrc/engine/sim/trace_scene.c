@@ -73,6 +73,16 @@ static void record_event(dlab_scene *s, const char *prefix, const dlab_label *la
                          describe(text, prefix, labels, r));
 }
 
+/* A word joiner, which cannot be seen, sets a note apart from the other events that begin with its word. */
+static void record_note(dlab_scene *s, const dlab_label *notes, const dlab_record *r)
+{
+    static const char *const taken[] = { "timer ", "request ", "reply ", "broken" };
+    const char *name = label_of(notes, r->label)->name, *prefix = "";
+    for (size_t k = 0; k < sizeof taken / sizeof *taken; k++)
+        if (strncmp(name, taken[k], strlen(taken[k])) == 0) prefix = "\u2060";
+    record_event(s, prefix, notes, r);
+}
+
 static void record_crash(dlab_scene *s, const dlab_trace_schema *schema, const dlab_record *r)
 {
     dlab_record cancel = { .time = r->time, .type = DLAB_TRACE_CANCEL, .node = r->node };
@@ -112,7 +122,7 @@ void dlab_scene_of_record(dlab_scene *s, const dlab_trace_schema *schema, const 
     case DLAB_TRACE_APPLY: record_event(s, "apply ", schema->applies, r); break;
     case DLAB_TRACE_REQUEST: record_event(s, "request ", schema->requests, r); break;
     case DLAB_TRACE_REPLY: record_event(s, "reply ", schema->requests, r); break;
-    case DLAB_TRACE_NOTE: record_event(s, "", schema->notes, r); break;
+    case DLAB_TRACE_NOTE: record_note(s, schema->notes, r); break;
     case DLAB_TRACE_BROKEN:
         dlab_scene_event(s, time, DLAB_NOBODY, DLAB_NOBODY, "broken invariant=%s",
                          name_in(schema->invariants, r->label, "unnamed"));

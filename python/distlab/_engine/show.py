@@ -28,7 +28,8 @@ def show(
     seed : int, optional
         Seed of the random numbers; by default that of the example.
     window : (begin, end), optional
-        The part of the run to show, in seconds or with units; by default that of the example.
+        The part of the run to show, in seconds or with units; by default that of the example, or one
+        with your first fault if that comes later.
     **params
         Parameters as for ``dl.run``. They replace those of the example.
 
@@ -52,5 +53,5 @@ def show(
                 warn(f"{model.name}: {clause}")
     free = [c for c in controls if not any(params.keys() & set(option) for option in c["options"].values())]
     slowed = [name for name in example.get("slowed", []) if name not in params]
-    staged = example and example | {"controls": free, "slowed": slowed}
+    staged = example and example | {"controls": free, "slowed": slowed, "own_faults": "faults" in params}
     return Scene(model_run(model, seed, given), design, window, staged)

@@ -194,7 +194,7 @@ class _Repeated:
             return {"seed": str(run.seed)}
         model, row, pool = run.cluster.plan()
         alone = run._key == _core.row_keys(run.seed, 1, 1, True).flat[0]
-        call = {"call": [f"cluster.run(seed={run.seed}", ")"]} if alone else {}
+        call = {"call": [f"run.cluster.run(seed={run.seed}", ")"]} if alone else {}
         return {"seed": str(run.seed), "rep": run.rep, "faults": faults_text(model, row, pool)} | call
 
     def record(self, request: Request) -> Take:

@@ -338,8 +338,8 @@ class Sweep(Stored):
         point : int, tuple of int or dict
             As in ``replay``.
         run : "median", "worst", "highest" or "lowest"
-            Which repetition. The worst has the lowest throughput, availability or success, and the highest
-            value of other columns. The scene says which it is.
+            Which repetition. The worst has the highest latency or loss, or the lowest throughput. Where a
+            column's name does not tell, it is refused. The scene says which it is.
         by : str, optional
             The column that ranks the repetitions; by default the main one.
         """
@@ -349,6 +349,9 @@ class Sweep(Stored):
         name = self.model.column(self.main_column if by is None else by).name
         if name not in self.array.dtype.names:
             raise ValueError(f"by must be a column of the whole model, not {name}")
+        errors = [text for where, _, _, text in self._failed if where == p]
+        if len(errors) == self.reps:
+            raise ValueError(f"every run of this point has failed: {errors[0]}")
         rep, remark = chosen_repetition(self.array[name].reshape(-1, self.reps)[p], name, run)
         scene = self.replay(p, rep).show(window)
         scene._remark = remark

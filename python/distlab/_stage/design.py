@@ -20,6 +20,7 @@ HARMS = {
     "isolate": "kind=isolate",
     "cut": "kind=partial",
 }
+OF_ALL = {"status", "broken", "healing"}  # what the player reads whatever the design says
 
 
 def path_of(model: str) -> Path | None:
@@ -58,7 +59,7 @@ def recorded_names(design: JsonObject) -> str:
     texts = [text for key, part in design.items() if key != "example" for text in _texts(part)]
     inner = [name for text in texts for name in re.findall(r"\{([\w.]+)", text)]
     names = {part for text in (*texts, *inner) if len(text) <= 60 for part in (text, *text.split("."))}
-    return "\n".join(sorted({name for name in names if name and "\n" not in name} | {"status", "broken"}))
+    return "\n".join(sorted({name for name in names if name and "\n" not in name} | OF_ALL))
 
 
 def named(design: JsonObject, scope: str) -> list[str]:

@@ -20,11 +20,18 @@ from distlab._stage.scene import ROWS_CHOSEN, Scene
 from distlab._stage.source import ModelRun, Recorded, Request, Source, Take, Traced
 
 RUNS = ("median", "worst", "highest", "lowest")
-# Columns of which less is worse; of all others, more is.
-MORE_IS_BETTER = re.compile(
-    r"(?<!un)(?<!non_)(throughput|goodput|success|availab|hit_ratio|utility|completeness|recovered|headroom|"
-    r"linearizable|speedup|converged|commit_ratio|in_time|on_time|recall|precision|coverage|fairness|"
-    r"efficiency|\bvalid\b)"
+# Whole words in a column's name that tell which of its values are bad. The first list that has one decides.
+SPARE = "runway|mttdl|time_left|time_to_full|time_to_out_of_memory|errors?_(found|kept|whole|captured)"
+BAD = (
+    "latency|delay|lag|wait|time|downtime|unavailability|outage|makespan|response|staleness|stale|visibility|"
+    "visible_after|lost|loss|lookback|offset_mean|lead|rounds|errors?|failed|false|wrong|misse[sd]|miss|"
+    "dropped|duplicates|aborts|timeouts?|violations|stuck|undecodable|backlog|queue_length|cost|bytes|"
+    "load_max|active_series|refused"
+)
+GOOD = (
+    "throughput|goodput|success|availability|nines|hit_ratio|utility|completeness|complete_ratio|recovered|"
+    "linearizable|serializable|consistent|speedup|recall|precision|accuracy|coverage|fairness|efficiency|"
+    "valid|decided|committed|commits|transfer_rate"
 )
 STEP = 1e-3  # s that a step of a schedule takes
 
@@ -47,6 +54,14 @@ def of_source(source: Source, window: object) -> Scene:
     return Scene(source, None, window)
 
 
+def worst_of(column: str) -> str:
+    """Whether the worst value of a column is its "highest" or its "lowest"."""
+    for which, words in (("lowest", SPARE), ("highest", BAD), ("lowest", GOOD)):
+        if re.search(f"(^|_)({words})(_|$)", column):
+            return which
+    raise ValueError(f'it depends on your aim which {column} is the worst: ask for "highest" or "lowest"')
+
+
 def chosen_repetition(values: Array, column: str, run: str) -> tuple[int, str]:
     """One of the repetitions with these values of a column, and a sentence that says which."""
     run = one_of("run", run, RUNS)
@@ -54,10 +69,16 @@ def chosen_repetition(values: Array, column: str, run: str) -> tuple[int, str]:
     if len(known) == 0:
         raise ValueError(f"no repetition of this point has a value of {column}; name another column with by=")
     if run == "worst":
-        run = "lowest" if MORE_IS_BETTER.search(column) else "highest"
+        run = worst_of(column)
     order = known[np.argsort(values[known], kind="stable")]
     rep = order[{"lowest": 0, "median": (len(order) - 1) // 2, "highest": -1}[run]]
     return int(rep), f"It has the {run} {column} of {len(known)} repetitions." if len(known) > 1 else ""
+
+
+def _named(step: str) -> str:
+    """A step of a protocol with its nodes as {NUMBER}, for which the player has names."""
+    step = re.sub(r"^\w+ (\d+) (.*timer) fires", r"The \2 of {\1} fires", step)
+    return re.sub(r"(?:^[a-z]+ |(?<= from )|(?<= to ))(\d+)\b", r"{\1}", step)
 
 
 def of_schedule(
@@ -76,6 +97,7 @@ def of_schedule(
         "intro": "A schedule of the search. Each step is drawn as one millisecond.",
         "heading": f"A schedule of {title}",
         "remark": "Each step is drawn as one millisecond, so timers are not shown.",
-        "captions": [*captions, (last, ending)],
+        "numbered": own is not None,
+        "captions": [*((time, _named(step) if own else step) for time, step in captions), (last, ending)],
     }
     return Scene(Recorded(title, take), design)

@@ -69,11 +69,12 @@ def _control(run: ModelRun, design: JsonObject, control: JsonObject) -> JsonObje
 
 def payload(source: Source, design: JsonObject, example: JsonObject, window: Window) -> JsonObject:
     """A scene without its recording; Payload in player/session.js describes it."""
+    as_staged = example and not example["own_faults"]
     about: JsonObject = {
         "design": {key: value for key, value in design.items() if key not in OWN_KEYS},
         "title": source.title,
         "topic": design.get("topic", source.title),
-        "question": design["question"] if example else design.get("heading", f"A run of {source.title}"),
+        "question": design["question"] if as_staged else design.get("heading", f"A run of {source.title}"),
         "window": window,
         "lasts": example.get("lasts"),
         "faults": None,
@@ -135,11 +136,13 @@ def document(about: JsonObject, simulated: ModelRun | None) -> str:
     )
 
 
-def block(about: JsonObject) -> str:
-    """The recording in its player, for a notebook without a kernel."""
+def block(about: JsonObject, twin: str = "") -> str:
+    """The recording in its player, for a notebook without a kernel. `twin` is that of a widget above it."""
     data = f'<script type="application/json">{embedded(about)}</script>'
     code = self_extracting(f"{script.bundle('mount')}\nmountBlocks({_style()});")
-    return f'<div class="distlab-scene">{data}</div>{code}'
+    mark = f' data-twin="{twin}"' if twin else ""
+    without = "<p>This scene plays in a trusted notebook. Trust it, or run the cell again.</p>"
+    return f'<div class="distlab-scene"{mark}>{without}{data}</div>{code}'
 
 
 def module() -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import importlib.util
 import json
 import math
 import os
@@ -84,6 +85,9 @@ class Scene:
         elif example:
             self._asked = check_window(example["window"])
             self._take = self._fitting(*self._asked)
+            faults = self._take.recording.tables["faults"]["time"]
+            if example["own_faults"] and len(faults) and faults[0] >= self._asked[1]:
+                self._asked, self._take = (0.0, math.inf), self._record_beginning()
         else:
             self._asked, self._take = (0.0, math.inf), self._record_beginning()
         recording = self._take.recording
@@ -146,7 +150,7 @@ class Scene:
         """A moment's name, a Moment, or a time within the window, as a time."""
         if isinstance(at, Moment):
             at = at.time
-        elif isinstance(at, str) and not at[:1].isdigit():
+        elif isinstance(at, str) and not at.lstrip(" .+-")[:1].isdigit():
             named = {m.name: m.time for m in reversed(self.moments) if m.name}
             if at not in named:
                 raise unknown("moment", at, list(named))
@@ -227,6 +231,8 @@ class Scene:
             Whether the page also gets the core, so that a click can break things; by default if it can.
             Without the core, the page holds only the recording.
         """
+        if os.fspath(path).lower().endswith((".svg", ".png")):
+            raise ValueError(f"to_html cannot write {short(os.fspath(path))}; strip().save() writes SVG")
         why_not = page.why_no_core(self._source)
         if live is not None and boolean("live", live) and why_not:
             raise ValueError(f"live=True: {why_not}")
@@ -237,15 +243,18 @@ class Scene:
     def _repr_html_(self) -> str:
         return page.block(self._payload())
 
-    def _repr_mimebundle_(self, **_options: object) -> JsonObject:
-        """A widget where a person and a kernel are, so that a click can simulate again."""
-        if not front_end.person() or not self._source.about():
-            return {}
-        try:
+    def _ipython_display_(self) -> None:
+        """The recording, which stays in the notebook. While a kernel lives, a widget takes its place."""
+        from IPython.display import display
+
+        payload, twin = self._payload(), ""
+        if front_end.person() and self._source.about() and importlib.util.find_spec("anywidget"):
             from distlab._stage.widget import Player
-        except ImportError:
-            return {}
-        return Player(self._payload(), self._answer).bundle()
+
+            widget = Player(payload, self._answer)
+            twin = widget.twin
+            display(widget.bundle(), raw=True)
+        display({"text/html": page.block(payload, twin), "text/plain": repr(self)}, raw=True)
 
     def __repr__(self) -> str:
         return f"<distlab scene of {self._source.title}, {self.window[0]:g} s to {self.window[1]:g} s>"

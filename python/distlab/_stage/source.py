@@ -21,6 +21,7 @@ from distlab._stage.recording import Recording, read
 
 Window = tuple[float, float]
 Plain = float | int | str | bool | None
+LITERAL_MAX = 2000  # characters; in the line of Python, a variable stands for a longer value
 
 
 @dataclass(frozen=True)
@@ -111,7 +112,9 @@ class ModelRun:
             changed[table.name] = recipe.table_text(table, self.row, self.pool)
         rep, first = self.at[1], f'("{self.model.name}", seed={self.seed}'
         call = [f"dl.sweep{first}", f", reps={rep + 1}).replay(0, {rep})"] if rep else [f"dl.run{first}", ")"]
-        return about | {"call": call, "literals": {name: literal(v, name) for name, v in changed.items()}}
+        literals = {name: literal(value, name) for name, value in changed.items()}
+        long = {name: f"your_{name}" for name, text in literals.items() if len(text) > LITERAL_MAX}
+        return about | {"call": call, "literals": literals | long}
 
     def changed(self, changes: Mapping[str, object]) -> ModelRun:
         """The run with other values of some parameters, and the same random numbers."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import uuid
 from collections.abc import Callable, Mapping
 
 import anywidget
@@ -21,9 +22,10 @@ class Player(anywidget.AnyWidget):
 
     _esm = page.module()
     payload = traitlets.Unicode().tag(sync=True)
+    twin = traitlets.Unicode().tag(sync=True)  # names the output with the recording, which the widget hides
 
     def __init__(self, payload: JsonObject, answer: Answer) -> None:
-        super().__init__(payload=json.dumps(payload))
+        super().__init__(payload=json.dumps(payload), twin=uuid.uuid4().hex)
         self._answer = answer
         self.on_msg(self._simulate)
 
@@ -36,5 +38,5 @@ class Player(anywidget.AnyWidget):
             self.send({"id": request["id"], "result": result}, [recording])
 
     def bundle(self) -> JsonObject:
-        """The widget for `_repr_mimebundle_`."""
-        return {VIEW: {"version_major": 2, "version_minor": 1, "model_id": self.model_id}}
+        """The widget as an output, which is empty where no widgets are shown."""
+        return {VIEW: {"version_major": 2, "version_minor": 1, "model_id": self.model_id}, "text/plain": ""}

@@ -365,7 +365,7 @@ def test_a_click_in_a_scene_is_answered_by_the_kernel(lab, browser, folder):
     notebook(path, ['import distlab as dl\ndl.show("consensus.raft")'])
     opened(browser, lab, path.name)
     do(browser, "notebook:run-all-cells")
-    host = one(browser, ".jupyter-widgets .distlab-scene, .jp-OutputArea .distlab-scene")
+    host = one(browser, ".distlab-scene:not([data-twin])")
     until(lambda: browser.execute_script("return Boolean(arguments[0].player)", host), text="the player")
 
     def inside(selector):
@@ -375,8 +375,15 @@ def test_a_click_in_a_scene_is_answered_by_the_kernel(lab, browser, folder):
     browser.execute_script("arguments[0].click()", inside('.targets [value="0"]'))
     until(lambda: "earlier events are unchanged" in inside(".note").text, text="the answer")
     assert "kind=crash, node=0, at=1.2" in inside(".code code").get_attribute("textContent")
-    node = saved(browser, path)
-    assert not errors(node) and "distlab-scene" in outputs(node)[0].data["text/html"]
+    assert [scene.is_displayed() for scene in css(browser, ".distlab-scene")] == [True, False]
+    inside('[name="harm"]').send_keys("\ue014")  # the right arrow
+    assert browser.execute_script("return arguments[0].player.harm", host) == "pause"
+    assert not errors(saved(browser, path))
+    opened(browser, lab, path.name)  # with a new kernel
+    host = one(browser, ".distlab-scene")
+    until(lambda: browser.execute_script("return Boolean(arguments[0].player)", host), text="the recording")
+    assert "needs a running kernel" in inside(".about").text
+    assert "widget" not in one(browser, ".jp-OutputArea").text
 
 
 def test_a_checklist_is_printed_on_one_page(browser, tmp_path):

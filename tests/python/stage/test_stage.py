@@ -13,7 +13,7 @@ import distlab as dl
 from distlab import _core, exercises
 from distlab._stage import design as designs
 from distlab._stage import script
-from distlab._stage.opening import chosen_repetition
+from distlab._stage.opening import chosen_repetition, worst_of
 from distlab._stage.source import Request, Traced
 from distlab.cli import main
 from staging import Staged, example
@@ -143,6 +143,41 @@ def test_a_point_of_a_sweep_opens_its_median_or_worst_run():
         sweep.show(0, "best")
 
 
+def test_the_worst_value_is_known_from_whole_words_or_refused():
+    lowest = ["transfer_rate", "committed", "runway_mean", "errors_found", "availability", "hit_ratio"]
+    highest = ["detection_time_mean", "drain_time", "unavailability", "failed_jobs", "commit_latency_p99"]
+    assert [worst_of(name) for name in lowest + highest] == ["lowest"] * 6 + ["highest"] * 5
+    with pytest.raises(ValueError, match='ask for "highest" or "lowest"'):
+        dl.sweep("queueing.station", jobs=100, reps=2).show(0, "worst", by="utilisation")
+
+
+def test_a_point_whose_runs_failed_gives_their_error():
+    sweep = dl.sweep(RAFT, reps=2, budget={"steps": 10}, errors="mask")
+    with pytest.raises(ValueError, match=r"has failed: .*steps"):
+        sweep.show()
+
+
+def test_the_example_follows_faults_that_the_user_puts_after_its_window():
+    scene = dl.show(RAFT, duration=300, faults="kind=crash, node=leader, at=200s, lasts=1s")
+    assert scene.window[0] < 200 < scene.window[1] and scene._payload()["question"] == f"A run of {RAFT}"
+
+
+def test_a_large_table_stays_out_of_a_recorded_page(tmp_path):
+    times = dl.table({"time": np.cumsum(np.random.default_rng(1).exponential(0.02, 50_000))})
+    scene = dl.run("queueing.station", arrival_times=times).show()
+    assert scene._payload()["literals"]["arrival_times"] == "your_arrival_times"
+    scene.to_html(tmp_path / "a.html", live=False)
+    assert (tmp_path / "a.html").stat().st_size < 300_000
+
+
+def test_an_old_caption_says_its_time(tmp_path):
+    scene = dl.run(RAFT, nodes=3, client_rate=5).show((0, 5))
+    assert "Earlier, at" in scene.still(4.9).svg and "Earlier" not in scene.still(scene.moments[1]).svg
+    assert scene.still(".9s").svg == scene.still(0.9).svg
+    with pytest.raises(ValueError, match="writes SVG"):
+        scene.to_html(tmp_path / "a.svg")
+
+
 def test_repetitions_without_a_value_are_passed_over():
     assert chosen_repetition(np.array([np.nan, 3, 1, 2]), "unavailability", "worst")[0] == 1
     with pytest.raises(ValueError, match="no repetition"):
@@ -156,6 +191,8 @@ def test_a_counterexample_has_a_caption_for_each_step_and_ends_with_two_leaders(
     drawn = json.loads(scene._stills.call("drawn", scene.window[1]))
     assert [actor["badge"] for actor in drawn["actors"] if actor["label"] == "leader"] == ["term 1"] * 2
     assert len(drawn["items"]) == 2 and drawn["messages"]
+    assert captions(scene)[0] == "The election timer of S2 fires"
+    assert captions(scene)[1].startswith("S1 gets vote request from S2 (term 1")
 
 
 def test_schedules_in_words_and_of_nodes_in_python_play_too():
@@ -190,6 +227,17 @@ def test_a_cluster_plays_and_a_click_keeps_its_past():
     changes = {"faults": "kind=crash, node=0, at=0.7, lasts=0.2, by_hand=true"}
     again = scene._record(scene.window, 10**6, changes).recording.tables["messages"]["time"]
     assert again[again < 0.7].tolist() == sent[sent < 0.7].tolist() and again.tolist() != sent.tolist()
+
+
+@pytest.mark.parametrize("words", ["request dropped", "reply was stale", "timer x", "broken", "\x1b[31mred"])
+def test_any_note_becomes_a_caption(words):
+    class Reporter(dl.Node):
+        def on_start(self):
+            self.note(words)
+
+    scene = dl.Cluster([Reporter], duration=1).run().show()
+    assert f"notes: {words}" in captions(scene)[0].replace("\u2060", "")
+    ET.fromstring(scene.still(scene.moments[0]).svg)
 
 
 def test_a_users_text_stays_text(tmp_path):

@@ -158,6 +158,32 @@ def test_clicks_break_and_repair_and_the_link_and_the_python_repeat_them(driver,
 
 
 @needs_core
+def test_quick_clicks_all_count_and_the_keys_work_the_time_after_the_mouse(driver, raft, tmp_path):
+    page = Page(driver, raft.to_html(tmp_path / "a.html"))
+    clicks = "transport.seek(0.6); player.click([0]); player.click([1]); player.click([3]).then(arguments[0])"
+    driver.execute_async_script(PLAYER + clicks)
+    page.click('.targets [value="4"]')
+    driver.execute_async_script("setTimeout(arguments[0], 0)")
+    page.press("SPACE")
+    assert page("return transport.playing")
+    made = page("return session.changes.clicks.map(({harm, node}) => `${harm} ${node}`)")
+    assert made == ["crash 0", "crash 1", "crash 3", "crash 4"]
+    page("arguments[0].focus()", page.one('[name="harm"]:checked'))
+    page.press("ARROW_RIGHT")
+    assert page("return player.harm") == "pause"
+
+
+@needs_core
+def test_the_time_in_which_a_run_takes_no_faults_is_marked(driver, tmp_path):
+    run = dl.run(RAFT, nodes=3, duration=1, heal_time=2, client_rate=5)
+    page = Page(driver, run.show().to_html(tmp_path / "a.html"))
+    assert "no more faults" in page.one(".line").get_attribute("textContent")
+    page("transport.seek(1.5)")
+    page.click('.targets [value="0"]')
+    assert "After 1 s, the run takes no faults" in page.one(".note").text
+
+
+@needs_core
 def test_a_link_of_version_1_opens_and_a_wrong_one_is_named(driver, raft, tmp_path):
     path = raft.to_html(tmp_path / "a.html")
     page = Page(driver, path, "#v=1&clicks=crash+0+1.2,cut+3+4+1.3&window=1,1.8&.The+leader=is+cut+off")

@@ -295,7 +295,10 @@ function applyRule(run, kinds, rule, number, moments, problems) {
  * @returns {Moment[]}
  */
 export function momentsOf(run, problems) {
-  if (run.design.captions) return run.design.captions.map(([time, say], rule) => ({ time, say, rule }));
+  const { captions, numbered } = run.design;
+  const named = (/** @type {string} */ say) =>
+    numbered ? say.replace(/\{(\d+)\}/g, (_, number) => run.actors.get(Number(number))?.name ?? number) : say;
+  if (captions) return captions.map(([time, say], rule) => ({ time, say: named(say), rule }));
   const kinds = new Kinds(run);
   const own = run.design.moments ?? [];
   const rules = [...own, ...COMMON_RULES];

@@ -6,6 +6,9 @@ import { Session } from "./session.js";
 
 /** @import {Payload, Simulator} from "./session.js" */
 
+// Above a recording, JupyterLab would complain of a widget whose kernel has gone.
+const DEAD = ".jp-OutputArea-child:has(+ * [data-twin]):not(:has(.distlab-scene)) { display: none; }";
+
 /** JupyterLab, VS Code, Colab and the book each mark their theme in their own way. */
 function isDark() {
   const { body, documentElement } = document;
@@ -29,6 +32,7 @@ export async function mount(host, payload, css, { simulate, without, before = ""
   const shadow = host.shadowRoot ?? host.attachShadow({ mode: "open" });
   shadow.innerHTML = `<style>${css}</style>
     <div class="theme${before ? " page" : ""}">${before}<div class="player"></div></div>`;
+  host.dataset.lmSuppressShortcuts = "true"; // JupyterLab leaves the keys to the player
   const theme = /** @type {HTMLElement} */ (shadow.lastElementChild);
   const follow = () => theme.classList.toggle("dark", isDark());
   follow();
@@ -48,7 +52,9 @@ export function mountBlocks(css) {
   for (const host of document.querySelectorAll("div.distlab-scene")) {
     const data = host.querySelector("script")?.textContent;
     const without = "Breaking it by hand needs a running kernel.";
-    if (data && !host.shadowRoot)
-      mount(/** @type {HTMLElement} */ (host), JSON.parse(data), css, { without });
+    if (!data || host.shadowRoot) continue;
+    if (host.matches("[data-twin]"))
+      host.append(Object.assign(document.createElement("style"), { textContent: DEAD }));
+    mount(/** @type {HTMLElement} */ (host), JSON.parse(data), css, { without });
   }
 }

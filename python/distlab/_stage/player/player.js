@@ -60,6 +60,17 @@ function choice(group, name, options, chosen) {
     ><span>${safe(name)}</span><div>${each(options, one)}</div></div>`;
 }
 
+/**
+ * What the arrow keys do among radio buttons. A notebook keeps the browser from doing it.
+ * @type {(input: Element, by: number) => void}
+ */
+function chooseNext(input, by) {
+  const all = [...(input.closest(".choice")?.querySelectorAll("input") ?? [])];
+  const next = all.at((all.indexOf(/** @type {HTMLInputElement} */ (input)) + by) % all.length);
+  next?.focus();
+  next?.click();
+}
+
 /** @param {Session} session */
 function skeleton(session) {
   const harms = session.harms();
@@ -98,6 +109,7 @@ export class Player {
   /** @type {number | undefined} the first end of a link that is being chosen */
   firstEnd = undefined;
   asked = 0;
+  clicked = Promise.resolve();
   touched = false; // the reader has used the player
   /** @type {(() => void) | undefined} called when the session has changed */
   onChange = undefined;
@@ -170,7 +182,19 @@ export class Player {
     this.$(".line").addEventListener("pointerdown", (event) => this.scrub(event));
     this.$(".line").addEventListener("pointermove", (event) => this.scrub(event));
     this.root.addEventListener("pointerdown", () => Object.assign(this, { touched: true }));
+    this.root.addEventListener("click", (event) => this.refocus(event));
     this.root.addEventListener("keydown", (event) => this.press(event));
+  }
+
+  /**
+   * After the mouse, the keys work the time again. Buttons that are replaced hand their focus on too.
+   * @param {MouseEvent} event
+   */
+  refocus({ detail, target }) {
+    const element = /** @type {HTMLElement} */ (target);
+    const byMouse = detail > 0 && element.closest("button, label");
+    if (byMouse || element.matches(".note button, .about button"))
+      setTimeout(() => this.$(".card").focus({ preventScroll: true }));
   }
 
   /** @param {PointerEvent} event */
@@ -189,8 +213,11 @@ export class Player {
     const { key, shiftKey } = event;
     const target = /** @type {HTMLElement} */ (event.composedPath()[0]);
     const by = key === "ArrowLeft" ? -1 : key === "ArrowRight" ? 1 : 0;
-    if (event.altKey || event.ctrlKey || event.metaKey || target.matches("input")) return;
-    if (by && shiftKey) this.transport.nudge(by * 0.1);
+    if (event.altKey || event.ctrlKey || event.metaKey) return;
+    if (target.matches("input")) {
+      if (!key.startsWith("Arrow")) return;
+      chooseNext(target, by || (key === "ArrowUp" ? -1 : 1));
+    } else if (by && shiftKey) this.transport.nudge(by * 0.1);
     else if (by) this.transport.step(by);
     else if (key === " " && !target.matches("button, summary")) this.transport.toggle();
     else if (key === "Home" || key === "End") this.transport.seek(key === "Home" ? 0 : Infinity);
@@ -257,13 +284,28 @@ export class Player {
   }
 
   /**
+   * A click waits for the answers to earlier ones.
+   * @param {number[]} numbers
+   */
+  click(numbers) {
+    this.transport.seek(this.transport.time);
+    const act = () => this.apply(numbers);
+    this.clicked = this.clicked.then(act, act);
+    return this.clicked;
+  }
+
+  /**
    * Harm or repair an actor or a link now. The past must come out the same.
    * @param {number[]} numbers
    */
-  async click(numbers) {
+  async apply(numbers) {
     const { session, transport } = this;
     const before = session.scene;
     transport.seek(transport.time);
+    if (transport.time >= before.healing)
+      return this.note(
+        `After ${formatted(before.healing, "time")}, the run takes no faults: it checks for recovery.`,
+      );
     if (this.harm === "cut" && numbers.length === 1 && this.firstEnd === undefined) {
       this.firstEnd = numbers[0];
       return this.note(`Now click the other end of a link of ${before.actors.get(numbers[0])?.name}.`);
@@ -283,7 +325,7 @@ export class Player {
     if (moment === undefined && click.harm === "repair")
       return this.note("The model makes this fault by itself, so a click cannot end it.");
     if (moment === undefined || moment >= scene.end)
-      return this.note("It is too late in this run to change anything. Go back a little.");
+      return this.note("This run takes no faults so late. Try an earlier time.");
     const [was, is] = [before, scene].map(({ recording }) => pastOf(recording, moment));
     this.accept(changes, scene);
     const past =
@@ -374,7 +416,9 @@ export class Player {
       element.getAttribute(name) === words || element.setAttribute(name, words);
     paint(this.$(".picture"), picture(scene, time, { narrow, moving, view }));
     paint(this.$(".line"), timeline(scene, time, layout.w, axisLeft(layout, view)));
-    put(".count", moment ? `${scene.moments.indexOf(moment) + 1} of ${scene.moments.length}` : "");
+    const [since, place] = [scene.captionTime(time), moment ? scene.moments.indexOf(moment) + 1 : 0];
+    put(".count", since ? `at ${since}` : place ? `${place} of ${scene.moments.length}` : "");
+    this.$(".say").classList.toggle("past", Boolean(since));
     put(".words", safe(moment?.say ?? scene.intro));
     put(".clock b", scene.timeText(time));
     put(

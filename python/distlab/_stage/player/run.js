@@ -64,6 +64,8 @@ export class Run {
       peer: faults.peer[row],
     })).filter(({ time }) => time <= this.end);
     this.changes = [...new Set(this.faults.flatMap(({ time, end }) => [time, end]))].sort((a, b) => a - b);
+    /** From this time on, a run takes no faults and only checks that the system recovers. */
+    this.healing = states.time[this.history(-1, "healing")[0]] ?? Infinity;
     this.faultsOf = groupRows(this.faults.length, (k) => this.faults[k].node);
     /** @type {Map<number, Actor>} */
     this.actors = new Map();

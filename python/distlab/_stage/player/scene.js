@@ -34,6 +34,8 @@ const HARMS = {
   partial: "link cut",
 };
 
+const FRESH = 2; // seconds on the screen for which a caption counts as the present
+
 export class Scene extends Run {
   /** @type {string[]} what is wrong with the design, for its author */
   problems = [];
@@ -88,6 +90,15 @@ export class Scene extends Run {
     return this.even
       ? this.begin + share * (this.end - this.begin)
       : this.clock.time(share * this.clock.length);
+  }
+
+  /**
+   * The time of the caption that stands at a time, if the picture has moved on since; otherwise empty.
+   * @param {number} time
+   */
+  captionTime(time) {
+    const said = this.momentAt(time)?.time ?? time;
+    return this.clock.screen(time) - this.clock.screen(said) > FRESH ? this.timeText(said) : "";
   }
 
   /**

@@ -145,7 +145,7 @@ export class Session {
     const digits = Math.min(9, Math.max(0, Math.ceil(4.5 - Math.log10(this.scene.end - this.scene.begin))));
     const after = Number((time + 0.6 * 10 ** -digits).toFixed(digits));
     const clicks = [
-      ...this.changes.clicks.filter((earlier) => earlier.time <= time),
+      ...this.changes.clicks.filter((earlier) => earlier.time <= time + 1e-9),
       { ...click, time: after },
     ];
     return { ...this.changes, clicks };

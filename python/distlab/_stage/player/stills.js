@@ -49,6 +49,12 @@ export class Stills {
     );
   }
 
+  /** @param {number} time */
+  caption(time) {
+    const [say, since] = [this.scene.momentAt(time)?.say ?? this.scene.intro, this.scene.captionTime(time)];
+    return since ? `Earlier, at ${since}: ${say}` : say;
+  }
+
   moments() {
     return this.scene.moments.map(({ time, say, name, rule }) => ({
       time,
@@ -76,7 +82,7 @@ export class Stills {
   still(time, { narrow = false, dark = false, view = "scene" }) {
     const { scene } = this;
     const drawn = picture(scene, time, { narrow, view });
-    const say = scene.momentAt(time)?.say ?? scene.intro;
+    const say = this.caption(time);
     const lines = wrap(say, drawn.w - 2 * MARGIN, narrow ? 13 : 15.5);
     const top = 38 + 21 * lines.length;
     const below = timeline(scene, time, drawn.w, axisLeft(layoutOf(scene, narrow), view));
@@ -95,7 +101,7 @@ export class Stills {
   strip(times, dark = false) {
     const { scene } = this;
     const { w, h } = layoutOf(scene, true);
-    const says = times.map((time) => scene.momentAt(time)?.say ?? scene.intro);
+    const says = times.map((time) => this.caption(time));
     const captions = says.map((say) => wrap(say, w - 2 * MARGIN, 13));
     const top = 44 + 19 * Math.max(...captions.map((lines) => lines.length));
     const across = Math.ceil(times.length / Math.ceil(times.length / 4));

@@ -16,7 +16,10 @@ export function toneOf(value) {
 }
 
 /** @param {Plain} words */
-export const safe = (words) => String(words).replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
+export const safe = (words) =>
+  String(words)
+    .replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`)
+    .replace(/[^\t\n -\ufffd]/g, "\ufffd"); // XML has no control characters
 
 /** @param {number} number */
 export const px = (number) => Math.round(number * 10) / 10;

@@ -55,9 +55,12 @@ const bandsOf = (scene) =>
         tone: "red",
         words: ["the network is split", "split"],
       }));
+    const words = ["no more faults: the run checks that the system recovers", "no more faults"];
+    const calm =
+      scene.healing < scene.end ? [{ from: scene.healing, to: scene.end, tone: "slate", words }] : [];
     /** @type {number[]} */
     const ends = [];
-    return [own, [...harms, ...splits]].flatMap((bands) => {
+    return [own, [...harms, ...splits, ...calm]].flatMap((bands) => {
       const first = ends.length;
       return bands
         .sort((a, b) => a.from - b.from)

@@ -138,6 +138,7 @@
  * @property {Chart[]} [charts]
  * @property {Key[]} [legend]
  * @property {Rule[]} [moments]
+ * @property {boolean} [numbered] the captions name actors as {NUMBER}
  * @property {[number, string][]} [captions] times and texts that replace all moments
  */
 

@@ -24,7 +24,7 @@ const kernelSimulator = (model) => (set, window) =>
     const id = Math.random().toString(36);
     const late = setTimeout(() => {
       model.off("msg:custom", listener);
-      reject(new Error("The kernel has not answered. It may be busy, or no longer have this scene."));
+      reject(new Error("The kernel has not answered. If it is not busy, run the cell again."));
     }, PATIENCE);
     /** @type {Listener} */
     const listener = (reply, [view]) => {
@@ -39,7 +39,13 @@ const kernelSimulator = (model) => (set, window) =>
         });
     };
     model.on("msg:custom", listener);
-    model.send({ id, set, window });
+    try {
+      model.send({ id, set, window });
+    } catch {
+      clearTimeout(late);
+      model.off("msg:custom", listener);
+      reject(new Error("The kernel no longer has this scene. Run the cell again."));
+    }
   });
 
 /** @param {string} css */
@@ -50,6 +56,9 @@ export const widgetOf = (css) => ({
     const player = await mount(host, JSON.parse(model.get("payload")), css, {
       simulate: kernelSimulator(model),
     });
+    const twin = `[data-twin="${model.get("twin")}"]`;
+    const textContent = `${twin}, .jp-OutputArea-child:has(${twin}) { display: none; }`;
+    el.append(Object.assign(document.createElement("style"), { textContent }));
     return () => player.close();
   },
 });
