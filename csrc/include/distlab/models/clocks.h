@@ -93,7 +93,8 @@ typedef struct dlab_clocks_id_generator_params {
     /* [1e-15 .. 0.999999] Probability of a duplicate that is accepted, for ids_at_risk. */
     double risk;
     /* Crashes, pauses, and jumps and drifts of clocks; the generators are the nodes. Requests go to those
-     * that are up. One that crashes forgets its last id and its cached numbers. */
+     * that are up, also if they were waiting at one that stops. A generator that crashes forgets its last
+     * id and its cached numbers. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;

@@ -62,7 +62,8 @@ typedef struct dlab_links_failure_detector_params {
     /* [s, 0 .. 1e+06] Time before mistakes are counted. */
     double warmup;
     /* Crashes, pauses and faults of links. Node 0 is `process`, and node k + 1 is `observer.k`. A node
-     * that is down neither sends nor hears heartbeats. */
+     * that is down neither sends nor hears heartbeats. An observer that is down still suspects, like one
+     * whose link is cut. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;
