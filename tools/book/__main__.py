@@ -38,7 +38,7 @@ def docs(source: Path) -> None:
     """Pages written by hand."""
     for path in (ROOT / "docs").glob("*.md"):
         shutil.copy2(path, source / path.name)
-    for path in (ROOT / "docs").glob("*.png"):
+    for path in (ROOT / "docs").glob("*.[ps][nv]g"):
         shutil.copy2(path, source / path.name)
 
 

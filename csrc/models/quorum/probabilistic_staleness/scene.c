@@ -89,8 +89,8 @@ void dlab_probabilistic_staleness_show(dlab_scene *s, const quorum_params *p, co
         dlab_scene_link(s, 0, i, READER, "answers");
     }
     for (size_t k = 0; k < count && begin < DLAB_TIME_MAX / 4; k++) {
-        const int64_t end = later_of(show_write(s, p, &trials[k], (int)k + 1, begin),
-                                     show_read(s, p, &trials[k], (int)k + 1, begin));
+        const int64_t written = show_write(s, p, &trials[k], (int)k + 1, begin);
+        const int64_t end = later_of(written, show_read(s, p, &trials[k], (int)k + 1, begin));
         begin = end + (end - begin) / 8 + 1;
         (void)dlab_scene_covers(s, begin);
     }

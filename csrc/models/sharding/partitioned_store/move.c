@@ -63,14 +63,31 @@ static void resend_keys(store *s, store_move *move, bool really)
     }
 }
 
+/* Queue a batch at a shard; returns when it is done. Its keys are copied at once unless a crash will hit it.
+ * A later crash by hand is not foreseen, because that would change what came before it. */
+static int64_t queue_batch(store *s, uint32_t shard, bool *failed)
+{
+    bool hit = false;
+    const int64_t end = dlab_partitioned_store_work(s, shard, &s->pace, &hit);
+    const dlab_ref plan = s->p->faults;
+    for (uint32_t k = plan.first; hit && k < plan.first + plan.count; k++) {
+        const dlab_fault_row *row = (const dlab_fault_row *)s->ctx->pool->tables[plan.table].rows + k;
+        if (!row->by_hand || row->kind != DLAB_FAULT_CRASH || row->node != shard || isnan(row->time))
+            continue;
+        hit = dlab_ns(row->time) <= s->scheduler.now || dlab_ns(row->time) > end;
+    }
+    *failed |= hit;
+    return end;
+}
+
 void dlab_partitioned_store_batch(store *s, uint32_t source)
 {
     store_move *move = &s->shards[source].move;
     const uint32_t target = (uint32_t)move->row.target,
                    high = dlab_partitioned_store_chunk(s, move->low)->high;
     bool failed = false;
-    const int64_t read = dlab_partitioned_store_work(s, source, &s->pace, &failed);
-    const int64_t stored = dlab_partitioned_store_work(s, target, &s->pace, &failed);
+    const int64_t read = queue_batch(s, source, &failed);
+    const int64_t stored = queue_batch(s, target, &failed);
     s->shards[source].batches++;
     s->shards[target].batches++;
     if (failed) {

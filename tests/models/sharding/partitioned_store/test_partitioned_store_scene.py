@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 
-from staging import Staged, example, variations
+from staging import Staged, example, variations, with_rows
 
 NAME = "sharding.partitioned_store"
 FIXED = {"bug": "none", "sequential": False, "keys": 100, "split_hot": True}
@@ -57,3 +57,13 @@ def test_a_share_is_told_of_one_key_only_if_it_is_that_of_one_key(changed):
 def test_twenty_shards_have_their_names_at_their_dots_and_at_their_arcs():
     svg = Staged(NAME, 1, {"duration": 0.05}).scene.still(0.01).svg
     assert [svg.count(f">S{k}<") for k in range(20)] == [2] * 20
+
+
+def test_a_crash_by_hand_does_not_undo_the_batches_before_it():
+    def batches(staged, time):
+        return [row.time for row in staged.messages if row.kind == "batch" and row.time < time]
+
+    before = Staged(NAME, 1, example(NAME))
+    for time in (7, 9.001, 10.8):
+        row = f"kind=crash, node=0, at={time}, lasts=4, by_hand=true"
+        assert batches(Staged(NAME, 1, with_rows(before.params, row)), time) == batches(before, time) != []
