@@ -69,7 +69,7 @@ def test_the_example_tells_its_story_in_a_small_page(name, tmp_path):
         scene.still(scene.moments[-1], view="space-time"),
     ):
         check_picture(still.svg)
-    assert os.path.getsize(scene.to_html(tmp_path / "scene.html")) < 300_000
+    assert os.path.getsize(scene.to_html(tmp_path / "scene.html", live=False)) < 300_000
 
 
 def test_each_option_of_the_example_plays(name):

@@ -16,7 +16,7 @@ static inline uint32_t dlab_value_writer(uint32_t value) { return value >> DLAB_
 static inline dlab_value_name dlab_value_name_of(uint32_t value)
 {
     dlab_value_name name = { "nothing" };
-    char letters[4] = "", *first = letters + 3;
+    char initials[4] = "", *first = initials + 3;
     for (uint32_t k = dlab_value_writer(value); k > 0; k = (k - 1) / 26)
         *--first = (char)('A' + (k - 1) % 26);
     if (value != 0)

@@ -154,6 +154,8 @@ def _cells(table: TableSchema, line: np.void, pool: Sequence[np.ndarray]) -> dic
         name, kind, value = spec.name, spec.type, line[spec.name]
         if params.is_blank(spec, value) or (kind == "distribution" and value == table.empty[name]):
             continue
+        if name == "by_hand" and not value:  # a plan without clicks has the same recipe in every release
+            continue
         if kind == "distribution":
             out[name] = _distribution_entry(value, pool)
         elif kind == "choice":

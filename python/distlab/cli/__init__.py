@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from distlab import _core
@@ -94,13 +94,6 @@ COMMANDS = {
 }
 
 
-# Commands with a module of their name.
-IN_MODULES = (
-    "show", "solve", "whatif", "gate", "fit-scalability", "miss-ratios", "replay", "check", "check-schemas",
-    "search-schedules",
-)  # fmt: skip
-
-
 def _dispatch(argv: list[str]) -> int:
     import warnings
 
@@ -116,18 +109,54 @@ def _dispatch(argv: list[str]) -> int:
         from distlab.cli import run
 
         return run.command(command, rest)
-    if command == "whatif" and "--kafka" in rest:
-        from distlab.cli import whatif_kafka
+    if command == "show":
+        from distlab.cli import show
 
-        return whatif_kafka.command(rest)
-    if command in IN_MODULES:
-        import importlib
+        return show.command(rest)
+    if command == "solve":
+        from distlab.cli import solve
 
-        return int(importlib.import_module(f"distlab.cli.{command.replace('-', '_')}").command(rest))
+        return solve.command(rest)
+    if command == "whatif":
+        from distlab.cli import whatif, whatif_kafka
+
+        return whatif_kafka.command(rest) if "--kafka" in rest else whatif.command(rest)
+    if command == "gate":
+        from distlab.cli import gate
+
+        return gate.command(rest)
+    if command == "fit-scalability":
+        from distlab.cli import fit_scalability
+
+        return fit_scalability.command(rest)
+    if command == "miss-ratios":
+        from distlab.cli import miss_ratios
+
+        return miss_ratios.command(rest)
+    if command == "replay":
+        from distlab.cli import replay
+
+        return replay.command(rest)
+    if command == "check":
+        from distlab.cli import check
+
+        return check.command(rest)
+    if command == "check-schemas":
+        from distlab.cli import check_schemas
+
+        return check_schemas.command(rest)
+    if command == "search-schedules":
+        from distlab.cli import search_schedules
+
+        return search_schedules.command(rest)
     if command not in COMMANDS:
         raise Mistake(
             f"unknown command {command!r}{_near(command, COMMANDS)}; there are {', '.join(COMMANDS)}"
         )
+    return _plain_command(command)(rest)
+
+
+def _plain_command(command: str) -> Callable[[list[str]], int]:
     return {
         "find": _find,
         "list": _list,
@@ -141,7 +170,7 @@ def _dispatch(argv: list[str]) -> int:
         "maelstrom": _maelstrom,
         "new-model": _new_model,
         "playground": _playground,
-    }[command](rest)
+    }[command]
 
 
 def _overview() -> None:

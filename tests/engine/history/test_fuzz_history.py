@@ -14,7 +14,7 @@ SOURCES = [
     f"csrc/engine/history/{n}.c"
     for n in ("reader", "edn", "json", "log", "notation", "pairs", "read", "write", "history", "texts")
 ]
-SOURCES += ["csrc/engine/history/ends.c", "csrc/engine/containers/text.c"]
+SOURCES += ["csrc/engine/history/ends.c", "csrc/engine/containers/text.c", "csrc/engine/base/texts.c"]
 SOURCES += ["csrc/engine/base/memory.c", "csrc/engine/base/error.c"]
 CHECKS = "-fsanitize=fuzzer,address,undefined"
 RUNS = 5_000

@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._base import front_end
 from distlab.lesson import Guess, Lesson, _page, _predict, _sources, _store, _system, start
 
 pytest.importorskip("matplotlib")
@@ -457,7 +458,7 @@ def test_person(monkeypatch):
     for name in ("DISTLAB_LIVE", "DISTLAB_FAST", "DISTLAB_BOOK"):
         monkeypatch.delenv(name, raising=False)
     kernel = type("Kernel", (), {"_allow_stdin": True})()
-    monkeypatch.setattr(_page, "shell", lambda: type("Shell", (), {"kernel": kernel})())
+    monkeypatch.setattr(front_end, "shell", lambda: type("Shell", (), {"kernel": kernel})())
     assert _page.person()
     kernel._allow_stdin = False  # nbclient and nbconvert
     assert not _page.person()

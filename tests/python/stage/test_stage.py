@@ -195,6 +195,14 @@ def test_a_counterexample_has_a_caption_for_each_step_and_ends_with_two_leaders(
     assert captions(scene)[1].startswith("S1 gets vote request from S2 (term 1")
 
 
+@pytest.mark.parametrize("name", [RAFT, "consensus.paxos", "replication.multi_region"])
+def test_the_scene_of_a_search_reads_the_values_of_its_clients(name):
+    bug = {RAFT: "vote_not_persisted", "consensus.paxos": "adopt_own_value"}.get(name)
+    scene = dl.search_schedules(name, bug=bug or "failover_without_fencing").show()
+    assert json.loads(scene._stills.call("drawn", scene.window[1]))["problems"] == []
+    assert "An invariant is violated" in captions(scene)[-1]
+
+
 def test_schedules_in_words_and_of_nodes_in_python_play_too():
     found = dl.search_schedules("philosophers", processes=2, bug="polite", liveness=True)
     assert captions(found.show())[:-1] == found.steps

@@ -1,9 +1,9 @@
 /* See replay.h. */
 #include "models/consensus/binary/replay.h"
 
-void dlab_binary_take_turn(dlab_binary_replay *r, dlab_binary_turn *turn, dlab_ctx *ctx)
+void dlab_binary_take_turn(dlab_binary_replay *r, dlab_binary_draws *turn, dlab_ctx *ctx)
 {
-    const dlab_binary_turn *noted = r->turns[1].rows;
+    const dlab_binary_draws *noted = r->turns[1].rows;
     if (r->first) return;
     while (r->next < r->turns[1].count && noted[r->next].number < turn->number) r->next++;
     if (r->next < r->turns[1].count && noted[r->next].number == turn->number) {
@@ -14,7 +14,7 @@ void dlab_binary_take_turn(dlab_binary_replay *r, dlab_binary_turn *turn, dlab_c
     dlab_stream(ctx, &turn->coins, dlab_purpose_of("consensus.binary.coins"), 1 + turn->number);
 }
 
-void dlab_binary_note_turn(dlab_binary_replay *r, const dlab_binary_turn *turn, dlab_ctx *ctx)
+void dlab_binary_note_turn(dlab_binary_replay *r, const dlab_binary_draws *turn, dlab_ctx *ctx)
 {
     if (!r->last) (void)dlab_rows_push(&r->turns[0], ctx->arena.memory, &ctx->err, *turn);
 }

@@ -11,15 +11,15 @@
 #include "engine/containers/rows.h"
 #include "models/consensus/binary/binary.h"
 
-typedef struct dlab_binary_turn {
+typedef struct dlab_binary_draws {
     uint64_t number;  /* grows with round, phase and process */
     uint32_t senders; /* the set of processes that had spoken in this phase */
     dlab_rng schedule, coins;
     uint8_t ranked[DLAB_BINARY_MAX]; /* the sender with each rank, plus 1; 0: none */
-} dlab_binary_turn;
+} dlab_binary_draws;
 
 typedef struct dlab_binary_replay {
-    DLAB_TYPED_ROWS(dlab_binary_turn) turns[2]; /* of this run, and of the one before */
+    DLAB_TYPED_ROWS(dlab_binary_draws) turns[2]; /* of this run, and of the one before */
     size_t next;
     size_t rows;     /* faults by hand from this row of the plan on are left out */
     double keeps_to; /* s: messages sent earlier keep their ranks */
@@ -27,10 +27,10 @@ typedef struct dlab_binary_replay {
 } dlab_binary_replay;
 
 /* Replace a turn by that of the run before. If that run had no such turn, it gets streams of its own. */
-void dlab_binary_take_turn(dlab_binary_replay *r, dlab_binary_turn *turn, dlab_ctx *ctx);
+void dlab_binary_take_turn(dlab_binary_replay *r, dlab_binary_draws *turn, dlab_ctx *ctx);
 
 /* Note a turn for the next run. */
-void dlab_binary_note_turn(dlab_binary_replay *r, const dlab_binary_turn *turn, dlab_ctx *ctx);
+void dlab_binary_note_turn(dlab_binary_replay *r, const dlab_binary_draws *turn, dlab_ctx *ctx);
 
 /* Go on to the run with the faults by hand before this row. */
 void dlab_binary_replay_again(dlab_binary_replay *r, size_t rows, double keeps_to, dlab_ctx *ctx);

@@ -160,10 +160,10 @@ static double arrival(simulation *g, double said, bool held)
 
 /* Begin a turn of the replay: that of a process in a phase, or of the round itself. The common coin belongs
  * to the round. */
-static dlab_binary_turn take_turn(simulation *g, bool of_round, uint32_t i, unsigned phase, uint32_t senders)
+static dlab_binary_draws take_turn(simulation *g, bool of_round, uint32_t i, unsigned phase, uint32_t senders)
 {
     const uint64_t step = 3 * (uint64_t)g->round + (of_round ? 0 : 1 + phase);
-    dlab_binary_turn turn = { step * DLAB_BINARY_MAX + i, senders, g->rng, *g->chance.rng, { 0 } };
+    dlab_binary_draws turn = { step * DLAB_BINARY_MAX + i, senders, g->rng, *g->chance.rng, { 0 } };
     dlab_binary_take_turn(g->replay, &turn, g->ctx);
     g->rng = turn.schedule;
     if (of_round == (g->c->protocol == DLAB_BINARY_COMMON)) *g->chance.rng = turn.coins;
@@ -171,7 +171,7 @@ static dlab_binary_turn take_turn(simulation *g, bool of_round, uint32_t i, unsi
 }
 
 /* The senders that may get this rank, so that messages from before the latest fault by hand keep theirs. */
-static uint32_t free_for_rank(const simulation *g, const dlab_binary_turn *turn, unsigned phase,
+static uint32_t free_for_rank(const simulation *g, const dlab_binary_draws *turn, unsigned phase,
                               uint32_t rank, uint32_t among)
 {
     uint32_t kept = 0;
@@ -192,7 +192,7 @@ static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrival
     for (uint32_t from = 0; from < g->c->processes; from++)
         if (g->s.said[0][phase][from] != DLAB_UNSAID) left |= all & 1u << from;
     /* A sender that speaks only because of a repair by hand is ranked last. */
-    dlab_binary_turn turn;
+    dlab_binary_draws turn;
     uint8_t ranked[DLAB_BINARY_MAX] = { 0 };
     if (g->replay != NULL) turn = take_turn(g, false, i, phase, left);
     const uint32_t first = g->replay != NULL ? turn.senders : left;
@@ -308,7 +308,7 @@ static bool run_round(simulation *g)
     bool all = true;
     g->proposer = find_proposer(g);
     if (g->replay != NULL) {
-        const dlab_binary_turn turn = take_turn(g, true, 0, 0, 0);
+        const dlab_binary_draws turn = take_turn(g, true, 0, 0, 0);
         dlab_binary_note_turn(g->replay, &turn, g->ctx);
     }
     if (dlab_recording(g->ctx)) dlab_binary_show_round(g);

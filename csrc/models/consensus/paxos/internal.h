@@ -57,6 +57,6 @@ void dlab_paxos_acceptor_step(const step_context *t, paxos_acceptor *s);
 /* The hooks of a scene, and the letter by which it calls a proposer's value. */
 void dlab_paxos_show(const dlab_core *core, const dlab_shown *node);
 void dlab_paxos_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size);
-char dlab_paxos_letter(uint64_t value);
+char dlab_paxos_symbol(uint64_t value);
 
 #endif

@@ -43,7 +43,7 @@ static void check_vote(dlab_paxos_driver *d, dlab_world *w, uint32_t node, uint3
     if (d->chosen != 0) dlab_world_break(w, DLAB_PAXOS_BROKEN_AGREEMENT);
     if (dlab_recording(w->ctx))
         dlab_scene_state(w->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "chosen=%c votes=%d",
-                         dlab_paxos_letter(value), __builtin_popcount(v->votes));
+                         dlab_paxos_symbol(value), __builtin_popcount(v->votes));
     d->chosen = value;
 }
 

@@ -7,17 +7,17 @@
 
 enum { CELLS_SHOWN = 24 };
 
-char dlab_paxos_letter(uint64_t value)
+char dlab_paxos_symbol(uint64_t value)
 {
-    static const char letters[DLAB_PAXOS_PROPOSERS_MAX + 2] = "?XYZWVUTRQNMLKJHG";
-    return letters[value <= DLAB_PAXOS_PROPOSERS_MAX ? value : 0];
+    static const char symbols[DLAB_PAXOS_PROPOSERS_MAX + 2] = "?XYZWVUTRQNMLKJHG";
+    return symbols[value <= DLAB_PAXOS_PROPOSERS_MAX ? value : 0];
 }
 
 static void show_proposer(const dlab_shown *n)
 {
     const paxos_proposer *p = n->state;
     dlab_scene_state(n->scene, n->time, n->node, "wants=%c letter=%c adopted=%u",
-                     dlab_paxos_letter(n->node + 1), dlab_paxos_letter(p->value), p->voted);
+                     dlab_paxos_symbol(n->node + 1), dlab_paxos_symbol(p->value), p->voted);
 }
 
 /* The cells of earlier ballots stay, although the acceptor remembers only its last promise and vote. */
@@ -25,13 +25,13 @@ static void show_acceptor(const dlab_shown *n)
 {
     const paxos_acceptor *a = n->state;
     const dlab_place ballots = DLAB_PLACE("ballots", n->node);
-    const char letter = dlab_paxos_letter(a->value);
+    const char symbol = dlab_paxos_symbol(a->value);
     dlab_scene_state(n->scene, n->time, n->node, "promised=%u voted=%u letter=%c", a->promised, a->voted,
-                     letter);
+                     symbol);
     dlab_scene_remove_range(n->scene, n->time, ballots, (int64_t)a->promised + 1, INT64_MAX, DLAB_ITEM_LOST);
     if (a->voted != 0 && a->voted + CELLS_SHOWN > a->promised)
         dlab_scene_put(n->scene, n->time, ballots, a->voted, "vote value=%u letter=%c", (unsigned)a->value,
-                       letter);
+                       symbol);
     if (a->promised != a->voted) dlab_scene_put(n->scene, n->time, ballots, a->promised, "promise");
     dlab_scene_remove_range(n->scene, n->time, ballots, 0, (int64_t)a->promised - CELLS_SHOWN,
                             DLAB_ITEM_LEFT);
@@ -92,5 +92,5 @@ void dlab_paxos_describe(const dlab_core *core, const dlab_message *m, char *tex
 {
     const dlab_paxos_group *c = core->config;
     if (c->p.protocol == DLAB_PAXOS_SINGLE && m->kind >= DLAB_PAXOS_REPORT && m->kind <= DLAB_PAXOS_ACCEPTED)
-        (void)snprintf(text, size, " letter=%c", dlab_paxos_letter(paxos_value(m)));
+        (void)snprintf(text, size, " letter=%c", dlab_paxos_symbol(paxos_value(m)));
 }

@@ -69,7 +69,7 @@ static void show_member(const dlab_swim *s, uint32_t member)
 }
 
 /* Places of nobody hold the nodes by their latest news, so that a chart can count them. */
-static void count_news(const dlab_swim *s, uint32_t node, int opinion)
+static void count_opinion(const dlab_swim *s, uint32_t node, int opinion)
 {
     for (int k = DLAB_MEMBER_SUSPECT; k <= DLAB_MEMBER_DEAD && node < DLAB_SCENE_ROLE_MAX; k++) {
         const dlab_place place = DLAB_PLACE(opinion_names[k], DLAB_NOBODY);
@@ -94,7 +94,7 @@ void dlab_swim_show_node(const dlab_swim *s, uint32_t node)
 {
     dlab_scene_state(s->ctx->scene, s->scheduler.now, node, "status=%s heard=nothing",
                      s->running[node] ? "up" : "down");
-    count_news(s, node, DLAB_MEMBER_ALIVE);
+    count_opinion(s, node, DLAB_MEMBER_ALIVE);
     show_member(s, node);
     for (uint32_t member = 0; node < DLAB_SCENE_ROLE_MAX && member < s->count; member++) {
         if (s->running[node]) show_view(s, node, member);
@@ -107,7 +107,7 @@ void dlab_swim_show_claim(const dlab_swim *s, uint32_t node, const dlab_swim_upd
     if (node >= DLAB_SCENE_ROLE_MAX) return;
     dlab_scene_state(s->ctx->scene, s->scheduler.now, node, "heard=%s about=%u",
                      opinion_names[dlab_claim_opinion(update->claim)], update->member);
-    count_news(s, node, (int)dlab_claim_opinion(update->claim));
+    count_opinion(s, node, (int)dlab_claim_opinion(update->claim));
     show_view(s, node, update->member);
     show_member(s, update->member);
 }
@@ -122,11 +122,11 @@ void dlab_swim_show_message(const dlab_swim *s, const dlab_swim_message *message
                                  : taken                                            ? DLAB_ARRIVED
                                                                                     : DLAB_DISCARDED;
     const dlab_hop way = { message->from, to, s->scheduler.now, s->scheduler.now + hop, end };
-    const char *news =
+    const char *opinion =
         message->count > 0 ? opinion_names[dlab_claim_opinion(message->update->claim)] : "none";
     if (message->kind == DLAB_SWIM_MESSAGE_ASK)
-        dlab_scene_message(s->ctx->scene, way, "ask news=%s silent=%u", news, message->about);
-    else dlab_scene_message(s->ctx->scene, way, "%s news=%s", kinds[message->kind], news);
+        dlab_scene_message(s->ctx->scene, way, "ask news=%s silent=%u", opinion, message->about);
+    else dlab_scene_message(s->ctx->scene, way, "%s news=%s", kinds[message->kind], opinion);
 }
 
 void dlab_swim_show_event(const dlab_swim *s, uint32_t node, int32_t kind, uint32_t member)

@@ -13,10 +13,11 @@ static const char *region_name(const dlab_multi_region *c, uint32_t region)
     return c->geography != NULL ? c->geography[region].name.text : built_in[region];
 }
 
-/* The region of the user who wrote a value, from 1. */
+/* The region of the user who wrote a value, from 1; 0 if it names no writer, as in a search. */
 static uint32_t origin_of(const dlab_multi_region *c, uint32_t value)
 {
-    return value == 0 ? 0 : c->place[dlab_value_writer(value) - 1] + 1u;
+    const uint32_t client = dlab_value_writer(value) - 1;
+    return client < DLAB_CLIENTS_MAX ? c->place[client] + 1u : 0;
 }
 
 /* What a region does, as far as it knows, and for how many homes it acts. */

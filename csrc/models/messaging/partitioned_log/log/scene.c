@@ -39,7 +39,7 @@ static void show_told(const cluster *c, const batch *b, const char *kind)
 }
 
 /* Compare the acknowledgement of a batch, if it has one, with the logs. */
-static void judge(cluster *c, uint32_t id)
+static void show_acknowledged(cluster *c, uint32_t id)
 {
     static const char *const kinds[] = { [SAVED] = "saved", [MISSING] = "missing", [LOST] = "lost" };
     batch_fate *f = fate_of(c, id);
@@ -63,7 +63,7 @@ void dlab_log_show_outcome(cluster *c, uint32_t id, uint8_t outcome)
     if (f == NULL) return;
     f->acknowledged = outcome == DLAB_LOG_ACKNOWLEDGED;
     f->in_transit = c->p.acks == DLAB_LOG_ACKS_NONE;
-    if (f->acknowledged) judge(c, id);
+    if (f->acknowledged) show_acknowledged(c, id);
     else show_told(c, batch_at(c, id), outcome == DLAB_LOG_REFUSED ? "refused" : "unknown");
     dlab_scene_value(scene_of(c), now(c), DLAB_NOBODY, "acknowledged", (double)c->m->records_acknowledged);
 }
@@ -74,7 +74,7 @@ void dlab_log_show_served(cluster *c, const connection *k, size_t end)
         const uint32_t id = request_part_at(k, i)->entry.batch;
         batch_fate *f = fate_of(c, id);
         if (f != NULL) f->in_transit = false;
-        judge(c, id);
+        show_acknowledged(c, id);
     }
 }
 
@@ -144,7 +144,7 @@ void dlab_log_show_replica(cluster *c, partition *p, replica *r, const char *cau
         if (f == NULL) return;
         f->copies[r->state.self] = (uint8_t)(f->copies[r->state.self] + (k < length ? 1 : -1));
         if (k >= length) include(c, &cut, id);
-        judge(c, id);
+        show_acknowledged(c, id);
     }
     r->recorded = length;
     if (cut.count > 0)
@@ -180,7 +180,7 @@ static void show_election(cluster *c, partition *p)
     if (leader != NULL) show_leadership(c, leader->broker);
     for (uint32_t id = 0; id < c->fates.count; id++) {
         if (batch_at(c, id)->partition != p->number) continue;
-        judge(c, id);
+        show_acknowledged(c, id);
         if (c->fates.rows[id].verdict > SAVED) include(c, &missing, id);
     }
     if (leader != NULL && now(c) > 0)
