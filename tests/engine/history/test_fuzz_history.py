@@ -53,7 +53,7 @@ def target(tmp_path_factory):
         assert done.returncode == 0, done.stderr[-2000:]
 
     def compiled(source):
-        name = str(program.parent / Path(source).with_suffix(".o").name)
+        name = str(program.parent / f"{source.replace('/', '_')}.o")
         build("-c", source, "-o", name)
         return name
 
