@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import html
 import re
+from pathlib import Path
 from typing import Any
 
 PITCH, TILE, LABEL, ROW, TOP = 47, 40, 205, 46, 10
@@ -234,6 +235,7 @@ class Book:
             '<span class="bk-key next"></span> next</p>'
             '<div class="bk-chosen" aria-live="polite"><p>Point at a lesson or select it.</p></div>'
         )
+        key += f"<style>{Path(__file__).with_name('map.css').read_text(encoding='utf-8')}</style>"
         parts = [head, raw(key + self.svg() + '<script src="_static/map.js" defer></script>')]
         for chapter, lessons in by_chapter(self.curriculum):
             rows = [
