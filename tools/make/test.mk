@@ -115,7 +115,7 @@ $(PORT_TARGETS:%=port-%): port-%: build/page/zig
 	    CFLAGS='-O0 -g0 -fno-sanitize=undefined -Wno-enum-float-conversion' lib
 	@echo 'the core compiles for $*'
 
-# The linter and the type checker of JavaScript, in the versions that package.json names.
+# The linter and the type checker of JavaScript, and axe-core, in the versions that package.json names.
 javascript-tools: build/javascript/package.json
 build/javascript/package.json: tools/javascript/package.json
 	@mkdir -p $(@D) && cp $< $@
