@@ -128,7 +128,7 @@ def self_extracting(code: str) -> str:
 
 def player_style() -> str:
     """The style sheets of the player, as a string in JavaScript."""
-    return embedded(script.style("stage") + script.style("player"))
+    return embedded(script.style("stage") + script.style("choice") + script.style("player"))
 
 
 def rerun(run: ModelRun, design: JsonObject) -> JsonObject:

@@ -24,6 +24,21 @@ async function followLink(player) {
   }
 }
 
+/**
+ * Show what the address says, now and whenever it changes, and write the reader's changes into it.
+ * @param {Player} player
+ * @param {() => void} [changed]
+ */
+export async function keepInAddress(player, changed) {
+  const { session } = player;
+  player.onChange = () => {
+    history.replaceState(null, "", toLink(session.changes, session.payload) || location.href.split("#")[0]);
+    changed?.();
+  };
+  addEventListener("hashchange", () => followLink(player));
+  if (location.hash) await followLink(player);
+}
+
 /** @param {string} css */
 export async function openPage(css) {
   const host = /** @type {HTMLElement} */ (document.querySelector("main"));
@@ -40,12 +55,9 @@ export async function openPage(css) {
   });
   const intro = host.shadowRoot?.querySelector(".intro");
   if (intro) intro.textContent = player.session.first.intro;
-  player.onChange = () =>
-    history.replaceState(null, "", toLink(player.session.changes, payload) || location.href.split("#")[0]);
   addEventListener("keydown", (event) => player.press(event));
-  addEventListener("hashchange", () => followLink(player));
-  if (location.hash) await followLink(player);
-  else await simulate?.({}, payload.window).catch(() => undefined); // the browser compiles the core meanwhile
+  await keepInAddress(player);
+  if (!location.hash) await simulate?.({}, payload.window).catch(() => undefined); // compiles the core
   if (!prefersStill() && !player.touched) player.transport.play(READING);
   host.dataset.ready = "true";
 }
