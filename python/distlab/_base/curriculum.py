@@ -13,12 +13,18 @@ from pathlib import Path
 from distlab._base.aliases import JsonObject
 
 
-def folder() -> Path:
-    """The folder of notebooks: shipped inside the package, or the source tree around it."""
+def places() -> list[Path]:
+    """Where the folder of notebooks may be, in order of preference."""
     package = Path(__file__).resolve().parent.parent
     tried = [package / "_notebooks", package.parent.parent / "notebooks"]
     if os.environ.get("DISTLAB_NOTEBOOKS"):
         tried.insert(0, Path(os.environ["DISTLAB_NOTEBOOKS"]))
+    return tried
+
+
+def folder() -> Path:
+    """The folder of notebooks: shipped inside the package, or the source tree around it."""
+    tried = places()
     for place in tried:
         if (place / "curriculum.toml").is_file():
             return place

@@ -10,7 +10,10 @@ from collections import Counter
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from distlab import _core
+from distlab._base import held_cells
 from distlab._base.files import text_of
+from distlab._base.held_cells import source_of
 from distlab.cli import doctor
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser
 
@@ -19,9 +22,15 @@ if TYPE_CHECKING:
 
 ANSWER = re.compile(r"^(\w+)\.answer\(None\)$", re.MULTILINE)
 NAMED = re.compile(r'(\w+) = lesson\.exercise\(\s*"(\w+)",')
-GUESS = re.compile(r"\blesson\.(predict|guess)\(")
 FOR_TEACHERS = ("*.md", "*.toml")  # they name typical answers; a lesson reads its tables from the package
-FOR_STUDENTS = "*The rest of this lesson follows in class: commit to your guess first.*"
+NAME = "**Name:** *double-click here, and replace these words with your name*"
+HELD: JsonObject = {
+    "cell_type": "code",
+    "execution_count": None,
+    # JupyterLab and Notebook 7 read the first entry, the book the second, and Colab the third.
+    "metadata": {"jupyter": {"source_hidden": True}, "tags": ["hide-input"], "cellView": "form"},
+    "outputs": [],
+}
 
 
 def notebooks(argv: list[str]) -> int:
@@ -34,12 +43,14 @@ def notebooks(argv: list[str]) -> int:
     parser.add_argument("directory", metavar="DIR")
     parser.add_argument("--force", action="store_true", help="overwrite changed files")
     which = parser.add_mutually_exclusive_group()
-    which.add_argument("--student", action="store_true", help="only up to the guess: nothing that answers it")
     which.add_argument(
-        "--answers", action="store_true", help="with a model answer, and why, in every exercise"
+        "--student", action="store_true", help="to hand out: the text below the guess opens with the guess"
+    )
+    which.add_argument(
+        "--answers", action="store_true", help="for teachers: all cells as written, and every task answered"
     )
     args = parser.parse_args(argv)
-    change = for_students if args.student else with_answers if args.answers else None
+    change = for_students if args.student else with_answers if args.answers else for_learners
     print(
         "\n".join(
             doctor.copy_notebooks(args.directory, args.force, change, FOR_TEACHERS if args.student else ())
@@ -48,19 +59,32 @@ def notebooks(argv: list[str]) -> int:
     return EXIT_DONE
 
 
-def _source(cell: JsonObject) -> str:
-    found = cell["source"]
-    return found if isinstance(found, str) else "".join(found)
+def for_learners(path: Path, notebook: JsonObject) -> JsonObject:
+    """A lesson whose hidden cells are run from the package, so that opening one shows no answer."""
+    return _held_back(notebook, student=False)
 
 
 def for_students(path: Path, notebook: JsonObject) -> JsonObject:
-    """A lesson that ends with its guess."""
-    cells = notebook["cells"]
-    asked = [k for k, cell in enumerate(cells) if cell["cell_type"] == "code" and GUESS.search(_source(cell))]
-    if not asked:
+    """The same, with a place for a name. The prose below the guess is also left in the package."""
+    return _held_back(notebook, student=True)
+
+
+def _held_back(notebook: JsonObject, student: bool) -> JsonObject:
+    parts = held_cells.parts(notebook, student)
+    seals = held_cells.seals(parts)
+    if not seals:
         return notebook
-    last = {"cell_type": "markdown", "id": "in-class", "metadata": {}, "source": FOR_STUDENTS}
-    return {**notebook, "cells": [*cells[: asked[0] + 1], last]}
+    cells = []
+    for k, (cell, name) in enumerate(parts):
+        if name:
+            call = f'lesson.cell("{name}", "{seals[name]}")'
+            cells.append({**HELD, "id": "held-" + name.replace(" ", "-"), "source": call})
+        else:  # the id of prose is made from its first heading, which may be held back
+            cells.append({**cell, "id": f"prose-{k}"} if cell["cell_type"] == "markdown" else cell)
+    if student:
+        cells.insert(0, {"cell_type": "markdown", "id": "name", "metadata": {}, "source": NAME})
+    made = {"copy": "student" if student else "learner", "version": _core.VERSION}
+    return {**notebook, "cells": cells, "metadata": notebook["metadata"] | {"distlab": made}}
 
 
 def with_answers(path: Path, notebook: JsonObject) -> JsonObject:
@@ -81,7 +105,7 @@ def with_answers(path: Path, notebook: JsonObject) -> JsonObject:
     named: dict[str, str] = {}  # variable -> exercise, where they differ
     cells = []
     for cell in notebook["cells"]:
-        source = _source(cell)
+        source = source_of(cell)
         named |= dict(NAMED.findall(source))
         found = ANSWER.search(source) if cell["cell_type"] == "code" else None
         if found and (name := named.get(found[1], found[1])) in right:
@@ -96,7 +120,7 @@ def _with_key(notebook: JsonObject, tasks: JsonObject) -> JsonObject:
     cells = []
     for cell in notebook["cells"]:
         cells += [] if "answer" in cell["metadata"].get("tags", []) else [cell]
-        for call, name in re.findall(r'lesson\.(\w+)\(\s*"(\w+)",', _source(cell)):
+        for call, name in re.findall(r'lesson\.(\w+)\(\s*"(\w+)",', source_of(cell)):
             if name not in tasks:
                 continue
             answer, task = tasks[name]["answer"], f'lesson.tasks["{name}"]'

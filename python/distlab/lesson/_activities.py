@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import math
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from distlab._base import units
 from distlab._stage.scene import Scene
 from distlab._stage.walk import Walk
-from distlab.lesson import _page, _panel, _predict, _prose, _tasks
+from distlab.lesson import _held, _page, _panel, _predict, _prose, _tasks
 from distlab.lesson._finding import Evidence, Showable
 from distlab.lesson._protocols import LessonLike
 from distlab.lesson._tasks import Grader, Options, Task
@@ -61,8 +62,13 @@ def walk(
 class Activities(LessonLike):
     """Methods of a lesson."""
 
+    entry: JsonObject
     walks: list[Walk]
     tasks: dict[str, Task]
+
+    def cell(self, name: str, seal: str) -> object:
+        """Run a cell of this lesson from the installed package. `distlab notebooks` writes these calls."""
+        return _held.run(self, self.entry, name, seal, sys._getframe(1).f_globals)
 
     def panel(
         self,

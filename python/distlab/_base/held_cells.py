@@ -1,0 +1,87 @@
+"""The cells that a learner's copy of a lesson leaves in the package, and how the copy names them.
+
+In place of such a cell the copy has `lesson.cell(name, seal)`. The seal has two digests: one of everything
+that the copy shows, and one of the cell's text. Another version of the package can therefore serve the call
+if it would write the same copy, or if it still has the very text. It never runs a cell by its name alone.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from distlab._base.aliases import JsonObject
+
+START = re.compile(r"^lesson = start\(", re.MULTILINE)
+GUESS = re.compile(r"\blesson\.(predict|guess)\(")
+KIND = re.compile(r"\A%%markdown (\w+)|^(?:\w+ = )?(?:lesson|guess)\.(\w+)\(", re.MULTILINE)
+# The steps of every lesson. Any other heading may state a finding.
+STEP = re.compile(r"^(## (?:Why|Break it|Task|In production|Summary))$", re.MULTILINE)
+DIGITS = 8
+
+
+class Part(NamedTuple):
+    """A cell of a copy. One with a name is left in the package."""
+
+    cell: JsonObject
+    name: str = ""
+
+    @property
+    def text(self) -> str:
+        """Its source."""
+        return source_of(self.cell)
+
+
+def source_of(cell: JsonObject) -> str:
+    """The source of a cell, which a file may have as a list of lines."""
+    return "".join(cell["source"])
+
+
+def _kinds(cells: Sequence[JsonObject], student: bool) -> Iterator[tuple[JsonObject, str]]:
+    """Each cell with its kind if it is held back. Prose is cut at the headings that may stay."""
+    started = asked = False
+    for cell in cells:
+        text = source_of(cell)
+        if cell["cell_type"] == "code":
+            hidden = started and cell["metadata"].get("jupyter", {}).get("source_hidden")
+            found = KIND.search(text)
+            yield cell, "" if not hidden else found[1] or found[2] if found else "code"
+            started, asked = started or bool(START.search(text)), asked or bool(GUESS.search(text))
+        elif student and asked and cell["cell_type"] == "markdown":
+            for piece in filter(None, map(str.strip, STEP.split(text))):
+                yield {**cell, "source": piece}, "" if STEP.fullmatch(piece) else "text"
+        else:
+            yield cell, ""
+
+
+def parts(notebook: JsonObject, student: bool) -> list[Part]:
+    """The cells of a copy. It holds back hidden code, and for a student also the prose below the guess."""
+    seen: Counter[str] = Counter()
+    found = []
+    for cell, kind in _kinds(notebook["cells"], student):
+        seen[kind] += 1
+        found.append(Part(cell, f"{kind} {seen[kind]}" if kind and seen[kind] > 1 else kind))
+    return found
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:DIGITS]
+
+
+def seals(copy: Sequence[Part]) -> dict[str, str]:
+    """The seal of each part that is held back, by its name."""
+    shown = _digest(json.dumps([part.name or part.text for part in copy]))
+    return {part.name: shown + _digest(part.text) for part in copy if part.name}
+
+
+def find(notebook: JsonObject, name: str, seal: str) -> Part | None:
+    """The part that a copy means, in a lesson as it was written; None if this version does not have it."""
+    for student in (False, True):
+        copy = parts(notebook, student)
+        if seals(copy).get(name, "")[:DIGITS] == seal[:DIGITS] != "":
+            return next(part for part in copy if part.name == name)
+    return next((part for part in copy if part.name and _digest(part.text) == seal[DIGITS:]), None)
