@@ -1,122 +1,336 @@
-/* A curve with its interval and its closed form, as SVG, in the colours of the plots of Python. */
+/* Results with their intervals and closed forms as SVG: curves over numbers, bars over categories.
+ * The colours are the stage's where the page defines them, and else ones that suit light and dark pages. */
 
-const INK = "#1a1a1a";
-const GRID = "#e4e4e4";
-const COLOURS = ["#0072B2", "#D55E00", "#009E73"];
-const BOX = { width: 720, height: 380, left: 78, right: 18, top: 14, bottom: 50 };
-
-/** One axis: low, high, whether it is logarithmic, and where a value lies on it (0 to 1). */
-function scale(low, high, log) {
-  const on = log ? (v) => Math.log(Math.max(v, 0)) : (v) => v; // below 0 is as far down as 0
-  return { low, high, log, at: (v) => (on(v) - on(low)) / (on(high) - on(low)) };
-}
-
-/** The ends of the y axis: every mean, every closed form, and intervals as far as they do not dwarf them. */
-function spanOf(curves, log) {
-  const all = curves.flatMap(({ points }) => points);
-  const main = all.flatMap((p) => [p.mean, p.theory]).filter(Number.isFinite);
-  if (main.length === 0) return [0, 1];
-  const [least, most] = [Math.min(...main), Math.max(...main)];
-  const ends = all.flatMap((p) => [p.low, p.high]).filter(Number.isFinite);
-  const top = Math.max(most, Math.min(Math.max(...ends, most), log ? most * 10 : most * 2));
-  if (log) return [Math.max(least, most / 1e9) * 0.8, top * 1.25];
-  const low = least >= 0 && least < 0.6 * top ? 0 : least - 0.08 * (top - least);
-  return [low, top > low ? top + 0.06 * (top - low) : low + 1];
-}
-
-/** Is a logarithmic axis the better one? */
-function isWide(curves) {
-  const all = curves.flatMap(({ points }) => points.map((p) => p.mean)).filter(Number.isFinite);
-  return all.length > 1 && Math.min(...all) > 0 && Math.max(...all) > 60 * Math.min(...all);
-}
+import { safely, shown, ticks } from "./numbers.js";
 
 /**
- * The SVG of curves: {x: {label, log}, y: {label, log, low, high}, curves: [{name, points}], here}. A point
- * is {x, mean, low, high, theory} in display units; `here` marks a value of x.
+ * A result in display units. Over categories, x is the position in their list.
+ * @typedef {{x: number, mean: number, low?: number, high?: number, theory?: number}} ChartPoint
  */
-function chart({ x, y, curves, here }) {
-  const xs = curves.flatMap(({ points }) => points.map((p) => p.x));
-  const log = y.log ?? isWide(curves);
-  const [low, high] = spanOf(curves, log);
-  const across = { ...scale(Math.min(...xs), Math.max(...xs), x.log), whole: xs.every(Number.isInteger) };
-  const up = scale(y.low ?? low, y.high ?? high, log);
-  const { width, height, left, right, top, bottom } = BOX;
-  const X = (v) => left + (across.low === across.high ? 0.5 : across.at(v)) * (width - left - right);
-  const Y = (v) => height - bottom - Math.min(Math.max(up.at(v), 0), 1) * (height - top - bottom);
-  const mark = Number.isFinite(here) && here >= across.low && here <= across.high ? X(here) : null;
-  const body = curves.map((curve, k) => series(curve.points, COLOURS[k], X, Y)).join("");
-  return (
-    `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${escape(summary(x, y, curves))}">` +
-    grid(across, up, X, Y, x, y) +
-    (mark === null
-      ? ""
-      : `<path d="M${mark} ${top}V${height - bottom}" stroke="#999" stroke-width="1.5"/>`) +
-    `${body}</svg>`
-  );
+/** @typedef {{name: string, points: ChartPoint[]}} ChartCurve */
+/**
+ * @typedef {object} ChartSpec All numbers are in display units.
+ * @property {{label: string, log?: boolean, categories?: string[]}} x
+ * @property {{label: string, log?: boolean, low?: number, high?: number}} y
+ * @property {ChartCurve[]} curves
+ * @property {number} [here] a value of x to mark
+ * @property {{sign: string, limit: number, label?: string}} [goal] the sign is "<=" or ">="
+ * @property {{x: number, value: number, label?: string}} [measured] green if it meets the goal, else red
+ * @property {number} [width] in pixels
+ * @property {number} [height]
+ */
+/**
+ * @typedef {object} ChartFrame The area inside the axes, and where values lie in it.
+ * @property {{width: number, height: number, left: number, right: number, top: number, bottom: number}} box
+ * @property {(value: number) => number} X
+ * @property {(value: number) => number} Y
+ * @property {{low: number, high: number, log: boolean}} across
+ * @property {number[]} rows the ticks of y
+ * @property {number} slot the width of a category; 0 over numbers
+ * @property {boolean} bars whether y is linear and begins at 0
+ */
+
+const TONES = {
+  series: ["var(--blue,#3f7fe0)", "var(--amber-text,#c27a10)", "var(--violet,#9370dd)"],
+  good: "var(--green,#27965f)",
+  bad: "var(--red,#dd4b42)",
+  quiet: "var(--soft,currentColor)",
+  paper: "var(--paper,Canvas)",
+};
+const LETTER_PX = 7;
+const TEXT_LINE_PX = 14;
+const DOTS_MAX = 40;
+
+/** @type {(values: (number | undefined)[]) => number[]} */
+const finiteOnes = (values) => /** @type {number[]} */ (values.filter(Number.isFinite));
+
+/** @type {(k: number) => string} */
+const seriesTone = (k) => TONES.series[k % TONES.series.length];
+
+/** @type {(value: number, goal: {sign: string, limit: number}) => boolean} */
+export const meetsGoal = (value, { sign, limit }) => (sign === "<=" ? value <= limit : value >= limit);
+
+/** @type {(goal: {sign: string, limit: number, label?: string}) => string} */
+const goalWords = ({ sign, limit, label }) =>
+  label ?? `goal: ${sign === "<=" ? "at most" : "at least"} ${shown(limit)}`;
+
+/** @type {(x: number, y: number, text: string, anchor: string, style?: string) => string} */
+const chartText = (x, y, text, anchor, style = `fill:${TONES.quiet}`) =>
+  `<text x="${x.toFixed(1)}" y="${y.toFixed(1)}" text-anchor="${anchor}" style="${style}">` +
+  `${safely(text)}</text>`;
+
+/** @type {(tone: string) => string} The style of a label that may lie on a line. */
+const backedBy = (tone) =>
+  `fill:${tone};font-weight:600;stroke:${TONES.paper};` +
+  "stroke-width:4;stroke-linejoin:round;paint-order:stroke";
+
+/**
+ * The y axis holds every mean, closed form, goal and measurement, and intervals unless they dwarf these.
+ * @param {ChartSpec} spec
+ */
+function ySpan({ x, y, curves, goal, measured }) {
+  const all = curves.flatMap(({ points }) => points);
+  const marks = finiteOnes([goal?.limit, measured?.value]);
+  const means = [...finiteOnes(all.map((p) => p.mean)), ...marks];
+  const log = y.log ?? (means.length > 1 && isWide(means));
+  const main = [...means, ...finiteOnes(all.map((p) => p.theory))].filter((v) => !log || v > 0);
+  if (main.length === 0) return { low: y.low ?? Number(log), high: y.high ?? (log ? 10 : 1), log };
+  const [least, most] = [Math.min(...main), Math.max(...main)];
+  const ends = finiteOnes(all.flatMap((p) => [p.low, p.high]));
+  const top = Math.max(most, Math.min(Math.max(...ends, most), log ? most * 10 : most * 2));
+  const room = marks.length > 0 || x.categories ? 0.16 : 0.06; // for the labels
+  if (log) {
+    const floor = Math.max(least, most / 1e9);
+    return { low: y.low ?? floor * 0.8, high: y.high ?? top * Math.max(1.25, (top / floor) ** room), log };
+  }
+  const fromZero = least >= 0 && (least < 0.6 * top || least === top || x.categories);
+  const low = fromZero ? 0 : least - (marks.length > 0 ? room : 0.08) * (top - least || Math.abs(top));
+  return { low: y.low ?? low, high: y.high ?? (top > low ? top + room * (top - low) : low + 1), log };
 }
 
-function grid(across, up, X, Y, x, y) {
-  const { width, height, left, right, bottom } = BOX;
-  const end = across.low === across.high;
-  const round = end ? [across.low] : ticks(across.low, across.high, across.log);
-  const along = across.whole ? round.filter(Number.isInteger) : round;
-  const rows = ticks(up.low, up.high, up.log).map(
-    (v) =>
-      `<path d="M${left} ${Y(v)}H${width - right}" stroke="${GRID}"/>` +
-      `<text x="${left - 8}" y="${Y(v) + 4}" text-anchor="end">${shown(v, 4, 1e6)}</text>`,
-  );
-  let free = width; // to the left of the numbers that are written already, from the right
-  const columns = [...along].reverse().map((v) => {
+/** @type {(values: number[]) => boolean} Whether a logarithmic axis is the better one. */
+const isWide = (values) => Math.min(...values) > 0 && Math.max(...values) > 60 * Math.min(...values);
+
+/**
+ * The name of a category in lines that fit below it.
+ * @param {string} name
+ * @param {number} pixels
+ */
+function nameLines(name, pixels) {
+  const most = Math.max(3, Math.floor(pixels / (LETTER_PX - 0.6)));
+  const lines = [""];
+  for (const word of name.match(new RegExp(`[^\\s_]{1,${most}}[\\s_]*`, "g")) ?? []) {
+    if (lines.at(-1) && (lines.at(-1) + word).trim().length > most) lines.push("");
+    lines[lines.length - 1] += word;
+  }
+  return lines.map((line) => line.trim());
+}
+
+/** @type {(spec: ChartSpec) => ChartFrame} */
+function chartFrame(spec) {
+  const { x, curves, measured, width = 720 } = spec;
+  const height = spec.height ?? Math.round(Math.min(380, Math.max(x.categories ? 260 : 220, width * 0.56)));
+  const up = ySpan(spec);
+  const rows = ticks(up.low, up.high, up.log, height < 300 ? 5 : 6);
+  const left = 12 + LETTER_PX * Math.max(2, ...rows.map((v) => shown(v, 4, 1e6).length));
+  const right = width - 10;
+  const slot = x.categories ? (right - left) / x.categories.length : 0;
+  const lines = Math.max(1, ...(x.categories ?? []).map((name) => nameLines(name, slot).length));
+  const top = slot && spec.goal ? 46 : 28; // bars leave no room for the goal's label, so it gets a line
+  const box = { width, height, left, right, top, bottom: height - 28 - TEXT_LINE_PX * lines };
+  const xs = finiteOnes([...curves.flatMap(({ points }) => points.map((p) => p.x)), measured?.x]);
+  const [low, high] = [Math.min(...xs), Math.max(...xs)];
+  const across = { low, high, log: Boolean(x.log) && low > 0 };
+  /** @type {(axis: {low: number, high: number, log: boolean}, value: number) => number} */
+  const share = (axis, value) => {
+    const [at, from, to] = [value, axis.low, axis.high].map((v) => (axis.log ? Math.log(Math.max(v, 0)) : v));
+    return from === to ? 0.5 : Math.min(Math.max((at - from) / (to - from), 0), 1);
+  };
+  /** @type {(value: number) => number} */
+  const X = (v) => (slot ? left + slot * (v + 0.5) : left + 6 + share(across, v) * (right - left - 12));
+  /** @type {(value: number) => number} */
+  const Y = (v) => box.bottom - share(up, v) * (box.bottom - box.top);
+  return { box, X, Y, across, rows, slot, bars: !up.log && up.low === 0 };
+}
+
+/** @type {(spec: ChartSpec, frame: ChartFrame) => string[]} The numbers below the axis that have room. */
+function numbersBelow({ curves }, { box, X, across }) {
+  const { low, high, log } = across;
+  const whole = curves.every(({ points }) => points.every((p) => Number.isInteger(p.x)));
+  const round = low < high ? ticks(low, high, log, box.width < 480 ? 5 : 6) : finiteOnes([low]);
+  let free = box.width; // to the left of the numbers that are written already
+  return (whole ? round.filter(Number.isInteger) : round).reverse().map((v) => {
     const half = 3.8 * shown(v).length;
-    const at = Math.min(X(v), width - half);
+    const at = Math.max(Math.min(X(v), box.width - half), half);
     if (at + half > free) return "";
-    free = at - half - 6;
-    return `<text x="${at}" y="${height - bottom + 19}" text-anchor="middle">${shown(v)}</text>`;
+    free = at - half - 8;
+    return chartText(at, box.bottom + 18, shown(v), "middle");
   });
-  const middle = (left + width - right) / 2;
+}
+
+/** @type {(spec: ChartSpec, frame: ChartFrame) => string} */
+function chartAxes(spec, frame) {
+  const { box, X, Y, rows, slot } = frame;
+  const lines = rows.map(
+    (v) =>
+      `<path d="M${box.left} ${Y(v)}H${box.right}" stroke="currentColor" opacity="${v ? 0.1 : 0.3}"/>` +
+      chartText(box.left - 7, Y(v) + 4, shown(v, 4, 1e6), "end"),
+  );
+  const below =
+    spec.x.categories?.flatMap((name, k) =>
+      nameLines(name, slot).map((line, n) =>
+        chartText(X(k), box.bottom + 18 + TEXT_LINE_PX * n, line, "middle"),
+      ),
+    ) ?? numbersBelow(spec, frame);
+  const title = "fill:currentColor;font-weight:600";
   return (
-    rows.join("") +
-    columns.join("") +
-    `<text x="${middle}" y="${height - 8}" text-anchor="middle">${escape(x.label)}</text>` +
-    `<text transform="translate(15 ${(height - bottom) / 2 + 8}) rotate(-90)" text-anchor="middle">` +
-    `${escape(y.label)}</text>`
+    [...lines, ...below].join("") +
+    chartText((box.left + box.right) / 2, box.height - 5, spec.x.label, "middle", title) +
+    chartText(1, 14, spec.y.label, "start", title)
   );
 }
 
-function series(points, colour, X, Y) {
-  const pair = (p, key) => `${X(p.x).toFixed(1)},${Y(p[key]).toFixed(1)}`;
+/** @type {(points: ChartPoint[], tone: string, frame: ChartFrame) => string} */
+function asCurve(points, tone, { X, Y }) {
+  /** @type {(some: ChartPoint[], key: keyof ChartPoint) => string} */
+  const path = (some, key) =>
+    some.map((p) => `${X(p.x).toFixed(1)},${Y(p[key] ?? 0).toFixed(1)}`).join(" ");
   const known = points.filter((p) => Number.isFinite(p.mean));
   const sure = known.filter((p) => Number.isFinite(p.low) && Number.isFinite(p.high));
   const exact = points.filter((p) => Number.isFinite(p.theory));
-  const band = [...sure.map((p) => pair(p, "high")), ...[...sure].reverse().map((p) => pair(p, "low"))];
-  const dots = known.length > 40 ? [] : known;
+  const dots = known.length > DOTS_MAX ? [] : known;
   return (
-    `<polygon points="${band.join(" ")}" fill="${colour}" opacity=".2"/>` +
-    `<polyline points="${known.map((p) => pair(p, "mean")).join(" ")}" fill="none" stroke="${colour}"` +
-    ' stroke-width="2.5"/>' +
-    dots.map((p) => `<circle cx="${X(p.x)}" cy="${Y(p.mean)}" r="3.2" fill="${colour}"/>`).join("") +
-    `<polyline points="${exact.map((p) => pair(p, "theory")).join(" ")}" fill="none" stroke="${INK}"` +
-    ' stroke-width="1.6" stroke-dasharray="6 4"/>'
+    `<g style="color:${tone}" fill="currentColor">` +
+    `<polygon points="${path(sure, "high")} ${path([...sure].reverse(), "low")}" opacity=".18"/>` +
+    `<polyline points="${path(known, "mean")}" fill="none" stroke="currentColor" stroke-width="2.4"` +
+    ' stroke-linejoin="round"/>' +
+    dots.map((p) => `<circle cx="${X(p.x)}" cy="${Y(p.mean)}" r="3"/>`).join("") +
+    `</g><polyline points="${path(exact, "theory")}" fill="none" stroke="currentColor" stroke-width="1.5"` +
+    ' stroke-dasharray="6 4"/>'
   );
 }
 
-/** What a screen reader says of the picture. */
-function summary(x, y, curves) {
-  const ends = curves.map(({ name, points }) => {
-    const [first, last] = [points[0], points.at(-1)];
-    return `${name}: ${shown(first.mean)} at ${shown(first.x)}, ${shown(last.mean)} at ${shown(last.x)}`;
+/**
+ * One series over categories: bars where the axis begins at 0, and else points.
+ * @type {(spec: ChartSpec, k: number, frame: ChartFrame) => string}
+ */
+function asBars({ curves, measured }, k, { X, Y, slot, bars, box }) {
+  const wide = Math.min(64, (0.72 * slot) / curves.length);
+  const tone = seriesTone(k);
+  const known = curves[k].points.filter((p) => Number.isFinite(p.mean));
+  const drawn = known.map(({ x, mean, low = mean, high = mean, theory = NaN }) => {
+    const at = X(x) + wide * (k - (curves.length - 1) / 2);
+    const [from, to, top] = [at - wide / 2 + 1, at + wide / 2 - 1, Math.min(Y(mean), box.bottom - 1.5)];
+    const body = bars
+      ? `<rect x="${from}" y="${top}" width="${to - from}" height="${box.bottom - top}" rx="2" opacity=".8"`
+      : `<circle cx="${at}" cy="${Y(mean)}" r="5"`;
+    const ink = 'stroke="currentColor" stroke-width="1.5"';
+    const dashed = `${ink} stroke-dasharray="6 4"`;
+    const fits = LETTER_PX * shown(mean, 3).length < slot / curves.length && measured?.x !== x;
+    const above = Y(Math.max(...finiteOnes([mean, high, theory]))) - 8;
+    return (
+      `${body} style="fill:${tone}"/>` +
+      (low < high ? `<path d="M${at} ${Y(low)}V${Y(high)}" ${ink}/>` : "") +
+      (Number.isFinite(theory) ? `<path d="M${from} ${Y(theory)}H${to}" ${dashed}/>` : "") +
+      (fits ? chartText(at, above, shown(mean, 3), "middle", backedBy("currentColor")) : "")
+    );
   });
-  return `${y.label} against ${x.label}. ${ends.join(". ")}`;
+  return drawn.join("");
 }
 
-/** Which line is which. */
-function legend(curves) {
-  const exact = curves.some(({ points }) => points.some((p) => Number.isFinite(p.theory)));
-  const sure = curves.some(({ points }) => points.some((p) => p.low < p.high));
-  const names = curves.map(
-    ({ name }, k) => `<span><i style="border-color:${COLOURS[k]}"></i>${escape(name)}</span>`,
+/** @type {(spec: ChartSpec, frame: ChartFrame) => string} What lies behind the results. */
+function chartGround({ goal, here = NaN }, { box, X, Y, across, slot }) {
+  const { left, right, top, bottom } = box;
+  const marker = slot
+    ? `<rect x="${X(here) - slot / 2}" y="${top}" width="${slot}" height="${bottom - top}" rx="6"` +
+      ' fill="currentColor" opacity=".06"/>'
+    : `<path d="M${X(here)} ${top}V${bottom}" stroke="currentColor" opacity=".4" stroke-width="1.5"/>`;
+  const marked = here >= across.low && here <= across.high ? marker : "";
+  if (!goal) return marked;
+  const at = Y(goal.limit);
+  const [from, to] = goal.sign === "<=" ? [top, at] : [at, bottom];
+  return (
+    `${marked}<g class="dl-goal" style="color:${TONES.bad}"><rect x="${left}" y="${from}"` +
+    ` width="${right - left}" height="${to - from}" fill="currentColor" opacity=".08"/>` +
+    `<path d="M${left} ${at}H${right}" stroke="currentColor" stroke-width="1.5"/></g>`
   );
-  if (sure) names.push('<span class="dl-quiet">band: 95 % interval</span>');
-  if (exact) names.push(`<span><i class="dl-dashed"></i>closed form</span>`);
+}
+
+/** @type {(spec: ChartSpec, frame: ChartFrame) => string} The measured point, and the goal's label. */
+function chartMarks({ goal, measured }, { box, X, Y, slot }) {
+  const at = measured && Number.isFinite(measured.value) ? [X(measured.x), Y(measured.value)] : null;
+  const isLeft = at !== null && at[0] < (box.left + box.right) / 2;
+  let marks = "";
+  let taken = -Infinity; // the height of the measured value's label
+  if (measured && at) {
+    const tone = !goal ? "currentColor" : meetsGoal(measured.value, goal) ? TONES.good : TONES.bad;
+    const text = measured.label ?? shown(measured.value, 3);
+    const half = (LETTER_PX * text.length) / 2;
+    const middle = Math.max(Math.min(at[0], box.width - half), box.left + half);
+    taken = at[1] - 12 > box.top ? at[1] - 12 : at[1] + 21;
+    marks =
+      `<g class="dl-measured"><circle cx="${at[0]}" cy="${at[1]}" r="6.5" stroke-width="2"` +
+      ` style="fill:${tone};stroke:${TONES.paper}"/>` +
+      `${chartText(middle, taken, text, "middle", backedBy(tone))}</g>`;
+  }
+  if (!goal) return marks;
+  if (slot) {
+    const key = `<path d="M1 29.5h18" style="stroke:${TONES.bad}" stroke-width="1.5"/>`;
+    return key + chartText(25, 34, goalWords(goal), "start", backedBy(TONES.bad)) + marks;
+  }
+  const [above, below] = [Y(goal.limit) - 6, Y(goal.limit) + 15];
+  const y = above < box.top || (Math.abs(above - taken) < TEXT_LINE_PX && below < box.bottom) ? below : above;
+  const [x, anchor] = isLeft ? [box.right - 4, "end"] : [box.left + 4, "start"];
+  return chartText(Number(x), y, goalWords(goal), String(anchor), backedBy(TONES.bad)) + marks;
+}
+
+/** @type {(spec: ChartSpec) => string} What a screen reader says of the picture. */
+function chartSummary({ x, y, curves, goal, measured }) {
+  /** @type {(p: ChartPoint) => string} */
+  const one = (p) => `${shown(p.mean)} at ${x.categories?.[p.x] ?? shown(p.x)}`;
+  const told = curves.map(({ name, points }) => {
+    const some = points.filter((_, k) => x.categories || k === 0 || k === points.length - 1);
+    return `${name}: ${some.map(one).join(", ")}`;
+  });
+  if (goal) told.push(goalWords(goal));
+  if (measured) told.push(`measured: ${shown(measured.value)}`);
+  return `${y.label} against ${x.label}. ${told.join(". ")}`;
+}
+
+/**
+ * The SVG of a chart, with texts of their true size if it is shown as wide as `width` says.
+ * @param {ChartSpec} spec
+ * @returns {string}
+ */
+export function chart(spec) {
+  const frame = chartFrame(spec);
+  const { width, height } = frame.box;
+  const body = spec.curves.map(({ points }, k) =>
+    frame.slot ? asBars(spec, k, frame) : asCurve(points, seriesTone(k), frame),
+  );
+  return (
+    `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${safely(chartSummary(spec))}"` +
+    ' style="display:block;width:100%;font:12.5px var(--sans,system-ui,sans-serif)">' +
+    `${chartGround(spec, frame)}${chartAxes(spec, frame)}${body.join("")}${chartMarks(spec, frame)}</svg>`
+  );
+}
+
+/**
+ * Which line is which.
+ * @param {ChartCurve[]} curves
+ * @returns {string}
+ */
+export function legend(curves) {
+  const all = curves.flatMap(({ points }) => points);
+  const names = curves.map(
+    ({ name }, k) => `<span><i style="border-color:${seriesTone(k)}"></i>${safely(name)}</span>`,
+  );
+  if (all.some(({ low = NaN, high = NaN }) => low < high))
+    names.push('<span class="dl-quiet">with 95 % interval</span>');
+  if (all.some((p) => Number.isFinite(p.theory)))
+    names.push('<span><i class="dl-dashed"></i>closed form</span>');
   return names.join("");
+}
+
+/** @type {WeakMap<Element, {spec: ChartSpec, width: number, svg: Element | null}>} */
+const chartsShown = new WeakMap();
+
+/**
+ * Fill an element with a chart and its legend (styles: live.css), and draw again when its width changes.
+ * @param {HTMLElement} place
+ * @param {ChartSpec} spec
+ */
+export function drawChart(place, spec) {
+  if (!chartsShown.has(place)) {
+    const follow = () => {
+      const last = chartsShown.get(place);
+      if (last?.svg?.parentNode === place && place.clientWidth && place.clientWidth !== last.width)
+        drawChart(place, last.spec);
+    };
+    new ResizeObserver(() => requestAnimationFrame(follow)).observe(place);
+  }
+  const width = place.clientWidth;
+  place.innerHTML =
+    `${chart({ ...spec, width: width || 720 })}<div class="dl-legend">${legend(spec.curves)}</div>`;
+  chartsShown.set(place, { spec, width, svg: place.firstElementChild });
 }

@@ -113,9 +113,9 @@ function barOf({ op, start, stop, lane }, red, stuck, moment, step) {
   const mark =
     moment === undefined ? "" : `<path d="M${at} ${y - 2}v22" stroke="#111" stroke-width="2"/>`;
   return (
-    `<g><title>${escape(describe(op))}</title><rect x="${x}" y="${y}" width="${width}"` +
+    `<g><title>${safely(describe(op))}</title><rect x="${x}" y="${y}" width="${width}"` +
     ` height="${BAR.height}" rx="2" fill="${FILLS[op.outcome]}"${frame}/>` +
-    `<text x="${x + 3}" y="${y + 13}">${escape(cut)}</text>${mark}</g>`
+    `<text x="${x + 3}" y="${y + 13}">${safely(cut)}</text>${mark}</g>`
   );
 }
 
@@ -191,7 +191,7 @@ class Checker {
     try {
       this.bytes = await plainBytes(file);
     } catch {
-      this.place.innerHTML = `<h2>This cannot be checked</h2><p>${escape(file.name)} is damaged.</p>`;
+      this.place.innerHTML = `<h2>This cannot be checked</h2><p>${safely(file.name)} is damaged.</p>`;
       return;
     }
     this.form.elements.text.value = "";
@@ -227,7 +227,7 @@ class Checker {
       this.show(verdict, options);
     } catch (error) {
       if (error instanceof Replaced) return;
-      this.place.innerHTML = `<h2>This cannot be checked</h2><p>${escape(error.message)}</p>`;
+      this.place.innerHTML = `<h2>This cannot be checked</h2><p>${safely(error.message)}</p>`;
     }
     this.place.dataset.ready = String(Number(this.place.dataset.ready ?? 0) + 1);
   }
@@ -243,10 +243,10 @@ class Checker {
     const [heading, ...lines] = verdictWords(answer, options);
     const operations = answer.shown.filter((op) => answer.witness.includes(op.index));
     const listed =
-      answer.verdict === "no" ? operations.map((op) => `<li>${escape(describe(op))}</li>`) : [];
+      answer.verdict === "no" ? operations.map((op) => `<li>${safely(describe(op))}</li>`) : [];
     this.place.innerHTML =
-      `<h2 class="${answer.verdict}">${escape(heading)}</h2>` +
-      lines.map((line) => `<p>${escape(line)}</p>`).join("") +
+      `<h2 class="${answer.verdict}">${safely(heading)}</h2>` +
+      lines.map((line) => `<p>${safely(line)}</p>`).join("") +
       (answer.operations ? `<div class="scroll" tabindex="0">${timeline(answer)}</div>` : "") +
       (listed.length ? `<ol>${listed.join("")}</ol>` : "") +
       '<p class="dl-quiet">Blue: ok. Grey: failed. Orange: no known outcome, it may take effect at any ' +

@@ -10,7 +10,7 @@ class Control {
     this.row.title = field.doc;
     this.id = `dl-${field.name}`;
     const unit = field.unit ? ` (${field.unit})` : "";
-    this.row.innerHTML = `<label for="${this.id}">${escape(field.label + unit)}</label>`;
+    this.row.innerHTML = `<label for="${this.id}">${safely(field.label + unit)}</label>`;
     this.build();
     this.text = field.text;
   }
@@ -113,7 +113,7 @@ function controlsOf(entry, place, changed) {
   for (const field of entry.fields) {
     if (!groups.has(field.group)) {
       const fold = document.createElement("details");
-      fold.innerHTML = `<summary>${escape(field.group)}</summary>`;
+      fold.innerHTML = `<summary>${safely(field.group)}</summary>`;
       fold.open = groups.size === 0;
       place.append(fold);
       groups.set(field.group, fold);

@@ -1,22 +1,54 @@
 /* Requests to the core. Each asker has one request at most: a newer one replaces it. */
 
-const PATIENCE = 400; // ms that a run may take before a newer request of the same asker stops it
-const STEPS = 2e9; // of all runs of a request together: about a minute
+const REPLACE_AFTER = 400; // ms that a run may take before a newer request of the same asker stops it
+const REQUEST_STEPS = 2e9; // of all runs of a request together: about a minute
+
+/**
+ * A sweep along x; without x it is a single point. Parameters are texts, as the core reads them.
+ * @typedef {{model: string, set: Record<string, string>, x?: string, xs?: string[], reps: number,
+ *   seed: number | string}} Setting
+ */
+/**
+ * What worker.js answers. Each kind of request fills only its own members.
+ * @typedef {{points: number, values: Float64Array, remark: string, took: number, rows: ArrayBuffer,
+ *   count: number, bytes: ArrayBuffer, names: string[] | null, verdict: object}} CoreAnswer
+ */
+/** @typedef {{mean: number, low: number, high: number, theory: number}} Estimate */
+/**
+ * @typedef {{id: number, asker: unknown, kind: string, request: Uint8Array, columns: number, begun?: number,
+ *   resolve: (answer: CoreAnswer) => void, reject: (why: unknown) => void}} CoreJob
+ */
 
 /** Somebody asked for something newer. */
-class Replaced extends Error {}
+export class Replaced extends Error {}
 
-class Core {
+export class Core {
+  /** @type {Map<unknown, CoreJob>} */
+  waiting = new Map();
+  /** @type {CoreJob | null} */
+  running = null;
+  /** @type {Worker | null} */
+  worker = null;
+  /** @type {ArrayBuffer | undefined} */
+  bytes;
+
+  /**
+   * @param {string} packed the core, gzipped, in base 64
+   * @param {string} script worker.js
+   */
   constructor(packed, script) {
     this.packed = packed;
     this.script = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
-    this.waiting = new Map();
-    this.running = null;
-    this.worker = null;
     this.count = 0;
   }
 
-  /** Ask for a sweep, a trace or a check; `request` is text or bytes. */
+  /**
+   * Ask for a sweep, a trace or a check.
+   * @param {unknown} asker
+   * @param {string} kind
+   * @param {string | Uint8Array} request
+   * @returns {Promise<CoreAnswer>}
+   */
   ask(asker, kind, request, columns = 0) {
     return new Promise((resolve, reject) => {
       this.waiting.get(asker)?.reject(new Replaced());
@@ -30,8 +62,8 @@ class Core {
         resolve,
         reject,
       });
-      const late = performance.now() - (this.running?.begun ?? Infinity) > PATIENCE;
-      if (late && this.running.asker === asker) this.stop(new Replaced());
+      const late = performance.now() - (this.running?.begun ?? Infinity) > REPLACE_AFTER;
+      if (late && this.running?.asker === asker) this.stop(new Replaced());
       this.next();
     });
   }
@@ -48,7 +80,7 @@ class Core {
 
   async next() {
     if (this.running || this.waiting.size === 0) return;
-    const [asker, job] = this.waiting.entries().next().value;
+    const [[asker, job]] = this.waiting;
     this.waiting.delete(asker);
     this.running = job;
     job.begun = performance.now();
@@ -76,12 +108,13 @@ class Core {
     return worker;
   }
 
+  /** @param {CoreAnswer & {id: number, error?: string, broken?: boolean}} message */
   answered({ id, error, broken, ...answer }) {
     const job = this.running;
     if (!job || job.id !== id) return;
     this.running = null;
     if (broken) {
-      this.worker.terminate();
+      this.worker?.terminate();
       this.worker = null;
     }
     if (error) job.reject(new Error(error));
@@ -90,7 +123,7 @@ class Core {
   }
 }
 
-/** The bytes behind a gzipped text in base 64. */
+/** @param {string} text gzipped bytes in base 64 */
 async function unpacked(text) {
   const bytes = Uint8Array.from(atob(text.trim()), (c) => c.charCodeAt(0));
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
@@ -98,48 +131,52 @@ async function unpacked(text) {
 }
 
 /** The core that this page carries, in itself or in a script beside it; null where there is none. */
-function openCore() {
-  const packed = globalThis.distlabCore ?? document.getElementById("distlab-core")?.textContent;
+export function openCore() {
+  const packed =
+    Reflect.get(globalThis, "distlabCore") ?? document.getElementById("distlab-core")?.textContent;
   const script = document.getElementById("distlab-worker")?.textContent;
   return packed && script && globalThis.WebAssembly && globalThis.DecompressionStream
     ? new Core(packed, script)
     : null;
 }
 
-/**
- * The request for a sweep. setting: {model, set: {name: text}, x, xs: [texts], reps, seed}; without x it is a
- * single point.
- */
-function sweepRequest(setting, columns) {
-  const { model, set, x, xs, reps, seed } = setting;
+/** @type {(setting: Setting, columns: string[]) => string} The request for a sweep. */
+export function sweepRequest(setting, columns) {
+  const { model, set, x, xs = [], reps, seed } = setting;
   const runs = reps * (x ? xs.length : 1);
   const given = Object.entries(set).filter(([name]) => name !== x);
   return [
     `model ${model}`,
     `reps ${reps}`,
     `seed ${seed}`,
-    `steps ${Math.ceil(STEPS / runs)}`,
+    `steps ${Math.ceil(REQUEST_STEPS / runs)}`,
     ...given.map(([name, text]) => `set ${name} ${text}`),
     ...(x ? xs.map((text) => `add ${x} ${text}`) : []),
     ...columns.map((name) => `get ${name}`),
   ].join("\n");
 }
 
-/** The request for the trace of one run: repetition `rep` of the same sweep at this setting. */
-function traceRequest({ model, set, seed }, rep) {
+/**
+ * The request for the trace of one run: repetition `rep` of the same sweep at this setting.
+ * @type {(setting: Setting, rep: number) => string}
+ */
+export function traceRequest({ model, set, seed }, rep) {
   const given = Object.entries(set).map(([name, text]) => `set ${name} ${text}`);
   return [
     `model ${model}`,
     `seed ${seed}`,
     `first ${rep}`,
-    `steps ${STEPS}`,
+    `steps ${REQUEST_STEPS}`,
     ...given,
     "keep trace",
   ].join("\n");
 }
 
-/** The numbers of an answer: for each point, for each column, {mean, low, high, theory}. */
-function table({ points, values }, columns) {
+/**
+ * The numbers of an answer, for each point and column.
+ * @type {(answer: CoreAnswer, columns: string[]) => Estimate[][]}
+ */
+export function table({ points, values }, columns) {
   return Array.from({ length: points }, (_, i) =>
     columns.map((_, c) => {
       const [mean, low, high, theory] = values.subarray(4 * (i * columns.length + c));

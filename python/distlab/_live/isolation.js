@@ -23,7 +23,7 @@ function dependencyArrow({ kind, key }, k, last) {
     : `M${x} ${y}v${CYCLE.row - CYCLE.box - 1}m-5 -8l5 8l5 -8`;
   return (
     `<path d="${path}" fill="none" stroke="${colour}" stroke-width="2"/>` +
-    `<text x="${x + 14}" y="${y + 21}">${escape(key === undefined ? kind : `${kind} on key ${key}`)}</text>`
+    `<text x="${x + 14}" y="${y + 21}">${safely(key === undefined ? kind : `${kind} on key ${key}`)}</text>`
   );
 }
 
@@ -35,7 +35,7 @@ function cyclePicture({ name, shown, edges, length }) {
     return (
       `<rect x="${CYCLE.left}" y="${y}" width="${CYCLE.letter * texts[k].length + 16}" ` +
       `height="${CYCLE.box}" rx="5" fill="${FILLS[op.outcome]}"/>` +
-      `<text x="${CYCLE.left + 8}" y="${y + 18}" style="font:12px monospace">${escape(texts[k])}</text>` +
+      `<text x="${CYCLE.left + 8}" y="${y + 18}" style="font:12px monospace">${safely(texts[k])}</text>` +
       (edges[k] ? dependencyArrow(edges[k], k, k === length - 1) : "")
     );
   });
@@ -47,8 +47,8 @@ function cyclePicture({ name, shown, edges, length }) {
 }
 
 function caseHtml(one) {
-  if (one.edges.length === 0) return `${cyclePicture(one)}<p>${escape(one.text)}</p>`;
-  const reasons = one.edges.map(({ text }) => `<li>${escape(text)}</li>`);
+  if (one.edges.length === 0) return `${cyclePicture(one)}<p>${safely(one.text)}</p>`;
+  const reasons = one.edges.map(({ text }) => `<li>${safely(text)}</li>`);
   const open = " The history leaves the order of some writes open. This is one order; all others fail too.";
   return (
     `${cyclePicture(one)}<ol>${reasons.join("")}</ol>` +

@@ -1,20 +1,9 @@
 /* A figure of a lesson: its sliders simulate. The picture that Python drew stays until the first answer. */
 
-/** A value as Python code: 5, True, "none", "exponential(5ms)".
- *  As a text, "none" is also right where it is a name. */
-function literal(text) {
-  if (/^-?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) return text;
-  return { true: "True", false: "False" }[text] ?? JSON.stringify(text);
-}
-
-/** The call that makes the same numbers. */
-function pythonLine({ model, set, x, xs, reps, seed }) {
-  const given = Object.entries(set).filter(([name]) => name !== x);
-  const values = given.map(([name, text]) => `${name}=${literal(text)}`);
-  const keyword = (list) => (x.includes(".") ? `**{${JSON.stringify(x)}: ${list}}` : `${x}=${list}`);
-  const axis = x ? [keyword(`[${xs.map(literal).join(", ")}]`)] : [];
-  return `dl.sweep("${model}", ${[...axis, ...values, `reps=${reps}`, `seed=${seed}`].join(", ")})`;
-}
+import { drawChart } from "./chart.js";
+import { openCore, Replaced, sweepRequest, table } from "./core.js";
+import { safely } from "./numbers.js";
+import { pythonLine, scaled } from "./results.js";
 
 class LiveFigure {
   constructor(place, core) {
@@ -46,7 +35,7 @@ class LiveFigure {
     const row = document.createElement("label");
     row.className = "dl-slide";
     row.innerHTML =
-      `<span>${escape(label)}</span>` +
+      `<span>${safely(label)}</span>` +
       `<input type="range" min="0" max="${positions.length - 1}" value="${start}"><output></output>`;
     const [, input, output] = row.children;
     const tell = () => {
@@ -90,16 +79,11 @@ class LiveFigure {
     const { x, y, exact } = this.spec;
     const curves = [{ name: exact ? "computed" : "simulated", points }];
     this.picture.classList.remove("dl-old");
-    this.picture.innerHTML = chart({ x, y, curves }) + `<div class="dl-legend">${legend(curves)}</div>`;
+    drawChart(this.picture, { x, y, curves });
     this.status.textContent = remark;
     this.code.textContent = pythonLine(setting);
     this.place.dataset.ready = String(Number(this.place.dataset.ready ?? 0) + 1);
   }
-}
-
-/** The four numbers of a column in display units. */
-function scaled(cell, factor) {
-  return Object.fromEntries(Object.entries(cell).map(([name, value]) => [name, value * factor]));
 }
 
 function startFigures() {

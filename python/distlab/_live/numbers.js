@@ -5,9 +5,13 @@ const ROUND = [
 ];
 const STEPS_OF_A_SLIDER = 100;
 
-const escape = (text) => String(text).replace(/[&<>"']/g, (c) => `&#${c.charCodeAt(0)};`);
+/** @typedef {{low: number, high: number, log?: boolean, whole?: boolean}} NumberRange */
 
-const rounded = (value, digits = 12) => Number(value.toPrecision(digits));
+/** @type {(text: unknown) => string} A text as HTML. */
+export const safely = (text) => String(text).replace(/[&<>"']/g, (c) => `&#${c.charCodeAt(0)};`);
+
+/** @type {(value: number, digits?: number) => number} */
+export const rounded = (value, digits = 12) => Number(value.toPrecision(digits));
 
 /**
  * A number in SI units as it stands in a box, in display units.
@@ -15,7 +19,7 @@ const rounded = (value, digits = 12) => Number(value.toPrecision(digits));
  * @param {number} factor display units per SI unit
  * @returns {string}
  */
-const toBox = (value, factor) => String(factor === 1 ? value : rounded(value * factor, 15));
+export const toBox = (value, factor) => String(factor === 1 ? value : rounded(value * factor, 15));
 
 /**
  * The number in a box in SI units. Only the rounding error of the conversion is taken off.
@@ -23,13 +27,16 @@ const toBox = (value, factor) => String(factor === 1 ? value : rounded(value * f
  * @param {number} factor display units per SI unit
  * @returns {number}
  */
-function fromBox(text, factor) {
+export function fromBox(text, factor) {
   const value = Number(text);
   return factor === 1 || rounded(value, 15) !== value ? value / factor : rounded(value / factor, 15);
 }
 
-/** 0.0123, 12.3, 12 340, 1.2e9, as the tables of Python have them. */
-function shown(value, digits = 4, large = 1e9) {
+/**
+ * 0.0123, 12.3, 12 340, 1.2e9, as the tables of Python have them.
+ * @param {number} value
+ */
+export function shown(value, digits = 4, large = 1e9) {
   if (Number.isNaN(value)) return "–";
   if (!Number.isFinite(value)) return value > 0 ? "∞" : "−∞";
   if (value === 0) return "0";
@@ -45,21 +52,31 @@ function shown(value, digits = 4, large = 1e9) {
   return kept ? `${spaced}.${kept}` : spaced;
 }
 
-const withUnit = (text, unit) =>
+/** @type {(text: string, unit: string) => string} */
+export const withUnit = (text, unit) =>
   unit.startsWith("1/") ? text + unit.slice(1) : unit ? `${text} ${unit}` : text;
 
-/** Round numbers between two ends: ticks of an axis. */
-function ticks(low, high, log, count = 6) {
-  if (log) return logTicks(low, high);
-  const rough = (high - low) / count;
+/** @type {(rough: number) => number} The smallest of 1, 2, 5, 10, 20 ... that is at least this. */
+function roundStep(rough) {
   const ten = 10 ** Math.floor(Math.log10(rough));
-  const step = [1, 2, 5, 10].map((k) => k * ten).find((k) => k >= rough * 0.999);
+  return [1, 2, 5].map((k) => k * ten).find((k) => k >= rough * 0.999) ?? 10 * ten;
+}
+
+/**
+ * Round numbers between two ends: ticks of an axis.
+ * @type {(low: number, high: number, log: boolean, count?: number) => number[]}
+ */
+export function ticks(low, high, log, count = 6) {
+  if (log) return logTicks(low, high);
+  if (!(high - low > 1e-11 * Math.abs(high))) return [low];
+  const step = roundStep((high - low) / count);
   const out = [];
   for (let k = Math.ceil(low / step - 1e-9); k * step <= high + step * 1e-9; k++)
     out.push(rounded(k * step));
   return out;
 }
 
+/** @type {(low: number, high: number) => number[]} */
 function logTicks(low, high) {
   const decades = Math.log10(high / low);
   const parts = decades > 4 ? [1] : decades > 1.5 ? [1, 3] : [1, 2, 5];
@@ -73,8 +90,11 @@ function logTicks(low, high) {
   return out.length > 1 ? out : [rounded(low, 2), rounded(high, 2)];
 }
 
-/** The values a slider over a parameter stops at, ascending, in SI units. */
-function positions({ low, high, log, whole, factor }, start) {
+/**
+ * The values a slider over a parameter stops at, ascending, in SI units.
+ * @type {(range: NumberRange & {factor: number}, start: number) => number[]}
+ */
+export function positions({ low, high, log, whole, factor }, start) {
   const found = new Set([low, high]);
   if (Number.isFinite(start) && start >= low && start <= high) found.add(start);
   if (log) {
@@ -84,9 +104,7 @@ function positions({ low, high, log, whole, factor }, start) {
       for (const part of series) found.add(fromBox(`${part}e${power}`, factor));
     }
   } else {
-    const rough = ((high - low) * factor) / STEPS_OF_A_SLIDER;
-    const ten = 10 ** Math.floor(Math.log10(rough));
-    const step = [1, 2, 5, 10].map((k) => k * ten).find((k) => k >= rough * 0.999);
+    const step = roundStep(((high - low) * factor) / STEPS_OF_A_SLIDER);
     const first = Math.ceil((low * factor) / step);
     for (let k = first; k * step <= high * factor; k++) found.add(fromBox(String(rounded(k * step)), factor));
   }
@@ -94,8 +112,12 @@ function positions({ low, high, log, whole, factor }, start) {
   return [...new Set(all)].sort((a, b) => a - b);
 }
 
-/** Values for the axis of a sweep: at most `count` round ones from low to high. */
-function axisValues({ low, high, log, whole }, count) {
+/**
+ * Values for the axis of a sweep: at most `count` round ones from low to high.
+ * @type {(range: NumberRange, count: number) => number[]}
+ */
+export function axisValues({ low, high, log, whole }, count) {
+  /** @param {number} k */
   const at = (k) =>
     log ? low * (high / low) ** (k / (count - 1)) : low + (k * (high - low)) / (count - 1);
   const narrow = Math.floor(Math.log10(Math.max(Math.abs(low), Math.abs(high)) / (high - low)));

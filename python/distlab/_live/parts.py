@@ -10,9 +10,10 @@ from collections.abc import Sequence
 
 from distlab._pages import markup
 from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_text
+from distlab._stage.script import IMPORT
 
 __all__ = ["CORE", "DRILL", "HERE", "available", "core_for"]
-FIGURE = ("numbers", "core", "chart", "live")
+FIGURE = ("numbers", "core", "chart", "results", "live")
 
 
 def core_script() -> str:
@@ -52,6 +53,10 @@ def figures(page: str, core: str | None = None) -> str:
 
 
 def _short(text: str) -> str:
-    """A script without comments that stand on lines of their own, and without indentation."""
+    """A script without imports, indentation, and comments that stand on lines of their own.
+
+    The scripts of a page share one scope, so their top-level names must differ.
+    """
+    text = IMPORT.sub("", text)
     text = re.sub(r"^\s*/\*.*?\*/\n", "", text, flags=re.DOTALL | re.MULTILINE)
     return re.sub(r"^\s+", "", text, flags=re.MULTILINE)

@@ -88,7 +88,7 @@ class Playground {
       const text = `${entry.name} ${entry.title} ${entry.doc}`.toLowerCase();
       if (!wanted.every((word) => text.includes(word))) continue;
       const button = document.createElement("button");
-      button.innerHTML = `<b>${escape(entry.name)}</b><br>${escape(entry.title)}`;
+      button.innerHTML = `<b>${safely(entry.name)}</b><br>${safely(entry.title)}`;
       button.setAttribute("aria-current", String(entry === this.entry));
       button.addEventListener("click", () => this.open(this.usual(entry)));
       place.append(button);
@@ -331,8 +331,7 @@ class Playground {
     const x = { label: field.unit ? `${field.label} (${field.unit})` : field.label, log };
     const here = this.current(field) * field.factor;
     this.seen = curves;
-    this.picture.innerHTML =
-      chart({ x, y, curves, here }) + `<div class="dl-legend">${legend(curves)}</div>`;
+    drawChart(this.picture, { x, y, curves, here });
     return curves[0].remark;
   }
 
@@ -354,8 +353,8 @@ class Playground {
       const half = low < high && !words ? `${shown(low)} to ${shown(high)}` : "";
       const exact = Number.isNaN(theory) ? "" : shown(theory);
       const value = words ? nameOfCode(words, row[k]) : shown(mean);
-      const cells = [label, value, half, exact].map((text) => `<td>${escape(text)}</td>`);
-      return `<tr title="${escape(doc)}">${cells.join("")}</tr>`;
+      const cells = [label, value, half, exact].map((text) => `<td>${safely(text)}</td>`);
+      return `<tr title="${safely(doc)}">${cells.join("")}</tr>`;
     });
     const head = ["Metric", "Mean", "95 % interval", "Closed form"].map((text) => `<th>${text}</th>`);
     this.picture.innerHTML = `<table><tr>${head.join("")}</tr>${lines.join("")}</table>`;
@@ -404,8 +403,8 @@ class Playground {
     const goals = this.task.goals.map((goal) => goalText(this.entry, goal));
     const may = this.task.free.map((one) => freedomText(this.entry, one));
     place.innerHTML =
-      `<p><b>${escape(this.task.text || "Your task")}</b></p><p>${escape(goals.join(", and "))}. You may ` +
-      `change: ${escape(may.join(", "))}.</p><p><button>Hand in</button> <span role="status"></span></p>`;
+      `<p><b>${safely(this.task.text || "Your task")}</b></p><p>${safely(goals.join(", and "))}. You may ` +
+      `change: ${safely(may.join(", "))}.</p><p><button>Hand in</button> <span role="status"></span></p>`;
     const status = place.querySelector('[role="status"]');
     place.querySelector("button").addEventListener("click", async () => {
       status.textContent = "grading ...";
@@ -445,13 +444,4 @@ function menuItems(rows) {
  */
 function nameOfCode(names, { mean, low, high }) {
   return low < high ? "differs between runs" : (names[mean] ?? "–");
-}
-
-/** The command that makes the same numbers. */
-function shellLine({ model, set, x, xs, reps, seed }) {
-  const quote = (text) => (/^[\w.,:|+-]*$/.test(text) ? text : `'${text.replace(/'/g, "'\\''")}'`);
-  const given = Object.entries(set).filter(([name]) => name !== x);
-  const words = given.map(([name, text]) => `${name}=${quote(text)}`);
-  const axis = x ? [`${quote(x)}=${xs.join(",")}`] : [];
-  return `distlab sweep ${model} ${[...axis, ...words, `--reps ${reps}`, `--seed ${seed}`].join(" ")}`;
 }

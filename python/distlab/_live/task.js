@@ -80,7 +80,7 @@ function taskForm(place, entry, made) {
     .map(({ name, label }) => new Option(label, name).outerHTML);
   const numbers = entry.fields.filter((field) => ["double", "int"].includes(field.kind));
   const fields = numbers.map(({ name, label, unit }) => {
-    return `<option value="${name}">${escape(unit ? `${label} (${unit})` : label)}</option>`;
+    return `<option value="${name}">${safely(unit ? `${label} (${unit})` : label)}</option>`;
   });
   const goal = (k) =>
     `<p class="dl-row"><label>${k ? "And" : "Goal"} <select name="column"><option></option>` +

@@ -299,7 +299,7 @@ def test_long_numbers_below_an_axis_stay_apart(driver, tmp_path):
     line = min(y for y, _, _ in boxes)  # the title of the axis is lower
     spans = sorted((left, right) for y, left, right in boxes if y == line)
     assert len(spans) >= len(rows)
-    assert spans[-1][1] <= 720
+    assert spans[-1][1] <= driver.execute_script("return document.querySelector('.dl-picture').clientWidth")
     assert all(a[1] < b[0] for a, b in itertools.pairwise(spans))
 
 

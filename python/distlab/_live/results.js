@@ -1,0 +1,39 @@
+/* Results in display units, and the calls that make the same numbers outside of a page. */
+
+/** @import {Estimate, Setting} from "./core.js" */
+
+/** @type {(estimate: Estimate, factor: number) => Estimate} */
+export const scaled = ({ mean, low, high, theory }, factor) => ({
+  mean: mean * factor,
+  low: low * factor,
+  high: high * factor,
+  theory: theory * factor,
+});
+
+/**
+ * A value as Python code: 5, True, "exponential(5ms)". As a text, "none" is also right where it is a name.
+ * @param {string} text
+ */
+function asPython(text) {
+  if (/^-?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) return text;
+  return text === "true" ? "True" : text === "false" ? "False" : JSON.stringify(text);
+}
+
+/** @type {(setting: Setting) => string} The call that makes the same numbers. */
+export function pythonLine({ model, set, x, xs = [], reps, seed }) {
+  const given = Object.entries(set).filter(([name]) => name !== x);
+  const values = given.map(([name, text]) => `${name}=${asPython(text)}`);
+  const list = `[${xs.map(asPython).join(", ")}]`;
+  const axis = x ? [x.includes(".") ? `**{${JSON.stringify(x)}: ${list}}` : `${x}=${list}`] : [];
+  return `dl.sweep("${model}", ${[...axis, ...values, `reps=${reps}`, `seed=${seed}`].join(", ")})`;
+}
+
+/** @type {(setting: Setting) => string} The command that makes the same numbers. */
+export function shellLine({ model, set, x, xs = [], reps, seed }) {
+  /** @param {string} text */
+  const quote = (text) => (/^[\w.,:|+-]*$/.test(text) ? text : `'${text.replace(/'/g, "'\\''")}'`);
+  const given = Object.entries(set).filter(([name]) => name !== x);
+  const words = given.map(([name, text]) => `${name}=${quote(text)}`);
+  const axis = x ? [`${quote(x)}=${xs.join(",")}`] : [];
+  return `distlab sweep ${model} ${[...axis, ...words, `--reps ${reps}`, `--seed ${seed}`].join(" ")}`;
+}
