@@ -16,9 +16,9 @@ __all__ = ["CORE", "DRILL", "HERE", "available", "core_for"]
 FIGURE = ("numbers", "core", "chart", "results", "live")
 
 
-def core_script() -> str:
-    """A script that many pages share: the core, for `<script src=...>`."""
-    return f'globalThis.distlabCore = "{core_text()}";\n'
+def core_script(settings: str = "") -> str:
+    """A script that many pages share: the `core_for` these settings, for `<script src=...>`."""
+    return f'globalThis.distlabCore = "{core_text(settings)}";\n'
 
 
 def style(*names: str) -> str:

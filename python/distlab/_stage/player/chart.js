@@ -213,7 +213,7 @@ const crossingsOf = (curves, box, x, y) =>
  * The curves of a chart and, apart from them, its scale.
  * @type {(scene: Scene, chart: Chart, curves: Curve[], box: Box) => {drawn: string, scale: string}}
  */
-export function drawChart(scene, chart, curves, { x, y, w, h }) {
+export function drawCurves(scene, chart, curves, { x, y, w, h }) {
   const get = scene.lookup(undefined, scene.begin);
   const level = numberOf(chart.level?.at, get);
   const values = [...curves.flatMap(({ points }) => points.map(([, value]) => value)), level].filter(

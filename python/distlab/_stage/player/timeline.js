@@ -1,6 +1,6 @@
 /* The time line: charts, bands, a ruler, a dot for each moment, and the cursor. The future is pale. */
 
-import { CHART_HEIGHT, chartsOf, drawChart, drawKeys } from "./chart.js";
+import { CHART_HEIGHT, chartsOf, drawCurves, drawKeys } from "./chart.js";
 import { MARGIN } from "./lanes.js";
 import { SPLITS } from "./moments.js";
 import {
@@ -125,7 +125,7 @@ function drawFixed(scene, w, left) {
         w: width,
         h: all.length > 1 ? 0.7 * CHART_HEIGHT : CHART_HEIGHT - 14,
       };
-      const { drawn, scale } = drawChart(scene, chart, curves, box);
+      const { drawn, scale } = drawCurves(scene, chart, curves, box);
       fixed += keys.drawn + drawn;
       above += scale;
       y = box.y + box.h + 8;

@@ -20,7 +20,7 @@ import {
   through,
   widthOf,
 } from "./svg.js";
-import { rounded } from "./values.js";
+import { briefly } from "./values.js";
 
 /** @import {Frame} from "./frame.js" */
 /** @import {Routes, Way} from "./routes.js" */
@@ -249,7 +249,7 @@ const drawBriefRates = (rates, unit, x, y, step) =>
   each(
     rates.filter(({ rate }, k) => k === 0 || rate > 0),
     ({ rate, tone, shape }, k) => {
-      const count = rate < 999.5 ? rounded(rate) : `${Number((rate / 1000).toPrecision(2))}k`;
+      const count = rate < 999.5 ? briefly(rate) : `${Number((rate / 1000).toPrecision(2))}k`;
       if (k === 0 && tone !== "red") return text("small soft middle", x, y, `${count}/${unit}`);
       const mark = (SHAPES[shape] ?? SHAPES.dot)(x - widthOf(count, 11.5) / 2 - 3, y + step * k - 4, 2.6, "");
       return group(tone, mark + text("small toned middle", x + 5, y + step * k, count));
@@ -270,7 +270,7 @@ function drawRates({ scene, layout: { routes }, time, moving }, pair, stripes) {
     rate: per * found.reduce((sum, k) => sum + rateOf(scene, stripes[k], until), 0),
   }));
   const nouns = rates.map(({ noun, rate }) => {
-    const count = rounded(Number(rate.toPrecision(3)));
+    const count = briefly(Number(rate.toPrecision(3)));
     return `${count} ${noun.split("|").at(count === "1" ? 0 : -1)}`;
   });
   const [x, y] = way(0.5);

@@ -9,7 +9,7 @@ export const grouped = (value) => String(Math.round(value)).replace(/\B(?=(\d{3}
  * Three significant digits, or all that stand before the point.
  * @param {number} value
  */
-export const rounded = (value) =>
+export const briefly = (value) =>
   Math.abs(value) >= 100 ? grouped(value) : String(Number(value.toPrecision(3)));
 
 /** @type {[number, string][]} */
@@ -34,8 +34,8 @@ export const timeUnit = (seconds) =>
 /** @type {Record<string, (value: number) => string>} */
 const FORMATS = {
   n: grouped,
-  g: rounded,
-  time: (seconds) => `${rounded(seconds / timeUnit(seconds)[0])}\u00a0${timeUnit(seconds)[1]}`,
+  g: briefly,
+  time: (seconds) => `${briefly(seconds / timeUnit(seconds)[0])}\u00a0${timeUnit(seconds)[1]}`,
   ns: (ns) => FORMATS.time(ns / 1e9),
   signed: (seconds) => `${seconds > 0 ? "+" : seconds < 0 ? "−" : ""}${FORMATS.time(Math.abs(seconds))}`,
   "%": (share) => {
@@ -46,7 +46,7 @@ const FORMATS = {
   },
   bytes: (bytes) => {
     const step = Math.max(0, Math.min(4, Math.floor(Math.log10(bytes) / 3)));
-    return `${rounded(bytes / 1000 ** step)}\u00a0${["B", "kB", "MB", "GB", "TB"][step]}`;
+    return `${briefly(bytes / 1000 ** step)}\u00a0${["B", "kB", "MB", "GB", "TB"][step]}`;
   },
   letter: (k) => (k >= 0 && k < 26 ? String.fromCharCode(97 + k) : `k${k}`),
   LETTER: (k) => FORMATS.letter(k).toUpperCase(),
@@ -62,7 +62,7 @@ export function formatted(value, format) {
   if (typeof value !== "number") return String(value);
   if (format?.includes("|")) return `${grouped(value)} ${format.split("|")[value === 1 ? 0 : 1]}`;
   if (format) return FORMATS[format](value);
-  return Number.isInteger(value) ? String(value) : rounded(value);
+  return Number.isInteger(value) ? String(value) : briefly(value);
 }
 
 /** @param {Plain} value */
