@@ -173,11 +173,25 @@ def guesses(argv: list[str]) -> int:
     from distlab.lesson import classroom
 
     ((version, count),) = Counter(map(_version, chosen)).most_common(1)
-    picture = classroom([entry for entry in chosen if _version(entry) == version])
+    picture = classroom(_with_answer([entry for entry in chosen if _version(entry) == version]))
     print(f"wrote {picture.save(args.output)}: {count} guesses")
     if count < len(chosen):
         print(f"left out {len(chosen) - count} of {len(chosen)}: from another version of the lesson")
     return EXIT_DONE
+
+
+def _with_answer(entries: list[JsonObject]) -> list[JsonObject]:
+    """Guesses that were saved before the lesson showed its result get that from the installed lesson."""
+    from distlab.lesson import _classroom
+
+    lacks_option = any(e["choice"] for e in entries) and not any(e.get("right") for e in entries)
+    lacks_number = any(e["low"] is not None for e in entries) and all(e.get("truth") is None for e in entries)
+    if not (lacks_option or lacks_number):
+        return entries
+    answer = _classroom.answer_to(entries[0], measure=lacks_number)
+    if answer is None:
+        print("drawn without the answer: no file has it, and no installed lesson asks this question")
+    return [entry | (answer or {}) for entry in entries]
 
 
 def _version(entry: JsonObject) -> str:

@@ -2,17 +2,50 @@
 
 from __future__ import annotations
 
+import contextlib
+import io
+import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from distlab.lesson import _figure
+from distlab._base.held_cells import source_of
+from distlab.lesson import _figure, _held, _sources
+from distlab.lesson._guess import Poll
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import Axes
+    from distlab._base.aliases import Axes, JsonObject
     from distlab._base.style import Picture
 
 SHOWN = 60  # intervals
+
+
+def answer_to(guess: JsonObject, measure: bool) -> JsonObject | None:
+    """The `right` option of a stored guess, from the installed lesson; None if that asks something else.
+
+    The lesson runs up to its guess. To `measure` the number, it runs on through its experiment.
+    """
+    entry = _sources.lessons().get(guess["lesson"])
+    notebooks = _held.written(entry) if entry else []
+    code = [source_of(cell) for one in notebooks[:1] for cell in one["cells"] if cell["cell_type"] == "code"]
+    names: dict[str, Any] = {"__name__": "__main__"}
+    for k, source in enumerate(text for text in code if not text.startswith("%%markdown")):
+        with contextlib.redirect_stdout(io.StringIO()):
+            _held.evaluated(source, f"<cell {k} of {guess['lesson']}>", names)
+        poll = getattr(names.get("lesson"), "prediction", None)
+        if poll is None:
+            continue
+        if not isinstance(poll, Poll) or poll.question != guess.get("question"):
+            return None
+        if not {*guess.get("options", ()), *filter(None, guess["choice"].split(", "))} <= set(poll.options):
+            return None
+        right = poll.key.get("right", "")
+        answer = {"right": right if isinstance(right, str) else ", ".join(right)}
+        if not (measure and poll.number):
+            return answer
+        if math.isfinite(poll.measured):
+            return answer | {"truth": poll.measured}
+    return None
 
 
 def classroom(entries: Sequence[Mapping[str, Any]]) -> Picture:
@@ -21,7 +54,7 @@ def classroom(entries: Sequence[Mapping[str, Any]]) -> Picture:
         raise ValueError("there are no guesses to draw")
     letters = sorted({*entries[0].get("options", "ABCD"), *(str(e["choice"]) for e in entries)} - {""})
     votes = Counter(str(e["choice"]) for e in entries)
-    right = next((str(e["right"]) for e in entries if e.get("right")), "")  # a student copy saves none
+    right = next((str(e["right"]) for e in entries if e.get("right")), "")  # saved with the result
     rows = sorted((e for e in entries if e["low"] is not None), key=lambda e: (e["low"] + e["high"]) / 2)[
         :SHOWN
     ]

@@ -19,7 +19,7 @@ from numpy.typing import ArrayLike
 from distlab._base import units
 from distlab._base.checks import one_of
 from distlab._plots import compared, outcomes
-from distlab.lesson import _figure, _grade, _offline, _page, _panel, _store
+from distlab.lesson import _figure, _grade, _offline, _page, _panel, _predict, _store
 from distlab.lesson._curves import Curves
 from distlab.lesson._question import KINDS
 
@@ -115,6 +115,7 @@ class Poll:
     def ask(self) -> None:
         """Show the question."""
         question = self.lesson.text(self.question)
+        question += "" if self.committed else _predict.on_record(self._entry())
         html = _panel.card("Your guess", question + _panel.form(self._fields(), "Commit", "dl-poll"))
         facts = {"guess": f"distlab:{self.lesson.id}:{_grade.secret(self.question, *sorted(self.options))}"}
         if _panel.has_widgets():

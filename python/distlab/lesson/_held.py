@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import json
 import linecache
+from collections.abc import Iterator
 from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
@@ -50,21 +52,31 @@ def execute(lesson: LessonLike, entry: JsonObject, part: held_cells.Part, names:
         lesson.gated(lambda: body)
     elif part.text.startswith("%%markdown"):
         line, _, body = part.text.partition("\n")
-        lesson.prose(line.removeprefix("%%markdown").strip(), body.strip(), names)
+        with _variables(names):
+            lesson.prose(line.removeprefix("%%markdown").strip(), body.strip(), names)
     else:
-        return _evaluated(part.text, f"{FILE}{part.name!r} of {lesson.id}>", names)
+        return evaluated(part.text, f"{FILE}{part.name!r} of {lesson.id}>", names)
     return None
 
 
-def _evaluated(source: str, file: str, names: dict[str, Any]) -> object:
+@contextlib.contextmanager
+def _variables(names: dict[str, Any]) -> Iterator[None]:
+    token = _prose.without_shell.set(names)
+    try:
+        yield
+    finally:
+        _prose.without_shell.reset(token)
+
+
+def evaluated(source: str, file: str, names: dict[str, Any]) -> object:
+    """Run a cell of code, and return the value of the expression that it ends with."""
     linecache.cache[file] = (len(source), None, source.splitlines(keepends=True), file)  # for inspect
-    tree = ast.parse(source, file)
-    last = tree.body[-1] if tree.body else None
-    if not isinstance(last, ast.Expr) or source.rstrip().endswith(";"):
-        exec(compile(tree, file, "exec", dont_inherit=True), names)
-        return None
-    exec(compile(ast.Module(tree.body[:-1], []), file, "exec", dont_inherit=True), names)
-    return eval(compile(ast.Expression(last.value), file, "eval", dont_inherit=True), names)
+    body, last = ast.parse(source, file).body, None
+    if body and isinstance(end := body[-1], ast.Expr) and not source.rstrip().endswith(";"):
+        body, last = body[:-1], ast.Expression(end.value)
+    with _variables(names):
+        exec(compile(ast.Module(body, []), file, "exec", dont_inherit=True), names)
+        return last and eval(compile(last, file, "eval", dont_inherit=True), names)
 
 
 def _below_hidden_cells(frames: TracebackType | None) -> TracebackType | None:

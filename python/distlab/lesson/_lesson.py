@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import math
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
@@ -441,15 +442,11 @@ class Lesson(Drawings, Activities):
         slide = slide or str(self.entry["question"])
         name, png = self.slide(slide)
         if _page.person():
-            target = Path(".distlab") / name
-            try:
-                target.parent.mkdir(exist_ok=True)
-                target.write_bytes(png)
-            except OSError:
-                pass  # a read-only folder: the link below still works
-        import base64
-
+            self.when_open(lambda: _store.keep_slide(name, png))
         data = base64.b64encode(png).decode()
+        link = f'<a download="{name}" href="data:image/png;base64,{data}">this lesson on one slide</a>'
+        if not self.open:  # the slide shows the answer
+            self.gated(lambda: f"<p>{link}</p>")
         known = list(_sources.lessons())
         at = known.index(self.id)
         back = (self.entry["needs"] or known[max(at - 1, 0) : at])[:1]
@@ -458,7 +455,7 @@ class Lesson(Drawings, Activities):
             f"← {_links.listed(back, self.entry)}" if back else "",
             f"→ {_links.listed(onward[:1], self.entry)}" if onward else "",
             *_links.extras(self.entry),
-            f'<a download="{name}" href="data:image/png;base64,{data}">this lesson on one slide</a>',
+            link if self.open else "",
         ]
         taught = self.entry.get("teaches") or self.entry.get("explains", [])
         if learned := _sources.terms_fold("Terms that you now know", taught):

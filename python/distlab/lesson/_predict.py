@@ -16,6 +16,7 @@ import numpy as np
 from distlab._base import labels, units
 from distlab._base import style as _style
 from distlab._base.aliases import Axes
+from distlab._pages.markup import escape
 from distlab.lesson import _figure, _page, _store
 
 if TYPE_CHECKING:
@@ -34,6 +35,12 @@ Curve: TypeAlias = "Callable[[Array], ArrayLike] | ArrayLike"  # a function of x
 def refusal() -> str:
     """The box that stands in place of a result until the reader has guessed."""
     return _page.box(_page.inline(REFUSAL), "blue")
+
+
+def on_record(question: JsonObject) -> str:
+    """A line below a question, if the reader's guess will not be the one that is stored."""
+    remark = _store.remark(question) if _page.person() else ""
+    return f"<p><small>{escape(remark)}</small></p>" if remark else ""
 
 
 class Pending:
@@ -204,6 +211,7 @@ class Prediction:
             + _page.image(png, picture.caption)
             + f"<p>Then a 90 % interval: {_page.inline(self.interval)}. Wide enough that you would be "
             "surprised only one time in ten.</p>"
+            + on_record({"lesson": self.lesson.id, "question": self.question})
         )
         tools = _page.widgets()
         if tools is not None:
@@ -275,6 +283,7 @@ class Prediction:
             self._tell(f"Already committed: {first}. The first guess is the one that teaches.")
             return
         self.committed = Guess(choice, low, high)
+        _store.save(self._entry(self.committed))
         self._tell(
             f"<b>Committed:</b> {self.describe(self.committed)}. Go on; what waited for you is shown below."
         )
@@ -360,18 +369,22 @@ class Prediction:
         del picture, width
         return _page.image(png)
 
-    def _record(self, guess: Guess, truth: float, inside: bool) -> None:
-        entry = {
+    def _entry(self, guess: Guess) -> JsonObject:
+        """A guess as it is stored before the lesson has shown its answer."""
+        return {
             "lesson": self.lesson.id,
             "question": self.question,
             "choice": guess.choice,
-            "right": self.right,
+            "right": "",
             "low": guess.low,
             "high": guess.high,
-            "truth": float(truth),
+            "truth": None,
             "unit": self.unit,
-            "inside": inside,
+            "inside": False,
         }
+
+    def _record(self, guess: Guess, truth: float, inside: bool) -> None:
+        entry = self._entry(guess) | {"right": self.right, "truth": float(truth), "inside": inside}
         self.lesson.predictions.append({**entry, "sample": guess.sample})
         if not guess.sample:
             _store.save(entry)

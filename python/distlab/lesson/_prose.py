@@ -14,6 +14,7 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Callable, Mapping
+from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
 from distlab._pages.markup import escape
@@ -24,11 +25,12 @@ if TYPE_CHECKING:
 
 KINDS = ("caption", "why", "limits", "recall", "say")
 FIELD = re.compile(r"\{\{|\}\}|\{([^{}]+)\}")
+without_shell: ContextVar[Mapping[str, object]] = ContextVar("names")  # where plain Python runs the cells
 
 
 def names() -> Mapping[str, object]:
     """The variables of the notebook."""
-    return getattr(_page.shell(), "user_ns", {})
+    return getattr(_page.shell(), "user_ns", without_shell.get({}))
 
 
 def _escaped(text: str) -> str:

@@ -6,15 +6,22 @@ another value names another file. Only what a person committed is stored, never 
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
+import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
+
+from distlab._base import files
+from distlab._engine import stop
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
 
 ENTRIES_MAX = 2000
+LOCK_TRIES, LOCK_PAUSE = 1000, 0.01  # s; after that the other notebook is taken to hang
 
 
 def place() -> Path | None:
@@ -25,32 +32,95 @@ def place() -> Path | None:
     return Path(wanted) if wanted else Path(".distlab") / "predictions.json"
 
 
-def load() -> list[JsonObject]:
-    """Every stored prediction; an unreadable file counts as empty."""
-    path = place()
-    if path is None or not path.is_file():
-        return []
-    try:
-        found = json.loads(path.read_text(encoding="utf-8"))["predictions"]
-    except (OSError, ValueError, KeyError, TypeError):
-        return []
+def _read(path: Path) -> list[JsonObject]:
+    found = json.loads(path.read_text(encoding="utf-8"))["predictions"]
     keys = {"lesson", "low", "high", "truth"}
     return [entry for entry in found if isinstance(entry, dict) and keys <= set(entry)]
 
 
+def load() -> list[JsonObject]:
+    """Every stored prediction; an unreadable file counts as empty."""
+    path = place()
+    try:
+        return [] if path is None else _read(path)
+    except (OSError, ValueError, KeyError, TypeError):
+        return []
+
+
+def _asked(entry: JsonObject) -> tuple[object, ...]:
+    """What two guesses at the same question share. Each learner has their own order of options."""
+    return entry["lesson"], entry.get("question"), sorted(map(str, entry.get("options") or ()))
+
+
+def remark(question: JsonObject) -> str:
+    """What a reader should know before they commit to this question; usually nothing."""
+    path = place()
+    if path is None:
+        return ""
+    if any(_asked(entry) == _asked(question) for entry in load()):
+        return f"You have guessed here before. You can guess again, but {path} keeps your first guess."
+    nearest = next(folder for folder in path.absolute().parents if os.path.exists(folder))
+    if not (nearest.is_dir() and os.access(nearest, os.W_OK)):
+        return f"Your guess will not be saved, because {path} cannot be written."
+    return ""
+
+
+@contextlib.contextmanager
+def _turn(path: Path) -> Iterator[None]:
+    """Wait until no other notebook is changing the file. The lock ends with its process."""
+    with open(f"{path}.lock", "ab") as file:
+        for _ in range(LOCK_TRIES):
+            try:
+                stop._lock(file.fileno())
+                break
+            except (BlockingIOError, PermissionError):
+                time.sleep(LOCK_PAUSE)
+            except OSError:  # a file system without locks
+                break
+        yield
+
+
+def _completed(first: JsonObject, later: JsonObject) -> JsonObject:
+    """The first guess, with the answer as it was first seen."""
+    lacking = [key for key in ("right", "truth") if first.get(key) in ("", None) and key in later]
+    entry = first | {key: later[key] for key in lacking}
+    low, truth, high = entry["low"], entry["truth"], entry["high"]
+    is_known = all(isinstance(number, (int, float)) for number in (low, truth, high))
+    return entry | {"inside": is_known and low <= truth <= high}
+
+
+def _add(entry: JsonObject, path: Path) -> None:
+    try:
+        entries = _read(path)
+    except FileNotFoundError:
+        entries = []
+    except (ValueError, KeyError, TypeError):
+        files.replace(path, f"{path}.damaged")  # its guesses may still be legible to a person
+        entries = []
+    earlier = [k for k, old in enumerate(entries) if _asked(old) == _asked(entry)]
+    if earlier:
+        entries[earlier[0]] = _completed(entries[earlier[0]], entry)
+    else:
+        entries.append(entry)
+    files.write_text(path, [json.dumps({"version": 1, "predictions": entries[-ENTRIES_MAX:]}, indent=1)])
+
+
 def save(entry: JsonObject) -> Path | None:
-    """Store one prediction; the latest for a lesson and question replaces the one before."""
+    """Store one prediction. The first guess at a question stays; a later entry only adds the answer to it."""
     path = place()
     if path is None:
         return None
-    same = (entry["lesson"], entry.get("question"))
-    kept = [old for old in load() if (old["lesson"], old.get("question")) != same]
-    text = json.dumps({"version": 1, "predictions": [*kept, entry][-ENTRIES_MAX:]}, indent=1)
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        fresh = path.with_suffix(".new")
-        fresh.write_text(text, encoding="utf-8")
-        os.replace(fresh, path)
+        with _turn(path):
+            _add(entry, path)
     except OSError:
-        return None  # a read-only folder must not stop a lesson
+        return None  # a read-only folder must not stop a lesson, and `remark` has told the reader
     return path
+
+
+def keep_slide(name: str, png: bytes) -> None:
+    """Put a lesson's slide beside the notebooks. In a read-only folder, the lesson's link still offers it."""
+    with contextlib.suppress(OSError):
+        Path(".distlab").mkdir(exist_ok=True)
+        Path(".distlab", name).write_bytes(png)

@@ -175,6 +175,7 @@ def test_first_commit_counts_and_is_stored(live):
     p.commit("C", 4, 6)
     p.commit("B", 1, 2)
     assert (p.guess.choice, p.guess.low, p.guess.high, p.guess.sample) == ("C", 4.0, 6.0, False)
+    assert [(e["choice"], e["right"], e["truth"]) for e in _store.load()] == [("C", "", None)]
     p.reveal(paint, truth=7.0, caption="x")
     (entry,) = _store.load()
     assert (entry["lesson"], entry["choice"], entry["right"], entry["truth"]) == ("L00.01", "C", "B", 7.0)
@@ -244,7 +245,7 @@ def test_predictions_file(shown, monkeypatch, tmp_path):
     assert _store.save(entry).name == "predictions.json"
     _store.save(entry | {"low": 0})
     _store.save(entry | {"question": "r"})
-    assert [(e["question"], e["low"]) for e in _store.load()] == [("q", 0), ("r", 1)]
+    assert [(e["question"], e["low"]) for e in _store.load()] == [("q", 1), ("r", 1)]
     _store.place().write_text("{broken")
     assert _store.load() == []
     _store.place().write_text(json.dumps({"predictions": [3, {"lesson": "x"}, entry]}))
