@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 Rule = Callable[[bool, int, float], object]
 PATIENCE, REQUESTS = 1.0, 40_000  # seconds; on each day
@@ -45,7 +46,7 @@ TABLE += "".join(map(_row, DAYS))
 
 def simulate(admit: Rule, day: Day, seed: int = 1) -> dict[str, dict[str, float]]:
     """The share of each fate (%) for checkouts and for browsing, with exponential gaps and work."""
-    rng, now = random.Random(seed), 0.0
+    rng, now = random.Random(varied(seed)), 0.0
     ends: deque[float] = deque()
     counts: dict[str, Counter[str]] = {"checkouts": Counter(), "browsing": Counter()}
     for _ in range(REQUESTS):

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 from typing import Protocol
 
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 WINDOW, FAILURES, WAIT, TIMEOUT = 10, 5, 5.0, 1.0
 SECONDS = 300  # of each trial
@@ -75,7 +76,7 @@ def _arrivals(rng: random.Random) -> Iterator[float]:
 
 def _first_mistake(breaker: Breaker, failing: Callable[[float], float]) -> tuple[str, str] | None:
     """The first decision that differs from the rule, in words, and the log up to it."""
-    rng, rule = random.Random(1), Rule()
+    rng, rule = random.Random(varied(1)), Rule()
     ending: list[tuple[float, bool]] = []
     log: list[str] = []
     for now in _arrivals(rng):

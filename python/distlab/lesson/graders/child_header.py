@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 from distlab._base.checks import short
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 Rule = Callable[[str | None, str, str], object]
 
@@ -43,7 +44,7 @@ def _hex(rng: random.Random, digits: int) -> str:
 
 def headers() -> Iterator[tuple[str, bool, str]]:
     """The cases, each with ids of its own."""
-    rng = random.Random(1)
+    rng = random.Random(varied(1))
     for form, valid, why in CASES:
         yield form.format(trace=_hex(rng, 32), span=_hex(rng, 16), zeros="0" * 16), valid, why
 
@@ -59,7 +60,7 @@ def agreements() -> int:
 
 def grader(rule: Rule) -> Finding:
     """The verdict on `rule(incoming, span_id, new_trace_id)`: the first header that it gets wrong."""
-    rng = random.Random(2)
+    rng = random.Random(varied(2))
     for header, valid, why in (*headers(), (None, False, "There is no header.")):
         span, fresh = _hex(rng, 16), _hex(rng, 32)
         wanted = f"00-{fresh}-{span}-01"

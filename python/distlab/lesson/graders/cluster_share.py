@@ -15,6 +15,7 @@ from distlab._base.checks import short
 from distlab._engine.run import run
 from distlab._real.measurements import measurements
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes
@@ -60,8 +61,9 @@ def increase(samples: Sequence[int]) -> int:
 def _simulated(rate: float) -> np.ndarray:
     """The samples of four servers. Their restarts do not depend on the rate."""
     made = run(
-        STORE, servers=4, scrapes=8, counter_rate=rate, reset_rate=1 / 100, jobs=1, keep="scraped", seed=3
-    )
+        STORE, servers=4, scrapes=8, counter_rate=rate, reset_rate=1 / 100, jobs=1, keep="scraped",
+        seed=varied(3),
+    )  # fmt: skip
     return np.asarray(made.tables["scraped"]["value"].astype(int).reshape(4, -1))
 
 

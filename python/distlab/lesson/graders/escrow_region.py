@@ -8,6 +8,7 @@ from distlab._nodes.cluster import Cluster
 from distlab._nodes.node import Node
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 REGIONS = 3
 CUSTOMER = "customer"  # the timer at which the next one comes
@@ -70,7 +71,7 @@ def _failure(region: type[Node], trial: Trial, seed: int, share: int, wanted: in
     sales: list[str] = []
     shops = [_with_customers(region, sales)] * REGIONS
     cluster = Cluster(nodes=shops, share=share, busy=trial.busy, delay="20ms", fsync=0, heal_time=CALM)
-    run = cluster.replace(duration=FAULTY, **trial.faults).run(seed=seed)
+    run = cluster.replace(duration=FAULTY, **trial.faults).run(seed=varied(seed))
     sold = len(sales)
     if sold == wanted:
         return None

@@ -15,6 +15,7 @@ from distlab._engine.run import run
 from distlab._plots import compared
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes, FloatArray
@@ -31,7 +32,7 @@ class RuleError(Exception):
 def _drawn(count: int, seed: int, **scans: float) -> list[int]:
     made = run(
         "caching.eviction", keys=KEYS, zipf=1, request_count=count, capacity=CAPACITY,
-        keep="stream", seed=seed, **scans,
+        keep="stream", seed=varied(seed), **scans,
     )  # fmt: skip
     return [int(key) for key in made.tables["stream"]["key"]]
 

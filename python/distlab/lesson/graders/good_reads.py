@@ -12,6 +12,7 @@ from distlab._base.checks import short
 from distlab._engine.run import run
 from distlab._histories.history import History
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 BOUND = 0.5  # seconds
 USERS = 30
@@ -62,7 +63,7 @@ def log() -> list[tuple[Read, tuple[Write, ...]]]:
         faults="kind=crash, node=2, at=20s, lasts=1s",
         duration=40,
         keep="history",
-        seed=1,
+        seed=varied(1),
     ).history
     return [
         (read._replace(user=read.user % USERS), tuple(w._replace(user=w.user % USERS) for w in writes))

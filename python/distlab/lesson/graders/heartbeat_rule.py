@@ -12,6 +12,7 @@ from distlab._base.style import Picture
 from distlab._engine.run import run
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 Rule = Callable[[list[float], float], object]
 
@@ -36,7 +37,7 @@ def arrivals_of(interval: float) -> list[float]:
         observers=1,
         duration=interval * HEARTBEATS,
         keep=["beats"],
-        seed=1 + INTERVALS.index(interval),
+        seed=varied(1 + INTERVALS.index(interval)),
     ).tables["beats"]
     return sorted(float(time) for time in beats["arrived"] if np.isfinite(time))
 

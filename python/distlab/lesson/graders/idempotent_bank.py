@@ -14,6 +14,7 @@ from distlab._studies.search.node_search import ClusterSearch
 from distlab._studies.search.schedules import search_schedules
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 BANK, SHOP = "n0", "n1"
 TIMEOUT = 0.1  # seconds
@@ -147,7 +148,7 @@ def grader(bank: type[Node]) -> Finding:
 
     aim = "Every order gets its receipt although messages are lost"
     for seed in range(20):
-        run = cluster.replace(loss=0.4, duration=50 * TIMEOUT, heal_time=0).run(seed=seed)
+        run = cluster.replace(loss=0.4, duration=50 * TIMEOUT, heal_time=0).run(seed=varied(seed))
         shop = run.nodes[SHOP]
         if run.broken or shop is None or not all(shop["receipts"].values()):
             shown = walk(run.show(window=(0, 5 * TIMEOUT)), view="space-time")

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 Rule = Callable[[dict[str, int], list[float], float], object]
 
@@ -87,7 +88,7 @@ def _answer(rule: Rule, case: Case) -> str:
 
 def grader(rule: Rule, seeds: range = range(INCIDENTS)) -> Finding:
     """Ask the rule about each follower, and show its first mistake for each cause."""
-    cases = [case for seed in seeds for case in cases_of(seed)] + [_endless_transaction()]
+    cases = [case for seed in seeds for case in cases_of(varied(seed))] + [_endless_transaction()]
     wrong = [(case, said) for case in cases if (said := _answer(rule, case)) != case.cause]
     goals = [
         Goal(f"Mistakes on `{cause}`", sum(case.cause == cause for case, _ in wrong), at_most=0)

@@ -12,6 +12,7 @@ from distlab._nodes.message import Message
 from distlab._nodes.node import Node
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 CANDIDATES = ("n1", "n2")
 TROUBLE, RELIABLE = 4.0, 8.0  # s: when a fault begins, and how much of its lease an owner may rely on
@@ -157,7 +158,7 @@ def grader(candidate: type[Node]) -> Finding:
         goal = f"{name}: an owner within {case.gap:g} s, and never two"
         for seed in range(1, case.seeds + 1):
             changes.clear()
-            run = cluster.run(seed=seed)
+            run = cluster.run(seed=varied(seed))
             if note := f"{run.why} {_takeover(changes)}" if run.broken else _mistake(case, changes):
                 shown = walk(run.show(), view="space-time", arrows={"read": None, "record": None})
                 return Finding(*goals, Goal(goal, False), run=shown, note=note)

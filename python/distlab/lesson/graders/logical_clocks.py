@@ -13,6 +13,7 @@ from distlab._engine.run import run as simulate
 from distlab._outputs.run import Run
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 MODEL = "clocks.logical"
 KINDS = ("local", "send", "receive", "get", "put")
@@ -91,7 +92,7 @@ def _computations() -> list[tuple[Run, list[Event]]]:
     cases = [*product([SMALL], (2058, 2861, 2472, 58, 3548), CLOCKS), *product([LARGE], (1, 2), CLOCKS)]
     found = []
     for size, seed, clocks in cases:
-        run = simulate(MODEL, **size, **clocks, clients=0, seed=seed, trace=True, keep="events")
+        run = simulate(MODEL, **size, **clocks, clients=0, seed=varied(seed), trace=True, keep="events")
         found.append((run, events_of(run, run.params["tick"])))
     return found
 

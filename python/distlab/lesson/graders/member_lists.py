@@ -10,6 +10,7 @@ from distlab._base.checks import short
 from distlab._nodes.cluster import Cluster
 from distlab._nodes.node import Node
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 if TYPE_CHECKING:
     from distlab._nodes.message import Message
@@ -39,7 +40,7 @@ class Teller(Silent):
 def _run(nodes: Sequence[type[Node]], lists: Lists, rounds: int, loss: float = 0) -> ClusterRun:
     given = {node: {member: list(claim) for member, claim in one.items()} for node, one in lists.items()}
     cluster = Cluster(nodes=nodes, lists=given, loss=loss, duration=(rounds + 0.5) * PERIOD, heal_time=0)
-    return cluster.run(seed=1)
+    return cluster.run(seed=varied(1))
 
 
 def _claim(run: ClusterRun, node: str, member: str) -> Claim:

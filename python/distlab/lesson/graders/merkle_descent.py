@@ -11,6 +11,7 @@ from distlab._base.aliases import Axes
 from distlab._base.checks import short
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 REQUESTS_MAX = 10_000
 DRAWN_MAX = 32  # leaves
@@ -111,9 +112,9 @@ def _comparisons() -> Iterator[Comparison]:
         yield Comparison(2, 4, places)
     yield Comparison(3, 3, [0, 2, 14, 26])
     yield Comparison(2, 0, [0])
-    yield Comparison(16, 2, random.Random(1).sample(range(256), 20))
+    yield Comparison(16, 2, random.Random(varied(1)).sample(range(256), 20))
     yield Comparison(2, 8, range(256))
-    yield Comparison(2, 10, random.Random(1).sample(range(1024), 10))
+    yield Comparison(2, 10, random.Random(varied(1)).sample(range(1024), 10))
 
 
 def grader(rule: Rule) -> Finding:

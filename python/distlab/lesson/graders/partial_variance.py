@@ -14,6 +14,7 @@ import numpy as np
 
 from distlab._base.checks import short
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 NUMBERS_MAX = 10  # in a partial result
 
@@ -57,7 +58,7 @@ def _size(partial: object) -> int:
 def _cases() -> Iterator[Sequence[Sequence[float]]]:
     yield from ([[7]], [[2], [6]], [[1, 3], [5, 11]], [[10], [0, 0, 0, 0]], [[0, 0, 0, 0], [10]])
     yield [[4, 4, 9], [1], [4, 20]]
-    rng = np.random.default_rng(1)
+    rng = np.random.default_rng(varied(1))
     for _ in range(10):
         yield [rng.uniform(0, 60, rng.integers(1, 5)).round(1).tolist() for _ in range(4)]
 

@@ -9,6 +9,7 @@ import numpy as np
 
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 Scrape = list[int | None]
 Rule = Callable[[list[Scrape]], object]
@@ -66,7 +67,7 @@ def grader(rule: Rule, seeds: tuple[int, ...] = (1, 2)) -> Finding:
     for name, (faults, lost) in CASES.items():
         demand = f"{name}: no page" if lost is None else f"{name}: a page in time, and none before"
         for seed in seeds:
-            scrapes = scrapes_of(faults, seed)
+            scrapes = scrapes_of(faults, varied(seed))
             for now in range(KNOWN + 5, SECONDS):
                 paged, spare = _pages(rule, scrapes, now), lost is None or now < lost
                 if paged and spare:

@@ -10,6 +10,7 @@ from typing import NamedTuple, Protocol
 from distlab._base.checks import short
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 LEADER = "leader"
 SESSIONS, REQUESTS = 150, 8
@@ -58,7 +59,7 @@ def _moments() -> list[Moment]:
         sample_interval=0.03,
         duration=40,
         keep="lag",
-        seed=1,
+        seed=varied(1),
     ).tables["lag"]
     return [
         Moment(
@@ -80,7 +81,7 @@ def _position(router: Router, moment: Moment) -> tuple[str, int]:
 
 def _session(router: Router, number: int) -> Iterator[Request]:
     """Only this user writes the profile. Each other write changes the feed."""
-    rng, saved, feed = random.Random(number), [0], 0
+    rng, saved, feed = random.Random(varied(number)), [0], 0
     for moment in _moments()[number * REQUESTS :][:REQUESTS]:
         what = rng.choice(("saves", "profile", "profile", "feed", "feed"))
         state = " | ".join(f"{f.received}, {f.applied}" for f in moment.followers)

@@ -8,6 +8,7 @@ from itertools import accumulate
 from typing import NamedTuple
 
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 ENTRIES, SNAPSHOT_EVERY = 14, 4
 LOG_KEPT = 2  # entries before the newest snapshot that stay in the log
@@ -79,7 +80,7 @@ def _table(disk: Disk) -> str:
 
 def grader(recover: Recover) -> Finding:
     """Recover from every disk, and show the first that goes wrong."""
-    rng = random.Random(1)
+    rng = random.Random(varied(1))
     crashes = [crash for _ in range(3) for crash in _crashes(rng)]
     clean = [disk for name, disk in crashes if name == "A crash between writes"]
     disks = crashes + [rotten for disk in clean for rotten in _rotten(disk, rng)]

@@ -10,6 +10,7 @@ import numpy as np
 
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.retry_policy import seconds_of
+from distlab.lesson.graders.seeds import varied
 
 FOLLOWED = 50  # attempts, after which a call counts as endless
 CROWD = 500  # clients
@@ -72,7 +73,7 @@ def _safety(make: Make) -> Iterator[Trial]:
 
 
 def _load(make: Make) -> Iterator[Trial]:
-    rng = random.Random(1)
+    rng = random.Random(varied(1))
     for error in ("refused", "timeout"):
         policy = _client(make)
         calls = [_call(policy, error, True, lambda: rng.random() < 0.05) for _ in range(20_000)]

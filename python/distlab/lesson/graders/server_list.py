@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from distlab._base.checks import short
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 FAILURES = 3  # missed probes in a row that count as down
 SIZES, VARIANTS = (8, 12, 20), 8
@@ -109,7 +110,7 @@ def grader(rule: Rule) -> Finding:
     """A goal for each kind of incident, and the smallest farm in which the rule first goes wrong."""
     if not callable(rule):
         raise TypeError(f"expected a function, got {short(rule)}")
-    rng, goals = random.Random(1), []
+    rng, goals = random.Random(varied(1)), []
     first: tuple[str, str] | None = None
     for case in CASES:
         is_handled = True

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from distlab._base.checks import short
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 Pick = Callable[[list[int], list[float]], object]
 SERVERS, REQUESTS = 20, 12_000
@@ -53,7 +54,7 @@ def _picked(pick: Pick, queues: list[int], errors: list[float]) -> int:
 
 def simulate(pick: Pick, case: Case, seed: int = 1) -> Result:
     """The farm of services.load_balancer with a rule in Python. Each queue holds its requests' end times."""
-    rng = random.Random(seed)
+    rng = random.Random(varied(seed))
     ends: list[deque[float]] = [deque() for _ in range(SERVERS)]
     queues, errors, calls = [0] * SERVERS, [0.0] * SERVERS, [0] * SERVERS
     now = due = waited = 0.0
@@ -90,7 +91,7 @@ def grader(pick: Pick) -> Finding:
         raise TypeError(f"expected a function, got {short(pick)}")
     state = random.getstate()
     try:
-        random.seed(0)
+        random.seed(varied(0))
         fresh, old, broken = results = [simulate(pick, case) for case in CASES]
         # A second run tells a rule that shuns working servers from one that reads the queues badly.
         flawless = simulate(_ignoring_errors(pick), CASES[0]) if fresh.latency > FRESH_LIMIT else fresh

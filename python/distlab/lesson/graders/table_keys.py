@@ -7,6 +7,7 @@ from collections.abc import Hashable
 from typing import NamedTuple, Protocol
 
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 # Products and days reach two digits, so that numbers joined without a separator collide.
 CUSTOMERS, PRODUCTS, DAYS, DAY = 12, 12, 12, 86_400
@@ -39,7 +40,7 @@ Row = tuple[Hashable, Order]  # with its clustering key
 
 def _orders() -> list[Order]:
     """Orders in no particular sequence. Some have the same second, and a few differ only in their id."""
-    rng, orders = random.Random(1), []
+    rng, orders = random.Random(varied(1)), []
     for _ in range(120):
         time, customer = rng.randrange(DAYS * DAY), rng.randrange(CUSTOMERS)
         for who in [customer, customer, rng.randrange(CUSTOMERS)][: rng.choice([1, 1, 2, 3])]:

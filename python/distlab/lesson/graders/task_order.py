@@ -12,6 +12,7 @@ from distlab._base.checks import short
 from distlab._engine.run import run
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes
@@ -42,7 +43,7 @@ class Night(NamedTuple):
 
 
 def _videos(night: int) -> list[Video]:
-    times = np.random.default_rng(night).lognormal(np.log(20), 0.9, (VIDEOS, 2))
+    times = np.random.default_rng(varied(night)).lognormal(np.log(20), 0.9, (VIDEOS, 2))
     return [Video(int(convert) + 1, int(subtitles) + 1) for convert, subtitles in times]
 
 

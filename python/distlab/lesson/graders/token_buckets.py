@@ -9,6 +9,7 @@ from numbers import Real
 from typing import NamedTuple, Protocol
 
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 REQUESTS = 400  # of each trial
 SHOWN = 8  # lines of the log up to a mistake
@@ -75,7 +76,7 @@ def _reason(rule: Rule, got: float, wanted: float) -> str:
 
 def _first_mistake(limiter: Limiter, trial: Trial) -> tuple[str, str] | None:
     """The first answer that differs from the rule, in words, and the log up to it."""
-    rng, rule, log = random.Random(1), Rule(trial.rate, trial.burst), []
+    rng, rule, log = random.Random(varied(1)), Rule(trial.rate, trial.burst), []
     gaps = [rng.expovariate(trial.arrival_rate) + trial.pause * (k % 20 == 19) for k in range(REQUESTS)]
     for now in accumulate(gaps):
         customer = rng.choice(trial.customers)

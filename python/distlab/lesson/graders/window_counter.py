@@ -12,6 +12,7 @@ import numpy as np
 from distlab._base.checks import short
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 WINDOW, LAG = 10, 2
 LOGS = 40
@@ -59,7 +60,7 @@ def _log(seed: int) -> list[Step]:
         watermark_lag=LAG,
         final_flush=False,
         keep=["events", "output"],
-        seed=seed,
+        seed=varied(seed),
     ).tables
     steps = [Step(int(row["partition"]), float(row["event_time"]), []) for row in tables["events"]]
     for row in tables["output"]:

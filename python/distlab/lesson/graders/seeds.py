@@ -1,0 +1,36 @@
+"""Hidden seeds. A grader of code passes each seed that draws its cases through `varied`.
+
+In a notebook this changes nothing. `distlab grade` runs the grader again with other cases, which fails code
+that has memorised those of the notebook.
+"""
+
+from __future__ import annotations
+
+import sys
+
+from distlab.lesson._grade import secret
+
+_hidden = 0
+_asked = False
+
+
+def varied(seed: int) -> int:
+    """This seed in a notebook; while a class is graded, another one that follows from it."""
+    global _asked
+    _asked = True
+    return secret("case", str(_hidden), str(seed)) % 2**32 if _hidden else seed
+
+
+def use(hidden: int) -> None:
+    """Vary all seeds by this number from now on, or with 0 not at all. Graders forget their cached cases."""
+    global _hidden
+    _hidden = hidden
+    for name, module in list(sys.modules.items()):
+        for function in vars(module).values() if name.startswith(f"{__package__}.") else ():
+            if callable(function) and hasattr(function, "cache_clear"):
+                function.cache_clear()
+
+
+def were_asked_for() -> bool:
+    """Has any grader in this process called `varied`?"""
+    return _asked
