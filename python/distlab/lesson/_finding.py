@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Protocol
 
 import numpy as np
@@ -88,6 +89,7 @@ class Finding:
         decided = [goal.ok for goal in goals if goal.ok is not None]
         self.ok = all(decided) if decided else None
         self.reply = self.solution = ""  # from the answer key, as HTML
+        self.on_solution: Callable[[_panel.Answer], JsonObject] | None = None  # hears that it is opened
 
     def html(self) -> str:
         """The verdict without its run."""
@@ -106,7 +108,12 @@ class Finding:
         return bool(self.ok)
 
     def _ipython_display_(self) -> None:
-        if self.ok is not None or _page.person():
+        if self.on_solution is not None:
+            from distlab.lesson._panel_widget import Panel
+
+            _panel.show(places(self.html()), {"judged": self.judged() | {"solution": ""}})
+            _page.display(Panel(self.solution, {}, self.on_solution))
+        elif self.ok is not None or _page.person():
             _panel.show(places(self.html()), {"judged": self.judged()})
 
     def __repr__(self) -> str:

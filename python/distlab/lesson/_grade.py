@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import hashlib
 import math
-import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import units
+from distlab._base.checks import short
 from distlab._core import t_quantile
 from distlab._outputs import merged
-from distlab.lesson import _page
+from distlab.lesson import _page, _record
+from distlab.lesson._record import learner
 
 if TYPE_CHECKING:
     from numpy.typing import ArrayLike
@@ -203,11 +205,6 @@ def secret(*parts: str) -> int:
     return int.from_bytes(digest[:6], "big")
 
 
-def learner() -> str:
-    """The learner's name, which varies the exercises; empty for the standard exercises."""
-    return os.environ.get("DISTLAB_LEARNER", "").strip()
-
-
 class Exercise:
     """A new case with its own numbers, hints to open one by one, an answer graded by simulation.
 
@@ -228,12 +225,19 @@ class Exercise:
         if not 1 <= len(hints) <= 3:
             raise ValueError(f"an exercise has one to three hints, not {len(hints)}")
         self.lesson, self.name, self.text, self.hints, self.unit = lesson, name, text, list(hints), unit
-        who = learner()
-        self.values = dict(task(np.random.default_rng(secret(lesson.id, name, who, "task"))))
+        self._draw, self._grade, self._read = task, grade, read
+        self.values = self._values(learner())
+        self._seed = secret(lesson.id, name, learner(), "hidden")
         self.task = SimpleNamespace(**self.values)
-        self._seed = secret(lesson.id, name, who, "hidden")
-        self._grade, self._read = grade, read
         self.verdict = Verdict(None)
+        self.record = _record.Record(lesson.id, name)
+
+    def _values(self, who: str) -> dict[str, Any]:
+        return dict(self._draw(np.random.default_rng(secret(self.lesson.id, self.name, who, "task"))))
+
+    def grader(self, who: str) -> Callable[[Any, int], Verdict]:
+        """What grades an answer with a seed, for the numbers of this learner."""
+        return partial(verdict_on, self._grade, self._read, self.unit, self._values(who))
 
     def _ipython_display_(self) -> None:
         """Display nothing: `ask` has already shown it."""
@@ -249,26 +253,38 @@ class Exercise:
     def answer(self, value: object) -> Verdict:
         """Grade an answer; None means that the question stays open."""
         if value is None or value is Ellipsis:
-            what = "answer" if self._read else f"number{self._unit()}"
+            what = "answer" if self._read else f"number{_in_brackets(self.unit)}"
             self.verdict = Verdict(None, note=f"Not answered yet: put your {what} in place of `None`.")
         else:
-            self.verdict = self._verdict_on(value)
+            self.verdict = verdict_on(self._grade, self._read, self.unit, self.values, value, self._seed)
+            self.record.add(value, units.joined(short(value), self.unit))
+            self.record.place()
         return self.verdict
 
-    def _unit(self) -> str:
-        return f" ({self.unit})" if self.unit else ""
 
-    def _verdict_on(self, value: Any) -> Verdict:
-        if self._read is not None:
-            try:
-                answer = self._read(value)
-            except (TypeError, ValueError) as error:
-                return Verdict(False, [(False, str(error))])
-            return judged(self._grade(answer, self._seed, **self.values))
+def _in_brackets(unit: str) -> str:
+    return f" ({unit})" if unit else ""
+
+
+def verdict_on(
+    grade: Callable[..., Iterable[tuple[bool, str]]],
+    read: Callable[[Any], object] | None,
+    unit: str,
+    values: Mapping[str, Any],
+    value: Any,
+    seed: int,
+) -> Verdict:
+    """Grade the answer to an exercise that has these values."""
+    if read is not None:
         try:
-            number = float(value)
-        except (TypeError, ValueError):
-            return Verdict(False, [(False, f"an answer here is one number{self._unit()}, not `{value!r}`")])
-        if not math.isfinite(number):
-            return Verdict(False, [(False, f"{number} is not a number{self._unit()} anybody could use")])
-        return judged(self._grade(number, self._seed, **self.values))
+            answer = read(value)
+        except (TypeError, ValueError) as error:
+            return Verdict(False, [(False, str(error))])
+        return judged(grade(answer, seed, **values))
+    try:
+        number = float(value)
+    except (TypeError, ValueError):
+        return Verdict(False, [(False, f"an answer here is one number{_in_brackets(unit)}, not `{value!r}`")])
+    if not math.isfinite(number):
+        return Verdict(False, [(False, f"{number} is not a number{_in_brackets(unit)} anybody could use")])
+    return judged(grade(number, seed, **values))

@@ -121,6 +121,11 @@ export const panelWidget = (styles) => ({
     const root = openPanel(host, model.get("html"), facts, styles);
     const form = root.querySelector("form");
     if (facts.task) askTask(root, facts.task, askKernel(model), styles.player);
+    const tellOpened = (/** @type {Event} */ { target }) => {
+      if (target instanceof Element && target.matches(".worked > details[open]"))
+        model.send({ id: "", answer: { "worked solution": ["opened"] } });
+    };
+    root.addEventListener("toggle", tellOpened, true); // the event does not bubble
     if (!facts.guess || !form) return;
     const lock = () => {
       const { answer } = read();

@@ -1,0 +1,177 @@
+"""A learner's answers, kept in the outputs of their notebook, where `distlab grade` reads them.
+
+Each question has one output, a line that begins with "Recorded". Its metadata holds the answers, never a
+verdict. It is updated by its display id, so a click on a widget reaches the file. A side file beside the
+guesses brings the answers back after a restart of the kernel.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import time
+import uuid
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Protocol
+
+from distlab import _core
+from distlab._base.files import write_text
+from distlab._pages.markup import escape
+from distlab.lesson import _page, _store
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
+
+KEY = "distlab/answer"  # in the metadata of an output
+GUESS = "(guess)"  # in place of the name of a task
+WORDS_MAX = 300
+_kept: dict[tuple[str, str, str], JsonObject] = {}  # by lesson, learner and task, while the kernel lives
+
+
+class PollLike(Protocol):
+    """A `Poll`."""
+
+    options: dict[str, str]
+    unit: str
+
+    @property
+    def committed(self) -> Mapping[str, Any] | None: ...
+
+
+def learner() -> str:
+    """The learner's name, which varies the exercises; empty for the standard exercises."""
+    return os.environ.get("DISTLAB_LEARNER", "").strip()
+
+
+def is_on() -> bool:
+    """Are answers recorded? Not for the book, and not in tests of the lessons."""
+    if _page.shell() is None or _page.flag("DISTLAB_BOOK"):
+        return False
+    return _page.person() or not _page.flag("DISTLAB_FAST")
+
+
+def plain(value: object) -> Any:
+    """A value as it comes back from JSON. What JSON cannot hold becomes text."""
+
+    def other(part: object) -> object:
+        if isinstance(part, (set, frozenset)):
+            return sorted(part, key=repr)
+        return part.tolist() if hasattr(part, "tolist") else repr(part)
+
+    try:
+        return json.loads(json.dumps(value, default=other), parse_constant=str)
+    except (TypeError, ValueError):
+        return repr(value)
+
+
+def is_entry(found: object) -> bool:
+    """Does this have the form of what `Record` stores?"""
+    kinds = {"lesson": str, "task": str, "learner": str, "version": str, "words": str, "attempts": int}
+    kinds |= {"time": int, "opened": int, "offered": int, "first": object, "last": object}
+    if not isinstance(found, dict) or not found.keys() >= kinds.keys():
+        return False
+    return all(isinstance(found[name], kind) for name, kind in kinds.items()) and found["attempts"] > 0
+
+
+def _side_file(lesson: str) -> Path | None:
+    guesses = _store.place()
+    return guesses and guesses.with_name(f"{guesses.stem}.{lesson}.answers")
+
+
+def _stored(lesson: str) -> list[JsonObject]:
+    """The entries of the side file; an unreadable file counts as empty."""
+    path = _side_file(lesson)
+    try:
+        return list(filter(is_entry, json.loads(path.read_bytes()))) if path else []
+    except (OSError, ValueError, TypeError):
+        return []
+
+
+def _key_of(entry: JsonObject) -> tuple[str, str, str]:
+    return entry["lesson"], entry["learner"], entry["task"]
+
+
+class Record:
+    """The first and the last answer to one question, and the number of attempts.
+
+    `opened` is the number of attempts after which the learner opened the worked solution of a task that they
+    had not solved, or 0. `offered` is the same where the notebook cannot tell whether they opened it.
+    """
+
+    def __init__(self, lesson: str, task: str, advice: str = "The last answer counts.") -> None:
+        self.key, self.advice = (lesson, learner(), task), advice
+        self._ids: list[str] = []
+
+    @property
+    def entry(self) -> JsonObject | None:
+        """What is on record, from this kernel or an earlier one."""
+        if self.key not in _kept:
+            _kept.update({_key_of(one): one for one in _stored(self.key[0]) if _key_of(one) == self.key})
+        return _kept.get(self.key)
+
+    def place(self) -> None:
+        """Put its line into the running cell. The line is empty until there is an answer."""
+        if is_on():
+            self._ids.append(uuid.uuid4().hex)
+            self._show(self._ids[-1], update=False)
+
+    def add(self, answer: object, words: str) -> None:
+        """Record an answer. The same answer twice in a row is one attempt, so that cells can run again."""
+        if not is_on():
+            return
+        answer, (lesson, who, task) = plain(answer), self.key
+        entry = self.entry or {"first": answer, "attempts": 0, "opened": 0, "offered": 0}
+        if not entry["attempts"] or entry["last"] != answer:
+            about = {"lesson": lesson, "task": task, "learner": who, "version": _core.VERSION}
+            last = {"last": answer, "words": words[:WORDS_MAX], "time": int(time.time())}
+            self._keep(entry | about | last | {"attempts": entry["attempts"] + 1})
+
+    def solution(self, how: str) -> None:
+        """Record that the worked solution is "opened" or "offered"."""
+        if is_on() and (entry := self.entry) and not entry[how]:
+            self._keep(entry | {how: entry["attempts"]})
+
+    def _keep(self, entry: JsonObject) -> None:
+        _kept[self.key] = entry
+        for display_id in self._ids:
+            self._show(display_id, update=True)
+        if path := _side_file(entry["lesson"]):
+            others = [one for one in _stored(entry["lesson"]) if _key_of(one) != self.key]
+            with contextlib.suppress(OSError):  # a read-only folder must not stop a lesson
+                path.parent.mkdir(parents=True, exist_ok=True)
+                write_text(path, [json.dumps([*others, entry], indent=1)])
+
+    def _show(self, display_id: str, update: bool) -> None:
+        from IPython.display import display
+
+        line = html = ""
+        if entry := self.entry:
+            facts = [f"attempt {entry['attempts']}"] if entry["attempts"] > 1 else []
+            facts += ["solution opened"] if entry["opened"] else []
+            aside = f" ({', '.join(facts)})" if facts else ""
+            line = f"Recorded: {entry['words']}{aside}. {self.advice}"
+            html = _page.page(f'<p class="dl-small" role="status">{escape(line)}</p>')
+        data, about = {"text/html": html, "text/plain": line}, {KEY: entry} if entry else {}
+        display(data, metadata=about, raw=True, display_id=display_id, update=update)
+
+
+def of_guess(lesson: str, poll: PollLike) -> Callable[[], None]:
+    """Place the line of a guess, and return what records the guess once it is committed."""
+    record = Record(lesson, GUESS, "The first guess counts.")
+    record.place()
+
+    def committed() -> None:
+        if answer := poll.committed:
+            words = [words_of(poll.options[key]) for key in answer.get("choice", answer.get("order", ()))]
+            if "low" in answer:
+                words.append(f"{float(answer['low'][0]):g} to {float(answer['high'][0]):g} {poll.unit}")
+            record.add(answer, "; ".join(words).strip())
+
+    return committed
+
+
+def words_of(markup: str) -> str:
+    """An option without its markup and its full stop."""
+    return _page.plain(_page.inline(markup)).removesuffix(".")
