@@ -185,8 +185,8 @@ def test_an_extra_is_listed_in_its_chapter_and_not_counted(tmp_path):
     book = contents.Book(CURRICULUM, entries, {})
     text, page = book.lessons(), "00_start_here/extra_your_own_protocol"
     assert (tmp_path / f"{page}.ipynb").is_file() and "has 2 of the 147 lessons" in text
-    assert text.index("\n## 0 ") < text.index(f"[Extra: Your own protocol](../lessons/{page}.ipynb)")
-    assert text.index("[Extra: ") < text.index("\n## 1 ") and f"diagrams\n{page}\n01_" in text
+    assert text.index("\n## 0 ") < text.index(f'"../lessons/{page}.html"') < text.index("\n## 1 ")
+    assert "Extra: Your own protocol" in text and f"diagrams\n{page}\n01_" in text
     assert page in book.questions() and page not in book.gallery() + book.map()
 
 
@@ -234,13 +234,12 @@ def test_ways_keep_the_order_of_prerequisites_and_the_readme_has_them():
 
 
 @pytest.mark.release
-def test_the_skill_map_shows_every_lesson_and_every_need(book, pages):
-    text = pages[book[0] / "map.html"].text
-    tiles = dict(re.findall(r'<a id="(L\d\d\.\d\d)" class="tile([^"]*)"', text))
-    assert set(tiles) == {entry["id"] for entry in CURRICULUM["lesson"]}
-    assert [name for name, marks in tiles.items() if "ready" in marks] == [LESSON]
-    edges = sorted(re.findall(r'data-from="(L[\d.]+)" data-to="(L[\d.]+)"', text))
-    assert edges == sorted((need, e["id"]) for e in CURRICULUM["lesson"] for need in e["needs"])
+def test_the_skill_map_has_every_lesson_and_links_to_those_of_the_book(book, pages):
+    page = pages[book[0] / "map.html"]
+    assert {entry["id"] for entry in CURRICULUM["lesson"]} <= page.ids
+    assert re.findall(r'<li id="(L[\d.]+)"[^>]*><a href=', page.text) == [LESSON]
+    chapters = {"start-here", "time-causality-and-identifiers"}
+    assert chapters <= page.ids and "start-here" in pages[book[0] / "lessons/index.html"].ids
 
 
 @pytest.mark.release
@@ -326,13 +325,13 @@ def test_only_changed_lessons_are_executed(tmp_path, monkeypatch):
 @pytest.mark.release
 def test_the_map_works_in_a_browser_without_a_network(book, driver):
     driver.get((book[0] / "map.html").as_uri())
-    tile = driver.find_element("id", LESSON)
-    assert "next" in tile.get_attribute("class")
-    driver.execute_script("arguments[0].dispatchEvent(new MouseEvent('mouseenter'))", tile)
-    box = driver.find_element("css selector", ".bk-chosen")
-    assert "What can you learn from one run?" in box.text and "L00.02" in box.text
-    box.find_element("css selector", "input").click()
-    assert "learned" in tile.get_attribute("class")
+    row = driver.find_element("id", LESSON)
+    assert "cs-open" in row.get_attribute("class")
+    row.find_element("css selector", "a").click()
+    panel = driver.find_element("css selector", ".cs-panel")
+    assert "What can you learn from one run?" in panel.text and "Latency vs throughput" in panel.text
+    panel.find_element("css selector", "input").click()
+    assert "cs-done" in row.get_attribute("class")
     driver.get((book[0] / "gallery.html").as_uri())
     assert driver.execute_script("return document.querySelector('.bk-card img').naturalWidth") > 500
     fetched = "return performance.getEntriesByType('resource').map(e => e.name)"

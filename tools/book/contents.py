@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import html
 import re
-from pathlib import Path
 from typing import Any
 
-PITCH, TILE, LABEL, ROW, TOP = 47, 40, 205, 46, 10
-DASH = "—"
+import course
 
 
 def cover_of(entry: dict[str, Any]) -> str:
@@ -89,50 +87,52 @@ class Book:
         self.extra = {entry["id"]: entry for entry in curriculum.get("extra", [])}
         self.here = {entry["id"] for entry in entries}
 
-    def link(self, name: str, up: str = "", title: bool = True) -> str:
+    def link(self, name: str, title: bool = True) -> str:
         """A lesson or an extra as a Markdown link; as words if it is not in this book."""
         entry, label = (self.extra[name], "Extra:") if name in self.extra else (self.lesson[name], name)
         words = f"{label} {cell(entry['title'])}" if title else name
-        return f"[{words}]({up}{page_of(entry)}.ipynb)" if name in self.here else words
+        return f"[{words}]({page_of(entry)}.ipynb)" if name in self.here else words
 
-    def lessons(self) -> str:
-        """The list of lessons that are in the book, by chapter."""
-        ready = len(self.here & set(self.lesson))
-        count = f"{ready} of the" if ready < len(self.lesson) else "all"
-        parts = [
-            "# Lessons\n\nEach lesson answers one question. You make a prediction, then run a simulation ",
-            f"and compare. This book has {count} {len(self.lesson)} lessons; the ",
-            "[skill map](../map.md) shows how they build on each other.\n",
-            self.ways(),
-        ]
+    def listed(self, entry: dict[str, Any]) -> course.Lesson:
+        facts = [entry[key] for key in ("id", "title", "question", "level", "minutes", "needs")]
+        page = f"{page_of(entry)}.html" if entry["id"] in self.here else ""
+        return course.Lesson._make([*facts, entry.get("terms", []), page])
+
+    def chapters(self) -> list[course.Chapter]:
+        found = []
         for chapter, lessons in by_chapter(self.curriculum):
             extras = [e for e in self.extra.values() if chapter_of(e) == chapter["number"]]
-            mine = [e for e in [*lessons, *extras] if e["id"] in self.here]
-            if mine:
-                rows = [
-                    [self.link(e["id"], "../"), e["level"], f"{e['minutes']} min", cell(e["question"])]
-                    for e in mine
-                ]
-                parts.append(
-                    f"\n## {chapter['number']} {chapter['title']}\n\n{chapter['arc']}\n\n"
-                    + table(["lesson", "level", "time", "question"], rows)
-                )
-        pages = [page_of(e).removeprefix("lessons/") for e in self.entries]
-        return "".join(parts) + "\n" + toctree(pages, "hidden:")
+            listed = [self.listed(entry) for entry in [*lessons, *extras]]
+            found.append(course.Chapter(chapter["number"], chapter["title"], chapter["arc"], listed))
+        return found
 
-    def ways(self) -> str:
-        """The ways through the course, each with the prerequisites that are not part of it."""
-        rows = []
-        for title, text in self.curriculum["ways"].items():
-            names = way(text, list(self.lesson))
-            outside = sorted({need for name in names for need in self.lesson[name]["needs"]} - set(names))
-            spans = [[self.link(end, "../", False) for end in word.split("-")] for word in text.split()]
-            order = ", ".join(" to ".join(span) for span in spans)
-            hours = sum(self.lesson[name]["minutes"] for name in names) / 60
-            needs = ", ".join(self.link(name, "../", False) for name in outside)
-            rows.append([cell(title), order, f"{hours:.0f} h", needs or DASH])
-        head = ["way", "lessons in order", "time", "builds on"]
-        return "\n## Ways through the course\n\n" + table(head, rows)
+    def lessons(self) -> str:
+        """The front page of the course: where to begin, the ways, and the questions by chapter."""
+        chapters = [chapter for chapter in self.chapters() if any(e.page for e in chapter.lessons)]
+        ready = [e for chapter in chapters for e in chapter.counted if e.page]
+        count = f"{len(ready)} of the" if len(ready) < len(self.lesson) else "all"
+        head = (
+            "(lessons)=\n# Course\n\nEach lesson answers one question: you watch a system work, make a "
+            "prediction, then run a simulation and compare."
+        )
+        parts = [
+            f"{head} This book has {count} {len(self.lesson)} lessons.\n",
+            raw(course.assets() + (course.beginning(ready[0]) if ready else "")),
+            "## Ways through the course\n\nEach way is a selection of lessons for one purpose.\n",
+            raw(f'<div class="cs cs-card cs-ways">{"".join(map(self.way, self.curriculum["ways"]))}</div>'),
+            "## Chapters\n",
+            raw(course.overview(chapters)),
+        ]
+        for chapter in chapters:
+            parts.append(f"## {chapter.number} {chapter.title}\n\n{chapter.arc}\n")
+            parts.append(raw(course.questions(chapter)))
+        pages = [page_of(e).removeprefix("lessons/") for e in self.entries]
+        return "\n".join([*parts, toctree(pages, "hidden:")])
+
+    def way(self, title: str) -> str:
+        names = way(self.curriculum["ways"][title], list(self.lesson))
+        outside = sorted({need for name in names for need in self.lesson[name]["needs"]} - set(names))
+        return course.way(title, *([self.listed(self.lesson[n]) for n in part] for part in (names, outside)))
 
     def questions(self) -> str:
         """The questions that the lessons of this book answer, each with its link."""
@@ -221,83 +221,9 @@ class Book:
         return "".join(parts)
 
     def map(self) -> str:
-        """The skill map: a drawing, and the same as a table for those who do not see it."""
-        head = (
-            "# Skill map\n\nAll lessons, with one row for each chapter. Point at a lesson to see its "
-            "prerequisites (blue) and the lessons that build on it (orange). Mark the lessons that you have "
-            "completed: this browser stores them, and the map highlights what you can take next.\n"
-        )
-        missing = not self.here >= set(self.lesson)
-        absent = '<span class="bk-key"></span> not in this book &nbsp; ' if missing else ""
-        key = (
-            f'<p><span class="bk-key ready"></span> available &nbsp; {absent}'
-            '<span class="bk-key learned"></span> completed &nbsp; '
-            '<span class="bk-key next"></span> next</p>'
-            '<div class="bk-chosen" aria-live="polite"><p>Point at a lesson or select it.</p></div>'
-        )
-        key += f"<style>{Path(__file__).with_name('map.css').read_text(encoding='utf-8')}</style>"
-        parts = [head, raw(key + self.svg() + '<script src="_static/map.js" defer></script>')]
-        for chapter, lessons in by_chapter(self.curriculum):
-            rows = [
-                [
-                    self.link(e["id"]),
-                    e["level"],
-                    f"{e['minutes']}",
-                    ", ".join(e["needs"]) or DASH,
-                    ", ".join(e["leads_to"]) or DASH,
-                ]
-                for e in lessons
-            ]
-            parts.append(
-                f"\n## {chapter['number']} {chapter['title']}\n\n"
-                + table(["lesson", "level", "minutes", "prerequisites", "leads to"], rows)
-            )
-        return "".join(parts)
-
-    def svg(self) -> str:
-        """Tiles in rows, and an edge from each lesson to those that need it."""
-        chapters = by_chapter(self.curriculum)
-        place = {
-            e["id"]: (LABEL + PITCH * x, TOP + ROW * y)
-            for y, (_, lessons) in enumerate(chapters)
-            for x, e in enumerate(lessons)
-        }
-        wide = max(x for x, _ in place.values()) + PITCH
-        edges = "".join(edge(place, need, e["id"]) for e in self.curriculum["lesson"] for need in e["needs"])
-        labels = "".join(
-            f'<text x="0" y="{TOP + ROW * y + 17}">{c["number"]} {html.escape(c["title"])}</text>'
-            for y, (c, _) in enumerate(chapters)
-        )
-        tiles = "".join(self.tile(e, *place[e["id"]]) for e in self.curriculum["lesson"])
+        """The skill map: all lessons by chapter, and the way to the one that the reader chooses."""
         return (
-            f'<svg class="bk-map" viewBox="0 0 {wide} {TOP + ROW * len(chapters)}" role="group" '
-            f'aria-label="Skill map of {len(place)} lessons">{edges}{labels}{tiles}</svg>'
+            "# Skill map\n\nChoose a lesson to see the shortest way to it. Mark "
+            "the lessons that you have completed, and the map shows what you can take next. The marks stay "
+            "in this browser.\n\n" + raw(course.assets() + course.skill_map(self.chapters()))
         )
-
-    def tile(self, entry: dict[str, Any], x: int, y: int) -> str:
-        here = entry["id"] in self.here
-        page = f"{page_of(entry)}.html" if here else f"#{entry['id']}"
-        facts = {
-            "id": entry["id"], "title": entry["title"], "question": entry["question"], "page": page,
-            "needs": " ".join(entry["needs"]), "leads": " ".join(entry["leads_to"]),
-        }  # fmt: skip
-        data = "".join(f' data-{k}="{html.escape(v, quote=True)}"' for k, v in facts.items())
-        title = html.escape(f"{entry['id']} {entry['title']}")
-        return (
-            f'<a id="{entry["id"]}" class="tile{" ready" if here else ""}" href="{page}"{data}>'
-            f"<title>{title}</title>"
-            f'<rect x="{x}" y="{y}" width="{TILE}" height="24" rx="5"/>'
-            f'<text x="{x + TILE // 2}" y="{y + 16}">{entry["id"][1:]}</text></a>'
-        )
-
-
-def edge(place: dict[str, tuple[int, int]], start: str, end: str) -> str:
-    """A curve from below one tile to above another; within a row it hangs below the row."""
-    (x0, y0), (x1, y1) = place[start], place[end]
-    x0, x1, y0 = x0 + TILE // 2, x1 + TILE // 2, y0 + 24
-    if y1 < y0:
-        path = f"M{x0} {y0}C{x0} {y0 + 18} {x1} {y0 + 18} {x1} {y1 + 24}"
-    else:
-        bend = max(14, (y1 - y0) // 2)
-        path = f"M{x0} {y0}C{x0} {y0 + bend} {x1} {y1 - bend} {x1} {y1}"
-    return f'<path class="edge" data-from="{start}" data-to="{end}" d="{path}"/>'

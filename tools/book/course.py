@@ -1,0 +1,168 @@
+"""The HTML of the course page and of the skill map. Both are plain lists, to which map.js adds progress."""
+
+from __future__ import annotations
+
+import re
+from html import escape
+from pathlib import Path
+from typing import NamedTuple
+
+HERE = Path(__file__).parent
+
+
+class Lesson(NamedTuple):
+    """A lesson or an extra. `page` leads there from the root of the book; it is empty without a page."""
+
+    id: str
+    title: str
+    question: str
+    level: str
+    minutes: int
+    needs: list[str]
+    terms: list[str]
+    page: str
+
+    @property
+    def is_extra(self) -> bool:
+        return self.id.startswith("X")
+
+
+class Chapter(NamedTuple):
+    number: int
+    title: str
+    arc: str
+    lessons: list[Lesson]  # its extras come last
+
+    @property
+    def anchor(self) -> str:
+        """The id that Sphinx gives to a section with this title."""
+        return re.sub(r"[^a-z0-9]+", "-", self.title.lower())
+
+    @property
+    def counted(self) -> list[Lesson]:
+        return [lesson for lesson in self.lessons if not lesson.is_extra]
+
+
+def duration(lessons: list[Lesson]) -> str:
+    """Minutes, or from two hours on whole hours."""
+    minutes = sum(lesson.minutes for lesson in lessons)
+    return f"{minutes} min" if minutes < 120 else f"{minutes / 60:.0f} h"
+
+
+def extent(lessons: list[Lesson]) -> str:
+    return f"{len(lessons)} lesson{'s' * (len(lessons) != 1)}, {duration(lessons)}"
+
+
+def link(lesson: Lesson, words: str, up: str = "") -> str:
+    """Words that lead to a lesson, if it is in this book."""
+    if not lesson.page:
+        return f'<a class="cs-absent">{escape(words)}</a>'
+    return f'<a href="{up}{lesson.page}">{escape(words)}</a>'
+
+
+def dots(chapter: Chapter) -> str:
+    """A dot for each lesson, which shows whether it is completed."""
+    marks = "".join(f'<i data-lesson="{lesson.id}"></i>' for lesson in chapter.counted)
+    return f'<span class="cs-dots" aria-hidden="true">{marks}</span>'
+
+
+def assets() -> str:
+    """The style and the script. They are inline, because a page from a disk cannot load a module."""
+    style, script = ((HERE / name).read_text(encoding="utf-8") for name in ("map.css", "map.js"))
+    return f'<style>{style}</style><script type="module">{script}</script>'
+
+
+def beginning(first: Lesson) -> str:
+    """Where to begin, and the way to the skill map."""
+    return (
+        '<div class="cs cs-doors"><div class="cs-card cs-begin"><p class="cs-topic">Begin here</p>'
+        f'<p class="cs-question">{escape(first.question)}</p>'
+        f'<p class="cs-soft">{first.id} {escape(first.title)}, {first.minutes} min</p>'
+        f'<a class="cs-button" href="../{first.page}">Open the lesson</a></div>'
+        '<div class="cs-card"><p class="cs-topic">Skill map</p>'
+        '<p class="cs-question">Do you want to reach one lesson?</p>'
+        '<p class="cs-soft">See the shortest way there, and mark what you have completed.</p>'
+        '<a class="cs-button cs-quiet" href="../map.html">Open the skill map</a></div></div>'
+    )
+
+
+def overview(chapters: list[Chapter]) -> str:
+    """A line for each chapter, which leads to its section."""
+    rows = "".join(
+        f'<li><a href="#{chapter.anchor}"><span class="cs-number">{chapter.number}</span>'
+        f"<b>{escape(chapter.title)}</b>{dots(chapter)}"
+        f'<span class="cs-time">{duration(chapter.counted)}</span></a></li>'
+        for chapter in chapters
+    )
+    return f'<ul class="cs cs-card cs-overview">{rows}</ul>'
+
+
+def way(title: str, lessons: list[Lesson], outside: list[Lesson]) -> str:
+    """A way through the course, with the prerequisites that are not part of it."""
+    steps = "".join(
+        f'<li data-lesson="{lesson.id}">{link(lesson, lesson.title, "../")}</li>' for lesson in lessons
+    )
+    needs = "; ".join(link(lesson, lesson.title, "../") for lesson in outside)
+    note = f"It builds on: {needs}." if needs else "It includes all its prerequisites."
+    return (
+        f'<details><summary><b>{escape(title)}</b><span class="cs-time">{extent(lessons)}</span></summary>'
+        f'<ol>{steps}</ol><p class="cs-soft">{note}</p></details>'
+    )
+
+
+def questions(chapter: Chapter) -> str:
+    """The lessons and extras of a chapter that are in this book, by their questions."""
+    rows = "".join(
+        f'<li data-lesson="{lesson.id}" data-needs="{" ".join(lesson.needs)}"><div>'
+        f'{link(lesson, lesson.question, "../")}<span class="cs-soft">'
+        f"{'Extra:' if lesson.is_extra else lesson.id} {escape(lesson.title)}</span></div>"
+        f'<span class="cs-time"><span>{lesson.minutes} min</span> <span>{lesson.level}</span></span></li>'
+        for lesson in chapter.lessons
+        if lesson.page
+    )
+    return f'<ul class="cs cs-card cs-questions">{rows}</ul>'
+
+
+def row(lesson: Lesson) -> str:
+    """A lesson on the map, with all that the script needs to know of it."""
+    facts = {
+        "lesson": lesson.id, "needs": " ".join(lesson.needs), "question": lesson.question,
+        "level": lesson.level, "minutes": str(lesson.minutes), "page": lesson.page,
+        "terms": " ".join(lesson.terms).replace("_", " "),
+    }  # fmt: skip
+    data = "".join(f' data-{key}="{escape(value)}"' for key, value in facts.items())
+    time = f'<span class="cs-time">{lesson.minutes} min</span>'
+    return f'<li id="{lesson.id}"{data}>{link(lesson, lesson.title)}{time}</li>'
+
+
+def skill_map(chapters: list[Chapter]) -> str:
+    """All chapters with their lessons. What works only with the script is hidden until that runs."""
+    lessons = {lesson.id: lesson for chapter in chapters for lesson in chapter.counted}
+
+    def prerequisites(chapter: Chapter) -> str:
+        return "".join(
+            f"<dt>{escape(lesson.title)}</dt><dd>needs "
+            + "; ".join(f'<a href="#{need}">{escape(lessons[need].title)}</a>' for need in lesson.needs)
+            + "</dd>"
+            for lesson in chapter.counted
+            if lesson.needs
+        )
+
+    cards = "".join(
+        f'<details class="cs-card" id="{chapter.anchor}" open><summary>'
+        f'<span class="cs-number">{chapter.number}</span><b>{escape(chapter.title)}</b>{dots(chapter)}'
+        f"</summary><ul>{''.join(map(row, chapter.counted))}</ul>"
+        f"<noscript><details><summary>Prerequisites</summary><dl>{prerequisites(chapter)}</dl></details>"
+        "</noscript></details>"
+        for chapter in chapters
+    )
+    return (
+        '<div class="cs cs-map"><div class="cs-find" hidden><input type="search" aria-label="Find a lesson" '
+        'placeholder="Find a lesson: Raft, retries, Kafka…"><p class="cs-soft" role="status"></p></div>'
+        '<section class="cs-card cs-panel" aria-label="Your way" tabindex="-1" hidden></section>'
+        '<div class="cs-chapters"><p class="cs-key cs-soft" hidden>'
+        '<span><i class="cs-done"></i>completed</span><span><i class="cs-open"></i>ready to take</span>'
+        "<span><i></i>needs other lessons</span>"
+        '<span class="cs-keys"><kbd>↑</kbd> <kbd>↓</kbd> move between lessons</span></p>'
+        f"<div>{cards}</div></div></div>"
+    )
