@@ -94,6 +94,8 @@ void dlab_queue_show_lock(queue_run *q, const copy *c, uint32_t node)
     dlab_scene_put(q->ctx->scene, now(q), DLAB_PLACE("queue", owner_of(q, c->subscription)), c->sequence,
                    "hidden message=%u deliveries=%u holder=%u until=%.3f", c->message->id, c->receipt, node,
                    timed ? dlab_seconds(now(q) + q->lock_time) : 0);
+    if (is_overdue(q, c))
+        dlab_scene_event(q->ctx->scene, now(q), node, DLAB_NOBODY, "renews message=%u", c->message->id);
 }
 
 static int64_t key_of(const delivery *d) { return (int64_t)d->copy->sequence << 20 | (d->receipt & 0xfffff); }

@@ -38,6 +38,14 @@ def test_a_lock_expires_when_the_table_says_so_and_the_message_is_then_done_twic
     assert [i["key"] for i in staged.drawn(twice.time)["items"] if i["text"] == "2×"] == [lock.message]
 
 
+def test_a_renewal_is_told_when_the_lock_would_have_expired():
+    (expires,) = Staged(NAME, 6, example(NAME)).moments("expires")
+    renewed = Staged(NAME, 6, example(NAME) | {"lock_renewal": 10})
+    (renews,) = renewed.moments("renews")
+    assert expires.time <= renews.time <= expires.time + example(NAME)["visibility_timeout"] / 2
+    assert not renewed.moments("expires") and renewed.run().duplicates == 0
+
+
 def test_messages_that_are_drawn_as_delivered_again_are_the_later_attempts():
     staged = Staged(NAME, 6, example(NAME))
     again = [row.message for row in staged.messages if row.kind == "deliver" and hasattr(row, "again")]
