@@ -119,7 +119,9 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
     (static / "gallery").mkdir(parents=True)
     for name in ("book.css", "map.js"):
         shutil.copy2(HERE / name, static / name)
-    shutil.copy2(HERE / "conf.py", source / "conf.py")
+    (source / "_templates").mkdir()
+    for name in ("conf.py", "frame.py", "_templates/page.html"):
+        shutil.copy2(HERE / Path(name).name, source / name)
     docs(source)
     notebooks = ROOT / "notebooks"
     curriculum = load("notebooks/curriculum.toml") | {"lesson": list(_sources.lessons(notebooks).values())}

@@ -2,26 +2,28 @@
 
 import gc
 import sys
+from pathlib import Path
 
 # jsonschema, which nbformat imports, would spend two seconds on grammars for a format that notebooks lack.
 sys.modules.setdefault("rfc3987_syntax", None)
 gc.set_threshold(100_000)  # pages are trees of many objects, which stay until they are written
+sys.path.insert(0, str(Path(__file__).parent))
 
 project = "distlab"
 author = "the authors of distlab"
 copyright = "the authors of distlab, MIT licence"
-extensions = ["myst_nb"]
+extensions = ["myst_nb", "frame"]
 source_suffix = {".md": "myst-nb", ".ipynb": "myst-nb"}
 exclude_patterns = ["_static"]
 nitpicky = True
 
-html_theme = "furo"  # light and dark, by the reader's system or by a button
+html_theme = "furo"
+templates_path = ["_templates"]
 html_title = "distlab"
 html_static_path = ["_static"]
-html_css_files = ["book.css"]
+html_css_files = ["look.css", "book.css"]
 html_copy_source = False
 html_show_sourcelink = False
-html_theme_options = {"navigation_with_keys": True}
 
 myst_heading_anchors = 4
 nb_execution_mode = "off"  # tools/book executes lessons itself, those that changed, side by side

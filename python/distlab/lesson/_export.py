@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from distlab._pages.markup import style
+from distlab._pages import reading
 from distlab.lesson import _offline
 
 if TYPE_CHECKING:
@@ -14,21 +14,46 @@ if TYPE_CHECKING:
 
 STYLE = Path(__file__).with_name("export.css")
 HIDDEN = "hide-input"  # the tag of cells whose source is prose, a question or drawing
+THEMES = ("auto", "light", "dark")
+# Only the cells, without Jupyter's style. Widgets need a kernel, and its own template for scripts needs jQuery.
+TEMPLATE = """{% extends "classic/base.html.j2" %}{% block footer %}{% endblock %}
+{% block data_javascript scoped %}<div><script>var element = document.currentScript.parentNode;
+{{ output.data["application/javascript"] }}</script></div>{% endblock %}"""
+SHOWN = [
+    "application/javascript", "text/html", "text/markdown", "image/svg+xml", "image/png", "image/jpeg",
+    "text/plain",
+]  # fmt: skip
 
 
-def page(notebook: NotebookNode, theme: str = "light") -> str:
-    """The HTML of an executed notebook (an nbformat node)."""
+def page(notebook: NotebookNode, theme: str = "auto") -> str:
+    """The HTML of an executed notebook (an nbformat node).
+
+    theme: "light", "dark", or "auto", which follows the reader's system and has a switch.
+    """
     from nbconvert import HTMLExporter
     from traitlets.config import Config
 
+    if theme not in THEMES:
+        raise ValueError(f'expected the theme "auto", "light" or "dark", got {theme!r}')
     config = Config()
     config.TagRemovePreprocessor.enabled = True
     config.TagRemovePreprocessor.remove_input_tags = {HIDDEN}
+    config.NbConvertBase.display_data_priority = SHOWN
     config.HTMLExporter.preprocessors = ["nbconvert.preprocessors.TagRemovePreprocessor"]
-    exporter = HTMLExporter(config=config, theme=theme, exclude_input_prompt=True, exclude_output_prompt=True)
-    html, _ = exporter.from_notebook_node(notebook)
-    html = html.replace("</head>", style(STYLE.read_text(encoding="utf-8")) + "</head>", 1)
-    return _offline.make_interactive(_offline.close_below(without_icons(without_network(html))))
+    exporter = HTMLExporter(
+        config=config, template_name="basic", raw_template=TEMPLATE, exclude_input_prompt=True,
+        exclude_output_prompt=True,
+    )  # fmt: skip
+    cells, _ = exporter.from_notebook_node(notebook)
+    html = reading.document(title_of(notebook), reading.compact(STYLE), without_network(cells), theme)
+    return _offline.make_interactive(_offline.close_below(html))
+
+
+def title_of(notebook: NotebookNode) -> str:
+    """The first heading of a notebook."""
+    text = "\n".join(cell.source for cell in notebook.cells if cell.cell_type == "markdown")
+    found = re.search(r"^# (.+)", text, re.MULTILINE)
+    return found[1].replace("`", "") if found else "Lesson"
 
 
 def without_network(html: str) -> str:
@@ -37,9 +62,3 @@ def without_network(html: str) -> str:
     return re.sub(
         r"<script(?:(?!</script>).)*?https?://(?:(?!</script>).)*</script>", "", html, flags=re.DOTALL
     )
-
-
-def without_icons(html: str) -> str:
-    """Drop the icons of JupyterLab's buttons from the style: a page has none of them, and they take 80 kB."""
-    head, end, body = html.partition("</head>")
-    return re.sub(r"--jp-icon-[\w-]+: url\(data:[^)]*\);", "", head) + end + body

@@ -1,0 +1,16 @@
+/* Code and tables that are wider than the screen scroll in place. Only then are they stops for the Tab key. */
+
+const FRAMES = 'pre, table, .table-wrapper, .log, .dl, .dlab, .output_area, .cell_output, [style*="overflow"]';
+
+/** @param {Element | ShadowRoot} root */
+export function reach(root) {
+  for (const frame of root.querySelectorAll(FRAMES)) {
+    const hides = frame.scrollWidth > frame.clientWidth || frame.scrollHeight > frame.clientHeight;
+    if (hides && getComputedStyle(frame).overflowX === "auto") frame.setAttribute("tabindex", "0");
+    else frame.removeAttribute("tabindex");
+  }
+  for (const { shadowRoot } of root.querySelectorAll(".distlab-panel")) if (shadowRoot) reach(shadowRoot);
+}
+
+// The size of the text changes with the screen, and when a fold opens or a verdict appears.
+for (const text of document.querySelectorAll(".dl-text")) new ResizeObserver(() => reach(text)).observe(text);

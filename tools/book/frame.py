@@ -1,0 +1,87 @@
+"""A Sphinx extension for what stands around the text of a page: the site's bar, the sidebar and the style.
+
+The sidebar is a list of folds, of which only the one around the page is open. So it takes few Tab stops.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from sphinx import addnodes
+
+from distlab._pages import look, reading
+from distlab._pages.markup import escape
+from distlab.lesson import _export
+
+if TYPE_CHECKING:
+    from sphinx.application import Sphinx
+
+COURSE = ("lessons", "map", "gallery", "topics", "terms")  # pages and folders; all others are the manual
+WIDE = ("lessons/index", "map", "gallery")
+REPLACED = ("pygments", "mystnb")  # style sheets whose rules the shared style has
+
+
+def write_style(app: Sphinx) -> None:
+    css = look.style() + reading.style() + reading.compact(_export.STYLE)
+    (Path(app.srcdir) / "_static/look.css").write_text(css, encoding="utf-8")
+
+
+def fold(caption: str, links: Iterable[str], is_open: bool) -> str:
+    return (
+        f'<details{" open" * is_open}><summary><span class="caption-text">{escape(caption)}</span></summary>'
+        f"<ul>{''.join(f'<li>{link}</li>' for link in links)}</ul></details>"
+    )
+
+
+def neighbours(app: Sphinx, page: str) -> tuple[str, list[str]]:
+    """The heading and the pages of a lesson's chapter, or of a model's family."""
+    if page.startswith("lessons/") and page.count("/") == 2:
+        folder = page.rpartition("/")[0]
+        chapter = [name for name in app.env.toctree_includes["lessons/index"] if name.startswith(folder)]
+        return f"Chapter {int(folder.removeprefix('lessons/')[:2])}", chapter
+    if page.startswith("reference/models/"):
+        family = page.partition(".")[0]
+        return app.env.titles[family].astext(), app.env.toctree_includes[family]
+    return "", []
+
+
+def sidebar(app: Sphinx, page: str, path_to: Callable[[str], str]) -> str:
+    """The pages next to this one, and then the groups of the root document."""
+
+    def link(name: str, title: str | None = None) -> str:
+        words = title or app.env.titles[name].astext().partition(": ")[0]
+        return f'<a href="{path_to(name)}"{" aria-current=page" * (name == page)}>{escape(words)}</a>'
+
+    heading, near = neighbours(app, page)
+    folds = [fold(heading, map(link, near), True)] if near else []
+    for k, group in enumerate(app.env.tocs[app.config.root_doc].findall(addnodes.toctree)):
+        is_open = page in group["includefiles"] or (k == 0 and page == app.config.root_doc)
+        folds.append(fold(group["caption"], (link(name, title) for title, name in group["entries"]), is_open))
+    return "".join(folds)
+
+
+def surround(app: Sphinx, page: str, _template: str, context: dict[str, Any], _tree: object) -> None:
+    """Give page.html what it puts around a page."""
+    in_course = page.partition("/")[0] in COURSE
+    del context["toctree"]  # from which the theme would build a sidebar with all pages, for each page
+    context["css_files"] = [css for css in context["css_files"] if not replaced(str(css.filename))]
+    context.update(
+        site_bar=look.site_bar("../" * page.count("/"), "Course" if in_course else "Manual"),
+        sidebar=sidebar(app, page, context["pathto"]),
+        reach=reading.script(),
+        wide=page in WIDE,
+        # The headings of a lesson would lead past its guess.
+        outline=context.get("display_toc") and (page in WIDE or not in_course),
+    )
+
+
+def replaced(name: str) -> bool:
+    return name.removeprefix("_static/").startswith(REPLACED)
+
+
+def setup(app: Sphinx) -> dict[str, bool]:
+    app.connect("builder-inited", write_style)
+    app.connect("html-page-context", surround, priority=100)
+    return {"parallel_read_safe": True, "parallel_write_safe": True}
