@@ -1,6 +1,6 @@
 # The two commands: `make run` (first lessons as pages) and `make test` (every check of a change).
 # Further: make lab, book, playground, test MODEL=..., test-release, test-sanitizers, bench, real, soak,
-# properties, install PREFIX=..., uninstall PREFIX=..., generate, fingerprints, format, clean.
+# properties, install PREFIX=..., uninstall PREFIX=..., generate, fingerprints, pictures, format, clean.
 PYTHON ?= python3
 VENV   ?= .venv
 BIN     = $(VENV)/bin
@@ -68,6 +68,12 @@ ports: build/page/zig
 
 generate: $(VENV)/.test
 	$(BIN)/python tools/generate.py
+
+# The strip of docs/stage.md and the README's recording, from real runs. The recording needs Chromium.
+.PHONY: pictures
+pictures: $(VENV)/.test
+	$(BIN)/python tools/picture.py
+	$(BIN)/python tools/recording.py
 
 generate-check: $(VENV)/.test
 	$(BIN)/python tools/generate.py --check

@@ -1,9 +1,12 @@
 """README and the first page of the documentation: their examples run, what they name exists."""
 
+import json
 import re
 from pathlib import Path
 
 import pytest
+
+import distlab as dl
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = {"README.md": ROOT / "README.md", "index.md": ROOT / "docs/index.md"}
@@ -25,6 +28,22 @@ def test_links_lead_to_files(name):
     path = PAGES[name]
     for target in re.findall(r"\]\(([^)#]+)\)", path.read_text()):
         assert (path.parent / target).exists(), target
+
+
+def test_the_recording_is_short_and_has_the_captions_of_the_same_run_today():
+    """If this fails, `make pictures` records it again."""
+    pytest.importorskip("quickjs", reason="optional: quickjs-ng is not installed")
+    pillow = pytest.importorskip("PIL.Image", reason="optional: Pillow is not installed")
+    path = ROOT / re.search(r"!\[.+\]\((.+\.gif)\)", PAGES["README.md"].read_text())[1]
+    with pillow.open(path) as recording:
+        noted, milliseconds = json.loads(recording.info["comment"]), 0
+        for frame in range(recording.n_frames):
+            recording.seek(frame)
+            milliseconds += recording.info["duration"]
+    moments = dl.show("consensus.raft", faults=noted["faults"]).moments[: len(noted["captions"])]
+    assert [moment.caption for moment in moments] == noted["captions"]
+    assert [moment.name for moment in moments] == ["calm", "harm", "ask", "vote", "elected"]
+    assert milliseconds <= 15_000 and path.stat().st_size < 700_000
 
 
 def test_commands_of_make_exist():

@@ -216,6 +216,6 @@ def test_nothing_names_a_machine():
     files = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=False)
     if files.returncode != 0:
         pytest.skip("optional: not a git checkout")
-    names = [name for name in files.stdout.split() if (ROOT / name).is_file() and not name.endswith(".png")]
+    names = [n for n in files.stdout.split() if (ROOT / n).is_file() and not n.endswith((".png", ".gif"))]
     texts = ((name, (ROOT / name).read_text(errors="replace")) for name in names)
     none(f"{name}: {found[0]}" for name, text in texts if (found := words.search(text)))
