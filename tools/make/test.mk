@@ -25,7 +25,7 @@ PYTEST = $(BIN)/python -m pytest -n $$(($(JOBS) + 1)) --dist loadfile -q
 SIDE_BY_SIDE = -k -j$$(($(JOBS) + 1)) --output-sync=target --no-print-directory
 
 .PHONY: test test-release test-sanitizers check-c check-walks check-threads check-python check-model check-ports \
-        c-tests stage-python stage-c javascript-tools $(WALKS) $(FUZZES) $(RUNS)
+        c-tests stage-python stage-c javascript-tools workflow-tools $(WALKS) $(FUZZES) $(RUNS)
 
 # Written first, because the builds that run side by side all read them.
 test test-release: $(UNITS:%=$(BUILD)/units/%.c)
@@ -120,3 +120,13 @@ javascript-tools: build/javascript/package.json
 build/javascript/package.json: tools/javascript/package.json
 	@mkdir -p $(@D) && cp $< $@
 	npm install --prefix $(@D) --include=dev --no-package-lock --no-audit --no-fund --ignore-scripts --loglevel=error
+
+# The linter of GitHub's workflows: conda-forge's build, or else one from its source.
+ACTIONLINT = 1.7.12
+workflow-tools: build/actionlint/$(ACTIONLINT)
+build/actionlint/$(ACTIONLINT):
+	rm -rf $(@D)
+	if command -v micromamba >/dev/null; then \
+	    micromamba create -qy -p $(abspath $(@D)) --override-channels -c conda-forge actionlint=$(ACTIONLINT); \
+	else GOBIN=$(abspath $(@D))/bin go install github.com/rhysd/actionlint/cmd/actionlint@v$(ACTIONLINT); fi
+	touch $@
