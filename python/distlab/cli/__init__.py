@@ -1,6 +1,6 @@
 """The command line: `python -m distlab COMMAND`: find, list, describe, run, sweep, show, solve,
 whatif, gate, fit-scalability, miss-ratios, replay, check, check-schemas, search-schedules, maelstrom, drill,
-export, config, doctor, notebooks, playground, guesses, new-model.
+export, config, doctor, notebooks, playground, guesses, grade, new-model.
 
 Names and values are those of the library: `--arrival-rate 90` and `arrival_rate=90` set the same parameter,
 and the flags of `run` and `sweep` are made from the model's descriptor. In `sweep` a parameter may take
@@ -92,6 +92,7 @@ COMMANDS = {
     "notebooks": "copy the lessons into a directory",
     "playground": "every model as a web page that simulates, without Python",
     "guesses": "draw a class's guesses for a lesson in one picture",
+    "grade": "grade the lessons that a class has handed in, and show which task was hard",
     "new-model": "write a model of your own to start from, in a checkout or as a library",
 }
 
@@ -169,6 +170,7 @@ def _plain_command(command: str) -> Callable[[list[str]], int]:
         "export": _export,
         "notebooks": _notebooks,
         "guesses": _guesses,
+        "grade": _grade,
         "maelstrom": _maelstrom,
         "new-model": _new_model,
         "playground": _playground,
@@ -337,6 +339,12 @@ def _guesses(argv: list[str]) -> int:
     from distlab.cli import lessons
 
     return lessons.guesses(argv)
+
+
+def _grade(argv: list[str]) -> int:
+    from distlab.cli import grade
+
+    return grade.command(argv)
 
 
 def _playground(argv: list[str]) -> int:

@@ -1,0 +1,155 @@
+"""The statements of a notebook that one of them needs, so that the others do not have to run.
+
+A task needs a few definitions of its lesson, but rarely its sweeps. A rule needs its imports and helpers, but
+not its author's experiments. Statements are connected by the global names that they bind, change and read.
+"""
+
+from __future__ import annotations
+import __future__
+
+import ast
+import dis
+import linecache
+import re
+from collections.abc import Collection, Iterator, Sequence
+from types import CodeType
+from typing import Any, NamedTuple
+
+RUN_AS_CODE = re.compile(r"%%(time|capture)\b.*")  # cell magics whose body defines names
+LINE_MAGIC = re.compile(r"^([ \t]*)(?:%time[ \t]+(.*)|[%!?].*|[\w.]+\?\??[ \t]*)$", re.MULTILINE)
+LAZY = re.compile(r"^from __future__ import annotations", re.MULTILINE)
+DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
+IMPORTS = (ast.Import, ast.ImportFrom)
+
+
+class Statement(NamedTuple):
+    """A statement at the top level of a cell."""
+
+    node: ast.stmt
+    cell: int
+    code: CodeType
+    binds: set[str]  # "*" for an import of all names
+    reads: set[str]  # when it runs
+    uses: set[str]  # when its functions run
+    changes: set[str]  # as in `table[key] = 1` or `table.clear()`; of a definition: when its functions run
+
+
+def _parsed(source: str, file: str) -> ast.Module:
+    """The Python of a cell, without IPython's additions."""
+    first, _, rest = source.lstrip().partition("\n")
+    if first.startswith("%%"):
+        source = f"\n{rest}" if RUN_AS_CODE.match(first) else ""
+    linecache.cache[file] = (len(source), None, source.splitlines(keepends=True), file)  # for inspect
+    try:
+        return ast.parse(source, file)
+    except SyntaxError:
+        return ast.parse(LINE_MAGIC.sub(lambda magic: magic[1] + (magic[2] or "pass"), source), file)
+
+
+def _nested(code: CodeType) -> Iterator[CodeType]:
+    yield code
+    for constant in code.co_consts:
+        yield from _nested(constant) if isinstance(constant, CodeType) else ()
+
+
+def _changed(node: ast.AST) -> Iterator[str]:
+    for part in ast.walk(node):
+        target: ast.AST = part
+        if isinstance(part, ast.Expr) and isinstance(part.value, ast.Call):
+            target = part.value.func
+        elif not isinstance(getattr(part, "ctx", None), (ast.Store, ast.Del)):
+            continue
+        root = target
+        while isinstance(root, (ast.Attribute, ast.Subscript)):
+            root = root.value
+        if root is not target and isinstance(root, ast.Name):
+            yield root.id
+
+
+def _statement(node: ast.stmt, cell: int, file: str, flags: int) -> Statement:
+    code = compile(ast.Module([node], []), file, "exec", flags, dont_inherit=True)
+    made = Statement(node, cell, code, set(), set(), set(), set())
+    for part in _nested(code):
+        stored = made.binds if part is code else set()
+        for step in dis.get_instructions(part):
+            if step.opname == "STORE_NAME":
+                stored.add(step.argval)
+            elif step.opname == "STORE_GLOBAL":
+                (made.binds if part is code else made.changes).add(step.argval)
+            elif step.opname == "LOAD_NAME" and step.argval not in stored:
+                made.reads.add(step.argval)
+            elif step.opname == "LOAD_GLOBAL":
+                made.uses.add(step.argval)
+    made.changes.update(set(_changed(node)) & (made.reads | made.uses))
+    if isinstance(node, ast.ImportFrom) and node.names[0].name == "*":
+        made.binds.add("*")
+    return made
+
+
+def statements(cells: Sequence[str], title: str) -> tuple[list[Statement], dict[int, SyntaxError]]:
+    """The statements of all cells, and the error of each cell that has none because it is not Python."""
+    flags = __future__.annotations.compiler_flag if any(map(LAZY.search, cells)) else 0
+    found, broken = [], {}
+    for k, source in enumerate(cells):
+        file = f"<{title} {k + 1}>"
+        try:
+            found += [_statement(node, k, file, flags) for node in _parsed(source, file).body]
+        except SyntaxError as error:
+            broken[k] = error
+        except (ValueError, RecursionError) as error:  # a null byte; brackets without end
+            broken[k] = SyntaxError(str(error))
+    return found, broken
+
+
+def _changes(every: Sequence[Statement]) -> list[set[str]]:
+    """What each statement changes when it runs. A call of a module's function changes no name."""
+    modules = {name for one in every if isinstance(one.node, IMPORTS) for name in one.binds}
+    by_call: dict[str, set[str]] = {}
+    found = []
+    for one in every:
+        node, changed = one.node, one.changes
+        if isinstance(node, DEFINITIONS):
+            by_call[node.name], changed = changed, set()
+        elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
+            changed = changed | by_call.get(getattr(node.value.func, "id", ""), set())
+        found.append(changed - modules)
+    return found
+
+
+def needed(every: Sequence[Statement], goals: Collection[int], given: Collection[str]) -> list[Statement]:
+    """The statements at these places and all that they need, in their order. `given` names are there."""
+    changes, chosen = _changes(every), set(goals)
+    wanted = {(name, k, k) for k in goals for name in every[k].reads | every[k].uses}
+    todo = list(wanted)
+    while todo:
+        name, place, goal = todo.pop()
+        for k in reversed(range(place)) if name not in given else ():
+            one = every[k]
+            if not {name, "*"} & one.binds and name not in changes[k]:
+                continue
+            chosen.add(k)
+            times = {place, goal} if isinstance(one.node, DEFINITIONS) else {k, place, goal}
+            more = {(read, k, goal) for read in one.reads}
+            more |= {(used, time, goal) for used in one.uses for time in times}
+            todo += more - wanted
+            wanted |= more
+            if name in one.binds and isinstance(one.node, (*DEFINITIONS, *IMPORTS, ast.Assign)):
+                break
+    return [every[k] for k in sorted(chosen)]
+
+
+def calls(node: ast.AST, owner: str, methods: Collection[str]) -> list[ast.Call]:
+    """The calls of these methods in a statement. `owner` is a regular expression for what has them."""
+    return [
+        part
+        for part in ast.walk(node)
+        if isinstance(part, ast.Call)
+        and isinstance(part.func, ast.Attribute)
+        and part.func.attr in methods
+        and re.fullmatch(owner, ast.unparse(part.func.value))
+    ]
+
+
+def scope(**given: object) -> dict[str, Any]:
+    """The variables of a notebook in which nothing has run yet."""
+    return {"__name__": "__main__", "display": print, **given}

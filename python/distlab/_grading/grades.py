@@ -1,0 +1,292 @@
+"""Grade a folder. Tasks and graders are those of the installed lessons; a notebook gives only answers.
+
+The answer to a form is judged on the run that its question is about. Code, and the answer to an exercise,
+are judged on hidden seeds in processes of their own.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from distlab import _core
+from distlab._base.aliases import JsonObject
+from distlab._drills.drill import Drill
+from distlab._grading import handed_in, installed, limits, rules
+from distlab._grading.handed_in import LeftOut, Submission
+from distlab._grading.limits import ERROR, HUNGRY, SLOW, Limits
+from distlab._grading.rules import RIGHT, UNANSWERED, WRONG
+from distlab.lesson import _drill, _grade, _record, _tasks
+
+UNGRADED, MISSING = "not graded", "not handed in"
+CANDIDATES = 8  # seeds that the key's answer is tried on
+KEY_SECONDS = 3600
+MARGIN = 3  # the time limit is at least this multiple of what the key's answer takes
+NOT_BEGUN = "nobody has a recorded answer or code of their own in this lesson"
+INTERRUPTED = "Grading was interrupted"
+FIXED = "the fixed cases of the notebook"
+
+
+class Grade(NamedTuple):
+    """One learner's result in one task. The attempts and the solution are as their notebook reports them."""
+
+    result: str
+    why: str = ""  # of the last answer; the same words for the same mistake
+    detail: str = ""
+    attempts: int = 0
+    solution: str = ""  # "opened" or "offered", if that was before the last answer
+    unaided: bool = False  # right at the first attempt; for code: right without the solution
+    mistake: str = ""  # the first one that is known
+    is_first: bool = False  # the first answer was right, and later ones do not count
+
+
+@dataclass
+class Column:
+    """A task, and its grades by learner."""
+
+    lesson: str
+    name: str
+    kind: str
+    cases: str = ""  # what it is judged on, in words
+    answers: int = 0  # that its form offers
+    grades: dict[str, Grade] = field(default_factory=dict)
+
+    @property
+    def is_code(self) -> bool:
+        """Is its answer a function or a class?"""
+        return self.kind == _tasks.RuleTask.kind
+
+    @property
+    def title(self) -> str:
+        """Its name in a table."""
+        return f"{self.lesson} {self.name}"
+
+    def grade(self, learner: str) -> Grade:
+        """Also of a learner who has not handed in its lesson."""
+        return self.grades.get(learner, Grade(MISSING))
+
+
+@dataclass
+class Grades:
+    """What is known about a class so far."""
+
+    seed: int
+    limits: Limits
+    submissions: list[Submission]
+    left_out: list[LeftOut]
+    columns: list[Column] = field(default_factory=list)
+    guesses: dict[str, dict[str, tuple[str, bool | None]]] = field(default_factory=dict)  # lesson, learner
+    notes: list[tuple[str, str]] = field(default_factory=list)  # a learner, and what is odd about their work
+    is_complete: bool = False
+
+    @property
+    def learners(self) -> list[str]:
+        """Everybody who has handed in something."""
+        names = {one.learner for one in (*self.submissions, *self.left_out)} - {""}
+        return sorted(names, key=lambda name: (name.casefold(), name))
+
+    def notes_on(self, learner: str) -> list[str]:
+        """What is odd about their notebooks, and which of their files are not graded."""
+        left = [one for one in self.left_out if one.learner == learner and one.why != NOT_BEGUN]
+        return [note for who, note in self.notes if who == learner] + [f"{f}: {why}" for f, why, _ in left]
+
+
+def _checked(found: JsonObject) -> Grade:
+    """What a process has reported."""
+    if found.get("result") not in (RIGHT, WRONG, UNANSWERED, ERROR, SLOW, HUNGRY):
+        return Grade(ERROR, "It disturbed its grader")
+    return Grade(found["result"], str(found.get("why", "")), str(found.get("detail", "")))
+
+
+def _combined(entry: JsonObject | None, last: Grade, first: Grade | None = None) -> Grade:
+    """The grade of a task. Whoever was right at once may try other answers afterwards."""
+    attempts = entry["attempts"] if entry else 0
+    seen = [how for how in ("opened", "offered") if entry and 0 < entry[how] < attempts]
+    if first is not None and first.result == RIGHT:
+        return first._replace(attempts=attempts, unaided=True, is_first=True)
+    unaided = first is None and last.result == RIGHT and "opened" not in seen
+    return last._replace(
+        attempts=attempts, solution=seen[0] if seen else "", unaided=unaided, mistake=(first or last).why
+    )
+
+
+def _grade_recorded(column: Column, work: Sequence[Submission], judge: Callable[[Any], Grade]) -> None:
+    known: dict[str, Grade] = {}
+
+    def judged(answer: object) -> Grade:
+        if (key := json.dumps(answer, sort_keys=True)) not in known:
+            try:
+                known[key] = judge(answer)
+            except (ValueError, TypeError, LookupError, OverflowError) as error:
+                why = "The installed version of the task does not offer this answer"
+                known[key] = Grade(UNGRADED, why, str(error)[: rules.TEXT_MAX])
+        return known[key]
+
+    for one in work:
+        entry = one.records.get(column.name)
+        grade = (
+            _combined(entry, judged(entry["last"]), judged(entry["first"])) if entry else Grade(UNANSWERED)
+        )
+        column.grades[one.learner] = grade
+
+
+def _form(task: _tasks.Task, recorded: object) -> Grade:
+    answer = task.restored(recorded)
+    found = task._finding(answer)
+    grade = _checked(rules.outcome(found))
+    if grade.result != WRONG:
+        return grade
+    return Grade(WRONG, task.recorded(answer, found)[1], ": ".join(filter(None, (grade.why, grade.detail))))
+
+
+def _replayed(made: _drill.LessonDrill, recorded: JsonObject) -> Grade:
+    drill = Drill(**made.incident._asdict())
+    for time, action, target in recorded["moves"]:
+        if time >= drill.time + 1e-3:
+            drill.wait(time - drill.time)
+        drill.act(action, target)
+    if recorded["cause"]:
+        drill.diagnose(recorded["cause"], recorded["place"])
+    grades = drill.finish().grades
+    why = "" if grades.place_right else _drill.diagnosis_text(drill)
+    return Grade(RIGHT if grades.place_right else WRONG, why, f"score {grades.score:.0f} of 100")
+
+
+def _grade_rule(
+    grades: Grades, column: Column, work: Sequence[Submission], lesson: installed.Installed
+) -> None:
+    task = lesson.tasks[column.name]
+    assert isinstance(task, _tasks.RuleTask)
+    rule, hidden, allowed = lesson.rule(task), [], grades.limits
+    if "answer" in task.key:
+        candidates = [_grade.secret(str(grades.seed), column.title, str(k)) for k in range(CANDIDATES)]
+        job = partial(rules.calibrate, rule, lesson.as_cell(task, task.key["answer"]), candidates)
+        ((_, key),) = limits.results([job], allowed._replace(seconds=KEY_SECONDS))
+        if key["result"] != RIGHT:
+            why = f"Even the key's answer fails here. {key['why']}"
+            column.grades = dict.fromkeys(column.grades, Grade(UNGRADED, why, key.get("detail", "")))
+            return
+        hidden = key["hidden"]
+        needs = math.ceil(MARGIN * (1 + len(hidden)) * key["seconds"])
+        allowed = allowed._replace(seconds=max(allowed.seconds, needs))
+    column.cases = f"the cases of the notebook, and of {len(hidden)} hidden seeds" if hidden else FIXED
+    codes = list(dict.fromkeys(one.cells for one in work))
+    jobs = [partial(rules.judge, rule, code, hidden) for code in codes]
+    with contextlib.closing(limits.results(jobs, allowed)) as results:
+        for k, found in results:
+            for one in (one for one in work if one.cells == codes[k]):
+                column.grades[one.learner] = _combined(one.records.get(column.name), _checked(found))
+
+
+def _grade_exercise(
+    grades: Grades, column: Column, work: Sequence[Submission], exercise: _grade.Exercise
+) -> None:
+    seed = _grade.secret(str(grades.seed), column.title)
+    for one in work:
+        if (entry := one.records.get(column.name)) is None:
+            column.grades[one.learner] = Grade(UNANSWERED)
+            continue
+        grade = exercise.grader(entry["learner"])
+        answers = [entry["first"], *([entry["last"]] if entry["last"] != entry["first"] else [])]
+        jobs = [partial(rules.judge_exercise, grade, answer, seed) for answer in answers]
+        found = [_checked(result) for _, result in sorted(limits.results(jobs, grades.limits))]
+        column.grades[one.learner] = _combined(entry, found[-1], found[0])
+
+
+def _guess(entry: JsonObject, right: object) -> tuple[str, bool | None]:
+    """The first guess in the keys of its options, and whether these are right."""
+    first = entry["first"] if isinstance(entry["first"], dict) else {}
+    given = {name: list(map(str, values)) for name, values in first.items() if isinstance(values, list)}
+    chosen = given.get("choice", given.get("order", []))
+    ends = " to ".join([*given.get("low", []), *given.get("high", [])])
+    is_right = chosen == (right if isinstance(right, list) else [right]) if right else None
+    return ", ".join(filter(None, [*chosen, ends])), is_right
+
+
+def _steps(
+    grades: Grades, lesson: installed.Installed, work: Sequence[Submission]
+) -> list[tuple[Column, Callable[[], None]]]:
+    """The column of each task, and what fills it."""
+    steps: list[tuple[Column, Callable[[], None]]] = []
+    for name, task in lesson.tasks.items():
+        column = Column(lesson.id, name, task.kind)
+        if isinstance(task, _tasks.RuleTask):
+            steps.append((column, partial(_grade_rule, grades, column, work, lesson)))
+        else:
+            column.cases, column.answers = FIXED, sum(1 for _ in task.answers())
+            steps.append((column, partial(_grade_recorded, column, work, partial(_form, task))))
+    for name, exercise in lesson.exercises.items():
+        column = Column(lesson.id, name, "Exercise", "the learner's own numbers, with a hidden seed")
+        steps.append((column, partial(_grade_exercise, grades, column, work, exercise)))
+    for made in lesson.drills[:1]:
+        column = Column(lesson.id, _drill.NAME, "Drill", "the incident of the notebook")
+        steps.append((column, partial(_grade_recorded, column, work, partial(_replayed, made))))
+    return steps
+
+
+def _grade_lesson(grades: Grades, name: str, work: Sequence[Submission]) -> None:
+    lesson = installed.Installed(name)
+    steps = _steps(grades, lesson, work)
+    for column, _ in steps:
+        column.grades = {one.learner: Grade(UNGRADED, INTERRUPTED) for one in work}
+        grades.columns.append(column)
+    right = lesson.key.get("guess", {}).get("right")
+    guessed = [one for one in work if _record.GUESS in one.records]
+    grades.guesses[name] = {one.learner: _guess(one.records[_record.GUESS], right) for one in guessed}
+    for one in work:
+        versions = {one.version, *(entry["version"] for entry in one.records.values())} - {"", _core.VERSION}
+        unknown = set(one.records) - {_record.GUESS, *(column.name for column, _ in steps)}
+        twins = [other.file for other in work if other.digest == one.digest and other is not one]
+        said = [f"made with distlab {version}" for version in sorted(versions)]
+        said += [f"the installed lesson has no task {task}" for task in sorted(unknown)]
+        said += [f"the same file as {', '.join(twins)}"] if twins and one.records else []
+        said += [] if one.records else ["no recorded answers: not run, or saved without outputs"]
+        grades.notes += [(one.learner, f"{name}: {words}") for words in said]
+    for _, fill in steps:
+        fill()
+
+
+def _why_not(one: Submission, written: Sequence[str]) -> str:
+    """Why a notebook cannot be graded with the installed lesson."""
+    for call in ("lesson.predict(", "lesson.exercise("):
+        if any(call in cell for cell in one.cells) and not any(call in cell for cell in written):
+            return f"another version of {one.lesson}, with other tasks"
+    return ""
+
+
+def _is_begun(one: Submission, written: Sequence[str]) -> bool:
+    return bool(one.records) or any(".answer(" in cell and cell not in written for cell in one.cells)
+
+
+def prepared(folder: Path, seed: int, allowed: Limits) -> Grades:
+    """The files of a folder, before anything has run. A lesson that nobody has begun is left out."""
+    found, left_out = handed_in.collect(folder)
+    written = {name: installed.code_cells(name) for name in {one.lesson for one in found}}
+    reasons = [_why_not(one, written[one.lesson]) for one in found]
+    begun = {
+        one.lesson
+        for one, why in zip(found, reasons, strict=True)
+        if not why and _is_begun(one, written[one.lesson])
+    }
+    grades = Grades(seed, allowed, [], left_out)
+    for one, why in zip(found, reasons, strict=True):
+        if why or one.lesson not in begun:
+            left_out.append(LeftOut(one.file, why or NOT_BEGUN, one.learner))
+        else:
+            grades.submissions.append(one)
+    return grades
+
+
+def grade(grades: Grades, tell: Callable[[str], object] = lambda _: None) -> None:
+    """Fill in the grades, lesson by lesson. What is there after an interruption is valid."""
+    for name in sorted({one.lesson for one in grades.submissions}):
+        work = [one for one in grades.submissions if one.lesson == name]
+        tell(f"grading {name}: {len(work)} notebook{'s' * (len(work) != 1)}")
+        _grade_lesson(grades, name, work)
+    grades.is_complete = True

@@ -1,0 +1,206 @@
+"""The notebooks in a folder: whose they are, their code, and their recorded answers.
+
+Every file ends up either as a `Submission` or as `LeftOut` with a reason. Nothing here runs what it reads.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import json
+import os
+import re
+import zipfile
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from pathlib import Path, PurePosixPath
+from typing import IO, Any, NamedTuple
+
+from distlab._base import curriculum
+from distlab._base.aliases import JsonObject
+from distlab._base.files import text_of
+from distlab._base.held_cells import source_of
+from distlab.lesson import _record
+
+BYTES_MAX = 200 * 2**20  # of a notebook or an archive
+ARCHIVES_MAX = 2  # inside each other: that of the class, and that of a learner
+START = re.compile(r"""^lesson\s*=\s*start\(\s*["']([^"']*)["']""", re.MULTILINE)
+SIGNED = re.compile(r"\*\*Name:?\*\*:?\s*\**([^\n]*?)\**\s*$", re.MULTILINE)
+# What browsers, Jupyter, Colab and otter add to the name of a file
+MARKS = re.compile(r"^Copy of |[ _-]*(\(\d+\)|Copy\d*|\d{4}_\d\d_\d\dT[\d_]+)$")
+COLLECTED = "submitted"  # nbgrader's folder, beside `source`, `release` and others
+Parts = tuple[str, ...]
+
+
+class Submission(NamedTuple):
+    """A handed-in lesson. All of it is the learner's word."""
+
+    parts: Parts  # of its path; an archive counts as a folder
+    lesson: str
+    cells: tuple[str, ...]
+    records: dict[str, JsonObject]  # by task
+    signed: str  # the name in the notebook
+    version: str  # of the distlab that made the copy
+    digest: str
+    learner: str = ""
+
+    @property
+    def file(self) -> str:
+        """Its path in the folder."""
+        return "/".join(self.parts)
+
+
+class LeftOut(NamedTuple):
+    """A file that is not graded. `learner` is given if it may be somebody's work."""
+
+    file: str
+    why: str
+    learner: str = ""
+
+
+class _Refused(NamedTuple):
+    parts: Parts
+    why: str
+    is_work: bool = False
+
+
+def _notebook(parts: Parts, data: bytes) -> Submission:
+    """Raises ValueError with the reason."""
+    try:
+        notebook = json.loads(text_of(data, most=BYTES_MAX)[0])
+    except (json.JSONDecodeError, RecursionError):
+        raise ValueError("not valid JSON" if data.strip() else "an empty file") from None
+    try:
+        code = [cell for cell in notebook["cells"] if cell["cell_type"] == "code"]
+        sources = tuple(map(source_of, code))
+        prose = "\n".join(source_of(cell) for cell in notebook["cells"][:2] if cell["cell_type"] != "code")
+        outputs = [output for cell in code for output in cell.get("outputs", ())]
+        entries = [out["metadata"][_record.KEY] for out in outputs if _record.KEY in out.get("metadata", ())]
+        version = str(notebook.get("metadata", {}).get("distlab", {}).get("version", ""))
+    except (KeyError, TypeError, AttributeError):
+        raise ValueError("JSON, but not a notebook") from None
+    if not all(map(_record.is_entry, entries)):
+        raise ValueError("its recorded answers are damaged")
+    started = [*START.findall("\n".join(sources)), *(entry["lesson"] for entry in entries)]
+    if not started:
+        raise ValueError("a notebook, but not a lesson")
+    if len(set(started)) > 1:
+        raise ValueError(f"it mixes the lessons {', '.join(sorted(set(started)))}")
+    if started[0] not in curriculum.lessons():
+        raise ValueError(f"the installed version has no lesson {started[0]}")
+    entries.sort(key=lambda entry: (entry["time"], entry["attempts"], entry["opened"], entry["offered"]))
+    names = [name for name in SIGNED.findall(prose) if "double-click here" not in name]
+    signed = next(filter(None, [*names, *(entry["learner"] for entry in entries)]), "")
+    records, digest = {entry["task"]: entry for entry in entries}, hashlib.sha256(data).hexdigest()
+    return Submission(parts, started[0], sources, records, signed.strip(), version, digest)
+
+
+def _read(parts: Parts, opened: Callable[[], IO[bytes]], depth: int = 0) -> Iterator[Submission | _Refused]:
+    ending = PurePosixPath(parts[-1]).suffix.lower()
+    if ".ipynb_checkpoints" in parts:
+        yield _Refused(parts, "a checkpoint of Jupyter")
+    elif "__MACOSX" in parts or parts[-1].startswith("._"):
+        yield _Refused(parts, "attributes that macOS keeps for a file")
+    elif ending not in (".ipynb", ".zip"):
+        yield _Refused(parts, "neither .ipynb nor .zip")
+    else:
+        try:
+            with opened() as file:
+                data = file.read(BYTES_MAX + 1)
+            if len(data) > BYTES_MAX:
+                raise ValueError(f"larger than {BYTES_MAX // 2**20} MiB")
+            yield from _unpacked(parts, data, depth) if ending == ".zip" else [_notebook(parts, data)]
+        except Exception as error:  # noqa: BLE001 - each decompressor has its own errors
+            yield _Refused(parts, getattr(error, "strerror", "") or str(error) or "a damaged file", True)
+
+
+def _unpacked(parts: Parts, data: bytes, depth: int) -> Iterator[Submission | _Refused]:
+    if depth == ARCHIVES_MAX:
+        raise ValueError(f"an archive inside {ARCHIVES_MAX} others")
+    with zipfile.ZipFile(io.BytesIO(data)) as archive:
+        members = [member for member in archive.infolist() if not member.is_dir()]
+        if not members:
+            raise ValueError("an empty archive")
+        for member in members:
+            inner = (*parts, *filter(None, re.split(r"[/\\]", member.filename)))
+            yield from _read(inner, partial(archive.open, member), depth + 1)
+
+
+def _found(folder: Path, above: Parts = ()) -> Iterator[Submission | _Refused]:
+    for path in sorted(folder.iterdir()):
+        parts = (*above, path.name)
+        if path.is_symlink() or not (path.is_dir() or path.is_file()):
+            yield _Refused(parts, "a link or a device, not a file", path.suffix == ".ipynb")
+        elif path.is_file():
+            yield from _read(parts, partial(open, path, "rb"))
+        elif os.access(path, os.R_OK | os.X_OK):
+            yield from _found(path, parts)
+        else:
+            yield _Refused(parts, "a folder that cannot be read", True)
+
+
+def _stripped(part: str, lessons: re.Pattern[str]) -> str:
+    """The name of a file or folder without what names a lesson or a chapter."""
+    stem = MARKS.sub("", re.sub(r"\.(ipynb|zip)$", "", part, flags=re.IGNORECASE))
+    pieces = lessons.split(stem)
+    return stem if len(pieces) == 1 else pieces[0].strip(" _-") or pieces[-1].strip(" _-")
+
+
+def _learners(paths: Sequence[Parts]) -> list[str]:
+    """The first name in each path. A folder or archive that holds a whole class does not count."""
+    known = curriculum.lessons()
+    words = {
+        *known,
+        *(p for entry in known.values() for p in entry["path"].removesuffix(".ipynb").split("/")),
+    }
+    lessons = re.compile("|".join(map(re.escape, sorted(words, key=len, reverse=True))))
+
+    def names(rests: Sequence[Parts]) -> list[str]:
+        groups = defaultdict(list)
+        for k, rest in enumerate(rests):
+            groups[rest[:1]].append(k)
+        found = [""] * len(rests)
+        for head, members in groups.items():
+            own = _stripped(head[0], lessons) if head and head != (COLLECTED,) else ""
+            inner = names([rests[k][1:] for k in members]) if head else [""] * len(members)
+            may_wrap = len(groups) == 1 or "".join(head).lower().endswith(".zip")
+            is_class = may_wrap and all(inner) and len(set(inner)) > 1
+            for k, name in zip(members, inner, strict=True):
+                found[k] = name if is_class or not own else own
+        return found
+
+    return names(paths)
+
+
+def _latest(one: Submission) -> Any:
+    return max((entry["time"] for entry in one.records.values()), default=0), one.parts
+
+
+def collect(folder: Path) -> tuple[list[Submission], list[LeftOut]]:
+    """One notebook for each learner and lesson, and all other files."""
+    if not folder.is_dir():
+        raise NotADirectoryError(f"expected a folder of handed-in notebooks, but {folder} is none")
+    found = list(_found(folder))
+    if any(one.parts[0] == COLLECTED for one in found) and (folder / "release").is_dir():
+        outside = f"not in nbgrader's folder `{COLLECTED}`"
+        found = [one if one.parts[0] == COLLECTED else _Refused(one.parts, outside) for one in found]
+    works = [one for one in found if isinstance(one, Submission) or one.is_work]
+    left = [
+        LeftOut("/".join(one.parts), one.why)
+        for one in found
+        if isinstance(one, _Refused) and not one.is_work
+    ]
+    rivals = defaultdict(list)
+    for one, name in zip(works, _learners([one.parts for one in works]), strict=True):
+        if isinstance(one, Submission):
+            name = name or one.signed or one.file
+            rivals[name, one.lesson].append(one._replace(learner=name))
+        else:
+            left.append(LeftOut("/".join(one.parts), one.why, name))
+    chosen = []
+    for same in rivals.values():
+        *others, last = sorted(same, key=_latest)
+        chosen.append(last)
+        left += [LeftOut(one.file, f"a duplicate; {last.file} is graded", one.learner) for one in others]
+    return chosen, sorted(left)

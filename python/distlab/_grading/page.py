@@ -1,0 +1,115 @@
+"""The grades as a page: which tasks the class found hard and why, then each learner, then all other files."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from pathlib import Path
+
+from distlab import _core
+from distlab._grading import limits, table
+from distlab._grading.grades import Grade, Grades
+from distlab._grading.table import GROUPS, UNAIDED, Difficulty
+from distlab._pages import look, markup
+from distlab._pages.markup import Number
+from distlab.lesson import _sources
+
+STYLES = dict(zip(GROUPS, ("unaided", "aided", "wrong", "broken", "open"), strict=True))
+
+
+def _text(value: str) -> str:
+    return f"<bdi>{markup.escape(table.legible(value))}</bdi>"
+
+
+def _counted(count: int, thing: str) -> str:
+    return f"{count} {thing}{'s' * (count != 1)}"
+
+
+def _task(grades: Grades, one: Difficulty) -> str:
+    column, counts = one.column, [(group, one.counts[group]) for group in GROUPS if one.counts[group]]
+    bar = "".join(
+        f'<span class="{STYLES[group]}" style="flex:{count}" title="{group}">{count}</span>'
+        for group, count in counts
+    )
+    words = "; ".join(f"{group}: {count}" for group, count in counts)
+    about = [column.kind, *([f"{column.answers} possible answers"] if column.answers else [])]
+    mistakes = "".join(f"<li><b>{count}×</b> {_text(why)}</li>" for why, count in one.mistakes)
+    heading = "Most common failures" if column.is_code else "Most common wrong first answers"
+    return (
+        f'<li><div><p class="dl-topic">{markup.escape(column.title)}</p>'
+        f"<h3>{markup.escape(_sources.lesson(column.lesson)['title'])}</h3>"
+        f'<p class="soft">{" · ".join(about)}<br>Judged on {column.cases}.{_guessed(grades, column.lesson)}</p>'
+        f'</div><div><div class="bar" role="img" aria-label="{words}">{bar}</div>'
+        + (f'<p class="soft">{heading}</p><ul class="mistakes">{mistakes}</ul>' if mistakes else "")
+        + "</div></li>"
+    )
+
+
+def _guessed(grades: Grades, lesson: str) -> str:
+    votes = [right for _, right in grades.guesses.get(lesson, {}).values() if right is not None]
+    return f"<br>The lesson’s guess: {sum(votes)} of {len(votes)} were right." if votes else ""
+
+
+def _cell(grade: Grade) -> str:
+    small = "".join(
+        f"<small>{_text(part)}</small>" for part in (table.aside(grade), table.reason(grade)) if part
+    )
+    return f'<i class="{STYLES.get(table.group_of(grade), "")}"></i>{grade.result}{small}'
+
+
+def _scrolling(label: str, head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+    region = f'class="dl-paper scrolls" role="region" aria-label="{label}" tabindex="0"'
+    return f"<h2>{label}</h2><div {region}>{markup.page_table(head, rows)}</div>"
+
+
+def _learners(grades: Grades) -> str:
+    head = ["Learner", Number("Right"), Number("Unaided"), *(markup.escape(c.title) for c in grades.columns)]
+    rows = [
+        [
+            f"<b>{_text(name)}</b>"
+            + "".join(f"<small>{_text(note)}</small>" for note in grades.notes_on(name)),
+            *map(Number, table.totals(grades, name)),
+            *(_cell(column.grade(name)) for column in grades.columns),
+        ]
+        for name in grades.learners
+    ]
+    return _scrolling("Learners", head, rows)
+
+
+def _left_out(grades: Grades) -> str:
+    files = defaultdict(list)
+    for one in grades.left_out:
+        files[one.why].append(one.file)
+    folds = "".join(
+        f"<details><summary>{_text(why[:1].upper() + why[1:])} ({len(names)})</summary>"
+        f"<ul>{''.join(f'<li>{_text(name)}</li>' for name in names)}</ul></details>"
+        for why, names in files.items()
+    )
+    return f"<h2>Files that are not graded</h2>{folds}" if folds else ""
+
+
+def page(grades: Grades) -> str:
+    """The whole page. It needs no network."""
+    tasks = table.hardest_first(grades)
+    title = "No task is graded"
+    if tasks:
+        which = f"The hardest task was {tasks[0].column.title}" if len(tasks) > 1 else tasks[0].column.title
+        title = f"{which}: {tasks[0].counts[UNAIDED]} of {tasks[0].graded} solved it unaided"
+    facts = f"{_counted(len(grades.learners), 'learner')} · {_counted(len(grades.columns), 'task')}"
+    legend = "".join(f'<li><i class="{style}"></i>{group}</li>' for group, style in STYLES.items())
+    allowed = f"{grades.limits.seconds:g} s and {grades.limits.memory / 2**20:.0f} MiB"
+    body = [
+        f'<p class="dl-topic">Grades · {facts}</p><h1>{markup.escape(title)}</h1>',
+        ""
+        if grades.is_complete
+        else "<p><b>Grading was interrupted, so some answers are not graded.</b></p>",
+        f'<p class="soft lead">{table.MEANING}</p><h2>Tasks, the hardest first</h2>',
+        f'<ul class="legend">{legend}</ul>',
+        f'<ol class="dl-paper tasks">{"".join(_task(grades, one) for one in tasks)}</ol>' if tasks else "",
+        _learners(grades),
+        _left_out(grades),
+        f'<p class="soft end">Graded by distlab {_core.VERSION} with <code>--seed {grades.seed}</code>. ',
+        f"Limits for each answer: {'; '.join(filter(None, (allowed, limits.unenforced())))}.</p>",
+    ]
+    css = Path(__file__).with_name("page.css").read_text(encoding="utf-8")
+    return look.document("Grades", css, f"{look.bar()}<main>{''.join(body)}</main>")

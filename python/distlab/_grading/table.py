@@ -1,0 +1,122 @@
+"""The grades as a table for the terminal and as CSV, and what the class found hard."""
+
+from __future__ import annotations
+
+import csv
+import io
+import unicodedata
+from collections import Counter
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from distlab._base.spreadsheets import escaped
+from distlab._grading.grades import MISSING, UNGRADED, Column, Grade, Grades
+from distlab._grading.rules import RIGHT, UNANSWERED, WRONG
+
+UNAIDED, AIDED, BROKEN = "right, unaided", "right, with help", "does not run"
+GROUPS = (UNAIDED, AIDED, WRONG, BROKEN, UNANSWERED)
+MISTAKES_MAX = 3
+JOINERS = "\u200c\u200d"  # invisible, but part of the spelling in Persian and in Indic scripts
+MEANING = (
+    "A form tells the learner at once whether an answer is right, so anybody can try all of its answers. "
+    "Unaided means right at the first attempt; for code, right without opening the worked solution. "
+    "Attempts and opened solutions are as the learner's notebook reports them."
+)
+
+
+def legible(text: str) -> str:
+    """A learner's text with escapes in place of characters that would control a terminal or a page."""
+    return "".join(
+        char
+        if char.isprintable() or char in JOINERS or unicodedata.category(char) == "Zs"
+        else char.encode("unicode_escape").decode()
+        for char in text
+    )
+
+
+def aside(grade: Grade) -> str:
+    """What a result alone would hide."""
+    facts = [f"attempt {grade.attempts}"] if grade.attempts > 1 and not grade.is_first else []
+    return ", ".join(facts + ([f"solution {grade.solution}"] if grade.solution else []))
+
+
+def totals(grades: Grades, learner: str) -> tuple[int, int]:
+    """The number of tasks that are right, and of those that are right unaided."""
+    own = [column.grade(learner) for column in grades.columns]
+    return sum(grade.result == RIGHT for grade in own), sum(grade.unaided for grade in own)
+
+
+def rows(grades: Grades) -> list[list[object]]:
+    """The head, and a row for each learner."""
+    found: list[list[object]] = [
+        ["learner", "right", "unaided", *(column.title for column in grades.columns)]
+    ]
+    for learner in grades.learners:
+        own = (column.grade(learner) for column in grades.columns)
+        cells = [f"{grade.result} ({aside(grade)})" if aside(grade) else grade.result for grade in own]
+        found.append([legible(learner), *totals(grades, learner), *cells])
+    return found
+
+
+def reason(grade: Grade) -> str:
+    """Why an answer is not right."""
+    return f"{grade.why} ({grade.detail})" if grade.why and grade.detail else grade.why or grade.detail
+
+
+def _csv_row(grades: Grades, learner: str) -> Iterator[tuple[str, object]]:
+    signed = dict.fromkeys(one.signed for one in grades.submissions if one.learner == learner and one.signed)
+    yield from (("learner", learner), ("name in the notebook", "; ".join(signed)))
+    yield from zip(("right", "unaided"), totals(grades, learner), strict=True)
+    for column in grades.columns:
+        grade = column.grade(learner)
+        yield column.title, grade.result
+        facts = {"unaided": int(grade.unaided), "attempts": grade.attempts, "solution": grade.solution}
+        yield from ((f"{column.title}: {name}", value) for name, value in facts.items())
+        yield f"{column.title}: why", reason(grade)
+    for lesson, guesses in grades.guesses.items():
+        yield f"{lesson} guess", guesses.get(learner, ("", None))[0]
+    yield from (("notes", "; ".join(grades.notes_on(learner))), ("seed", str(grades.seed)))
+
+
+def as_csv(grades: Grades) -> str:
+    """All of it. Every text is in quotes, and the byte order mark tells spreadsheets that it is UTF-8."""
+    file = io.StringIO()
+    out = csv.writer(file, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
+    out.writerow(name for name, _ in _csv_row(grades, ""))
+    for learner in grades.learners:
+        values = (value for _, value in _csv_row(grades, learner))
+        out.writerow(escaped(legible(value)) if isinstance(value, str) else value for value in values)
+    return "\ufeff" + file.getvalue()
+
+
+def group_of(grade: Grade) -> str:
+    """One of GROUPS; empty where there is no grade."""
+    if grade.result == RIGHT:
+        return UNAIDED if grade.unaided else AIDED
+    return {WRONG: WRONG, UNANSWERED: UNANSWERED, UNGRADED: "", MISSING: ""}.get(grade.result, BROKEN)
+
+
+class Difficulty(NamedTuple):
+    """How the class did in one task."""
+
+    column: Column
+    counts: Counter[str]  # by group
+    mistakes: list[tuple[str, int]]  # the most common ones
+
+    @property
+    def graded(self) -> int:
+        """The number of learners who have a grade."""
+        return self.counts.total()
+
+
+def hardest_first(grades: Grades) -> list[Difficulty]:
+    """The tasks that have grades, by the share of learners who were right unaided."""
+    found = []
+    for column in grades.columns:
+        graded = [grade for grade in column.grades.values() if group_of(grade)]
+        mistakes = Counter(sorted(grade.mistake for grade in graded if grade.mistake))
+        if graded:
+            found.append(
+                Difficulty(column, Counter(map(group_of, graded)), mistakes.most_common(MISTAKES_MAX))
+            )
+    return sorted(found, key=lambda one: (one.counts[UNAIDED] / one.graded, one.counts[AIDED] / one.graded))

@@ -1,0 +1,48 @@
+"""`distlab grade` accepts the key's answer to each task of a lesson, and rejects a wrong one.
+
+A seeded sample runs by default; GRADE_LESSONS=all takes every lesson.
+"""
+
+import os
+import random
+
+import pytest
+
+from distlab._grading.installed import Installed
+from distlab.lesson import _sources
+from handing_in import Copy, graded
+
+EVERY = list(_sources.lessons())
+WITH_A_DRILL = "L10.04"
+LESSONS = (
+    EVERY if os.environ.get("GRADE_LESSONS") == "all" else [*random.Random(1).sample(EVERY, 3), WITH_A_DRILL]
+)
+
+
+@pytest.mark.parametrize("name", LESSONS)
+def test_the_key_is_right_and_its_wrong_answer_is_wrong(name, tmp_path):
+    lesson, copies = Installed(name), {"right": Copy(name), "wrong": Copy(name)}
+    assert set(lesson.tasks) == set(lesson.key.get("tasks", {}))
+    for task in lesson.tasks.values():
+        for copy, answer in zip(copies.values(), (task.key["answer"], task.key["wrong"][0]), strict=True):
+            if task.fields():
+                copy.record(task.name, task.recorded(answer, None)[0])
+            else:
+                copy.write(answer)
+    for made in lesson.drills:
+        moves = [[move.time, move.action, move.target] for move in made._reference.moves]
+        other = next(cause for cause in made.drill.causes if cause != made.truth.cause)
+        copies["right"].record(
+            "drill", {"cause": made.truth.cause, "place": made.truth.place, "moves": moves}
+        )
+        copies["wrong"].record("drill", {"cause": other, "place": "", "moves": []})
+    for learner, copy in copies.items():
+        copy.save(tmp_path / "class" / learner)
+
+    rows = graded(tmp_path / "class")
+    titles = [f"{name} {task}" for task in lesson.tasks or ["drill"]]
+    assert [rows["right"][title] for title in titles] == ["right"] * len(titles), rows["right"]
+    assert {rows["wrong"][title] for title in titles} <= {"wrong", "error"}, rows["wrong"]
+    assert not any("NameError" in rows["wrong"][f"{title}: why"] for title in titles), rows["wrong"]
+    for made in lesson.drills:
+        assert rows["right"][f"{name} drill: why"] == f"score {made.reference.score:.0f} of 100"

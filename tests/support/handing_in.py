@@ -1,0 +1,66 @@
+"""Student copies of lessons with answers in them, as learners hand them in."""
+
+import csv
+import json
+from pathlib import Path
+
+from distlab import _core, cli
+from distlab._base.held_cells import source_of
+from distlab.cli import lessons
+from distlab.lesson import _held, _record, _sources
+
+
+def code_cell(source, outputs=()):
+    return {
+        "cell_type": "code",
+        "execution_count": None,
+        "metadata": {},
+        "outputs": [*outputs],
+        "source": source,
+    }
+
+
+class Copy:
+    """A student copy. Its methods return the copy."""
+
+    def __init__(self, lesson):
+        self.entry = _sources.lesson(lesson)
+        self.file = Path(self.entry["path"]).name
+        self.notebook = lessons.for_students(Path(self.entry["path"]), _held.written(self.entry)[0])
+        self.cells = self.notebook["cells"]
+
+    def write(self, code, above=(), below=()):
+        """Replace the definitions in the cell of the answer, and add cells around it."""
+        (k,) = (k for k, cell in enumerate(self.cells) if "answer" in cell["metadata"].get("tags", ()))
+        call = source_of(self.cells[k]).strip().rpartition("\n")[2]
+        self.cells[k : k + 1] = map(code_cell, [*above, f"{code}\n{call}", *below])
+        return self
+
+    def record(self, task, *answers, **more):
+        """Add the output that these answers leave, one after the other."""
+        entry = {"lesson": self.entry["id"], "task": task, "learner": "", "version": _core.VERSION}
+        entry |= {"first": answers[0], "last": answers[-1], "attempts": len(answers), "words": ""}
+        entry = _record.plain(entry | {"time": 1, "opened": 0, "offered": 0} | more)
+        output = {"output_type": "display_data", "data": {}, "metadata": {_record.KEY: entry}}
+        self.cells.append(code_cell("", [output]))
+        return self
+
+    def text(self):
+        return json.dumps(self.notebook)
+
+    def save(self, folder, name=None, encoding="utf-8"):
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / (name or self.file)).write_text(self.text(), encoding=encoding)
+        return self
+
+
+def rows_of(path):
+    """The rows of a CSV file of grades, by learner."""
+    with open(path, encoding="utf-8-sig", newline="") as file:
+        return {row["learner"]: row for row in csv.DictReader(file)}
+
+
+def graded(folder, *options):
+    """Run the command; its files go beside the folder."""
+    assert cli.main(["grade", str(folder), "--output", f"{folder}-grades", "--seed", "7", *options]) == 0
+    return rows_of(f"{folder}-grades.csv")
