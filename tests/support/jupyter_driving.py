@@ -1,14 +1,93 @@
-"""Notebooks, and what a reader does with them in a JupyterLab that a browser shows."""
+"""Notebooks, and what a reader does with them in JupyterLab or Notebook 7, which a browser shows."""
 
+import contextlib
 import json
+import os
+import shutil
+import socket
+import subprocess
+import sys
 import time
 import urllib.request
+from pathlib import Path
 
 import nbformat
 import pytest
 
+import distlab as dl
+
 SECONDS = 180  # patience of one step; a step that needs it has failed
-IDLE = '.jp-NotebookPanel-toolbar [data-status="idle"]'
+FLAGS = """--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
+--disable-component-update --disable-sync --disable-dev-shm-usage --window-size=1500,1000"""
+NEWS = "@jupyterlab/apputils-extension:announcements"  # asks in a corner
+
+
+def environment(where):
+    """Lessons as somebody sits before them, but with little work; settings of the user stay out."""
+    kept = {k: v for k, v in os.environ.items() if not k.startswith(("DISTLAB_", "JUPYTER_"))}
+    own = {
+        f"JUPYTER_{word}_DIR": str(where / ".jupyter" / word.lower())
+        for word in ("CONFIG", "RUNTIME", "DATA")
+    }
+    package = str(Path(dl.__file__).resolve().parents[1])
+    return kept | own | {
+        "DISTLAB_FAST": "1", "DISTLAB_LIVE": "1", "PYTHONPATH": package,
+        "IPYTHONDIR": str(where / ".ipython"),
+        "OPENBLAS_NUM_THREADS": "1", "PYDEVD_DISABLE_FILE_VALIDATION": "1",
+    }  # fmt: skip
+
+
+def disable(folder, *extensions):
+    """Leave these extensions, and no others, out of the pages that the server makes from now on."""
+    config = folder / ".jupyter" / "config" / "labconfig"
+    config.mkdir(parents=True, exist_ok=True)
+    disabled = dict.fromkeys([NEWS, *extensions], True)
+    (config / "page_config.json").write_text(json.dumps({"disabledExtensions": disabled}))
+
+
+@contextlib.contextmanager
+def serving(folder):
+    """The address of a server with JupyterLab and Notebook 7."""
+    disable(folder)
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        port = probe.getsockname()[1]
+    log = folder / ".lab.log"
+    command = [sys.executable, "-m", "jupyterlab", "--allow-root", "--no-browser", "--ip=127.0.0.1",
+               f"--port={port}", "--IdentityProvider.token=",
+               "--ServerApp.disable_check_xsrf=True", "--LabApp.expose_app_in_browser=True",
+               "--JupyterNotebookApp.expose_app_in_browser=True"]  # fmt: skip
+    with log.open("w") as out:
+        server = subprocess.Popen(command, cwd=folder, stdout=out, stderr=out, env=environment(folder))
+    address = f"http://127.0.0.1:{port}"
+    try:
+        for _ in range(5 * SECONDS):
+            try:
+                urllib.request.urlopen(address + "/api/status").close()
+                break
+            except OSError:
+                assert server.poll() is None, log.read_text()[-2000:]
+                time.sleep(0.2)
+        else:
+            pytest.fail(log.read_text()[-2000:])
+        yield address
+    finally:
+        server.terminate()
+        server.wait(20)
+
+
+@contextlib.contextmanager
+def chromium():
+    from selenium import webdriver
+
+    options = webdriver.chrome.options.Options()
+    options.binary_location = shutil.which("chromium")
+    for flag in FLAGS.split():
+        options.add_argument(flag)
+    options.add_argument("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
+    service = webdriver.chrome.service.Service(shutil.which("chromedriver"))
+    with webdriver.Chrome(service=service, options=options) as driver:
+        yield driver
 
 
 def notebook(path, cells):
@@ -44,14 +123,29 @@ def do(driver, name, **arguments):
     assert not wrong, f"{name}: {wrong}"
 
 
+def load(driver, page):
+    driver.set_script_timeout(SECONDS)
+    driver.get(page)
+    until(lambda: driver.execute_script("return window.jupyterapp && jupyterapp.restored.then(() => true)"))
+
+
+def opened_alone(driver, address, name):
+    """Open a notebook in Notebook 7, and wait until the page is connected to its kernel."""
+    load(driver, f"{address}/notebooks/{name}")
+    until(lambda: css(driver, ".jp-Notebook .jp-Cell"), text=f"cells of {name}")
+    until(lambda: connected(address, name), text=f"kernel of {name}")
+    until(lambda: is_kernel_idle(driver), text=f"kernel of {name}")
+
+
+def is_kernel_idle(driver):
+    script = "return jupyterapp.shell.currentWidget?.sessionContext?.kernelDisplayStatus"
+    return driver.execute_script(script) == "idle"
+
+
 def opened(driver, address, name):
     """Open a notebook in the place of the one before, and wait until the page is connected to its kernel."""
     if not driver.current_url.startswith(address):
-        driver.set_script_timeout(SECONDS)
-        driver.get(f"{address}/lab?reset")
-        until(
-            lambda: driver.execute_script("return window.jupyterapp && jupyterapp.restored.then(() => true)")
-        )
+        load(driver, f"{address}/lab?reset")
     if css(driver, ".jp-Notebook"):
         do(driver, "docmanager:save-all")  # or a dialog would ask
     do(driver, "application:close-all")
@@ -61,7 +155,7 @@ def opened(driver, address, name):
     do(driver, "docmanager:open", path=name)
     until(lambda: css(driver, ".jp-Notebook .jp-Cell"), text=f"cells of {name}")
     until(lambda: connected(address, name), text=f"kernel of {name}")
-    until(lambda: css(driver, IDLE), text=f"kernel of {name}")
+    until(lambda: is_kernel_idle(driver), text=f"kernel of {name}")
 
 
 def sessions(address):
@@ -91,7 +185,7 @@ def prompts(driver):
 def idle(driver):
     """Has the kernel had nothing to do for a moment?"""
     for _ in range(3):
-        if "*" in prompts(driver) or not css(driver, IDLE):
+        if "*" in prompts(driver) or not is_kernel_idle(driver):
             return False
         time.sleep(0.1)
     return True
@@ -114,7 +208,8 @@ def errors(node):
 
 
 def in_panels(driver, selector):
-    script = "return [...document.querySelectorAll('.distlab-panel')]"
+    """Elements of the panels that are widgets."""
+    script = "return [...document.querySelectorAll('.jupyter-widgets .distlab-panel')]"
     script += ".flatMap(panel => [...panel.shadowRoot?.querySelectorAll(arguments[0]) ?? []])"
     return driver.execute_script(script, selector)
 

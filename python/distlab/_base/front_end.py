@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import importlib.util
 import os
+import sys
 from typing import Any
 
 
@@ -12,13 +14,31 @@ def flag(name: str) -> bool:
 
 
 def person() -> bool:
-    """Is somebody there to press a button? Front ends allow questions, executors such as nbclient do not."""
+    """Is somebody there to answer? Front ends allow questions, executors such as nbclient do not."""
     if os.environ.get("DISTLAB_LIVE"):
         return flag("DISTLAB_LIVE")
-    if flag("DISTLAB_FAST") or flag("DISTLAB_BOOK"):
+    if flag("DISTLAB_BOOK"):
         return False
-    kernel = getattr(shell(), "kernel", None)
-    return bool(getattr(kernel, "_allow_stdin", False))
+    running = shell()
+    if hasattr(running, "kernel"):
+        return bool(getattr(running.kernel, "_allow_stdin", False))
+    return bool(getattr(getattr(running, "parent", None), "interact", False)) and sys.stdin.isatty()
+
+
+def widgets() -> Any:
+    """ipywidgets where a person can use them, else None. The front end may still fail to draw them."""
+    if not person() or not hasattr(shell(), "kernel"):
+        return None
+    try:
+        import ipywidgets
+    except ImportError:
+        return None
+    return ipywidgets
+
+
+def has_anywidget() -> bool:
+    """Can the kernel also answer clicks in scenes, guesses and tasks?"""
+    return widgets() is not None and importlib.util.find_spec("anywidget") is not None
 
 
 def shell() -> Any:

@@ -8,12 +8,12 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from distlab._base import units
-from distlab._base.aliases import JsonObject
+from distlab._base import front_end, units
 from distlab._base.checks import need
 from distlab._drills import page, staging
 from distlab._drills.terms import span
-from distlab._pages.markup import escape, prose
+from distlab._pages import twin
+from distlab._pages.markup import escape, prose, style
 
 if TYPE_CHECKING:
     from ipywidgets import Button, Dropdown, Widget
@@ -23,16 +23,69 @@ if TYPE_CHECKING:
 
 WAITS = (1, 3, 6)  # intervals
 ROW = {"flex_flow": "row wrap"}  # for phones
+NO_STAGE = (
+    style(
+        ".drill-stage:has(.distlab-scene) .no-stage,.drill-stage:not(:has(.distlab-scene))>*+*{display:none}"
+    )
+    + '<p class="no-stage">This front end lacks anywidget, so the stage is missing here. '
+    "The drill's method <code>show()</code> plays it.</p>"
+)
 
 
-def bundle(drill: PlayableDrill) -> JsonObject:
-    """What a notebook shows of a drill: the widget where ipywidgets is installed, and a page without it."""
-    data = {"text/html": drill._repr_html_(), "text/plain": repr(drill)}
-    try:
-        box = Console(drill).box
-    except ImportError:
-        return data
-    return box._repr_mimebundle_() | data
+def display(drill: PlayableDrill, box: Widget | None = None) -> None:
+    """Show a drill in a notebook: its console, and what to type where that is not drawn."""
+    shown, place = Typed(drill, twin.name_of(drill)), twin.Twin(front_end.widgets())
+    if place.tools:
+        place.fill([box or Console(drill).box])
+    place.show(shown.html(), shown.text())
+    if front_end.person():
+        shown.follow(place)
+
+
+class Typed:
+    """The console where no widget is drawn. `name` is that of the drill in the notebook, if it has one."""
+
+    def __init__(self, drill: PlayableDrill, name: str) -> None:
+        self.drill, self.name = drill, name
+
+    def follow(self, place: twin.Twin) -> None:
+        """Keep a place up to date."""
+        self.drill._watchers.append(lambda: place.show(self.html(), self.text()))
+
+    def _how(self) -> str:
+        drill, name = self.drill, self.name
+        if not name:
+            return twin.unnamed("drill")
+        action, cause = next(iter(drill.actions.values())), next(iter(drill.causes.values()))
+        moves = [twin.call(f"{name}.act", action.name, *action.targets[:1])] * (drill.moves_left > 0)
+        moves.append(twin.call(f"{name}.wait", f"{WAITS[1] * drill.briefing.interval:g}s"))
+        end = [twin.call(f"{name}.diagnose", cause.name, *cause.places[:1]), f"{name}.finish()"]
+        return twin.to_type(
+            "Run these lines one by one in new cells, with your own actions and cause. This page follows.",
+            *([] if drill.over else moves),
+            *end,
+        )
+
+    def html(self) -> str:
+        """The drill as it stands."""
+        return self.drill._repr_html_() if self.drill.finished else page.still(self.drill, self._how())
+
+    def text(self) -> str:
+        """The same for a terminal."""
+        drill = self.drill
+        if drill.finished:
+            return repr(drill)
+        log = [line for _, line in page.log_lines(drill.log)[-page.LINES_IN_TEXT :]]
+        once = "" if drill.time > drill.briefing.paged else page.alert(drill)
+        once += once and page.actions_table(drill) + page.causes_table(drill)
+        parts = [
+            twin.words(once),
+            page.signals_text(drill),
+            *log,
+            page.status(drill),
+            twin.words(self._how()),
+        ]
+        return "\n".join(filter(None, parts))
 
 
 class Console:
@@ -46,10 +99,11 @@ class Console:
         self.targets: dict[str, Dropdown] = {}
         self.controls = tools.VBox([self.status, self._waits(), *map(self._action, drill.actions.values()),
                                     *self._diagnosis()])  # fmt: skip
-        self.stage = tools.VBox()
+        self.stage = tools.VBox().add_class("drill-stage")
         self.box = tools.VBox(
             [self.head, self.stage, self.controls, self.screen], layout={"max_width": "880px"}
         )
+        self.box._ipython_display_ = lambda: display(drill, self.box)
         drill._watchers.append(self.show)
         self.show()
 
@@ -131,9 +185,9 @@ class Console:
 
         scene = self.drill.show()
         if self.stage.children:
-            self.stage.children[0].payload = json.dumps(staging.payload(scene))
+            self.stage.children[1].payload = json.dumps(staging.payload(scene))
         else:
-            self.stage.children = (Player(staging.payload(scene), scene._answer),)
+            self.stage.children = (self.tools.HTML(NO_STAGE), Player(staging.payload(scene), scene._answer))
 
     def show(self) -> None:
         """Bring everything up to date; after the end, the report replaces the controls."""

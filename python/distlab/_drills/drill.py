@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, NoReturn
 import numpy as np
 
 from distlab import _core
-from distlab._base.aliases import JsonObject
 from distlab._base.checks import REPS_MAX, check_seed, integer, naming, one_of, real, short
 from distlab._drills import console, page, staging
 from distlab._drills.incident import SEEN, Incident, checked
@@ -278,8 +277,8 @@ class Drill:
         """The console as a widget (needs ipywidgets). It also follows the moves that code makes."""
         return console.Console(self).box
 
-    def _repr_mimebundle_(self, **_options: object) -> JsonObject:
-        return console.bundle(self)
+    def _ipython_display_(self) -> None:
+        console.display(self)
 
     def _repr_html_(self) -> str:
         return self.finish()._repr_html_() if self.finished else page.still(self)

@@ -13,7 +13,7 @@ from distlab._base.aliases import FilePath
 from distlab._base.checks import text_table
 from distlab._drills import graphs, staging
 from distlab._drills.terms import Action, Move, amount, clock, span
-from distlab._pages import markup
+from distlab._pages import markup, reading
 from distlab._pages.markup import escape
 
 if TYPE_CHECKING:
@@ -33,7 +33,8 @@ STYLE = markup.style(
     ".drill .k i{display:inline-block;width:.7em;height:.7em;margin-right:.25em}"
     ".drill .log{max-height:13em;overflow:auto;display:flex;flex-direction:column-reverse;padding:.3em .6em;"
     "font:.85em/1.4 ui-monospace,Menlo,Consolas,monospace;background:rgba(139,147,161,.12);border-radius:4px}"
-    ".drill .log p{white-space:pre-wrap;margin:0!important}"
+    ".drill .log p{white-space:pre-wrap;margin:0!important;padding-left:2em;text-indent:-2em}"
+    ".drill .bars p{white-space:pre}"
     # No single colour is legible on both light and dark pages, so each is mixed with that of the text.
     ".drill .error{color:color-mix(in srgb,#e5392f 65%,currentColor)}"
     ".drill .warning{color:color-mix(in srgb,#d98200 60%,currentColor)}"
@@ -52,7 +53,7 @@ def block(*parts: str) -> str:
 
 def save(path: FilePath, title: str, body: str) -> str:
     """Write a block as a page of its own; returns the name of the file."""
-    page = markup.document(title, "body{font:14px system-ui,sans-serif}", body, responsive=True)
+    page = reading.document(title, "", f"<h1>{escape(title)}</h1>{body}")
     return files.write_text(path, [page, "\n"])
 
 
@@ -157,10 +158,11 @@ def moves_text(moves: Iterable[Move]) -> str:
 def telemetry(drill: DrillLike) -> str:
     """Graphs, log and traces as they are now."""
     traces = "".join(f"<p>{escape(line)}</p>" for line in trace_lines(drill.spans))
+    bars = f'<div class="log bars" tabindex="0"><div>{traces}</div></div>'
     return (
         graphs.board(drill.briefing, drill.metrics, drill.time, drill.moves)
         + log_box(drill.log)
-        + (fold("Latest sampled traces", f'<div class="log"><div>{traces}</div></div>') if traces else "")
+        + (fold("Latest sampled traces", bars) if traces else "")
     )
 
 
@@ -191,8 +193,8 @@ def causes_table(drill: DrillLike) -> str:
     return markup.table(["cause", "", "places"], rows)
 
 
-def still(drill: DrillLike) -> str:
-    """The console without buttons."""
+def still(drill: DrillLike, how: str = "") -> str:
+    """The console without buttons; `how` says what to type."""
     return block(
         alert(drill),
         f"<p><b>{status(drill)}.</b> {escape(moves_text(drill.moves))}</p>",
@@ -200,7 +202,8 @@ def still(drill: DrillLike) -> str:
         telemetry(drill),
         fold("Actions", actions_table(drill)),
         fold("Possible causes", causes_table(drill)),
-        markup.quiet(
+        how
+        or markup.quiet(
             "Play with <code>wait</code>, <code>act</code>, <code>diagnose</code> and <code>finish</code>."
         ),
     )

@@ -8,10 +8,12 @@ import importlib
 import sys
 import time
 
+from distlab._base import front_end
 from distlab._base.checks import short
 
 LOOK_AFTER = 1.0
 WORTH_IT = 10.0
+REDRAW_AFTER = 0.25
 
 
 class Progress:
@@ -79,11 +81,42 @@ class Progress:
             if spent * left / max(done - self.found, 0.5) < WORTH_IT or not _visible():
                 return
         self._made = True
+        if "ipykernel" in sys.modules and hasattr(front_end.shell(), "kernel"):
+            self._bar = _NotebookBar(self.total, done)
+            return
         try:
             tqdm = importlib.import_module("tqdm.auto")
         except ImportError:
             return
         self._bar = tqdm.tqdm(total=self.total, initial=self.found, unit="run", leave=False)
+
+
+class _NotebookBar:
+    """A bar of plain HTML, which needs no widgets and leaves nothing behind."""
+
+    def __init__(self, total, done):
+        from IPython.display import display
+
+        self.total, self.n, self._first = total, done, done
+        self._start = self._drawn = time.monotonic()
+        self._output = display(self._bundle(), raw=True, display_id=True)
+
+    def _bundle(self):
+        text = f"{self.n} of {self.total} runs"
+        if self.n > self._first:
+            left = (self._drawn - self._start) * (self.total - self.n) / (self.n - self._first)
+            text += f", about {left / 60:.0f} min left" if left > 120 else f", about {left:.0f} s left"
+        bar = f'<progress max="{self.total}" value="{self.n}"></progress>'
+        return {"text/html": f"<label>{bar} {text}</label>", "text/plain": text}
+
+    def update(self, rows):
+        self.n += rows
+        if time.monotonic() - self._drawn >= REDRAW_AFTER:
+            self._drawn = time.monotonic()
+            self._output.update(self._bundle(), raw=True)
+
+    def close(self):
+        self._output.update({"text/html": "", "text/plain": ""}, raw=True)
 
 
 def _visible():

@@ -5,7 +5,6 @@ from __future__ import annotations
 import copy
 import dataclasses
 import functools
-import importlib.util
 import json
 import math
 import os
@@ -333,16 +332,22 @@ class Scene:
         """The recording, which stays in the notebook. While a kernel lives, a widget takes its place."""
         from IPython.display import display
 
-        twin = ""
-        if front_end.person() and self._source.about() and importlib.util.find_spec("anywidget"):
+        twin = how = ""
+        if front_end.has_anywidget() and self._source.about():
             from distlab._stage.widget import Player
 
             widget = Player(payload, self._answer)
             twin = widget.twin
             display(widget.bundle(), raw=True)
-        display(
-            {"text/html": page.block(payload, twin), "text/plain": repr(self)}, raw=True, metadata=metadata
-        )
+        if front_end.person():
+            how = page.to_break(payload, twin)
+        data = {"text/html": page.block(payload, twin) + how, "text/plain": self._words(payload)}
+        display(data, raw=True, metadata=metadata)
+
+    def _words(self, payload: JsonObject) -> str:
+        """The scene in a terminal: what it is, and the steps of a walk."""
+        steps = [f"{k}. {step['say']}" for k, step in enumerate(payload.get("steps", ()), 1)]
+        return "\n".join([repr(self), *steps])
 
     def __repr__(self) -> str:
         title = f"{self._open} in {self._source.title}" if self._open else self._source.title

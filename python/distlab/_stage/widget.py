@@ -10,10 +10,10 @@ import anywidget
 import traitlets
 
 from distlab._base.aliases import JsonObject
+from distlab._pages.twin import view
 from distlab._stage import page
 from distlab._stage.source import Window
 
-VIEW = "application/vnd.jupyter.widget-view+json"
 Answer = Callable[[Mapping[str, str], Window, str], tuple[JsonObject, bytes]]
 
 
@@ -40,4 +40,4 @@ class Player(anywidget.AnyWidget):
 
     def bundle(self) -> JsonObject:
         """The widget as an output, which is empty where no widgets are shown."""
-        return {VIEW: {"version_major": 2, "version_minor": 1, "model_id": self.model_id}, "text/plain": ""}
+        return view(self)

@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from distlab._base import units
+from distlab._stage import page
 from distlab._stage.scene import Scene
 from distlab._stage.walk import Walk
 from distlab.lesson import _held, _page, _panel, _predict, _prose, _tasks
@@ -16,6 +17,8 @@ from distlab.lesson._protocols import LessonLike
 from distlab.lesson._tasks import Grader, Options, Task
 
 if TYPE_CHECKING:
+    from ipywidgets import Widget
+
     from distlab._base.aliases import JsonObject
 
 AnyTask = TypeVar("AnyTask", bound=Task)
@@ -59,6 +62,12 @@ def walk(
     return made
 
 
+def _player(made: Walk) -> Widget:
+    from distlab._stage.widget import Player
+
+    return Player(made.payload(), made.scene._answer)
+
+
 class Activities(LessonLike):
     """Methods of a lesson."""
 
@@ -75,12 +84,18 @@ class Activities(LessonLike):
         html: str,
         facts: Callable[[], JsonObject],
         reply: Callable[[_panel.Answer], JsonObject] = lambda _: {},
+        typed: str = "",
     ) -> None:
-        """Show a panel, as soon as the reader has guessed."""
-        if _panel.has_widgets():
+        """Show a panel, as soon as the reader has guessed. `typed` replaces it where no widget is drawn."""
+
+        def build() -> list[Widget]:
             from distlab.lesson._panel_widget import Panel
 
-            self.place_when_open(_page.widgets(), lambda: [Panel(html, facts(), reply)])
+            return [Panel(html, facts(), reply)]
+
+        if _page.attended():
+            tools = _page.widgets() if _panel.has_widgets() else None
+            self.place_when_open(tools, build, lambda: _panel.block(typed or html, facts()))
         elif self.open:
             _panel.show(html, facts())
         else:
@@ -96,10 +111,13 @@ class Activities(LessonLike):
         if self.open and _page.shell() is not None:
             is_cover = _page.flag("DISTLAB_BOOK") and len(self.walks) == 1
             made.scene._display(made.payload_for_page(), {"cover": made.cover()} if is_cover else None)
-        elif _panel.has_widgets():
-            from distlab._stage.widget import Player
-
-            self.place_when_open(_page.widgets(), lambda: [Player(made.payload(), made.scene._answer)])
+        elif _page.attended():
+            self.place_when_open(
+                _page.widgets() if _panel.has_widgets() else None,
+                lambda: [_player(made)],
+                lambda: page.block(made.payload()) + page.to_break(made.payload()),
+                lambda: made.scene._words(made.payload()),
+            )
         else:
             _page.show(_predict.refusal())
         return made
@@ -128,7 +146,7 @@ class Activities(LessonLike):
         """A task in which the reader breaks a healthy run: `grader(at=seconds, **choices)`."""
         task = _tasks.FaultTask(self, name, text, grader, hints, run)
         words = {float(t): times[t] if isinstance(times, Mapping) else _tasks.time_text(t) for t in times}
-        task.offer({"at": ("When? The scene above follows the slider.", words), **choices})
+        task.offer({"at": (f"When?{_tasks.FOLLOWS}", words), **choices})
         task.facts["times"] = list(words)
         return self._set(task)
 

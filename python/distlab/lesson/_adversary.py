@@ -11,9 +11,10 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 from distlab._inputs.choices import Choices
+from distlab._pages import twin
 from distlab._studies.search.result import ScheduleSearch
 from distlab._studies.search.schedules import search_schedules
-from distlab.lesson import _page
+from distlab.lesson import _page, _typed
 
 if TYPE_CHECKING:
     from ipywidgets import Button, Widget
@@ -44,6 +45,7 @@ class Adversary:
         self.lesson, self.target, self.text, self.settings = lesson, target, text, settings
         self.moves, self.reach, self.avoid, self.lost = list(moves), reach, avoid, lost
         self.path = [self._after(Choices(""))]
+        self._watchers: list[Callable[[], None]] = []  # what shows the game
 
     def _after(self, schedule: Choices) -> ScheduleSearch:
         settings: dict[str, Any] = {"bug": "none", **self.settings}  # overrides a bug planted in all models
@@ -67,6 +69,7 @@ class Adversary:
         for words, schedule in self.now.possible.items():
             if _page.said(words).startswith(move):
                 self.path.append(self._after(schedule))
+                self._changed()
                 return
         have = ", ".join(map(_page.said, self.now.possible))
         raise ValueError(f"{move!r} is not possible now; possible: {have}")
@@ -75,22 +78,33 @@ class Adversary:
         """Take the last move back."""
         if len(self.path) > 1:
             self.path.pop()
+            self._changed()
+
+    def _changed(self) -> None:
+        for watcher in self._watchers:
+            watcher()
 
     # on the page
 
     def place(self) -> None:
         """Put the game on the page, or a list of moves where there is no kernel."""
-        tools = _page.widgets()
-        if tools is None:
+        if not _page.attended():
             self.lesson.gated(self._listed())
             return
-        self.words, self.buttons, self.picture = tools.HTML(), tools.VBox([]), tools.HTML()
+        tools, name = _page.widgets(), twin.assigned()
 
         def build() -> tuple[Widget, ...]:
+            self.words, self.buttons, self.picture = tools.HTML(), tools.VBox([]), tools.HTML()
+            self._watchers.append(lambda: self._show(tools))
             self._show(tools)
             return self.words, self.buttons, self.picture
 
-        self.lesson.place_when_open(tools, build)
+        def still() -> str:
+            lines = [twin.call("take", move) for move in self._offered()] + ["back()"] * (len(self.path) > 1)
+            return self._board(_typed.moves(name, lines)) + self._diagram()
+
+        place = self.lesson.place_when_open(tools, build, still)
+        self._watchers.append(lambda: place.show(still()))
 
     def _listed(self) -> Callable[[], str]:
         """The moves that reach the goal, and what they look like."""
@@ -107,7 +121,7 @@ class Adversary:
     def _diagram(self) -> str:
         return str(self.now.diagram()._repr_html_()) if len(self.path) > 1 else ""
 
-    def _show(self, tools: ModuleType) -> None:
+    def _board(self, below: str = "") -> str:
         count, goal = min(self.now.trace.text().count(self.reach[0]), self.reach[1]), self.reach[1]
         says = {
             WON: f"You did it, in {len(self.path) - 1} moves. Nothing stops you from going on like this.",
@@ -116,9 +130,14 @@ class Adversary:
         }[self.status]
         colour = {WON: "green", LOST: "red", OPEN: "amber"}[self.status]
         head = f'<p class="dl-head">{_page.inline(self.text)}</p><p>{says}</p>'
-        self.words.value = _page.page(_page.box(head, colour))
-        named = [_page.said(words) for words in self.now.possible] if self.status == OPEN else []
-        made = [self._button(tools, words, lambda words=words: self.take(words)) for words in named]
+        return _page.page(_page.box(head + below, colour))
+
+    def _offered(self) -> list[str]:
+        return [_page.said(words) for words in self.now.possible] if self.status == OPEN else []
+
+    def _show(self, tools: ModuleType) -> None:
+        self.words.value = self._board()
+        made = [self._button(tools, move, lambda move=move: self.take(move)) for move in self._offered()]
         if len(self.path) > 1:
             made.append(self._button(tools, "Take the last move back", self.back, "warning"))
         self.buttons.children = made
@@ -126,10 +145,5 @@ class Adversary:
 
     def _button(self, tools: ModuleType, words: str, act: Callable[..., None], style: str = "") -> Button:
         button = tools.Button(description=words, layout={"width": "520px"}, button_style=style)
-
-        def pressed(_: object) -> None:
-            act()
-            self._show(tools)
-
-        button.on_click(pressed)
+        button.on_click(lambda _: act())
         return button

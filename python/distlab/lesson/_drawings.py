@@ -6,7 +6,6 @@ Every picture maps names to results, as `distlab.plots` does, and needs no coord
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -29,12 +28,10 @@ from distlab._plots import (
 from distlab._studies.explore.live import Live
 from distlab._traces import reigns
 from distlab._traces.plot import LEGEND_COLUMNS
-from distlab.lesson import _page
+from distlab.lesson import _page, _typed
 from distlab.lesson._play import Play
 
 if TYPE_CHECKING:
-    from ipywidgets import Widget
-
     from distlab._base.style import Picture
     from distlab._gate.report import ReadinessGate
     from distlab._histories.history import History
@@ -43,6 +40,7 @@ if TYPE_CHECKING:
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
+    from distlab._pages.twin import Twin
     from distlab._studies.search.result import ScheduleSearch
 
 
@@ -60,7 +58,8 @@ class Drawings:
     draw: Callable[..., None]
     gated: Callable[[Callable[[], str]], None]
     note: Callable[[str, Picture], bytes]
-    place_when_open: Callable[[ModuleType, Callable[[], Sequence[Widget]]], None]
+    place_when_open: Callable[..., Twin]
+    live_figures: list[Live]
 
     def lines(self, data: compared.Lines, caption: str = "", **how: Any) -> None:
         """Lines with intervals, and closed forms where the models know them."""
@@ -199,10 +198,15 @@ class Drawings:
         picture = figure.picture()
         png = self.note("live", picture)
         head = f'<p class="dl-head">{text}</p>' if text else ""
-        if tools is None:
+        if not _page.attended():
             self.gated(lambda: figure.page(png, _page.plain(text) or picture.caption) + head)
             return
-        self.place_when_open(tools, lambda: (figure.widgets(tools), tools.HTML(_page.page(head))))
+        name = _typed.path(self, f"live_figures[{len(self.live_figures)}]")
+        self.live_figures.append(figure)
+        still = _page.image(png, picture.caption, 700) + head + _typed.sliders(name, *figure.positions())
+        self.place_when_open(
+            tools, lambda: (figure.widgets(tools), tools.HTML(_page.page(head))), lambda: _page.page(still)
+        )
 
     def play(self, run: Run, goal: str) -> Play:
         """The reader chooses every step of a model and tries to keep both outcomes possible.
@@ -210,11 +214,10 @@ class Drawings:
         `run` was made with `keep=["configurations", "moves"]`. Without a kernel the page lists the choices.
         """
         game, head = Play(run), f'<p class="dl-head">{_page.inline(goal)}</p>'
-        tools = _page.widgets()
-        if tools is None:
+        if _page.attended():
+            game.place(self.place_when_open, head)
+        else:
             self.gated(lambda: _page.box(head + game.listed(), "amber"))
-            return game
-        self.place_when_open(tools, lambda: (game.build(tools, head),))
         return game
 
     def table(self, sweep: Sweep, *columns: str, digits: int = 1) -> None:

@@ -9,20 +9,32 @@ from __future__ import annotations
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from distlab._drills import page, report, staging
+from distlab._drills import console, page, report, staging
 from distlab._drills.checklist import drill_checklist
 from distlab._drills.drill import Drill
 from distlab._drills.incident import SEEN, Play
 from distlab._drills.remedies import Case
 from distlab._drills.terms import clock
 from distlab._drills.verdicts import correction, verdicts_of
+from distlab._pages import twin
 from distlab._pages.markup import code, escape, prose, quiet
-from distlab.lesson import _page
+from distlab.lesson import _page, _record
 
 if TYPE_CHECKING:
     from distlab.lesson._protocols import LessonLike
 
+NAME = "drill"  # as a task
 FAST_DRILLS = 6  # of a checklist where DISTLAB_FAST is set
+
+
+def is_task(lesson: LessonLike) -> bool:
+    """Does a drill take the place of the task in this lesson? Elsewhere it is practice."""
+    return not lesson.key.get("tasks")
+
+
+def diagnosis_text(drill: Drill) -> str:
+    """What the player has named."""
+    return " at ".join(filter(None, drill.diagnosis)) or "no diagnosis"
 
 
 class LessonDrill:
@@ -30,8 +42,9 @@ class LessonDrill:
 
     def __init__(self, playbook: str, **how: Any) -> None:
         self._untreated = Drill(playbook, **how).finish()
-        self.drill = Drill(**self._untreated.incident._asdict())
-        self._reference = self._untreated.incident.play("reference", SEEN)
+        self.incident = self._untreated.incident
+        self.drill = Drill(**self.incident._asdict())
+        self._reference = self.incident.play("reference", SEEN)
         self.truth, self.reference = self._reference.truth, self._reference.grades
 
     def _ipython_display_(self) -> None:
@@ -39,11 +52,26 @@ class LessonDrill:
 
     def place(self, lesson: LessonLike) -> None:
         """Put the console, or its static form, on the page."""
-        tools = _page.widgets()
-        if tools is None:
+        if not _page.attended():
             lesson.gated(self.static)
-        else:
-            lesson.place_when_open(tools, lambda: [self.drill.console()])
+            return
+        name = twin.assigned()
+        shown = console.Typed(self.drill, name and f"{name}.drill")
+        tools = _page.widgets()
+        shown.follow(lesson.place_when_open(tools, lambda: [self.drill.console()], shown.html, shown.text))
+        if is_task(lesson):
+            record = _record.Record(lesson.id, NAME, "The last drill that you finish counts.")
+            record.place()
+            self.drill._watchers.append(lambda: self._record(record))
+
+    def _record(self, record: _record.Record) -> None:
+        drill = self.drill
+        if drill.finished:
+            cause, place = drill.diagnosis
+            moves = [[move.time, move.action, move.target] for move in drill.moves]
+            record.add({"cause": cause, "place": place, "moves": moves}, diagnosis_text(drill))
+            if not drill.finish().grades.place_right:
+                record.solution("opened")  # the report names the cause
 
     def static(self) -> str:
         """The drill as HTML for a page without a kernel: the telemetry, and the causes to choose from."""
@@ -52,8 +80,8 @@ class LessonDrill:
             page.fold(f"{code(cause.name)}: {prose(cause.doc)}", self._reply(cause.name))
             for cause in drill.causes.values()
         )
-        plays = {name: self._untreated.incident.play(name) for name in ("random", "none")}
-        verdicts = verdicts_of(self._untreated.incident, played)
+        plays = {name: self.incident.play(name) for name in ("random", "none")}
+        verdicts = verdicts_of(self.incident, played)
         story = (
             f"<p>{report.revealed(played)}</p>"
             f"{staging.block(staging.after(played, plays['none'], verdicts))}"
@@ -71,12 +99,12 @@ class LessonDrill:
                 f"<p><b>What is the cause, and what would you do first? Choose one.</b></p>{guesses}", "plain"
             ),
             page.fold("<b>What happened, and how the reference policy handled it</b>", story),
-            quiet(f"In a notebook you play this drill with buttons: {code(self._untreated.incident.call)}"),
+            quiet(f"In a notebook you play this drill with buttons: {code(self.incident.call)}"),
         )
 
     @cached_property
     def _case(self) -> Case:
-        return Case(self._untreated.incident)
+        return Case(self.incident)
 
     def _reply(self, cause: str) -> str:
         if cause == self.truth.cause:

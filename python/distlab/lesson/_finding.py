@@ -9,6 +9,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.style import Picture
+from distlab._pages.twin import Twin
 from distlab._stage.scene import Scene
 from distlab._stage.walk import Walk
 from distlab.lesson import _page, _panel, _prose
@@ -90,6 +91,7 @@ class Finding:
         self.ok = all(decided) if decided else None
         self.reply = self.solution = ""  # from the answer key, as HTML
         self.on_solution: Callable[[_panel.Answer], JsonObject] | None = None  # hears that it is opened
+        self.solution_call = ""  # what to type instead, as HTML
 
     def html(self) -> str:
         """The verdict without its run."""
@@ -112,7 +114,9 @@ class Finding:
             from distlab.lesson._panel_widget import Panel
 
             _panel.show(places(self.html()), {"judged": self.judged() | {"solution": ""}})
-            _page.display(Panel(self.solution, {}, self.on_solution))
+            place = Twin(_page.widgets())
+            place.fill([Panel(self.solution, {}, self.on_solution)])
+            place.show(_page.page(self.solution_call))
         elif self.ok is not None or _page.person():
             _panel.show(places(self.html()), {"judged": self.judged()})
 

@@ -7,13 +7,20 @@ same place as soon as that is on record.
 from __future__ import annotations
 
 import base64
+from collections.abc import Callable, Sequence
+from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 from distlab._pages.markup import escape
-from distlab.lesson import _page
+from distlab._pages.twin import Twin
+from distlab.lesson import _page, _predict
 
 if TYPE_CHECKING:
-    from distlab.lesson._protocols import LessonLike
+    from ipywidgets import Widget
+
+    from distlab.lesson._guess import Poll
+
+LATER = '<p class="dl-small"><em>This opens when you commit to a guess{where}.</em></p>'
 
 
 def as_html(data: dict[str, Any]) -> str:
@@ -24,7 +31,7 @@ def as_html(data: dict[str, Any]) -> str:
         if kind in data:
             found = data[kind]
             text = found if isinstance(found, str) else base64.b64encode(found).decode()
-            return f'<img src="data:{kind};base64,{text}">'
+            return f'<img alt="{escape(data.get("text/plain", ""))}" src="data:{kind};base64,{text}">'
     if "image/svg+xml" in data:
         return str(data["image/svg+xml"])
     return f"<pre>{escape(str(data.get('text/plain', '')))}</pre>"
@@ -33,7 +40,7 @@ def as_html(data: dict[str, Any]) -> str:
 class Gate:
     """Holds back the results of cells until it is opened."""
 
-    def __init__(self, lesson: LessonLike) -> None:
+    def __init__(self, lesson: Gated) -> None:
         self.lesson = lesson
         self.shell: Any = None
         self.usual: Any = None
@@ -41,16 +48,17 @@ class Gate:
     def close(self) -> None:
         """Start holding back results."""
         tools, shell = _page.widgets(), _page.shell()
-        if tools is None or shell is None or self.usual is not None:
+        if shell is None or not _page.person() or self.usual is not None:
             return
         self.shell, self.usual = shell, shell.display_formatter.format
 
         def held(obj: object, *args: object, **how: object) -> object:
-            ours = isinstance(obj, (_page.Box, tools.Widget)) or hasattr(obj, "_ipython_display_")
-            if ours or self.lesson.open:
+            ours = isinstance(obj, (_page.Box, tools.Widget) if tools else _page.Box)
+            if ours or hasattr(obj, "_ipython_display_") or self.lesson.open:
                 return self.usual(obj, *args, **how)
             data, _ = self.usual(obj, *args, **how)
-            return self.usual(self.lesson.holder(lambda: as_html(data), raw=True))
+            self.lesson.holder(lambda: as_html(data), raw=True)
+            return {}, {}
 
         shell.display_formatter.format = held
 
@@ -59,3 +67,77 @@ class Gate:
         if self.usual is not None:
             self.shell.display_formatter.format = self.usual
             self.usual = None
+
+
+class Gated:
+    """Methods of a lesson: places on the page that wait for the guess."""
+
+    prediction: _predict.Prediction | Poll | None
+    _gate: Gate
+    _acts: list[Callable[[], None]]  # what is done once the guess is in
+
+    @property
+    def open(self) -> bool:
+        """May answers be shown?"""
+        return self.prediction is None or self.prediction.open
+
+    def gated(self, render: Callable[[], str]) -> None:
+        """Show now, or, while a person has not committed to the prediction, as soon as that is done."""
+        if self.open:
+            _page.show(render())
+        elif _page.attended():
+            self.holder(render)
+        else:
+            _page.show(_predict.refusal())
+
+    def holder(self, render: Callable[[], str], raw: bool = False) -> None:
+        """Show a place that is filled once the reader has committed; `raw`: with HTML as it is."""
+        place = self._closed(_page.widgets())
+
+        def fill() -> None:
+            try:
+                body = _page.page(f"<div>{render()}</div>" if raw else render())
+            except Exception as error:  # noqa: BLE001, one bad cell must not keep the others shut
+                body = _page.page(_page.box(_page.inline(f"{type(error).__name__}: {error}"), "red"))
+            place.fill([place.tools.HTML(body)] if place.tools else [])
+            place.show(body)
+
+        self.when_open(fill)
+
+    def _closed(self, tools: ModuleType | None) -> Twin:
+        """A place that says what it waits for."""
+        place = Twin(tools)
+        if tools:
+            place.fill([tools.HTML(_page.page(LATER.format(where="")))])
+        place.show(_page.page(LATER.format(where=" above, while the lesson runs")))
+        return place
+
+    def when_open(self, act: Callable[[], None]) -> None:
+        """Do this now, or as soon as the reader has committed."""
+        if self.open:
+            act()
+        else:
+            self._acts.append(act)
+
+    def place_when_open(
+        self,
+        tools: ModuleType | None,
+        build: Callable[[], Sequence[Widget]],
+        still: Callable[[], str] = str,
+        text: Callable[[], str] = str,
+    ) -> Twin:
+        """A place for widgets that are built when it is open; `still` and `text` are as for `Twin.show`."""
+        place = Twin(tools) if self.open else self._closed(tools)
+
+        def fill() -> None:
+            place.fill(build() if tools else [])
+            place.show(still(), text())
+
+        self.when_open(fill)
+        return place
+
+    def open_gate(self) -> None:
+        """The prediction is on record: fill every place that waited for it."""
+        self._gate.open()
+        while self._acts:
+            self._acts.pop(0)()

@@ -18,8 +18,9 @@ from numpy.typing import ArrayLike
 
 from distlab._base import units
 from distlab._base.checks import one_of
+from distlab._pages import twin
 from distlab._plots import compared, outcomes
-from distlab.lesson import _figure, _grade, _offline, _page, _panel, _predict, _store
+from distlab.lesson import _figure, _grade, _offline, _page, _panel, _predict, _store, _typed
 from distlab.lesson._curves import Curves
 from distlab.lesson._question import KINDS
 
@@ -75,6 +76,8 @@ class Poll:
         self.slide: tuple[Figure, str] | None = None
         self._drawn: tuple[str, Any, dict[str, Any]] | None = None
         self._widget: Panel | None = None
+        self._place: twin.Twin | None = None
+        self._name = ""  # of this guess in the notebook
 
     def _ipython_display_(self) -> None:
         """Display nothing: `ask` has already shown it."""
@@ -93,16 +96,21 @@ class Poll:
                 self.measured, self.at = former.measured, former.at
                 self.slide, self._drawn = former.slide, former._drawn
 
+    def _legend(self) -> str:
+        if not self.curves:
+            return "Put them in order" if self.kind == "order" else "Choose one"
+        x, y = (self._axes[k] + (", logarithmic" if self._axes[f"log{k}"] else "") for k in "xy")
+        return f"↑ {y} · → {x}"
+
+    def _pictures(self) -> dict[str, str]:
+        return {key: self.curves.picture(key, not self.number) for key in self.options} if self.curves else {}
+
     def _fields(self) -> str:
         fields = ""
-        if self.curves:
-            x, y = (self._axes[k] + (", logarithmic" if self._axes[f"log{k}"] else "") for k in "xy")
-            pictures = {key: self.curves.picture(key, not self.number) for key in self.options}
-            fields = _panel.fieldset(f"↑ {y} · → {x}", _panel.choice("choice", self.options, pictures))
-        elif self.kind == "outcomes":
-            fields = _panel.fieldset("Choose one", _panel.choice("choice", self.options))
-        elif self.kind == "order":
-            fields = _panel.fieldset("Put them in order", _panel.order(self.options))
+        if self.kind == "order":
+            fields = _panel.fieldset(self._legend(), _panel.order(self.options))
+        elif self.options:
+            fields = _panel.fieldset(self._legend(), _panel.choice("choice", self.options, self._pictures()))
         if not self.number:
             return fields
         ends = " ".join(
@@ -118,22 +126,31 @@ class Poll:
         question += "" if self.committed else _predict.on_record(self._entry())
         html = _panel.card("Your guess", question + _panel.form(self._fields(), "Commit", "dl-poll"))
         facts = {"guess": f"distlab:{self.lesson.id}:{_grade.secret(self.question, *sorted(self.options))}"}
-        if _panel.has_widgets():
+        if not _page.attended():
+            _panel.show(html, facts)
+            return
+        self._name = twin.assigned() or _typed.path(self.lesson, "prediction")
+        self._place = twin.Twin(_page.widgets() if _panel.has_widgets() else None)
+        if self._place.tools:
             from distlab.lesson._panel_widget import Panel
 
             self._widget = Panel(html, facts | {"answer": self.committed}, self._take)
-            _page.display(self._widget)
-        elif _page.person():
-            listed = "".join(
-                f"<li>{_page.inline(f'`{k}`: {words}')}</li>" for k, words in self.options.items()
-            )
-            keys = list(self.options) if self.kind == "order" else list(self.options)[:1]
-            call = ", ".join([*map(repr, keys), *(["low=10, high=20"] if self.number else [])])
-            how = f"{self.number}\n\nCommit in a cell of its own, for example `guess.commit({call})`."
-            how += " Then run the cells below again."
-            _page.show(_page.box(f"{question}<ul>{listed}</ul>{_page.paragraphs(how)}", "blue"))
+            self._place.fill([self._widget])
+        self._show_typed()
+
+    def _show_typed(self) -> None:
+        """Show the question as it stands where no widget is drawn."""
+        if self._place is None:
+            return
+        body = self.lesson.text(self.question)
+        body += "" if self.committed else _predict.on_record(self._entry())
+        if self.options:
+            body += _typed.options(self._legend(), self.options, self._pictures())
+        if self.committed is None:
+            body += _typed.guess(self._name, self.kind, list(self.options), self.number, self.unit)
         else:
-            _panel.show(html, facts)
+            body += _typed.committed(self.committed)
+        self._place.show(_panel.block(_panel.card("Your guess", body), {}))
 
     def _take(self, answer: _panel.Answer) -> JsonObject:
         ends = {name: float(answer[name][0]) for name in ("low", "high") if name in answer}
@@ -159,6 +176,7 @@ class Poll:
         self._save()
         if self._widget is not None:
             self._widget.facts = json.dumps(json.loads(self._widget.facts) | {"answer": answer})
+        self._show_typed()
         self.lesson.open_gate()
 
     def _entry(self) -> JsonObject:

@@ -16,7 +16,8 @@ import numpy as np
 from distlab._base import style
 from distlab._base.aliases import Axes
 from distlab._core import Cancelled, Token
-from distlab.lesson import _figure, _grade, _page, _predict
+from distlab._pages import twin
+from distlab.lesson import _figure, _grade, _page, _predict, _typed
 
 if TYPE_CHECKING:
     from ipywidgets import Widget
@@ -129,11 +130,10 @@ class Knob:
 
         return _figure.draw(paint, size=(7.0, 3.6), caption=_page.plain(_page.inline(self.goal)))
 
-    def place(self) -> None:
-        """Put the slider, or the sweep where there is no kernel, on the page, once the reader has guessed."""
+    def place(self, number: int = 0) -> None:
+        """Put the slider, or the sweep where there is no kernel, on the page. It is `lesson.knobs[number]`."""
         head = f'<p class="dl-head">Goal: {_page.inline(self.goal)}</p>'
-        tools = _page.widgets()
-        if tools is None:
+        if not _page.attended():
             picture = self.picture()
             png = self.lesson.note("knob", picture)
             found = [self.show(v) for v in self.solutions()]
@@ -145,16 +145,20 @@ class Knob:
                 else "No position of this sweep meets it."
             )
             body = head + _page.image(png, picture.caption, 700) + _page.fold("Where is the goal met?", where)
-            how = (
-                "With a kernel this is a slider; here is the whole sweep."
-                if not _page.person()
-                else "No ipywidgets here: use <code>knob.grade(value)</code>."
-            )
+            how = "With a kernel this is a slider; here is the whole sweep."
             self.lesson.gated(lambda: _page.box(body + f'<p class="dl-small">{how}</p>', "amber"))
             return
-        self.lesson.place_when_open(tools, lambda: self._build(tools, head))
+        tools, first = _page.widgets(), self.picture()
+        png = self.lesson.note("knob", first)
+        grade = _typed.path(self.lesson, f"knobs[{number}].grade")
+        sentence = f"{_typed.RUN}, with one of the values {_typed.positions(self.values.tolist())}:"
+        still = head + _page.image(png, first.caption, 700)
+        still += twin.to_type(sentence, twin.call(grade, self.start))
+        self.lesson.place_when_open(
+            tools, lambda: self._build(tools, head, png), lambda: _page.page(_page.box(still, "amber"))
+        )
 
-    def _build(self, tools: ModuleType, head: str) -> tuple[Widget, ...]:
+    def _build(self, tools: ModuleType, head: str, png: bytes) -> tuple[Widget, ...]:
         options = [(self.show(float(v)), float(v)) for v in self.values]
         nearest = min((v for _, v in options), key=lambda v: abs(v - self.start))
         self.slider = tools.SelectionSlider(
@@ -166,8 +170,7 @@ class Knob:
         )
         self.image = tools.Image(format="png", width=700)
         self.status = tools.HTML()
-        first = self.picture()
-        self.image.value = self.lesson.note("knob", first)
+        self.image.value = png
         self.slider.observe(self._moved, names="value")
         title = tools.HTML(_page.page(_page.box(head, "amber")))
         self._moved({"new": nearest})

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import base64
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from types import ModuleType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from distlab._base import fast, style
+from distlab._pages.twin import Twin
 from distlab._samples.empirical import empirical
 from distlab.lesson import (
     _figure,
@@ -29,14 +29,13 @@ from distlab.lesson._activities import Activities
 from distlab.lesson._adversary import Adversary
 from distlab.lesson._drawings import Drawings
 from distlab.lesson._drill import LessonDrill, checklist_page
-from distlab.lesson._gate import Gate
+from distlab.lesson._gate import Gate, Gated
 from distlab.lesson._guess import Poll
 from distlab.lesson._knob import Knob
 from distlab.lesson._question import Question
 from distlab.lesson._report import _plain  # noqa: F401 - released pickles may name it here
 
 if TYPE_CHECKING:
-    from ipywidgets import Widget
     from numpy.typing import ArrayLike
 
     from distlab._base.aliases import JsonObject
@@ -44,7 +43,6 @@ if TYPE_CHECKING:
     from distlab._outputs.run import Run
 
 INCIDENT_WORDS, WHY_WORDS = 80, 120
-LATER = '<p class="dl-small"><em>This opens when you commit to a guess.</em></p>'
 T = TypeVar("T")
 
 
@@ -62,7 +60,7 @@ def start(name: str, decide: str = "") -> Lesson:
     return lesson
 
 
-class Lesson(Drawings, Activities):
+class Lesson(Gated, Drawings, Activities):
     """A lesson while it runs."""
 
     def __init__(self, name: str) -> None:
@@ -79,8 +77,8 @@ class Lesson(Drawings, Activities):
         self.words: dict[str, int] = {}
         self.samples = ""  # whose values `load_samples` returned, in words
         self.prediction: _predict.Prediction | Poll | None = None
-        self._waiting: list[tuple[Widget, Callable[[], str]]] = []  # what is shown once the guess is in
-        self._acts: list[Callable[[], None]] = []  # and what is done then
+        self.live_figures = []
+        self._acts = []
         self._gate = Gate(self)
         self._poll: Poll | None = None  # the latest in this kernel
 
@@ -112,60 +110,6 @@ class Lesson(Drawings, Activities):
         """Markdown as HTML, with its {expressions} filled from the notebook and links for ids of lessons."""
         names = _prose.names() if names is None else names
         return _links.linked(_prose.markdown(_prose.fill(markdown, names)), self.entry)
-
-    def gated(self, render: Callable[[], str]) -> None:
-        """Show now, or, while a person has not committed to the prediction, as soon as that is done."""
-        if self.open:
-            _page.show(render())
-        elif _page.widgets() is None:
-            _page.show(_predict.refusal())
-        else:
-            from IPython.display import display
-
-            display(self.holder(render))
-
-    @property
-    def open(self) -> bool:
-        """May answers be shown?"""
-        return self.prediction is None or self.prediction.open
-
-    def holder(self, render: Callable[[], str], raw: bool = False) -> Widget:
-        """A place on the page that is filled once the reader has committed; `raw`: with HTML as it is."""
-        waits = _predict.refusal()
-        made = _page.widgets().HTML(_page.page(LATER if isinstance(self.prediction, Poll) else waits))
-        self._waiting.append((made, (lambda: f"<div>{render()}</div>") if raw else render))
-        return made
-
-    def when_open(self, act: Callable[[], None]) -> None:
-        """Do this now, or as soon as the reader has committed."""
-        if self.open:
-            act()
-        else:
-            self._acts.append(act)
-
-    def place_when_open(self, tools: ModuleType, build: Callable[[], Sequence[Widget]]) -> None:
-        """A place on the page for widgets that are built when it is open."""
-        waits = isinstance(self.prediction, Poll) and not self.open
-        box = tools.VBox([tools.HTML(_page.page(LATER))] if waits else [])
-
-        def fill() -> None:
-            box.children = tuple(build())
-
-        self.when_open(fill)
-        _page.display(box)
-
-    def open_gate(self) -> None:
-        """The prediction is on record: fill every place that waited for it."""
-        self._gate.open()
-        while self._acts:
-            self._acts.pop(0)()
-        waiting, self._waiting = self._waiting, []
-        for holder, render in waiting:
-            try:
-                body = render()
-            except Exception as error:  # noqa: BLE001, one bad cell must not keep the others shut
-                body = _page.box(_page.inline(f"{type(error).__name__}: {error}"), "red")
-            holder.value = _page.page(body)
 
     def draw(
         self,
@@ -337,7 +281,7 @@ class Lesson(Drawings, Activities):
         self.step("knob")
         made = Knob(self, goal, **how)
         self.knobs.append(made)
-        made.place()
+        made.place(len(self.knobs) - 1)
         return made
 
     def adversary(self, target: str, text: str, **how: Any) -> Adversary:
@@ -394,15 +338,15 @@ class Lesson(Drawings, Activities):
         self.step("limits")
         head = f'<p class="dl-head">{_page.inline(question)}</p>'
         model = _page.fold("Compare with a model answer", _page.paragraphs(answer, **numbers))
-        tools = _page.widgets()
+        tools, written = _page.widgets(), "<p>Write one sentence first.</p>" + model
         if tools is None:
-            _page.show(_page.box(head + "<p>Write one sentence first.</p>" + model))
+            _page.show(_page.box(head + written))
             return
-        from IPython.display import display
-
         _page.show(_page.box(head))
         field = tools.Textarea(placeholder="One sentence of yours, then compare", layout={"width": "700px"})
-        display(tools.VBox([field, tools.HTML(_page.page(model))]))
+        place = Twin(tools)
+        place.fill([field, tools.HTML(_page.page(model))])
+        place.show(_page.page(written))
 
     def in_your_system(self, *names: str, text: str = "", **numbers: object) -> None:
         """What the parameters are called in real systems."""

@@ -12,13 +12,10 @@ import html
 import re
 import string
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
 
-from distlab._base.front_end import flag, person, shell  # noqa: F401 - lessons ask this module
+from distlab._base.front_end import flag, person, shell, widgets  # noqa: F401 - lessons ask this module
+from distlab._pages import twin
 from distlab._pages.markup import escape, page_table, style
-
-if TYPE_CHECKING:
-    from ipywidgets import Widget
 
 CSS = style(
     ".dl{margin:.5em 0;line-height:1.5;max-width:860px;font-size:1em;color:inherit}"
@@ -45,15 +42,9 @@ CSS = style(
 )
 
 
-def widgets() -> Any:
-    """ipywidgets where a person can use them, else None."""
-    if not person() or shell() is None:
-        return None
-    try:
-        import ipywidgets
-    except ImportError:
-        return None
-    return ipywidgets
+def attended() -> bool:
+    """Is somebody there who can answer in a cell or at a prompt, with or without widgets?"""
+    return person() and shell() is not None
 
 
 class Box:
@@ -66,7 +57,7 @@ class Box:
         return page(self.body)
 
     def __repr__(self) -> str:
-        return plain(self.body)
+        return twin.words(self.body)
 
 
 def page(body: str) -> str:
@@ -75,7 +66,7 @@ def page(body: str) -> str:
 
 
 def plain(body: str) -> str:
-    """The words of a body, for a terminal."""
+    """The words of a short text."""
     text = re.sub(r"<(script|style)\b.*?</\1>", "", body, flags=re.DOTALL)
     text = re.sub(r"<(br|/p|/li|/div|/tr|/summary)[^>]*>", "\n", text)
     text = html.unescape(re.sub(r"<[^>]+>", "", text))
@@ -89,13 +80,6 @@ def show(body: str) -> None:
     from IPython.display import display
 
     display(Box(body))
-
-
-def display(widget: Widget) -> None:
-    """Put a widget on the page."""
-    from IPython.display import display as show_widget
-
-    show_widget(widget)
 
 
 class _Plain(string.Formatter):

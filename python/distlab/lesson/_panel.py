@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import importlib.util
 import json
 import random
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
+from distlab._base import front_end
 from distlab._base.aliases import JsonObject
+from distlab._pages import twin
 from distlab._pages.markup import escape
 from distlab._stage import page, script
 from distlab.lesson import _grade, _page
@@ -20,7 +21,7 @@ Answer = Mapping[str, Sequence[str]]  # the values of each field of a form, in t
 
 def has_widgets() -> bool:
     """Whether somebody is there, and the kernel can answer their clicks."""
-    return _page.widgets() is not None and importlib.util.find_spec("anywidget") is not None
+    return front_end.has_anywidget()
 
 
 def code(call: str) -> str:
@@ -45,7 +46,7 @@ def show(html: str, facts: JsonObject) -> None:
     if _page.shell() is not None:
         from IPython.display import display
 
-        display({"text/html": block(html, facts), "text/plain": _page.plain(html)}, raw=True)
+        display({"text/html": block(html, facts), "text/plain": twin.words(html)}, raw=True)
 
 
 def shuffled(keys: Iterable[str], *names: str, unlike: object = None) -> list[str]:

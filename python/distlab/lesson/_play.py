@@ -8,11 +8,14 @@ chosen; every choice opens and says what it leads to.
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Callable
 from types import ModuleType
 from typing import TYPE_CHECKING
 
+from distlab._base.checks import unknown
+from distlab._pages import twin
 from distlab._pages.markup import escape
-from distlab.lesson import _page
+from distlab.lesson import _page, _typed
 
 if TYPE_CHECKING:
     from ipywidgets import Widget
@@ -41,6 +44,7 @@ class Play:
         for source, end, action in run.tables["moves"].tolist():
             self.moves[source][action.decode()] = end
         self.start = start
+        self._watchers: list[Callable[[], None]] = []  # what shows the game
         self.restart()
 
     def _ipython_display_(self) -> None:
@@ -49,6 +53,11 @@ class Play:
     def restart(self) -> None:
         """Begin again."""
         self.path = [self.start]
+        self._changed()
+
+    def _changed(self) -> None:
+        for watcher in self._watchers:
+            watcher()
 
     @property
     def here(self) -> int:
@@ -61,7 +70,10 @@ class Play:
 
     def go(self, action: str) -> str:
         """Take a step; returns what it means, in words."""
+        if action not in self.moves[self.here]:
+            raise unknown("step", action, self.choices())
         self.path.append(self.moves[self.here][action])
+        self._changed()
         return self.verdict()
 
     def verdict(self) -> str:
@@ -130,27 +142,40 @@ class Play:
             "Still open." if self.is_open(end) else f"Settled: only {self.valence[end]} can be decided now."
         )
 
+    def _board(self, head: str, below: str = "") -> str:
+        told = self.verdict() if len(self.path) > 1 else "Choose the next message."
+        body = f'{head}<p class="dl-head">The processes say: {escape(self.says[self.here])}</p><p>{told}</p>'
+        return _page.page(_page.box(body + below, "green" if self.is_open(self.here) else "red"))
+
+    def _offered(self) -> list[str]:
+        return list(self.choices()) if self.is_open(self.here) else []
+
+    def place(self, place_when_open: Callable[..., twin.Twin], head: str) -> None:
+        """Put the game on the page, as buttons and as the lines that play it without them."""
+        tools, name = _page.widgets(), twin.assigned()
+
+        def still() -> str:
+            lines = [*(twin.call("go", action) for action in self._offered()), "restart()"]
+            return self._board(head, _typed.moves(name, lines))
+
+        place = place_when_open(tools, lambda: [self.build(tools, head)], still)
+        self._watchers.append(lambda: place.show(still()))
+
     def build(self, tools: ModuleType, head: str) -> Widget:
         """The game as buttons."""
         board, choices = tools.HTML(), tools.VBox([])
         again = tools.Button(description="Begin again", icon="refresh")
 
-        def show(told: str) -> None:
-            says = escape(self.says[self.here])
-            colour = "green" if self.is_open(self.here) else "red"
-            body = f'{head}<p class="dl-head">The processes say: {says}</p><p>{told}</p>'
-            board.value = _page.page(_page.box(body, colour))
+        def show() -> None:
+            board.value = self._board(head)
             buttons = []
-            for name in self.choices() if self.is_open(self.here) else ():
+            for name in self._offered():
                 button = tools.Button(description=_page.said(name), layout={"width": "360px"})
-                button.on_click(lambda _, name=name: show(self.go(name)))
+                button.on_click(lambda _, name=name: self.go(name))
                 buttons.append(button)
             choices.children = tuple(buttons)
 
-        def begin(_: object = None) -> None:
-            self.restart()
-            show("Choose the next message.")
-
-        again.on_click(begin)
-        begin()
+        again.on_click(lambda _: self.restart())
+        self._watchers.append(show)
+        self.restart()
         return tools.VBox([board, choices, again])

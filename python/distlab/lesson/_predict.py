@@ -16,8 +16,9 @@ import numpy as np
 from distlab._base import labels, units
 from distlab._base import style as _style
 from distlab._base.aliases import Axes
+from distlab._pages import twin
 from distlab._pages.markup import escape
-from distlab.lesson import _figure, _page, _store
+from distlab.lesson import _figure, _page, _store, _typed
 
 if TYPE_CHECKING:
     from ipywidgets import Widget
@@ -176,6 +177,7 @@ class Prediction:
         self.sample = Guess(*sample, sample=True)
         self.slide: tuple[Figure, str] | None = None  # the figure without the guess, and its caption
         self._form: tuple[Widget, list[Widget]] | None = None
+        self._place: twin.Twin | None = None
 
     def _ipython_display_(self) -> None:
         """Display nothing: `ask` has already shown it."""
@@ -213,14 +215,16 @@ class Prediction:
             "surprised only one time in ten.</p>"
             + on_record({"lesson": self.lesson.id, "question": self.question})
         )
-        tools = _page.widgets()
-        if tools is not None:
-            _page.show(_page.box(body, "blue"))
-            self._build(tools)
-            return
         if _page.person():
-            how = 'Commit in a cell of its own, for example <code>p.commit("A", 10, 20)</code>.'
-            _page.show(_page.box(body + f"<p>{how}</p>", "blue"))
+            name = twin.assigned() or _typed.path(self.lesson, "prediction")
+            line = twin.call(f"{name}.commit", next(iter(self.curves)), 10, 20)
+            how = twin.to_type(f"{_typed.RUN}, with your curve and your interval:", line)
+            tools = _page.widgets()
+            _page.show(_page.box(body + ("" if tools else how), "blue"))
+            if tools:
+                self._place = twin.Twin(tools)
+                self._place.fill(self._build(tools))
+                self._place.show(_page.page(how))
             return
         _page.show(_page.box(body + self.without_reader(), "blue"))
 
@@ -235,10 +239,8 @@ class Prediction:
         """A guess in words."""
         return f"curve {guess.choice}, {guess.low:g} to {guess.high:g} {self.unit}".rstrip()
 
-    def _build(self, tools: ModuleType) -> None:
+    def _build(self, tools: ModuleType) -> list[Widget]:
         """Four buttons, two fields, one commit."""
-        from IPython.display import display
-
         pick = tools.ToggleButtons(
             options=list(self.curves), value=None, description="curve", style={"button_width": "3.2em"}
         )
@@ -263,7 +265,7 @@ class Prediction:
         row = tools.HBox(
             [tools.Label("90 % interval"), low, tools.Label("to"), high, tools.Label(self.unit), button]
         )
-        display(tools.VBox([pick, row, status]))
+        return [pick, row, status]
 
     # the answer
 
@@ -290,9 +292,10 @@ class Prediction:
         self.lesson.open_gate()
 
     def _tell(self, text: str) -> None:
-        if self._form is None:
+        if self._form is None or self._place is None:
             _page.show(_page.box(text, "blue"))
             return
+        self._place.show(_page.page(text))
         status, controls = self._form
         status.value = text
         for control in controls:

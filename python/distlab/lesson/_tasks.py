@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from distlab._base import fast, units
 from distlab._base.checks import DistlabWarning, real, short
-from distlab.lesson import _finding, _page, _panel, _prose
+from distlab.lesson import _finding, _page, _panel, _prose, _record, _typed
 from distlab.lesson._finding import Evidence, Finding, Goal
 
 if TYPE_CHECKING:
@@ -28,6 +28,9 @@ if TYPE_CHECKING:
 
 ANSWERS_MAX = 64  # that a grader simulates for a page
 EVENTS_MAX = 6
+RUNS = "Your code runs"  # the goal that code misses by raising an exception
+FOLLOWS = " The scene above follows the slider."
+OPENED = {"worked solution": ["opened"]}  # what panel/panel.js sends in place of an answer
 Grader = Callable[..., Finding]
 Options = Sequence[Any] | Mapping[Any, str]  # values, or the words for each value
 
@@ -36,6 +39,7 @@ class Task:
     """A task while its lesson runs. `answer(...)` grades an answer, as the button of its form does."""
 
     kind = ""
+    advice = "The last answer counts."
 
     def __init__(
         self, lesson: LessonLike, name: str, text: str, grader: Grader, hints: Sequence[str], given: Evidence
@@ -44,12 +48,18 @@ class Task:
         self.given = given
         self.key: JsonObject = lesson.key.get("tasks", {}).get(name, {})
         self.facts: JsonObject = {}
+        self.record = _record.Record(lesson.id, name, self.advice)
+        self._is_solved = False
 
     def _ipython_display_(self) -> None:
         """Display nothing: `ask` has already shown it."""
 
     def fields(self) -> str:
         """The fields of its form."""
+        return ""
+
+    def typed(self) -> str:
+        """What stands in place of the form where no widget is drawn."""
         return ""
 
     def answers(self) -> Iterator[tuple[Sequence[object], Any]]:
@@ -69,7 +79,23 @@ class Task:
         if "solution" not in self.key:
             return ""
         code = _prose.markdown(f"```python\n{self.key['answer']}```") if isinstance(self, RuleTask) else ""
-        return _page.fold("Worked solution", self.lesson.text(self.key["solution"]) + code)
+        fold = _page.fold("Worked solution", self.lesson.text(self.key["solution"]) + code)
+        return f'<div class="worked">{fold}</div>'
+
+    def show_solution(self) -> None:
+        """Show the worked solution, as its fold below a verdict does."""
+        if self.record.entry is None:
+            raise ValueError("the worked solution opens after your first answer")
+        self._take(OPENED)
+        _panel.show(self.solution().replace("<details", "<details open", 1), {})
+
+    def recorded(self, answer: Any, found: Finding) -> tuple[object, str]:
+        """An answer as it is recorded, and in words."""
+        return answer, short(answer)
+
+    def restored(self, recorded: Any) -> object:
+        """The answer that was recorded like this."""
+        return recorded
 
     def _finding(self, answer: object) -> Finding:
         # Wrong answers go to extremes, and the verdict says what happened there.
@@ -80,14 +106,32 @@ class Task:
         """Grade an answer. That of a design or a fault is given by keywords."""
         if answer is not None and choices:
             raise TypeError("give the answer either as one value or by keywords")
-        found = self._finding(choices or answer)
-        found.solution = "" if found.ok is None else self.solution()
+        found = self._answered(choices or answer)
+        if found.ok is not None:
+            self.record.place()
+        if found.solution and not self._is_solved:
+            if _panel.has_widgets():
+                found.on_solution = self._take
+                found.solution_call = _typed.solution(self.lesson, self.name)
+            else:
+                self.record.solution("offered")
+        return found
+
+    def _answered(self, answer: object) -> Finding:
+        found = self._finding(answer)
+        if found.ok is not None:
+            found.solution, self._is_solved = self.solution(), self._is_solved or found.ok
+            self.record.add(*self.recorded(answer, found))
         return found
 
     def _take(self, filled: _panel.Answer) -> JsonObject:
+        if filled == OPENED:
+            if not self._is_solved:
+                self.record.solution("opened")
+            return {}
         values = [value for field in filled.values() for value in field]
         meant = next(answer for fields, answer in self.answers() if list(map(str, fields)) == values)
-        return self.answer(meant).judged()
+        return self._answered(meant).judged()
 
     def verdicts(self) -> JsonObject:
         """The verdict on every answer; Verdicts in panel/task.js describes them."""
@@ -105,38 +149,53 @@ class Task:
         task = self.facts | ({"given": given} if "scene" in given else {})
         # Fast mode leaves the verdicts out, unless it makes a page.
         is_tested = _page.flag("DISTLAB_FAST") and not _page.flag("DISTLAB_BOOK") and not _page.person()
-        if fields and not _panel.has_widgets() and not is_tested:
+        if fields and not _page.attended() and not is_tested:
             packed = gzip.compress(json.dumps(self.verdicts()).encode(), mtime=0)
             task["verdicts"] = base64.b64encode(packed).decode()
         body = f'{self.lesson.text(self.text)}<div class="given">{given["html"]}</div>'
         body += "".join(_page.fold(f"Hint {k}", self.lesson.text(h)) for k, h in enumerate(self.hints, 1))
+        typed = _panel.card(self.kind, body + self.typed())
         if fields:
             body += _panel.form(fields, "Check") + _finding.places()
         elif not _page.person():
             body += '<p class="aside">To have your code judged, open this lesson as a notebook.</p>'
             body += self.solution()
-        self.lesson.panel(_panel.card(self.kind, body), lambda: {"task": task}, self._take)
+        self.lesson.panel(_panel.card(self.kind, body), lambda: {"task": task}, self._take, typed)
+        if fields:
+            self.record.place()
 
 
 class RuleTask(Task):
     """The answer is a function or a `dl.Node`."""
 
     kind = "Write the rule"
+    advice = "The code in the notebook counts."
+
+    def recorded(self, answer: Any, found: Finding) -> tuple[object, str]:
+        """The running cell. The goals that it misses tell two attempts apart if only a helper has changed."""
+        cells: Any = _prose.names().get("_ih") or [""]
+        name = getattr(answer, "__name__", "rule")
+        return {"cell": cells[-1], "missed": [goal.name for goal in found.goals if goal.ok is False]}, name
 
     def _judged(self, answer: Any) -> Finding:
-        if not callable(answer):
-            raise TypeError(f"expected your function or class, without calling it; got {short(answer)}")
-        parts = vars(answer).values() if isinstance(answer, type) else [answer]
-        codes = [part.__code__ for part in parts if hasattr(part, "__code__")]
-        if any("NotImplementedError" in code.co_names for code in codes):
-            return Finding(note="Replace `raise NotImplementedError` with your rule, and run the cell again.")
-        try:
-            return self.grader(answer)
-        except Exception as error:  # noqa: BLE001 - a mistake in the reader's code is a wrong answer
-            files = {code.co_filename for code in codes}
-            own = [frame for frame in traceback.extract_tb(error.__traceback__) if frame.filename in files]
-            where = f"Line {own[-1].lineno} of your cell: " if own else ""
-            return Finding(Goal("Your code runs", False), note=f"{where}{type(error).__name__}: {error}")
+        return judge_rule(self.grader, answer)
+
+
+def judge_rule(grader: Grader, answer: Any) -> Finding:
+    """Call the grader with the reader's code."""
+    if not callable(answer):
+        raise TypeError(f"expected your function or class, without calling it; got {short(answer)}")
+    parts = vars(answer).values() if isinstance(answer, type) else [answer]
+    codes = [part.__code__ for part in parts if hasattr(part, "__code__")]
+    if any("NotImplementedError" in code.co_names for code in codes):
+        return Finding(note="Replace `raise NotImplementedError` with your rule, and run the cell again.")
+    try:
+        return grader(answer)
+    except Exception as error:  # noqa: BLE001 - a mistake in the reader's code is a wrong answer
+        files = {code.co_filename for code in codes}
+        own = [frame for frame in traceback.extract_tb(error.__traceback__) if frame.filename in files]
+        where = f"Line {own[-1].lineno} of your cell: " if own else ""
+        return Finding(Goal(RUNS, False), note=f"{where}{type(error).__name__}: {error}")
 
 
 def _check_count(count: int) -> None:
@@ -173,10 +232,33 @@ class DesignTask(Task):
             for name, options in self.options.items()
         )
 
+    def typed(self) -> str:
+        first = {name: next(iter(options)) for name, options in self.options.items()}
+        labels = {name: label.removesuffix(FOLLOWS) for name, label in self.labels.items()}
+        return _typed.choices(labels, self.options, self.sliders) + _typed.answer(
+            self.lesson, self.name, **first
+        )
+
     def answers(self) -> Iterator[tuple[Sequence[object], Any]]:
         for chosen in itertools.product(*map(enumerate, self.options.values())):
             places, values = zip(*chosen, strict=True)
             yield places, dict(zip(self.options, values, strict=True))
+
+    def recorded(self, answer: Any, found: Finding) -> tuple[object, str]:
+        chosen = {name: answer[name] for name in self.options}
+        words = (self._words(name, value) for name, value in chosen.items())
+        return chosen, "; ".join(map(_record.words_of, words))
+
+    def _words(self, name: str, value: Any) -> str:
+        return next((words for option, words in self.options[name].items() if option == value), str(value))
+
+    def restored(self, recorded: Any) -> object:
+        if not isinstance(recorded, Mapping):
+            return recorded
+        return {
+            name: next((one for one in self.options.get(name, ()) if _record.plain(one) == value), value)
+            for name, value in recorded.items()
+        }
 
     def _check(self, answer: Any) -> None:
         if not isinstance(answer, Mapping) or set(answer) != set(self.options):
@@ -210,6 +292,9 @@ class NumberTask(DesignTask):
     kind = "Find a number"
     sliders = ("answer",)
 
+    def recorded(self, answer: Any, found: Finding) -> tuple[object, str]:
+        return super().recorded(answer if isinstance(answer, Mapping) else {"answer": answer}, found)
+
     def _judged(self, answer: Any) -> Finding:
         chosen = answer if isinstance(answer, Mapping) else {"answer": answer}
         self._check(chosen)
@@ -233,13 +318,26 @@ class EvidenceTask(Task):
         legend = "Choose all that apply" if self.several else "Choose one"
         return _panel.fieldset(legend, _panel.choice("choice", self.options, several=self.several))
 
+    def typed(self) -> str:
+        first = next(iter(self.options))
+        listed = _typed.options("List all that apply" if self.several else "Choose one", self.options)
+        return listed + _typed.answer(self.lesson, self.name, [first] if self.several else first)
+
     def answers(self) -> Iterator[tuple[Sequence[object], Any]]:
         for count in range(len(self.options) + 1) if self.several else [1]:
             for keys in itertools.combinations(self.options, count):
                 yield keys, list(keys) if self.several else keys[0]
 
+    def _keys(self, answer: Any) -> list[Any]:
+        return list(answer) if self.several and isinstance(answer, (list, tuple, set)) else [answer]
+
+    def recorded(self, answer: Any, found: Finding) -> tuple[object, str]:
+        keys = sorted(set(self._keys(answer)))
+        words = "; ".join(_record.words_of(self.options[key]) for key in keys)
+        return keys if self.several else answer, words or "none of them"
+
     def _judged(self, answer: Any) -> Finding:
-        keys = list(answer) if self.several and isinstance(answer, (list, tuple, set)) else [answer]
+        keys = self._keys(answer)
         if not all(key in list(self.options) for key in keys):
             raise ValueError(f"the options are {list(self.options)}, got {short(answer)}")
         found = self.grader(set(keys) if self.several else answer)
@@ -281,8 +379,15 @@ class OrderTask(Task):
     def fields(self) -> str:
         return _panel.fieldset("The first event goes on top", _panel.order(self.options))
 
+    def typed(self) -> str:
+        listed = _typed.options("List the events in the order in which they happen", self.options)
+        return listed + _typed.answer(self.lesson, self.name, list(self.options))
+
     def answers(self) -> Iterator[tuple[Sequence[object], Any]]:
         return ((keys, list(keys)) for keys in itertools.permutations(self.options))
+
+    def recorded(self, answer: Any, found: Finding) -> tuple[object, str]:
+        return answer, " → ".join(_record.words_of(self.options[key]) for key in answer)
 
     def _judged(self, answer: Any) -> Finding:
         if not isinstance(answer, (list, tuple)) or sorted(map(str, answer)) != sorted(self.options):

@@ -7,16 +7,13 @@ Clocks decide nothing but the one promise about interrupts, which takes the best
 
 import base64
 import importlib.util
-import json
 import os
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import time
 import tomllib
-import urllib.request
 import warnings
 from pathlib import Path
 
@@ -24,10 +21,11 @@ import pytest
 
 import distlab as dl
 from jupyter_driving import (
-    SECONDS,
     answer_the_panels,
+    chromium,
     css,
     do,
+    environment,
     errors,
     idle,
     notebook,
@@ -36,12 +34,11 @@ from jupyter_driving import (
     outputs,
     prompts,
     saved,
+    serving,
     until,
 )
 
 ROOT = Path(__file__).resolve().parents[3]
-FLAGS = """--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
---disable-component-update --disable-sync --disable-dev-shm-usage --window-size=1500,1000"""
 STRICT = os.environ.get("DISTLAB_STRICT") == "1"
 LESSONS_MOST = 12  # CI has half an hour for ever; DISTLAB_BROWSER=all opens every ready lesson
 EXPLORE = [
@@ -60,7 +57,6 @@ LONG = [
     'dl.sweep("queueing.station", jobs=10**9, reps=400, method="events", progress=False)',
     'print("RIGHT", dl.run("queueing.station", seed=7).latency_mean.hex())',
 ]
-NEWS = {"@jupyterlab/apputils-extension:announcements": True}
 INTERRUPT_MS = 500
 
 pytestmark = [pytest.mark.browser, pytest.mark.timeout(240)]
@@ -99,70 +95,21 @@ def folder(tmp_path_factory):
     """The served folder: our notebooks and the lessons, as a reader has them."""
     where = tmp_path_factory.mktemp("lab")
     shutil.copytree(ROOT / "notebooks", where, dirs_exist_ok=True, ignore=shutil.ignore_patterns(".*"))
-    config = where / ".jupyter" / "config" / "labconfig"
-    config.mkdir(parents=True)
-    (config / "page_config.json").write_text(json.dumps({"disabledExtensions": NEWS}))  # asks in a corner
     notebook(where / "explore.ipynb", EXPLORE)
     notebook(where / "long.ipynb", LONG)
     return where
 
 
-def environment(where):
-    """Lessons as somebody sits before them, but with little work; settings of the user stay out."""
-    kept = {k: v for k, v in os.environ.items() if not k.startswith(("DISTLAB_", "JUPYTER_"))}
-    own = {
-        f"JUPYTER_{word}_DIR": str(where / ".jupyter" / word.lower())
-        for word in ("CONFIG", "RUNTIME", "DATA")
-    }
-    package = str(Path(dl.__file__).resolve().parents[1])
-    return kept | own | {
-        "DISTLAB_FAST": "1", "DISTLAB_LIVE": "1", "PYTHONPATH": package,
-        "IPYTHONDIR": str(where / ".ipython"),
-        "OPENBLAS_NUM_THREADS": "1", "PYDEVD_DISABLE_FILE_VALIDATION": "1",
-    }  # fmt: skip
-
-
 @pytest.fixture(scope="module")
 def lab(folder):
-    """The address of a JupyterLab."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
-    log = folder / ".lab.log"
-    command = [sys.executable, "-m", "jupyterlab", "--allow-root", "--no-browser", "--ip=127.0.0.1",
-               f"--port={port}", "--IdentityProvider.token=",
-               "--ServerApp.disable_check_xsrf=True", "--LabApp.expose_app_in_browser=True"]  # fmt: skip
-    with log.open("w") as out:
-        server = subprocess.Popen(command, cwd=folder, stdout=out, stderr=out, env=environment(folder))
-    address = f"http://127.0.0.1:{port}"
-    try:
-        for _ in range(5 * SECONDS):
-            try:
-                urllib.request.urlopen(address + "/api/status").close()
-                break
-            except OSError:
-                assert server.poll() is None, log.read_text()[-2000:]
-                time.sleep(0.2)
-        else:
-            pytest.fail(log.read_text()[-2000:])
+    with serving(folder) as address:
         yield address
-    finally:
-        server.terminate()
-        server.wait(20)
 
 
 @pytest.fixture(scope="module")
 def browser():
-    from selenium import webdriver
-
-    options = webdriver.chrome.options.Options()
-    options.binary_location = shutil.which("chromium")
-    for flag in FLAGS.split():
-        options.add_argument(flag)
-    service = webdriver.chrome.service.Service(shutil.which("chromedriver"))
-    driver = webdriver.Chrome(service=service, options=options)
-    yield driver
-    driver.quit()
+    with chromium() as driver:
+        yield driver
 
 
 def move(driver, handle, times=1, key="ARROW_RIGHT"):

@@ -9,6 +9,7 @@ import pytest
 
 import distlab as dl
 from distlab._base import front_end
+from distlab._pages.twin import Twin
 from distlab.lesson import Guess, Lesson, _page, _predict, _sources, _store, _system, start
 
 pytest.importorskip("matplotlib")
@@ -216,18 +217,17 @@ def test_the_picture_is_painted_when_its_cell_runs_and_the_guess_later(live):
 
 def test_holders_are_filled_by_the_commit(shown, monkeypatch):
     tools = pytest.importorskip("ipywidgets")
-    import IPython.display
-
-    displayed = []
+    places = []
     monkeypatch.setenv("DISTLAB_LIVE", "1")
     monkeypatch.setattr(_page, "widgets", lambda: tools)
-    monkeypatch.setattr(IPython.display, "display", displayed.append)
+    monkeypatch.setattr(_page, "attended", lambda: True)
+    monkeypatch.setattr(Twin, "show", lambda place, *_: places.append(place.box))
     lesson = Lesson("L00.01")
     p = ask(lesson)
     p.reveal(paint, truth=5.0, caption="the answer")
-    (form, holder) = displayed
-    assert "Commit to a guess first" in holder.value
-    pick, row, status = form.children
+    (form, holder) = places
+    assert "opens when you commit" in holder.children[-1].value
+    _, pick, row, status = form.children
     low, high, button = (row.children[k] for k in (1, 3, 5))
     button.click()
     assert status.value == "The interval needs two numbers."
@@ -237,7 +237,7 @@ def test_holders_are_filled_by_the_commit(shown, monkeypatch):
     pick.value = "B"
     button.click()
     assert "Committed" in status.value and button.disabled and p.guess.high == 6.5
-    assert "the answer" in holder.value and "data:image/png" in holder.value
+    assert "the answer" in holder.children[-1].value and "data:image/png" in holder.children[-1].value
 
 
 def test_predictions_file(shown, monkeypatch, tmp_path):
@@ -469,11 +469,13 @@ def test_person(monkeypatch):
     kernel._allow_stdin = False  # nbclient and nbconvert
     assert not _page.person()
     kernel._allow_stdin = True
+    monkeypatch.setenv("DISTLAB_FAST", "1")  # a class on slow machines still guesses first
+    assert _page.person()
     monkeypatch.setenv("DISTLAB_BOOK", "1")
     assert not _page.person()
     monkeypatch.setenv("DISTLAB_LIVE", "1")
     assert _page.person()
-    monkeypatch.setattr(_page, "shell", lambda: None)
+    monkeypatch.setattr(front_end, "shell", lambda: None)
     assert _page.widgets() is None
 
 

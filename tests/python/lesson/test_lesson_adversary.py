@@ -2,6 +2,7 @@
 
 import pytest
 
+from distlab._pages.twin import Twin
 from distlab.lesson import _lesson, _page
 
 
@@ -52,7 +53,8 @@ def test_a_game_can_be_lost_and_a_move_taken_back(lesson):
 def test_a_game_has_a_button_for_each_move(lesson, monkeypatch):
     tools = pytest.importorskip("ipywidgets", reason="optional: ipywidgets is not installed")
     monkeypatch.setattr(_page, "widgets", lambda: tools)
-    monkeypatch.setattr(_page, "display", lambda widget: None)
+    monkeypatch.setattr(_page, "attended", lambda: True)
+    monkeypatch.setattr(Twin, "show", lambda *_: None)
     game = play(lesson)
     for move in MOVES:
         next(b for b in game.buttons.children if b.description.startswith(move)).click()
@@ -65,7 +67,8 @@ def test_a_game_has_a_button_for_each_move(lesson, monkeypatch):
 def test_a_lost_game_says_why(lesson, monkeypatch):
     tools = pytest.importorskip("ipywidgets", reason="optional: ipywidgets is not installed")
     monkeypatch.setattr(_page, "widgets", lambda: tools)
-    monkeypatch.setattr(_page, "display", lambda widget: None)
+    monkeypatch.setattr(_page, "attended", lambda: True)
+    monkeypatch.setattr(Twin, "show", lambda *_: None)
     game = play(lesson, lost="It has accepted.")
     for move in (*MOVES[:3], "acceptor 2 receives accept from 0"):
         next(b for b in game.buttons.children if b.description.startswith(move)).click()

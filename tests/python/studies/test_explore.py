@@ -13,7 +13,7 @@ import distlab as dl
 import probe
 from distlab._inputs.literal import literal
 from distlab._inputs.params import convert
-from distlab._studies.explore import parameter_controls, views
+from distlab._studies.explore import parameter_controls
 from distlab._studies.explore.latest import Latest
 
 widgets = pytest.importorskip("ipywidgets", reason="optional: needs ipywidgets")
@@ -469,16 +469,12 @@ def test_what_the_model_has_to_say_is_said_once_and_not_warned(explore):
 def test_what_stays_on_a_page_without_a_kernel(explore):
     e = explore("queueing.station", **FAST)
     assert e.result.points == 4
-    bundle = e._last._repr_mimebundle_()
+    bundle = e._last.bundle()
     assert bundle["image/png"] in bundle["text/html"].replace("\n", "") and e.code() == bundle["text/plain"]
-    assert (
-        f'id="{e._mark}"' in bundle["text/html"] and f"#{e._mark}{{display:none}}" in e.box.children[0].value
-    )
-    live = views.live_bundle(e.box, "m")
-    assert live[views.WIDGET]["model_id"] == e.box.model_id and "kernel" in live["text/html"]
+    assert f'id="{e._mark}"' in bundle["text/html"] and f"#{e._mark}," in e.box.children[0].value
     e.set(mode="Numbers")
     assert e.result.dims == ()
-    later = e._last._repr_mimebundle_()
+    later = e._last.bundle()
     assert "<table" in later["text/html"] and later["image/png"] == bundle["image/png"]
 
 

@@ -15,8 +15,8 @@ from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING, Any, Self, TypedDict
 
 from distlab import _core
+from distlab._base import front_end, units
 from distlab._base import style as _style
-from distlab._base import units
 from distlab._base.aliases import FilePath, FloatArray
 from distlab._base.checks import REPS_MAX, check_seed, integer, is_nan, need, unknown
 from distlab._base.descriptors import Field
@@ -28,7 +28,7 @@ from distlab._inputs.literal import literal
 from distlab._inputs.model import Model
 from distlab._inputs.system import of_call
 from distlab._inputs.table import Table
-from distlab._pages import markup
+from distlab._pages import twin
 from distlab._studies.explore import parameter_controls, views
 from distlab._studies.explore.latest import Latest
 from distlab._studies.explore.parameter_controls import Span
@@ -135,6 +135,7 @@ class Explorer:
         self._still: DisplayHandle | None = None
         self._without_effect: list[str] = []  # the warnings of that sweep
         self._png: bytes | None = None
+        self._how = ""  # what to type where the controls are not drawn
         self._last: views.Still | None = None
         self._lock = threading.RLock()
         self._better: dict[str, str] = {}  # initial values from the model's headline
@@ -242,9 +243,7 @@ class Explorer:
         for widget in (self.mode, self.y, self.x):
             widget.observe(self._changed, names="value")
         self._head = tools.HBox([self.mode, self.y, self.x], layout={"flex_flow": "row wrap"})
-        style = tools.HTML(
-            views.STYLE + markup.style(f"#{self._mark}{{display:none}}"), layout={"height": "0"}
-        )
+        style = tools.HTML(views.STYLE + twin.hiding(self._mark), layout={"height": "0"})
         shown = tools.VBox([self._head, self.image, self.table, self.status, self.line])
         shown.layout = {"flex": "1 1 480px", "min_width": "0", "max_width": f"{views.PIXELS + 20}px"}
         for widget in (self.table, self.status, self.line):
@@ -436,7 +435,7 @@ class Explorer:
             still = views.Still(self._mark, body, self._png, line)
             self._last = still
             if self._still is not None:
-                self._still.update(still)
+                self._still.update(still.bundle(self._how), raw=True)
 
     def to_html(self, path: FilePath | None = None) -> str:
         """Write a page that simulates without Python, at this setting; without a path, return it.
@@ -462,7 +461,11 @@ class Explorer:
     def _ipython_display_(self) -> None:
         from IPython.display import display
 
-        display(views.live_bundle(self.box, self.model.name), raw=True)
+        if front_end.widgets():
+            display(twin.view(self.box), raw=True)
+        if front_end.person():
+            moved = {name: value for name, value in self.value.items() if name in self.controls}
+            self._how = views.to_type(twin.name_of(self), moved | {"x": self.x.value, "y": self.y.value})
         try:
             self.runs.ask(self._request())
             self.runs.wait()
@@ -471,7 +474,7 @@ class Explorer:
             raise
         with self._lock:
             if self._last is not None:
-                self._still = display(self._last, display_id=self._mark)
+                self._still = display(self._last.bundle(self._how), raw=True, display_id=self._mark)
 
     def close(self) -> None:
         """Stop what runs and take the controls away."""

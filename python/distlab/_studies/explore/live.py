@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from distlab import _core
 from distlab._base import style, units
-from distlab._base.checks import REPS_MAX, DistlabWarning, check_seed, integer
+from distlab._base.checks import REPS_MAX, DistlabWarning, check_seed, integer, short, unknown
 from distlab._engine import unused
 from distlab._engine.sweep import sweep as run_sweep
 from distlab._inputs.design import Axis, axis
@@ -79,6 +79,22 @@ class Live:
         with unused.collected():  # a lesson's slider may well reach settings in which another has no effect
             return run_sweep(self.model, self._along(), reps=reps, seed=self.seed, token=token, **given)
 
+    def positions(self) -> tuple[dict[str, list[Any]], dict[str, Any]]:
+        """The values of each slider, and the value at which it begins."""
+        offered = {name: self.figure.plan.coords[name].tolist() for name in self.figure.sliders}
+        return offered, {name: values[self.figure.at[name]] for name, values in offered.items()}
+
+    def at(self, **values: object) -> Picture:
+        """The curve with sliders at these values; the others are where they began."""
+        offered, start = self.positions()
+        for name, value in values.items():
+            if name not in offered:
+                raise unknown("slider", name, offered)
+            if value not in offered[name]:
+                raise ValueError(f"{name} must be one of {offered[name]}, got {short(value)}")
+        self.sweep = self.run([offered[name].index(value) for name, value in (start | values).items()])
+        return self.picture()
+
     def _along(self) -> Axis:
         """The axis, which sets its parameter to the same texts as the page does."""
         name, param = self.figure.x, self.spec["x"]["param"]
@@ -120,7 +136,7 @@ class Live:
 
     def widgets(self, tools: ModuleType) -> Widget:
         """The sliders and the curve as widgets."""
-        about = {"style": {"description_width": "150px"}, "layout": {"width": "620px"}}
+        about = {"style": {"description_width": "220px"}, "layout": {"width": "700px"}}
         self.sliders = [
             tools.SelectionSlider(
                 options=[(one["shown"], k) for k, one in enumerate(slider["positions"])],

@@ -1,8 +1,6 @@
 """What an explorer shows: a small table of numbers, a picture with the current setting, the line of code.
 
-The page holds everything twice: as widgets for whoever has a kernel, and as a plain output that travels with
-the notebook. The widgets bring one rule of style with them that hides the plain output, so it is seen exactly
-where widgets are not.
+The page holds everything twice: as widgets, and as their twin (see `_pages.twin`).
 """
 
 from __future__ import annotations
@@ -18,24 +16,20 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import cells, codes, dotted, style, units
-from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
 from distlab._engine.components import sifted
 from distlab._inputs.literal import literal
 from distlab._outputs.theory import reasons, sentences
-from distlab._pages import markup
+from distlab._pages import markup, twin
 from distlab._pages.markup import escape
 
 if TYPE_CHECKING:
-    from ipywidgets import Widget
-
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
 
 PIXELS = 760  # width of the picture
 DOTS = 110  # dots an inch
 LINE = 96  # characters of a line of code
-WIDGET = "application/vnd.jupyter.widget-view+json"
 
 STYLE = markup.style(
     ".dlab-live{max-width:1240px}"
@@ -180,16 +174,21 @@ class Still:
     def __init__(self, mark: str, body: str, png: bytes | None, line: str) -> None:
         self.mark, self.body, self.png, self.line = mark, body, png, line
 
-    def _repr_mimebundle_(self, include: object = None, exclude: object = None) -> dict[str, str]:
-        page = f'<div id="{self.mark}">{STYLE}{self.body}{code_html(self.line)}</div>'
-        bundle = {"text/plain": self.line, "text/html": page}
+    def bundle(self, how: str = "") -> dict[str, str]:
+        """It as an output; `how` says what to type."""
+        page = twin.wrapped(self.mark, f"{STYLE}{self.body}{code_html(self.line)}{how}")
+        bundle = {"text/plain": f"{self.line}\n{twin.words(how)}".strip(), "text/html": page}
         if self.png is not None:
             bundle["image/png"] = base64.b64encode(self.png).decode()
         return bundle
 
 
-def live_bundle(box: Widget, name: str) -> JsonObject:
-    """The widgets, and words for a page that cannot show them."""
-    bundle = dict(box._repr_mimebundle_())
-    words = f"{name}: the controls need a running kernel; this is the last picture."
-    return bundle | {"text/plain": words, "text/html": f'<p style="opacity:.7">{escape(words)}</p>'}
+def to_type(name: str, settings: Mapping[str, object]) -> str:
+    """What moves the controls of the explorer `name` where they are not drawn."""
+    if not name:
+        return "<p>To change a setting without the controls, run that line with other values.</p>"
+    known = ", ".join(map(markup.code, settings))
+    numbers = [key for key, value in settings.items() if isinstance(value, float)] or ["y"]
+    line = twin.call(f"{name}.set", **{numbers[0]: settings[numbers[0]]})
+    sentence = "To change a setting without the controls, run this in a new cell:"
+    return twin.to_type(sentence, line) + f"<details><summary>All settings</summary>{known}</details>"

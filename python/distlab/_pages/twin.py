@@ -1,0 +1,177 @@
+"""Widgets with a twin: plain HTML that shows the same, and says what to type instead of clicking.
+
+A kernel cannot know whether its front end draws widgets, and a front end that fails to draw one shows an
+error, not the other formats of that output. So the twin is an output of its own, below the widgets, and they
+bring a rule of style that hides it. It is seen exactly where they are not, and it is what a saved notebook
+keeps.
+"""
+
+from __future__ import annotations
+
+import dis
+import inspect
+import json
+import re
+import uuid
+from collections.abc import Sequence
+from html.parser import HTMLParser
+from types import ModuleType
+from typing import TYPE_CHECKING
+
+from distlab._base import front_end
+from distlab._pages import markup
+
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+
+    from distlab._base.aliases import JsonObject
+
+VIEW = "application/vnd.jupyter.widget-view+json"
+DRAWN = "distlab-drawn"  # the class of an element that exists only where widgets are drawn
+# Above a twin, Jupyter would complain of the widget that it cannot draw.
+UNDRAWN = markup.style(f".jp-OutputArea-child:has(+ * .distlab-twin):not(:has(.{DRAWN})){{display:none}}")
+LINES = ("p", "div", "li", "tr", "br", "pre", "summary", "legend", "section", "h1", "h2", "h3", "h4")
+VOID = ("br", "hr", "img", "input")
+
+
+def view(widget: Widget) -> JsonObject:
+    """A widget as an output, which is empty where no widgets are shown."""
+    return {VIEW: {"version_major": 2, "version_minor": 0, "model_id": widget.model_id}, "text/plain": ""}
+
+
+def wrapped(mark: str, html: str) -> str:
+    """The HTML of a twin."""
+    return f'{UNDRAWN}<div class="distlab-twin" id="{mark}">{html}</div>'
+
+
+def hiding(mark: str) -> str:
+    """What widgets hold to hide their twin."""
+    rule = f"#{mark},.jp-OutputArea-child:has(#{mark}){{display:none}}"
+    return f'<span class="{DRAWN}">{markup.style(rule)}</span>'
+
+
+class Twin:
+    """A place in a notebook. `tools` is ipywidgets, or None for a place that has only the HTML."""
+
+    def __init__(self, tools: ModuleType | None) -> None:
+        self.tools, self.mark, self._is_shown = tools, f"distlab-{uuid.uuid4().hex}", False
+        self.box = tools.VBox() if tools else None
+
+    def fill(self, widgets: Sequence[Widget]) -> None:
+        """Put widgets in this place. Without any, the HTML is seen."""
+        if self.tools is None or self.box is None:
+            return
+        kind = self.tools.HTML
+        if any(hasattr(widget, "_esm") for widget in widgets):  # a front end may lack only anywidget
+            from distlab._pages.twin_widget import AnyHtml
+
+            kind = AnyHtml
+        hider = [kind(value=hiding(self.mark), layout={"display": "none"})] if widgets else []
+        self.box.children = (*hider, *widgets)
+
+    def show(self, html: str, text: str = "") -> None:
+        """Show the place with this HTML, or replace the HTML. `text` is for terminals, if not its words."""
+        from IPython.display import display
+
+        if self.box is not None and not self._is_shown:
+            display(view(self.box), raw=True)
+        data = {"text/html": wrapped(self.mark, html), "text/plain": text or words(html)}
+        display(data, raw=True, display_id=self.mark, update=self._is_shown)
+        self._is_shown = True
+
+
+# What to type
+
+
+def _literal(value: object) -> str:
+    if isinstance(value, list):
+        return f"[{', '.join(map(_literal, value))}]"
+    if isinstance(value, str):
+        return json.dumps(value, ensure_ascii=False)
+    return repr(value.item() if hasattr(value, "item") else value)
+
+
+def values(*given: object) -> str:
+    """Values as they are typed, in HTML."""
+    return ", ".join(markup.code(_literal(value)) for value in given)
+
+
+def call(function: str, /, *args: object, **keywords: object) -> str:
+    """A call as it is typed."""
+    named = [
+        f"{name}={_literal(value)}" if name.isidentifier() else f"**{{{_literal(name)}: {_literal(value)}}}"
+        for name, value in keywords.items()
+    ]
+    return f"{function}({', '.join([*map(_literal, args), *named])})"
+
+
+def to_type(sentence: str, *lines: str) -> str:
+    """A sentence in HTML, and the lines of code that it announces."""
+    look = "margin:.4em 0;padding:.5em .8em;border-radius:8px;background:rgba(139,147,161,.16);"
+    look += "white-space:pre-wrap;overflow-wrap:anywhere"
+    code = markup.escape("\n".join(lines), quote=False)
+    return f'<p>{sentence}</p><pre class="to-type" style="{look}">{code}</pre>'
+
+
+def name_of(thing: object) -> str:
+    """The notebook's variable for an object; empty if it has none."""
+    names = getattr(front_end.shell(), "user_ns", {})
+    return next((name for name, value in names.items() if value is thing and not name.startswith("_")), "")
+
+
+def assigned() -> str:
+    """The variable to which the notebook is about to assign the result of the running call, if any."""
+    frame, names = inspect.currentframe(), getattr(front_end.shell(), "user_ns", None)
+    while frame is not None and frame.f_globals is not names:
+        frame = frame.f_back
+    if frame is None:
+        return ""
+    following = next((one for one in dis.get_instructions(frame.f_code) if one.offset > frame.f_lasti), None)
+    return str(following.argval) if following and following.opname == "STORE_NAME" else ""
+
+
+def unnamed(name: str) -> str:
+    """What to do first if the notebook has no variable for an object."""
+    return f"<p>To play without buttons, put {markup.code(f'{name} =')} before the call that made this.</p>"
+
+
+# For terminals
+
+
+class _Words(HTMLParser):
+    """Collects the text that a browser would show."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.parts: list[str] = []
+        self.unseen = 0  # depth within an element that is not shown
+        self.is_verbatim = False
+
+    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+        given = dict(attrs)
+        if self.unseen or tag in ("script", "style", "svg") or "hidden" in given or "download" in given:
+            self.unseen += tag not in VOID
+            return
+        self.is_verbatim |= tag == "pre"
+        self.parts += ["\n"] * (tag in LINES) + ["- "] * (tag == "li")
+        if tag == "img":
+            self.parts.append("\n[picture]\n")
+
+    def handle_endtag(self, tag: str) -> None:
+        if self.unseen:
+            self.unseen -= tag not in VOID
+            return
+        self.is_verbatim &= tag != "pre"
+        self.parts.append("\n" if tag in LINES else "  " if tag in ("td", "th", "span") else "")
+
+    def handle_data(self, data: str) -> None:
+        if not self.unseen:
+            self.parts.append(data if self.is_verbatim else re.sub(r"[ \t\r\n]+", " ", data))
+
+
+def words(html: str) -> str:
+    """What HTML says, for a terminal."""
+    reader = _Words()
+    reader.feed(html)
+    reader.close()
+    return re.sub(r"\s*\n", "\n", "".join(reader.parts)).replace("\n-\n", "\n- ").strip()

@@ -1,0 +1,96 @@
+"""Guesses and tasks where no widget is drawn: their options with the keys, and the call that answers them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from distlab._pages import twin
+from distlab.lesson import _page, _panel
+
+LISTED_MAX = 12  # values of a slider; of more, only the ends are named
+RUN = "Run this in a new cell"
+
+
+def path(lesson: object, part: str) -> str:
+    """How the notebook reaches a part of its lesson."""
+    return f"{twin.name_of(lesson) or 'lesson'}.{part}"
+
+
+def options(legend: str, words: Mapping[Any, str], pictures: Mapping[str, str] | None = None) -> str:
+    """Each option after the value that stands for it."""
+    items = "".join(
+        f"<div><span>{twin.values(key)} {'' if text == str(key) else _page.inline(text)}</span>"
+        f"{pictures[key] if pictures else ''}</div>"
+        for key, text in words.items()
+    )
+    return _panel.fieldset(legend, f'<div class="options {"curves" if pictures else ""}">{items}</div>')
+
+
+def positions(values: Sequence[object]) -> str:
+    """The values of a slider."""
+    if len(values) > LISTED_MAX:
+        return f"{twin.values(*values[:3])}, …, {twin.values(values[-1])}"
+    return twin.values(*values)
+
+
+def guess(name: str, kind: str, keys: Sequence[str], number: str, unit: str) -> str:
+    """The call that commits a guess."""
+    yours = [{"order": "your order", "number": ""}.get(kind, "your choice"), "your range" if number else ""]
+    ends = {"low": 1, "high": 2} if number else {}
+    line = twin.call(f"{name}.commit", *(keys if kind == "order" else keys[:1]), **ends)
+    asked = f"{number}: give a range that you are 90 % sure of{f', in {unit}' if unit else ''}."
+    sentence = f"{RUN}, with {' and '.join(filter(None, yours))}. It opens the rest of the lesson."
+    again = '<p class="aside">If cells below stay closed, run them again.</p>'
+    return (_page.paragraphs(asked) if number else "") + twin.to_type(sentence, line) + again
+
+
+def committed(answer: _panel.Answer) -> str:
+    """What stands in place of that call afterwards."""
+    chosen = twin.values(*answer.get("choice", answer.get("order", ())))
+    ends = " to ".join(f"{float(answer[end][0]):g}" for end in ("low", "high") if end in answer)
+    return f"<p>Committed: {'; '.join(filter(None, [chosen, ends]))}. The rest of the lesson is open.</p>"
+
+
+def answer(lesson: object, name: str, /, *args: object, **choices: object) -> str:
+    """The call that answers a task."""
+    function = path(lesson, f'tasks["{name}"].answer')
+    return twin.to_type(f"{RUN}, with your answer:", twin.call(function, *args, **choices))
+
+
+def solution(lesson: object, name: str) -> str:
+    """The call that shows the worked solution of a task."""
+    line = path(lesson, f'tasks["{name}"].show_solution()')
+    return _page.fold("Worked solution", twin.to_type(f"{RUN}:", line))
+
+
+def choices(
+    labels: Mapping[str, str], offered: Mapping[str, Mapping[Any, str]], sliders: Sequence[str]
+) -> str:
+    """The choices of a task, under their keywords."""
+    fields = ""
+    for name, words in offered.items():
+        legend = f"`{name}`: {labels[name]}"
+        if name in sliders and len(words) > LISTED_MAX:
+            low, high = min(words), max(words)
+            ends = [f"{twin.values(end)} ({_page.inline(words[end])})" for end in (low, high)]
+            fields += _panel.fieldset(legend, f"<p>From {ends[0]} to {ends[1]}</p>")
+        else:
+            fields += options(legend, words)
+    return fields
+
+
+def moves(name: str, lines: Sequence[str]) -> str:
+    """The calls that go on with a game; `lines` lack its name."""
+    if not name:
+        return twin.unnamed("game")
+    return twin.to_type("Run one of these lines in a new cell:", *(f"{name}.{line}" for line in lines))
+
+
+def sliders(name: str, offered: Mapping[str, Sequence[object]], start: Mapping[str, object]) -> str:
+    """The call that draws a live figure with its sliders elsewhere."""
+    if not offered:
+        return ""
+    listed = "".join(f"<li><code>{key}</code>: {positions(one)}</li>" for key, one in offered.items())
+    sentence = f"{RUN}, with other values from the list, to draw the curve again:"
+    return twin.to_type(sentence, twin.call(f"{name}.at", **start)) + f"<ul>{listed}</ul>"

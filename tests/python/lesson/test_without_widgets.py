@@ -1,0 +1,170 @@
+"""A reader whose front end draws no widgets types what the page says, and so gets through a lesson.
+
+DISTLAB_TYPED=all takes every lesson instead of a few that have each kind of widget between them.
+"""
+
+import contextlib
+import html
+import os
+import re
+import sys
+
+import nbformat
+import pytest
+from nbclient import NotebookClient
+
+from distlab._pages import twin
+from distlab.lesson import _sources
+from jupyter_driving import environment
+
+FEW = ["L02.06", "L03.01", "L10.01"]  # games, a live figure, a design and a drill
+EVERY = [name for name, entry in _sources.lessons().items() if "teaches" in entry]
+CLOSED = "This opens when you commit"
+START = "import distlab as dl\nfrom distlab.lesson import Finding, Goal, start\nlesson = start('L03.02')"
+RAFT = "run = dl.run('consensus.raft', nodes=3, duration=2, keep='trace')"
+GRADER = "grader=lambda *a, **k: Finding(Goal('Judged', False))"
+EVENTS = "{'c': ('sends append', 'C'), 'b': ('state=candidate', 'B'), 'a': ('sends vote * granted=1', 'A')}"
+TASKS = [
+    f"lesson.find_number('n', 'N?', label='Size', values=range(5, 45), {GRADER})",
+    f"lesson.place_fault('f', 'F?', run=run, times=[0.5, 1], node=('Whom?', {{0: 'S0', 1: 'S1'}}), {GRADER})",
+    f"lesson.order_events('o', 'O?', run=run, events={EVENTS})",
+    f"lesson.read_evidence('e', 'E?', evidence='A log.', options={{'x': 'X', 'y': 'Y'}}, {GRADER})",
+    f"lesson.read_evidence('s', 'S?', evidence='', options={{'x': 'X', 'y': 'Y'}}, several=True, {GRADER})",
+    f"lesson.choose_design('d', 'D?', key=('Key', ['a \"b\"', '<c>']), on=('On', [True, False]), {GRADER})",
+]
+
+
+class Reader:
+    """Runs cells in a kernel, and sees the outputs that need no widgets."""
+
+    def __init__(self, client):
+        self.client, self.cells = client, client.nb.cells
+
+    def run(self, source):
+        self.cells.append(nbformat.v4.new_code_cell(source))
+        return self.client.execute_cell(self.cells[-1], len(self.cells) - 1)
+
+
+def seen(*cells, kind="text/plain"):
+    return "\n".join(out.get("data", {}).get(kind, "") for cell in cells for out in cell.outputs)
+
+
+def lines(cell):
+    """What a cell tells its reader to type."""
+    blocks = re.findall(r'<pre class="to-type"[^>]*>(.*?)</pre>', seen(cell, kind="text/html"), re.DOTALL)
+    return [line for block in blocks for line in html.unescape(block).splitlines()]
+
+
+@contextlib.contextmanager
+def reading(folder):
+    client = NotebookClient(nbformat.v4.new_notebook(), kernel_name="python3")
+    client.reset_execution_trackers()
+    with client.setup_kernel(env=environment(folder), cwd=str(folder)):
+        yield Reader(client)
+
+
+@pytest.fixture(scope="module")
+def kernel(tmp_path_factory):
+    pytest.importorskip("anywidget", reason="optional: anywidget is not installed")
+    with reading(tmp_path_factory.mktemp("typed")) as made:
+        yield made
+
+
+@pytest.fixture
+def reader(kernel):
+    kernel.run("if 'lesson' in dir():\n    lesson._gate.open()\n%reset -f")
+    return kernel
+
+
+@pytest.mark.parametrize("name", EVERY if os.environ.get("DISTLAB_TYPED") == "all" else FEW)
+def test_a_lesson_is_finished_by_typing(reader, name):
+    entry, first = _sources.lesson(name), len(reader.cells)
+    written = nbformat.read(_sources.folder() / entry["path"], 4).cells
+    cells = [reader.run(cell.source) for cell in written if cell.cell_type == "code"]
+    (guess,) = [cell for cell in cells if "lesson.guess(" in cell.source]
+    below = cells[cells.index(guess) + 1 :]
+    assert CLOSED in seen(*below) and "data:image" not in seen(*below, kind="text/html")
+    assert not any(map(lines, below)) and "✓" not in seen(guess, *below)
+    (commit,) = lines(guess)
+    assert commit.startswith("guess.commit(")
+    reader.run(commit)
+    assert "Committed" in seen(guess) and CLOSED not in seen(*cells) and "[picture]" in seen(*below)
+    for cell in cells:
+        asks = re.search(
+            r"lesson\.(choose|place|order|read|find|live|play|adversary|drill)\w*\(", cell.source
+        )
+        told, before = lines(cell), seen(cell)
+        assert told or not asks or asks[1] == "live"  # which may have no slider
+        typed = [reader.run(line) for line in (told[:1] if cell.source.count("game =") else told)]
+        assert not asks or not told or seen(cell) != before or re.search("✓|✗|Picture|picture", seen(*typed))
+    for line in [line for cell in reader.cells[first:] for line in lines(cell) if "show_solution" in line]:
+        assert seen(reader.run(line)).startswith("Worked solution\n")
+    assert not re.search(r"(Box|HTML|Panel|Player)\((children|value|html|payload)", seen(*cells))
+
+
+def test_each_kind_of_task_and_guess_is_answered_by_typing(reader):
+    reader.run(f"{START}\n{RAFT}")
+    for task in TASKS:
+        (line,) = lines(reader.run(task))
+        assert re.search("Not yet|That is right", seen(reader.run(line))), line
+    for asked, begins in [
+        ("mine = lesson.guess('A?', order={'a': 'A', 'b': 'B'}, number='N')", 'mine.commit("'),
+        ("lesson.guess('B?', number='N', unit='s')", "lesson.prediction.commit(low="),
+    ]:
+        cell = reader.run(asked)
+        (line,) = lines(cell)
+        reader.run(line)
+        assert line.startswith(begins) and "1 to 2" in seen(cell)
+
+
+def test_a_scene_an_explorer_a_knob_and_a_drill_say_what_to_type(reader):
+    reader.run(START)
+    (line,) = lines(reader.run("dl.show('consensus.raft')"))
+    assert "kind=crash" in line and "scene of consensus.raft" in seen(reader.run(line))
+    explorer = reader.run("e = dl.explore('queueing.station', x='servers', jobs=200, points=2)\ne")
+    reader.run(re.sub(r"=.*", "=33).wait()", lines(explorer)[0]))
+    assert "=33" in seen(explorer)
+    knob = "lesson.knob('G', values=[1, 2], start=1, measure=lambda v, *_: v, x='x', y='y', met=met)"
+    (line,) = lines(reader.run(f"met = lambda *_: [(True, 'It holds')]\n{knob}"))
+    assert "It holds" in seen(reader.run(line), kind="text/html")
+    assert "drill =" in seen(reader.run("dl.Drill('partition')"))
+    console = reader.run("night = dl.Drill('partition')\nnight.console()")
+    for line in lines(console):
+        reader.run(line)
+    assert "The cause was" in seen(console, kind="text/html")
+
+
+def test_a_progress_bar_needs_no_widget_and_leaves_nothing_behind(reader):
+    cell = reader.run("import distlab as dl\ns = dl.sweep('queueing.station', jobs=100, progress=True)")
+    assert cell.outputs[0]["data"] == {"text/html": "", "text/plain": ""}
+
+
+def test_a_kernel_without_ipywidgets_holds_results_back(tmp_path):
+    with reading(tmp_path) as reader:
+        reader.run(f"import sys\nsys.modules['ipywidgets'] = sys.modules['anywidget'] = None\n{START}")
+        guess = reader.run("guess = lesson.guess('A?', outcomes={'a': 'A', 'b': 'B'})")
+        held = [reader.run(source) for source in ("6 * 7", TASKS[0])]
+        assert "42" not in seen(*held) and not lines(held[1])
+        reader.run(*lines(guess))
+        assert "42" in seen(*held) and "Not yet" in seen(reader.run(*lines(held[1])))
+        assert not seen(*reader.cells, kind=twin.VIEW).strip()
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="optional: needs a pseudo-terminal")
+def test_a_prompt_of_ipython_waits_for_the_guess(tmp_path):
+    import pexpect
+
+    cells = [START, "guess = lesson.guess('A?', outcomes={'a': 'A', 'b': 'B'})", "lesson.say('The answer.')"]
+    words = ["-m", "IPython", "--simple-prompt", "--no-banner", "-i", "-c", "\n".join(cells)]
+    env = {name: value for name, value in environment(tmp_path).items() if name != "DISTLAB_LIVE"}
+    with pexpect.spawn(sys.executable, words, cwd=tmp_path, env=env, encoding="utf-8", timeout=180) as prompt:
+        prompt.expect_exact("In [")
+        assert CLOSED in prompt.before and "The answer." not in prompt.before
+        prompt.sendline(re.search(r"guess\.commit\(.*\)", prompt.before)[0])
+        prompt.expect_exact("In [")
+        assert "The answer." in prompt.before
+
+
+def test_a_terminal_gets_only_what_a_browser_shows():
+    page = "<style>p{}</style><div hidden><p>no<br></p></div><ul><li>a &lt; b</li></ul><pre>x\n  y</pre>"
+    assert twin.words(page) == "- a < b\nx\n  y"
