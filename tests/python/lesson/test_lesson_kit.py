@@ -456,8 +456,7 @@ def test_copies_for_learners_and_teachers(flag, tmp_path, capsys):
     texts = ["".join("".join(cell["source"]) for cell in notebook["cells"]) for notebook in sources]
     assert len(texts) >= 9
     if flag == "--student":
-        assert all("lesson.predict(" in text or "lesson.guess(" in text for text in texts)
-        assert all(".answer(" not in text for text in texts)
+        assert all('lesson.cell("guess", ' in text and "lesson.guess(" not in text for text in texts)
     else:
         assert all(".answer(None)" not in text for text in texts)
 

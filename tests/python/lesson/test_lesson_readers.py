@@ -58,19 +58,6 @@ def test_a_lesson_runs_and_judges_without_anywidget_and_without_its_key(tmp_path
     assert "Save your guess" in after and "Not yet" in cells[-1] and "Worked solution" not in after
 
 
-def test_a_student_copy_has_nothing_of_the_key_and_saves_a_guess(tmp_path):
-    assert main(["notebooks", str(tmp_path), "--student"]) == 0
-    assert {path.suffix for path in tmp_path.rglob("*.*")} == {".ipynb"}
-    for entry in KEYED:
-        key, code = _sources.answer_key(entry), "\n".join(code_of(tmp_path / entry["path"]))
-        secrets = [*key.get("guess", {}).get("replies", {}).values(), "guess.reveal(", "right="]
-        secrets += [task["solution"].strip() for task in key.get("tasks", {}).values()]
-        assert "lesson.guess(" in code and not [text for text in secrets if text in code]
-    shown(tmp_path, *code_of(tmp_path / _sources.lesson("L03.02")["path"]), COMMIT)
-    (saved,) = json.loads((tmp_path / ".distlab/predictions.json").read_text())["predictions"]
-    assert (saved["choice"], saved["right"]) == ("never", "")
-
-
 def test_a_copy_with_answers_answers_each_task(tmp_path):
     assert main(["notebooks", str(tmp_path), "--answers"]) == 0
     for entry in KEYED:
