@@ -49,6 +49,13 @@ test-release: $(VENV)/.test
 	$(PYTEST) -m release $(shell grep -rl --include='test_*.py' 'mark\.release' tests)
 	$(MAKE) -s -j$(JOBS) --no-print-directory check-ports
 
+# axe-core and the width of a phone on every page of a built site, or on those that match PAGES='lessons/03*/*'.
+SITE = build/book
+.PHONY: check-site
+check-site: $(VENV)/.test
+	DISTLAB_SITE='$(SITE)' DISTLAB_SITE_PAGES='$(PAGES)' \
+	    $(BIN)/python -m pytest -qs --timeout 0 tests/docs/test_book.py -k accessible
+
 # Side by side, with a job to spare: pip and apt use one core at most, and often wait for the network.
 stage-python:
 	@tools/timed.sh 'stage: Python packages and build, beside the C tests' $(MAKE) $(VENV)/.test
