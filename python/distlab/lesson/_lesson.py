@@ -19,6 +19,7 @@ from distlab.lesson import (
     _parameters,
     _predict,
     _prose,
+    _record,
     _report,
     _sources,
     _store,
@@ -184,6 +185,7 @@ class Lesson(Gated, Drawings, Activities):
         self.prediction.resume(self._poll)
         self._poll = self.prediction
         self.prediction.ask()
+        self.when_open(_record.of_guess(self.id, self.prediction))
         self._gate.close()
         return self.prediction
 
