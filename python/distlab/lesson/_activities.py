@@ -77,6 +77,7 @@ class Activities(LessonLike):
 
     def cell(self, name: str, seal: str) -> object:
         """Run a cell of this lesson from the installed package. `distlab notebooks` writes these calls."""
+        __tracebackhide__ = True  # for IPython
         return _held.run(self, self.entry, name, seal, sys._getframe(1).f_globals)
 
     def panel(

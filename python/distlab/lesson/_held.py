@@ -35,6 +35,7 @@ def written(entry: JsonObject) -> list[JsonObject]:
 
 def run(lesson: LessonLike, entry: JsonObject, name: str, seal: str, names: dict[str, Any]) -> object:
     """Run a cell with the notebook's variables, and return what it ends with."""
+    __tracebackhide__ = True  # for IPython
     part = next(filter(None, (held_cells.find(notebook, name, seal) for notebook in written(entry))), None)
     if part is None:
         raise LookupError(OTHER_VERSION.format(lesson=lesson.id, name=name))

@@ -237,7 +237,7 @@ def test_guesses_without_their_answer_get_it_from_the_installed_lesson(copies, h
     cells = read(copies / "student" / LESSONS["L00.01"]["path"])["cells"]
     names = {}
     for source in (source_of(cell) for cell in cells if cell["cell_type"] == "code"):
-        exec(source, names)
+        exec(source, names)  # noqa: S102 - our own lesson
         if '"guess"' in source:
             names["guess"].commit(low=1, high=2)
             (early,) = _store.load()
