@@ -175,7 +175,7 @@ class RuleTask(Task):
         """The running cell. The goals that it misses tell two attempts apart if only a helper has changed."""
         cells: Any = _prose.names().get("_ih") or [""]
         name = getattr(answer, "__name__", "rule")
-        return {"cell": cells[-1], "missed": [goal.name for goal in found.goals if goal.ok is False]}, name
+        return {"cell": cells[-1], "missed": [goal.name for goal in found.goals if not goal.ok]}, name
 
     def _judged(self, answer: Any) -> Finding:
         return judge_rule(self.grader, answer)
