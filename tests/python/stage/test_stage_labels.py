@@ -128,3 +128,14 @@ def test_the_autoscaler_counts_replicas_that_are_down_while_others_start():
     run = staged("services.autoscaler", faults=f"kind=crash, node=0, at={time + 1}s, lasts=60s")
     scene = dl.Scene(run.source, designs.load(run.name), (run.begin, run.end))
     assert "1 replica down" in [one.text for one in elements(scene, time + 2)]
+
+
+def test_the_only_column_of_a_table_wraps_on_a_phone():
+    words = '"level":"ERROR","request_id":"1dc848","msg":"the payment has failed for good"'
+    columns = [{"say": "line", "text": words}]
+    place = {"name": "packets", "form": "table", "of": "sender", "rows": 1, "columns": columns}
+    still = with_place(staged(CHANNEL, payload=1000), place).still(0.01, narrow=True)
+    texts = [one.text for one in ET.fromstring(still.svg).iter() if one.text]
+    first = next(k for k, text in enumerate(texts) if text.startswith('"level"'))
+    assert texts[first] != words
+    assert "".join(texts[first : first + 2]).replace(" ", "") == words.replace(" ", "")

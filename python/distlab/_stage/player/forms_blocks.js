@@ -21,9 +21,46 @@ import { formatted, numberOf, textOf } from "./values.js";
 /** @import {Scene} from "./scene.js" */
 
 const LINE = 22;
+const LEADING = 14; // between the lines of one row
+const WRAPPED_MOST = 3;
+const SENTENCE = 11.8; // the size by which the text of a single column is measured, which reaches its end
 
 /** @type {(scene: Scene, view: View) => number} */
 const linesOf = (scene, view) => clamp(peakOf(scene, view), 1, view.design.rows ?? 6);
+
+/**
+ * The text of a single column, broken after spaces and commas. The last line takes what is left.
+ * @type {(words: string, width: number, most: number) => string[]}
+ */
+function wrappedRow(words, width, most) {
+  const lines = [""];
+  for (const piece of words.match(/[^ ,]*(?:, ?| |$)/g) ?? []) {
+    const last = lines[lines.length - 1];
+    const isFull = last && widthOf((last + piece).trimEnd(), SENTENCE) > width - 12;
+    if (isFull && piece && lines.length < most) lines.push(piece);
+    else lines[lines.length - 1] += piece;
+  }
+  return lines.map((one) => one.trimEnd());
+}
+
+/**
+ * How many lines each row of a table gets: those that the longest text of a single column needs.
+ * @type {(scene: Scene, view: View, width: number) => number}
+ */
+const depthOf = (scene, view, width) =>
+  scene.once(`depth ${view.key} ${width}`, () => {
+    const [column, ...others] = view.design.columns ?? [];
+    if (!column || others.length > 0) return 1;
+    const rows = rowsOfView(scene, view);
+    const depths = rows
+      .filter((_, k) => k % Math.ceil(rows.length / 300) === 0)
+      .map((row) => scene.lookupRow("items", row, Math.max(scene.tables.items.time[row], scene.begin)))
+      .map((get) => wrappedRow(textOf(column.text, get), width, WRAPPED_MOST).length);
+    return Math.max(1, ...depths);
+  });
+
+/** @type {(scene: Scene, view: View, width: number) => number} */
+const rowPitch = (scene, view, width) => LINE + LEADING * (depthOf(scene, view, width) - 1);
 
 /** @type {Record<string, string>} */
 const ROW_LOOKS = {
@@ -38,15 +75,19 @@ const ROW_LOOKS = {
 export const TABLE = {
   owners: "blocks",
   least: 150,
-  height: (scene, view) =>
-    15 + LINE * linesOf(scene, view) + (peakOf(scene, view) > linesOf(scene, view) ? 13 : 0),
+  height: (scene, view, width) =>
+    15 +
+    rowPitch(scene, view, width) * linesOf(scene, view) +
+    (peakOf(scene, view) > linesOf(scene, view) ? 13 : 0),
   draw(frame, view, { x, y, w }, owner) {
     const columns = view.design.columns ?? [];
     const unit = (w - 10) / columns.reduce((sum, { width = 1 }) => sum + width, 0);
     const lefts = columns.map(
       (_, c) => x + 8 + unit * columns.slice(0, c).reduce((sum, { width = 1 }) => sum + width, 0),
     );
-    const size = columns.length > 1 ? 10.8 : 11.8; // a single column has sentences, which reach its end
+    const size = columns.length > 1 ? 10.8 : SENTENCE;
+    const [depth, pitch] = [depthOf(frame.scene, view, w), rowPitch(frame.scene, view, w)];
+    const h = pitch - 3;
     const cells = (/** @type {string} */ style, /** @type {number} */ top, /** @type {string[]} */ words) =>
       each(words, (one, c) =>
         text(
@@ -61,18 +102,16 @@ export const TABLE = {
     const live = items.filter(({ age }) => age === undefined);
     const more = live.length + frame.scene.omitted(view.name, numberOfOwner(owner)) - lines;
     const drawLine = (/** @type {Item | undefined} */ item, /** @type {number} */ k) => {
-      const top = y + 15 + k * LINE;
-      if (!item) return rect("slot", x, top, w, LINE - 3, 4);
-      const struck = item.age !== undefined || item.look === "struck";
+      const top = y + 15 + k * pitch;
+      if (!item) return rect("slot", x, top, w, h, 4);
+      const style = item.age !== undefined || item.look === "struck" ? "small toned struck" : "small";
+      const words = columns.map((column) => textOf(column.text, item.get));
+      const texts = depth > 1 ? wrappedRow(words[0], w, depth).map((one) => [one]) : [words];
       return group(
         item.age === undefined ? item.tone : "red",
-        rect(item.age === undefined ? ROW_LOOKS[item.look] : "tint outlined dashed", x, top, w, LINE - 3, 4) +
-          (item.look === "solid" ? rect("fill", x, top, 3.5, LINE - 3, 1.5) : "") +
-          cells(
-            `small${struck ? " toned struck" : ""}`,
-            top + 13.5,
-            columns.map((column) => textOf(column.text, item.get)),
-          ),
+        rect(item.age === undefined ? ROW_LOOKS[item.look] : "tint outlined dashed", x, top, w, h, 4) +
+          (item.look === "solid" ? rect("fill", x, top, 3.5, h, 1.5) : "") +
+          each(texts, (one, n) => cells(style, top + 13.5 + n * LEADING, one)),
         1 - 0.8 * (item.age ?? 0),
       );
     };
@@ -84,7 +123,7 @@ export const TABLE = {
         columns.map(({ say }) => say),
       ) +
       each(range(lines), (k) => drawLine(shown[k], k)) +
-      text("tiny soft", x + 8, y + 15 + lines * LINE + 9, more > 0 ? `and ${formatted(more, "n")} more` : "")
+      text("tiny soft", x + 8, y + 15 + lines * pitch + 9, more > 0 ? `and ${formatted(more, "n")} more` : "")
     );
   },
 };
