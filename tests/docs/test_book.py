@@ -14,6 +14,8 @@ from pathlib import Path
 from urllib.parse import unquote, urldefrag
 
 import pytest
+from accessibility import pretend
+from page_review import press, review, tab_to
 
 import distlab
 
@@ -21,6 +23,10 @@ ROOT = Path(__file__).resolve().parents[2]
 LESSON = "L00.01"
 CURRICULUM = tomllib.loads((ROOT / "notebooks/curriculum.toml").read_text())
 LOADING = {"script": "src", "img": "src", "iframe": "src", "source": "src", "link": "href", "object": "data"}
+KINDS = [
+    "stage.html", "reference/models/queueing.station.html", "lessons/00_start_here/01_run_sweep_plot.html",
+    "gallery.html", "topics.html", "search.html",
+]  # fmt: skip
 sys.path.insert(0, str(ROOT / "tools"))
 
 
@@ -337,3 +343,40 @@ def test_the_map_works_in_a_browser_without_a_network(book, driver):
     fetched = "return performance.getEntriesByType('resource').map(e => e.name)"
     assert all(name.startswith("file:") for name in driver.execute_script(fetched))
     assert not [entry for entry in driver.get_log("browser") if entry["level"] == "SEVERE"]
+
+
+@pytest.mark.browser
+@pytest.mark.release
+def test_pages_are_accessible_in_both_themes_and_fit_a_phone(request, driver):
+    """A page of each kind; `make check-site` names a built site, and then all of its pages are tried."""
+    if site := os.environ.get("DISTLAB_SITE"):
+        folder, patterns = Path(site).resolve(), os.environ.get("DISTLAB_SITE_PAGES", "").split()
+    else:
+        folder, patterns = request.getfixturevalue("book")[0], KINDS
+    paths = sorted(path for pattern in patterns or ["**/*.html"] for path in folder.glob(pattern))
+    assert len(paths) >= max(len(patterns), 1), f"expected pages in {folder}"
+    found = review(driver, folder, paths)
+    if found:
+        pytest.fail(found, pytrace=False)
+
+
+@pytest.mark.browser
+@pytest.mark.release
+def test_the_keyboard_reaches_the_text_the_theme_and_the_contents(book, driver):
+    address = (book[0] / "services.html").as_uri()
+    pretend(driver, 1200)
+    driver.get(address)
+    assert tab_to(driver, "main *") < 30
+    press(driver, "\ue014")  # the right arrow belongs to players and sliders
+    assert driver.current_url == address
+    pretend(driver, 390)
+    driver.get(address)
+    assert driver.find_element("css selector", ".dl-bar [aria-current]").text == "Manual"
+    tab_to(driver, ".dl-switch")
+    press(driver, "\n")
+    assert driver.execute_script("return getComputedStyle(document.documentElement).colorScheme") == "dark"
+    press(driver, "\n\t\n\tbulkhead\n")  # light again, open the contents, and search
+    driver.implicitly_wait(60)
+    assert driver.find_element("css selector", "#search-results li a").is_displayed()
+    driver.implicitly_wait(0)
+    pretend(driver, 1200)

@@ -9,11 +9,13 @@ import pytest
 from nbclient import NotebookClient
 
 import form
+from accessibility import serious
 from browsing import driver  # noqa: F401
 from distlab._pages import cores
 from distlab.lesson import _sources, page
 from jupyter_driving import until
 from lesson import to_notebook
+from page_review import press, tab_to
 from test_notebooks import AFTER, FOLDER, ROOT, environment
 
 SAMPLE = ROOT / "tests/notebooks/sample"
@@ -175,6 +177,21 @@ def test_five_kinds_of_task_work_without_a_kernel(reader):
     reader.one(NUMBER, "[type=range]").send_keys("\ue014")
     assert "Not yet" in reader.submit(NUMBER)
     assert "open this lesson as a notebook" in reader.one(RULE, ".aside").text
+
+
+@pytest.mark.browser
+def test_a_guess_and_its_tasks_need_only_the_keyboard(reader):
+    tab_to(reader.browser, "[name=choice]")
+    press(reader.browser, " \t500\t1000\n")
+    until(lambda: "Committed" in reader.one(GUESS, "[role=status]").text)
+    tab_to(reader.browser, ".order [value=down]")
+    first = reader.one(ORDER, "li span").text
+    press(reader.browser, "\n\n")
+    assert reader.all(ORDER, "li span")[2].text == first, "the focus moves with the item"
+    tab_to(reader.browser, "[type=submit]")
+    press(reader.browser, "\n")
+    assert reader.one(ORDER, ".verdict").text
+    assert serious(reader.browser) == []
 
 
 def test_a_fold_explains_each_parameter_once(exported):
