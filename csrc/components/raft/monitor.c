@@ -4,6 +4,7 @@
 #include <distlab/vocabulary.h>
 
 #include "components/raft/lost.h"
+#include "engine/scene/scene.h"
 
 const dlab_field dlab_raft_metric_fields[] = {
     DLAB_FIELD(dlab_raft_metrics, commit_latency, .unit = "s", .display = "ms", .max = INFINITY,
@@ -82,6 +83,12 @@ static void note_of_server(dlab_raft_monitor *x, uint32_t node, const dlab_messa
         x->m->divergent_entries += x->last[node] + 1 - dlab_raft_truncated_from(note);
 }
 
+static void show_stale_read(dlab_scene *scene, int64_t now, uint32_t client)
+{
+    dlab_scene_event(scene, now, client, DLAB_NOBODY, "stale read");
+    dlab_scene_sample(scene, now, DLAB_NOBODY, "stale", 1);
+}
+
 int dlab_raft_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_raft_monitor *x = arg;
@@ -97,6 +104,7 @@ int dlab_raft_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab
         const bool stale = dlab_raft_versions_answer(&x->versions, client, s);
         const bool measured = !x->over && dlab_world_now(w) >= x->from;
         x->m->stale_reads += stale && measured;
+        if (stale && dlab_recording(x->ctx)) show_stale_read(x->ctx->scene, dlab_world_now(w), node);
         if (s->kind == DLAB_CLIENT_CAS && measured) dlab_ratio_add(&x->m->cas_failures, s->failed != 0, 1);
         if (s->kind != DLAB_CLIENT_READ) x->acknowledged[client] = s->sequence;
     }

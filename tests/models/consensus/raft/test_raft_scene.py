@@ -62,6 +62,16 @@ def test_a_server_that_is_down_is_not_said_to_crash_again():
     assert said.count("crashes") == 1 and "S2 is down already" in said and "restarts" not in said
 
 
+def test_the_scene_shows_two_leaders_and_each_stale_read_that_the_run_counts():
+    cut_off = {"faults": "kind=isolate, node=leader, at=0.8s, lasts=0.9s", "check_quorum": False}
+    load = {"keys": 1, "clients": 5, "client_rate": 40, "read_fraction": 0.8}
+    for mode in ("local", "read_index"):
+        staged = Staged("consensus.raft", 21, example("consensus.raft") | cut_off | load | {"read_mode": mode})
+        shown = sum(event.kind == "stale read" for event in staged.events)
+        assert shown == staged.run().stale_reads and (shown > 0) == (mode == "local")
+        assert staged.moments("rivals") and bool(staged.moments("stale")) == (shown > 0)
+
+
 def test_a_local_read_returns_the_value_that_its_server_shows():
     local = {"read_mode": "local", "read_fraction": 0.5, "keys": 1, "client_rate": 40, "endpoint": "any"}
     staged = Staged("consensus.raft", 21, example("consensus.raft") | local | {"stop_on_violation": False})
