@@ -143,16 +143,26 @@ class Record:
                 path.parent.mkdir(parents=True, exist_ok=True)
                 write_text(path, [json.dumps([*others, entry], indent=1)])
 
+    @property
+    def beginning(self) -> str:
+        """The part of its line that names the answer."""
+        return f"Recorded: {self.entry['words']}" if self.entry else ""
+
+    @property
+    def line(self) -> str:
+        """What the learner reads of it."""
+        if (entry := self.entry) is None:
+            return ""
+        facts = [f"attempt {entry['attempts']}"] if entry["attempts"] > 1 else []
+        facts += ["solution opened"] if entry["opened"] else []
+        aside = f" ({', '.join(facts)})" if facts else ""
+        return f"{self.beginning}{aside}. {self.advice}"
+
     def _show(self, display_id: str, update: bool) -> None:
         from IPython.display import display
 
-        line = html = ""
-        if entry := self.entry:
-            facts = [f"attempt {entry['attempts']}"] if entry["attempts"] > 1 else []
-            facts += ["solution opened"] if entry["opened"] else []
-            aside = f" ({', '.join(facts)})" if facts else ""
-            line = f"Recorded: {entry['words']}{aside}. {self.advice}"
-            html = _page.page(f'<p class="dl-small" role="status">{escape(line)}</p>')
+        line, entry = self.line, self.entry
+        html = _page.page(f'<p class="dl-small" role="status">{escape(line)}</p>') if line else ""
         data, about = {"text/html": html, "text/plain": line}, {KEY: entry} if entry else {}
         display(data, metadata=about, raw=True, display_id=display_id, update=update)
 
