@@ -32,7 +32,8 @@ PREPARE = """
 const host = document.querySelector("main"), style = document.createElement("style");
 style.textContent = ".bar, .hand, .note, .line, .count { display: none; } .say { min-height: 30px; }";
 host.shadowRoot.append(style);
-document.body.insertAdjacentHTML("beforeend", `<svg id="pointer" width="60" height="60" viewBox="-30 -30 60 60"
+document.body.insertAdjacentHTML("beforeend",
+  `<svg id="pointer" width="60" height="60" viewBox="-30 -30 60 60"
   style="position: fixed; translate: -30px -30px; pointer-events: none"><circle fill="#20242e30"/>
   <path d="M0 0v22l5.5-5 4 9 4-1.8-4-8.7H17z" fill="#20242e" stroke="#fff" stroke-width="1.5"/></svg>`);
 globalThis.player = host.player;

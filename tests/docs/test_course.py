@@ -47,7 +47,7 @@ def test_the_course_has_every_question_chapter_and_way():
     for entry in BOOK.entries:
         assert f'href="../{contents.page_of(entry)}.html">{entry["question"]}</a>' in text
     assert all(chapter["arc"] in text for chapter in CURRICULUM["chapter"])
-    ways = re.findall(r"<summary><b>(.*?)</b>.*?<ol>(.*?)</ol>", text)
+    ways = re.findall(r"<summary><b>(.*?)</b>.*?<ol.*?>(.*?)</ol>", text)
     assert {title: re.findall(r'data-lesson="(.*?)"', steps) for title, steps in ways} == {
         title: contents.way(written, list(LESSONS)) for title, written in CURRICULUM["ways"].items()
     }
