@@ -41,7 +41,7 @@ def run(lesson: LessonLike, entry: JsonObject, name: str, seal: str, names: dict
         raise LookupError(OTHER_VERSION.format(lesson=lesson.id, name=name))
     try:
         return execute(lesson, entry, part, names)
-    except Exception as error:
+    except Exception as error:  # noqa: BLE001 - it is raised again
         error.add_note(ADVICE)
         raise error.with_traceback(_below_hidden_cells(error.__traceback__)) from None
 
@@ -76,7 +76,7 @@ def evaluated(source: str, file: str, names: dict[str, Any]) -> object:
     if body and isinstance(end := body[-1], ast.Expr) and not source.rstrip().endswith(";"):
         body, last = body[:-1], ast.Expression(end.value)
     with _variables(names):
-        exec(compile(ast.Module(body, []), file, "exec", dont_inherit=True), names)
+        exec(compile(ast.Module(body, []), file, "exec", dont_inherit=True), names)  # noqa: S102 - our lesson
         return last and eval(compile(last, file, "eval", dont_inherit=True), names)
 
 
