@@ -1,9 +1,10 @@
 """The book: `make book`, or `python tools/book FOLDER [--lessons L00.01 ...]`.
 
-Pages of docs/, a page for each model and its source, the Python interface, and every ready lesson,
-executed; with a gallery, a skill map, topics and terms made from notebooks/curriculum.toml. Nothing on a page
-is fetched from a network. Executed lessons are kept in build/book-cache and run again only when they, the
-package or what they read changed. DISTLAB_FAST=1 runs them in their small sizes.
+A front page with scenario cards (front.py), pages of docs/, a page for each model and its source, the
+Python interface, and every ready lesson, executed; with a gallery, a skill map, topics and terms made from
+notebooks/curriculum.toml. Nothing on a page is fetched from a network. Executed lessons are kept in
+build/book-cache and run again only when they, the package or what they read changed. DISTLAB_FAST=1 runs
+them in their small sizes.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from typing import Any
 
 import api
 import contents
+import front
 import shelf
 
 from distlab._base.descriptors import describe
@@ -80,32 +82,18 @@ def listing(source: Path, folder: str) -> None:
     page.write_text(text, encoding="utf-8")
 
 
-def index(source: Path, questions: str) -> None:
-    """docs/index.md, with a live figure on top, the questions of the lessons, and what only the book has."""
-    path = source / "index.md"
-    written = path.read_text(encoding="utf-8")
-    head, mark, rest = written.partition("\n## ")
-    text = f"{head}\n{contents.raw(opening())}\n{questions}{mark}{rest}"
-    text += (
+def manual(source: Path) -> None:
+    """docs/index.md with what only the book has. The front page takes its name."""
+    written = (source / "index.md").read_text(encoding="utf-8")
+    (source / "index.md").unlink()
+    more = (
         "\n## In this book\n\n- [Lessons](lessons/index.md) and a [gallery](gallery.md) of their figures\n"
         "- [Skill map](map.md): the lessons and their prerequisites\n"
         "- [Topics](topics.md) and [glossary](terms.md)\n"
         "- Reference: [Python interface](reference/python.md), [models](reference/models.md)\n\n"
     )
-    path.write_text(text + contents.navigation(written), encoding="utf-8")
-
-
-def opening() -> str:
-    """The figure that the book opens with."""
-    from distlab._studies.explore.live import Live
-
-    figure = Live(
-        "queueing.station", x="arrival_rate", y="latency_p99", arrival_rate=range(5, 95, 5),
-        servers=[1, 2, 3, 4], service=[f"exponential({ms}ms)" for ms in (2, 4, 6, 8, 10)], jobs=20000,
-        start={"service": "exponential(10ms)"},
-    )  # fmt: skip
-    caption = "How long do requests wait? Move a slider: this page simulates again."
-    return f"<p><b>{caption}</b></p>{figure.page()}"
+    text = written.replace("# distlab", "# Manual", 1) + "\n" + more + contents.navigation(written)
+    (source / "manual.md").write_text(text, encoding="utf-8")
 
 
 def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
@@ -117,14 +105,13 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
     shutil.rmtree(source, ignore_errors=True)
     static = source / "_static"
     (static / "gallery").mkdir(parents=True)
-    for name in ("book.css", "map.js"):
-        shutil.copy2(HERE / name, static / name)
+    shutil.copy2(HERE / "book.css", static)
     (source / "_templates").mkdir()
     for name in ("conf.py", "frame.py", "_templates/page.html"):
         shutil.copy2(HERE / Path(name).name, source / name)
     docs(source)
     notebooks = ROOT / "notebooks"
-    curriculum = load("notebooks/curriculum.toml") | {"lesson": list(_sources.lessons(notebooks).values())}
+    curriculum = front.load_curriculum()
     home = work / "notebooks"
     entries = shelf.gather(notebooks, home, wanted, curriculum)
     reference(source, [entry["path"] for entry in entries])
@@ -142,7 +129,7 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
             result = shelf.picture(kept.place(entry), highlight["cell"])
             (static / "gallery" / f"{entry['id']}-result.png").write_bytes(result)
     book = contents.Book(curriculum, entries, first_looks(static / "gallery"))
-    index(source, book.questions())
+    manual(source)
     (source / "lessons").mkdir(exist_ok=True)
     for name, text in {
         "lessons/index.md": book.lessons(),
@@ -180,6 +167,7 @@ def main() -> int:
     done = subprocess.run([str(word) for word in command], check=False)
     if done.returncode == 0:
         shelf.finish(folder)
+        front.finish(folder)
         print(f"{executed} lessons executed; open {folder / 'index.html'}")
     return done.returncode
 

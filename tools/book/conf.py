@@ -15,6 +15,7 @@ copyright = "the authors of distlab, MIT licence"
 extensions = ["myst_nb", "frame"]
 source_suffix = {".md": "myst-nb", ".ipynb": "myst-nb"}
 exclude_patterns = ["_static"]
+root_doc = "manual"  # index.html is the front page, which front.py writes
 nitpicky = True
 
 html_theme = "furo"

@@ -134,13 +134,6 @@ class Book:
         outside = sorted({need for name in names for need in self.lesson[name]["needs"]} - set(names))
         return course.way(title, *([self.listed(self.lesson[n]) for n in part] for part in (names, outside)))
 
-    def questions(self) -> str:
-        """The questions that the lessons of this book answer, each with its link."""
-        rows = [f"- [{cell(entry['question'])}]({page_of(entry)}.ipynb)" for entry in self.entries]
-        pages = ("Is a history of my own system linearizable?", "check"), ("What does a model do?", "index")
-        rows += [f'- <a href="playground/{page}.html">{text}</a>' for text, page in pages]
-        return "\n## What do you want to know?\n\n" + "\n".join(rows) + "\n"
-
     def gallery(self) -> str:
         """Highlights, a picture for each model, and the question of each lesson with its possible answers."""
         parts = ["# Gallery\n\nThe models, each drawn by the line of Python on its page, and the lessons.\n"]

@@ -80,7 +80,7 @@ def beginning(first: Lesson) -> str:
         f'<p class="cs-soft">{first.id} {escape(first.title)}, {first.minutes} min</p>'
         f'<a class="cs-button" href="../{first.page}">Open the lesson</a></div>'
         '<div class="cs-card"><p class="cs-topic">Skill map</p>'
-        '<p class="cs-question">Do you want to reach one lesson?</p>'
+        '<p class="cs-question">Which lesson do you want to reach?</p>'
         '<p class="cs-soft">See the shortest way there, and mark what you have completed.</p>'
         '<a class="cs-button cs-quiet" href="../map.html">Open the skill map</a></div></div>'
     )
@@ -97,6 +97,11 @@ def overview(chapters: list[Chapter]) -> str:
     return f'<ul class="cs cs-card cs-overview">{rows}</ul>'
 
 
+def way_anchor(title: str) -> str:
+    """The place inside the fold of a way, which a browser opens for a link to it."""
+    return "way-" + "-".join(title.lower().replace(",", "").split())
+
+
 def way(title: str, lessons: list[Lesson], outside: list[Lesson]) -> str:
     """A way through the course, with the prerequisites that are not part of it."""
     steps = "".join(
@@ -106,7 +111,7 @@ def way(title: str, lessons: list[Lesson], outside: list[Lesson]) -> str:
     note = f"It builds on: {needs}." if needs else "It includes all its prerequisites."
     return (
         f'<details><summary><b>{escape(title)}</b><span class="cs-time">{extent(lessons)}</span></summary>'
-        f'<ol>{steps}</ol><p class="cs-soft">{note}</p></details>'
+        f'<ol id="{way_anchor(title)}">{steps}</ol><p class="cs-soft">{note}</p></details>'
     )
 
 

@@ -143,8 +143,8 @@ def finish(folder: Path) -> None:
     live = parts.available()
     if live:
         (folder / CORE).write_text(parts.core_script(), encoding="utf-8")
-        playground.write(folder / "playground", distlab.models(), f"../{CORE}")
-    for page in [folder / "index.html", *(folder / "lessons").rglob("*.html")]:
+        playground.write(folder / "playground", distlab.models(), f"../{CORE}", site="../")
+    for page in (folder / "lessons").rglob("*.html"):
         up = "../" * (len(page.relative_to(folder).parts) - 1)
         text = close_below(page.read_text(encoding="utf-8"))
         page.write_text(make_interactive(text, up + CORE), encoding="utf-8")

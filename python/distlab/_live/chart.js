@@ -236,32 +236,53 @@ function chartGround({ goal, here = NaN }, { box, X, Y, across, slot }) {
   );
 }
 
+/**
+ * Where a label along a level line covers the fewest of these places.
+ * @type {(width: number, level: number, box: ChartFrame["box"], taken: number[][]) => number[]}
+ */
+function freePlace(width, level, { left, right, top, bottom }, taken) {
+  const heights = [level - 6, level + 15].filter((y) => y > top && y < bottom);
+  const places = [0, 1, 0.5, 0.25, 0.75].flatMap((share) =>
+    heights.map((y) => [left + 4 + width / 2 + share * (right - left - width - 8), y]),
+  );
+  const covered = places.map(
+    ([x, y]) => taken.filter(([a, b]) => Math.abs(a - x) < width / 2 + 4 && Math.abs(b - y + 4) < 10).length,
+  );
+  return places[covered.indexOf(Math.min(...covered))] ?? [(left + right) / 2, level];
+}
+
+/** @type {(points: ChartPoint[], frame: ChartFrame) => number[][]} Places all along a curve. */
+const placesAlong = (points, { X, Y }) =>
+  points.slice(1).flatMap((to, k) => {
+    const [x, y] = [X(points[k].x), Y(points[k].mean)];
+    return Array.from({ length: 9 }, (_, i) => [x + ((X(to.x) - x) * i) / 8, y + ((Y(to.mean) - y) * i) / 8]);
+  });
+
 /** @type {(spec: ChartSpec, frame: ChartFrame) => string} The measured point, and the goal's label. */
-function chartMarks({ goal, measured }, { box, X, Y, slot }) {
+function chartMarks({ goal, measured, curves }, frame) {
+  const { box, X, Y, slot } = frame;
   const at = measured && Number.isFinite(measured.value) ? [X(measured.x), Y(measured.value)] : null;
-  const isLeft = at !== null && at[0] < (box.left + box.right) / 2;
+  const taken = curves.flatMap(({ points }) => placesAlong(points, frame));
   let marks = "";
-  let taken = -Infinity; // the height of the measured value's label
   if (measured && at) {
     const tone = !goal ? "currentColor" : meetsGoal(measured.value, goal) ? TONES.good : TONES.bad;
     const text = measured.label ?? shown(measured.value, 3);
-    const half = (LETTER_PX * text.length) / 2;
+    const half = (LETTER_PX * text.length) / 2 + 4;
     const middle = Math.max(Math.min(at[0], box.width - half), box.left + half);
-    taken = at[1] - 12 > box.top ? at[1] - 12 : at[1] + 21;
+    const y = at[1] - 12 > box.top ? at[1] - 12 : at[1] + 21;
+    for (let x = middle - half; x <= middle + half; x++) taken.push([x, y - 8], [x, y], at);
     marks =
       `<g class="dl-measured"><circle cx="${at[0]}" cy="${at[1]}" r="6.5" stroke-width="2"` +
       ` style="fill:${tone};stroke:${TONES.paper}"/>` +
-      `${chartText(middle, taken, text, "middle", backedBy(tone))}</g>`;
+      `${chartText(middle, y, text, "middle", backedBy(tone))}</g>`;
   }
   if (!goal) return marks;
   if (slot) {
     const key = `<path d="M1 29.5h18" style="stroke:${TONES.bad}" stroke-width="1.5"/>`;
     return key + chartText(25, 34, goalWords(goal), "start", backedBy(TONES.bad)) + marks;
   }
-  const [above, below] = [Y(goal.limit) - 6, Y(goal.limit) + 15];
-  const y = above < box.top || (Math.abs(above - taken) < TEXT_LINE_PX && below < box.bottom) ? below : above;
-  const [x, anchor] = isLeft ? [box.right - 4, "end"] : [box.left + 4, "start"];
-  return chartText(Number(x), y, goalWords(goal), String(anchor), backedBy(TONES.bad)) + marks;
+  const [x, y] = freePlace(LETTER_PX * goalWords(goal).length, Y(goal.limit), box, taken);
+  return chartText(x, y, goalWords(goal), "middle", backedBy(TONES.bad)) + marks;
 }
 
 /** @type {(spec: ChartSpec) => string} What a screen reader says of the picture. */

@@ -50,7 +50,7 @@ bar.querySelector(".dl-skip").onclick = (event) => {
 @functools.cache
 def colours() -> str:
     """The colours and fonts of the stage as variables of the whole page, with --serif and --link."""
-    light, dark = re.findall(r"^\.theme\S* \{(.*?)\}", STAGE.read_text(encoding="utf-8"), re.M | re.S)
+    light, dark = re.findall(r"(?ms)^\.theme\S* \{(.*?)\}", STAGE.read_text(encoding="utf-8"))
     light = f"{' '.join(light.split())} --serif: {SERIF}; --link: {LINK[0]}; color-scheme: light;"
     dark = f"{' '.join(dark.split())} --link: {LINK[1]}; color-scheme: dark;"
     return (

@@ -1,0 +1,168 @@
+"""The front page of the site and its cards in a browser."""
+
+import sys
+from urllib.parse import urlencode
+
+import pytest
+
+import distlab as dl
+from accessibility import overhang, pretend, serious
+from distlab._pages import cores
+from making import ROOT
+from page_review import press, tab_to
+
+sys.path.insert(0, str(ROOT / "tools/book"))
+import front
+from card import cards, meets
+
+pytestmark = pytest.mark.browser
+CARDS = cards()
+PLAYER = 'const { player, card } = document.querySelector(".scene");'
+WEIGHT_MAX = 1_000_000  # bytes of a page and of all that it loads
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    if not cores.available():
+        pytest.skip("optional: this build has no core for pages")
+    folder = tmp_path_factory.mktemp("site")
+    front.write(folder, ["teach"])
+    (folder / "manual.html").write_text("<!doctype html><title>manual</title>")
+    return folder
+
+
+def wait(driver, script):
+    from selenium.webdriver.support.ui import WebDriverWait
+
+    return WebDriverWait(driver, 120, 0.03).until(lambda _: driver.execute_script(PLAYER + script))
+
+
+def visit(driver, page, link=""):
+    driver.get("about:blank")
+    driver.get(page.as_uri() + link)
+    wait(driver, 'return document.querySelector(".scene").dataset.ready')
+
+
+def weight(driver, page):
+    loaded = driver.execute_script(
+        'return [...document.querySelectorAll("[src]")].map((one) => one.getAttribute("src"))'
+    )
+    return page.stat().st_size + sum((page.parent / name).stat().st_size for name in loaded)
+
+
+def captions(driver):
+    return driver.execute_script(PLAYER + "return player.session.scene.moments.map(({ say }) => say)")
+
+
+def leader(driver):
+    """The button over the leader, once it is sure to be on the first screen."""
+    button = driver.execute_script(
+        PLAYER + 'const name = player.$(".line").textContent.match(/(S\\d) leads/)[1];'
+        'return [...player.$(".targets").children].find((one) => one.ariaLabel.includes(name))'
+    )
+    assert driver.execute_script(
+        "return scrollY === 0 && arguments[0].getBoundingClientRect().bottom < 660", button
+    )
+    return button
+
+
+@pytest.mark.parametrize(("width", "late"), [(1200, False), (390, True)])
+def test_one_click_on_the_first_screen_crashes_the_leader(site, driver, width, late):
+    pretend(driver, width, dark=late)
+    visit(driver, site / "index.html")
+    assert driver.execute_script(PLAYER + "return player.transport.playing")
+    assert weight(driver, site / "index.html") < WEIGHT_MAX
+    assert not any("crash" in caption for caption in captions(driver))
+    if late:
+        driver.execute_script(PLAYER + "player.transport.seek(player.session.scene.end - 0.01)")
+    leader(driver).click()
+    wait(driver, "return player.session.changes.clicks.length")
+    story = " ".join(captions(driver))
+    assert "crashes" in story and "term 2" in story
+    assert "earlier events are unchanged" in driver.execute_script(
+        PLAYER + 'return player.$(".note").innerText'
+    )
+    assert overhang(driver) == 0 and serious(driver) == [] and driver.get_log("browser") == []
+
+
+def test_the_cluster_starts_again_until_somebody_uses_it(site, driver):
+    pretend(driver)
+    visit(driver, site / "index.html")
+    driver.execute_script(PLAYER + "player.transport.seek(Infinity)")
+    wait(driver, "return player.transport.playing")
+
+
+def test_the_keyboard_crashes_the_leader_and_nothing_moves_unasked(site, driver):
+    pretend(driver, still=True)
+    visit(driver, site / "index.html")
+    assert not driver.execute_script(PLAYER + "return player.transport.playing")
+    tab_to(driver, f'.targets [value="{leader(driver).get_attribute("value")}"]', 12)
+    press(driver, "\n")
+    wait(driver, "return player.session.changes.clicks.length")
+
+
+def test_a_link_to_a_section_of_the_manual_goes_on_to_it(site, driver):
+    driver.get("about:blank")
+    driver.get((site / "index.html").as_uri() + "#teach")
+    from selenium.webdriver.support.ui import WebDriverWait
+
+    WebDriverWait(driver, 60, 0.03).until(lambda _: driver.current_url.endswith("manual.html#teach"))
+
+
+def check(driver):
+    """Ask for the verdict; returns the measured values."""
+    driver.find_element("css selector", ".dl-button").click()
+    return wait(driver, "return card.measured?.map(({ mean }) => mean)")
+
+
+def winner(card):
+    return next(chosen for chosen in card.choices() if all(map(meets, card.measure(chosen), card.goals)))
+
+
+@pytest.mark.parametrize("card", CARDS, ids=repr)
+def test_a_card_has_the_numbers_of_python_and_draws_a_missed_goal(site, driver, card):
+    page, is_phone = site / f"scenarios/{card.name}.html", CARDS.index(card) % 2
+    pretend(driver, 390 if is_phone else 1200, dark=is_phone, still=True)
+    visit(driver, page)
+    assert captions(driver) == [moment.caption for moment in card.scene().moments]
+    rows, sweep = driver.execute_script(PLAYER + "return card.rows"), card.sweep()
+    for k, goal in enumerate(card.goals):
+        assert [row[k]["mean"] for row in rows] == sweep.mean(goal["column"]).tolist()
+    line = driver.find_element("css selector", ".python").get_attribute("textContent")
+    column = card.goals[0]["column"]
+    assert eval(line, {"dl": dl}).mean(column).tolist() == sweep.mean(column).tolist()
+    values = check(driver)
+    assert values == card.measure() and "Not yet" in driver.find_element("css selector", ".verdict").text
+    for chart, value, goal in zip(
+        driver.find_elements("css selector", ".chart"), values, card.goals, strict=True
+    ):
+        assert chart.find_elements("css selector", ".dl-goal") and "goal: at" in chart.text
+        drawn = chart.find_element("css selector", ".dl-measured text").get_attribute("textContent")
+        assert float("".join(drawn.split())) == pytest.approx(value * card.factor(goal), rel=0.01)
+    assert weight(driver, page) < WEIGHT_MAX and overhang(driver) == 0
+    assert serious(driver) == [] and driver.get_log("browser") == []
+
+    chosen = winner(card)
+    link = urlencode({"v": 1} | {f".{name}": label for name, label in chosen.items()})
+    driver.execute_script("location.hash = arguments[0]", link)
+    wait(driver, "return !card.measured")
+    assert captions(driver) == [moment.caption for moment in card.scene(chosen).moments]
+    assert check(driver) == card.measure(chosen)
+    assert card.written["task"]["why"] in driver.find_element("css selector", ".verdict").text
+
+
+def test_a_card_works_by_keyboard_and_keeps_its_choice_in_the_address(site, driver):
+    from selenium.webdriver import Keys
+
+    card = CARDS[0]
+    pretend(driver, still=True)
+    visit(driver, site / f"scenarios/{card.name}.html")
+    tab_to(driver, ".task input", 30)
+    press(driver, Keys.ARROW_LEFT)
+    chosen = wait(driver, "return location.hash && card.chosen()")
+    assert chosen != card.usual
+    tab_to(driver, ".dl-button", 4)
+    press(driver, "\n")
+    assert wait(driver, "return card.measured?.map(({ mean }) => mean)") == card.measure(chosen)
+    driver.refresh()
+    assert wait(driver, "return card?.chosen()") == chosen

@@ -1,0 +1,143 @@
+"""A scenario card as its file in scenarios/ describes it, and its runs. docs/site.md has the format."""
+
+from __future__ import annotations
+
+import itertools
+import tomllib
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+import distlab as dl
+from distlab._base import checks, units
+from distlab._base.aliases import JsonObject
+from distlab._inputs.model import find
+from distlab._live.spec import Figure
+from distlab._stage.opening import design_of
+from distlab._stage.scene import Scene
+from distlab._stage.source import model_run
+
+FOLDER = Path(__file__).resolve().parent / "scenarios"
+KEYS = {
+    "": "model topic question intro lesson set scene controls sweep task",
+    "scene": "seed window lasts still slowed",
+    "controls": "name usual options",
+    "sweep": "parameter label text values reps set",
+    "task": "say goals why",
+    "goals": "column label at_most at_least",
+}
+SEED = 1  # of the curve
+GRADING_SEED = 20_011  # of the verdict
+GRADING_FACTOR = 3  # a verdict takes this many times the repetitions of a point of the curve
+Chosen = Mapping[str, str]  # the label of an option by the name of its control
+
+
+def _check_keys(table: JsonObject, kind: str, place: str) -> None:
+    for key, value in table.items():
+        if key not in KEYS[kind].split():
+            raise checks.unknown(f"key of {place}", key, KEYS[kind].split())
+        for inner in (value if isinstance(value, list) else [value]) if key in KEYS else ():
+            _check_keys(inner, key, f"{key} in {place}")
+
+
+def split_label(label: str) -> tuple[str, str]:
+    """The name and the unit of a label such as "Latency (ms)"."""
+    name, _, unit = label.partition(" (")
+    return name, unit.removesuffix(")")
+
+
+def meets(value: float, goal: JsonObject) -> bool:
+    """Whether a value keeps the limit of a goal. A missing value keeps none."""
+    return bool(value <= goal["at_most"] if "at_most" in goal else value >= goal["at_least"])
+
+
+class Card:
+    """A question about one model, with the controls that its scene, its sweep and its task share."""
+
+    def __init__(self, path: Path) -> None:
+        self.name = path.stem.partition("_")[2]  # the number before it gives the order
+        self.written = tomllib.loads(path.read_text(encoding="utf-8"))
+        _check_keys(self.written, "", path.name)
+        self.model = find(self.written["model"])
+        self.controls: list[JsonObject] = self.written["controls"]
+        self.goals: list[JsonObject] = self.written["task"]["goals"]
+        self.usual = {control["name"]: control["usual"] for control in self.controls}
+
+    def __repr__(self) -> str:
+        return self.name
+
+    def choices(self) -> Iterator[dict[str, str]]:
+        """Every way to set the controls."""
+        for labels in itertools.product(*(control["options"] for control in self.controls)):
+            yield dict(zip(self.usual, labels, strict=True))
+
+    def params(self, chosen: Chosen | None = None) -> dict[str, Any]:
+        """The parameters of the scene. Controls that are not chosen have their usual option."""
+        labels = self.usual | dict(chosen or {})
+        options = [control["options"][labels[control["name"]]] for control in self.controls]
+        return dict(self.written["set"]) | {name: v for option in options for name, v in option.items()}
+
+    def scene(self, chosen: Chosen | None = None) -> Scene:
+        """The run that the card shows."""
+        staged = self.written["scene"]
+        run = model_run(self.model, staged["seed"], self.params(chosen))
+        design = (design_of(self.model) or {}) | {key: self.written[key] for key in ("topic", "question")}
+        return Scene(run, design, None, staged | {"controls": self.controls, "own_faults": False})
+
+    def swept(self, value: float) -> object:
+        """What the sweep's parameter is at a place on its axis."""
+        sweep = self.written["sweep"]
+        return sweep["text"].format(value) if "text" in sweep else value
+
+    def marker(self) -> tuple[str, dict[str, float]]:
+        """The control that moves along the axis, and the place of each of its options."""
+        sweep = self.written["sweep"]
+        places = {self.swept(value): value for value in sweep["values"]}
+        for control in self.controls:
+            values = {label: option.get(sweep["parameter"]) for label, option in control["options"].items()}
+            if all(len(option) == 1 for option in control["options"].values()) and all(
+                value in places for value in values.values()
+            ):
+                return control["name"], {label: places[value] for label, value in values.items()}
+        raise ValueError(
+            f"{self.name}: one control must set {sweep['parameter']} alone, to values of the sweep"
+        )
+
+    def _measured_with(self, chosen: Chosen | None) -> dict[str, Any]:
+        return self.params(chosen) | self.written["sweep"].get("set", {})
+
+    def _axis(self, chosen: Chosen | None) -> tuple[Any, dict[str, Any]]:
+        """The axis of the sweep, and the other parameters."""
+        sweep, given = self.written["sweep"], self._measured_with(chosen)
+        del given[sweep["parameter"]]
+        return dl.axis("x", sweep["values"], lambda x: {sweep["parameter"]: self.swept(x)}), given
+
+    def sweep(self, chosen: Chosen | None = None) -> dl.Sweep:
+        """The curve of the card."""
+        axis, given = self._axis(chosen)
+        return dl.sweep(self.model, axis, **given, reps=self.written["sweep"]["reps"], seed=SEED)
+
+    def figures(self) -> list[JsonObject]:
+        """For each goal, that curve as a page asks its core for it."""
+        axis, given = self._axis(None)
+        figures = [Figure(self.model, [axis], given, None, goal["column"], None) for goal in self.goals]
+        return [figure.data(self.written["sweep"]["reps"], SEED) for figure in figures]
+
+    def factor(self, goal: JsonObject) -> float:
+        """From the unit of a goal's column to the unit in its label."""
+        unit, shown = self.model.column(goal["column"]).get("unit"), split_label(goal["label"])[1]
+        allowed = ("ms", "s", "min") if unit == "s" else (unit or "", "%", "")
+        if shown not in allowed:
+            raise checks.unknown(f"unit of {goal['column']}", shown, allowed)
+        return units.factor(None if shown == "%" else unit, shown)
+
+    def measure(self, chosen: Chosen | None = None, seed: int = GRADING_SEED) -> list[float]:
+        """For each goal, the value on which the verdict rests, in the unit of its column."""
+        reps = GRADING_FACTOR * self.written["sweep"]["reps"]
+        found = dl.sweep(self.model, **self._measured_with(chosen), reps=reps, seed=seed)
+        return [float(found.mean(goal["column"])) for goal in self.goals]
+
+
+def cards() -> list[Card]:
+    """All cards, in the order of the front page."""
+    return [Card(path) for path in sorted(FOLDER.glob("*.toml"))]

@@ -1,0 +1,154 @@
+"""The page of a scenario card, and the parts that the front page shares with it."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable
+from pathlib import Path
+
+from card import GRADING_FACTOR, GRADING_SEED, Card, split_label
+
+from distlab._base import units
+from distlab._base.aliases import JsonObject
+from distlab._live import parts, playground
+from distlab._pages import cores, look
+from distlab._pages.markup import escape
+from distlab._stage import page, script
+from distlab._stage.scene import Scene
+from distlab._stage.source import ModelRun
+
+SCRIPTS = Path(__file__).resolve().parent / "front"
+SIGNS = {"at_most": "<=", "at_least": ">="}
+
+
+def stage(scene: Scene, folder: Path, up: str, extra: str, entry: str, *arguments: str) -> str:
+    """The elements that play a scene in `.scene`. Writes its core into the site's folder.
+
+    extra: more style for the player. entry: a module and its function, such as "card.openCard".
+    """
+    assert isinstance(scene._source, ModelRun)
+    payload = scene._payload(has_core=True)
+    rerun = page.rerun(scene._source, payload["design"])
+    options = [option["set"] for control in payload["controls"] for _, option in control["options"]]
+    names = " ".join(text for one in (rerun["set"], *options) for text in one.values())
+    names = f"{payload['title']} {names}"
+    address = f"_static/{cores.core_for(names).name.partition('.')[0]}.js"
+    (folder / address).write_text(parts.core_script(names), encoding="utf-8")
+    data = page.embedded(payload | {"rerun": rerun, "address": up + address})
+    worker = (parts.HERE / "worker.js").read_text(encoding="utf-8")
+    module, function = entry.split(".")
+    given = ", ".join([f"{page.player_style()} + {json.dumps(extra)}", *arguments])
+    return (
+        f'<script type="application/json" id="scene">{data}</script>'
+        f'<script type="text/plain" id="distlab-worker">{worker}</script>'
+        + page.self_extracting(f"{script.bundle(module, SCRIPTS)}\n{function}({given});")
+    )
+
+
+def scene_place(question: str) -> str:
+    """Where the player goes."""
+    return f'<div class="scene"><noscript>{escape(question)} The scene needs JavaScript.</noscript></div>'
+
+
+def headline(text: str) -> str:
+    """Text whose lines break between its sentences, if they can."""
+    return " ".join(f"<span>{escape(sentence)}</span>" for sentence in re.split(r"(?<=\.) ", text))
+
+
+def tile(address: str, title: str, topic: str = "", text: str = "", picture: str = "") -> str:
+    """A link that fills a sheet of paper. `text` and `picture` are HTML."""
+    return (
+        f'<li class="dl-paper">{picture}{topic and f"<p class=dl-topic>{escape(topic)}</p>"}'
+        f'<h3><a href="{escape(address)}">{headline(title)}</a></h3>{text and f"<p>{text}</p>"}</li>'
+    )
+
+
+def tiles(items: Iterable[str], style: str = "") -> str:
+    """Tiles in a grid."""
+    return f'<ul class="tiles {style}">{"".join(items)}</ul>'
+
+
+def _task(card: Card, figures: list[JsonObject]) -> JsonObject:
+    """Task in card.js describes it."""
+    first, (marker, places) = figures[0], card.marker()
+    axis, sweep = first["x"], card.written["sweep"]
+    goals = [
+        {
+            "column": figure["y"].get("source", figure["y"]["name"]),
+            "label": goal["label"],
+            **dict(zip(("name", "unit"), split_label(goal["label"]), strict=True)),
+            "factor": card.factor(goal),
+            **next({"sign": sign, "limit": goal[key]} for key, sign in SIGNS.items() if key in goal),
+        }
+        for goal, figure in zip(card.goals, figures, strict=True)
+    ]
+    return {
+        "sweep": {key: first[key] for key in ("model", "set", "reps", "seed")}
+        | {"x": axis["param"], "xs": [point["text"] for point in axis["points"]]},
+        "x": {"label": sweep["label"], "log": axis["log"], "at": sweep["values"]},
+        "marker": marker,
+        "places": places,
+        "grading": {"reps": GRADING_FACTOR * sweep["reps"], "seed": GRADING_SEED},
+        "goals": goals,
+        "why": card.written["task"]["why"],
+    }
+
+
+def _goal(goal: JsonObject) -> str:
+    """Such as "Latency: at most 200 ms"."""
+    limit = units.joined(units.number(goal["limit"] * goal["factor"]), goal["unit"])
+    bound = "at least" if goal["sign"] == ">=" else "at most" if goal["limit"] else ""
+    return f"<li>{escape(goal['name'])}: <b>{bound} {escape(limit)}</b></li>"
+
+
+def _control(control: JsonObject) -> str:
+    name = escape(control["name"])
+    options = "".join(
+        f'<label><input type="radio" name="{name}" value="{escape(label)}"'
+        f"{' checked' * (label == control['usual'])}><span>{escape(label)}</span></label>"
+        for label in control["options"]
+    )
+    inner = f"<span>{name}</span><div>{options}</div>"
+    return f'<div class="choice" role="radiogroup" aria-label="{name}">{inner}</div>'
+
+
+def _panel(card: Card, task: JsonObject) -> str:
+    """The task with its controls and its sweep."""
+    goals = "".join(map(_goal, task["goals"]))
+    return (
+        '<section class="task dl-paper"><form autocomplete="off"><h2>Your task</h2>'
+        f'<p>{escape(card.written["task"]["say"])}</p><ul class="goals">{goals}</ul>'
+        f'{"".join(map(_control, card.controls))}<div class="acts">'
+        '<button type="button" class="watch">Watch it ↑</button>'
+        '<button class="dl-button">Check my answer</button></div>'
+        '<div class="verdict" role="status"></div></form><div class="sweep">'
+        f'<div class="charts">{"<div class=chart></div>" * len(task["goals"])}</div>'
+        f'<div class="dl-legend"></div><p>Each point is the mean of {task["sweep"]["reps"]} runs without '
+        f"your clicks. An answer is checked on {task['grading']['reps']} other runs.</p>"
+        '<details><summary>This sweep in Python</summary><code class="python"></code></details>'
+        "</div></section>"
+    )
+
+
+def write(folder: Path, card: Card, lesson: tuple[str, str], following: Card) -> None:
+    """Write scenarios/NAME.html. lesson: the address of its lesson in the site, and the title."""
+    written, task = card.written, _task(card, card.figures())
+    sweep = task["sweep"]
+    link = playground.link(sweep["model"], sweep["set"], y=card.goals[0]["column"])
+    onward = [
+        tile(f"../{lesson[0]}", lesson[1], f"Lesson {written['lesson']}"),
+        tile(f"../playground/index.html{link}", card.model.title, "All controls"),
+        tile(f"{following.name}.html", following.written["question"], "Next scenario"),
+    ]
+    body = (
+        f'{look.site_bar("../", "Scenarios")}<main class="scenario"><header>'
+        f'<p class="dl-topic">{escape(written["topic"])}</p><h1>{headline(written["question"])}</h1>'
+        f'<p class="lead">{escape(written["intro"])}</p></header>'
+        f"{scene_place(written['question'])}{_panel(card, task)}{tiles(onward, 'onward')}</main>"
+        f'<script type="application/json" id="task">{page.embedded(task)}</script>'
+        + stage(card.scene(), folder, "../", ".controls { display: none; }", "card.openCard")
+    )
+    css = script.style("choice") + parts.style("live") + script.style("front", SCRIPTS)
+    text = look.document(f"{written['question']} · distlab", css, body)
+    (folder / "scenarios" / f"{card.name}.html").write_text(text, encoding="utf-8")

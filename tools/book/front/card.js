@@ -1,0 +1,206 @@
+/* The page of a card: one set of controls for the scene, the sweep and the task. */
+
+import { chart, legend, meetsGoal } from "../../../python/distlab/_live/chart.js";
+import { openCore, Replaced, sweepRequest, table } from "../../../python/distlab/_live/core.js";
+import { shown } from "../../../python/distlab/_live/numbers.js";
+import { pythonLine, scaled } from "../../../python/distlab/_live/results.js";
+import { keepInAddress } from "../../../python/distlab/_stage/player/page.js";
+import { begin, find, openStage } from "./stage.js";
+
+/** @import {Player} from "../../../python/distlab/_stage/player/player.js" */
+/** @import {Core, Estimate, Setting} from "../../../python/distlab/_live/core.js" */
+/**
+ * The `limit` is in the unit of the column, and `factor` leads to the `unit` that is shown.
+ * @typedef {{column: string, label: string, name: string, unit: string, factor: number, sign: string,
+ *   limit: number}} Goal
+ */
+/**
+ * What card_page.py writes.
+ * @typedef {object} Task
+ * @property {Setting} sweep
+ * @property {{label: string, log: boolean, at: number[]}} x
+ * @property {string} marker the control that moves along the axis
+ * @property {Record<string, number>} places of its options
+ * @property {{reps: number, seed: number}} grading
+ * @property {Goal[]} goals
+ * @property {string} why
+ */
+
+const NARROWEST = 200; // px of a chart
+
+class Card {
+  /** @type {Estimate[][] | undefined} for each point of the sweep, a cell for each goal */
+  rows = undefined;
+  /** @type {Estimate[] | undefined} for each goal, at the present choice, once that is graded */
+  measured = undefined;
+  choice = "";
+  /** @type {IntersectionObserver | undefined} */
+  watcher = undefined;
+
+  /**
+   * @param {Player} player
+   * @param {Promise<Core | null>} core
+   */
+  constructor(player, core) {
+    this.player = player;
+    this.core = core;
+    /** @type {Task} */
+    this.task = JSON.parse(find("#task").textContent ?? "");
+    this.form = /** @type {HTMLFormElement} */ (find("form"));
+    this.form.addEventListener("change", () => this.choose());
+    this.form.addEventListener("submit", (event) => {
+      event.preventDefault();
+      this.grade();
+    });
+    find(".watch").addEventListener("click", () => {
+      player.$(".card").focus({ preventScroll: true });
+      find(".scene").scrollIntoView();
+    });
+    new ResizeObserver(() => this.draw()).observe(find(".charts"));
+  }
+
+  /** The label of each control's option, by the control's name. */
+  chosen() {
+    const inputs = [...this.form.querySelectorAll("input")].filter(({ checked }) => checked);
+    return Object.fromEntries(inputs.map(({ name, value }) => [name, value]));
+  }
+
+  /** The parameters as texts, with the options of the form. */
+  parameters() {
+    const chosen = this.chosen();
+    const options = this.player.session.payload.controls.flatMap(({ name, options }) =>
+      options.filter(([label]) => label === chosen[name]).map(([, option]) => option.set),
+    );
+    return Object.assign({}, this.task.sweep.set, ...options);
+  }
+
+  async choose() {
+    const { player } = this;
+    const { controls, window } = player.session.payload;
+    const chosen = this.chosen();
+    for (const { name, usual } of controls) if (chosen[name] === usual) delete chosen[name];
+    this.sweep();
+    await player.change({ chosen, clicks: [], window, open: "" });
+    this.playOnceSeen();
+  }
+
+  /** On a phone, the scene is far above its controls. */
+  playOnceSeen() {
+    this.watcher?.disconnect();
+    this.watcher = new IntersectionObserver((entries, watcher) => {
+      if (!entries.at(-1)?.isIntersecting) return;
+      watcher.disconnect();
+      begin(this.player);
+    });
+    this.watcher.observe(this.player.$(".picture"));
+  }
+
+  /** Set the controls as the scene has them, which may come from a link. */
+  follow() {
+    const { changes, payload } = this.player.session;
+    for (const input of this.form.querySelectorAll("input")) {
+      const usual = payload.controls.find(({ name }) => name === input.name)?.usual;
+      input.checked = input.value === (changes.chosen[input.name] ?? usual);
+    }
+    return this.sweep();
+  }
+
+  /**
+   * The rows of a sweep; undefined after an error, or if the choice has changed meanwhile.
+   * @param {"sweep" | "verdict"} asker
+   * @param {Setting} setting
+   */
+  async simulate(asker, setting) {
+    const [columns, { choice }] = [this.task.goals.map(({ column }) => column), this];
+    try {
+      const core = await this.core;
+      if (!core) throw new Error("This browser cannot run the core.");
+      const answer = await core.ask(asker, "sweep", sweepRequest(setting, columns), columns.length);
+      return choice === this.choice ? table(answer, columns) : undefined;
+    } catch (error) {
+      if (!(error instanceof Replaced)) this.say(`This could not be simulated: ${Object(error).message}`);
+      return undefined;
+    }
+  }
+
+  async sweep() {
+    const choice = JSON.stringify(this.chosen());
+    if (choice === this.choice) return;
+    Object.assign(this, { choice, measured: undefined });
+    this.say("");
+    find(".charts").ariaBusy = "true";
+    const setting = { ...this.task.sweep, set: this.parameters() };
+    const rows = await this.simulate("sweep", setting);
+    if (!rows) return;
+    this.rows = rows;
+    find(".python").textContent = pythonLine(setting);
+    find(".charts").ariaBusy = "false";
+    this.draw();
+  }
+
+  /** @param {number} k the number of a goal */
+  isMet(k) {
+    return meetsGoal(this.measured?.[k].mean ?? Number.NaN, this.task.goals[k]);
+  }
+
+  async grade() {
+    const { goals, grading, sweep, why } = this.task;
+    this.say("Simulating…");
+    const rows = await this.simulate("verdict", { model: sweep.model, set: this.parameters(), ...grading });
+    if (!rows) return;
+    this.measured = rows[0];
+    const missed = goals.filter((_, k) => !this.isMet(k)).length;
+    const which = goals.length === 1 ? "The goal is" : missed > 1 ? "Both goals are" : "One goal is";
+    this.say(missed > 0 ? `Not yet. ${which} missed.` : `Solved. ${why}`, missed > 0 ? "missed" : "met");
+    this.draw();
+    find(".charts").scrollIntoView({ block: "nearest" });
+    find(".dl-button").scrollIntoView({ block: "nearest" });
+  }
+
+  /**
+   * The verdict, with the measured value of each goal if there is one.
+   * @param {string} words
+   */
+  say(words, outcome = "") {
+    const verdict = Object.assign(find(".verdict"), { className: `verdict ${outcome}` });
+    const item = (/** @type {Goal} */ { name, unit, factor }, /** @type {number} */ k) => {
+      const value = shown((this.measured?.[k].mean ?? Number.NaN) * factor, 3);
+      const textContent = `${this.isMet(k) ? "✓" : "✗"} ${name}: ${value} ${unit}`;
+      return Object.assign(document.createElement("span"), { textContent });
+    };
+    verdict.replaceChildren(words, ...(outcome ? this.task.goals.map(item) : []));
+  }
+
+  draw() {
+    const { task, rows, measured } = this;
+    if (!rows || find(".charts").ariaBusy === "true") return;
+    const here = task.places[this.chosen()[task.marker]];
+    const all = task.goals.flatMap(({ label, factor, sign, limit }, k) => {
+      const points = task.x.at.map((x, i) => ({ x, ...scaled(rows[i][k], factor) }));
+      const [curves, place] = [[{ name: "simulated", points }], find(`.chart:nth-child(${k + 1})`)];
+      place.innerHTML = chart({
+        x: task.x,
+        y: { label },
+        curves,
+        here,
+        goal: { sign, limit: limit * factor },
+        measured: measured && { x: here, value: measured[k].mean * factor },
+        width: Math.max(place.clientWidth, NARROWEST),
+        height: place.clientHeight,
+      });
+      return points;
+    });
+    find(".dl-legend").innerHTML = legend([{ name: "simulated", points: all }]);
+  }
+}
+
+/** @param {string} css */
+export async function openCard(css) {
+  const { player, core } = await openStage(css);
+  const card = new Card(player, core.then(openCore));
+  if (!location.hash) card.playOnceSeen();
+  await keepInAddress(player, () => card.follow());
+  if (location.hash && !player.touched) card.playOnceSeen();
+  await card.follow();
+  Object.assign(find(".scene"), { card }).dataset.ready = "true";
+}

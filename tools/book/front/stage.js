@@ -1,0 +1,43 @@
+/* The scene of a page of the site. It plays at once; the core comes later, from a script that pages share. */
+
+import { mount } from "../../../python/distlab/_stage/player/mount.js";
+import { workerSimulator } from "../../../python/distlab/_stage/player/simulator.js";
+import { prefersStill, READING } from "../../../python/distlab/_stage/player/transport.js";
+
+/** @import {Player} from "../../../python/distlab/_stage/player/player.js" */
+/** @import {Payload, Simulator} from "../../../python/distlab/_stage/player/session.js" */
+
+/** @type {(selector: string) => HTMLElement} */
+export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
+
+/** @type {(address: string) => Promise<string>} */
+const coreFrom = (src) =>
+  new Promise((resolve, reject) => {
+    const onload = () => resolve(Reflect.get(globalThis, "distlabCore"));
+    const onerror = () => reject(new Error("The core did not arrive. Load the page again."));
+    document.head.append(Object.assign(document.createElement("script"), { src, onload, onerror }));
+  });
+
+/**
+ * @param {string} css
+ * @returns {Promise<{player: Player, core: Promise<string>}>}
+ */
+export async function openStage(css) {
+  /** @type {Payload & {address: string, rerun: {set: Record<string, string>, columns: string[]}}} */
+  const payload = JSON.parse(find("#scene").textContent ?? "");
+  const [core, worker] = [coreFrom(payload.address), find("#distlab-worker").textContent ?? ""];
+  const simulator = core.then((wasm) => workerSimulator(payload, { wasm, worker, ...payload.rerun }));
+  /** @type {Simulator} */
+  const simulate = async (set, window, open) => (await simulator)(set, window, open);
+  const player = await mount(find(".scene"), payload, css, { simulate });
+  simulate({}, payload.window).catch(() => undefined); // compiles the core before the first click
+  return { player, core };
+}
+
+/**
+ * Play, unless the reader wants no motion.
+ * @param {Player} player
+ */
+export function begin(player, rest = READING) {
+  if (!prefersStill()) player.transport.play(rest);
+}
