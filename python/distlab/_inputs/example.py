@@ -47,6 +47,12 @@ def span(about: ModelDescriptor, name: str) -> str:
     return ends if axis == name else ""
 
 
+def compared(about: ModelDescriptor) -> tuple[str, list[str]]:
+    """The parameter for which the headline has several curves, and its values; the name is empty if none."""
+    by, _, lines = _parts(about).get("by", "").partition(":")
+    return by, lines.split("|")
+
+
 def code(about: ModelDescriptor) -> str:
     """A sweep and its picture; empty where a model has no headline."""
     x, y, rest = headline(about)
@@ -54,8 +60,8 @@ def code(about: ModelDescriptor) -> str:
         return ""
     fields = {field.name: field for field in about.params}
     listed = ", ".join(f"{value:g}" for value in values(fields[x], span(about, x)))
-    by, _, lines = _parts(about).get("by", "").partition(":")
-    more = f", {by}=[{', '.join(map(_literal, lines.split('|')))}]" if by else ""
+    by, lines = compared(about)
+    more = f", {by}=[{', '.join(map(_literal, lines))}]" if by else ""
     more += "".join(f", {name}={_literal(text)}" for name, text in rest.items() if name != by)
     more += f", reps={_parts(about)['reps']}" if "reps" in _parts(about) else ""
     shown = f'y="{y}"' if y else ""

@@ -9,9 +9,11 @@ from distlab import _core
 from distlab._base import codes, dotted, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column, Field
-from distlab._inputs.example import span, values
+from distlab._inputs.example import compared, span, values
 from distlab._inputs.model import Model, accepted, find
+from distlab._live import listing
 from distlab._pages import cores
+from distlab._stage import design
 
 NUMBERS = ("double", "int")
 AXIS_KEYS = ("name", "label", "unit", "factor", "text", "low", "high", "whole", "log")
@@ -19,6 +21,11 @@ AXIS_KEYS = ("name", "label", "unit", "factor", "text", "low", "high", "whole", 
 
 def _finite(value: float | None) -> float | None:
     return value if value is not None and math.isfinite(value) else None
+
+
+def _fault(harm: str, row: str) -> str:
+    """A row of `faults` to start from."""
+    return f"{row}, node=0, {'peer=1, ' if harm == 'cut' else ''}at=1s, lasts=1s"
 
 
 def _field(model: Model, field: Field) -> JsonObject:
@@ -29,20 +36,23 @@ def _field(model: Model, field: Field) -> JsonObject:
         text = repr(int(default) if kind == "int" else float(default)).removesuffix(".0")
     if kind == "flags":
         text = "|".join(default or ()) or "none"
-    applies = f" Applies if {field.applies}." if field.applies else ""
     about = {
         "name": field.name,
         "kind": kind,
         "label": units.title(field.name),
         "unit": units.field_unit(field),
         "factor": units.field_factor(field),
-        "doc": f"{field.doc} Takes {accepted(field)}.{applies}",
+        "doc": field.doc,
+        "takes": accepted(field),
+        "applies": field.applies or "",
         "group": units.title(field.group or "Parameters"),
         "text": text,
         "optional": field.optional,
     }
     if field.choices:
         about["choices"] = list(field.choices)
+    if field.name == "faults" and kind == "table" and (harms := (design.load(model.name) or {}).get("harms")):
+        about["rows"] = {name: _fault(name, row) for name, row in harms.items()}
     if kind in NUMBERS and field.low < field.high:
         ends = [float(field.low), float(field.high)]
         if default is not None:
@@ -104,9 +114,17 @@ def _part_axes(graph: Model) -> JsonObject:
     return found
 
 
+def opening(model: Model) -> dict[str, str]:
+    """The setting at which a model opens: one of the curves of its headline."""
+    given, (by, lines) = model.headline[2], compared(model._about)
+    if not by or by in given or not model.field(by).choices or model.field(by).default in lines:
+        return given
+    return given | {by: lines[0]}
+
+
 def entry(model: Model) -> JsonObject:
     """One model."""
-    x, y, better = model.headline
+    x, y, _ = model.headline
     schema = _core.trace_schema(model.name)
     fields = [_field(model, field) for field in model.fields]
     axes = [field["name"] for field in fields if "low" in field]
@@ -114,7 +132,9 @@ def entry(model: Model) -> JsonObject:
     return {
         "name": model.name,
         "title": model.title,
+        **listing.words(model),
         "doc": model.doc,
+        "essentials": list(model.essentials),
         "leaves_out": f"Leaves out {model.leaves_out}." if model.leaves_out else "",
         "exact": model.exact,
         "fields": fields,
@@ -124,7 +144,7 @@ def entry(model: Model) -> JsonObject:
         "x": x,
         "xs": values(model.field(x), span(model._about, x)) if x else [],
         "y": model.column(y).name,
-        "set": better,
+        "set": opening(model),
         "trace": {k: v for k, v in schema.items() if v} if schema else None,
     }
 

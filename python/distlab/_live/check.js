@@ -1,7 +1,7 @@
 /* Is a history consistent? Drop a file: it is read and checked on this page and goes nowhere. */
 
 const BAR = { lane: 26, height: 18, left: 92 };
-const FILLS = { ok: "#56B4E9", info: "#E69F00", fail: "#BBBBBB" };
+const FILLS = { ok: "var(--blue)", info: "var(--amber)", fail: "var(--grey)" };
 const OPTIONS = [
   "spec",
   "criterion",
@@ -40,7 +40,7 @@ function describe(op) {
 }
 
 /** Few events get wide bars. */
-const stepOf = (events) => Math.min(120, Math.max(34, 900 / events));
+const stepOf = (events, width) => Math.min(120, Math.max(34, (width - BAR.left) / (events + 1)));
 
 /** Lanes: one for each process, and another where an operation without an answer overlaps later ones. */
 function lanesOf(shown, place, end) {
@@ -77,7 +77,7 @@ function momentsOf({ verdict, order, shown, objects }, place) {
 }
 
 /** The operations as bars in the order of events. */
-function timeline(answer) {
+function timeline(answer, room) {
   const { shown, witness, stuck } = answer;
   const events = [...new Set(shown.flatMap((op) => [op.called, op.returned ?? op.called]))].sort(
     (a, b) => a - b,
@@ -87,7 +87,7 @@ function timeline(answer) {
   const { bars, lanes } = lanesOf(shown, place, events.length + 1);
   const moments = momentsOf(answer, place);
   const red = new Set([...(answer.verdict === "no" ? witness : []), stuck]);
-  const step = stepOf(events.length);
+  const step = stepOf(events.length, room);
   const width = BAR.left + step * (events.length + 1);
   const names = lanes.map(({ text, y }) => `<text x="2" y="${BAR.lane * y + 17}">${text}</text>`);
   const drawn = bars.map((bar) => barOf(bar, red, stuck, moments.get(bar.op.index), step));
@@ -105,16 +105,16 @@ function barOf({ op, start, stop, lane }, red, stuck, moment, step) {
   const y = BAR.lane * lane + 4;
   const dashes = op.outcome === "info" ? ' stroke-dasharray="4 2"' : "";
   const thick = op.index === stuck ? 3.5 : 2;
-  const frame = red.has(op.index) ? ` stroke="#C62828" stroke-width="${thick}"${dashes}` : "";
+  const frame = red.has(op.index) ? ` stroke="var(--red)" stroke-width="${thick}"${dashes}` : "";
   const text = labelOfOperation(op);
   const fits = Math.floor(width / 6.5);
   const cut = text.length <= fits ? text : fits > 2 ? `${text.slice(0, fits - 1)}…` : "";
   const at = BAR.left + step * moment;
   const mark =
-    moment === undefined ? "" : `<path d="M${at} ${y - 2}v22" stroke="#111" stroke-width="2"/>`;
+    moment === undefined ? "" : `<path d="M${at} ${y - 2}v22" stroke="var(--ink)" stroke-width="2"/>`;
   return (
     `<g><title>${safely(describe(op))}</title><rect x="${x}" y="${y}" width="${width}"` +
-    ` height="${BAR.height}" rx="2" fill="${FILLS[op.outcome]}"${frame}/>` +
+    ` height="${BAR.height}" rx="4" fill="${FILLS[op.outcome]}"${frame}/>` +
     `<text x="${x + 3}" y="${y + 13}">${safely(cut)}</text>${mark}</g>`
   );
 }
@@ -241,15 +241,16 @@ class Checker {
       return;
     }
     const [heading, ...lines] = verdictWords(answer, options);
+    const room = this.form.elements.text.offsetWidth;
     const operations = answer.shown.filter((op) => answer.witness.includes(op.index));
     const listed =
       answer.verdict === "no" ? operations.map((op) => `<li>${safely(describe(op))}</li>`) : [];
     this.place.innerHTML =
       `<h2 class="${answer.verdict}">${safely(heading)}</h2>` +
       lines.map((line) => `<p>${safely(line)}</p>`).join("") +
-      (answer.operations ? `<div class="scroll" tabindex="0">${timeline(answer)}</div>` : "") +
+      (answer.operations ? `<div class="scroll" tabindex="0">${timeline(answer, room)}</div>` : "") +
       (listed.length ? `<ol>${listed.join("")}</ol>` : "") +
       '<p class="dl-quiet">Blue: ok. Grey: failed. Orange: no known outcome, it may take effect at any ' +
-      "later time. Black mark: a moment at which an operation can take effect.</p>";
+      "later time. Vertical line: a moment at which an operation can take effect.</p>";
   }
 }

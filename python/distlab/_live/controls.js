@@ -1,103 +1,152 @@
 /* One control for each parameter of a model. The value of a control is the text that the core takes.
  * A control gives back the very text that it was given until somebody changes what it shows. */
 
+import { fromBox, positions, rounded, safely, toBox, withUnit } from "./numbers.js";
+import { proseHtml } from "./views.js";
+
+/** @import {Entry, EntryField} from "./entry.js" */
+
+const LETTERS_IN_A_BOX = 10;
+
+/** @type {(field: EntryField) => boolean} */
+const takesNumber = ({ kind }) => kind === "double" || kind === "int";
+
 class Control {
+  given = { text: "", shown: "" };
+  /** @type {number[]} */
+  stops = [];
+
+  /**
+   * @param {EntryField} field
+   * @param {() => void} changed
+   */
   constructor(field, changed) {
     this.field = field;
     this.changed = changed;
+    const id = `dl-${field.name}`;
+    const unit = field.unit && takesNumber(field) ? ` <span>${safely(`(${field.unit})`)}</span>` : "";
     this.row = document.createElement("div");
-    this.row.className = "dl-control";
-    this.row.title = field.doc;
-    this.id = `dl-${field.name}`;
-    const unit = field.unit ? ` (${field.unit})` : "";
-    this.row.innerHTML = `<label for="${this.id}">${safely(field.label + unit)}</label>`;
-    this.build();
+    this.row.className = `dl-control dl-takes-${field.kind}`;
+    this.row.innerHTML = `<label for="${id}">${safely(field.label)}${unit}</label>`;
+    this.input = this.build();
+    Object.assign(this.input, { id, title: `Takes ${field.takes}.` });
+    this.input.setAttribute("aria-describedby", `${id}-doc`);
+    this.input.addEventListener("change", () => this.typed());
+    this.bar = "low" in field ? this.slider() : undefined;
+    const doc = this.add("p", { id: `${id}-doc`, innerHTML: `${proseHtml(field.doc)} ` });
+    this.warning = doc.appendChild(document.createElement("strong"));
+    if (field.rows) this.offerRows(field.rows);
     this.text = field.text;
   }
 
+  /**
+   * @template {keyof HTMLElementTagNameMap} Tag
+   * @param {Tag} tag
+   * @param {object} attributes
+   * @returns {HTMLElementTagNameMap[Tag]}
+   */
+  add(tag, attributes) {
+    return this.row.appendChild(Object.assign(document.createElement(tag), attributes));
+  }
+
+  /** A menu, or a box for text as the core reads it: distributions, tables, numbers with units, none. */
   build() {
-    const { kind, choices } = this.field;
-    const words = new Set([...(choices ?? ["true", "false"]), ...(this.field.optional ? ["none"] : [])]);
-    if (kind === "choice" || kind === "bool") this.menu(words);
-    else if ("low" in this.field) this.slider();
-    else this.entry();
-  }
-
-  element(tag, attributes) {
-    const made = document.createElement(tag);
-    Object.assign(made, attributes);
-    this.row.append(made);
-    return made;
-  }
-
-  menu(choices) {
-    this.input = this.element("select", { id: this.id });
-    for (const word of choices) this.input.add(new Option(word, word));
-    this.input.addEventListener("change", () => this.changed());
-  }
-
-  /** Text as the core reads it: distributions, tables, numbers with units, none. */
-  entry() {
-    this.input = this.element("input", {
-      id: this.id,
-      type: "text",
-      spellcheck: false,
-      autocomplete: "off",
+    const { kind, choices = ["true", "false"], optional } = this.field;
+    if (kind === "choice" || kind === "bool") {
+      const menu = this.add("select", {});
+      for (const word of new Set([...choices, ...(optional ? ["none"] : [])]))
+        menu.add(new Option(word.replaceAll("_", " "), word));
+      return menu;
+    }
+    const plain = { spellcheck: false, autocomplete: "off", autocapitalize: "off" };
+    if (kind !== "table" && kind !== "model") return this.add("input", { type: "text", ...plain });
+    const box = this.add("textarea", { rows: 1, ...plain });
+    box.addEventListener("keydown", (event) => {
+      if (event.key !== "Enter" || event.shiftKey) return;
+      event.preventDefault();
+      this.typed();
     });
-    this.input.addEventListener("change", () => this.changed());
+    return box;
   }
 
-  /** A slider over round values, and beside it the number to type over. */
+  /** A slider over round values; the box beside it takes any number. */
   slider() {
-    const bar = this.element("input", { type: "range", min: 0, step: 1 });
+    const bar = this.add("input", { type: "range", min: 0, step: 1 });
     bar.setAttribute("aria-label", `${this.field.label}, slider`);
-    this.bar = bar;
-    this.entry();
-    this.input.size = 8;
     bar.addEventListener("input", () => {
-      this.show(String(this.stops[bar.value]));
+      this.show(String(this.stops[Number(bar.value)]));
       this.changed();
     });
+    return bar;
   }
 
   /**
-   * The number that a text is for this parameter; NaN if it is anything else.
-   * @param {string} text
-   * @returns {number}
+   * Buttons that add a row to the table, for the reader to edit.
+   * @param {Record<string, string>} rows
    */
+  offerRows(rows) {
+    const buttons = this.add("div", { className: "dl-row", textContent: "Add:" });
+    for (const [name, row] of Object.entries(rows)) {
+      const button = Object.assign(document.createElement("button"), { type: "button", textContent: name });
+      button.addEventListener("click", () => {
+        this.text = this.text === "none" ? row : `${this.text}; ${row}`;
+        this.changed();
+      });
+      buttons.append(button);
+    }
+  }
+
+  typed() {
+    this.place(this.number(this.text));
+    this.changed();
+  }
+
+  /** @type {(text: string) => number} The number that a text is for this parameter, or NaN. */
   number(text) {
-    return ["double", "int"].includes(this.field.kind) && text.trim() !== "" ? Number(text) : NaN;
+    return takesNumber(this.field) && text.trim() !== "" ? Number(text) : NaN;
   }
 
   /**
-   * Show a value, numbers in display units, and remember it with all its digits.
+   * Show a value, numbers in display units and tables row by row, and remember it with all its digits.
    * @param {string} text
    */
   show(text) {
-    const [number, { factor }] = [this.number(text), this.field];
-    this.input.value = Number.isNaN(number) || factor === 1 ? text : toBox(number, factor);
-    this.given = { text, shown: this.input.value };
+    const [number, { factor, unit }, { input }] = [this.number(text), this.field, this];
+    if (input instanceof HTMLSelectElement && ![...input.options].some(({ value }) => value === text))
+      input.add(new Option(text, text)); // the core will say what is wrong with it
+    if (input instanceof HTMLTextAreaElement) input.value = text.replace(/;\s*/g, ";\n");
+    else input.value = Number.isNaN(number) || factor === 1 ? text : toBox(number, factor);
+    if (text === this.field.text && number % 1 && input.value.length > LETTERS_IN_A_BOX)
+      input.value = String(rounded(number * factor, 4));
+    this.row.classList.toggle("dl-long", !takesNumber(this.field) && text.length > 2 * LETTERS_IN_A_BOX);
+    this.given = { text, shown: input.value };
+    this.bar?.setAttribute("aria-valuetext", Number.isNaN(number) ? text : withUnit(input.value, unit));
+    this.bar?.classList.toggle("dl-unset", Number.isNaN(number));
   }
 
   /** Numbers without a unit are in display units; everything else is for the core to read. */
   get text() {
     if (this.input.value === this.given.shown) return this.given.text;
-    const [typed, { factor, text: usual }] = [this.input.value.trim(), this.field];
+    const typed = this.input.value.trim().replace(/([;,(]?)\s*\n\s*/g, (_, end) => `${end || ";"} `);
+    const { factor, text: usual } = this.field;
     if (Number.isNaN(this.number(typed)) || factor === 1) return typed || "none";
     return typed === toBox(this.number(usual), factor) ? usual : String(fromBox(typed, factor));
   }
 
   set text(text) {
     this.show(text);
-    if (this.bar) this.place(this.number(text));
+    this.place(this.number(text));
   }
 
+  /** @param {number} number */
   place(number) {
+    if (!this.bar) return;
     this.stops = positions(this.field, number);
-    this.bar.max = this.stops.length - 1;
     const away = this.stops.map((stop) => Math.abs(stop - number));
-    this.bar.value = Number.isNaN(number) ? 0 : away.indexOf(Math.min(...away));
-    this.bar.disabled = Number.isNaN(number);
+    this.bar.max = String(this.stops.length - 1);
+    this.bar.value = String(Number.isNaN(number) ? 0 : away.indexOf(Math.min(...away)));
+    this.bar.setAttribute("aria-valuetext", this.input.value);
+    this.bar.classList.toggle("dl-unset", Number.isNaN(number));
   }
 
   get isDefault() {
@@ -105,22 +154,47 @@ class Control {
   }
 }
 
-/** All controls of a model, in folds by group; the first group and what differs from the default are open. */
-function controlsOf(entry, place, changed) {
+/** @type {(entry: Entry, changed: () => void) => Map<string, Control>} */
+export const controlsOf = (entry, changed) =>
+  new Map(entry.fields.map((field) => [field.name, new Control(field, changed)]));
+
+/**
+ * Put the main controls into a form, and the others into one fold, in which each group has its own.
+ * @type {(form: HTMLElement, controls: Map<string, Control>, main: Set<string>) => void}
+ */
+export function arrangeControls(form, controls, main) {
+  const rest = Object.assign(document.createElement("details"), { className: "pg-more" });
+  rest.innerHTML = "<summary>More parameters <span></span></summary>";
+  /** @type {Map<string, HTMLElement>} */
   const groups = new Map();
-  const controls = new Map();
-  place.textContent = "";
-  for (const field of entry.fields) {
+  for (const { field, row } of controls.values()) {
+    if (main.has(field.name)) continue;
     if (!groups.has(field.group)) {
-      const fold = document.createElement("details");
-      fold.innerHTML = `<summary>${safely(field.group)}</summary>`;
-      fold.open = groups.size === 0;
-      place.append(fold);
-      groups.set(field.group, fold);
+      groups.set(field.group, rest.appendChild(document.createElement("details")));
+      groups.get(field.group)?.insertAdjacentHTML("afterbegin", `<summary>${safely(field.group)}</summary>`);
     }
-    const control = new Control(field, changed);
-    groups.get(field.group).append(control.row);
-    controls.set(field.name, control);
+    groups.get(field.group)?.append(row);
   }
-  return controls;
+  if (groups.size === 1) rest.querySelector("details")?.setAttribute("open", "");
+  form.replaceChildren(...[...main].flatMap((name) => controls.get(name)?.row ?? []), rest);
+}
+
+/**
+ * Hide the controls that have no effect. One that is set or needed stays, and says when it applies.
+ * @param {HTMLElement} form
+ * @param {Map<string, Control>} controls
+ * @param {string[]} unused
+ * @param {Set<string>} needed
+ */
+export function hideUnused(form, controls, unused, needed) {
+  for (const [name, { field, row, warning, isDefault }] of controls) {
+    const idle = unused.includes(name);
+    row.hidden = idle && isDefault && !needed.has(name) && !row.contains(document.activeElement);
+    warning.textContent = idle ? `No effect here${field.applies && `: it applies if ${field.applies}`}.` : "";
+  }
+  for (const fold of form.querySelectorAll("details")) {
+    const count = fold.querySelectorAll(".dl-control:not([hidden])").length;
+    fold.hidden = count === 0;
+    fold.querySelector(":scope > summary span")?.replaceChildren(`(${count})`);
+  }
 }

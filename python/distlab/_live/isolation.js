@@ -17,7 +17,7 @@ function transactionText({ index, outcome, f, argument, result }) {
 /** The arrow that leaves row k. The last one leads back to the top. */
 function dependencyArrow({ kind, key }, k, last) {
   const [x, y] = [CYCLE.left + 20, CYCLE.row * k + 2 + CYCLE.box];
-  const colour = kind.endsWith("rw") ? "#C62828" : "#111";
+  const colour = kind.endsWith("rw") ? "var(--red)" : "var(--ink)";
   const path = last
     ? `M${x} ${y}v28H12V16H${CYCLE.left - 1}m-8 -5l8 5l-8 5`
     : `M${x} ${y}v${CYCLE.row - CYCLE.box - 1}m-5 -8l5 8l5 -8`;

@@ -27,6 +27,10 @@ function fromLink(hash) {
   }
   for (const name of ["reps", "run", "at"]) if (name in state) state[name] = Number(state[name]);
   if (state.xs) state.xs = state.xs.split(",").map(Number);
-  if (state.task) state.task = JSON.parse(state.task);
+  try {
+    if (state.task) state.task = JSON.parse(state.task);
+  } catch {
+    state.task = {}; // the page says that it is damaged
+  }
   return state;
 }

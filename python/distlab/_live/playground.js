@@ -1,57 +1,66 @@
-/* Every model on one page: controls, a curve, numbers, one run as a diagram, and the line that makes the same
- * in Python. What is seen stands in the address, so a link shows it to others. */
+/* Every model on one page: its scene, controls, a curve, numbers, one run as a diagram, and the line that
+ * makes the same in Python. The setting stands in the address, so a link shows it to others. */
 
 const POINTS = 13;
 const REPS = 8;
+const ANSWERS_KEPT = 8;
+const OVERTAKEN_AFTER = 700; // ms for which a newer setting waits for the answer to an older one
 const OTHER_METRIC = "The curve shows another metric.";
 const OTHER_AXIS = "The curve shows another parameter.";
-const LAYOUT = `
-<nav aria-label="Models"><input type="search" placeholder="Search models" aria-label="Search models">
-<div class="pg-models"></div></nav>
-<main><h1></h1><p class="pg-doc"></p><section class="pg-task" hidden></section>
-<div class="pg-body"><form class="pg-controls" aria-label="Parameters"></form><div class="pg-shown">
-<p class="dl-row"><span class="pg-views" role="group" aria-label="View"></span>
-<label class="pg-curve">Show <select name="y"></select></label>
-<label class="pg-curve">against <select name="x"></select></label>
-<label class="pg-curve">from <input name="low" size="5"></label>
-<label class="pg-curve">to <input name="high" size="5"></label></p>
-<div class="pg-picture dl-live"></div><p class="dl-said" role="status"></p>
-<p class="dl-row"><button name="keep">Keep this curve to compare</button><button name="stop">Stop</button>
-<button name="link">Copy the link</button><label>Seed <input name="seed" size="6"></label>
-<label>Runs <input name="reps" size="4"></label></p>
-<pre class="dl-code" title="Python"></pre><pre class="dl-code" title="Command line"></pre>
-<details class="pg-make"><summary>Make a task of this</summary><div></div></details></div></div></main>`;
+const NO_CORE = "This browser cannot run the core, which needs WebAssembly.";
+const SCENE_NOTE = "This example has its own setting. The other views have all parameters of the model.";
 
 class Playground {
-  constructor(root, entries, core) {
+  constructor(root, { entries, vocabulary }, core) {
     this.entries = entries;
     this.core = core;
-    root.innerHTML = LAYOUT;
     this.root = root;
     root.playground = this; // for whoever wants to look inside
-    this.find = (selector) => root.querySelector(selector);
-    this.picture = this.find(".pg-picture");
-    this.status = this.find(".dl-said");
+    this.page = root.querySelector(".pg-model");
+    this.find = (selector) => this.page.querySelector(selector);
     this.named = (name) => this.find(`[name="${name}"]`);
-    const run = new RunView(this);
+    this.picture = this.find(".pg-picture");
+    this.answers = new Map();
+    this.stage = new StageView(this.find(".pg-stage"));
+    const linkOf = (entry) => toLink(this.usual(entry));
+    this.gallery = vocabulary && new Gallery(root.querySelector(".pg-gallery"), entries, vocabulary, linkOf);
+    this.runView = new RunView(this);
     this.shows = {
+      scene: ({ model }) => this.stage.show(model).then(() => SCENE_NOTE),
       curve: (setting) => this.curveView(setting),
       numbers: (setting) => this.numbersView(setting),
-      run: (setting) => run.show(setting),
+      run: (setting) => this.runView.show(setting),
     };
     this.listen();
-    this.open(this.start());
+    this.follow();
   }
 
-  /** Where the page begins: what the link says, or the first model. */
-  start() {
+  /** Show what the address says: a model, or else all of them. */
+  follow() {
+    let [linked, wrong] = [null, ""];
     try {
-      const linked = fromLink(location.hash);
-      if (linked && this.entryOf(linked.model)) return linked;
+      linked = fromLink(location.hash);
+      if (linked && !this.entryOf(linked.model)) wrong = `This page has no model ${linked.model}.`;
     } catch (error) {
-      this.wrong = error.message;
+      wrong = error.message;
     }
-    return this.usual(this.entries.find(({ name }) => name === "queueing.station") ?? this.entries[0]);
+    this.wrong = this.gallery ? "" : wrong;
+    if (linked && !wrong) return this.open(linked);
+    if (!this.gallery) return this.open(this.usual(this.entries[0]));
+    const from = this.page.hidden ? undefined : this.entry.name;
+    this.leave();
+    this.page.hidden = true;
+    this.hash = undefined;
+    this.gallery.show(from);
+    if (wrong) this.gallery.say(wrong, true);
+  }
+
+  /** Empty the view; answers that are still under way will not be shown. */
+  leave() {
+    this.visit = {};
+    this.stage.close();
+    this.picture.textContent = this.find(".pg-reading").textContent = "";
+    this.say("");
   }
 
   entryOf(name) {
@@ -60,67 +69,90 @@ class Playground {
 
   /** A model at its headline. */
   usual(entry) {
-    return { model: entry.name, x: entry.x, xs: entry.xs, y: entry.y, set: { ...entry.set } };
+    return { model: entry.name, view: entry.scene ? "scene" : undefined, set: { ...entry.set } };
   }
 
   listen() {
-    const search = this.find("input[type=search]");
-    search.addEventListener("input", () => this.list(search.value));
+    history.scrollRestoration = "manual";
+    this.find(".pg-views").addEventListener("change", ({ target }) => {
+      this.leave();
+      this.view = target.value;
+      this.changed();
+    });
+    const figure = this.find(".pg-figure"); // on a phone, a control with the focus must not lie under it
+    const measure = () => this.page.style.setProperty("--figure", `${figure.offsetHeight}px`);
+    new ResizeObserver(measure).observe(figure);
     for (const name of ["y", "seed", "reps"])
       this.named(name).addEventListener("change", () => this.changed());
     this.named("x").addEventListener("change", () => this.newAxis());
     for (const name of ["low", "high"]) this.named(name).addEventListener("change", () => this.newEnds());
-    this.named("stop").addEventListener("click", () => this.core.stop());
+    this.named("stop").addEventListener("click", () => this.core?.stop());
     this.named("keep").addEventListener("click", () => this.keep());
     this.named("link").addEventListener("click", () => this.copy());
     this.find(".pg-controls").addEventListener("submit", (event) => event.preventDefault());
     addEventListener("hashchange", () => {
-      if (location.hash !== this.hash) this.open(this.start());
+      if (location.hash === this.hash) return;
+      this.follow();
+      if (!this.page.hidden) this.find("h1").focus({ preventScroll: true });
     });
-  }
-
-  /** The models whose name, title or text has these words. */
-  list(words = "") {
-    const wanted = words.toLowerCase().split(/\s+/);
-    const place = this.find(".pg-models");
-    place.textContent = "";
-    for (const entry of this.entries) {
-      const text = `${entry.name} ${entry.title} ${entry.doc}`.toLowerCase();
-      if (!wanted.every((word) => text.includes(word))) continue;
-      const button = document.createElement("button");
-      button.innerHTML = `<b>${safely(entry.name)}</b><br>${safely(entry.title)}`;
-      button.setAttribute("aria-current", String(entry === this.entry));
-      button.addEventListener("click", () => this.open(this.usual(entry)));
-      place.append(button);
-    }
-    if (!place.firstChild) place.textContent = "No model has these words.";
   }
 
   /** Show a state: a model, its controls, what is drawn. */
   open(state) {
     const entry = this.entryOf(state.model);
-    this.entry = entry;
-    this.kept = null;
-    this.task = state.task ?? null;
-    this.find("h1").textContent = entry.title;
-    this.find(".pg-doc").textContent = `${entry.doc} ${entry.leaves_out}`;
-    this.controls = controlsOf(entry, this.find(".pg-controls"), () => this.changed());
+    Object.assign(this, { entry, kept: null, missed: null, task: state.task ?? null });
+    this.leave();
+    this.introduce();
+    this.controls = controlsOf(entry, () => this.changed());
     for (const [name, text] of Object.entries(state.set)) {
-      const control = this.controls.get(name);
-      if (!control) continue;
-      control.text = text;
-      control.row.parentElement.open = true;
+      if (this.controls.has(name)) this.controls.get(name).text = text;
+      else this.note(`This model has no parameter ${name}.`);
     }
     this.updateParts();
-    this.menus(state);
+    const flaw = this.task && flawOf(entry, this.task);
+    if (flaw) this.note(`The task is not shown, because ${flaw}.`);
+    if (flaw) this.task = null;
+    this.menus({ ...state, y: state.y ?? this.task?.goals[0]?.column });
     this.named("seed").value = state.seed ?? 1;
     this.named("reps").value = state.reps ?? (entry.exact ? 1 : REPS);
-    this.run = { rep: state.run ?? 0, at: state.at ?? 0 };
-    this.list(this.find("input[type=search]").value);
+    this.run = { rep: state.run || 0, at: state.at || 0 };
     taskForm(this.find(".pg-make > div"), entry, (task) => this.made(task));
-    this.showTask();
-    this.view = state.view ?? (entry.x ? "curve" : "numbers");
+    this.arrange();
+    const offered = { scene: entry.scene, curve: entry.x, numbers: true, run: entry.trace };
+    for (const input of this.page.querySelectorAll("[name=view]"))
+      input.parentElement.hidden = !offered[input.value];
+    const has = Object.hasOwn(offered, state.view) && offered[state.view];
+    if (state.view && !has) this.note(`This page has no view “${state.view}” of this model.`);
+    this.view = has ? state.view : entry.x ? "curve" : "numbers";
     this.changed();
+  }
+
+  /** The words around a model, from the top of the page. */
+  introduce() {
+    const { entry, gallery } = this;
+    gallery?.hide();
+    this.page.hidden = false;
+    scrollTo(0, 0);
+    document.title = `${entry.heading} · distlab`;
+    this.find(".pg-back").hidden = !gallery;
+    this.find(".pg-back a").href = gallery?.address() ?? "#";
+    this.find(".pg-back span").textContent = entry.area;
+    this.find("h1").textContent = entry.heading;
+    this.find(".pg-about").innerHTML = aboutHtml(entry);
+  }
+
+  /** First come the controls that a task frees, or else the model's main ones and those that a link sets. */
+  arrange() {
+    const { entry, task, controls } = this;
+    const free = task?.free.map(({ name }) => name);
+    const own = Object.entries(this.values()).filter(([name, text]) => text !== entry.set[name]);
+    const main = free ?? [this.named("x").value, ...entry.essentials, ...own.map(([name]) => name)];
+    arrangeControls(this.find(".pg-controls"), controls, new Set(main));
+    for (const [name, { row }] of controls)
+      for (const part of row.querySelectorAll("input, select, textarea, button"))
+        part.disabled = Boolean(free) && !free.includes(name);
+    this.find(".pg-task").hidden = !task;
+    if (task) taskPanel(this.find(".pg-task"), entry, task, () => this.handIn());
   }
 
   /** Give a graph the columns and axes of its current services; true if its topology has changed. */
@@ -149,7 +181,7 @@ class Playground {
     const axis = this.field(state.x || entry.x);
     fill("x", this.axes(), axis?.name);
     this.missingAxis = state.x && !axis ? { x: state.x, xs: state.xs } : undefined;
-    this.xs = (axis && state.xs) || (axis?.cell ? this.typicalValues(axis) : entry.xs);
+    this.xs = (axis && state.xs) || (axis && axis.name !== entry.x ? this.typicalValues(axis) : entry.xs);
     this.ends();
   }
 
@@ -218,10 +250,15 @@ class Playground {
     this.changed();
   }
 
+  /** The parameters that are not at their defaults. */
+  values() {
+    const changed = [...this.controls].filter(([, control]) => !control.isDefault);
+    return Object.fromEntries(changed.map(([name, { text }]) => [name, text]));
+  }
+
   /** What the controls say, as a setting for the core. */
   setting() {
-    const set = {};
-    for (const [name, control] of this.controls) if (!control.isDefault) set[name] = control.text;
+    const set = this.values();
     const whole = (name, usual) => {
       const typed = this.named(name).value.trim();
       if (/^[1-9]\d{15,}$/.test(typed)) return typed; // more digits than a number of JavaScript holds
@@ -239,33 +276,35 @@ class Playground {
     return { model, set, reps, seed, view: this.view, ...own, ...where, task: this.task };
   }
 
+  get status() {
+    return this.find(this.view === "scene" ? ".pg-scene > p" : ".dl-said");
+  }
+
   say(text, bad = false) {
     this.status.textContent = text;
     this.status.classList.toggle("dl-bad", bad);
-    this.picture.classList.toggle("dl-old", bad);
+    for (const part of [this.picture, this.find(".pg-reading")]) part.classList.toggle("dl-old", bad);
   }
 
+  /** Show the parts of the page that belong to the view. */
   views() {
-    const names = { curve: "Curve", numbers: "Numbers", run: "One run" };
-    const place = this.find(".pg-views");
-    place.textContent = "";
-    for (const [view, text] of Object.entries(names)) {
-      if ((view === "curve" && !this.entry.x) || (view === "run" && !this.entry.trace)) continue;
-      const button = document.createElement("button");
-      button.textContent = text;
-      button.setAttribute("aria-pressed", String(view === this.view));
-      button.addEventListener("click", () => {
-        this.view = view;
-        this.changed();
-      });
-      place.append(button);
-    }
-    for (const one of this.root.querySelectorAll(".pg-curve")) one.hidden = this.view !== "curve";
-    this.named("keep").hidden = this.view !== "curve";
+    const { entry, view } = this;
+    this.page.dataset.view = view;
+    this.find(`[name=view][value=${view}]`).checked = true;
+    this.find(".pg-lead").textContent = view === "scene" || !entry.scene ? entry.question : entry.title;
+    this.find(".pg-scene").hidden = view !== "scene";
+    this.find(".pg-body").hidden = this.find(".pg-same").hidden = view === "scene";
+    for (const one of this.page.querySelectorAll(".pg-curve")) one.hidden = view !== "curve";
+    this.find(".pg-meaning").innerHTML = proseHtml(this.column().doc ?? "");
+    this.named("keep").textContent = this.kept ? "Forget the kept curve" : "Keep this curve to compare";
   }
 
-  /** Something was moved: simulate, and show the answer unless something newer has been asked for. */
-  async changed() {
+  column() {
+    return findColumn(this.entry, this.named("y").value);
+  }
+
+  /** Something was moved. The promise is kept when the page shows the latest setting. */
+  changed() {
     if (this.updateParts()) {
       // A column or an axis that a typing error has removed comes back with the correction.
       const axis = this.missingAxis ?? { x: this.named("x").value, xs: this.xs };
@@ -274,38 +313,62 @@ class Playground {
     }
     this.views();
     this.remember();
-    const setting = this.setting();
-    const [python, shell] = this.root.querySelectorAll(".pg-shown > .dl-code");
-    python.textContent = pythonLine(setting);
-    shell.textContent = shellLine(setting);
-    const waiting = setTimeout(() => this.say("simulating ..."), 500);
-    try {
-      await this.hideUnused(setting);
-      const remark = await this.shows[this.view](setting);
-      if (this.missingColumn) this.note(`This page has no column ${this.missingColumn}. ${OTHER_METRIC}`);
-      if (this.missingAxis) this.note(`This page cannot vary ${this.missingAxis.x}. ${OTHER_AXIS}`);
-      this.say(this.wrong ?? remark);
-      this.wrong = this.missingColumn = this.missingAxis = undefined;
-      this.root.dataset.ready = String(Number(this.root.dataset.ready ?? 0) + 1);
-    } catch (error) {
-      if (!(error instanceof Replaced)) this.say(error.message, true);
-    } finally {
-      clearTimeout(waiting);
-    }
+    const [python, shell] = this.page.querySelectorAll(".pg-same > .dl-code");
+    python.textContent = pythonLine(this.setting());
+    shell.textContent = shellLine(this.setting());
+    this.outdated = true;
+    this.overtaking ??= setTimeout(() => {
+      this.overtaking = undefined;
+      if (this.outdated && this.core?.running?.asker === this) this.core.stop(new Replaced());
+    }, OVERTAKEN_AFTER);
+    this.working ??= this.work();
+    return this.working;
   }
 
-  /**
-   * Hide the controls that have no effect in this setting, unless they are changed or belong to the task.
-   * @param {object} setting
-   */
-  async hideUnused(setting) {
-    const { names } = await this.core.ask("unused", "unused", sweepRequest(this.forCore(setting), []));
-    if (!names) return;
+  /** Simulate and show, again and again while a slider moves. */
+  async work() {
+    do {
+      this.outdated = false;
+      const { visit } = this;
+      const waiting = setTimeout(() => visit === this.visit && this.say("Simulating …"), 500);
+      try {
+        const remark = await this.show(this.setting());
+        if (this.outdated || visit !== this.visit) continue;
+        if (this.missingColumn) this.note(`This page has no column ${this.missingColumn}. ${OTHER_METRIC}`);
+        if (this.missingAxis) this.note(`This page cannot vary ${this.missingAxis.x}. ${OTHER_AXIS}`);
+        this.say([this.wrong, remark].filter(Boolean).join(" "));
+        this.wrong = this.missingColumn = this.missingAxis = undefined;
+        this.root.dataset.ready = String(Number(this.root.dataset.ready ?? 0) + 1);
+      } catch (error) {
+        if (!(error instanceof Replaced) && visit === this.visit) this.say(error.message, true);
+      } finally {
+        clearTimeout(waiting);
+      }
+    } while (this.outdated && !this.page.hidden);
+    this.working = undefined;
+  }
+
+  /** Ask the core, unless it has just answered the same. */
+  async ask(kind, request, columns) {
+    const [{ visit, answers }, key] = [this, `${kind} ${request}`];
+    if (!this.core) throw new Error(NO_CORE);
+    const answer = answers.get(key) ?? (await this.core.ask(this, kind, request, columns));
+    answers.delete(key);
+    if (kind === "sweep") answers.set(key, answer);
+    if (answers.size > ANSWERS_KEPT) answers.delete(answers.keys().next().value);
+    if (visit !== this.visit) throw new Replaced();
+    return answer;
+  }
+
+  /** Fill the view, with only the controls that have an effect; returns what there is to say. */
+  async show(setting) {
+    const view = this.shows[this.view];
+    if (this.view === "scene") return view(setting);
+    const { names } = await this.ask("unused", sweepRequest(this.forCore(setting), []));
+    if (this.outdated) return ""; // the axis may be another one by now
     const needed = new Set([setting.x, ...(this.task?.free.map(({ name }) => name) ?? [])]);
-    for (const [name, control] of this.controls)
-      control.row.hidden = names.includes(name) && control.isDefault && !needed.has(name);
-    for (const fold of this.root.querySelectorAll(".pg-controls > details"))
-      fold.hidden = !fold.querySelector(".dl-control:not([hidden])");
+    if (names) hideUnused(this.find(".pg-controls"), this.controls, names, needed);
+    return view(setting);
   }
 
   remember() {
@@ -314,56 +377,53 @@ class Playground {
   }
 
   async curveView(setting) {
-    const y = this.entry.columns.find(({ name }) => name === this.named("y").value);
-    const columns = [y.source ?? y.name];
-    const ask = async (asker, one) =>
-      this.points(await this.core.ask(asker, "sweep", sweepRequest(one, columns), 1), setting.x, y);
-    const mine = ask("curve", this.forCore(setting));
+    const [y, field, { xs }] = [this.column(), this.field(setting.x), this];
+    const here = this.current(field) * field.factor;
+    const sweep = async (one) => {
+      const answer = await this.ask("sweep", sweepRequest(one, [y.source ?? y.name]), 1);
+      return { rows: table(answer, [y.name]), remark: answer.remark, took: answer.took };
+    };
+    const curve = async (name, one) => {
+      const found = await sweep(one);
+      const points = xs.map((v, k) => ({ x: v * field.factor, ...scaled(found.rows[k][0], y.factor) }));
+      return { name, points, ...found };
+    };
     const comparable = !y.source || this.kept?.set.topology === setting.set.topology;
     const kept = comparable && this.kept && this.forCore({ ...this.kept, x: setting.x, xs: setting.xs });
-    const other = kept ? ask("kept", kept) : null;
     const exact = this.entry.exact || this.controls.get("method")?.text === "exact";
-    const origin = exact ? "computed" : "simulated";
-    const curves = [{ name: kept ? "now" : origin, ...(await mine) }];
-    if (other) curves.push({ name: "kept, same seeds", ...(await other) });
-    const field = this.field(setting.x);
-    const log = field.log && Math.min(...this.xs) > 0;
-    const x = { label: field.unit ? `${field.label} (${field.unit})` : field.label, log };
-    const here = this.current(field) * field.factor;
+    const curves = [await curve(kept ? "now" : exact ? "computed" : "simulated", this.forCore(setting))];
+    if (kept) curves.push(await curve("kept, same seeds", kept));
+    const own = await sweep({ ...setting, x: undefined }).catch((error) => {
+      if (error instanceof Replaced) throw error;
+      return { error: `At this setting: ${error.message}` };
+    });
+    const estimate = own.rows?.[0][0];
     this.seen = curves;
-    drawChart(this.picture, { x, y, curves, here });
-    return curves[0].remark;
-  }
-
-  points(answer, x, y) {
-    const { factor } = this.field(x);
-    const rows = table(answer, [y.name]);
-    const points = this.xs.map((v, k) => ({ x: v * factor, ...scaled(rows[k][0], y.factor) }));
-    return { points, rows, remark: answer.remark, took: answer.took };
+    this.find(".pg-reading").innerHTML = estimate ? readingHtml(y, estimate) : "";
+    const x = { label: field.unit ? `${field.label} (${field.unit})` : field.label, log: field.log };
+    const goal = this.task?.goals.find(({ column }) => findColumn(this.entry, column) === y);
+    const { missed } = this;
+    const graded = goal && missed?.goal === goal && missed.set === JSON.stringify(setting.set);
+    const value = graded ? missed.value : estimate?.mean;
+    drawChart(this.picture, markedChart({ x, y, curves, here }, value, goal, graded));
+    const empty = curves[0].points.filter(({ mean }) => Number.isNaN(mean)).length;
+    const gaps = empty ? `The metric has no value at ${empty} of ${xs.length} points.` : "";
+    return own.error ?? (curves[0].remark || gaps);
   }
 
   async numbersView(setting) {
     const columns = this.entry.columns.filter(({ repeated, source }) => !repeated && !source);
     const names = columns.map(({ name }) => name);
-    const answer = await this.core.ask("curve", "sweep", sweepRequest(setting, names), names.length);
-    const [row] = table(answer, names);
-    this.seen = row;
-    const lines = columns.map(({ label, doc, factor, names: words }, k) => {
-      const { mean, low, high, theory } = scaled(row[k], factor);
-      const half = low < high && !words ? `${shown(low)} to ${shown(high)}` : "";
-      const exact = Number.isNaN(theory) ? "" : shown(theory);
-      const value = words ? nameOfCode(words, row[k]) : shown(mean);
-      const cells = [label, value, half, exact].map((text) => `<td>${safely(text)}</td>`);
-      return `<tr title="${safely(doc)}">${cells.join("")}</tr>`;
-    });
-    const head = ["Metric", "Mean", "95 % interval", "Closed form"].map((text) => `<th>${text}</th>`);
-    this.picture.innerHTML = `<table><tr>${head.join("")}</tr>${lines.join("")}</table>`;
+    const answer = await this.ask("sweep", sweepRequest(setting, names), names.length);
+    [this.seen] = table(answer, names);
+    const scrolled = this.picture.firstElementChild?.scrollTop ?? 0;
+    this.picture.innerHTML = numbersHtml(columns, this.seen);
+    this.picture.firstElementChild.scrollTop = scrolled;
     return answer.remark;
   }
 
   keep() {
     this.kept = this.kept ? null : this.setting();
-    this.named("keep").textContent = this.kept ? "Forget the kept curve" : "Keep this curve to compare";
     this.changed();
   }
 
@@ -377,71 +437,31 @@ class Playground {
     }
   }
 
-  made(task) {
+  async made(task) {
     this.task = task;
-    this.showTask();
-    this.remember();
-    this.copy();
+    this.arrange();
+    const drawn = this.changed();
+    this.find(".pg-task button").focus();
+    await this.copy();
+    const { textContent } = this.status;
+    await drawn;
+    if (!this.status.textContent) this.say(textContent);
   }
 
-  /** The task of this link: what to reach, what may change, and the verdict. */
-  showTask() {
-    const place = this.find(".pg-task");
-    const unknown = this.task?.goals.find(({ column }) => !findColumn(this.entry, column));
-    if (unknown) {
-      this.note(`The task is not shown, because this page has no column ${unknown.column}.`);
-      this.task = null;
+  /** Grade the controls. After a miss, the chart shows that goal and the value that missed it. */
+  async handIn() {
+    const [{ entry, task }, set] = [this, this.values()];
+    if (!this.core) throw new Error(NO_CORE);
+    const verdict = await grade(this.core, entry, task, set);
+    if (task !== this.task || this.page.hidden) throw new Replaced();
+    this.missed = verdict.goal && { ...verdict, set: JSON.stringify(set) };
+    const column = verdict.goal && findColumn(entry, verdict.goal.column);
+    if (column && !column.names && entry.x) {
+      if (this.view !== "curve") this.leave();
+      this.view = "curve";
+      this.named("y").value = column.name;
     }
-    place.hidden = !this.task;
-    const free = new Set(this.task?.free.map(({ name }) => name));
-    for (const [name, control] of this.controls) {
-      for (const part of [control.input, control.bar])
-        if (part && this.task) part.disabled = !free.has(name);
-      if (free.has(name)) control.row.parentElement.open = true;
-    }
-    if (!this.task) return;
-    const goals = this.task.goals.map((goal) => goalText(this.entry, goal));
-    const may = this.task.free.map((one) => freedomText(this.entry, one));
-    place.innerHTML =
-      `<p><b>${safely(this.task.text || "Your task")}</b></p><p>${safely(goals.join(", and "))}. You may ` +
-      `change: ${safely(may.join(", "))}.</p><p><button>Hand in</button> <span role="status"></span></p>`;
-    const status = place.querySelector('[role="status"]');
-    place.querySelector("button").addEventListener("click", async () => {
-      status.textContent = "grading ...";
-      const verdict = await grade(this.core, this.entry, this.task, this.setting().set).catch(
-        (error) => ({
-          ok: false,
-          text: error.message,
-        }),
-      );
-      status.textContent = `${verdict.ok ? "✓" : "✗"} ${verdict.text}`;
-      place.dataset.verdict = String(verdict.ok);
-    });
+    await this.changed();
+    return verdict;
   }
-}
-
-/**
- * The options of a menu; consecutive rows with the same section form a group.
- * @param {{name: string, label: string, section?: string}[]} rows
- * @returns {HTMLElement[]}
- */
-function menuItems(rows) {
-  const items = [];
-  for (const [k, { name, label, section }] of rows.entries()) {
-    if (section && section !== rows[k - 1]?.section)
-      items.push(Object.assign(document.createElement("optgroup"), { label: section }));
-    if (section) items.at(-1).append(new Option(label, name));
-    else items.push(new Option(label, name));
-  }
-  return items;
-}
-
-/**
- * The name behind a code that all runs share.
- * @param {string[]} names
- * @param {{mean: number, low: number, high: number}} merged
- * @returns {string}
- */
-function nameOfCode(names, { mean, low, high }) {
-  return low < high ? "differs between runs" : (names[mean] ?? "–");
 }

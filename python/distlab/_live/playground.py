@@ -8,16 +8,17 @@ from pathlib import Path
 from urllib.parse import urlencode
 
 from distlab import _core
+from distlab._base.aliases import JsonObject
 from distlab._inputs.model import Model
-from distlab._live import catalogue, parts
-from distlab._pages import cores
-from distlab._pages.markup import escape
+from distlab._live import catalogue, listing, parts, scenes
+from distlab._pages import cores, look
 
-PLAYGROUND = (*parts.FIGURE, "controls", "link", "trace", "run", "task", "topology", "playground")
+PLAYGROUND = (
+    "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "task",
+    "topology", "search", "gallery", "stage", "playground",
+)  # fmt: skip
 CHECKER = ("numbers", "core", "isolation", "check")
-LINKS = (
-    '<p class="dl-row" style="padding:0 1em"><a href="check.html">Check a history of your own system</a></p>'
-)
+OWN_PAGES = {"Models": "index.html", "Check a history": "check.html"}
 MISSING = "this build has no core for pages: run `make page-core` in a checkout and install it again"
 
 
@@ -28,35 +29,43 @@ def link(model: str, settings: Mapping[str, str], **state: object) -> str:
 
 
 def page(
-    models: Iterable[Model], title: str, links: str = "", core: str | None = None, start: str = ""
+    models: Iterable[Model],
+    title: str,
+    links: str = "",
+    core: str | None = None,
+    start: str = "",
+    more: Mapping[str, JsonObject] | None = None,
 ) -> str:
-    """The playground of these models; it opens at the link `start`."""
+    """The playground of these models; it opens at the link `start`.
+
+    links: the bar at the top. more: for each model, what other files have about it.
+    """
     from distlab._traces.diagram import frame
 
-    models = list(models)
+    models = listing.in_order(models)
     runs_others = any(field.type == "model" for model in models for field in model.fields)
     names = "" if runs_others else " ".join(model.name for model in models)
     if cores.GRAPH in names:  # the reader can write any component into its rows
         names += "".join(f" {name}" for name in cores.components())
-    data = json.dumps(catalogue.entries(models), separators=(",", ":"), ensure_ascii=False)
+    entries = [entry | (more or {}).get(entry["name"], {}) for entry in catalogue.entries(models)]
+    listed = {"entries": entries, "vocabulary": listing.vocabulary() if len(models) > 1 else None}
+    data = json.dumps(listed, separators=(",", ":"), ensure_ascii=False)
     begin = f"if (!location.hash) history.replaceState(null, '', {json.dumps(start)});" if start else ""
     begin += (
         'new Playground(document.getElementById("playground"), '
         'JSON.parse(document.getElementById("distlab-models").textContent), openCore());'
     )
-    return _filled(
+    body = _filled(
         "playground.html",
-        TITLE=escape(title),
-        STYLE=parts.style("live", "playground"),
-        LINKS=links,
         DIAGRAM=frame("/*data*/").replace("</script>", "<\\/script>"),
         MODELS=data.replace("<", "\\u003c"),
         SCRIPTS=_scripts(PLAYGROUND, begin, core, names),
     )
+    return look.document(title, parts.style("live", "forms", "playground"), (links or look.bar()) + body)
 
 
-def checker(core: str | None = None) -> str:
-    """The page that checks a history."""
+def checker(core: str | None = None, links: str = "") -> str:
+    """The page that checks a history; `links` is the bar at its top."""
     names = [name for name in _core.specifications() if name != "user"]
     options = "".join(f'<option value="{name}">{name.replace("_", " ")}</option>' for name in names)
     levels = "".join(
@@ -64,31 +73,39 @@ def checker(core: str | None = None) -> str:
         for name, *_ in _core.isolation_levels()
     )
     start = 'new Checker(document.querySelector("form"), openCore());'
-    return _filled(
-        "check.html",
-        STYLE=parts.style("live", "playground"),
-        SPECS=options,
-        LEVELS=levels,
-        SCRIPTS=_scripts(CHECKER, start, core),
-    )
+    body = _filled("check.html", SPECS=options, LEVELS=levels, SCRIPTS=_scripts(CHECKER, start, core))
+    title = "Is this history linearizable, or serializable?"
+    return look.document(title, parts.style("forms", "check"), (links or look.bar()) + body)
 
 
-def write(directory: str | Path, models: Iterable[Model], core: str | None = None) -> list[Path]:
-    """Write index.html, check.html and the core that they share; returns their paths.
+def write(
+    directory: str | Path, models: Iterable[Model], core: str | None = None, *, site: str | None = None
+) -> list[Path]:
+    """Write index.html, check.html, the core that they share and the scenes; returns their paths.
 
     core: the address of a core that is somewhere already.
+    site: the way from this directory to the site, such as "../". The pages then have the site's bar, and
+    link to the lessons and reference pages that are there.
     """
     if not parts.available():
         raise ValueError(MISSING)
-    folder = Path(directory)
+    folder, models = Path(directory), list(models)
     folder.mkdir(parents=True, exist_ok=True)
+    more: dict[str, JsonObject] = {model.name: {"scene": scenes.has_scene(model)} for model in models}
+    if site is None:
+        first, second = (look.bar(OWN_PAGES, here=words) for words in OWN_PAGES)
+    else:
+        first, second = look.site_bar(site, "Models"), look.site_bar(site)
+        more = {model.name: more[model.name] | listing.links(model, folder, site) for model in models}
     texts = {
-        "index.html": page(models, "distlab: a laboratory for distributed systems", LINKS, core or "core.js"),
-        "check.html": checker(core or "core.js"),
+        "index.html": page(models, "All models · distlab", first, core or "core.js", more=more),
+        "check.html": checker(core or "core.js", second),
     }
     if core is None:
         texts["core.js"] = parts.core_script()
+    texts |= scenes.files(models)
     for name, text in texts.items():
+        (folder / name).parent.mkdir(exist_ok=True)
         (folder / name).write_text(text, encoding="utf-8")
     return [folder / name for name in texts]
 

@@ -12,18 +12,14 @@ function hashOf(text) {
   return hash;
 }
 
-const meets = (value, { sign, limit }) => (sign === "<=" ? value <= limit : value >= limit);
+/** "at most 200 ms" */
+const limitText = (column, { sign, limit }) =>
+  `${SIGNS[sign]} ${valueText(column, limit * column.factor, 4)}`;
 
-/** The column with this name in any spelling. As in Python, the name of a histogram means its mean. */
-function findColumn(entry, name) {
-  const find = (wanted) => entry.columns.find((one) => (one.spellings ?? [one.name]).includes(wanted));
-  return find(name) ?? find(`${name}_mean`);
-}
-
-/** "Latency p99 (ms) at most 200" */
+/** "Latency p99 at most 200 ms" */
 function goalText(entry, goal) {
   const column = findColumn(entry, goal.column);
-  return `${column.label} ${SIGNS[goal.sign]} ${shown(goal.limit * column.factor)}`;
+  return `${bareLabel(column)} ${limitText(column, goal)}`;
 }
 
 /** "Servers from 1 to 25" */
@@ -45,7 +41,19 @@ function outside(entry, task, set) {
   return "";
 }
 
-/** Grade a setting: {ok, text, seed}. */
+/** Why a page cannot show the task of a link; empty if it can. */
+function flawOf(entry, task) {
+  const isLimit = (value) => value === null || Number.isFinite(value);
+  const isGoal = (goal) => Object.hasOwn(SIGNS, goal?.sign) && Number.isFinite(goal.limit);
+  const isFree = (free) => isLimit(free?.low) && isLimit(free.high);
+  if (!task.goals?.every?.(isGoal) || !task.free?.every?.(isFree)) return "its part of the link is damaged";
+  const column = task.goals.find((goal) => !findColumn(entry, goal.column))?.column;
+  const free = task.free.find((one) => !entry.fields.some(({ name }) => name === one.name))?.name;
+  if (column !== undefined) return `this page has no column ${column}`;
+  return free === undefined ? "" : `this model has no parameter ${free}`;
+}
+
+/** Grade a setting: {ok, text}; after a miss also its goal, the measured value and the line of Python. */
 async function grade(core, entry, task, set) {
   const wrong = outside(entry, task, set);
   if (wrong) return { ok: false, text: wrong };
@@ -61,16 +69,42 @@ async function grade(core, entry, task, set) {
       await core.ask("task", "sweep", sweepRequest(setting, columns), columns.length),
       columns,
     );
-    const missed = task.goals.find((goal, c) => !meets(row[c].mean, goal));
-    if (missed) {
-      const text = `Not met: ${goalText(entry, missed)}. The seed ${seed} shows it: ${pythonLine(setting)}`;
-      return { ok: false, text, seed };
-    }
+    const missed = task.goals.findIndex((goal, c) => !meetsGoal(row[c].mean, goal));
+    if (missed < 0) continue;
+    const [goal, value] = [task.goals[missed], row[missed].mean];
+    const column = findColumn(entry, goal.column);
+    const measured = `${bareLabel(column)} is ${valueText(column, value * column.factor, 4)}`;
+    const text = `Not met: ${measured}, and the goal is ${limitText(column, goal)}.`;
+    return { ok: false, text, goal, value, seed, python: pythonLine(setting) };
   }
   return {
     ok: true,
     text: `Met with ${HIDDEN_SEEDS} seeds that you have not seen, ${HIDDEN_REPS} runs each.`,
   };
+}
+
+/** What to reach, what may change, and a button; `handIn` grades the controls and returns the verdict. */
+function taskPanel(place, entry, task, handIn) {
+  const goals = task.goals.map((goal) => goalText(entry, goal)).join(", and ");
+  const may = task.free.map((one) => freedomText(entry, one)).join(", ") || "nothing";
+  delete place.dataset.verdict;
+  place.innerHTML =
+    `<p><b>${safely(task.text || "Your task")}</b></p><p>Goal: ${safely(goals)}.<br>You may change: ` +
+    `${safely(may)}.</p><button class="dl-button">Hand in</button><p role="status"></p>`;
+  const status = place.lastElementChild;
+  place.querySelector("button").addEventListener("click", async () => {
+    status.textContent = "Grading …";
+    try {
+      const { ok, text, seed, python } = await handIn();
+      const proof = python ? ` The seed ${seed} shows it: <code>${safely(python)}</code>` : "";
+      status.innerHTML = `<b>${safely(text)}</b>${proof}`;
+      if (status.isConnected) place.dataset.verdict = String(ok);
+    } catch (error) {
+      if (error instanceof Replaced) return;
+      status.innerHTML = `<b>${safely(error.message)}</b>`;
+      if (status.isConnected) place.dataset.verdict = "false";
+    }
+  });
 }
 
 /** The form in which a teacher writes a task; `made` gets it. */
@@ -94,7 +128,7 @@ function taskForm(place, entry, made) {
   place.innerHTML =
     '<form><p><label>What to do<br><textarea name="text" rows="2"></textarea></label></p>' +
     `${goal(0)}${goal(1)}${free(0)}${free(1)}` +
-    '<p><button>Make the link</button> <span role="status"></span></p></form>';
+    '<p class="dl-row"><button>Make the link</button> <span role="status"></span></p></form>';
   const form = place.firstElementChild;
   form.addEventListener("submit", (event) => {
     event.preventDefault();

@@ -186,7 +186,7 @@ def assert_axis(driver, x, xs, topology, y="latency_mean", curve=0):
 def test_an_axis_of_a_service_has_the_bits_of_python(driver, open_graph, topology, x, xs):
     open_graph(topology, x=x, xs=",".join(map(str, xs)), y="latency_mean")
     assert_axis(driver, x, xs, topology)
-    python, shell = (one.text for one in driver.find_elements("css selector", ".pg-shown > .dl-code"))
+    python, shell = (one.text for one in driver.find_elements("css selector", ".pg-same > .dl-code"))
     sweep = eval(python, {"dl": dl})
     assert_array_equal(means(driver, f"{PAGE}.seen[0]"), sweep.mean("latency_mean"))
     assert f"{sweep.dims[0]}={xs[0]},{xs[1]}" in shlex.split(shell)

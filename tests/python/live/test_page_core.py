@@ -12,7 +12,7 @@ import pytest
 import distlab as dl
 from distlab._engine.unused import never_applying
 from distlab._inputs import design
-from distlab._live import parts, playground, spec
+from distlab._live import catalogue, parts, playground, spec
 from distlab._live.spec import settings
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
@@ -139,7 +139,7 @@ def test_every_kind_of_control(page):
     for name, act in moves.items():
         find = f'const c = document.getElementById("playground").playground.controls.get("{name}");'
         settled(browser, lambda act=act, find=find: browser.execute_script(find + act))
-    code = browser.execute_script('return document.querySelector(".pg-shown > .dl-code").textContent')
+    code = browser.execute_script('return document.querySelector(".pg-same > .dl-code").textContent')
     seen = browser.execute_script(
         'return document.getElementById("playground").playground.seen[0].rows.map((row) => row[0].mean)'
     )
@@ -330,7 +330,7 @@ def test_every_model_opens_with_its_own_values(page, model):
     return {defaults, texts, headline: page.setting().set};"""
     browser = page(anew=False)
     found = browser.execute_script(script, model.name)
-    assert found["defaults"] == {} and found["headline"].items() <= model.headline[2].items()
+    assert found["defaults"] == {} and found["headline"].items() <= catalogue.opening(model).items()
     answer = ask(browser, "sweep", "\n".join([f"model {model.name}", *found["texts"], "no more"]))
     assert answer["error"] == "a page cannot ask for 'no'"
 

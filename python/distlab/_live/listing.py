@@ -1,0 +1,75 @@
+"""What the playground needs to list and search the models, and to link them to the rest of the site."""
+
+from __future__ import annotations
+
+import functools
+import tomllib
+from collections.abc import Iterable
+from pathlib import Path
+
+from distlab._base import curriculum
+from distlab._base.aliases import JsonObject
+from distlab._find.index import WORDS
+from distlab._find.words import COMMON
+from distlab._inputs.model import Model
+from distlab._stage import design
+
+AREAS = Path(__file__).with_name("areas.toml")
+OTHER = "Other models"
+
+
+@functools.cache
+def _read(path: Path) -> JsonObject:
+    return tomllib.loads(path.read_text(encoding="utf-8"))
+
+
+def _phrases(text: str) -> list[str]:
+    return [phrase.strip() for phrase in text.split(",") if phrase.strip()]
+
+
+def _area(model: Model) -> str:
+    areas: dict[str, list[str]] = _read(AREAS)["areas"]
+    return next((name for name, families in areas.items() if model.family in families), OTHER)
+
+
+def in_order(models: Iterable[Model]) -> list[Model]:
+    """The models area by area."""
+    areas, named = [*_read(AREAS)["areas"], OTHER], list(_read(AREAS)["titles"])
+
+    def place(model: Model) -> tuple[int, int]:
+        return areas.index(_area(model)), [*named, model.name].index(model.name)
+
+    return sorted(models, key=place)
+
+
+def words(model: Model) -> JsonObject:
+    """A model's subject area, short title and question, and its other names that `dl.find` knows."""
+    listed = _read(AREAS)
+    question = (design.load(model.name) or {}).get("question") or listed["questions"].get(model.name)
+    return {
+        "area": _area(model),
+        "heading": listed["titles"].get(model.name, model.title),
+        "question": question or model.doc.partition(". ")[0].removesuffix(".") + ".",
+        "aliases": _phrases(_read(WORDS)["models"].get(model.name, "")),
+    }
+
+
+def vocabulary() -> JsonObject:
+    """The synonyms of `dl.find`, as pairs of what is asked and what it also finds, and the words it skips."""
+    pairs = []
+    for line in _read(WORDS)["synonyms"]:
+        asked, arrow, meant = line.partition("->")
+        pairs.append([_phrases(asked), _phrases(meant if arrow else asked)])
+    return {"synonyms": pairs, "common": sorted(COMMON)}
+
+
+def links(model: Model, folder: Path, site: str) -> JsonObject:
+    """A model's lessons and reference page, if the site has them. `site` leads there from `folder`."""
+    using = [lesson for lesson in curriculum.lessons().values() if model.name in lesson.get("models", ())]
+    using.sort(key=lambda lesson: lesson["models"][0] != model.name)
+    pages = {f"{site}lessons/{one['path'].removesuffix('.ipynb')}.html": one["title"] for one in using}
+    reference = f"{site}reference/models/{model.name}.html"
+    return {
+        "lessons": [[title, address] for address, title in pages.items() if (folder / address).is_file()],
+        "reference": reference if (folder / reference).is_file() else "",
+    }

@@ -1,0 +1,113 @@
+/* What the page of a model says in words and tables. */
+
+import { safely, shown, withUnit } from "./numbers.js";
+import { scaled } from "./results.js";
+
+/** @import {ChartSpec} from "./chart.js" */
+/** @import {Estimate} from "./core.js" */
+/** @import {Entry, EntryColumn} from "./entry.js" */
+
+const LESSONS_UNFOLDED = 6;
+
+/** @type {(column: EntryColumn, value: number, digits?: number) => string} A value in display units. */
+export const valueText = ({ unit = "" }, value, digits = 3) =>
+  Number.isNaN(value) ? "no value" : withUnit(shown(value, digits), unit);
+
+/** @type {(text: string) => string} A description, in which names stand between backticks. */
+export const proseHtml = (text) => safely(text).replace(/`([^`]+)`/g, "<code>$1</code>");
+
+/** @type {(column: EntryColumn) => string} */
+export const bareLabel = ({ label, unit }) => (unit ? label.replace(` (${unit})`, "") : label);
+
+/** @type {(column: EntryColumn, estimate: Estimate) => string} The result at the setting of the controls. */
+export function readingHtml(column, estimate) {
+  const { mean, low, high } = scaled(estimate, column.factor);
+  const interval = low < high ? `95 % interval ${shown(low, 3)} to ${shown(high, 3)}` : "";
+  return (
+    `${safely(bareLabel(column))} at this setting: <b>${safely(valueText(column, mean))}</b> ` +
+    `<span class="dl-quiet">${interval}</span>`
+  );
+}
+
+/**
+ * A curve with the goal of a task, and the value at the setting of the controls. A graded value is always
+ * drawn: by itself, if its setting has no place on the axis.
+ * @param {ChartSpec & {y: EntryColumn, here: number}} spec
+ * @param {number | undefined} value in SI units
+ * @param {{sign: string, limit: number} | undefined} goal
+ * @param {boolean} graded
+ * @returns {ChartSpec}
+ */
+export function markedChart(spec, value, goal, graded) {
+  const { y, here, curves } = spec;
+  const [xs, mean] = [curves[0].points.map(({ x }) => x), (value ?? NaN) * y.factor];
+  const isLog = spec.x.log && Math.min(...xs) > 0;
+  const limit = (goal?.limit ?? NaN) * y.factor;
+  const words = `goal: ${goal?.sign === "<=" ? "at most" : "at least"} ${valueText(y, limit, 4)}`;
+  const marked = { ...spec, goal: goal && { sign: goal.sign, limit, label: words } };
+  const label = graded ? `measured: ${valueText(y, mean, 4)}` : valueText(y, mean);
+  const measured = { x: here, value: mean, label };
+  if (graded && !Number.isFinite(here)) {
+    const alone = [{ name: "graded", points: [{ x: 0, mean }] }];
+    const x = { label: "", categories: ["your setting"] };
+    return { ...marked, x, curves: alone, measured: { ...measured, x: 0 } };
+  }
+  const [at, low, high] = [here, Math.min(...xs), Math.max(...xs)].map((v) => (isLog ? Math.log(v) : v));
+  const isNear = Math.abs(at - (low + high) / 2) <= 1.5 * (high - low); // or else it would squeeze the curve
+  return graded || isNear ? { ...marked, measured } : marked;
+}
+
+/** @type {(names: string[], merged: Estimate) => string} The name behind a code that all runs share. */
+const nameOfCode = (names, { mean, low, high }) =>
+  low < high ? "differs between runs" : (names[mean] ?? "–");
+
+/** @type {(columns: EntryColumn[], row: Estimate[]) => string} */
+export function numbersHtml(columns, row) {
+  const rows = columns.map(({ label, factor, names }, k) => {
+    const { mean, low, high, theory } = scaled(row[k], factor);
+    const interval = low < high && !names ? `${shown(low)} to ${shown(high)}` : "";
+    const exact = Number.isNaN(theory) ? "" : shown(theory);
+    return [label, names ? nameOfCode(names, row[k]) : shown(mean), interval, exact];
+  });
+  /** @type {(tag: string, cells: string[]) => string} Columns without any value are left out. */
+  const cellsHtml = (tag, cells) =>
+    cells.map((text, c) => (rows.some((one) => one[c]) ? `<${tag}>${safely(text)}</${tag}>` : "")).join("");
+  const lines = rows.map((one, k) => `<tr title="${safely(columns[k].doc)}">${cellsHtml("td", one)}</tr>`);
+  return (
+    '<div class="pg-table" tabindex="0" role="group" aria-label="All metrics"><table><thead><tr>' +
+    `${cellsHtml("th", ["Metric", "Mean", "95 % interval", "Closed form"])}</tr></thead>` +
+    `<tbody>${lines.join("")}</tbody></table></div>`
+  );
+}
+
+/** @type {(entry: Entry) => string} What the model is, and where the site says more. */
+export function aboutHtml({ name, doc, leaves_out, lessons = [], reference }) {
+  /** @param {[string, string][]} some */
+  const list = (some) =>
+    `<ul>${some.map(([title, to]) => `<li><a href="${safely(to)}">${safely(title)}</a></li>`).join("")}</ul>`;
+  const rest = lessons.slice(LESSONS_UNFOLDED);
+  const more = rest.length ? `<details><summary>${rest.length} more</summary>${list(rest)}</details>` : "";
+  const code = `<code>${safely(name)}</code>`;
+  return (
+    `<div><h2>About this model</h2><p>${proseHtml(doc)}</p><p>${proseHtml(leaves_out)}</p>` +
+    `<p>${reference ? `<a href="${safely(reference)}">Reference of ${code}</a>` : `In Python: ${code}`}</p>` +
+    "</div>" +
+    (lessons.length ? `<div><h2>Lessons</h2>${list(lessons.slice(0, LESSONS_UNFOLDED))}${more}</div>` : "")
+  );
+}
+
+/**
+ * The options of a menu; consecutive rows with the same section form a group.
+ * @param {{name: string, label: string, section?: string}[]} rows
+ */
+export function menuItems(rows) {
+  /** @type {HTMLElement[]} */
+  const items = [];
+  for (const [k, { name, label, section }] of rows.entries()) {
+    if (section && section !== rows[k - 1]?.section)
+      items.push(Object.assign(document.createElement("optgroup"), { label: section }));
+    if (section) items.at(-1)?.append(new Option(label, name));
+    else items.push(new Option(label, name));
+  }
+  return items;
+}
