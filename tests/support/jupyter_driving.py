@@ -207,9 +207,9 @@ def errors(node):
     return bad + [o.text for o in outputs(node) if o.get("name") == "stderr"]
 
 
-def in_panels(driver, selector):
-    """Elements of the panels that are widgets."""
-    script = "return [...document.querySelectorAll('.jupyter-widgets .distlab-panel')]"
+def in_panels(driver, selector, within=".jupyter-widgets"):
+    """Elements of panels; by default of those that are widgets."""
+    script = f"return [...document.querySelectorAll('{within} .distlab-panel')]"
     script += ".flatMap(panel => [...panel.shadowRoot?.querySelectorAll(arguments[0]) ?? []])"
     return driver.execute_script(script, selector)
 

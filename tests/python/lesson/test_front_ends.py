@@ -1,0 +1,193 @@
+"""Lessons and the stage outside a complete JupyterLab: in Notebook 7, without widgets, and exported."""
+
+import re
+import shutil
+import subprocess
+import sys
+
+import nbformat
+import pytest
+
+from distlab.cli import main
+from distlab.lesson import _sources
+from jupyter_driving import (
+    answer_the_panels,
+    chromium,
+    css,
+    disable,
+    do,
+    environment,
+    errors,
+    idle,
+    in_panels,
+    notebook,
+    one,
+    opened_alone,
+    saved,
+    serving,
+    submit,
+    until,
+)
+
+LESSON = _sources.lesson("L03.07")["path"]  # it has walks, a guess, a live figure and a task with a form
+TOOLS = [
+    'import distlab as dl\ndl.show("consensus.raft")',
+    'from distlab.lesson import start\nlesson = start("L10.01")\nnight = lesson.drill("partition", seed=3)',
+]
+TWINS = "[...document.querySelectorAll('.distlab-twin, [data-twin]')].filter(one => one.checkVisibility())"
+DEAD = r"Error displaying|Loading widget|javascript error|Box\(children|plays in a trusted notebook"
+
+pytestmark = [pytest.mark.browser, pytest.mark.release]
+
+
+@pytest.fixture(scope="module")
+def browser():
+    for name in ("selenium", "notebook", "anywidget"):
+        pytest.importorskip(name, reason=f"optional: {name} is not installed")
+    if not shutil.which("chromium") or not shutil.which("chromedriver"):
+        pytest.skip("optional: no chromium")
+    with chromium() as driver:
+        yield driver
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    """The lessons as a learner has them."""
+    where = tmp_path_factory.mktemp("front_ends")
+    assert main(["notebooks", str(where)]) == 0
+    return where
+
+
+@pytest.fixture(scope="module")
+def server(browser, folder):
+    with serving(folder) as address:
+        yield address
+
+
+def run_all(driver, address, name):
+    opened_alone(driver, address, name)
+    do(driver, "notebook:run-all-cells")
+    until(lambda: idle(driver), text="all cells")
+
+
+def has_dead_widget(driver):
+    """Of cells that are out of sight, too."""
+    script = (
+        "return [...document.querySelectorAll('.jp-OutputArea-output')].filter(one => one.checkVisibility())"
+    )
+    script += (
+        ".map(one => (one.closest('.jp-Cell').style.contentVisibility = 'visible') && one.innerText).join()"
+    )
+    return re.search(DEAD, driver.execute_script(script))
+
+
+def to_type(driver):
+    """The lines that the panels in sight tell the reader to type."""
+    script = f"return {TWINS}.flatMap(twin => [...twin.querySelectorAll('.distlab-panel')])"
+    script += ".flatMap(panel => [...panel.shadowRoot?.querySelectorAll('.to-type') ?? []])"
+    return driver.execute_script(script + ".map(line => line.textContent)")
+
+
+def type_in(driver, line):
+    """Run a line in a new cell."""
+    do(driver, "notebook:insert-cell-below")
+    driver.execute_script(
+        "jupyterapp.shell.currentWidget.content.activeCell.model.sharedModel.setSource(arguments[0])", line
+    )
+    do(driver, "notebook:run-cell")
+
+
+def playing(driver, selector=".distlab-scene"):
+    host = one(driver, selector)
+    until(lambda: driver.execute_script("return Boolean(arguments[0].player)", host), text="the player")
+    return host
+
+
+def exported(driver, path, *words):
+    """Open what nbconvert makes of a notebook, and wait for its players; returns the HTML."""
+    env = {name: value for name, value in environment(path.parent).items() if not name.startswith("DISTLAB_")}
+    command = [sys.executable, "-m", "nbconvert", "--to", "html", *words, path.name]
+    done = subprocess.run(command, cwd=path.parent, env=env, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr[-2000:]
+    driver.get(path.with_suffix(".html").as_uri())
+    script = "return [...document.querySelectorAll('.distlab-scene')].every(host => host.player)"
+    until(lambda: driver.execute_script(script), text="the players")
+    return driver.page_source
+
+
+def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folder):
+    from selenium.webdriver import ActionChains
+
+    disable(folder)
+    run_all(browser, server, LESSON)
+    answer_the_panels(browser)
+    picture, handle = one(browser, "img.widget-image"), one(browser, ".noUi-handle")
+    before = picture.get_attribute("src")
+    browser.execute_script("arguments[0].scrollIntoView({block: 'center'})", handle)
+    ActionChains(browser).drag_and_drop_by_offset(handle, 150, 0).perform()
+    until(lambda: picture.get_attribute("src") != before, text="another curve")
+    until(lambda: not browser.execute_script(f"return {TWINS}.length"), text="nothing is shown twice")
+    assert not errors(saved(browser, folder / LESSON))
+    page = exported(browser, folder / LESSON)  # as it was saved
+    assert "This opens when" not in page and "Committed" in page
+    until(lambda: in_panels(browser, ".guessed .result[open] img", within="main"), text="the result")
+    assert not has_dead_widget(browser)
+
+    notebook(folder / "tools.ipynb", TOOLS)
+    run_all(browser, server, "tools.ipynb")
+    host = playing(browser, ".distlab-scene:not([data-twin])")
+
+    def inside(selector):
+        return host.shadow_root.find_element("css selector", selector)
+
+    browser.execute_script("arguments[0].player.transport.seek(1.2)", host)
+    browser.execute_script("arguments[0].click()", inside('.targets [value="0"]'))
+    until(lambda: "kind=crash, node=0" in inside(".code code").get_attribute("textContent"), text="the crash")
+    inside('[name="harm"]').send_keys("\ue014")  # the right arrow
+    assert browser.execute_script("return arguments[0].player.harm", host) == "pause"
+    probe = until(lambda: browser.find_elements("xpath", "//button[.='Probe']"), text="the console")[0]
+    browser.execute_script("arguments[0].click()", probe)
+    until(lambda: css(browser, ".jupyter-widgets .log .probe"), text="the answer to the probe")
+    for theme in ("Dark", "Light"):
+        do(browser, "apputils:change-theme", theme=f"JupyterLab {theme}")
+        is_dark = theme == "Dark"
+        until(
+            lambda is_dark=is_dark: ("dark" in inside(".theme").get_attribute("class")) == is_dark, text=theme
+        )
+    assert not errors(saved(browser, folder / "tools.ipynb")) and not has_dead_widget(browser)
+
+
+@pytest.mark.parametrize("lacking", ["anywidget", "@jupyter-widgets/jupyterlab-manager"])
+def test_a_front_end_that_cannot_draw_the_guess_says_what_to_type(server, browser, folder, lacking):
+    name = f"without_{lacking[-7:]}.ipynb"
+    cells = [
+        'from distlab.lesson import start\nlesson = start("L03.02")',
+        'guess = lesson.guess("How long?", outcomes={"a": "Long", "b": "Never"})',
+        "6 * 7000",
+    ]
+    notebook(folder / name, cells)
+    disable(folder, lacking)
+    run_all(browser, server, name)
+    (line,) = until(lambda: to_type(browser), text="what to type")
+    assert not has_dead_widget(browser) and "42000" not in browser.page_source
+    type_in(browser, line)
+    until(lambda: one(browser, ".jp-Notebook").text.count("42000") == 1, text="the result, once")
+    assert not errors(saved(browser, folder / name)) and not has_dead_widget(browser)
+
+
+def test_nbconvert_writes_a_lesson_that_plays_and_judges_without_a_network(browser, folder):
+    node, path = nbformat.read(folder / _sources.lesson("L05.02")["path"], 4), folder / "exported.ipynb"
+    node.cells += map(nbformat.v4.new_code_cell, [TOOLS[0], 'dl.Drill("partition")'])
+    nbformat.write(node, path)
+    page = exported(browser, path, "--execute")
+    assert "widget-view" not in page and "This opens when" not in page
+    host = playing(browser)
+    begun = browser.execute_script("return arguments[0].player.transport.time", host)
+    browser.execute_script("arguments[0].scrollIntoView(); arguments[0].player.transport.toggle()", host)
+    until(lambda: browser.execute_script("return arguments[0].player.transport.time", host) > begun)
+    guess, task = in_panels(browser, "form", within="main")
+    submit(browser, guess)
+    until(lambda: in_panels(browser, ".guessed .result[open] img", within="main"), text="the result")
+    submit(browser, task)
+    until(lambda: in_panels(browser, ".judged .verdict", within="main"), text="the verdict")
+    assert not has_dead_widget(browser)
