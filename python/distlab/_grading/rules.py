@@ -29,7 +29,7 @@ from distlab.lesson.graders import seeds
 RIGHT, WRONG, UNANSWERED = "right", "wrong", "unanswered"
 HIDDEN = 3
 TEXT_MAX = 300
-EXCEPTION = re.compile(r"(?:Line \d+ of your cell: )?(\w+)")
+EXCEPTION = re.compile(r"(?:Line (\d+) of your cell: )?(\w+): (.*)", re.DOTALL)
 
 
 class Rule(NamedTuple):
@@ -38,7 +38,7 @@ class Rule(NamedTuple):
     grader: _tasks.Grader
     owner: str  # a regular expression for the task, in `task.answer(rule)`
     usual: str  # that call, for a notebook that has lost it
-    lesson: Sequence[str]  # the cells above it, whose names the code may use although a copy hides them
+    lesson: Sequence[str]  # the cells up to it, whose names the code may use although a copy hides them
 
 
 def _told(result: str, why: str = "", detail: str = "") -> JsonObject:
@@ -47,19 +47,19 @@ def _told(result: str, why: str = "", detail: str = "") -> JsonObject:
 
 def outcome(found: Finding) -> JsonObject:
     """A verdict as a result, the first goal that is missed, and its numbers."""
-    missed = next((goal for goal in found.goals if goal.ok is False), None)
-    if missed is None:
+    if found.ok is not False:
         return _told(RIGHT if found.ok else UNANSWERED)
+    missed = next(goal for goal in found.goals if goal.ok is not None and not goal.ok)
     if missed.name == _tasks.RUNS and (raised := EXCEPTION.match(found.note)):
-        return _raised(raised[1], found.note.replace("your cell", "its cell"))
+        return _raised(raised[2], raised[1], raised[3])
     numbers = "" if missed.wanted == "yes" else f"{missed.measured}, goal: {missed.wanted}"
     return _told(WRONG, f"Missed: {_record.words_of(missed.name)}", numbers)
 
 
-def _raised(name: str, detail: str) -> JsonObject:
+def _raised(name: str, line: object, message: object) -> JsonObject:
     if name == "MemoryError":
         return _told(HUNGRY, "It needs more memory than the limit")
-    return _told(ERROR, f"It raises {name}", detail)
+    return _told(ERROR, f"It raises {name}", f"line {line}: {message}" if line else str(message))
 
 
 def _program(rule: Rule, sources: Sequence[str]) -> list[cells.Statement]:
@@ -101,11 +101,10 @@ def _guarded(judge: Callable[[], JsonObject]) -> JsonObject:
         with warnings.catch_warnings(action="ignore"):
             return judge()
     except SyntaxError as error:
-        return _told(ERROR, "It is not Python", f"line {error.lineno} of {error.filename}: {error.msg}")
+        return _told(ERROR, "It is not Python", f"line {error.lineno}: {error.msg}")
     except BaseException as error:  # noqa: BLE001 - also sys.exit()
         own = [at for at in traceback.extract_tb(error.__traceback__) if at.filename.startswith("<code cell")]
-        where = f"line {own[-1].lineno} of {own[-1].filename}: " if own else ""
-        return _raised(type(error).__name__, f"{where}{type(error).__name__}: {error}")
+        return _raised(type(error).__name__, own[-1].lineno if own else None, error)
 
 
 def _once(rule: Rule, sources: Sequence[str], hidden: int) -> JsonObject:
@@ -113,7 +112,7 @@ def _once(rule: Rule, sources: Sequence[str], hidden: int) -> JsonObject:
     seeds.use(hidden)
     random.seed(hidden)
     np.random.seed(hidden % 2**32)
-    return _guarded(lambda: outcome(_tasks.judge_rule(rule.grader, _defined(_program(rule, sources)))))
+    return _guarded(lambda: outcome(_tasks.grade_rule(rule.grader, _defined(_program(rule, sources)))))
 
 
 def judge(rule: Rule, sources: Sequence[str], hidden: Sequence[int]) -> JsonObject:

@@ -178,10 +178,10 @@ class RuleTask(Task):
         return {"cell": cells[-1], "missed": [goal.name for goal in found.goals if not goal.ok]}, name
 
     def _judged(self, answer: Any) -> Finding:
-        return judge_rule(self.grader, answer)
+        return grade_rule(self.grader, answer)
 
 
-def judge_rule(grader: Grader, answer: Any) -> Finding:
+def grade_rule(grader: Grader, answer: Any) -> Finding:
     """Call the grader with the reader's code."""
     if not callable(answer):
         raise TypeError(f"expected your function or class, without calling it; got {short(answer)}")
