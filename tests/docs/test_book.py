@@ -14,10 +14,10 @@ from pathlib import Path
 from urllib.parse import unquote, urldefrag
 
 import pytest
-from accessibility import pretend
-from page_review import press, review, tab_to
 
 import distlab
+from accessibility import pretend
+from page_review import press, review, tab_to
 
 ROOT = Path(__file__).resolve().parents[2]
 LESSON = "L00.01"
