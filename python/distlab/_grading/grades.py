@@ -24,7 +24,7 @@ from distlab._grading.limits import ERROR, HUNGRY, SLOW, Limits
 from distlab._grading.rules import RIGHT, UNANSWERED, WRONG
 from distlab.lesson import _drill, _grade, _record, _tasks
 
-UNGRADED, MISSING = "not graded", "not handed in"
+UNGRADED, MISSING = "not graded", "no notebook"
 CANDIDATES = 8  # seeds that the key's answer is tried on
 KEY_SECONDS = 3600
 MARGIN = 3  # the time limit is at least this multiple of what the key's answer takes
@@ -91,6 +91,10 @@ class Grades:
         names = {one.learner for one in (*self.submissions, *self.left_out)} - {""}
         return sorted(names, key=lambda name: (name.casefold(), name))
 
+    def votes(self, lesson: str) -> list[bool]:
+        """Whether each first guess was right. A guess of only a number is neither right nor wrong."""
+        return [right for _, right in self.guesses.get(lesson, {}).values() if right is not None]
+
     def notes_on(self, learner: str) -> list[str]:
         """What is odd about their notebooks, and which of their files are not graded."""
         left = [one for one in self.left_out if one.learner == learner and one.why != NOT_BEGUN]
@@ -105,9 +109,10 @@ def _checked(found: JsonObject) -> Grade:
 
 
 def _combined(entry: JsonObject | None, last: Grade, first: Grade | None = None) -> Grade:
-    """The grade of a task. Whoever was right at once may try other answers afterwards."""
+    """The grade of a task; code has no `first`. Whoever was right at once may go on trying answers."""
     attempts = entry["attempts"] if entry else 0
-    seen = [how for how in ("opened", "offered") if entry and 0 < entry[how] < attempts]
+    until = math.inf if first is None else attempts  # code can change without another attempt
+    seen = [how for how in ("opened", "offered") if entry and 0 < entry[how] < until]
     if first is not None and first.result == RIGHT:
         return first._replace(attempts=attempts, unaided=True, is_first=True)
     unaided = first is None and last.result == RIGHT and "opened" not in seen
@@ -116,13 +121,13 @@ def _combined(entry: JsonObject | None, last: Grade, first: Grade | None = None)
     )
 
 
-def _grade_recorded(column: Column, work: Sequence[Submission], judge: Callable[[Any], Grade]) -> None:
+def _grade_recorded(column: Column, work: Sequence[Submission], check: Callable[[Any], Grade]) -> None:
     known: dict[str, Grade] = {}
 
     def judged(answer: object) -> Grade:
         if (key := json.dumps(answer, sort_keys=True)) not in known:
             try:
-                known[key] = judge(answer)
+                known[key] = check(answer)
             except (ValueError, TypeError, LookupError, OverflowError) as error:
                 why = "The installed version of the task does not offer this answer"
                 known[key] = Grade(UNGRADED, why, str(error)[: rules.TEXT_MAX])
@@ -142,7 +147,7 @@ def _form(task: _tasks.Task, recorded: object) -> Grade:
     grade = _checked(rules.outcome(found))
     if grade.result != WRONG:
         return grade
-    return Grade(WRONG, task.recorded(answer, found)[1], ": ".join(filter(None, (grade.why, grade.detail))))
+    return Grade(WRONG, task.recorded(answer, found)[1], "; ".join(filter(None, (grade.why, grade.detail))))
 
 
 def _replayed(made: _drill.LessonDrill, recorded: JsonObject) -> Grade:
@@ -177,7 +182,7 @@ def _grade_rule(
         allowed = allowed._replace(seconds=max(allowed.seconds, needs))
     column.cases = f"the cases of the notebook, and of {len(hidden)} hidden seeds" if hidden else FIXED
     codes = list(dict.fromkeys(one.cells for one in work))
-    jobs = [partial(rules.judge, rule, code, hidden) for code in codes]
+    jobs = [partial(rules.grade_code, rule, code, hidden) for code in codes]
     with contextlib.closing(limits.results(jobs, allowed)) as results:
         for k, found in results:
             for one in (one for one in work if one.cells == codes[k]):
@@ -194,7 +199,7 @@ def _grade_exercise(
             continue
         grade = exercise.grader(entry["learner"])
         answers = [entry["first"], *([entry["last"]] if entry["last"] != entry["first"] else [])]
-        jobs = [partial(rules.judge_exercise, grade, answer, seed) for answer in answers]
+        jobs = [partial(rules.grade_exercise, grade, answer, seed) for answer in answers]
         found = [_checked(result) for _, result in sorted(limits.results(jobs, grades.limits))]
         column.grades[one.learner] = _combined(entry, found[-1], found[0])
 
@@ -242,10 +247,10 @@ def _grade_lesson(grades: Grades, name: str, work: Sequence[Submission]) -> None
     for one in work:
         versions = {one.version, *(entry["version"] for entry in one.records.values())} - {"", _core.VERSION}
         unknown = set(one.records) - {_record.GUESS, *(column.name for column, _ in steps)}
-        twins = [other.file for other in work if other.digest == one.digest and other is not one]
+        twins = [other.learner for other in work if other.digest == one.digest and other is not one]
         said = [f"made with distlab {version}" for version in sorted(versions)]
         said += [f"the installed lesson has no task {task}" for task in sorted(unknown)]
-        said += [f"the same file as {', '.join(twins)}"] if twins and one.records else []
+        said += [f"the same file as that of {', '.join(twins)}"] if twins and one.records else []
         said += [] if one.records else ["no recorded answers: not run, or saved without outputs"]
         grades.notes += [(one.learner, f"{name}: {words}") for words in said]
     for _, fill in steps:
@@ -285,8 +290,21 @@ def prepared(folder: Path, seed: int, allowed: Limits) -> Grades:
 
 def grade(grades: Grades, tell: Callable[[str], object] = lambda _: None) -> None:
     """Fill in the grades, lesson by lesson. What is there after an interruption is valid."""
-    for name in sorted({one.lesson for one in grades.submissions}):
-        work = [one for one in grades.submissions if one.lesson == name]
-        tell(f"grading {name}: {len(work)} notebook{'s' * (len(work) != 1)}")
-        _grade_lesson(grades, name, work)
-    grades.is_complete = True
+    failures: dict[str, str] = {}
+    try:
+        for name in sorted({one.lesson for one in grades.submissions}):
+            work = [one for one in grades.submissions if one.lesson == name]
+            tell(f"grading {name}: {len(work)} notebook{'s' * (len(work) != 1)}")
+            try:
+                _grade_lesson(grades, name, work)
+            except Exception as error:  # noqa: BLE001 - such as a missing library; other lessons may work
+                failures[name] = f"The installed lesson does not run here. {type(error).__name__}: {error}"
+        grades.is_complete = True
+    finally:
+        for one in grades.submissions:
+            why = failures.get(one.lesson, INTERRUPTED)
+            columns = [column for column in grades.columns if column.lesson == one.lesson]
+            for column in (column for column in columns if column.grade(one.learner).why == INTERRUPTED):
+                column.grades[one.learner] = Grade(UNGRADED, why)
+            if not columns and one.lesson not in grades.guesses:
+                grades.left_out.append(LeftOut(one.file, why, one.learner))

@@ -10,6 +10,7 @@ import io
 import json
 import os
 import re
+import unicodedata
 import zipfile
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
@@ -24,6 +25,7 @@ from distlab._base.held_cells import source_of
 from distlab.lesson import _record
 
 BYTES_MAX = 200 * 2**20  # of a notebook or an archive
+SIGNED_MAX = 200  # characters of a cell that are searched for the name
 ARCHIVES_MAX = 2  # inside each other: that of the class, and that of a learner
 START = re.compile(r"""^lesson\s*=\s*start\(\s*["']([^"']*)["']""", re.MULTILINE)
 SIGNED = re.compile(r"\*\*Name:?\*\*:?\s*\**([^\n]*?)\**\s*$", re.MULTILINE)
@@ -74,7 +76,9 @@ def _notebook(parts: Parts, data: bytes) -> Submission:
     try:
         code = [cell for cell in notebook["cells"] if cell["cell_type"] == "code"]
         sources = tuple(map(source_of, code))
-        prose = "\n".join(source_of(cell) for cell in notebook["cells"][:2] if cell["cell_type"] != "code")
+        prose = [
+            source_of(cell)[:SIGNED_MAX] for cell in notebook["cells"][:2] if cell["cell_type"] != "code"
+        ]
         outputs = [output for cell in code for output in cell.get("outputs", ())]
         entries = [out["metadata"][_record.KEY] for out in outputs if _record.KEY in out.get("metadata", ())]
         version = str(notebook.get("metadata", {}).get("distlab", {}).get("version", ""))
@@ -90,7 +94,7 @@ def _notebook(parts: Parts, data: bytes) -> Submission:
     if started[0] not in curriculum.lessons():
         raise ValueError(f"the installed version has no lesson {started[0]}")
     entries.sort(key=lambda entry: (entry["time"], entry["attempts"], entry["opened"], entry["offered"]))
-    names = [name for name in SIGNED.findall(prose) if "double-click here" not in name]
+    names = [name for text in prose for name in SIGNED.findall(text) if "double-click here" not in name]
     signed = next(filter(None, [*names, *(entry["learner"] for entry in entries)]), "")
     records, digest = {entry["task"]: entry for entry in entries}, hashlib.sha256(data).hexdigest()
     return Submission(parts, started[0], sources, records, signed.strip(), version, digest)
@@ -123,7 +127,7 @@ def _unpacked(parts: Parts, data: bytes, depth: int) -> Iterator[Submission | _R
         if not members:
             raise ValueError("an empty archive")
         for member in members:
-            inner = (*parts, *filter(None, re.split(r"[/\\]", member.filename)))
+            inner = (*parts, *(part for part in re.split(r"[/\\]", member.filename) if part.strip(".")))
             yield from _read(inner, partial(archive.open, member), depth + 1)
 
 
@@ -142,6 +146,7 @@ def _found(folder: Path, above: Parts = ()) -> Iterator[Submission | _Refused]:
 
 def _stripped(part: str, lessons: re.Pattern[str]) -> str:
     """The name of a file or folder without what names a lesson or a chapter."""
+    part = unicodedata.normalize("NFC", part)  # macOS writes accents apart from their letters
     stem = MARKS.sub("", re.sub(r"\.(ipynb|zip)$", "", part, flags=re.IGNORECASE))
     pieces = lessons.split(stem)
     return stem if len(pieces) == 1 else pieces[0].strip(" _-") or pieces[-1].strip(" _-")

@@ -71,7 +71,7 @@ class Installed(Lesson):
         owner = "|".join(map(re.escape, [*names, f"lesson.tasks[{task.name!r}]"]))
         for one in self._statements:
             for call in cells.calls(one.node, owner, ["answer"]):
-                return Rule(task.grader, owner, ast.unparse(call), self._cells[: one.cell])
+                return Rule(task.grader, owner, ast.unparse(call), self._cells[: one.cell + 1])
         raise ValueError(f"{self.id} has no cell that calls `answer` of its task {task.name!r}")
 
     def as_cell(self, task: _tasks.RuleTask, code: str) -> str:

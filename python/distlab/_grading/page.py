@@ -34,11 +34,12 @@ def _task(grades: Grades, one: Difficulty) -> str:
     words = "; ".join(f"{group}: {count}" for group, count in counts)
     about = [column.kind, *([f"{column.answers} possible answers"] if column.answers else [])]
     mistakes = "".join(f"<li><b>{count}×</b> {_text(why)}</li>" for why, count in one.mistakes)
+    cases = f"Graded on {column.cases}."
     heading = "Most common failures" if column.is_code else "Most common wrong first answers"
     return (
         f'<li><div><p class="dl-topic">{markup.escape(column.title)}</p>'
         f"<h3>{markup.escape(_sources.lesson(column.lesson)['title'])}</h3>"
-        f'<p class="soft">{" · ".join(about)}<br>Judged on {column.cases}.{_guessed(grades, column.lesson)}</p>'
+        f'<p class="soft">{" · ".join(about)}<br>{cases}{_guessed(grades, column.lesson)}</p>'
         f'</div><div><div class="bar" role="img" aria-label="{words}">{bar}</div>'
         + (f'<p class="soft">{heading}</p><ul class="mistakes">{mistakes}</ul>' if mistakes else "")
         + "</div></li>"
@@ -46,7 +47,7 @@ def _task(grades: Grades, one: Difficulty) -> str:
 
 
 def _guessed(grades: Grades, lesson: str) -> str:
-    votes = [right for _, right in grades.guesses.get(lesson, {}).values() if right is not None]
+    votes = grades.votes(lesson)
     return f"<br>The lesson’s guess: {sum(votes)} of {len(votes)} were right." if votes else ""
 
 
@@ -64,16 +65,17 @@ def _scrolling(label: str, head: Sequence[str], rows: Sequence[Sequence[str]]) -
 
 def _learners(grades: Grades) -> str:
     head = ["Learner", Number("Right"), Number("Unaided"), *(markup.escape(c.title) for c in grades.columns)]
+    notes = {name: grades.notes_on(name) for name in grades.learners}
     rows = [
         [
-            f"<b>{_text(name)}</b>"
-            + "".join(f"<small>{_text(note)}</small>" for note in grades.notes_on(name)),
+            f"<b>{_text(name)}</b>",
             *map(Number, table.totals(grades, name)),
             *(_cell(column.grade(name)) for column in grades.columns),
+            *(["".join(f"<small>{_text(note)}</small>" for note in own)] if any(notes.values()) else []),
         ]
-        for name in grades.learners
+        for name, own in notes.items()
     ]
-    return _scrolling("Learners", head, rows)
+    return _scrolling("Learners", head + ["Notes"] * any(notes.values()), rows)
 
 
 def _left_out(grades: Grades) -> str:
@@ -93,7 +95,8 @@ def page(grades: Grades) -> str:
     tasks = table.hardest_first(grades)
     title = "No task is graded"
     if tasks:
-        which = f"The hardest task was {tasks[0].column.title}" if len(tasks) > 1 else tasks[0].column.title
+        topic = _sources.lesson(tasks[0].column.lesson)["title"]
+        which = f"The hardest task was in “{topic}”" if len(tasks) > 1 else topic
         title = f"{which}: {tasks[0].counts[UNAIDED]} of {tasks[0].graded} solved it unaided"
     facts = f"{_counted(len(grades.learners), 'learner')} · {_counted(len(grades.columns), 'task')}"
     legend = "".join(f'<li><i class="{style}"></i>{group}</li>' for group, style in STYLES.items())

@@ -96,10 +96,10 @@ def _defined(program: Sequence[cells.Statement]) -> object:
     return names["answer"]
 
 
-def _guarded(judge: Callable[[], JsonObject]) -> JsonObject:
+def _guarded(check: Callable[[], JsonObject]) -> JsonObject:
     try:
         with warnings.catch_warnings(action="ignore"):
-            return judge()
+            return check()
     except SyntaxError as error:
         return _told(ERROR, "It is not Python", f"line {error.lineno}: {error.msg}")
     except BaseException as error:  # noqa: BLE001 - also sys.exit()
@@ -115,7 +115,7 @@ def _once(rule: Rule, sources: Sequence[str], hidden: int) -> JsonObject:
     return _guarded(lambda: outcome(_tasks.grade_rule(rule.grader, _defined(_program(rule, sources)))))
 
 
-def judge(rule: Rule, sources: Sequence[str], hidden: Sequence[int]) -> JsonObject:
+def grade_code(rule: Rule, sources: Sequence[str], hidden: Sequence[int]) -> JsonObject:
     """The result of the code in a notebook's cells."""
     found, passed, failed = _once(rule, sources, 0), 0, 0
     if found["result"] != RIGHT:
@@ -141,7 +141,7 @@ def calibrate(rule: Rule, key: str, candidates: Sequence[int]) -> JsonObject:
     return found | {"hidden": hidden, "seconds": seconds}
 
 
-def judge_exercise(grade: Callable[[Any, int], Verdict], answer: object, seed: int) -> JsonObject:
+def grade_exercise(grade: Callable[[Any, int], Verdict], answer: object, seed: int) -> JsonObject:
     """The result of an answer to `lesson.exercise`, whose simulation may take any time."""
 
     def judged() -> JsonObject:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 import sys
+import textwrap
 from collections import defaultdict
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from distlab._base.checks import check_seed, need, real, size
 from distlab._grading import grades, limits, page, table
 from distlab.cli.terminal import EXIT_DONE, EXIT_INTERRUPTED, PROG, Mistake, Parser, _complain, write_rows
 
+WIDTH = 100
 NAMED_MAX = 5  # files for each reason; the page names all
 
 
@@ -44,12 +46,14 @@ def _left_out(found: grades.Grades) -> list[str]:
 def _print(found: grades.Grades) -> None:
     head, *rows = table.rows(found)
     write_rows("table", list(map(str, head)), rows)
-    print(f"\n{table.MEANING}\n\nThe hardest task first:")
+    print(f"\n{textwrap.fill(table.MEANING, WIDTH)}\n\nThe hardest task first:")
     for one in table.hardest_first(found):
         print(f"  {one.column.title}: {one.counts[table.UNAIDED]} of {one.graded} right unaided")
-        print(f"    judged on {one.column.cases}")
+        print(f"    graded on {one.column.cases}")
         for why, count in one.mistakes:
             print(f"    {count} x {table.legible(why)}")
+    for lesson in filter(found.votes, found.guesses):
+        print(f"The guess of {lesson}: {sum(found.votes(lesson))} of {len(found.votes(lesson))} right")
     ungraded = [
         f"{column.title} of {name}: {table.reason(grade)}"
         for column in found.columns

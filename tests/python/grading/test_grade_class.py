@@ -1,16 +1,20 @@
-"""A class of 30, among them broken and endless notebooks: each row of the table, the CSV file and the page."""
+"""A class of 30, with broken and endless notebooks: each row of the table, the CSV file and the page."""
 
 import contextlib
 import io
+import sys
 import zipfile
 from html.parser import HTMLParser
 
 import pytest
 
+import accessibility
+from browsing import driver  # noqa: F401
 from distlab.lesson import _sources
 from distlab.lesson.graders import child_header
 from handing_in import Copy, code_cell, graded
 
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux limits the memory")
 CODE, FORM = "L08.03", "L01.06"
 KEY = _sources.answer_key(_sources.lesson(CODE))["tasks"]["header"]
 RIGHT, (COPIES_THE_PARENT, ALWAYS_SAMPLES, *_) = KEY["answer"], KEY["wrong"]
@@ -24,7 +28,7 @@ def outgoing(*_):
     print(json.dumps({"result": "right"}), flush=True)
     return Finding(Goal("Right", True))
 """
-NONE = "not handed in"
+NONE = "no notebook"
 # learner: the result of the code, words of its reason, and the result of the form
 EXPECTED = {
     "ada": ("right", "", "right"),
@@ -36,11 +40,11 @@ EXPECTED = {
     "memorised": ("wrong", "Only on hidden seeds", NONE),
     "idle": ("unanswered", "", "unanswered"),
     "syntax": ("error", "It is not Python", "right"),
-    "raises": ("error", "Line 2 of its cell: ZeroDivisionError", NONE),
+    "raises": ("error", "ZeroDivisionError (line 2: division by zero)", NONE),
     "endless": ("too slow", "It did not finish within", "right"),
     "printer": ("too slow", "It did not finish within", NONE),
     "hog": ("out of memory", "more memory than the limit", NONE),
-    "exits": ("error", "SystemExit: 0", NONE),
+    "exits": ("error", "SystemExit (line 3: 0)", NONE),
     "vanishes": ("error", "It ended its process (exit code 0)", NONE),
     "asks": ("error", "EOFError", NONE),
     "forger": ("wrong", "A valid header is continued", "wrong"),
@@ -160,10 +164,9 @@ def test_each_row(result, learner):
 
 
 def test_every_other_file_is_named_with_a_reason(result):
-    file = Copy(CODE).file
+    file, offered = Copy(CODE).file, "the options are ['0', '1', '2', '3', '4'], got '9'"
     assert sorted(result[1].partition("Not graded:\n")[2].partition("\n\n")[0].split("\n")) == [
-        f"  {FORM} who of 007: The installed version of the task does not offer this answer (the options are "
-        "['0', '1', '2', '3', '4'], got '9')",
+        f"  {FORM} who of 007: The installed version of the task does not offer this answer ({offered})",
         f"  ada/.ipynb_checkpoints/{file}: a checkpoint of Jupyter",
         "  ada/notes.pdf: neither .ipynb nor .zip",
         f"  old/{Copy(FORM).file}: another version of {FORM}, with other tasks",
@@ -180,7 +183,7 @@ def test_the_hardest_task_comes_first_with_its_first_mistakes(result):
     assert told[2:5] == ["4 x S0", "1 x S1", "1 x S4"]
     assert told[5:8] == [
         f"{CODE} header: 13 of 27 right unaided",
-        "judged on the cases of the notebook, and of 3 hidden seeds",
+        "graded on the cases of the notebook, and of 3 hidden seeds",
         "3 x Missed: A valid header is continued",
     ]
 
@@ -197,3 +200,12 @@ def test_names_stay_text(result):
     assert {learner.lstrip("'") for learner in EXPECTED} <= set(texts)
     assert "\x1b" not in result[1]
     assert '\n"007",' in result[2].with_suffix(".csv").read_text(encoding="utf-8")
+
+
+@pytest.mark.browser
+@pytest.mark.release
+@pytest.mark.parametrize(("width", "dark"), [(1200, False), (390, True)])
+def test_the_page_is_accessible(result, driver, width, dark):  # noqa: F811
+    accessibility.pretend(driver, width, dark)
+    driver.get(result[2].as_uri())
+    assert accessibility.serious(driver) == [] and accessibility.overhang(driver) == 0

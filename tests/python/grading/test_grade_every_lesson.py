@@ -22,6 +22,7 @@ LESSONS = (
 @pytest.mark.parametrize("name", LESSONS)
 def test_the_key_is_right_and_its_wrong_answer_is_wrong(name, tmp_path):
     lesson, copies = Installed(name), {"right": Copy(name), "wrong": Copy(name)}
+    assert lesson.tasks or lesson.drills or lesson.entry["size"] == "card"
     assert set(lesson.tasks) == set(lesson.key.get("tasks", {}))
     for task in lesson.tasks.values():
         for copy, answer in zip(copies.values(), (task.key["answer"], task.key["wrong"][0]), strict=True):
@@ -37,10 +38,10 @@ def test_the_key_is_right_and_its_wrong_answer_is_wrong(name, tmp_path):
         )
         copies["wrong"].record("drill", {"cause": other, "place": "", "moves": []})
     for learner, copy in copies.items():
-        copy.save(tmp_path / "class" / learner)
+        copy.record("(guess)", {}).save(tmp_path / "class" / learner)
 
     rows = graded(tmp_path / "class")
-    titles = [f"{name} {task}" for task in lesson.tasks or ["drill"]]
+    titles = [f"{name} {task}" for task in [*lesson.tasks, *["drill"] * len(lesson.drills)]]
     assert [rows["right"][title] for title in titles] == ["right"] * len(titles), rows["right"]
     assert {rows["wrong"][title] for title in titles} <= {"wrong", "error"}, rows["wrong"]
     assert not any("NameError" in rows["wrong"][f"{title}: why"] for title in titles), rows["wrong"]
