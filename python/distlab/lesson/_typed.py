@@ -24,7 +24,8 @@ def options(legend: str, words: Mapping[Any, str], pictures: Mapping[str, str] |
         f"{pictures[key] if pictures else ''}</div>"
         for key, text in words.items()
     )
-    return _panel.fieldset(legend, f'<div class="options {"curves" if pictures else ""}">{items}</div>')
+    style = "curves" if pictures else "short" if max(map(len, words.values())) <= _panel.SHORT else ""
+    return _panel.fieldset(legend, f'<div class="options {style}">{items}</div>')
 
 
 def positions(values: Sequence[object]) -> str:
