@@ -66,7 +66,8 @@ def test_the_scene_shows_two_leaders_and_each_stale_read_that_the_run_counts():
     cut_off = {"faults": "kind=isolate, node=leader, at=0.8s, lasts=0.9s", "check_quorum": False}
     load = {"keys": 1, "clients": 5, "client_rate": 40, "read_fraction": 0.8}
     for mode in ("local", "read_index"):
-        staged = Staged("consensus.raft", 21, example("consensus.raft") | cut_off | load | {"read_mode": mode})
+        params = example("consensus.raft") | cut_off | load | {"read_mode": mode}
+        staged = Staged("consensus.raft", 21, params)
         shown = sum(event.kind == "stale read" for event in staged.events)
         assert shown == staged.run().stale_reads and (shown > 0) == (mode == "local")
         assert staged.moments("rivals") and bool(staged.moments("stale")) == (shown > 0)
