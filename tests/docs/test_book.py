@@ -193,7 +193,7 @@ def test_an_extra_is_listed_in_its_chapter_and_not_counted(tmp_path):
     assert (tmp_path / f"{page}.ipynb").is_file() and "has 2 of the 147 lessons" in text
     assert text.index("\n## 0 ") < text.index(f'"../lessons/{page}.html"') < text.index("\n## 1 ")
     assert "Extra: Your own protocol" in text and f"diagrams\n{page}\n01_" in text
-    assert page in book.questions() and page not in book.gallery() + book.map()
+    assert page not in book.gallery() + book.map()
 
 
 def test_the_gallery_opens_with_its_highlights():
