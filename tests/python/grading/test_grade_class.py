@@ -203,7 +203,6 @@ def test_names_stay_text(result):
 
 
 @pytest.mark.browser
-@pytest.mark.release
 @pytest.mark.parametrize(("width", "dark"), [(1200, False), (390, True)])
 def test_the_page_is_accessible(result, driver, width, dark):  # noqa: F811
     accessibility.pretend(driver, width, dark)
