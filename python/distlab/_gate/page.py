@@ -8,13 +8,14 @@ from distlab._pages.markup import escape
 from distlab._studies.whatif.page import document, grid
 
 MARKS = {"pass": ("✓", "#009e7333"), "fail": ("✗", "#d55e0044"), "undecided": ("?", "#e69f0044")}
+BADGE = "padding:.1em .6em;border-radius:1em;white-space:nowrap"
 DESIGNS_SHOWN = 6
 SETUP_SHOWN = 4000  # characters; a longer setup holds measured data
 
 
 def _badge(verdict: str) -> str:
     mark, colour = MARKS[verdict]
-    return f'<span style="background:{colour};padding:0 .4em;white-space:nowrap">{mark} {verdict}</span>'
+    return f'<span style="background:{colour};{BADGE}">{mark} {verdict}</span>'
 
 
 def checklist(gate: GateLike[Result], design: str | None) -> str:
@@ -66,7 +67,7 @@ def page(gate: GateLike[Result]) -> str:
     parts = [
         f"<h1>{escape(title)}</h1><p class=quiet>Readiness gate: {escape(gate.head())}</p>",
         *(f"<p class=lead><b>{escape(d)}</b>: {escape(gate.tally(d))}</p>" for d in gate.designs),
-        grid(["line", "claim", "severity", *map(escape, gate.designs)], rows),
+        f"<div class=matrix>{grid(['line', 'claim', 'severity', *map(escape, gate.designs)], rows)}</div>",
         "<h2>Evidence</h2>",
         *details,
     ]

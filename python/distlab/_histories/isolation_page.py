@@ -8,7 +8,8 @@ from distlab._histories.cycle import ENDS, cycle_svg
 from distlab._histories.elle_levels import BOUNDED
 from distlab._histories.isolation_names import anomaly_number, levels, name_of, steps_text, without_steps
 from distlab._histories.page import PAGE_CSS
-from distlab._pages.markup import block, document, escape, fit, page_table, quiet
+from distlab._pages.markup import block, escape, fit, page_table, quiet
+from distlab._pages.reading import report, scrolling
 
 if TYPE_CHECKING:
     from distlab._histories.protocols import AnomalyLike, IsolationLike
@@ -160,11 +161,11 @@ def isolation_page(verdict: IsolationLike) -> str:
     cases = {verdict.witness.name: verdict.witness} if verdict.witness else {}
     for anomaly in (cases | {n: a for n, a in verdict.anomalies.items() if n not in cases}).values():
         parts.append(
-            f"<h2>{escape(anomaly.name)}</h2><div class=scroll>{cycle_svg(anomaly)}</div>"
+            f"<h2>{escape(anomaly.name)}</h2>{scrolling(cycle_svg(anomaly))}"
             f"<pre>{escape(anomaly.explain())}</pre>"
         )
     rows = [(name, ANSWERS[kept], escape(_meaning(name))) for name, kept in verdict.levels.items()]
     marks = ["red" if kept is False else "" for kept in verdict.levels.values()]
     head = ("level", "verdict", "what it asks for")
-    parts += ["<h2>Levels</h2>", page_table(head, rows, marks, thead=False)]
-    return document(verdict.words, PAGE_CSS, "".join(parts))
+    parts += ["<h2>Levels</h2>", scrolling(page_table(head, rows, marks, thead=False))]
+    return report(verdict.words, PAGE_CSS, "".join(parts))

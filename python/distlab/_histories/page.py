@@ -9,7 +9,8 @@ from distlab._histories.operation import describe, value_text
 from distlab._histories.protocols import TimelineLike
 from distlab._histories.timeline import bars, label, title
 from distlab._histories.why import remarks, when
-from distlab._pages.markup import block, code, document, escape, fit, page_table, quiet, table
+from distlab._pages.markup import block, code, escape, fit, page_table, quiet, table
+from distlab._pages.reading import report, scrolling
 
 if TYPE_CHECKING:
     from distlab._histories.protocols import HistoryLike, VerdictLike
@@ -23,12 +24,14 @@ RED = "#C62828"
 SHOWN = 8  # operations of a history
 INLINE_BARS = 14  # in a notebook's cell, 8 kB
 ROWS_ON_PAGE = 500
+STRETCH = 1000  # pixels that few events take on a page
 PAGE_CSS = (
-    "body{font:15px/1.45 system-ui,sans-serif;margin:2em auto;max-width:75em;padding:0 1em}"
-    "table{border-collapse:collapse}td,th{padding:.15em .8em .15em 0;text-align:left;vertical-align:top}"
-    "th{border-bottom:1px solid #888}.red{color:#C62828;font-weight:600}.q{color:#666}"
-    ".scroll{overflow-x:auto;border:1px solid #ddd;padding:.5em;background:#fff;color:#111}"
-    "pre{white-space:pre-wrap}"
+    ".red{color:var(--red);font-weight:600}.q{color:var(--soft)}.dl-text pre{white-space:pre-wrap}"
+    ".dl-text{max-width:1200px}h1::first-letter{text-transform:uppercase}"
+    # On a phone the last cell of a row takes a line of its own.
+    "@media(max-width:600px){tr{display:flex;flex-wrap:wrap;padding:6px 0}tr:has(th){display:none}"
+    "tr:has(td)+tr{border-top:1px solid var(--line)}.dl-text td{padding:0 12px 0 0;border:0}"
+    "td:last-child{flex-basis:100%;color:var(--soft);font-weight:400}}"
 )
 
 
@@ -135,12 +138,12 @@ def verdict_page(verdict: VerdictLike) -> str:
     if verdict.history.source:
         parts.append(f"<p class=q>{escape(verdict.history.source)}</p>")
     parts += [f"<p>{escape(line)}</p>" for line in lines[1:]]
-    parts.append(f"<div class=scroll>{timeline_svg(verdict, 200)}</div>")
+    parts.append(scrolling(timeline_svg(verdict, 200, STRETCH)))
     parts.append(
         "<p class=q>Blue: ok. Grey: failed. "
         "Orange: unknown outcome; the operation may take effect at any time after its call. "
         + ("Red frame: these operations have no valid order. " if verdict.valid is False else "")
-        + ("Black mark: a time at which the operation can take effect." if verdict.valid else "")
+        + ("Vertical mark: a time at which the operation can take effect." if verdict.valid else "")
         + "</p>"
     )
     shown = verdict.witness if verdict.valid is False else verdict.order
@@ -149,7 +152,8 @@ def verdict_page(verdict: VerdictLike) -> str:
         listed = shown[:ROWS_ON_PAGE]
         rows = [(str(k), escape(describe(op)), escape(when(verdict, op))) for k, op in enumerate(listed, 1)]
         marks = ["red" if verdict.stuck and op.index == verdict.stuck.index else "" for op in listed]
-        parts += [f"<h2>{heading}</h2>", page_table(("", "operation", "when"), rows, marks, thead=False)]
+        order = page_table(("", "operation", "when"), rows, marks, thead=False)
+        parts += [f"<h2>{heading}</h2>", scrolling(order)]
         if len(shown) > ROWS_ON_PAGE:
             parts.append(f"<p class=q>and {len(shown) - ROWS_ON_PAGE} more</p>")
-    return document(verdict.words, PAGE_CSS, "".join(parts))
+    return report(verdict.words, PAGE_CSS, "".join(parts))

@@ -11,7 +11,8 @@ from distlab._histories.operation import describe, time_text
 from distlab._histories.page import PAGE_CSS, timeline_svg
 from distlab._histories.protocols import GuaranteeLike
 from distlab._histories.why import when
-from distlab._pages.markup import block, code, document, escape, fit, page_table, quiet, table
+from distlab._pages.markup import block, code, escape, fit, page_table, quiet, table
+from distlab._pages.reading import report, scrolling
 
 if TYPE_CHECKING:
     from distlab._histories.protocols import SessionLike
@@ -146,16 +147,16 @@ def session_page(verdict: SessionLike) -> str:
     meanings = _core.guarantees()
     rows = [(one.name, escape(_answer(one)), escape(meanings[one.name])) for one in verdict]
     marks = ["red" if one.valid is False else "" for one in verdict]
-    parts.append(page_table(("guarantee", "verdict", "what it says"), rows, marks, thead=False))
+    parts.append(scrolling(page_table(("guarantee", "verdict", "what it says"), rows, marks, thead=False)))
     for one, text in _texts(verdict):
         if not one.text or text != one.text:
             continue
         parts.append(f"<h2>{one.name}</h2><p>{escape(one.text)}</p>")
-        parts.append(f"<div class=scroll>{timeline_svg(one, CONTEXT, WIDTH)}</div>")
+        parts.append(scrolling(timeline_svg(one, CONTEXT, WIDTH)))
         witness = [(escape(describe(op)), escape(when(verdict, op))) for op in one.witness]
-        parts.append(page_table((), witness, thead=False))
+        parts.append(scrolling(page_table((), witness, thead=False)))
     parts.append(
         "<p class=q>Red frame: the operations of the earliest violation. Blue: ok. Grey: failed. Orange: "
         "unknown outcome.</p>"
     )
-    return document(verdict.words, PAGE_CSS, "".join(parts))
+    return report(verdict.words, PAGE_CSS, "".join(parts))

@@ -1,6 +1,6 @@
-/* Code and tables that are wider than the screen scroll in place. Only then are they stops for the Tab key. */
+/* Code and tables that are wider than the screen scroll in place. Only then are they Tab stops. */
 
-const FRAMES = 'pre, table, .table-wrapper, .log, .dl, .dlab, .output_area, .cell_output, [style*="overflow"]';
+const FRAMES = 'pre, table, .table-wrapper, .dl, .dlab, .output_area, .cell_output, [style*="overflow"]';
 
 /** @param {Element | ShadowRoot} root */
 export function reach(root) {

@@ -21,6 +21,7 @@ from distlab._base.aliases import Json
 from distlab._base.checks import integer
 from distlab._base.files import check_ending, write_text
 from distlab._base.style import COLOURS
+from distlab._pages.look import colours
 from distlab._pages.markup import document, escape, single_quoted
 from distlab._traces.data import INSTANT, NS, Flights, Names, faults, stretches
 
@@ -170,7 +171,7 @@ def frame(data: str, title: str = "Space-time diagram") -> str:
         f'<div id="diagram" role="group" aria-label="{escape(title)}"></div>'
         f"<script>{''.join(scripts)}distlabDiagram(document.getElementById('diagram'),{data})</script>"
     )
-    return document(title, style, body)
+    return document(title, colours() + style, body, responsive=True)
 
 
 def _height(trace: TraceLike) -> int:

@@ -114,7 +114,7 @@ class DistlabScene {
 
   /* many and dull: one click away */
   colours() {
-    const css = getComputedStyle(document.documentElement);
+    const css = getComputedStyle(document.body);
     for (const name of ["paper", "ink", "quiet", "line", "grid", "bad", "past", "future", "hatch", "fault"])
       this.ink[name] = css.getPropertyValue(`--${name}`).trim();
     this.ink.series = this.dark.matches ? this.d.dark : this.d.light;

@@ -324,7 +324,7 @@ def test_the_page_needs_no_network(example):
     links = Links()
     links.feed(page)
     assert code == 3 and links.tags.count("img") == 2 and "script" not in links.tags
-    assert all(src.startswith("data:image/png;base64,") for src in links.found)
+    assert all(src == "data:," or src.startswith("data:image/png;base64,") for src in links.found)
     words = re.sub(r"base64,[A-Za-z0-9+/=]+", "", page)
     assert not re.search(r"https?:|//[a-z]|@import|url\(", words) and len(page) < 600_000
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 from distlab import _core
 from distlab._base import units
 from distlab._inputs import source
-from distlab._pages import markup
+from distlab._pages import markup, reading
 from distlab._pages.markup import escape
 
 if TYPE_CHECKING:
@@ -50,10 +50,10 @@ def page(result: WhatIfLike, recipe: str | None) -> str:
 
 def document(title: str, parts: list[str]) -> str:
     """A page with its style around parts that are HTML."""
-    style = (Path(__file__).parent / "page.css").read_text(encoding="utf-8")
+    style = reading.compact(Path(__file__).with_name("page.css"))
     main = "\n".join(p for p in parts if p)
     footer = f"<footer>distlab {escape(_core.VERSION)} · this page needs no network</footer>"
-    return markup.document(title, style, f"<main>\n{main}\n{footer}</main>", responsive=True) + "\n"
+    return reading.report(title, style, f"\n{main}\n{footer}") + "\n"
 
 
 def _opening(result: WhatIfLike, title: str) -> str:
@@ -108,7 +108,7 @@ def grid(head: Sequence[str], rows: Iterable[Sequence[str]], classes: Sequence[s
     """A table that scrolls sideways. If its rows have classes, their last two cells show the change."""
     if classes:
         rows = [[*row[:-2], *(markup.with_class(cell, "change") for cell in row[-2:])] for row in rows]
-    return f"<div class=scroll>{markup.page_table(head, rows, classes)}</div>"
+    return reading.scrolling(markup.page_table(head, rows, classes))
 
 
 def _tables(result: WhatIfLike) -> str:
