@@ -16,8 +16,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 STARTERS = 4
 MORE = "more.html"
-MORE_PAGE = """<!doctype html><html lang="en"><meta charset="utf-8"><title>More lessons</title>
-<body style="max-width:40em;margin:3em auto;font:16px/1.5 system-ui,sans-serif"><h1>More lessons</h1>
+MORE_TEXT = """<h1>More lessons</h1>
 <p>This folder has only the first lessons. In the folder of the project, <code>make lab</code> opens all of
 them in JupyterLab, and <code>make book</code> writes them as pages.</p>
 """
@@ -62,11 +61,13 @@ def execute(notebook, folder, written):
 
 
 def main():
+    from distlab._pages import reading
+
     folder = Path(sys.argv[1] if len(sys.argv) > 1 else "build/pages")
     notebooks = [Path(p).resolve() for p in sys.argv[2:]] or starters()
     folder.mkdir(parents=True, exist_ok=True)
     written = {notebook.stem for notebook in notebooks}
-    (folder / MORE).write_text(MORE_PAGE, encoding="utf-8")
+    (folder / MORE).write_text(reading.report("More lessons", "", MORE_TEXT), encoding="utf-8")
     print(f"executing {len(notebooks)} lessons ...", flush=True)
     with concurrent.futures.ProcessPoolExecutor(min(len(notebooks), os.cpu_count() or 2)) as pool:
         for page, seconds in pool.map(execute, notebooks, repeat(folder), repeat(written)):

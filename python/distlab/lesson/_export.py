@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import base64
+import io
 import re
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -14,8 +16,10 @@ if TYPE_CHECKING:
 
 STYLE = Path(__file__).with_name("export.css")
 HIDDEN = "hide-input"  # the tag of cells whose source is prose, a question or drawing
+PNG = re.compile(r'(?<=src="data:image/png;base64,)[^"]+')
+PLOT_COLOURS = 8192  # a picture with more is no plot, and stays as it is
 THEMES = ("auto", "light", "dark")
-# Only the cells, without Jupyter's style. Widgets need a kernel, and its own template for scripts needs jQuery.
+# Only the cells, without Jupyter's style, without the state of widgets, and with scripts that need no jQuery.
 TEMPLATE = """{% extends "classic/base.html.j2" %}{% block footer %}{% endblock %}
 {% block data_javascript scoped %}<div><script>var element = document.currentScript.parentNode;
 {{ output.data["application/javascript"] }}</script></div>{% endblock %}"""
@@ -45,7 +49,8 @@ def page(notebook: NotebookNode, theme: str = "auto") -> str:
         exclude_output_prompt=True,
     )  # fmt: skip
     cells, _ = exporter.from_notebook_node(notebook)
-    html = reading.document(title_of(notebook), reading.compact(STYLE), without_network(cells), theme)
+    cells = PNG.sub(smaller, without_network(cells))
+    html = reading.document(title_of(notebook), reading.compact(STYLE), cells, theme)
     return _offline.make_interactive(_offline.close_below(html))
 
 
@@ -54,6 +59,21 @@ def title_of(notebook: NotebookNode) -> str:
     text = "\n".join(cell.source for cell in notebook.cells if cell.cell_type == "markdown")
     found = re.search(r"^# (.+)", text, re.MULTILINE)
     return found[1].replace("`", "") if found else "Lesson"
+
+
+def smaller(found: re.Match[str]) -> str:
+    """A plot with a palette of 64 colours, which takes less than half of the bytes."""
+    try:
+        from PIL import Image
+
+        picture = Image.open(io.BytesIO(base64.b64decode(found[0]))).convert("RGBA")
+    except (ImportError, OSError, ValueError):
+        return found[0]
+    if picture.getcolors(PLOT_COLOURS) is None or picture.getchannel("A").getextrema() != (255, 255):
+        return found[0]
+    packed = io.BytesIO()
+    picture.convert("RGB").quantize(64, Image.Quantize.MAXCOVERAGE).save(packed, "PNG")
+    return min(found[0], base64.b64encode(packed.getvalue()).decode(), key=len)
 
 
 def without_network(html: str) -> str:

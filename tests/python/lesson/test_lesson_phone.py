@@ -5,7 +5,8 @@ from io import BytesIO
 import pytest
 from PIL import Image
 
-from distlab.lesson import _offline, _page, _system
+from distlab._pages import reading
+from distlab.lesson import _export, _page, _system
 
 pytestmark = pytest.mark.browser
 PHONE = {"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": False}
@@ -18,9 +19,7 @@ return [...document.querySelectorAll("html, .dl, table")].filter(wider).map((one
 def scrolling(driver, folder, body):
     """The elements that scroll sideways on a page with this body."""
     path = folder / "page.html"
-    guess = '<div class="cell"><form class="dl-poll" hidden></form></div>'
-    page = f"<!doctype html><html><head></head><body><main>{_page.page(body)}{guess}</main></body></html>"
-    path.write_text(_offline.close_below(page), encoding="utf-8")
+    path.write_text(reading.document("", reading.compact(_export.STYLE), _page.page(body)), encoding="utf-8")
     driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", PHONE)
     try:
         driver.get(path.as_uri())
