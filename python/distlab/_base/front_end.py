@@ -19,10 +19,13 @@ def person() -> bool:
         return flag("DISTLAB_LIVE")
     if flag("DISTLAB_BOOK"):
         return False
-    running = shell()
-    if hasattr(running, "kernel"):
-        return bool(getattr(running.kernel, "_allow_stdin", False))
-    return bool(getattr(getattr(running, "parent", None), "interact", False)) and sys.stdin.isatty()
+    return at_prompt() or bool(getattr(getattr(shell(), "kernel", None), "_allow_stdin", False))
+
+
+def at_prompt() -> bool:
+    """Is this IPython in a terminal, which prints an output again instead of updating it?"""
+    application = None if hasattr(shell(), "kernel") else getattr(shell(), "parent", None)
+    return bool(getattr(application, "interact", False)) and sys.stdin.isatty()
 
 
 def widgets() -> Any:

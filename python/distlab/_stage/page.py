@@ -15,7 +15,7 @@ from distlab._inputs import recipe
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.setup import names_own_model
 from distlab._pages import cores, markup
-from distlab._pages.twin import to_type
+from distlab._pages.twin import name_of, to_type
 from distlab._stage import design as _design
 from distlab._stage import script
 from distlab._stage.source import ModelRun, Source, Window, model_run
@@ -176,18 +176,21 @@ def block(about: JsonObject, twin: str = "", *, player: bool = True) -> str:
     return f'<div class="distlab-scene"{mark}>{without}{data}</div>{code}'
 
 
-def to_break(about: JsonObject, twin: str = "") -> str:
+def to_break(source: Source, about: JsonObject, twin: str = "") -> str:
     """What to type instead of a click in a scene that takes faults. `twin` is as for `block`."""
     harms = about["design"].get("harms")
     if not harms or about["faults"] is None or "call" not in about or about["open"]:
         return ""
-    begin, end = about["window"]
+    (head, tail), (begin, end) = about["call"], about["window"]
+    if hasattr(source, "run"):  # of a cluster, which only a variable of the notebook can name
+        if not (variable := name_of(source.run)):
+            return ""
+        head = variable + head.removeprefix("run")
     fault = f"{next(iter(harms.values()))}, node=0, at={begin + (end - begin) / 3:.3g}s"
     faults = fault if about["faults"] in ("", "none") else f"{about['faults']}; {fault}"
-    given = [f"{name}={text}" for name, text in (about["literals"] | {"faults": json.dumps(faults)}).items()]
-    line = (
-        f"{', '.join([about['call'][0], *given])}{about['call'][1]}.show(window=({begin:.12g}, {end:.12g}))"
-    )
+    literals = about.get("literals", {}) | {"faults": json.dumps(faults)}
+    given = "".join(f", {name}={text}" for name, text in literals.items())
+    line = f"{head}{given}{tail}.show(window=({begin:.12g}, {end:.12g}))"
     how = to_type("Run this in a new cell, with your own node and time in the last fault:", line)
     mark = f' data-twin="{twin}"' if twin else ""
     return f"<details{mark}><summary>Clicks need widgets. Break it by typing instead</summary>{how}</details>"

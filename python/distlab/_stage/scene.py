@@ -340,7 +340,7 @@ class Scene:
             twin = widget.twin
             display(widget.bundle(), raw=True)
         if front_end.person():
-            how = page.to_break(payload, twin)
+            how = page.to_break(self._source, payload, twin)
         data = {"text/html": page.block(payload, twin) + how, "text/plain": self._words(payload)}
         display(data, raw=True, metadata=metadata)
 

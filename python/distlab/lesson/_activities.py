@@ -116,7 +116,7 @@ class Activities(LessonLike):
             self.place_when_open(
                 _page.widgets() if _panel.has_widgets() else None,
                 lambda: [_player(made)],
-                lambda: page.block(made.payload()) + page.to_break(made.payload()),
+                lambda: page.block(made.payload()) + page.to_break(made.scene._source, made.payload()),
                 lambda: made.scene._words(made.payload()),
             )
         else:

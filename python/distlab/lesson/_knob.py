@@ -131,7 +131,7 @@ class Knob:
         return _figure.draw(paint, size=(7.0, 3.6), caption=_page.plain(_page.inline(self.goal)))
 
     def place(self, number: int = 0) -> None:
-        """Put the slider, or the sweep where there is no kernel, on the page. It is `lesson.knobs[number]`."""
+        """Put the slider of `lesson.knobs[number]` on the page, or its sweep where there is no kernel."""
         head = f'<p class="dl-head">Goal: {_page.inline(self.goal)}</p>'
         if not _page.attended():
             picture = self.picture()

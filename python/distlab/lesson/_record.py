@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol
 
 from distlab import _core
+from distlab._base import front_end
 from distlab._base.files import write_text
 from distlab._pages.markup import escape
 from distlab.lesson import _page, _store
@@ -135,7 +136,7 @@ class Record:
 
     def _keep(self, entry: JsonObject) -> None:
         _kept[self.key] = entry
-        for display_id in self._ids:
+        for display_id in () if front_end.at_prompt() else self._ids:
             self._show(display_id, update=True)
         if path := _side_file(entry["lesson"]):
             others = [one for one in _stored(entry["lesson"]) if _key_of(one) != self.key]

@@ -201,9 +201,8 @@ def exported(driver, path, where, *words):
         str(where),
         str(path),
     ]
-    out = subprocess.run(
-        command, env=environment(path.parent), capture_output=True, text=True, timeout=120, check=False
-    )
+    nobody = environment(path.parent) | {"DISTLAB_LIVE": ""}
+    out = subprocess.run(command, env=nobody, capture_output=True, text=True, timeout=120, check=False)
     assert out.returncode == 0, out.stderr[-2000:]
     driver.execute_cdp_cmd("Network.enable", {})
     offline = {"offline": True, "latency": 0, "downloadThroughput": 0, "uploadThroughput": 0}
@@ -341,7 +340,7 @@ def test_a_click_in_a_scene_is_answered_by_the_kernel(lab, browser, folder):
     host = one(browser, ".distlab-scene")
     until(lambda: browser.execute_script("return Boolean(arguments[0].player)", host), text="the recording")
     assert "needs a running kernel" in inside(".about").text
-    assert "widget" not in one(browser, ".jp-OutputArea").text
+    assert not re.search("(displaying|Loading) widget", one(browser, ".jp-OutputArea").text)
 
 
 def test_a_checklist_is_printed_on_one_page(browser, tmp_path):

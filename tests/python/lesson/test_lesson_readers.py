@@ -52,9 +52,8 @@ def test_a_lesson_runs_and_judges_without_anywidget_and_without_its_key(tmp_path
     lacking = "import sys\nsys.modules['anywidget'] = None\n"
     lacking += "from distlab.lesson import _sources\n_sources.answer_key = lambda _: {}"
     lesson = code_of(_sources.folder() / _sources.lesson("L03.02")["path"])
-    cells = shown(tmp_path, lacking, *lesson, COMMIT, *lesson, "task.answer(lambda me, request: True)")
-    before, after = "".join(cells[: len(lesson) + 1]), "".join(cells[len(lesson) + 1 :])
-    assert "guess.commit(" in before and "Save your guess" not in before
+    cells = shown(tmp_path, lacking, *lesson, COMMIT, "task.answer(lambda me, request: True)")
+    after = "".join(cells)  # the commit opens the cells in place
     assert "Save your guess" in after and "Not yet" in cells[-1] and "Worked solution" not in after
 
 

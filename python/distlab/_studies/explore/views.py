@@ -191,4 +191,4 @@ def to_type(name: str, settings: Mapping[str, object]) -> str:
     numbers = [key for key, value in settings.items() if isinstance(value, float)] or ["y"]
     line = twin.call(f"{name}.set", **{numbers[0]: settings[numbers[0]]})
     sentence = "To change a setting without the controls, run this in a new cell:"
-    return twin.to_type(sentence, line) + f"<details><summary>All settings</summary>{known}</details>"
+    return twin.to_type(sentence, line) + f"<details><summary>All settings</summary><p>{known}</p></details>"
