@@ -188,6 +188,8 @@ def to_break(source: Source, about: JsonObject, twin: str = "") -> str:
         head = variable + head.removeprefix("run")
     fault = f"{next(iter(harms.values()))}, node=0, at={begin + (end - begin) / 3:.3g}s"
     faults = fault if about["faults"] in ("", "none") else f"{about['faults']}; {fault}"
+    if isinstance(source, ModelRun) and not source.takes({"faults": faults}):
+        return ""
     literals = about.get("literals", {}) | {"faults": json.dumps(faults)}
     given = "".join(f", {name}={text}" for name, text in literals.items())
     line = f"{head}{given}{tail}.show(window=({begin:.12g}, {end:.12g}))"

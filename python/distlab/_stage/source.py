@@ -141,6 +141,15 @@ class ModelRun:
             _params.put(self.model, row, about, _params.convert(self.model, about, value), pool)
         return ModelRun(self.model, row, pool.arrays, self.key, self.seed, self.at)
 
+    def takes(self, changes: Mapping[str, object]) -> bool:
+        """Whether the model accepts these values together with its other settings."""
+        try:
+            other = self.changed(changes)
+            _core.check(self.model.name, other.row.reshape(1), other.pool)
+        except ValueError:
+            return False
+        return True
+
     def fault_spans(self) -> list[FaultSpan]:
         """The faults of its plan as they happened. A run that may have some is simulated again for that."""
         changed = " ".join(_params.changed(self.model, self.row, self.pool))
