@@ -116,7 +116,7 @@ def _part_axes(graph: Model) -> JsonObject:
 
 def opening(model: Model) -> dict[str, str]:
     """The setting at which a model opens: one of the curves of its headline."""
-    given, (by, lines) = model.headline[2], compared(model._about)
+    given, (by, lines) = model.headline[2] | listing.opening(model), compared(model._about)
     if not by or by in given or not model.field(by).choices or model.field(by).default in lines:
         return given
     return given | {by: lines[0]}
@@ -134,7 +134,7 @@ def entry(model: Model) -> JsonObject:
         "title": model.title,
         **listing.words(model),
         "doc": model.doc,
-        "essentials": list(model.essentials),
+        "essentials": [*model.essentials, *filter(None, compared(model._about)[:1])],
         "leaves_out": f"Leaves out {model.leaves_out}." if model.leaves_out else "",
         "exact": model.exact,
         "fields": fields,

@@ -54,6 +54,11 @@ def words(model: Model) -> JsonObject:
     }
 
 
+def opening(model: Model) -> dict[str, str]:
+    """What a model opens with in addition to its headline; empty for most models."""
+    return dict(_read(AREAS)["openings"].get(model.name, {}))
+
+
 def vocabulary() -> JsonObject:
     """The synonyms of `dl.find`, as pairs of what is asked and what it also finds, and the words it skips."""
     pairs = []

@@ -7,6 +7,7 @@ const ANSWERS_KEPT = 8;
 const OVERTAKEN_AFTER = 700; // ms for which a newer setting waits for the answer to an older one
 const OTHER_METRIC = "The curve shows another metric.";
 const OTHER_AXIS = "The curve shows another parameter.";
+const OTHER_EFFECTS = "The view “Numbers” has the other metrics.";
 const NO_CORE = "This browser cannot run the core, which needs WebAssembly.";
 const SCENE_NOTE = "This example has its own setting. The other views have all parameters of the model.";
 
@@ -58,6 +59,7 @@ class Playground {
   /** Empty the view; answers that are still under way will not be shown. */
   leave() {
     this.visit = {};
+    this.drawn = undefined;
     this.stage.close();
     this.picture.textContent = this.find(".pg-reading").textContent = "";
     this.say("");
@@ -408,7 +410,18 @@ class Playground {
     drawChart(this.picture, markedChart({ x, y, curves, here }, value, goal, graded));
     const empty = curves[0].points.filter(({ mean }) => Number.isNaN(mean)).length;
     const gaps = empty ? `The metric has no value at ${empty} of ${xs.length} points.` : "";
-    return own.error ?? (curves[0].remark || gaps);
+    const same = this.isUnmoved(setting, [y.name, curves[0].points, estimate]);
+    const unmoved = same ? `“${bareLabel(y)}” did not change. ${OTHER_EFFECTS}` : "";
+    // The core names a parameter as soon as it has no effect at one point of the curve.
+    const remark = /^\w+ has no effect/.test(curves[0].remark) ? own.remark : curves[0].remark;
+    return own.error ?? (remark || unmoved || gaps);
+  }
+
+  /** Whether a parameter has changed since the last curve, and none of its numbers. */
+  isUnmoved({ set }, numbers) {
+    const before = this.drawn;
+    this.drawn = { set: JSON.stringify(set), numbers: JSON.stringify(numbers) };
+    return before?.numbers === this.drawn.numbers && before.set !== this.drawn.set;
   }
 
   async numbersView(setting) {
