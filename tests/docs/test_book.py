@@ -24,8 +24,8 @@ LESSON = "L00.01"
 CURRICULUM = tomllib.loads((ROOT / "notebooks/curriculum.toml").read_text())
 LOADING = {"script": "src", "img": "src", "iframe": "src", "source": "src", "link": "href", "object": "data"}
 KINDS = [
-    "stage.html", "reference/models/queueing.station.html", "lessons/00_start_here/01_run_sweep_plot.html",
-    "gallery.html", "topics.html", "search.html",
+    "stage.html", "reference/models/replication.merkle_sync.html", "gallery.html", "search.html",
+    "lessons/00_start_here/01_run_sweep_plot.html",
 ]  # fmt: skip
 sys.path.insert(0, str(ROOT / "tools"))
 

@@ -5,6 +5,11 @@ The sidebar is a list of folds, of which only the one around the page is open. S
 
 from __future__ import annotations
 
+import functools
+import html
+import json
+import re
+import tomllib
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -20,6 +25,8 @@ if TYPE_CHECKING:
 
 COURSE = ("lessons", "map", "gallery", "topics", "terms")  # pages and folders; all others are the manual
 WIDE = ("lessons/index", "map", "gallery")
+TABLE_HEAD = re.compile(r'<table class="([^"]*docutils[^"]*)">(\s*<thead>.*?</thead>)', re.DOTALL)
+STACKED = range(3, 9)  # numbers of columns at which a phone shows each row as a paragraph
 REPLACED = ("pygments", "mystnb")  # style sheets whose rules the shared style has
 
 
@@ -35,12 +42,20 @@ def fold(caption: str, links: Iterable[str], is_open: bool) -> str:
     )
 
 
+@functools.cache
+def chapters(source: Path) -> dict[int, str]:
+    """The titles of the chapters, from the copy of the curriculum that lies beside the book's source."""
+    curriculum = tomllib.loads((source.parent / "notebooks/curriculum.toml").read_text(encoding="utf-8"))
+    return {chapter["number"]: chapter["title"] for chapter in curriculum["chapter"]}
+
+
 def neighbours(app: Sphinx, page: str) -> tuple[str, list[str]]:
     """The heading and the pages of a lesson's chapter, or of a model's family."""
     if page.startswith("lessons/") and page.count("/") == 2:
         folder = page.rpartition("/")[0]
         chapter = [name for name in app.env.toctree_includes["lessons/index"] if name.startswith(folder)]
-        return f"Chapter {int(folder.removeprefix('lessons/')[:2])}", chapter
+        number = int(folder.removeprefix("lessons/")[:2])
+        return f"{number} {chapters(Path(app.srcdir))[number]}", chapter
     if page.startswith("reference/models/"):
         family = page.partition(".")[0]
         return app.env.titles[family].astext(), app.env.toctree_includes[family]
@@ -55,11 +70,25 @@ def sidebar(app: Sphinx, page: str, path_to: Callable[[str], str]) -> str:
         return f'<a href="{path_to(name)}"{" aria-current=page" * (name == page)}>{escape(words)}</a>'
 
     heading, near = neighbours(app, page)
-    folds = [fold(heading, map(link, near), True)] if near else []
+    # The name of a model loses that of its family, which is in the heading.
+    folds = [fold(heading, (link(name, name.partition(".")[2]) for name in near), True)] if near else []
     for k, group in enumerate(app.env.tocs[app.config.root_doc].findall(addnodes.toctree)):
         is_open = page in group["includefiles"] or (k == 0 and page == app.config.root_doc)
         folds.append(fold(group["caption"], (link(name, title) for title, name in group["entries"]), is_open))
     return "".join(folds)
+
+
+def labelled(table: re.Match[str]) -> str:
+    """The beginning of a table, with its headings as variables from which book.css labels the cells."""
+    heads = [html.unescape(re.sub(r"<[^>]*>", "", head)).strip() for head in table[2].split("</th>")[:-1]]
+    if len(heads) not in STACKED:
+        return table[0]
+    labels = ";".join(
+        f"--c{k}:{json.dumps(f'{head}: ', ensure_ascii=False)}"
+        for k, head in enumerate(heads[1:], 2)
+        if head not in ("", "description")
+    )
+    return f'<table class="{table[1]} bk-stack" style="{escape(labels)}">{table[2]}'
 
 
 def surround(app: Sphinx, page: str, _template: str, context: dict[str, Any], _tree: object) -> None:
@@ -68,6 +97,7 @@ def surround(app: Sphinx, page: str, _template: str, context: dict[str, Any], _t
     del context["toctree"]  # from which the theme would build a sidebar with all pages, for each page
     context["css_files"] = [css for css in context["css_files"] if not replaced(str(css.filename))]
     context.update(
+        body=TABLE_HEAD.sub(labelled, context.get("body", "")),
         site_bar=look.site_bar("../" * page.count("/"), "Course" if in_course else "Manual"),
         sidebar=sidebar(app, page, context["pathto"]),
         reach=reading.script(),
