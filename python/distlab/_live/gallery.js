@@ -67,7 +67,8 @@ export class Gallery {
   list() {
     const query = this.box.value;
     if (query) this.search ??= new ModelSearch(this.entries, this.vocabulary);
-    const found = this.search?.find(query);
+    const whole = this.search?.find(query);
+    const found = whole?.length === 0 ? this.search?.findAny(query) : whole;
     /** @param {Entry[]} entries */
     const tiles = (entries) => `<ul>${entries.map((entry) => this.tile(entry)).join("")}</ul>`;
     const areas = found ? [] : [...new Set(this.entries.map(({ area }) => area))];
@@ -81,7 +82,8 @@ export class Gallery {
       .join("");
     const none = `No model matches “${query.trim()}”. Try a product or a subject: Redis, retries.`;
     const count = found?.length === 1 ? "1 model" : `${found?.length} models, the best match first`;
-    this.say(!found ? "" : found.length ? count : none);
+    const some = "No model matches all of these words. These match some of them.";
+    this.say(!found ? "" : whole?.length ? count : found.length ? some : none);
   }
 
   /** @type {(text: string, bad?: boolean) => void} */

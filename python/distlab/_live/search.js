@@ -63,15 +63,32 @@ export class ModelSearch {
    */
   find(query) {
     const words = this.stems(query).join(" ");
-    if (!words) return null;
+    return words ? this.ranked(this.scores(words)) : null;
+  }
+
+  /**
+   * The models that match at least one of the words, the best first.
+   * @param {string} query
+   */
+  findAny(query) {
+    const each = this.stems(query).map((word) => this.scores(word));
+    return this.ranked(this.entries.map((_, k) => each.reduce((sum, scores) => sum + scores[k], 0)));
+  }
+
+  /** @type {(words: string) => number[]} For each model, how well it matches the words or their synonyms. */
+  scores(words) {
     const others = this.synonyms.flatMap(({ asked, meant }) =>
       asked
         .filter((phrase) => ` ${words} `.includes(` ${phrase} `))
         .flatMap((phrase) => meant.map((other) => ` ${words} `.replace(` ${phrase} `, ` ${other} `).trim())),
     );
-    const scores = this.texts.map((texts) =>
+    return this.texts.map((texts) =>
       Math.max(this.score(texts, words), ...others.map((other) => SYNONYM * this.score(texts, other))),
     );
+  }
+
+  /** @param {number[]} scores */
+  ranked(scores) {
     const least = WEAKEST * Math.max(...scores);
     const found = [...scores.keys()].filter((k) => scores[k] > least);
     return found.sort((a, b) => scores[b] - scores[a]).map((k) => this.entries[k]);

@@ -76,7 +76,7 @@ def settled(driver, act):
     ready = 'return document.getElementById("playground").dataset.ready'
     before = int(driver.execute_script(ready) or 0)
     act()
-    wait(driver, f'{ready} > {before} && document.querySelector(".dl-said").textContent !== "simulating ..."')
+    wait(driver, f"{ready} > {before}")
 
 
 @pytest.mark.filterwarnings("ignore:.* is a code")

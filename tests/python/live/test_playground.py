@@ -5,11 +5,13 @@ import math
 import re
 import tomllib
 
+import numpy as np
 import pytest
 
 import distlab as dl
 from accessibility import overhang, pretend, serious
 from distlab._base import units
+from distlab._inputs.model import find
 from distlab._live import catalogue, listing, parts, playground, scenes
 
 pytestmark = [
@@ -17,11 +19,6 @@ pytestmark = [
     pytest.mark.skipif(not parts.available(), reason="optional: no core for pages, see make page-core"),
 ]
 MODELS = [model for model in dl.models() if model.built_in]
-# The curves of these take seconds, so the test draws only their first two points.
-SLOW = {
-    "consensus.paxos", "replication.multi_leader_store", "replication.causal_store",
-    "replication.leader_follower_store", "transactions.engine",
-}  # fmt: skip
 ROOT = "document.getElementById('playground')"
 PAGE = f"{ROOT}.playground"
 STAGE = "document.querySelector('.pg-stage > div').player"
@@ -110,16 +107,23 @@ def test_the_areas_name_only_models_and_every_model_has_a_question():
     assert all(listing.words(model)["question"][-1] in "?." for model in MODELS)
 
 
+@pytest.mark.parametrize("name", tomllib.loads(listing.AREAS.read_text(encoding="utf-8"))["openings"])
+def test_a_chosen_opening_lies_on_a_curve_that_is_not_flat(name):
+    entry = catalogue.entry(find(name))
+    means = dl.sweep(name, reps=2, seed=1, **entry["set"] | {entry["x"]: entry["xs"]}).mean(entry["y"])
+    assert np.nanmin(means) < np.nanmax(means) and not np.isnan(means[-1])
+    assert entry["xs"][0] <= float(entry["set"].get(entry["x"], entry["xs"][0])) <= entry["xs"][-1]
+
+
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
 def test_every_model_opens_from_the_list_and_shows_the_number_of_python(reader, model):
+    reader.value(f"{PAGE}.entryOf({model.name!r}).xs.splice(2)")  # whole curves would take 20 s more
     reader.clicks(f"[data-model='{model.name}']")
     if scenes.has_scene(model):
         assert reader.value(f"{STAGE}.session.payload.title") == model.name
-        if model.name in SLOW:
-            reader.value(f"{PAGE}.xs = {PAGE}.xs.slice(0, 2)")
         reader.clicks("[name=view][value=curve]")
-    assert not reader.texts(".dl-bad") and "missing" not in reader.find(".dl-said").text
+    assert not reader.texts(".dl-bad") and not re.search("missing|no effect", reader.find(".dl-said").text)
     column = model.column(model.headline[1])
     name = column.instead if column.choices else column.name
     sweep = dl.sweep(model, reps=1 if model.exact else 8, seed=1, **catalogue.opening(model))
@@ -139,6 +143,8 @@ def test_every_model_opens_from_the_list_and_shows_the_number_of_python(reader, 
         ("zk", {"consensus.coordination_service"}),
         ("the circuit breakers", {"services.graph"}),
         ("load bal", {"services.load_balancer"}),
+        ("exactly-once", {"messaging.idempotent_consumer"}),
+        ("paxos explained", {"consensus.paxos"}),
         ("<zebra>", set()),
     ],
 )
@@ -186,6 +192,14 @@ def test_what_a_link_asks_in_vain_is_named(reader):
     for link, words in (("#v=1&model=no.such", "no model no.such"), ("#v=2&model=x", "newer version")):
         reader.lists(link)
         reader.until(f"document.querySelector('.pg-gallery .dl-bad')?.textContent.includes({words!r})")
+
+
+def test_a_control_that_does_not_move_the_curve_says_so(reader):
+    reader.opens("queueing.station", {"jobs": "500"}, y="latency_p99")
+    reader.does(lambda: reader.find("#dl-deadline + input").send_keys(RIGHT))
+    assert "“Latency p99” did not change" in reader.find(".dl-said").text
+    reader.does(lambda: reader.find("#dl-arrival_rate + input").send_keys(RIGHT))
+    assert not reader.find(".dl-said").text
 
 
 def test_a_link_with_only_an_axis_gets_its_typical_range(reader):
