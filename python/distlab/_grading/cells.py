@@ -11,12 +11,13 @@ import ast
 import dis
 import linecache
 import re
+import textwrap
 from collections.abc import Collection, Iterator, Sequence
 from types import CodeType
 from typing import Any, NamedTuple
 
 RUN_AS_CODE = re.compile(r"%%(time|capture)\b.*")  # cell magics whose body defines names
-LINE_MAGIC = re.compile(r"^([ \t]*)(?:%time[ \t]+(.*)|[%!?].*|[\w.]+\?\??[ \t]*)$", re.MULTILINE)
+LINE_MAGIC = re.compile(r"([ \t]*)(?:%time[ \t]+(.*)|(?:\w+[ \t]*=[ \t]*)?[%!?].*|[\w.]+\?\??[ \t]*)")
 LAZY = re.compile(r"^from __future__ import annotations", re.MULTILINE)
 DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 IMPORTS = (ast.Import, ast.ImportFrom)
@@ -36,14 +37,20 @@ class Statement(NamedTuple):
 
 def _parsed(source: str, file: str) -> ast.Module:
     """The Python of a cell, without IPython's additions."""
+    source = textwrap.dedent(source.replace("\r\n", "\n"))
     first, _, rest = source.lstrip().partition("\n")
     if first.startswith("%%"):
         source = f"\n{rest}" if RUN_AS_CODE.match(first) else ""
     linecache.cache[file] = (len(source), None, source.splitlines(keepends=True), file)  # for inspect
-    try:
-        return ast.parse(source, file)
-    except SyntaxError:
-        return ast.parse(LINE_MAGIC.sub(lambda magic: magic[1] + (magic[2] or "pass"), source), file)
+    lines = source.split("\n")
+    while True:
+        try:
+            return ast.parse("\n".join(lines), file)
+        except SyntaxError as error:  # only its line is a magic: another may continue a formula with % or !=
+            k = min(error.lineno or 1, len(lines)) - 1
+            if not (magic := LINE_MAGIC.fullmatch(lines[k])):
+                raise
+            lines[k] = magic[1] + (magic[2] or "pass")
 
 
 def _nested(code: CodeType) -> Iterator[CodeType]:
@@ -109,11 +116,22 @@ def _changes(every: Sequence[Statement]) -> list[set[str]]:
     for one in every:
         node, changed = one.node, one.changes
         if isinstance(node, DEFINITIONS):
-            by_call[node.name], changed = changed, set()
+            by_call[node.name] = changed
+            changed = {name for read in one.reads if node.decorator_list for name in by_call.get(read, ())}
         elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
             changed = changed | by_call.get(getattr(node.value.func, "id", ""), set())
         found.append(changed - modules)
     return found
+
+
+def suspect_arguments(every: Sequence[Statement]) -> None:
+    """Take a call such as `heappush(queue, 1)` to change the variables that it is given."""
+    fixed = {name for one in every if isinstance(one.node, (*DEFINITIONS, *IMPORTS)) for name in one.binds}
+    for one in every:
+        for part in () if isinstance(one.node, DEFINITIONS) else ast.walk(one.node):
+            call = part.value if isinstance(part, ast.Expr) else None
+            if isinstance(call, ast.Call) and ast.unparse(call.func).partition(".")[0] in fixed:
+                one.changes.update({given.id for given in call.args if isinstance(given, ast.Name)} - fixed)
 
 
 def needed(every: Sequence[Statement], goals: Collection[int], given: Collection[str]) -> list[Statement]:
@@ -133,8 +151,8 @@ def needed(every: Sequence[Statement], goals: Collection[int], given: Collection
             more |= {(used, time, goal) for used in one.uses for time in times}
             todo += more - wanted
             wanted |= more
-            if name in one.binds and isinstance(one.node, (*DEFINITIONS, *IMPORTS, ast.Assign)):
-                break
+            if name in one.binds and isinstance(one.node, (*DEFINITIONS, ast.ImportFrom, ast.Assign)):
+                break  # not at `import a.b`, which an earlier `import a.c` adds to
     return [every[k] for k in sorted(chosen)]
 
 

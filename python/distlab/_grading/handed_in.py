@@ -5,6 +5,7 @@ Every file ends up either as a `Submission` or as `LeftOut` with a reason. Nothi
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import io
 import json
@@ -13,7 +14,7 @@ import re
 import unicodedata
 import zipfile
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path, PurePosixPath
 from typing import IO, Any, NamedTuple
@@ -29,8 +30,13 @@ SIGNED_MAX = 200  # characters of a cell that are searched for the name
 ARCHIVES_MAX = 2  # inside each other: that of the class, and that of a learner
 START = re.compile(r"""^lesson\s*=\s*start\(\s*["']([^"']*)["']""", re.MULTILINE)
 SIGNED = re.compile(r"\*\*Name:?\*\*:?\s*\**([^\n]*?)\**\s*$", re.MULTILINE)
-# What browsers, Jupyter, Colab and otter add to the name of a file
-MARKS = re.compile(r"^Copy of |[ _-]*(\(\d+\)|Copy\d*|\d{4}_\d\d_\d\dT[\d_]+)$")
+# What browsers, file managers, Jupyter, Colab, otter and Moodle add to a name
+MARKS = re.compile(
+    r"^Copy of |([ _-]*\(\d+\)|[ _-]+[Cc]opy ?\d*|_\d{4}_\d\d_\d\dT[\d_]+|_assignsubmission_file_?)+$"
+)
+CANVAS = re.compile(r"([^_]+)(?:_LATE)?(_\d{3,})_\d{4,}_.+")  # name, its id, the file's id, the file's name
+REPEATED = re.compile(r"[ _-]*\d{1,2}")  # after the name of a lesson, it numbers the downloads
+UTF8 = 0x800  # a flag of a file in a zip archive
 COLLECTED = "submitted"  # nbgrader's folder, beside `source`, `release` and others
 Parts = tuple[str, ...]
 
@@ -127,7 +133,10 @@ def _unpacked(parts: Parts, data: bytes, depth: int) -> Iterator[Submission | _R
         if not members:
             raise ValueError("an empty archive")
         for member in members:
-            inner = (*parts, *(part for part in re.split(r"[/\\]", member.filename) if part.strip(".")))
+            name = member.filename
+            with contextlib.suppress(UnicodeError):  # some programs write UTF-8 without saying so
+                name = name if member.flag_bits & UTF8 else name.encode("cp437").decode()
+            inner = (*parts, *(part for part in re.split(r"[/\\]", name) if part.strip(".")))
             yield from _read(inner, partial(archive.open, member), depth + 1)
 
 
@@ -147,12 +156,35 @@ def _found(folder: Path, above: Parts = ()) -> Iterator[Submission | _Refused]:
 def _stripped(part: str, lessons: re.Pattern[str]) -> str:
     """The name of a file or folder without what names a lesson or a chapter."""
     part = unicodedata.normalize("NFC", part)  # macOS writes accents apart from their letters
+    if canvas := CANVAS.fullmatch(part):
+        return canvas[1] + canvas[2]
     stem = MARKS.sub("", re.sub(r"\.(ipynb|zip)$", "", part, flags=re.IGNORECASE))
     pieces = lessons.split(stem)
-    return stem if len(pieces) == 1 else pieces[0].strip(" _-") or pieces[-1].strip(" _-")
+    after = "" if REPEATED.fullmatch(pieces[-1]) else pieces[-1]
+    return stem if len(pieces) == 1 else pieces[0].strip(" _-") or after.strip(" _-")
 
 
-def _learners(paths: Sequence[Parts]) -> list[str]:
+def _signatures(works: Iterable[Submission]) -> set[str]:
+    return {one.signed.casefold() for one in works} - {""}
+
+
+def _is_class(works: Sequence[Submission | _Refused], names: Sequence[str], is_archive: bool) -> bool:
+    """Do these files, with these names in their paths, have the same lesson from several people?"""
+    by_lesson: dict[str, list[tuple[Submission, str]]] = defaultdict(list)
+    for one, name in zip(works, names, strict=True):
+        if isinstance(one, Submission):
+            by_lesson[one.lesson].append((one, name))
+    for same in by_lesson.values():
+        signed, named = _signatures(one for one, _ in same), {name for _, name in same}
+        if len(signed) > 1:
+            return True
+        are_versions = is_archive and all(one.signed for one, _ in same)
+        if len(named - {""}) > 1 + ("" in named) and not are_versions:
+            return True
+    return False
+
+
+def _learners(works: Sequence[Submission | _Refused]) -> list[str]:
     """The first name in each path. A folder or archive that holds a whole class does not count."""
     known = curriculum.lessons()
     words = {
@@ -161,21 +193,28 @@ def _learners(paths: Sequence[Parts]) -> list[str]:
     }
     lessons = re.compile("|".join(map(re.escape, sorted(words, key=len, reverse=True))))
 
-    def names(rests: Sequence[Parts]) -> list[str]:
+    def names(some: Sequence[Submission | _Refused], depth: int) -> list[str]:
         groups = defaultdict(list)
-        for k, rest in enumerate(rests):
-            groups[rest[:1]].append(k)
-        found = [""] * len(rests)
+        for k, one in enumerate(some):
+            groups[one.parts[depth : depth + 1]].append(k)
+        found = [""] * len(some)
         for head, members in groups.items():
+            inside, is_archive = [some[k] for k in members], "".join(head).lower().endswith(".zip")
             own = _stripped(head[0], lessons) if head and head != (COLLECTED,) else ""
-            inner = names([rests[k][1:] for k in members]) if head else [""] * len(members)
-            may_wrap = len(groups) == 1 or "".join(head).lower().endswith(".zip")
-            is_class = may_wrap and all(inner) and len(set(inner)) > 1
+            inner = names(inside, depth + 1) if head else [""] * len(members)
+            is_class = (len(groups) == 1 or is_archive) and _is_class(inside, inner, is_archive)
             for k, name in zip(members, inner, strict=True):
                 found[k] = name if is_class or not own else own
         return found
 
-    return names(paths)
+    return names(works, 0)
+
+
+def _told_apart(works: Sequence[Submission]) -> list[Submission]:
+    """Files of the same name are not duplicates if different people have signed them."""
+    if len(_signatures(works)) < 2:
+        return list(works)
+    return [one._replace(learner=one.signed or one.file) for one in works]
 
 
 def _latest(one: Submission) -> Any:
@@ -196,13 +235,15 @@ def collect(folder: Path) -> tuple[list[Submission], list[LeftOut]]:
         for one in found
         if isinstance(one, _Refused) and not one.is_work
     ]
-    rivals = defaultdict(list)
-    for one, name in zip(works, _learners([one.parts for one in works]), strict=True):
+    named, rivals = defaultdict(list), defaultdict(list)
+    for one, name in zip(works, _learners(works), strict=True):
         if isinstance(one, Submission):
             name = name or one.signed or one.file
-            rivals[name, one.lesson].append(one._replace(learner=name))
+            named[name, one.lesson].append(one._replace(learner=name))
         else:
             left.append(LeftOut("/".join(one.parts), one.why, name))
+    for one in (one for same in named.values() for one in _told_apart(same)):
+        rivals[one.learner, one.lesson].append(one)
     chosen = []
     for same in rivals.values():
         *others, last = sorted(same, key=_latest)

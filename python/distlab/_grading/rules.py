@@ -1,13 +1,15 @@
 """What runs in a limited process: a learner's code in front of the installed grader.
 
 A rule must pass the cases of its lesson, and those of two of three hidden seeds. Limits such as "at most 45
-ms" were set for the lesson's cases, so a hidden seed is used only if the key's answer passes it.
+ms" were set for the lesson's cases, so a hidden seed is used only if the key's answer passes it, and a
+measured value may miss its limit narrowly there. Otherwise chance would fail rules that the notebook accepts.
 """
 
 from __future__ import annotations
 
 import ast
 import builtins
+import math
 import random
 import re
 import time
@@ -22,13 +24,17 @@ from distlab._base.aliases import JsonObject
 from distlab._grading import cells
 from distlab._grading.limits import ERROR, HUNGRY
 from distlab.lesson import _record, _tasks
-from distlab.lesson._finding import Finding
+from distlab.lesson._finding import Finding, Goal
 from distlab.lesson._grade import Verdict
 from distlab.lesson.graders import seeds
 
 RIGHT, WRONG, UNANSWERED = "right", "wrong", "unanswered"
 HIDDEN = 3
+NARROW = 0.05  # of a limit
 TEXT_MAX = 300
+ANSWERS_MAX = 5  # of one notebook
+ANSWER = "_distlab_answer"  # a name that no learner uses
+Program = list[cells.Statement]
 EXCEPTION = re.compile(r"(?:Line (\d+) of your cell: )?(\w+): (.*)", re.DOTALL)
 
 
@@ -62,30 +68,40 @@ def _raised(name: str, line: object, message: object) -> JsonObject:
     return _told(ERROR, f"It raises {name}", f"line {line}: {message}" if line else str(message))
 
 
-def _program(rule: Rule, sources: Sequence[str]) -> list[cells.Statement]:
-    """The statements that define the answer, and last of all one that names it `answer`."""
-    own, broken = cells.statements(sources, "code cell")
-    answered = [
-        (k, call) for k, one in enumerate(own) for call in cells.calls(one.node, rule.owner, ["answer"])
-    ]
-    answered = [(k, call) for k, call in answered if call.args]
-    place, call = answered[-1] if answered else (len(own), ast.parse(rule.usual, mode="eval").body)
-    cell = own[place].cell if answered else len(sources)
-    for k, error in broken.items():
-        if re.search(rf"(?:{rule.owner})\.answer\(", sources[k].replace('"', "'")) and (
-            k > cell or not answered
-        ):
-            raise error
-    assert isinstance(call, ast.Call)
-    goal, _ = cells.statements([f"answer = {ast.unparse(call.args[0])}"], "answer")
+def _program(rule: Rule, own: Program, place: int, call: ast.Call) -> Program:
+    """The statements that define what a call at this place answers, and last of all one that names it."""
+    goal, _ = cells.statements([f"{ANSWER} = {ast.unparse(call.args[0])}"], "answer")
     bound = {name for one in own[:place] for name in one.binds} | set(vars(builtins))
     below = [one for one in own[place + 1 :] if one.binds and not one.binds & bound]  # such as helpers
-    start = next((k for k, one in enumerate(own) if one.cell == cell), place)
+    start = next(k for k, one in enumerate(own) if one.cell == own[place].cell) if own[place:] else place
     every = [*cells.statements(rule.lesson, "lesson")[0], *own[:start], *below, *own[start:place], *goal]
     return cells.needed(every, [len(every) - 1], ["lesson"])
 
 
-def _defined(program: Sequence[cells.Statement]) -> object:
+def _programs(rule: Rule, sources: Sequence[str]) -> tuple[list[Program | SyntaxError], list[Program]]:
+    """The answers in a notebook, the last first; and those that it gives once all its cells have run."""
+    own, broken = cells.statements(sources, "code cell")
+    cells.suspect_arguments(own)
+
+    def answers(owner: str) -> list[tuple[int, ast.Call]]:
+        found = ((k, call) for k, one in enumerate(own) for call in cells.calls(one.node, owner, ["answer"]))
+        return [(k, call) for k, call in found if call.args][-ANSWERS_MAX:]
+
+    usual: Any = ast.parse(rule.usual, mode="eval").body
+    answered = answers(rule.owner)
+    given: list[tuple[int, Program | SyntaxError]] = [
+        (own[k].cell, _program(rule, own, k, call)) for k, call in answered
+    ]
+    called = re.compile(rf"(?:{rule.owner})\.answer\(")
+    given += [(k, error) for k, error in broken.items() if called.search(sources[k].replace('"', "'"))]
+    at_the_end = [usual, *(call for _, call in (answered or answers(r"\w+"))[-1:])]
+    others = [_program(rule, own, len(own), call) for call in at_the_end]
+    return [program for _, program in sorted(given, key=lambda one: one[0])][::-1] or [others[0]], others
+
+
+def _defined(program: Program | SyntaxError) -> object:
+    if isinstance(program, SyntaxError):
+        raise program
     names = cells.scope()
     for one in program:
         try:
@@ -93,7 +109,7 @@ def _defined(program: Sequence[cells.Statement]) -> object:
         except Exception:
             if one.binds:  # the others may be the learner's own tests
                 raise
-    return names["answer"]
+    return names[ANSWER]
 
 
 def _guarded(check: Callable[[], JsonObject]) -> JsonObject:
@@ -107,21 +123,48 @@ def _guarded(check: Callable[[], JsonObject]) -> JsonObject:
         return _raised(type(error).__name__, own[-1].lineno if own else None, error)
 
 
-def _once(rule: Rule, sources: Sequence[str], hidden: int) -> JsonObject:
+def _is_near(goal: Goal) -> bool:
+    """Is it met, or a measured value close to its limit? A count has to meet its limit."""
+    if goal.ok is not False:
+        return True
+    value = goal.value if isinstance(goal.value, float) and not goal.value.is_integer() else math.nan
+    return any(abs(value - limit) <= NARROW * abs(limit) for limit in goal.limits.values())
+
+
+def _once(rule: Rule, program: Program | SyntaxError, hidden: int, is_strict: bool = True) -> JsonObject:
     """Define the answer anew, so that it remembers nothing, and grade it on the cases of one seed."""
     seeds.use(hidden)
     random.seed(hidden)
     np.random.seed(hidden % 2**32)
-    return _guarded(lambda: outcome(_tasks.grade_rule(rule.grader, _defined(_program(rule, sources)))))
+
+    def judged() -> JsonObject:
+        found = _tasks.grade_rule(rule.grader, _defined(program))
+        is_near = not is_strict and found.ok is False and all(map(_is_near, found.goals))
+        return _told(RIGHT) if is_near else outcome(found)
+
+    return _guarded(judged)
 
 
 def grade_code(rule: Rule, sources: Sequence[str], hidden: Sequence[int]) -> JsonObject:
-    """The result of the code in a notebook's cells."""
-    found, passed, failed = _once(rule, sources, 0), 0, 0
+    """The result of a notebook's cells: right if one of their answers is, and otherwise that of the last."""
+    given, others = _programs(rule, sources)
+    results, tried = [], set()
+    for k, program in enumerate([*given, *others]):
+        text = str(program) if isinstance(program, SyntaxError) else tuple(ast.dump(s.node) for s in program)
+        if text not in tried:
+            tried.add(text)
+            if (found := _on_all_seeds(rule, program, hidden))["result"] == RIGHT:
+                return found
+            results += [found] if k < len(given) else []
+    return next((found for found in results if found["result"] != UNANSWERED), results[0])
+
+
+def _on_all_seeds(rule: Rule, program: Program | SyntaxError, hidden: Sequence[int]) -> JsonObject:
+    found, passed, failed = _once(rule, program, 0), 0, 0
     if found["result"] != RIGHT:
         return found
     for seed in hidden:
-        again = _once(rule, sources, seed)
+        again = _once(rule, program, seed, is_strict=False)
         passed, failed = passed + (again["result"] == RIGHT), failed + (again["result"] != RIGHT)
         if 2 * failed > len(hidden):
             return again | {"why": f"Only on hidden seeds. {again['why']}"}
@@ -132,11 +175,11 @@ def grade_code(rule: Rule, sources: Sequence[str], hidden: Sequence[int]) -> Jso
 
 def calibrate(rule: Rule, key: str, candidates: Sequence[int]) -> JsonObject:
     """The result of the key's answer, the first seeds that it passes, and the processor time of one run."""
-    began = time.process_time()
-    found, hidden = _once(rule, [key], 0), list[int]()
+    program, began = _programs(rule, [key])[0][0], time.process_time()
+    found, hidden = _once(rule, program, 0), list[int]()
     seconds = time.process_time() - began
     for seed in candidates if found["result"] == RIGHT and seeds.were_asked_for() else ():
-        if len(hidden) < HIDDEN and _once(rule, [key], seed)["result"] == RIGHT:
+        if len(hidden) < HIDDEN and _once(rule, program, seed)["result"] == RIGHT:
             hidden.append(seed)
     return found | {"hidden": hidden, "seconds": seconds}
 

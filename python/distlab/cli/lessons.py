@@ -23,7 +23,10 @@ if TYPE_CHECKING:
 ANSWER = re.compile(r"^(\w+)\.answer\(None\)$", re.MULTILINE)
 NAMED = re.compile(r'(\w+) = lesson\.exercise\(\s*"(\w+)",')
 FOR_TEACHERS = ("*.md", "*.toml")  # they name typical answers; a lesson reads its tables from the package
-NAME = "**Name:** *double-click here, and replace these words with your name*"
+NAME = (
+    "**Name:** *double-click here, and replace these words with your name*\n\n"
+    "Before you hand in this file, check the lines that begin with *Recorded*, and save it with its outputs."
+)
 HELD: JsonObject = {
     "cell_type": "code",
     "execution_count": None,
@@ -154,10 +157,10 @@ def guesses(argv: list[str]) -> int:
     parser = Parser(
         prog=f"{PROG} guesses",
         description="Draw the guesses of a class: the option that each learner chose, and every interval "
-        "beside the measured answer. Learners hand in the file that the page of a lesson offers, or "
-        ".distlab/predictions.json.",
+        "beside the measured answer. Learners hand in their notebooks, the file that the page of a lesson "
+        "offers, or .distlab/predictions.json.",
     )
-    parser.add_argument("files", metavar="FILE", nargs="+", help="files of learners, or folders of them")
+    parser.add_argument("files", metavar="FILE", nargs="+", help=".json files, or folders as for `grade`")
     parser.add_argument("--lesson", help="which lesson, where the files hold several")
     parser.add_argument("--output", metavar="PICTURE", default="guesses.png", help=".png, .svg or .pdf")
     args = parser.parse_args(argv)
@@ -172,8 +175,11 @@ def guesses(argv: list[str]) -> int:
         )
     from distlab.lesson import classroom
 
-    ((version, count),) = Counter(map(_version, chosen)).most_common(1)
-    picture = classroom(_with_answer([entry for entry in chosen if _version(entry) == version]))
+    versions = Counter(_version(entry) for entry in chosen if not _is_from_notebook(entry))
+    usual = dict(versions.most_common(1))
+    drawn = [entry for entry in chosen if _version(entry) in usual and not _is_from_notebook(entry)]
+    drawn += filter(_is_from_notebook, chosen)
+    picture, count = classroom(_with_answer(drawn)), len(drawn)
     print(f"wrote {picture.save(args.output)}: {count} guesses")
     if count < len(chosen):
         print(f"left out {len(chosen) - count} of {len(chosen)}: from another version of the lesson")
@@ -199,6 +205,30 @@ def _version(entry: JsonObject) -> str:
     return str(entry.get("question")) if "options" in entry else ""
 
 
+def _is_from_notebook(entry: JsonObject) -> bool:
+    return entry.get("question", "") is None
+
+
+def _in_notebooks(folder: Path) -> list[JsonObject]:
+    """The first guess in each notebook that `distlab grade` would take. It does not have the question."""
+    from distlab._grading import handed_in
+    from distlab.lesson._record import GUESS
+
+    (works, left_out), found = handed_in.collect(folder), []
+    lacking = [one.file for one in left_out if one.learner]
+    for one in (one for one in works if GUESS in one.records):
+        try:
+            first = one.records[GUESS]["first"]
+            entry: JsonObject = {"lesson": one.lesson, "question": None, "options": []}
+            entry |= {end: first.get(end, [None])[0] for end in ("low", "high")}
+            found.append(_guess(entry | {"choice": ", ".join(first.get("choice", first.get("order", ())))}))
+        except (ValueError, LookupError, TypeError, AttributeError):
+            lacking.append(one.file)
+    if found and lacking:
+        print(f"left out {len(lacking)} of the notebooks: duplicates or damaged files")
+    return found
+
+
 def _guess(entry: JsonObject) -> JsonObject:
     """A stored guess. One with an option may have no range."""
     has_range = entry["low"] is not None or not entry["choice"]
@@ -211,8 +241,15 @@ def gathered(paths: list[Path]) -> list[JsonObject]:
     out: list[JsonObject] = []
     for path in paths:
         files = sorted(path.rglob("*.json")) if path.is_dir() else [path]
-        if path.is_dir() and not files:
-            raise Mistake(f"{path} has no .json file in it")
+        if path.is_dir():
+            files = [file for file in files if not file.name.startswith("._")]  # attributes from macOS
+            if recorded := _in_notebooks(path):
+                if files:
+                    print(f"left out the .json files in {path}: they may repeat its notebooks' guesses")
+                out += recorded
+                continue
+            if not files:
+                raise Mistake(f"{path} has no .json file in it, and no notebook with a guess")
         for file in files:
             try:
                 found = json.loads(text_of(file)[0])["predictions"]

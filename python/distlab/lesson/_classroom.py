@@ -23,7 +23,8 @@ SHOWN = 60  # intervals
 def answer_to(guess: JsonObject, measure: bool) -> JsonObject | None:
     """The `right` option of a stored guess, from the installed lesson; None if that asks something else.
 
-    The lesson runs up to its guess. To `measure` the number, it runs on through its experiment.
+    The lesson runs up to its guess. To `measure` the number, it runs on through its experiment. A guess from
+    a notebook has None for its question, and also gets the options and the unit.
     """
     entry = _sources.lessons().get(guess["lesson"])
     notebooks = _held.written(entry) if entry else []
@@ -35,12 +36,14 @@ def answer_to(guess: JsonObject, measure: bool) -> JsonObject | None:
         poll = getattr(names.get("lesson"), "prediction", None)
         if poll is None:
             continue
-        if not isinstance(poll, Poll) or poll.question != guess.get("question"):
+        if not isinstance(poll, Poll) or guess.get("question", "") not in (poll.question, None):
             return None
         if not {*guess.get("options", ()), *filter(None, guess["choice"].split(", "))} <= set(poll.options):
             return None
         right = poll.key.get("right", "")
-        answer = {"right": right if isinstance(right, str) else ", ".join(right)}
+        answer: JsonObject = {"right": right if isinstance(right, str) else ", ".join(right)}
+        if guess["question"] is None:
+            answer |= {"options": [] if poll.kind == "order" else list(poll.options), "unit": poll.unit}
         if not (measure and poll.number):
             return answer
         if math.isfinite(poll.measured):

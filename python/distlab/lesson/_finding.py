@@ -56,7 +56,7 @@ class Goal:
         self.name, self.value = name, value
         self.ok: bool | None
         limits = {"at least": at_least, "at most": at_most}
-        given = {word: limit for word, limit in limits.items() if limit is not None}
+        self.limits = given = {word: limit for word, limit in limits.items() if limit is not None}
         if value is None or isinstance(value, (bool, np.bool_)):
             self.ok, self.wanted = bool(value), "yes"
             self.measured = "undecided" if value is None else "yes" if value else "no"

@@ -8,6 +8,7 @@ import sys
 import time
 import zipfile
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -16,7 +17,7 @@ import interrupts
 from distlab import cli
 from distlab._base.checks import need
 from distlab._grading import cells, handed_in, installed, limits, rules
-from distlab.lesson import Finding, Goal
+from distlab.lesson import Finding, Goal, _sources, classroom
 from distlab.lesson.graders import seeds
 from handing_in import Copy, graded, rows_of
 from jupyter_driving import until
@@ -53,6 +54,7 @@ def collected(folder, files):
         [f"ada/{RAFT}.ipynb", "bo/week 1/mine.ipynb"],
         [f"ada_{RAFT}.ipynb", "bo - L03.02 (1).ipynb"],
         ["ada.ipynb", f"{RAFT}_bo.ipynb"],
+        [f"ada_{RAFT} copy (1).ipynb", f"bo_assignsubmission_file_/{RAFT}.ipynb"],
         [f"download/week1/ada/{RAFT}.ipynb", f"download/week1/bo_{RAFT}-Copy1.ipynb"],
         [f"03_consensus_coordination/ada_{RAFT}.ipynb", f"bo/03_consensus_coordination/{RAFT}.ipynb"],
         [
@@ -71,6 +73,37 @@ def test_names_come_from_the_path(paths, tmp_path):
 def test_one_learner_with_two_lessons_is_no_class(tmp_path):
     found, _ = collected(tmp_path, {f"ada/{RAFT}.ipynb": lesson(), f"ada/{CUTS}.ipynb": lesson("L01.06")})
     assert sorted((one.learner, one.lesson) for one in found) == [("ada", "L01.06"), ("ada", "L03.02")]
+
+
+def test_nobody_is_taken_for_a_duplicate_or_for_a_class(tmp_path):
+    ada, bo, cuts = lesson(signed="Ada"), lesson(signed="Bo"), lesson("L01.06")
+    unflagged = zipped({f"JosXX/{RAFT}.ipynb": lesson(), f"Al/{RAFT}.ipynb": lesson()})
+    files = {
+        f"{RAFT}_final.ipynb": ada,
+        f"{RAFT}_final (1).ipynb": bo,
+        f"{RAFT} copy 2.ipynb": lesson(signed="Cy"),
+        f"{RAFT}-1.ipynb": lesson(signed="Di"),
+        "eve.zip": zipped({"week1.ipynb": lesson(), "week2.ipynb": cuts, "Untitled.ipynb": b"{}"}),
+        "class.zip": zipped({f"{RAFT}.ipynb": lesson(signed="Flo"), f"gus_{RAFT}.ipynb": ada}),
+        f"hal_123_45678_{RAFT}.ipynb": lesson(),
+        f"hal_LATE_123_45999_{CUTS}-1.ipynb": cuts,
+        "more.zip": unflagged.replace(b"JosXX", "José".encode()),
+    }
+    found, left = collected(tmp_path, files)
+    names = ["Ada", "Al", "Bo", "Cy", "Di", "Flo", "José", "eve", "eve", "gus", "hal_123", "hal_123"]
+    assert sorted(one.learner for one in found) == names
+    assert [one.file for one in left] == ["eve.zip/Untitled.ipynb"]
+
+
+def test_guesses_are_drawn_from_the_notebooks(tmp_path, monkeypatch, capsys):
+    for name, choice in {"ada": "never", "bo": "never", "cy": "small"}.items():
+        Copy("L01.06").record("(guess)", {"choice": [choice]}, {"choice": ["x"]}).save(tmp_path / name)
+    (tmp_path / "ada/predictions.json").write_text("{}")
+    drawn = []
+    monkeypatch.setattr("distlab.lesson.classroom", lambda given: drawn.extend(given) or classroom(given))
+    assert cli.main(["guesses", str(tmp_path), "--output", str(tmp_path / "guesses.svg")]) == 0
+    assert [(one["choice"], one["right"]) for one in drawn] == [("never", "small")] * 2 + [("small", "small")]
+    assert len(drawn[0]["options"]) > 2 and "left out the .json files" in capsys.readouterr().out
 
 
 def test_archives_of_a_class_and_of_otter(tmp_path):
@@ -164,10 +197,59 @@ RULE = rules.Rule(
         ["%%time\nN = 1", "!ls\n%time M = 2", "%%markdown\nN = 9", "task.answer(lambda: N + M)"],
         ["from __future__ import annotations", "def rule() -> Unknown: return 3"],
         ["n = 1 / 0", "def rule():\n  n = 3\n  return n", "task.answer(rule", "task.answer(rule)"],
+        ["task.answer(lambda: 3)", "def rule():\n  raise NotImplementedError\ntask.answer(rule)"],
+        ["task.answer(lambda: 3)", "task.answer(lambda: 4)", "task.answer(lambda: (5)"],
+        ["def h(): return 2", "def mine(): return h()\ntask.answer(mine)", "def h(): return 3"],
+        ["def answer(): return 3", "task.answer(lambda: answer())"],
+        ["def rule(): return 3", "for one in [rule]: task.answer(one)"],
+        ["t = task", "t.answer(lambda: 3)"],
+        ["  N = 3\r\n\r\n  task.answer(lambda: N)"],
+        ["files = !ls\n%pip list\nN = (7\n  % 4)\ntask.answer(lambda: N)"],
+        ["import heapq\nH = []\nheapq.heappush(H, 3)", "task.answer(lambda: H[0])"],
+        ["R = []\ndef on(f): R.append(f)", "@on\ndef three(): return 3", "task.answer(R[0])"],
+        ["import wsgiref.util\nimport wsgiref.headers", "task.answer(lambda: wsgiref.util and 3)"],
     ],
 )
 def test_a_rule_gets_what_it_needs_and_nothing_else(sources):
     assert rules.grade_code(RULE, sources, [])["result"] == "right"
+
+
+def test_of_answers_that_are_not_right_the_last_one_is_reported():
+    outline = "def rule():\n  raise NotImplementedError\ntask.answer(rule)"
+    sources = ["task.answer(lambda: 1 / 0)", "task.answer(lambda: 4)", outline]
+    found = [rules.grade_code(RULE, some, [])["result"] for some in (sources, sources[::-1], [outline])]
+    assert found == ["wrong", "error", "unanswered"]
+
+
+@pytest.mark.parametrize(
+    ("own", "hidden", "result"),
+    [(30.5, 29.5, "right"), (29.5, 30.5, "wrong"), (30.5, 27.5, "wrong"), (30, 29, "wrong")],
+)
+def test_only_on_hidden_seeds_a_measured_value_may_narrowly_miss(own, hidden, result):
+    rule = RULE._replace(
+        grader=lambda _: Finding(Goal("N", own if seeds.varied(1) == 1 else hidden, at_least=30))
+    )
+    try:
+        assert rules.grade_code(rule, ["task.answer(len)"], [1, 2, 3])["result"] == result
+    finally:
+        seeds.use(0)
+
+
+@pytest.mark.parametrize("name", ["ring_lookup", "merged_percentile"])
+def test_written_cases_cannot_be_memorised(name):
+    entry = _sources.lesson({"ring_lookup": "L04.07", "merged_percentile": "L09.05"}[name])
+    (key,) = (task["answer"] for task in _sources.answer_key(entry)["tasks"].values())
+    rule = RULE._replace(grader=import_module(f"distlab.lesson.graders.{name}").grader)
+    names, seen = {}, {}
+    exec(key, names)  # noqa: S102
+    function, right = names.popitem()
+    assert rule.grader(lambda *case: seen.setdefault(repr(case), right(*case))).ok
+    answers = f"{key}\ntask.answer({function})", f"T = {seen!r}\ntask.answer(lambda *case: T.get(repr(case)))"
+    try:
+        whys = [rules.grade_code(rule, [answer], [1, 2, 3])["why"].partition(".")[0] for answer in answers]
+    finally:
+        seeds.use(0)
+    assert whys == ["", "Only on hidden seeds"]
 
 
 def test_a_sweep_that_no_task_needs_does_not_run():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import random
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -12,11 +13,12 @@ from typing import cast
 
 from distlab._base.checks import short
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import varied
 
 Table = dict[str, list[str]]
 Rule = Callable[[str, int, Table], object]
 Place = tuple[str, int]  # a version, and the number of one of its shards
-USERS = tuple(f"user-{n}" for n in random.Random(1).sample(range(10**6), 6000))
+USERS = 6000
 PERCENTS = (0, 2, 10, 50, 100)
 SHARDS = {"old": 5, "new": 4}
 GOAL = "Every call is routed as required"
@@ -32,6 +34,11 @@ class _Elsewhere(str):
 
     def __hash__(self) -> int:
         return hash(f"elsewhere {self}")
+
+
+@functools.cache
+def _users() -> tuple[str, ...]:
+    return tuple(f"user-{n}" for n in random.Random(varied(1)).sample(range(10**6), USERS))
 
 
 def _hash_elsewhere(value: object) -> int:
@@ -82,7 +89,7 @@ def _places(rule: Rule, percent: int, network: int = 0, step: int = 1) -> dict[s
         for k in range(count)
     }
     found = {}
-    for user in USERS[::step]:
+    for user in _users()[::step]:
         table = {version: [a for a, place in places.items() if place[0] == version] for version in SHARDS}
         call = f"For `route({user!r}, {percent}, {table})`"
         try:
@@ -110,8 +117,8 @@ def _mistakes(rule: Rule) -> Iterator[tuple[str, dict[str, Place]]]:
                 yield f"At {percent} %, another pod sends {user} to another shard. {APART}", now
         counts = Counter(now.values())
         totals = Counter(version for version, _ in now.values())
-        share, wanted = totals["new"] / len(USERS), percent / 100
-        if abs(share - wanted) > 4 * (wanted * (1 - wanted) / len(USERS)) ** 0.5:
+        share, wanted = totals["new"] / USERS, percent / 100
+        if abs(share - wanted) > 4 * (wanted * (1 - wanted) / USERS) ** 0.5:
             yield f"At {percent} %, the new version gets {share:.1%} of the users.", now
         for user, place in before.items():
             if place != now[user] and (place[0], now[user][0]) != ("old", "new"):

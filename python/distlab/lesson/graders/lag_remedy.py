@@ -9,6 +9,7 @@ from typing import NamedTuple
 from distlab._base.aliases import JsonObject
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import hidden_draws
 
 REMEDIES = ("unblock", "wait", "add consumers", "speed up")
 RATE, START, END = 4, 200, 500  # records a second; s at which the two readings are taken
@@ -103,6 +104,16 @@ def _needed(case: Case) -> tuple[str, str]:
     )
 
 
+def _given(case: Case) -> list[Partition]:
+    """What the rule gets. Neither the order of the partitions nor a common factor changes the remedy."""
+    seen, rng = list(observe(case)), hidden_draws()
+    if rng is None:
+        return seen
+    factor = rng.uniform(1, 1.05)
+    scaled = [p._replace(written=factor * p.written, committed=factor * p.committed) for p in seen]
+    return rng.sample(scaled, len(scaled))
+
+
 def _table(partitions: tuple[Partition, ...]) -> str:
     rows = [
         f"| P{k} | {p.owner} | {p.lag} | {p.written:.2f} | {p.committed:.2f} |"
@@ -116,7 +127,7 @@ def _table(partitions: tuple[Partition, ...]) -> str:
 def grader(rule: Callable[[list[Partition]], object]) -> Finding:
     """Ask the rule about each group, up to its first wrong answer."""
     for done, case in enumerate(CASES):
-        got, (wanted, why) = rule(list(observe(case))), _needed(case)
+        got, (wanted, why) = rule(_given(case)), _needed(case)
         if not isinstance(got, str) or got not in REMEDIES:
             raise ValueError(f"expected one of {', '.join(map(repr, REMEDIES))}, got {got!r}")
         if got != wanted:

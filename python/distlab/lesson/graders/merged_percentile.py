@@ -15,6 +15,7 @@ from distlab._base.checks import short
 from distlab._real.measurements import measurements
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import hidden_draws
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes
@@ -84,6 +85,12 @@ def _cases() -> Iterator[Case]:
     counts = [np.histogram(_latencies()[server::3], (0, *GO_CLIENT))[0].tolist() for server in range(3)]
     for q, value in measured()[0].items():
         yield Case("A real Prometheus has answered this one.", counts, GO_CLIENT, q, value)
+    if rng := hidden_draws():
+        for servers in (1, 2, 3, 4):
+            drawn = [[rng.randint(1, 99) for _ in SHOP] for _ in range(servers)]
+            case = Case("The counts are random.", drawn, SHOP, rng.uniform(0.05, 0.99), math.nan)
+            rank = case.q * case.totals()[-1]
+            yield case._replace(expected=float(np.interp(rank, case.totals(), (0, *SHOP))))
 
 
 def _paint(ax: Axes, case: Case, answer: float) -> None:

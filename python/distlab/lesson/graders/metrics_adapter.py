@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Protocol, SupportsFloat
 
 from distlab._base.checks import short
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import hidden_draws
 
 GOAL = "Every scrape gives the running totals"
 REPORTS = (  # a line, its requests and its seconds, and what it is the first to try
@@ -30,6 +31,15 @@ class Adapter(Protocol):
     """What the reader writes."""
 
     def scrape(self, read: Callable[[], str]) -> object: ...
+
+
+def _reports() -> Iterator[tuple[str, int, float, str]]:
+    yield from REPORTS
+    if rng := hidden_draws():
+        for unit, seconds in (("ms", 1e-3), ("us", 1e-6)) * 2:
+            ok, failed, cpu = rng.randint(1, 99), rng.randint(1, 9), rng.randint(1, 2999)
+            fields = rng.sample([f"ok={ok}", f"failed={failed}", f"cpu={cpu}{unit}"], 3)
+            yield " ".join(fields), ok + failed, cpu * seconds, "The numbers are random."
 
 
 def _agrees(answer: object, totals: Mapping[str, float]) -> bool:
@@ -61,7 +71,7 @@ def grader(make: Callable[[], Adapter]) -> Finding:
     for pod in range(2):
         adapter, totals = make(), {"requests": 0.0, "cpu_seconds": 0.0}
         rows = ["| the application reports | requests | cpu_seconds |", "|---|---|---|"]
-        for report in REPORTS:
+        for report in _reports():
             (answer, reads), reason = _scrape(adapter, report[0]), report[-1]
             for line, requests, seconds, _ in (report, MEANWHILE) if reads > 1 else (report,):
                 totals["requests"] += requests

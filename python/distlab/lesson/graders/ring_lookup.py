@@ -10,6 +10,7 @@ from distlab._base import style
 from distlab._base.checks import short
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import hidden_draws
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes
@@ -39,8 +40,12 @@ class Case(NamedTuple):
 
 def cases() -> Iterator[Case]:
     """Lookups of one copy come first, so that the simplest mistake is shown."""
+    rings = list(RINGS)
+    if rng := hidden_draws():
+        for size in (3, 6, 9):
+            rings.append([(at, rng.choice("ABCDE")) for at in sorted(rng.sample(range(POSITIONS), size))])
     for copies in range(1, 5):
-        for ring in RINGS:
+        for ring in rings:
             if copies <= len({name for _, name in ring}):
                 yield from (Case((20 + k) % POSITIONS, ring, copies) for k in range(POSITIONS))
 

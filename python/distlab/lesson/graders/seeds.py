@@ -6,6 +6,7 @@ that has memorised those of the notebook.
 
 from __future__ import annotations
 
+import random
 import sys
 
 from distlab.lesson._grade import secret
@@ -19,6 +20,12 @@ def varied(seed: int) -> int:
     global _asked
     _asked = True
     return secret("case", str(_hidden), str(seed)) % 2**32 if _hidden else seed
+
+
+def hidden_draws() -> random.Random | None:
+    """For a grader whose cases are written out: a source of further ones; None in a notebook."""
+    seed = varied(0)
+    return random.Random(seed) if _hidden else None
 
 
 def use(hidden: int) -> None:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from distlab._base.checks import short
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.seeds import hidden_draws
 
 Rule = Callable[[int, int, int, int], object]
 WORKERS, SEQUENCES = 1 << 10, 1 << 12
@@ -70,9 +71,10 @@ def _table(calls: Sequence[tuple[int, Fields | None]]) -> str:
 
 def _failure(rule: Rule, worker: int, readings: Sequence[int]) -> tuple[str, str] | None:
     """The first mistake, and the requests that led to it."""
-    last = Fields(START, worker, 7)
+    start = START + (rng.randrange(10**9) if (rng := hidden_draws()) else 0)
+    last = Fields(start, worker, 7)
     calls: list[tuple[int, Fields | None]] = []
-    for now in (START + reading for reading in readings):
+    for now in (start + reading for reading in readings):
         answer = rule(now, worker, last.time, last.sequence)
         if isinstance(answer, bool) or not isinstance(answer, Integral | None):
             call = f"`next_id({now}, {worker}, {last.time}, {last.sequence})` returned `{short(answer)}`."
