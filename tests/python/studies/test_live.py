@@ -9,6 +9,7 @@ import pytest
 
 import distlab as dl
 from distlab._live.spec import settings
+from distlab._pages.twin import Twin
 from distlab._studies.explore.live import Live
 from distlab.lesson import _lesson, _page
 
@@ -84,13 +85,14 @@ def test_it_waits_for_the_guess(monkeypatch):
     tools = pytest.importorskip("ipywidgets", reason="optional: ipywidgets is not installed")
     placed = []
     monkeypatch.setattr(_page, "widgets", lambda: tools)
-    monkeypatch.setattr(_page, "display", placed.append)
+    monkeypatch.setattr(_page, "attended", lambda: True)
+    monkeypatch.setattr(Twin, "show", lambda place, html, *_: placed.append((place.box, html)))
     monkeypatch.setattr(_lesson.Lesson, "open", property(lambda self: self.decided))
     lesson = _lesson.Lesson("L01.06")
     lesson.decided = False
     lesson.live("queueing.station", arrival_rate=[20, 80], **SMALL)
-    (box,) = placed
-    assert box.children == ()
+    ((box, html),) = placed
+    assert "This opens when" in box.children[-1].value and "<img" not in html
     lesson.decided = True
     lesson.open_gate()
-    assert len(box.children) == 2
+    assert isinstance(box.children[1].children[0], tools.Image) and "<img" in placed[-1][1]
