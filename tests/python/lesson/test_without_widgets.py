@@ -121,7 +121,7 @@ def test_a_scene_an_explorer_a_knob_and_a_drill_say_what_to_type(reader):
     reader.run(START)
     (line,) = lines(reader.run("dl.show('consensus.raft')"))
     assert "kind=crash" in line and "scene of consensus.raft" in seen(reader.run(line))
-    nodes = "class Quiet(dl.Node):\n    def on_echo(self, message):\n        self.reply(message, 'echo_ok', echo=1)"
+    nodes = "class Quiet(dl.Node):\n    def on_echo(self, m):\n        self.reply(m, 'echo_ok', echo=1)"
     (line,) = lines(
         reader.run(f"{nodes}\nmine = dl.Cluster(nodes=[Quiet], workload='echo').run()\nmine.show()")
     )
