@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from distlab._base.aliases import Axes, JsonObject
     from distlab._base.style import Picture
 
-SHOWN = 60  # intervals
+SHOWN = 60  # intervals at full width; more are drawn thinner
 
 
 def answer_to(guess: JsonObject, measure: bool) -> JsonObject | None:
@@ -55,12 +55,10 @@ def classroom(entries: Sequence[Mapping[str, Any]]) -> Picture:
     """How many chose each option, and every interval: green where it holds the measured answer."""
     if not entries:
         raise ValueError("there are no guesses to draw")
-    letters = sorted({*entries[0].get("options", "ABCD"), *(str(e["choice"]) for e in entries)} - {""})
     votes = Counter(str(e["choice"]) for e in entries)
     right = next((str(e["right"]) for e in entries if e.get("right")), "")  # saved with the result
-    rows = sorted((e for e in entries if e["low"] is not None), key=lambda e: (e["low"] + e["high"]) / 2)[
-        :SHOWN
-    ]
+    letters = sorted({*entries[0].get("options", "ABCD"), *votes, right} - {""})
+    rows = sorted((e for e in entries if e["low"] is not None), key=lambda e: (e["low"] + e["high"]) / 2)
     truth = next((float(e["truth"]) for e in entries if e.get("truth") is not None), None)
 
     def paint_votes(left: Axes) -> None:
@@ -72,6 +70,8 @@ def classroom(entries: Sequence[Mapping[str, Any]]) -> Picture:
             [votes[letter] for letter in letters],
             color=colours,
         )
+        if right:  # it has no bar if nobody has chosen it
+            left.get_xticklabels()[letters.index(right)].set(color=_figure.GOOD, fontweight="bold")
         left.set_xlabel("answer (green: what was measured)" if right else "answer")
         left.set_ylabel("learners (count)")
         if isinstance(ticks := left.yaxis.get_major_locator(), MaxNLocator):
@@ -83,7 +83,7 @@ def classroom(entries: Sequence[Mapping[str, Any]]) -> Picture:
             other.plot(
                 [entry["low"], entry["high"]],
                 [k, k],
-                linewidth=4,
+                linewidth=4 * min(1, SHOWN / len(rows)),
                 color=_figure.MUTED if truth is None else _figure.GOOD if holds else _figure.BAD,
             )
         if truth is not None:
@@ -99,5 +99,5 @@ def classroom(entries: Sequence[Mapping[str, Any]]) -> Picture:
         for painter, ax in zip(painters, axes if len(painters) > 1 else [axes], strict=True):
             painter(ax)
 
-    size = (10.0, 2.6 + 0.05 * len(rows))
+    size = (10.0, 2.6 + 0.05 * min(len(rows), SHOWN))
     return _figure.draw(paint, size=size, panels=len(painters), caption=f"guesses of {len(entries)} learners")

@@ -21,6 +21,8 @@ from distlab._pages.markup import code, escape, prose, quiet
 from distlab.lesson import _page, _record
 
 if TYPE_CHECKING:
+    from ipywidgets import HTML
+
     from distlab.lesson._protocols import LessonLike
 
 NAME = "drill"  # as a task
@@ -58,13 +60,16 @@ class LessonDrill:
         name = twin.assigned()
         shown = console.Typed(self.drill, name and f"{name}.drill")
         tools = _page.widgets()
-        shown.follow(lesson.place_when_open(tools, lambda: [self.drill.console()], shown.html, shown.text))
+        warnings = [tools.HTML()] if tools and is_task(lesson) else []
+        shown.follow(
+            lesson.place_when_open(tools, lambda: [self.drill.console(), *warnings], shown.html, shown.text)
+        )
         if is_task(lesson):
             record = _record.Record(lesson.id, NAME, "The last drill that you finish counts.")
             record.place()
-            self.drill._watchers.append(lambda: self._record(record))
+            self.drill._watchers.append(lambda: self._record(record, warnings))
 
-    def _record(self, record: _record.Record) -> None:
+    def _record(self, record: _record.Record, warnings: list[HTML]) -> None:
         drill = self.drill
         if drill.finished:
             cause, place = drill.diagnosis
@@ -72,6 +77,9 @@ class LessonDrill:
             record.add({"cause": cause, "place": place, "moves": moves}, diagnosis_text(drill))
             if not drill.finish().grades.place_right:
                 record.solution("opened")  # the report names the cause
+            record.repeat()
+            for warning in warnings:
+                warning.value = record.warning()
 
     def static(self) -> str:
         """The drill as HTML for a page without a kernel: the telemetry, and the causes to choose from."""

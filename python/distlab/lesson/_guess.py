@@ -20,7 +20,7 @@ from distlab._base import units
 from distlab._base.checks import one_of
 from distlab._pages import twin
 from distlab._plots import compared, outcomes
-from distlab.lesson import _figure, _grade, _offline, _page, _panel, _predict, _store, _typed
+from distlab.lesson import _figure, _grade, _offline, _page, _panel, _predict, _record, _store, _typed
 from distlab.lesson._curves import Curves
 from distlab.lesson._question import KINDS
 
@@ -72,6 +72,7 @@ class Poll:
         self.curves = Curves(x[1], {k: v[1] for k, v in curves.items()}, logx, logy) if curves and x else None
         self._axes: dict[str, Any] = {"x": x[0], "y": y, "logx": logx, "logy": logy} if x else {}
         self.committed: _panel.Answer | None = None
+        self.record = _record.Record(lesson.id, _record.GUESS, "The first guess counts.")
         self.measured = math.nan  # the number that was asked for
         self.slide: tuple[Figure, str] | None = None
         self._drawn: tuple[str, Any, dict[str, Any]] | None = None
@@ -155,7 +156,7 @@ class Poll:
     def _take(self, answer: _panel.Answer) -> JsonObject:
         ends = {name: float(answer[name][0]) for name in ("low", "high") if name in answer}
         self.commit(*answer.get("choice", answer.get("order", ())), **ends)
-        return {}
+        return self.record.receipt()
 
     def commit(self, *options: str, low: float | None = None, high: float | None = None) -> None:
         """Put a guess on record: the key of an option, or all keys in order, and any range."""

@@ -185,7 +185,7 @@ class Lesson(Gated, Drawings, Activities):
         self.prediction.resume(self._poll)
         self._poll = self.prediction
         self.prediction.ask()
-        self.when_open(_record.of_guess(self.id, self.prediction))
+        self.when_open(_record.of_guess(self.prediction))
         self._gate.close()
         return self.prediction
 

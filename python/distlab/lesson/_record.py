@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from distlab import _core
 from distlab._base import front_end
 from distlab._base.files import write_text
-from distlab._pages.markup import escape
+from distlab._pages.markup import escape, style
 from distlab.lesson import _page, _store
 
 if TYPE_CHECKING:
@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 KEY = "distlab/answer"  # in the metadata of an output
 GUESS = "(guess)"  # in place of the name of a task
 WORDS_MAX = 300
+LOST = "This answer is not in the notebook yet. Run this cell again before you save."
 _kept: dict[tuple[str, str, str], JsonObject] = {}  # by lesson, learner and task, while the kernel lives
 
 
@@ -36,6 +37,7 @@ class PollLike(Protocol):
 
     options: dict[str, str]
     unit: str
+    record: Record
 
     @property
     def committed(self) -> Mapping[str, Any] | None: ...
@@ -118,6 +120,12 @@ class Record:
             self._ids.append(uuid.uuid4().hex)
             self._show(self._ids[-1], update=False)
 
+    def repeat(self) -> None:
+        """Place its line again if the answer was typed. No widget can then warn of a line that is stale."""
+        kernel = getattr(_page.shell(), "kernel", None)
+        if kernel is not None and kernel.get_parent().get("msg_type") == "execute_request":
+            self.place()
+
     def add(self, answer: object, words: str) -> None:
         """Record an answer. The same answer twice in a row is one attempt, so that cells can run again."""
         if not is_on():
@@ -145,9 +153,24 @@ class Record:
                 write_text(path, [json.dumps([*others, entry], indent=1)])
 
     @property
-    def beginning(self) -> str:
-        """The part of its line that names the answer."""
-        return f"Recorded: {self.entry['words']}" if self.entry else ""
+    def _mark(self) -> str:
+        """A class that its line has only while it is up to date."""
+        return f"dl-attempt-{self.entry['attempts']}" if self.entry else ""
+
+    def receipt(self) -> JsonObject:
+        """What a panel needs to see whether the line has followed; Receipt in panel/panel.js describes it.
+
+        Once its page is reloaded, Jupyter no longer updates old outputs, and only the page can notice that.
+        """
+        return {"recorded": {"mark": self._mark, "lost": LOST}} if self._ids and self.entry else {}
+
+    def warning(self) -> str:
+        """The same for a widget of plain HTML: a box that is seen only if the line has not followed."""
+        if not self.receipt():
+            return ""
+        name = f"lost-{self._ids[0]}"
+        rule = f"#{name}{{display:none}}.jp-Cell:not(:has(.{self._mark})) #{name}{{display:block}}"
+        return f'{style(rule)}<div id="{name}" role="alert">{_page.page(_page.box(LOST, "red"))}</div>'
 
     @property
     def line(self) -> str:
@@ -157,28 +180,27 @@ class Record:
         facts = [f"attempt {entry['attempts']}"] if entry["attempts"] > 1 else []
         facts += ["solution opened"] if entry["opened"] else []
         aside = f" ({', '.join(facts)})" if facts else ""
-        return f"{self.beginning}{aside}. {self.advice}"
+        return f"Recorded: {entry['words']}{aside}. {self.advice}"
 
     def _show(self, display_id: str, update: bool) -> None:
         from IPython.display import display
 
         line, entry = self.line, self.entry
-        html = _page.page(f'<p class="dl-small" role="status">{escape(line)}</p>') if line else ""
+        html = line and _page.page(f'<p class="dl-small {self._mark}" role="status">{escape(line)}</p>')
         data, about = {"text/html": html, "text/plain": line}, {KEY: entry} if entry else {}
         display(data, metadata=about, raw=True, display_id=display_id, update=update)
 
 
-def of_guess(lesson: str, poll: PollLike) -> Callable[[], None]:
+def of_guess(poll: PollLike) -> Callable[[], None]:
     """Place the line of a guess, and return what records the guess once it is committed."""
-    record = Record(lesson, GUESS, "The first guess counts.")
-    record.place()
+    poll.record.place()
 
     def committed() -> None:
         if answer := poll.committed:
             words = [words_of(poll.options[key]) for key in answer.get("choice", answer.get("order", ()))]
             if "low" in answer:
                 words.append(f"{float(answer['low'][0]):g} to {float(answer['high'][0]):g} {poll.unit}")
-            record.add(answer, "; ".join(words).strip())
+            poll.record.add(answer, "; ".join(words).strip())
 
     return committed
 

@@ -131,7 +131,7 @@ class Task:
             return {}
         values = [value for field in filled.values() for value in field]
         meant = next(answer for fields, answer in self.answers() if list(map(str, fields)) == values)
-        return self._answered(meant).judged() | {"recorded": self.record.beginning}
+        return self._answered(meant).judged() | self.record.receipt()
 
     def verdicts(self) -> JsonObject:
         """The verdict on every answer; Verdicts in panel/task.js describes them."""

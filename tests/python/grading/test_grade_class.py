@@ -143,7 +143,7 @@ def result(tmp_path_factory):
     for hand_in in (hand_in_code, hand_in_forms, hand_in_files):
         hand_in(folder)
     with contextlib.redirect_stdout(io.StringIO()) as printed:
-        rows = graded(folder, "--seconds", "2", "--memory", "256MiB")
+        rows = graded(folder, "--seconds", "1", "--memory", "256MiB")
     return rows, printed.getvalue(), folder.with_name("class-grades.html")
 
 

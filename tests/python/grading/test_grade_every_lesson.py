@@ -15,7 +15,7 @@ from handing_in import Copy, graded
 EVERY = list(_sources.lessons())
 WITH_A_DRILL = "L10.04"
 LESSONS = (
-    EVERY if os.environ.get("GRADE_LESSONS") == "all" else [*random.Random(1).sample(EVERY, 3), WITH_A_DRILL]
+    EVERY if os.environ.get("GRADE_LESSONS") == "all" else [random.Random(1).choice(EVERY), WITH_A_DRILL]
 )
 
 

@@ -106,6 +106,13 @@ def test_guesses_are_drawn_from_the_notebooks(tmp_path, monkeypatch, capsys):
     assert len(drawn[0]["options"]) > 2 and "left out the .json files" in capsys.readouterr().out
 
 
+def test_a_large_class_keeps_every_interval_and_the_answer_that_nobody_chose():
+    guess = {"options": [], "choice": "a, b", "right": "b, a"}
+    votes, ranges = classroom([guess | {"low": k, "high": k + 1} for k in range(70)]).figure.axes
+    assert [label.get_text() for label in votes.get_xticklabels()] == ["a\nb", "b\na"]
+    assert len(ranges.lines) == 70
+
+
 def test_archives_of_a_class_and_of_otter(tmp_path):
     otter = f"{RAFT}_2026_01_05T10_11_12_123456.zip"
     own = zipped({f"{RAFT}.ipynb": lesson(), f"__MACOSX/._{RAFT}.ipynb": b"?"})

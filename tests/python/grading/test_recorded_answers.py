@@ -58,6 +58,8 @@ KEY = "[guess]\nright = 'b'\n" + "".join(
     f"[tasks.{name}]\nsolution = 'So.'\n" for name in ("fault", "design")
 )
 KEY += "[tasks.rule]\nsolution = 'So.'\nanswer = 'def double(n): return n + n'"
+# What a reload of the page does to old outputs: they no longer hear from the kernel.
+FORGET = "jupyterapp.shell.currentWidget.content.widgets.map(cell => cell.outputArea?.future?.dispose())"
 CLICK = """
 from distlab.lesson._tasks import OPENED
 def click(task, answer):
@@ -158,6 +160,7 @@ def test_a_drill_is_recorded_and_a_shared_computer_keeps_nothing(tmp_path):
     cells += ["drill.diagnose(made.truth.cause, made.truth.place)\nprint(f'{drill.finish().score:.0f}')"]
     with reading(tmp_path, cells, DISTLAB_PREDICTIONS="off") as (notebook, _):
         score = lab.outputs(notebook, "text")[-1].text.strip()
+    del notebook.cells[1:-1]  # after a reload, only the cell that finishes the drill has its line
     row = hand_in(notebook, tmp_path)
     assert (row["L10.04 drill"], row["L10.04 drill: why"]) == ("right", f"score {score} of 100")
     assert not (tmp_path / ".distlab").exists()
@@ -190,15 +193,14 @@ def test_clicks_in_jupyterlab_reach_the_file(tmp_path):
         on_disk("who", "Recorded: S0 (solution opened).")
         choose(driver, form, "2")
         on_disk("who", "Recorded: S2 (attempt 2, solution opened).")
-        before = lines(lab.saved(driver, path))
-        assert not any(status.text for status in lab.in_panels(driver, "form:not(.dl-poll) [role=status]"))
-
-        lab.do(driver, "notebook:clear-all-cell-outputs")
-        assert lines(lab.saved(driver, path)) == {}
-        lab.opened(driver, address, name)  # with a new kernel
-        lab.do(driver, "notebook:run-all-cells")
-        on_disk("who", "S2")
         notebook = lab.saved(driver, path)
-    assert lines(notebook) == before
+        assert not lab.in_panels(driver, ".lost")
+
+        driver.execute_script(FORGET)
+        choose(driver, form, "4")
+        assert _record.LOST in lab.until(lambda: lab.in_panels(driver, ".lost"))[0].get_attribute(
+            "textContent"
+        )
+        assert lines(lab.saved(driver, path)) == lines(notebook)
     row = hand_in(notebook, tmp_path)
     assert (row["L01.06 guess"], row["L01.06 who"], row["unaided"]) == ("never", "right", "0")

@@ -18,7 +18,11 @@ import { askTask, showVerdict, storedGrader } from "./task.js";
  * @property {Judged} [judged]
  */
 /** @typedef {{panel: string, player: string}} Styles */
-/** @typedef {(reply: Judged & {id?: string, error?: string}) => void} OnReply */
+/**
+ * The class of the line that records an answer, and what to say if the cell does not show it.
+ * @typedef {{mark: string, lost: string}} Receipt
+ */
+/** @typedef {(reply: Judged & {id?: string, error?: string, recorded?: Receipt}) => void} OnReply */
 /**
  * @typedef {object} PanelModel
  * @property {(name: string) => string} get
@@ -28,6 +32,7 @@ import { askTask, showVerdict, storedGrader } from "./task.js";
  */
 
 const KERNEL_PATIENCE = 120_000; // ms
+const DRAWING = 2000; // ms that a notebook may need to draw an output
 
 /** @type {(host: HTMLElement, html: string, facts: Facts, styles: Styles) => HTMLElement} */
 function openPanel(host, html, facts, styles) {
@@ -94,14 +99,30 @@ export function mountPanels(styles) {
   }
 }
 
-/** @type {(model: PanelModel) => (answer: Answer) => Promise<Judged>} */
-const askKernel = (model) => (answer) =>
+/**
+ * Once its page is reloaded, Jupyter no longer updates old outputs, such as the line that records an answer.
+ * @type {(host: HTMLElement, receipt: Receipt) => void}
+ */
+function warnUnlessShown(host, { mark, lost }) {
+  const [cell, form] = [host.closest(".jp-Cell"), host.shadowRoot?.querySelector("form")];
+  form?.querySelector(".lost")?.remove();
+  if (!cell || host.dataset.awaits !== mark || cell.querySelector(`.${mark}`)) return;
+  const box = Object.assign(document.createElement("div"), { role: "alert" });
+  box.className = "verdict wrong lost";
+  box.appendChild(document.createElement("p")).textContent = lost;
+  form?.append(box);
+}
+
+/** @type {(model: PanelModel, host: HTMLElement) => (answer: Answer) => Promise<Judged>} */
+const askKernel = (model, host) => (answer) =>
   new Promise((resolve, reject) => {
     const id = Math.random().toString(36);
     /** @type {OnReply} */
     const listener = (reply) => {
       if (reply.id !== id) return;
       model.off("msg:custom", listener);
+      host.dataset.awaits = reply.recorded?.mark ?? "";
+      if (reply.recorded) setTimeout(warnUnlessShown, DRAWING, host, reply.recorded);
       if (reply.error) reject(new Error(reply.error));
       else resolve(reply);
     };
@@ -120,7 +141,7 @@ export const panelWidget = (styles) => ({
     const facts = read();
     const root = openPanel(host, model.get("html"), facts, styles);
     const form = root.querySelector("form");
-    if (facts.task) askTask(root, facts.task, askKernel(model), styles.player);
+    if (facts.task) askTask(root, facts.task, askKernel(model, host), styles.player);
     const tellOpened = (/** @type {Event} */ { target }) => {
       if (target instanceof Element && target.matches(".worked > details[open]"))
         model.send({ id: "", answer: { "worked solution": ["opened"] } });
@@ -131,7 +152,7 @@ export const panelWidget = (styles) => ({
       const { answer } = read();
       if (answer) lockGuess(form, answer);
     };
-    askGuess(form, askKernel(model));
+    askGuess(form, askKernel(model, host));
     model.on("change:facts", lock);
     lock();
   },

@@ -8,26 +8,11 @@ import { onAnswer, setStatus } from "./fields.js";
 /** @import {Player} from "../../_stage/player/player.js" */
 /** @import {Payload} from "../../_stage/player/session.js" */
 /** @typedef {{html: string, scene?: Payload, focus?: boolean}} Shown */
-/** @typedef {{verdict: string, evidence: Shown, solution: string, recorded?: string}} Judged */
+/** @typedef {{verdict: string, evidence: Shown, solution: string}} Judged */
 /**
  * The verdicts on all answers, for a page. Each has the number of its evidence, which many may share.
  * @typedef {{verdicts: Record<string, [string, number]>, evidence: Shown[], solution: string}} Verdicts
  */
-
-const LOST = "This answer is not in the notebook yet. Run this cell again before you save.";
-const DRAWING = 400; // ms that a notebook may need to draw an output
-
-/**
- * Once its page is reloaded, Jupyter no longer updates old outputs, such as the line that records an answer.
- * @type {(cell: Element, form: HTMLFormElement, line: string) => Promise<void>}
- */
-async function warnUnlessShown(cell, form, line) {
-  for (let tries = 0; tries < 5; tries++) {
-    if (cell.textContent?.includes(line)) return;
-    await new Promise((done) => setTimeout(done, DRAWING));
-  }
-  setStatus(form, LOST);
-}
 
 /** @type {(place: Element, shown: Shown, css: string) => Promise<Player | undefined>} */
 export async function showEvidence(place, { html, scene, focus }, css) {
@@ -72,8 +57,6 @@ export async function askTask(root, { given, times }, grader, css) {
       const judged = await grader(answer);
       await showVerdict(root, judged, css);
       setStatus(form, "");
-      const cell = /** @type {ShadowRoot} */ (root.getRootNode()).host.closest(".jp-Cell");
-      if (cell && judged.recorded) warnUnlessShown(cell, form, judged.recorded);
     });
   const player = given?.scene && place ? await showEvidence(place, given, css) : undefined;
   const when = form?.elements.namedItem("at");
