@@ -8,6 +8,7 @@ import re
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from distlab._base.checks import warn
 from distlab._pages import reading
 from distlab.lesson import _offline
 
@@ -38,7 +39,8 @@ def page(notebook: NotebookNode, theme: str = "auto") -> str:
     from traitlets.config import Config
 
     if theme not in THEMES:
-        raise ValueError(f'expected the theme "auto", "light" or "dark", got {theme!r}')
+        given, theme = theme, "dark" if "dark" in str(theme).lower() else "light"
+        warn(f'the page has the theme "{theme}" in place of {given!r}; it knows only auto, light and dark')
     config = Config()
     config.TagRemovePreprocessor.enabled = True
     config.TagRemovePreprocessor.remove_input_tags = {HIDDEN}

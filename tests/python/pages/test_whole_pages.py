@@ -81,5 +81,5 @@ def test_an_exported_lesson_follows_the_system_unless_it_has_a_theme(driver, tmp
         (tmp_path / f"{theme}.html").write_text(dl.lesson.page(notebook, theme), encoding="utf-8")
         driver.get((tmp_path / f"{theme}.html").as_uri())
         assert (driver.execute_script(BRIGHTNESS) < 128) is is_dark, theme
-    with pytest.raises(ValueError, match="expected the theme .* got 'blue'"):
-        dl.lesson.page(notebook, "blue")
+    with pytest.warns(dl.DistlabWarning, match="in place of 'jupyterlab-theme-solarized-dark'"):
+        assert dl.lesson.page(notebook, "jupyterlab-theme-solarized-dark") == dl.lesson.page(notebook, "dark")
