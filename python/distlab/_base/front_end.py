@@ -28,9 +28,22 @@ def at_prompt() -> bool:
     return bool(getattr(application, "interact", False)) and sys.stdin.isatty()
 
 
+def exported() -> bool:
+    """Will the kernel be gone when the output is read? Voilà runs cells as nbclient does, but keeps it."""
+    if os.environ.get("DISTLAB_LIVE") or flag("DISTLAB_BOOK"):
+        return not person()
+    accepts_input = getattr(getattr(shell(), "kernel", None), "_allow_stdin", True)  # only ipykernel tells
+    return not accepts_input and "VOILA_KERNEL_ID" not in os.environ
+
+
 def widgets() -> Any:
     """ipywidgets where a person can use them, else None. The front end may still fail to draw them."""
-    if not person() or not hasattr(shell(), "kernel"):
+    return optional_widgets() if person() else None
+
+
+def optional_widgets() -> Any:
+    """The same for controls that nothing waits for, which are also shown where a person only may be."""
+    if exported() or not hasattr(shell(), "kernel"):
         return None
     try:
         import ipywidgets

@@ -9,6 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from distlab._base import front_end, units
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import need
 from distlab._drills import page, staging
 from distlab._drills.terms import span
@@ -32,9 +33,18 @@ NO_STAGE = (
 )
 
 
+def bundle(drill: PlayableDrill) -> JsonObject:
+    """A drill as one output, for programs other than IPython: its page, and the console as a widget."""
+    data = {"text/html": drill._repr_html_(), "text/plain": repr(drill)}
+    try:
+        return twin.view(Console(drill).box) | data
+    except ImportError:
+        return data
+
+
 def display(drill: PlayableDrill, box: Widget | None = None) -> None:
     """Show a drill in a notebook: its console, and what to type where that is not drawn."""
-    shown, place = Typed(drill, twin.name_of(drill)), twin.Twin(front_end.widgets())
+    shown, place = Typed(drill, twin.name_of(drill)), twin.Twin(front_end.optional_widgets())
     if place.tools:
         place.fill([box or Console(drill).box])
     place.show(shown.html(), shown.text())

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NoReturn
 import numpy as np
 
 from distlab import _core
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import REPS_MAX, check_seed, integer, naming, one_of, real, short
 from distlab._drills import console, page, staging
 from distlab._drills.incident import SEEN, Incident, checked
@@ -279,6 +280,9 @@ class Drill:
 
     def _ipython_display_(self) -> None:
         console.display(self)
+
+    def _repr_mimebundle_(self, **_options: object) -> JsonObject:
+        return console.bundle(self)
 
     def _repr_html_(self) -> str:
         return self.finish()._repr_html_() if self.finished else page.still(self)

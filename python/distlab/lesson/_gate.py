@@ -37,6 +37,13 @@ def as_html(data: dict[str, Any]) -> str:
     return f"<pre>{escape(str(data.get('text/plain', '')))}</pre>"
 
 
+def _rendered(render: Callable[[], str], raw: bool) -> str:
+    try:
+        return _page.page(f"<div>{render()}</div>" if raw else render())
+    except Exception as error:  # noqa: BLE001, one bad cell must not keep the others shut
+        return _page.page(_page.box(_page.inline(f"{type(error).__name__}: {error}"), "red"))
+
+
 class Gate:
     """Holds back the results of cells until it is opened."""
 
@@ -57,7 +64,7 @@ class Gate:
             if ours or hasattr(obj, "_ipython_display_") or self.lesson.open:
                 return self.usual(obj, *args, **how)
             data, _ = self.usual(obj, *args, **how)
-            self.lesson.holder(lambda: as_html(data), raw=True)
+            self.lesson._hold(lambda: as_html(data), raw=True)
             return {}, {}
 
         shell.display_formatter.format = held
@@ -86,19 +93,24 @@ class Gated:
         if self.open:
             _page.show(render())
         elif _page.attended():
-            self.holder(render)
+            self._hold(render)
         else:
             _page.show(_predict.refusal())
 
-    def holder(self, render: Callable[[], str], raw: bool = False) -> None:
-        """Show a place that is filled once the reader has committed; `raw`: with HTML as it is."""
+    def holder(self, render: Callable[[], str], raw: bool = False) -> Widget:
+        """A widget that is filled once the reader has committed; `raw`: with HTML as it is."""
+        import ipywidgets
+
+        made = ipywidgets.HTML(_page.page(LATER.format(where="")))
+        self.when_open(lambda: setattr(made, "value", _rendered(render, raw)))
+        return made
+
+    def _hold(self, render: Callable[[], str], raw: bool = False) -> None:
+        """Show a place that is filled in the same way, with or without widgets."""
         place = self._closed(_page.widgets())
 
         def fill() -> None:
-            try:
-                body = _page.page(f"<div>{render()}</div>" if raw else render())
-            except Exception as error:  # noqa: BLE001, one bad cell must not keep the others shut
-                body = _page.page(_page.box(_page.inline(f"{type(error).__name__}: {error}"), "red"))
+            body = _rendered(render, raw)
             place.fill([place.tools.HTML(body)] if place.tools else [])
             place.show(body)
 

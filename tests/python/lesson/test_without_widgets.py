@@ -3,7 +3,6 @@
 DISTLAB_TYPED=all takes every lesson instead of a few that have each kind of widget between them.
 """
 
-import contextlib
 import html
 import os
 import re
@@ -55,19 +54,14 @@ def lines(cell):
     return [line for block in blocks for line in html.unescape(block).splitlines()]
 
 
-@contextlib.contextmanager
-def reading(folder):
+@pytest.fixture(scope="module")
+def kernel(tmp_path_factory):
+    pytest.importorskip("anywidget", reason="optional: anywidget is not installed")
+    folder = tmp_path_factory.mktemp("typed")
     client = NotebookClient(nbformat.v4.new_notebook(), kernel_name="python3")
     client.reset_execution_trackers()
     with client.setup_kernel(env=environment(folder), cwd=str(folder)):
         yield Reader(client)
-
-
-@pytest.fixture(scope="module")
-def kernel(tmp_path_factory):
-    pytest.importorskip("anywidget", reason="optional: anywidget is not installed")
-    with reading(tmp_path_factory.mktemp("typed")) as made:
-        yield made
 
 
 @pytest.fixture
@@ -139,20 +133,40 @@ def test_a_scene_an_explorer_a_knob_and_a_drill_say_what_to_type(reader):
     assert "The cause was" in seen(console, kind="text/html")
 
 
+def test_a_holder_is_a_widget_that_its_caller_places(reader):
+    reader.run(f"{START}\nguess = lesson.guess('A?', outcomes={{'a': 'A', 'b': 'B'}})")
+    assert not reader.run("made = lesson.holder(lambda: 'The answer.')").outputs
+    reader.run(
+        "assert 'The answer.' not in made.value\nguess.commit('a')\nassert 'The answer.' in made.value"
+    )
+
+
 def test_a_progress_bar_needs_no_widget_and_leaves_nothing_behind(reader):
     cell = reader.run("import distlab as dl\ns = dl.sweep('queueing.station', jobs=100, progress=True)")
     assert cell.outputs[0]["data"] == {"text/html": "", "text/plain": ""}
 
 
-def test_a_kernel_without_ipywidgets_holds_results_back(tmp_path):
-    with reading(tmp_path) as reader:
-        reader.run(f"import sys\nsys.modules['ipywidgets'] = sys.modules['anywidget'] = None\n{START}")
-        guess = reader.run("guess = lesson.guess('A?', outcomes={'a': 'A', 'b': 'B'})")
+def test_an_explorer_and_a_drill_have_widgets_in_voila_but_not_in_an_export(reader):
+    reader.run("import distlab as dl\ne = dl.explore('queueing.station', x='servers', jobs=200, points=2)")
+    reader.run("import os\nfrom unittest.mock import patch\ndrill = dl.Drill('partition')")
+    for variables, widgets in [("", 0), (", VOILA_KERNEL_ID='1'", 2)]:  # both run cells with nbclient
+        cell = reader.run(f"with patch.dict(os.environ, DISTLAB_LIVE=''{variables}):\n    display(e, drill)")
+        assert [twin.VIEW in out.data for out in cell.outputs] == ([True, False] * widgets or [False] * 2)
+    reader.run(f"assert {{'text/html', '{twin.VIEW}'}} < set(drill._repr_mimebundle_())")
+
+
+def test_a_kernel_without_ipywidgets_holds_results_back(reader):
+    first = len(reader.cells)
+    reader.run("import sys, anywidget, ipywidgets\nsys.modules.update(ipywidgets=None, anywidget=None)")
+    try:
+        guess = reader.run(f"{START}\nguess = lesson.guess('A?', outcomes={{'a': 'A', 'b': 'B'}})")
         held = [reader.run(source) for source in ("6 * 7", TASKS[0])]
         assert "42" not in seen(*held) and not lines(held[1])
         reader.run(*lines(guess))
         assert "42" in seen(*held) and "Not yet" in seen(reader.run(*lines(held[1])))
-        assert not seen(*reader.cells, kind=twin.VIEW).strip()
+        assert not any(twin.VIEW in out.data for cell in reader.cells[first:] for out in cell.outputs)
+    finally:
+        reader.run("sys.modules.update(ipywidgets=ipywidgets, anywidget=anywidget)")
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="optional: needs a pseudo-terminal")
@@ -160,6 +174,7 @@ def test_a_prompt_of_ipython_waits_for_the_guess(tmp_path):
     import pexpect
 
     cells = [START, "guess = lesson.guess('A?', outcomes={'a': 'A', 'b': 'B'})", "lesson.say('The answer.')"]
+    cells.insert(0, "import sys\nsys.modules.update(ipywidgets=None, anywidget=None)")
     words = ["-m", "IPython", "--simple-prompt", "--no-banner", "-i", "-c", "\n".join(cells)]
     env = {name: value for name, value in environment(tmp_path).items() if name != "DISTLAB_LIVE"}
     with pexpect.spawn(sys.executable, words, cwd=tmp_path, env=env, encoding="utf-8", timeout=180) as prompt:

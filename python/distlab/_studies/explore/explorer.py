@@ -461,7 +461,7 @@ class Explorer:
     def _ipython_display_(self) -> None:
         from IPython.display import display
 
-        if front_end.widgets():
+        if front_end.optional_widgets():
             display(twin.view(self.box), raw=True)
         if front_end.person():
             moved = {name: value for name, value in self.value.items() if name in self.controls}
