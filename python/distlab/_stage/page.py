@@ -18,7 +18,7 @@ from distlab._pages import cores, markup
 from distlab._pages.twin import name_of, to_type
 from distlab._stage import design as _design
 from distlab._stage import script
-from distlab._stage.source import ModelRun, Source, Window, model_run
+from distlab._stage.source import ModelRun, Source, Window, faults_text, model_run
 
 OWN_KEYS = (
     "example",
@@ -75,6 +75,21 @@ def _for_player(design: JsonObject) -> JsonObject:
     return {key: value for key, value in design.items() if key not in OWN_KEYS}
 
 
+def offering(design: JsonObject, source: Source, inside: str = "") -> JsonObject:
+    """The design without the harms that this run refuses. `inside` is the component that it draws."""
+    if not isinstance(source, ModelRun) or not design.get("harms"):
+        return design
+    if (plan := faults_text(source.model, source.row, source.pool)) is None:
+        return design
+    before, within = "" if plan in ("", "none") else f"{plan}; ", inside and f"{inside}."
+    taken = {}
+    for name, row in design["harms"].items():
+        ends = f"node={within}0" + (f", peer={within}1" if name == "cut" else "")
+        if source.takes({"faults": f"{before}{row}, {ends}, at=0, lasts=1ms, by_hand=true"}):
+            taken[name] = row
+    return design | {"harms": taken}
+
+
 def component(name: str, design: JsonObject, names: str | None) -> JsonObject:
     """A component without its recording; Part in player/session.js describes it."""
     return {"name": name, "design": _for_player(design), "names": names}
@@ -84,7 +99,7 @@ def payload(source: Source, design: JsonObject, example: JsonObject, window: Win
     """A scene without its recording; Payload in player/session.js describes it."""
     as_staged = example and not example["own_faults"]
     about: JsonObject = {
-        "design": _for_player(design),
+        "design": _for_player(offering(design, source)),
         "title": source.title,
         "topic": design.get("topic", source.title),
         "question": design["question"] if as_staged else design.get("heading", f"A run of {source.title}"),

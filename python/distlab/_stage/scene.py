@@ -282,7 +282,9 @@ class Scene:
         window = self._asked if is_whole else self.window
         models = self._take.recording.components()
         components = [
-            page.component(name, self._design_of(name), _design.names_of(models[name]))
+            page.component(
+                name, page.offering(self._design_of(name), self._source, name), _design.names_of(models[name])
+            )
             | ({} if has_core and name != self._open else {"recording": pack(take.recording)})
             for name, take in self._take.components.items()
         ]

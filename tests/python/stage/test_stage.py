@@ -296,3 +296,20 @@ def test_the_command_writes_a_page_or_a_strip(tmp_path, monkeypatch, capsys):
     for words in (["--out", "a.png"], ["--window", "3"], ["nodez=3"], ["--out", "no/a.html"]):
         capsys.readouterr()
         assert main(["show", RAFT, *words]) == 2 and len(capsys.readouterr().err.splitlines()) == 1
+
+
+@pytest.mark.parametrize(
+    ("model", "given", "refused"),
+    [
+        ("observability.trace_pipeline", {"jobs": 5}, ["crash", "pause", "slow", "isolate"]),
+        ("services.load_balancer", {"duration": 1, "warmup": 0}, ["pause"]),
+        (RAFT, {"duration": 2, "faults": "kind=crash, node=1, at=1"}, []),
+    ],
+)
+def test_a_scene_offers_only_the_harms_that_its_run_takes(model, given, refused):
+    scene = dl.run(model, **given).show()
+    harms = designs.load(model)["harms"]
+    assert [name for name in harms if name not in scene._payload()["design"]["harms"]] == refused
+    for name in refused:
+        with pytest.raises(ValueError, match="faults"):
+            scene._answer({"faults": f"{harms[name]}, node=0, at=0.01, lasts=1"}, scene.window)

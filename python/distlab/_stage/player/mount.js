@@ -60,7 +60,7 @@ export async function mount(host, payload, css, { simulate, without, before = ""
 export function mountBlocks(css) {
   for (const host of document.querySelectorAll("div.distlab-scene")) {
     const data = host.querySelector("script")?.textContent;
-    const without = "Breaking it by hand needs a running kernel.";
+    const without = "Breaking it with a click needs a running kernel and widgets.";
     if (!data || host.shadowRoot) continue;
     if (host.matches("[data-twin]"))
       host.append(Object.assign(document.createElement("style"), { textContent: DEAD }));
