@@ -55,6 +55,7 @@ def test_a_card_has_few_controls_and_a_lesson_on_its_model(card):
     assert len(given) == len(set(given))
     assert not set(card.written["sweep"].get("set", {})) & {name for (one,) in names for name in one}
     assert card.marker()[0] in card.usual
+    assert set(card.written["scene"].get("slowed", ())) <= set(card.written["set"]), "no control changes them"
 
 
 def test_a_goal_is_shown_in_the_unit_of_its_label():
