@@ -1,7 +1,9 @@
 """The front page of the site and its cards in a browser."""
 
+import shutil
 import sys
-from urllib.parse import urlencode
+from pathlib import Path
+from urllib.parse import parse_qsl, urlencode
 
 import pytest
 
@@ -92,6 +94,26 @@ def test_the_cluster_starts_again_until_somebody_uses_it(site, driver):
     wait(driver, "return player.transport.playing")
 
 
+def test_a_double_click_crashes_the_leader_and_does_not_repair_it(site, driver):
+    pretend(driver, still=True)
+    visit(driver, site / "index.html")
+    driver.execute_script(
+        "for (const detail of [1, 1, 2])"
+        '  arguments[0].dispatchEvent(new MouseEvent("click", { detail, bubbles: true }));',
+        leader(driver),
+    )
+    clicks = driver.execute_script(PLAYER + "return player.clicked.then(() => player.session.changes.clicks)")
+    assert [click["harm"] for click in clicks] == ["crash"]
+
+
+def test_a_page_without_its_core_plays_and_says_what_is_missing(site, driver, tmp_path):
+    pretend(driver)
+    visit(driver, Path(shutil.copy(site / "index.html", tmp_path)))
+    assert "could not be loaded" in wait(driver, 'return document.querySelector(".notice").innerText')
+    assert driver.execute_script(PLAYER + "return player.transport.playing")
+    assert all("Failed to load" in entry["message"] for entry in driver.get_log("browser"))
+
+
 def test_the_keyboard_crashes_the_leader_and_nothing_moves_unasked(site, driver):
     pretend(driver, still=True)
     visit(driver, site / "index.html")
@@ -113,6 +135,16 @@ def check(driver):
     """Ask for the verdict; returns the measured values."""
     driver.find_element("css selector", ".dl-button").click()
     return wait(driver, "return card.measured?.map(({ mean }) => mean)")
+
+
+def linked_curve(driver):
+    """The means that the link to the playground asks for."""
+    address = driver.find_element("css selector", '.onward [href*="playground/"]').get_attribute("href")
+    state = dict(parse_qsl(address.partition("#")[2]))
+    given = {name[1:]: text for name, text in state.items() if name.startswith(".")}
+    given[state["x"]] = state["xs"].split(",")
+    found = dl.sweep(state["model"], **given, reps=int(state["reps"]), seed=int(state["seed"]))
+    return found.mean(state["y"]).tolist()
 
 
 def winner(card):
@@ -149,6 +181,7 @@ def test_a_card_has_the_numbers_of_python_and_draws_a_missed_goal(site, driver, 
     assert captions(driver) == [moment.caption for moment in card.scene(chosen).moments]
     assert check(driver) == card.measure(chosen)
     assert card.written["task"]["why"] in driver.find_element("css selector", ".verdict").text
+    assert linked_curve(driver) == card.sweep(chosen).mean(column).tolist()
 
 
 def test_a_card_works_by_keyboard_and_keeps_its_choice_in_the_address(site, driver):

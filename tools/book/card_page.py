@@ -116,6 +116,7 @@ def _control(control: JsonObject) -> str:
 def _panel(card: Card, task: JsonObject) -> str:
     """The task with its controls and its sweep."""
     goals = "".join(map(_goal, task["goals"]))
+    runs = f"{task['sweep']['reps']} {'longer runs' if 'set' in card.written['sweep'] else 'runs'}"
     return (
         '<section class="task dl-paper"><form autocomplete="off"><h2>Your task</h2>'
         f'<p>{escape(card.written["task"]["say"])}</p><ul class="goals">{goals}</ul>'
@@ -124,7 +125,7 @@ def _panel(card: Card, task: JsonObject) -> str:
         '<button class="dl-button">Check my answer</button></div>'
         '<div class="verdict" role="status"></div></form><div class="sweep">'
         f'<div class="charts">{"<div class=chart></div>" * len(task["goals"])}</div>'
-        f'<div class="dl-legend"></div><p>Each point is the mean of {task["sweep"]["reps"]} runs without '
+        f'<div class="dl-legend"></div><p>Each point is the mean of {runs} without '
         f"your clicks. An answer is checked on {task['grading']['reps']} other runs.</p>"
         '<details><summary>This sweep in Python</summary><code class="python"></code></details>'
         "</div></section>"
@@ -135,7 +136,8 @@ def write(folder: Path, card: Card, lesson: tuple[str, str], following: Card) ->
     """Write scenarios/NAME.html. lesson: the address of its lesson in the site, and the title."""
     written, task = card.written, _task(card, card.figures())
     sweep = task["sweep"]
-    link = playground.link(sweep["model"], sweep["set"], y=card.goals[0]["column"])
+    curve = {key: sweep[key] for key in ("x", "reps", "seed")} | {"xs": ",".join(sweep["xs"])}
+    link = playground.link(sweep["model"], sweep["set"], **curve, y=card.goals[0]["column"], view="curve")
     onward = [
         tile(f"../{lesson[0]}", lesson[1], f"Lesson {written['lesson']}"),
         tile(f"../playground/index.html{link}", card.model.title, "All controls"),

@@ -28,6 +28,17 @@ import { begin, find, openStage } from "./stage.js";
 
 const NARROWEST = 200; // px of a chart
 
+/**
+ * Let the link to all controls open the curve of these parameters.
+ * @param {Record<string, string>} set
+ */
+function leadToPlayground(set) {
+  const link = /** @type {HTMLAnchorElement} */ (find('.onward a[href*="playground/"]'));
+  const state = new URLSearchParams(link.hash.slice(1));
+  for (const [name, text] of Object.entries(set)) state.set(`.${name}`, text);
+  link.hash = String(state);
+}
+
 class Card {
   /** @type {Estimate[][] | undefined} for each point of the sweep, a cell for each goal */
   rows = undefined;
@@ -63,6 +74,11 @@ class Card {
   chosen() {
     const inputs = [...this.form.querySelectorAll("input")].filter(({ checked }) => checked);
     return Object.fromEntries(inputs.map(({ name, value }) => [name, value]));
+  }
+
+  /** The place of the chosen options on the axis. */
+  here() {
+    return this.task.places[this.chosen()[this.task.marker]];
   }
 
   /** The parameters as texts, with the options of the form. */
@@ -130,6 +146,8 @@ class Card {
     this.say("");
     find(".charts").ariaBusy = "true";
     const setting = { ...this.task.sweep, set: this.parameters() };
+    const { x = "", xs = [] } = setting;
+    leadToPlayground({ ...setting.set, [x]: xs[this.task.x.at.indexOf(this.here())] });
     const rows = await this.simulate("sweep", setting);
     if (!rows) return;
     this.rows = rows;
@@ -151,7 +169,8 @@ class Card {
     this.measured = rows[0];
     const missed = goals.filter((_, k) => !this.isMet(k)).length;
     const which = goals.length === 1 ? "The goal is" : missed > 1 ? "Both goals are" : "One goal is";
-    this.say(missed > 0 ? `Not yet. ${which} missed.` : `Solved. ${why}`, missed > 0 ? "missed" : "met");
+    if (missed > 0) this.say(`Not yet. ${which} missed, on average over ${grading.reps} runs.`, "missed");
+    else this.say(`Solved. ${why}`, "met");
     this.draw();
     find(".charts").scrollIntoView({ block: "nearest" });
     find(".dl-button").scrollIntoView({ block: "nearest" });
@@ -174,7 +193,7 @@ class Card {
   draw() {
     const { task, rows, measured } = this;
     if (!rows || find(".charts").ariaBusy === "true") return;
-    const here = task.places[this.chosen()[task.marker]];
+    const here = this.here();
     const all = task.goals.flatMap(({ label, factor, sign, limit }, k) => {
       const points = task.x.at.map((x, i) => ({ x, ...scaled(rows[i][k], factor) }));
       const [curves, place] = [[{ name: "simulated", points }], find(`.chart:nth-child(${k + 1})`)];

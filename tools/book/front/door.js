@@ -37,7 +37,10 @@ export async function openDoor(css, anchors) {
     const changes = withClick(click, time);
     return { ...changes, window: [changes.window[0], Math.max(changes.window[1], time + AFTERMATH)] };
   };
-  player.onChange = () => player.root.classList.toggle("broken", session.changes.clicks.length > 0);
+  player.onChange = () => {
+    const broken = player.root.classList.toggle("broken", session.changes.clicks.length > 0);
+    if (!broken) setTimeout(() => begin(player, 0)); // after "Start over", which rewinds and stops
+  };
   begin(player, 0);
   keepRunning(player);
   find(".scene").dataset.ready = "true";

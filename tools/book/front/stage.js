@@ -14,9 +14,45 @@ export const find = (selector) => /** @type {HTMLElement} */ (document.querySele
 const coreFrom = (src) =>
   new Promise((resolve, reject) => {
     const onload = () => resolve(Reflect.get(globalThis, "distlabCore"));
-    const onerror = () => reject(new Error("The core did not arrive. Load the page again."));
+    const onerror = () => reject(new Error("The simulator could not be loaded. Reload the page."));
     document.head.append(Object.assign(document.createElement("script"), { src, onload, onerror }));
   });
+
+/**
+ * Say above the scene that the core is late or missing: the player's own note may be below the screen.
+ * @param {Player} player
+ * @param {Promise<unknown>} ready
+ */
+function tellOfCore(player, ready) {
+  const notice = Object.assign(document.createElement("p"), { className: "notice", role: "status" });
+  const waiting = new AbortController();
+  const say = (/** @type {string} */ words) => Object.assign(notice, { textContent: words });
+  find(".scene").before(notice);
+  const late = () => say("The simulator is still loading…");
+  player.$(".targets").addEventListener("click", late, { signal: waiting.signal });
+  ready
+    .then(
+      () => say(""),
+      (error) => say(error.message),
+    )
+    .then(() => waiting.abort());
+}
+
+/**
+ * A second click on a server repairs it. Nobody means that by a double click, or by clicking again because
+ * the first click has had no answer yet.
+ * @param {Player} player
+ */
+function dropRepeatedClicks(player) {
+  let waiting = "";
+  const drop = (/** @type {MouseEvent} */ event) => {
+    const { value } = /** @type {HTMLButtonElement} */ (event.target);
+    if (event.detail > 1 || value === waiting) return event.stopPropagation();
+    waiting = value;
+    setTimeout(() => player.clicked.finally(() => (waiting = "")));
+  };
+  player.$(".targets").addEventListener("click", drop, { capture: true });
+}
 
 /**
  * @param {string} css
@@ -27,10 +63,12 @@ export async function openStage(css) {
   const payload = JSON.parse(find("#scene").textContent ?? "");
   const [core, worker] = [coreFrom(payload.address), find("#distlab-worker").textContent ?? ""];
   const simulator = core.then((wasm) => workerSimulator(payload, { wasm, worker, ...payload.rerun }));
+  simulator.catch(() => undefined); // each request reports it
   /** @type {Simulator} */
   const simulate = async (set, window, open) => (await simulator)(set, window, open);
   const player = await mount(find(".scene"), payload, css, { simulate });
-  simulate({}, payload.window).catch(() => undefined); // compiles the core before the first click
+  tellOfCore(player, simulate({}, payload.window)); // compiles the core before the first click
+  dropRepeatedClicks(player);
   return { player, core };
 }
 
