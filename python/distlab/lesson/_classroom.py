@@ -57,7 +57,8 @@ def classroom(entries: Sequence[Mapping[str, Any]]) -> Picture:
         raise ValueError("there are no guesses to draw")
     votes = Counter(str(e["choice"]) for e in entries)
     right = next((str(e["right"]) for e in entries if e.get("right")), "")  # saved with the result
-    letters = sorted({*entries[0].get("options", "ABCD"), *votes, right} - {""})
+    letters = sorted({*entries[0].get("options", "ABCD"), *votes} - {""})
+    letters += [right] if letters and right and right not in letters else []
     rows = sorted((e for e in entries if e["low"] is not None), key=lambda e: (e["low"] + e["high"]) / 2)
     truth = next((float(e["truth"]) for e in entries if e.get("truth") is not None), None)
 

@@ -184,6 +184,7 @@ def test_a_lesson_that_does_not_run_costs_no_other(tmp_path, monkeypatch):
     assert row["L01.06 who"] == "right" and "does not run here. ImportError" in row["notes"]
 
 
+(OUTLINE,) = (cell for cell in installed.code_cells("L04.07") if "task.answer(" in cell)
 RULE = rules.Rule(
     lambda rule: Finding(Goal("Gives 3", rule() == 3)), "task", "task.answer(rule)", ["HIDDEN = 3", "1 / 0"]
 )
@@ -204,7 +205,7 @@ RULE = rules.Rule(
         ["%%time\nN = 1", "!ls\n%time M = 2", "%%markdown\nN = 9", "task.answer(lambda: N + M)"],
         ["from __future__ import annotations", "def rule() -> Unknown: return 3"],
         ["n = 1 / 0", "def rule():\n  n = 3\n  return n", "task.answer(rule", "task.answer(rule)"],
-        ["task.answer(lambda: 3)", "def rule():\n  raise NotImplementedError\ntask.answer(rule)"],
+        ["task.answer(lambda: 3)", OUTLINE],
         ["task.answer(lambda: 3)", "task.answer(lambda: 4)", "task.answer(lambda: (5)"],
         ["def h(): return 2", "def mine(): return h()\ntask.answer(mine)", "def h(): return 3"],
         ["def answer(): return 3", "task.answer(lambda: answer())"],
@@ -222,9 +223,8 @@ def test_a_rule_gets_what_it_needs_and_nothing_else(sources):
 
 
 def test_of_answers_that_are_not_right_the_last_one_is_reported():
-    outline = "def rule():\n  raise NotImplementedError\ntask.answer(rule)"
-    sources = ["task.answer(lambda: 1 / 0)", "task.answer(lambda: 4)", outline]
-    found = [rules.grade_code(RULE, some, [])["result"] for some in (sources, sources[::-1], [outline])]
+    sources = ["task.answer(lambda: 1 / 0)", "task.answer(lambda: 4)", OUTLINE]
+    found = [rules.grade_code(RULE, some, [])["result"] for some in (sources, sources[::-1], [OUTLINE])]
     assert found == ["wrong", "error", "unanswered"]
 
 
