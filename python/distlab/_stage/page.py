@@ -210,7 +210,7 @@ def to_break(source: Source, about: JsonObject, twin: str = "") -> str:
     line = f"{head}{given}{tail}.show(window=({begin:.12g}, {end:.12g}))"
     how = to_type("Run this in a new cell, with your own node and time in the last fault:", line)
     mark = f' data-twin="{twin}"' if twin else ""
-    return f"<details{mark}><summary>Clicks need widgets. Break it by typing instead</summary>{how}</details>"
+    return f"<details{mark}><summary>Break it by typing instead</summary>{how}</details>"
 
 
 def module() -> str:

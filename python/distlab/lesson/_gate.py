@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from distlab._pages.markup import escape
+from distlab._pages.markup import escape, style
 from distlab._pages.twin import Twin
 from distlab.lesson import _page, _predict
 
@@ -20,7 +20,12 @@ if TYPE_CHECKING:
 
     from distlab.lesson._guess import Poll
 
-LATER = '<p class="dl-small"><em>This opens when you commit to a guess{where}.</em></p>'
+ONCE = style(".jp-OutputArea-child:has(.dl-later)~:has(.dl-later){display:none}")  # in each cell
+
+
+def _later(where: str = "") -> str:
+    line = f'<p class="dl-small dl-later"><em>This opens when you commit to a guess{where}.</em></p>'
+    return _page.page(ONCE + line)
 
 
 def as_html(data: dict[str, Any]) -> str:
@@ -101,7 +106,7 @@ class Gated:
         """A widget that is filled once the reader has committed; `raw`: with HTML as it is."""
         import ipywidgets
 
-        made = ipywidgets.HTML(_page.page(LATER.format(where="")))
+        made = ipywidgets.HTML(_later())
         self.when_open(lambda: setattr(made, "value", _rendered(render, raw)))
         return made
 
@@ -120,8 +125,8 @@ class Gated:
         """A place that says what it waits for."""
         place = Twin(tools)
         if tools:
-            place.fill([tools.HTML(_page.page(LATER.format(where="")))])
-        place.show(_page.page(LATER.format(where=" above, while the lesson runs")))
+            place.fill([tools.HTML(_later())])
+        place.show(_later(" above, while the lesson runs"))
         return place
 
     def when_open(self, act: Callable[[], None]) -> None:

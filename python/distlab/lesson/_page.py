@@ -38,7 +38,7 @@ CSS = style(
     ".dl th,.dl td{border:0;border-bottom:1px solid rgba(139,147,161,.4);"
     "padding:.25em .9em .25em 0!important;text-align:left!important;vertical-align:top!important;"
     "background:none!important;max-width:none;color:inherit}"
-    ".dl abbr{text-decoration:underline dotted;cursor:help}"
+    ".dl abbr{text-decoration:underline dotted;cursor:help}.dl a[href]{text-decoration:underline}"
 )
 
 

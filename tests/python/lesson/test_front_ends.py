@@ -29,11 +29,8 @@ from jupyter_driving import (
     until,
 )
 
-LESSON = _sources.lesson("L03.07")["path"]  # it has walks, a guess, a live figure and a task with a form
-TOOLS = [
-    'import distlab as dl\ndl.show("consensus.raft")',
-    'from distlab.lesson import start\nlesson = start("L10.01")\nnight = lesson.drill("partition", seed=3)',
-]
+LESSON = "L03.07"  # it has walks, a guess, a live figure and a task with a form
+TOOLS = ['import distlab as dl\ndl.show("consensus.raft")', 'dl.Drill("partition", seed=3)']
 TWINS = "[...document.querySelectorAll('.distlab-twin, [data-twin]')].filter(one => one.checkVisibility())"
 DEAD = r"Error displaying|Loading widget|javascript error|Box\(children|plays in a trusted notebook"
 
@@ -97,8 +94,16 @@ def type_in(driver, line):
     do(driver, "notebook:run-cell")
 
 
-def playing(driver, selector=".distlab-scene"):
-    host = one(driver, selector)
+def with_tools(folder, lesson, name):
+    """A lesson that ends with a scene and a drill, so that one kernel serves all three."""
+    node = nbformat.read(folder / _sources.lesson(lesson)["path"], 4)
+    node.cells += map(nbformat.v4.new_code_cell, TOOLS)
+    nbformat.write(node, folder / name)
+    return folder / name
+
+
+def playing(driver, selector=".distlab-scene", within=None):
+    host = one(within or driver, selector)
     until(lambda: driver.execute_script("return Boolean(arguments[0].player)", host), text="the player")
     return host
 
@@ -119,7 +124,8 @@ def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folde
     from selenium.webdriver import ActionChains
 
     disable(folder)
-    run_all(browser, server, LESSON)
+    path = with_tools(folder, LESSON, "notebook_7.ipynb")
+    run_all(browser, server, path.name)
     answer_the_panels(browser)
     picture, handle = one(browser, "img.widget-image"), one(browser, ".noUi-handle")
     before = picture.get_attribute("src")
@@ -127,15 +133,9 @@ def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folde
     ActionChains(browser).drag_and_drop_by_offset(handle, 150, 0).perform()
     until(lambda: picture.get_attribute("src") != before, text="another curve")
     until(lambda: not browser.execute_script(f"return {TWINS}.length"), text="nothing is shown twice")
-    assert not errors(saved(browser, folder / LESSON))
-    page = exported(browser, folder / LESSON)  # as it was saved
-    assert "This opens when" not in page and "Committed" in page
-    until(lambda: in_panels(browser, ".guessed .result[open] img", within="main"), text="the result")
-    assert not has_dead_widget(browser)
-
-    notebook(folder / "tools.ipynb", TOOLS)
-    run_all(browser, server, "tools.ipynb")
-    host = playing(browser, ".distlab-scene:not([data-twin])")
+    last_but_one = css(browser, ".jp-CodeCell")[-2]
+    browser.execute_script("arguments[0].scrollIntoView()", last_but_one)
+    host = playing(browser, ".distlab-scene:not([data-twin])", last_but_one)
 
     def inside(selector):
         return host.shadow_root.find_element("css selector", selector)
@@ -154,7 +154,12 @@ def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folde
         until(
             lambda is_dark=is_dark: ("dark" in inside(".theme").get_attribute("class")) == is_dark, text=theme
         )
-    assert not errors(saved(browser, folder / "tools.ipynb")) and not has_dead_widget(browser)
+    assert not errors(saved(browser, path)) and not has_dead_widget(browser)
+
+    page = exported(browser, path)  # as it was saved
+    assert "This opens when" not in page and "Committed" in page
+    until(lambda: in_panels(browser, ".guessed .result[open] img", within="main"), text="the result")
+    assert not has_dead_widget(browser)
 
 
 @pytest.mark.parametrize("lacking", ["anywidget", "@jupyter-widgets/jupyterlab-manager"])
@@ -163,23 +168,21 @@ def test_a_front_end_that_cannot_draw_the_guess_says_what_to_type(server, browse
     cells = [
         'from distlab.lesson import start\nlesson = start("L03.02")',
         'guess = lesson.guess("How long?", outcomes={"a": "Long", "b": "Never"})',
-        "6 * 7000",
+        'lesson.say("Two places wait here.")\n6 * 7000',
     ]
     notebook(folder / name, cells)
     disable(folder, lacking)
     run_all(browser, server, name)
     (line,) = until(lambda: to_type(browser), text="what to type")
     assert not has_dead_widget(browser) and "42000" not in browser.page_source
+    until(lambda: one(browser, ".jp-Notebook").text.count("This opens when") == 1, text="one line in a cell")
     type_in(browser, line)
     until(lambda: one(browser, ".jp-Notebook").text.count("42000") == 1, text="the result, once")
     assert not errors(saved(browser, folder / name)) and not has_dead_widget(browser)
 
 
 def test_nbconvert_writes_a_lesson_that_plays_and_judges_without_a_network(browser, folder):
-    node, path = nbformat.read(folder / _sources.lesson("L05.02")["path"], 4), folder / "exported.ipynb"
-    node.cells += map(nbformat.v4.new_code_cell, [TOOLS[0], 'dl.Drill("partition")'])
-    nbformat.write(node, path)
-    page = exported(browser, path, "--execute")
+    page = exported(browser, with_tools(folder, "L05.02", "exported.ipynb"), "--execute")
     assert "widget-view" not in page and "This opens when" not in page
     host = playing(browser)
     begun = browser.execute_script("return arguments[0].player.transport.time", host)
