@@ -26,7 +26,7 @@ lab: $(VENV)/.notebooks
 	$(BIN)/python -m distlab notebooks build/lab
 	cd build/lab && $(abspath $(BIN))/jupyter lab
 
-# All pages, offline; lessons that did not change are not executed again.
+# The site, which works offline; lessons that did not change are not executed again.
 book: $(VENV)/.docs
 	$(BIN)/python tools/book build/book
 
