@@ -102,7 +102,7 @@ format: $(VENV)/.test
 # Python compiles a module when it is first imported, and keeps the result: most that pip installs never are.
 unexport PYTHONDONTWRITEBYTECODE
 PIP    = $(BIN)/pip install -q --disable-pip-version-check --no-compile
-INPUTS = pyproject.toml setup.py $(shell find csrc python notebooks -type f -name '*.[chpit]*' \
+INPUTS = pyproject.toml setup.py $(shell find csrc python notebooks -type f -name '*.[chjpit]*' \
            -not -path '*/__pycache__/*' -not -name '*.so' -not -path '*/.ipynb_checkpoints/*')
 
 .PHONY: system-packages
