@@ -11,7 +11,8 @@ const frame = () => new Promise(requestAnimationFrame);
 const all = (root) => [...root.querySelectorAll("*")].flatMap((one) =>
   one.shadowRoot ? [one, ...all(one.shadowRoot)] : [one]);
 (async () => {
-  const hosts = [...document.querySelectorAll("div.distlab-scene, div.distlab-panel, main:has(~ #scene)")];
+  const hosts = [...document.querySelectorAll(
+    "div.distlab-scene, div.distlab-panel, main:empty:has(~ #scene), main:has(~ #scene) > .scene")];
   while (hosts.some((host) => !host.shadowRoot?.firstChild)) await frame();
   for (const one of all(document)) if (one.matches("details:not([name])")) one.open = true;
   for (let k = 0; k < 3; k++) await frame();

@@ -88,8 +88,8 @@ class Grades:
     @property
     def learners(self) -> list[str]:
         """Everybody who has handed in something."""
-        names = {one.learner for one in (*self.submissions, *self.left_out)} - {""}
-        return sorted(names, key=lambda name: (name.casefold(), name))
+        names = {one.learner for one in self.submissions} | {one.learner for one in self.left_out}
+        return sorted(names - {""}, key=lambda name: (name.casefold(), name))
 
     def votes(self, lesson: str) -> list[bool]:
         """Whether each first guess was right. A guess of only a number is neither right nor wrong."""

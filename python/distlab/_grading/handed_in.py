@@ -140,13 +140,17 @@ def _unpacked(parts: Parts, data: bytes, depth: int) -> Iterator[Submission | _R
             yield from _read(inner, partial(archive.open, member), depth + 1)
 
 
+def _binary(path: Path) -> IO[bytes]:
+    return path.open("rb")
+
+
 def _found(folder: Path, above: Parts = ()) -> Iterator[Submission | _Refused]:
     for path in sorted(folder.iterdir()):
         parts = (*above, path.name)
         if path.is_symlink() or not (path.is_dir() or path.is_file()):
             yield _Refused(parts, "a link or a device, not a file", path.suffix == ".ipynb")
         elif path.is_file():
-            yield from _read(parts, partial(open, path, "rb"))
+            yield from _read(parts, partial(_binary, path))
         elif os.access(path, os.R_OK | os.X_OK):
             yield from _found(path, parts)
         else:
