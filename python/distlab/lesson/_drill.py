@@ -17,7 +17,7 @@ from distlab._drills.remedies import Case
 from distlab._drills.terms import clock
 from distlab._drills.verdicts import correction, verdicts_of
 from distlab._pages import twin
-from distlab._pages.markup import code, escape, prose, quiet
+from distlab._pages.markup import code, escape, prose, quiet, statement
 from distlab.lesson import _page, _record
 
 if TYPE_CHECKING:
@@ -107,7 +107,7 @@ class LessonDrill:
                 f"<p><b>What is the cause, and what would you do first? Choose one.</b></p>{guesses}", "plain"
             ),
             page.fold("<b>What happened, and how the reference policy handled it</b>", story),
-            quiet(f"In a notebook you play this drill with buttons: {code(self.incident.call)}"),
+            quiet(f"In a notebook you play this drill with buttons: {statement(self.incident.call)}"),
         )
 
     @cached_property
