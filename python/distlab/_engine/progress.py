@@ -8,7 +8,6 @@ import importlib
 import sys
 import time
 
-from distlab._base import front_end
 from distlab._base.checks import short
 
 LOOK_AFTER = 1.0
@@ -80,6 +79,8 @@ class Progress:
             left = self.total - self.found
             if spent * left / max(done - self.found, 0.5) < WORTH_IT or not _visible():
                 return
+        from distlab._base import front_end
+
         self._made = True
         if "ipykernel" in sys.modules and hasattr(front_end.shell(), "kernel"):
             self._bar = _NotebookBar(self.total, done)

@@ -118,22 +118,21 @@ def results(jobs: Sequence[Job], limits: Limits) -> Generator[tuple[int, JsonObj
 
 
 def _impose(limits: Limits) -> None:
-    if sys.platform == "win32":
-        return
-    import resource
+    if sys.platform != "win32":
+        import resource
 
-    def lower(kind: int, soft: int, more: int = 0) -> None:
-        most = resource.getrlimit(kind)[1]
-        most = soft + more if most == resource.RLIM_INFINITY else min(most, soft + more)
-        resource.setrlimit(kind, (min(soft, most), most))
+        def lower(kind: int, soft: int, more: int = 0) -> None:
+            most = resource.getrlimit(kind)[1]
+            most = soft + more if most == resource.RLIM_INFINITY else min(most, soft + more)
+            resource.setrlimit(kind, (min(soft, most), most))
 
-    lower(resource.RLIMIT_CPU, math.ceil(time.process_time() + limits.seconds), 1)
-    lower(resource.RLIMIT_FSIZE, FILE_MAX)
-    lower(resource.RLIMIT_CORE, 0)
-    signal.alarm(math.ceil(limits.clock))  # also if the grader is gone
-    if sys.platform == "linux":
-        pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[0])
-        lower(resource.RLIMIT_AS, pages * resource.getpagesize() + limits.memory)
+        lower(resource.RLIMIT_CPU, math.ceil(time.process_time() + limits.seconds), 1)
+        lower(resource.RLIMIT_FSIZE, FILE_MAX)
+        lower(resource.RLIMIT_CORE, 0)
+        signal.alarm(math.ceil(limits.clock))  # also if the grader is gone
+        if sys.platform == "linux":
+            pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[0])
+            lower(resource.RLIMIT_AS, pages * resource.getpagesize() + limits.memory)
 
 
 def _serve(home: Path) -> None:

@@ -24,6 +24,8 @@ from distlab._pages import markup, twin
 from distlab._pages.markup import escape
 
 if TYPE_CHECKING:
+    from ipywidgets import Widget
+
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
 
@@ -181,6 +183,12 @@ class Still:
         if self.png is not None:
             bundle["image/png"] = base64.b64encode(self.png).decode()
         return bundle
+
+
+def live_bundle(box: Widget, name: str) -> dict[str, object]:
+    """Widgets without a twin, and words for a page that cannot show them."""
+    words = f"{name}: the controls need a running kernel; this is the last picture."
+    return {**box._repr_mimebundle_(), "text/plain": words, "text/html": markup.quiet(escape(words))}
 
 
 def to_type(name: str, settings: Mapping[str, object]) -> str:
