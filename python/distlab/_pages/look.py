@@ -74,9 +74,9 @@ def bar(links: Mapping[str, str] | None = None, home: str = "", here: str = "") 
         for words, address in (links or {}).items()
     )
     return (
-        '<header class="dl-bar"><a class="dl-skip" href="#top">Skip to the content</a>'
+        '<header class="dl-bar"><a class="dl-skip" href="#dl-content">Skip to the content</a>'
         f'<nav aria-label="Site">{name if home else "<b class=dl-home>distlab</b>"}{items}</nav>'
-        f"{SWITCH}<script>{SCRIPT}</script></header>"
+        f"{SWITCH}<script>{SCRIPT}</script><span id=dl-content></span></header>"
     )
 
 
