@@ -11,7 +11,7 @@ import sys
 import tomllib
 from html.parser import HTMLParser
 from pathlib import Path
-from urllib.parse import unquote, urldefrag
+from urllib.parse import parse_qs, unquote, urldefrag
 
 import pytest
 
@@ -99,7 +99,7 @@ def test_nothing_is_fetched(book, pages):
 
 @pytest.mark.release
 def test_links_resolve(book, pages):
-    """Every relative link leads to a file of the book, every fragment to a place on that page."""
+    """Every relative link leads to a file of the book, every fragment to a place or a model there."""
 
     @functools.cache  # every page links to all others
     def file_of(folder, name):
@@ -114,7 +114,9 @@ def test_links_resolve(book, pages):
             name, fragment = urldefrag(url)
             target = file_of(path.parent, name) if name else path
             assert target, f"{path.relative_to(book[0])}: {url}"
-            if fragment and target.suffix == ".html" and target in pages:
+            if target == book[0].resolve() / "playground/index.html" and fragment.startswith("v=1&"):
+                assert parse_qs(fragment)["model"][0] in distlab._core.models(), url
+            elif fragment and target.suffix == ".html" and target in pages:
                 assert unquote(fragment) in pages[target].ids, f"{path.relative_to(book[0])}: {url}"
             count += 1
     assert count > 1000
