@@ -1,6 +1,6 @@
 """The command line: `python -m distlab COMMAND`: find, list, describe, run, sweep, show, solve,
-whatif, gate, fit-scalability, miss-ratios, replay, check, check-schemas, search-schedules, maelstrom, drill,
-export, config, doctor, notebooks, playground, guesses, grade, new-model.
+sensitivity, optimise, fit, whatif, gate, fit-scalability, miss-ratios, replay, check, check-schemas,
+search-schedules, maelstrom, drill, export, config, doctor, notebooks, playground, guesses, grade, new-model.
 
 Names and values are those of the library: `--arrival-rate 90` and `arrival_rate=90` set the same parameter,
 and the flags of `run` and `sweep` are made from the model's descriptor. In `sweep` a parameter may take
@@ -76,6 +76,9 @@ COMMANDS = {
     "sweep": "a model over ranges of its parameters",
     "show": "a model at work, as a page with a moving picture that you can break",
     "solve": "the value of a parameter at which a model reaches a target",
+    "sensitivity": "which of many settings matter, and where a goal fails",
+    "optimise": "the cheapest settings that meet your goals, or a trade-off",
+    "fit": "a model's parameters from a load test or a time series",
     "whatif": "a base and changed variants of it: paired differences, asserts, a page",
     "gate": "a readiness checklist whose lines are injected faults with bounds",
     "fit-scalability": "the universal scalability law from a load test in a CSV file",
@@ -120,6 +123,10 @@ def _dispatch(argv: list[str]) -> int:
         from distlab.cli import solve
 
         return solve.command(rest)
+    if command in ("sensitivity", "optimise", "fit"):
+        from importlib import import_module
+
+        return import_module(f"distlab.cli.{command}").command(rest)
     if command == "whatif":
         from distlab.cli import whatif, whatif_kafka
 

@@ -118,10 +118,7 @@ def _parser(name: str, model: Model | None) -> Parser:
     call.add_argument("--format", choices=FORMATS, default="table", help="how to print (default table)")
     call.add_argument("--plot", metavar="FILE.png", help="draw the result (png, svg or pdf)")
     call.add_argument("--columns", metavar="A,B", help="columns to print (default: the main ones)")
-    if model is None or model.name in presets.BY_MODEL:
-        text = "start from a well-known incident, or from the defaults of a real product"
-        names = presets.BY_MODEL[model.name] if model else None
-        call.add_argument("--preset", choices=names, metavar=None if model else "NAME", help=text)
+    preset_option(call, model)
     if name == "sweep":
         _sweep_options(call)
     elif model is None or model.outputs:
@@ -134,6 +131,14 @@ def _parser(name: str, model: Model | None) -> Parser:
     if model:
         _model_options(parser, model, name)
     return parser
+
+
+def preset_option(call: argparse._ArgumentGroup, model: Model | None) -> None:
+    """Add --preset, unless the model has none."""
+    if model is None or model.name in presets.BY_MODEL:
+        text = "start from a well-known incident, or from the defaults of a real product"
+        names = presets.BY_MODEL[model.name] if model else None
+        call.add_argument("--preset", choices=names, metavar=None if model else "NAME", help=text)
 
 
 def _sweep_options(call: argparse._ArgumentGroup) -> None:

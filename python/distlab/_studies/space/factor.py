@@ -1,0 +1,195 @@
+"""One setting that a study varies: a range or a list of choices, read with the help of its descriptor.
+
+A study sees a factor in two forms. Samplers and optimisers work with a position from 0 to 1. A *number* is
+the value in SI units if the factor is a range, and the index of the choice otherwise.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base import dotted, units
+from distlab._base.aliases import Array
+from distlab._base.checks import one_of, short
+from distlab._base.descriptors import Field, accepted
+from distlab._inputs import axis_values, params
+from distlab._inputs.model import Model
+
+CHOICES_MAX = 10_000
+NUMERIC = ("double", "int")
+SCALES = ("linear", "log")
+
+
+@dataclass(frozen=True)
+class Factor:
+    """A range from `low` to `high`, both included, or `choices` with their `labels` and stored `amounts`."""
+
+    field: Field
+    low: float = math.nan
+    high: float = math.nan
+    log: bool = False
+    choices: tuple[Any, ...] = ()
+    labels: tuple[str, ...] = ()
+    amounts: tuple[float, ...] = ()  # of each choice in SI units; NaN if it is not a number
+
+    @property
+    def name(self) -> str:
+        """The name of the setting, such as "db.workers" or "service.mean"."""
+        return self.field.name
+
+    @property
+    def levels(self) -> int | None:
+        """The number of different values; None for a range of real numbers."""
+        if self.choices:
+            return len(self.choices)
+        return int(self.high - self.low) + 1 if self.field.type == "int" else None
+
+    @property
+    def ordered(self) -> bool:
+        """Whether a larger number means a larger value."""
+        return not np.isnan(self.amounts).any()
+
+    def _edges(self) -> tuple[float, float]:
+        """What the positions 0 and 1 stand for. Each level has an interval of its own."""
+        if self.choices:
+            return 0, len(self.choices)
+        low, high = self.low, self.high + (self.levels is not None)
+        return (math.log(low), math.log(high)) if self.log else (low, high)
+
+    def numbers(self, positions: Array) -> Array:
+        """The numbers at positions from 0 to 1."""
+        begin, end = self._edges()
+        found = begin + np.asarray(positions, float) * (end - begin)
+        found = np.exp(found) if self.log else found
+        ends = (0, len(self.choices) - 1) if self.choices else (self.low, self.high)
+        return np.clip(found if self.levels is None else np.floor(found), *ends)
+
+    def positions(self, numbers: Array) -> Array:
+        """The positions of numbers; of a level, a position inside its interval."""
+        begin, end = self._edges()
+        inside = np.asarray(numbers, float) + (0 if self.levels is None else 0.5)
+        return ((np.log(inside) if self.log else inside) - begin) / (end - begin)
+
+    def amount(self, numbers: Array) -> Array:
+        """The values in SI units; NaN for a choice that is not a number."""
+        numbers = np.asarray(numbers, float)
+        return np.array(self.amounts)[numbers.astype(np.intp)] if self.choices else numbers
+
+    def value(self, number: float) -> Any:
+        """What ``dl.run`` takes for a number."""
+        if self.choices:
+            return self.choices[int(number)]
+        return int(number) if self.field.type == "int" else float(number)
+
+    def text(self, number: float) -> str:
+        """A number for people: "12 ms", "fifo"."""
+        return self.labels[int(number)] if self.choices else units.value_text(self.value(number), self.field)
+
+    def __str__(self) -> str:
+        if self.choices:
+            return ", ".join(self.labels)
+        return f"{self.text(self.low)} to {self.text(self.high)}" + (", log scale" if self.log else "")
+
+
+def factor(model: Model, field: Field, given: object) -> Factor:
+    """The factor for what the user gave: None, (low, high), (low, high, scale), or choices.
+
+    Numbers for a distribution are its mean, so that it keeps its shape.
+    """
+    is_range = isinstance(given, tuple) and field.type in (*NUMERIC, "distribution")
+    if field.type == "distribution" and (given is None or is_range or _are_quantities(field, given)):
+        field = model.field(field.name + dotted.MEAN)
+    if given is None:
+        return _typical(model, field)
+    if isinstance(given, tuple) and is_range:
+        return _range(model, field, given)
+    if not params.is_axis(given):
+        raise TypeError(
+            f"vary: {field.name} needs a range (low, high), a list of choices, or None for its typical "
+            f"range, not {short(given)}"
+        )
+    return _choices(model, field, given)
+
+
+def _are_quantities(field: Field, given: Any) -> bool:
+    if not params.is_axis(given):
+        return False
+    try:
+        for value in given.values() if isinstance(given, dict) else given:
+            _core.quantity(value, field.unit) if isinstance(value, str) else params._number(field, value)
+    except (TypeError, ValueError):
+        return False
+    return True
+
+
+def _typical(model: Model, field: Field) -> Factor:
+    if field.type in ("choice", "bool"):
+        return _choices(model, field, list(field.choices) or [False, True])
+    if field.type not in NUMERIC or not field.low < field.high:
+        wanted = "a range (low, high)" if field.type in NUMERIC else "a list of choices"
+        raise ValueError(f"vary: {field.name} has no typical range; give it {wanted}")
+    return Factor(field, field.low, field.high, field.log_scale and field.low > 0)
+
+
+def _range(model: Model, field: Field, given: tuple[Any, ...]) -> Factor:
+    named = len(given) == 3 and isinstance(given[2], str) and given[2].isalpha()
+    if len(given) != 2 + named:
+        raise TypeError(
+            f'vary: the range of {field.name} must be (low, high) or (low, high, "log"), not {short(given)}; '
+            "write choices as a list"
+        )
+    try:
+        low, high = (params.convert(model, field, end) for end in given[:2])
+    except (TypeError, ValueError) as error:
+        raise type(error)(f"vary: {error} (a tuple is a range; write choices as a list)") from None
+    if field.optional and field.off in (low, high) and any(end in (None, "off", "none") for end in given):
+        raise ValueError(f"vary: a range of {field.name} cannot end at None; write choices as a list")
+    if not (low < high and math.isfinite(high - low)):
+        raise ValueError(f"vary: the range of {field.name} must be finite with low < high: {short(given)}")
+    if low < field.min or high > field.max:
+        raise ValueError(f"vary: {field.name} must be {accepted(field)}, so it cannot span {short(given)}")
+    log = field.log_scale and low > 0
+    if named:
+        log = one_of(f"vary: the scale of {field.name}", given[2], SCALES) == "log"
+    if log and low <= 0:
+        raise ValueError(f"vary: a log scale for {field.name} must begin above 0, not at {low:g}")
+    return Factor(field, low, high, log)
+
+
+def _choices(model: Model, field: Field, given: Any) -> Factor:
+    if not 1 <= len(given) <= CHOICES_MAX:
+        raise ValueError(f"vary: {field.name} must have 1 to {CHOICES_MAX} choices, not {len(given)}")
+    values = list(given.values() if isinstance(given, dict) else given)
+    values = [value.item() if isinstance(value, np.generic) else value for value in values]
+    stored = [params.convert(model, field, value) for value in values]
+    amounts = [_amount(field, one) for one in stored]
+    for value, amount in zip(values, amounts, strict=True):
+        if amount < field.min or amount > field.max:
+            raise ValueError(f"vary: {field.name} must be {accepted(field)}, not {short(value)}")
+    labels = list(map(str, given)) if isinstance(given, dict) else _labels(field, values, stored, amounts)
+    same: list[Any] = amounts if not np.isnan(amounts).any() else labels
+    if len(set(same)) < len(same):
+        twice = next(label for label, one in zip(labels, same, strict=True) if same.count(one) > 1)
+        raise ValueError(f"vary: {field.name} has the choice {twice} twice; a dict gives choices labels")
+    order = range(len(values)) if same is labels else np.argsort(amounts).tolist()
+    values = [one if math.isfinite(a) else v for v, one, a in zip(values, stored, amounts, strict=True)]
+    chosen, texts, sizes = zip(*((values[k], labels[k], amounts[k]) for k in order), strict=True)
+    return Factor(field, choices=chosen, labels=texts, amounts=sizes)
+
+
+def _amount(field: Field, stored: Any) -> float:
+    is_number = field.type in NUMERIC and not (field.optional and stored == field.off)
+    return float(stored) if is_number else math.nan
+
+
+def _labels(field: Field, values: Sequence[Any], stored: Sequence[Any], amounts: list[float]) -> list[str]:
+    return [
+        axis_values.label(field, value, one, k) if math.isnan(amount) else units.value_text(one, field)
+        for k, (value, one, amount) in enumerate(zip(values, stored, amounts, strict=True))
+    ]

@@ -1,0 +1,164 @@
+"""The runs of a study: many sweeps with one executor, one progress bar and one checkpoint.
+
+The checkpoint of a study is a directory with an ordinary checkpoint for each sweep, named by a hash of its
+points. A study is a function of its seed and its results, so the same call asks for the same sweeps again and
+finds them there.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from types import TracebackType
+from typing import Any, Self
+
+import numpy as np
+
+from distlab import _core
+from distlab._base import dotted
+from distlab._base.aliases import Array
+from distlab._base.checks import check_budget, check_seed, integer, real, warn
+from distlab._engine import executor as executors
+from distlab._engine import unused
+from distlab._engine.checkpoint_file import check_path
+from distlab._engine.progress import Progress
+from distlab._engine.sweep import sweep
+from distlab._inputs.provenance import params_hash
+from distlab._inputs.setup import names_own_model
+from distlab._outputs.job import check_token
+from distlab._outputs.results import Sweep
+from distlab._studies.space.space import Space
+
+EXTRA = "studies"  # the extra that installs SciPy
+OPTIONS = ("seed", "confidence", "threads", "executor", "checkpoint", "progress", "token", "budget")
+
+
+def options_of(keywords: dict[str, Any]) -> dict[str, Any]:
+    """Take the arguments of `Runner` out of the keywords of a call; the parameters remain."""
+    return {name: keywords.pop(name) for name in OPTIONS if name in keywords}
+
+
+class Runner:
+    """Runs points of a space. Context manager; the options are those of ``dl.sweep``.
+
+    A run that the model refuses, or that exhausts its budget, is NaN. One warning at the end counts them.
+
+    Attributes
+    ----------
+    runs : int
+        The number of runs so far.
+    """
+
+    def __init__(
+        self, space: Space, *, seed: int | None = 1, confidence: float = 0.95, threads: int | None = None,
+        executor: object = None, checkpoint: str | os.PathLike[str] | None = None,
+        progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
+        budget: object = None,
+    ) -> None:  # fmt: skip
+        if checkpoint is not None and seed is None:
+            raise ValueError(
+                "checkpoint needs a fixed seed, because seed=None uses another seed in each call"
+            )
+        self.space, self.seed, self.runs = space, check_seed(seed), 0
+        self.confidence = real("confidence", confidence, 0, 1, closed=False)
+        self._threads = None if threads is None else integer("threads", threads, 1, 256)
+        self._executor = executors.check_executor(executor, self._threads)
+        self._folder = None if checkpoint is None else _folder(checkpoint)
+        self._token, self._budget = check_token(token), budget
+        self._bar, self._stack = Progress(progress), contextlib.ExitStack()
+        self._failed, self._first_failure = 0, ""
+        plan = space.plan
+        self._call = params_hash(plan.model, plan.rows.reshape(-1), plan.pool), check_budget(budget)
+
+    def __enter__(self) -> Self:
+        self._stack.enter_context(self._bar)
+        if self._executor == "processes" and not hasattr(self.space.subject, "_swept"):
+            own = names_own_model(self.space.model, self.space.plan.pool)
+            self._executor = self._stack.enter_context(
+                executors.workers("processes", self._threads or 0, own)
+            )
+            self._threads = None
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        self._stack.__exit__(kind, error, trace)
+        if kind is not None:
+            return
+        if callable(self._bar.wanted) and self._bar.total > self.runs:
+            self._bar.wanted(self.runs, self.runs)
+        if self._failed:
+            warn(
+                f"{self.space.model.name}: {self._failed} of {self.runs} runs ended with an error and have "
+                f"no results; the first: {self._first_failure}"
+            )
+
+    def expect(self, runs: int) -> None:
+        """Tell the progress bar how many runs the whole study takes at most."""
+        self._bar.more(runs - self._bar.total)
+
+    def seed_of(self, stream: int) -> int:
+        """The seed of a stream. Different streams are independent; stream 0 has the seed of the call."""
+        sequence = np.random.SeedSequence([self.seed, stream])
+        return int(sequence.generate_state(1, np.uint64)[0]) >> 16 if stream else self.seed
+
+    def rng(self, purpose: int = 0) -> np.random.Generator:
+        """Random numbers for samplers and resampling, independent of those of the runs."""
+        return np.random.default_rng([self.seed, purpose, 1])
+
+    def run(
+        self, points: Array, *, reps: int = 1, stream: int = 0, crn: bool = True, columns: Iterable[str] = (),
+        also: Mapping[str, Sequence[Any] | Array] | None = None, keep: Mapping[str, Any] | None = None,
+    ) -> Sweep:  # fmt: skip
+        """A sweep of these points. Its `reps` can be smaller: in fast mode, and for an exact model.
+
+        With `crn` the random numbers of a run depend on stream and repetition, otherwise also on the place of
+        the point in `points`. `columns` are those that will be read, `also` is that of `Space.design`, and
+        `keep` that of ``dl.sweep``. Only the first sweep warns about settings without effect, so its points
+        should span the space.
+        """
+        space, seed = self.space, self.seed_of(stream)
+        kept = dict.fromkeys(dotted.outputs(space.model, columns)) | dict(keep or {})
+        reps = 1 if space.model.exact else reps
+        self.expect(max(self._bar.total, self.runs + len(points) * reps))
+        with unused.collected() as remarks:
+            result: Sweep = sweep(
+                space.subject, design=space.design(points, also), reps=reps, seed=seed, crn=crn,
+                confidence=self.confidence, errors="mask", keep=kept or None, threads=self._threads,
+                executor=self._executor, progress=self._bar.block() or False, token=self._token,
+                budget=self._budget, checkpoint=self._file(points, seed, crn, also, kept), **space.fixed,
+            )  # fmt: skip
+        rows = result.points * result.reps
+        self._bar.block_done(rows)
+        if result._failed and not self._failed:
+            self._first_failure = result._failed[0][3]
+        if not self.runs:
+            if len(result._failed) == rows:
+                raise ValueError(f"every run ended with an error; the first: {self._first_failure}")
+            for remark in remarks:
+                unused.warn(remark)
+        self.runs, self._failed = self.runs + rows, self._failed + len(result._failed)
+        return result
+
+    def _file(self, points: Array, *more: object) -> str | None:
+        """The checkpoint of one sweep."""
+        if self._folder is None:
+            return None
+        os.makedirs(self._folder, exist_ok=True)
+        with np.printoptions(threshold=2**62, floatmode="unique"):
+            about = (self.space.model.name, self._call, self.space.names, list(map(str, self.space.factors)))
+            digest = hashlib.sha256(repr((about, more)).encode("utf-8", "surrogateescape"))
+        digest.update(np.ascontiguousarray(points, float).tobytes())
+        return os.path.join(self._folder, f"{digest.hexdigest()[:20]}.sqlite")
+
+
+def _folder(checkpoint: object) -> str:
+    if isinstance(checkpoint, str) and checkpoint:
+        checkpoint = os.path.normpath(checkpoint)  # without a slash at its end
+    path: str = check_path(checkpoint)
+    if os.path.exists(path) and not os.path.isdir(path):
+        raise ValueError(f"checkpoint {path} is a file; a study keeps its sweeps in a directory")
+    return path
