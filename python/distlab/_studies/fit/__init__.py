@@ -1,0 +1,1 @@
+"""Fit the settings of a model to measurements: a load test or a time series."""

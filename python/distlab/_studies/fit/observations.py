@@ -1,0 +1,108 @@
+"""Measurements as one flat list of values, and the model's counterpart of each.
+
+A *row* is one run of the real system, such as one step of a load test. The values of a row belong together:
+their errors are correlated, and the model gives all of them in one run. Rows are independent of each other.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Self
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.descriptors import Column, Field
+from distlab._outputs import merged
+from distlab._studies.space.runner import Runner
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+
+
+@dataclass(frozen=True)
+class Observations:
+    """The values of a load test. A time series overrides `keep`, `read` and `folds`.
+
+    Attributes
+    ----------
+    conditions : dict
+        For each parameter that the data give, its value in each row: numbers in SI units, or objects.
+    fields : dict
+        The description of each condition.
+    columns : dict
+        The description of each measured column (name, unit, display; `q` of a quantile).
+    row, column, value, error, time : arrays with one entry for each measured value
+        Its row, the name of its column, the value (finite, SI units), its standard error (NaN: not stated)
+        and its time in a series (NaN otherwise).
+    notes : tuple of str
+        Sentences for the result, such as what a reader has assumed.
+    """
+
+    conditions: Mapping[str, Array]
+    fields: Mapping[str, Field]
+    columns: Mapping[str, Column]
+    row: Array
+    column: Array
+    value: Array
+    error: Array
+    time: Array
+    notes: tuple[str, ...] = ()
+
+    def __len__(self) -> int:
+        return len(self.value)
+
+    @property
+    def rows(self) -> int:
+        """The number of rows, with those that have no value."""
+        return max((len(values) for values in self.conditions.values()), default=int(self.row.max()) + 1)
+
+    def settings(self) -> tuple[Array, Array]:
+        """The first row of each distinct set of conditions, and the number of that set for each row."""
+        keys = [tuple(repr(values[row]) for values in self.conditions.values()) for row in range(self.rows)]
+        numbers = {key: k for k, key in enumerate(dict.fromkeys(keys))}
+        setting = np.array([numbers[key] for key in keys])
+        return np.unique(setting, return_index=True)[1], setting
+
+    def only(self, chosen: Array) -> Self:
+        """The same rows with some of the values."""
+        names = ("row", "column", "value", "error", "time")
+        return dataclasses.replace(self, **{name: getattr(self, name)[chosen] for name in names})
+
+    def keep(self) -> Mapping[str, Any]:
+        """The argument `keep` of the sweeps that `read` gets."""
+        return {}
+
+    def read(self, sweep: Sweep, at: Array) -> Array:
+        """The counterpart of each value in each repetition: shape (candidates, reps, values), NaN if none.
+
+        at: for each candidate and value the point of the sweep that has it, shape (candidates, values).
+        """
+        out = np.empty((len(at), sweep.reps, len(self)))
+        for name in dict.fromkeys(self.column.tolist()):
+            own = self.column == name
+            singles = merged.singles(sweep, name).reshape(sweep.points, sweep.reps)
+            out[:, :, own] = singles[at[:, own]].transpose(0, 2, 1)
+        return out
+
+    def folds(self) -> list[Array]:
+        """What is held out by default, one mask over the values at a time: each set of conditions."""
+        setting = self.settings()[1][self.row]
+        return [setting == one for one in np.unique(setting)]
+
+    def simulate(self, runner: Runner, points: Array, *, reps: int, stream: int) -> Array:
+        """`read` for candidate points, from one sweep in which all candidates have the same random numbers.
+
+        The result can have fewer repetitions than `reps`.
+        """
+        first, setting = self.settings()
+        used, place = np.unique(setting[self.row], return_inverse=True)
+        also = {name: np.tile(values[first[used]], len(points)) for name, values in self.conditions.items()}
+        keep = self.keep()
+        sweep = runner.run(
+            np.repeat(points, len(used), axis=0), reps=reps, stream=stream, also=also, keep=keep,
+            columns=() if keep else self.columns,
+        )  # fmt: skip
+        return self.read(sweep, np.arange(len(points))[:, None] * len(used) + place)
