@@ -12,7 +12,7 @@
 #include "components/fault_timeline/fault_timeline.h"
 
 /* Faults begin and end on a grid, so many coincide. Factors are powers of two, so work is exact. */
-enum { NODES = 3, ROWS = 14, GRID = 4, SLOTS = 20, END = 3 * GRID * SLOTS, PLANS = 300 };
+enum { NODES = 3, ROWS = 14, GRID = 4, SLOTS = 20, END = 3 * GRID * SLOTS, PLANS = 300, READ_NS = 500000 };
 enum { ALL_KINDS = DLAB_KINDS_NODE | DLAB_KINDS_LINK | DLAB_KINDS_CLOCK };
 
 typedef struct lab {
@@ -286,7 +286,8 @@ static void plans_that_do_not_fit_are_refused(void **state)
     expect_refusal(&l, "needs a duration");
 }
 
-/* Read a drawn plan that needs many blocks of the arena, with request number `fail_at` refused. */
+/* Read a drawn plan that needs several blocks of the arena, with request number `fail_at` refused. Each
+ * isolation is a request, so refusing all requests takes time in the square of READ_NS. */
 static int read_drawn_plan(uint64_t fail_at, int64_t until)
 {
     static lab l;
@@ -300,7 +301,7 @@ static int read_drawn_plan(uint64_t fail_at, int64_t until)
         l.rows[k].rate = 1e6;
     }
     (void)dlab_cursor_open_plan(&c, &l.plan, &l.ctx);
-    for (int64_t time = 0; time < 5000000; time += 10000) {
+    for (int64_t time = 0; time < READ_NS; time += 10000) {
         dlab_cursor_seek(&c, time);
         assert_true(dlab_timeline_done(c.timeline, 1, time, 500) >= time + 500);
         if (l.ctx.err.code) continue;
@@ -313,7 +314,7 @@ static int read_drawn_plan(uint64_t fail_at, int64_t until)
 static void each_allocation_can_fail(void **state)
 {
     (void)state;
-    for (int64_t until = 0; until <= 4000000; until += 4000000) {
+    for (int64_t until = 0; until < READ_NS; until += READ_NS * 4 / 5) {
         uint64_t fail_at = 1;
         for (int code; (code = read_drawn_plan(fail_at, until)) != DLAB_OK; fail_at++)
             assert_int_equal(code, DLAB_ENOMEM);
