@@ -1,0 +1,107 @@
+"""The points that a search has run, with the estimates of their results.
+
+A point gets its repetitions in batches that double their number. Batch k has the same random numbers at every
+point, so differences between points are more precise than the values themselves.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._studies.optimise.cost import Cost
+from distlab._studies.space.runner import Runner
+
+BATCHES = (1, 1, 2, 4, 8, 16, 32)  # repetitions; batch k is stream k of the runner
+
+
+class Trials:
+    """A growing table. Its columns are named results, and costs, which are looked up by their object.
+
+    Attributes
+    ----------
+    points : array of shape (n, factors)
+    reps : array of shape (n, batches)
+        The repetitions in each batch; 0 if the point has not had it.
+    """
+
+    def __init__(self, runner: Runner, columns: Iterable[str], costs: Sequence[Cost] = ()) -> None:
+        self.runner, self.space, self.costs = runner, runner.space, costs
+        self.columns = list(dict.fromkeys([*columns, *(name for cost in costs for name in cost.columns)]))
+        self.batches = BATCHES[:1] if self.space.model.exact else BATCHES
+        self.points = np.empty((0, len(self.space)))
+        self.reps = np.zeros((0, len(self.batches)), int)
+        keys: list[str | Cost] = [*self.columns, *costs]
+        self._stats = {key: np.empty((0, len(self.batches), 2)) for key in keys}  # mean and standard error
+        self._rows: dict[bytes, int] = {}
+
+    def __len__(self) -> int:
+        return len(self.points)
+
+    def find(self, points: Array) -> Array:
+        """The row of each point; -1 if it has not been run."""
+        return np.array([self._rows.get(point.tobytes(), -1) for point in points + 0.0], int)
+
+    def price(self, points: Array) -> Array:
+        """The number of runs in the next batch of each point; 0 if it has had them all."""
+        done = np.append((self.reps > 0).sum(axis=1), 0)[self.find(points)]
+        return np.array([*self.batches, 0])[done]
+
+    def run(self, points: Array, runs: int) -> int:
+        """Give each point its next batch, in their order, while `runs` last. Returns the runs made."""
+        points = points[np.sort(np.unique(points + 0.0, axis=0, return_index=True)[1])] + 0.0
+        price = self.price(points)
+        points = points[(price > 0) & (np.cumsum(price) <= runs)]
+        self._add(points[self.find(points) < 0])
+        rows, before = self.find(points), self.runner.runs
+        done = (self.reps[rows] > 0).sum(axis=1)
+        for batch in np.unique(done).tolist():
+            self._run(rows[done == batch], batch)
+        return self.runner.runs - before
+
+    def _add(self, points: Array) -> None:
+        self._rows |= {point.tobytes(): k for k, point in enumerate(points, len(self))}
+        self.points = np.concatenate([self.points, points])
+        self.reps = np.concatenate([self.reps, np.zeros((len(points), len(self.batches)), int)])
+        empty = np.full((len(points), len(self.batches), 2), np.nan)
+        self._stats = {key: np.concatenate([stats, empty]) for key, stats in self._stats.items()}
+
+    def _run(self, rows: Array, batch: int) -> None:
+        points = self.points[rows]
+        sweep = self.runner.run(points, reps=self.batches[batch], stream=batch, columns=self.columns)
+        self.reps[rows, batch] = sweep.reps
+        means, moved = {}, {}
+        for name in self.columns:
+            stats = sweep.stats(name)
+            mean, se = stats["mean"].reshape(-1), np.nan_to_num(stats["se"].reshape(-1), posinf=0)
+            self._stats[name][rows, batch] = np.stack([mean, se], axis=1)
+            means[name], moved[name] = mean, mean + se
+        for cost in self.costs:
+            se = np.sqrt(np.square(cost.changes(points, means, moved)).sum(axis=0))
+            self._stats[cost][rows, batch] = np.stack([cost(points, means), se], axis=1)
+
+    def by_batch(self, key: str | Cost) -> Array:
+        """The value of each batch, shape (n, batches); NaN if it has none."""
+        return self._stats[key][..., 0]
+
+    def count(self, key: str | Cost) -> Array:
+        """The repetitions of each point in batches that gave a value."""
+        return np.asarray((self.reps * ~np.isnan(self.by_batch(key))).sum(axis=1))
+
+    def mean(self, key: str | Cost) -> Array:
+        """The value at each point; NaN if no run gave one."""
+        values = self.by_batch(key)
+        with np.errstate(invalid="ignore"):
+            first = np.nan_to_num(values[:, :1], posinf=0, neginf=0)  # so that equal values stay exact
+            total = np.where(np.isnan(values), 0, (values - first) * self.reps).sum(axis=1)
+            return np.asarray(first[:, 0] + total / self.count(key))
+
+    def deviation(self, key: str | Cost) -> Array:
+        """The standard deviation of one run at each point; NaN if it has only one run."""
+        values, se = self._stats[key].transpose(2, 0, 1)
+        with np.errstate(invalid="ignore", divide="ignore", over="ignore"):
+            squares = self.reps * ((values - self.mean(key)[:, None]) ** 2 + (self.reps - 1) * se**2)
+            count = self.count(key)
+            return np.where(count > 1, np.sqrt(np.nansum(squares, axis=1) / (count - 1)), np.nan)
