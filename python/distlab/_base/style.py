@@ -182,13 +182,17 @@ def canvas(ax: Axes | None, size: tuple[float, float] = SIZE) -> tuple[Figure | 
 
     figure = Figure(figsize=size, facecolor="white")
     figure.set_layout_engine("constrained", w_pad=0.08, h_pad=0.08)
-    ax = figure.add_subplot()
+    return figure, dressed(figure.add_subplot())
+
+
+def dressed(ax: Axes) -> Axes:
+    """The axes with the spines, ticks and grid of all plots."""
     ax.spines[["top", "right"]].set_visible(False)
     ax.spines[["left", "bottom"]].set_color(QUIET)
     ax.tick_params(colors=INK, labelsize=10, color=QUIET)
     ax.grid(True, color=GRID, linewidth=0.8)
     ax.set_axisbelow(True)
-    return figure, ax
+    return ax
 
 
 def finish(figure: Figure | None, ax: Axes, note: str, caption: str) -> Picture | Axes:
