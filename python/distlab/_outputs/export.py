@@ -4,7 +4,7 @@ import os
 
 import numpy as np
 
-from distlab._base import cells
+from distlab._base import cells, varied
 from distlab._base.checks import need, one_of, short
 from distlab._outputs import block, merged, named
 
@@ -38,7 +38,7 @@ def sweep_dataset(sweep):
     for name, (dim, values) in sweep.aux.items():
         if name not in coords:
             texts = {"unit": None, "display": None} if values.dtype.kind == "U" else {}
-            coords[_apart(sweep, name)] = (dim, values, _attrs(sweep.model.field(name) | texts))
+            coords[_apart(sweep, name)] = (dim, values, _attrs(sweep.field(name) | texts))
     for name, value in sweep.picked.items():
         coords[name] = (
             (),
@@ -121,13 +121,8 @@ def _places(sweep):
 
 def _of_design(sweep):
     """The parameters at the points of a design. As on an axis, None is NaN among numbers."""
-    out = {}
-    for name, (dim, values) in sweep.aux.items():
-        field = sweep.model.field(name)
-        if dim == "point":
-            off = field.optional and field.type in ("double", "int") and values == field.off
-            out[_apart(sweep, name)] = np.where(off, np.nan, values) if np.any(off) else values
-    return out
+    names = (name for name, (dim, _) in sweep.aux.items() if dim == varied.POINT)
+    return {_apart(sweep, name): varied.of_aux(sweep, name) for name in names}
 
 
 def _with_names(sweep, columns, per, results):

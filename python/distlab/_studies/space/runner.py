@@ -29,6 +29,7 @@ from distlab._inputs.provenance import params_hash
 from distlab._inputs.setup import names_own_model
 from distlab._outputs.job import check_token
 from distlab._outputs.results import Sweep
+from distlab._studies.space.described import describe
 from distlab._studies.space.space import Space
 
 EXTRA = "studies"  # the extra that installs SciPy
@@ -131,6 +132,7 @@ class Runner:
                 executor=self._executor, progress=self._bar.block() or False, token=self._token,
                 budget=self._budget, checkpoint=self._file(points, seed, crn, also, kept), **space.fixed,
             )  # fmt: skip
+        describe(result, space, points)
         rows = result.points * result.reps
         self._bar.block_done(rows)
         if result._failed and not self._failed:

@@ -1,0 +1,98 @@
+"""The settings that vary in a sweep, be they its dimensions or the parameters of a design.
+
+The values of a design are in ``aux``. A sample also describes each of its settings in ``about``: the scale
+on which it was drawn, the order of its labels, and the unit of a name that is no parameter (service.sigma).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.aliases import Array
+from distlab._base.descriptors import Field
+
+if TYPE_CHECKING:
+    from distlab._base.protocols import SweepLike
+
+POINT = "point"  # the dimension of a design
+POINT_DOC = "Point of the design."
+LEVELS_MAX = 32  # of a setting whose values are taken one by one
+
+
+class Setting(NamedTuple):
+    """A setting at each point of a sweep: numbers in SI units, or indices into `labels`."""
+
+    field: Field
+    values: Array
+    labels: tuple[str, ...] = ()
+    log: bool = False
+
+    @property
+    def name(self) -> str:
+        """The name of the setting."""
+        return self.field.name
+
+    def text(self, value: float) -> str:
+        """One of its values for people."""
+        return self.labels[int(value)] if self.labels else units.value_text(value, self.field, 6)
+
+
+def sampler(sweep: SweepLike) -> str | None:
+    """The sampler that drew the points of a sweep, if one did."""
+    return sweep.field(POINT).get("sampler") if of_design(sweep) else None
+
+
+def of_design(sweep: SweepLike) -> list[str]:
+    """The names of the settings of a design; none if the sweep has no design."""
+    names = [name for name, (dim, _) in sweep.aux.items() if dim == POINT]
+    return names if names and sweep.field(POINT).get("doc") == POINT_DOC else []
+
+
+def of_aux(sweep: SweepLike, name: str) -> Array:
+    """The values of a parameter in ``aux``. As on an axis, None is NaN among numbers."""
+    values, field = sweep.aux[name][1], sweep.field(name)
+    off = field.optional and field.type in ("double", "int") and values == field.off
+    return np.where(off, np.nan, values) if np.any(off) else values
+
+
+def at(sweep: SweepLike, name: str, points: Sequence[int] | Array) -> Array:
+    """The values of a dimension, or of a parameter in ``aux``, at some points of the sweep."""
+    dim, values = (name, sweep.coords[name]) if name in sweep.dims else (sweep.aux[name][0], of_aux(sweep, name))
+    return values[np.unravel_index(points, sweep.shape)[sweep.dims.index(dim)]]
+
+
+def names(sweep: SweepLike) -> list[str]:
+    """The dimensions, with the settings of a design in the place of its own."""
+    design = of_design(sweep)
+    return [name for dim in sweep.dims for name in (design if design and dim == POINT else [dim])]
+
+
+def setting(sweeps: Sequence[SweepLike], name: str) -> Setting:
+    """A setting at all points of these sweeps, one sweep after the other."""
+    field = sweeps[0].field(name) | {"name": name}
+    values = np.concatenate([at(sweep, name, np.arange(sweep.points)) for sweep in sweeps])
+    if values.dtype.kind in "fiu":
+        finite = np.isfinite(values)
+        if finite.all() or len(np.unique(values)) > LEVELS_MAX:
+            return Setting(field, values.astype(float), (), _is_log(field, values[finite]))
+    levels, first, which = np.unique(values, return_index=True, return_inverse=True)
+    texts = [units.value_text(level, field | {"optional": True}, 6) for level in levels.tolist()]
+    rank: Any = first if values.dtype.kind == "U" else np.arange(len(levels))
+    if set(texts) <= set(known := list(field.get("labels") or ())):
+        rank = [known.index(text) for text in texts]
+    order = np.argsort(rank)
+    return Setting(field, np.argsort(order)[which].astype(float), tuple(texts[k] for k in order))
+
+
+def _is_log(field: Field, values: Array) -> bool:
+    """Whether the values are spread more evenly on a logarithmic scale."""
+    if not values.size or values.min() <= 0 or values.max() < 4 * values.min():
+        return False
+    if "sampled_log" in field:
+        return bool(field["sampled_log"])
+    low, middle, high = np.quantile(np.unique(values), [0, 0.5, 1])
+    return bool(middle < (np.sqrt(low * high) + (low + high) / 2) / 2)

@@ -1,0 +1,96 @@
+"""The plot of a failure region: passing and failing points over two settings, and the boxes."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import style
+from distlab._base.aliases import Array, Axes
+from distlab._base.descriptors import Field
+from distlab._base.varied import Setting
+from distlab._plots.setting_axis import SettingAxis, drawn
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
+
+Bounds = Mapping[str, tuple[float, float] | list[str]]
+KINDS: tuple[dict[str, Any], ...] = (
+    {"label": "passes", "marker": "o", "facecolors": "none", "edgecolors": style.COLOURS[5], "linewidths": 0.9},
+    {"label": "fails", "marker": "o", "color": style.COLOURS[1], "linewidths": 0},
+    {"label": "fails: no value", "marker": "x", "color": style.INK, "linewidths": 1},
+    {"label": "ended with an error", "marker": "+", "color": "#999999", "linewidths": 0.9},
+)
+LINE = 0.19  # inches for a line of the legend
+
+
+def draw(
+    settings: Sequence[Setting], kinds: Array, boxes: Sequence[tuple[str, Bounds, str]], note: str,
+    ax: Axes | None,
+) -> Picture | Axes:  # fmt: skip
+    """settings: one or two. kinds: an index into KINDS for each point. boxes: text, bounds and a remark."""
+    texts = [textwrap.fill(f"{text.replace('; ', ' and ')}: {more}", 84) for text, _, more in boxes]
+    height = (4.6 if len(settings) > 1 else 2.4) + LINE * sum(text.count("\n") + 1 for text in texts)
+    figure, ax = style.canvas(ax, (style.SIZE[0], height))
+    x = SettingAxis(settings[0])
+    y = SettingAxis(settings[1] if len(settings) > 1 else Setting(Field(name=""), 0 * kinds, ("",)))
+    points = drawn(len(kinds))
+    cells = np.unique([x.setting.values[points], y.setting.values[points]], axis=1).shape[1]
+    across, up = (one.places(points, k, spread=cells < len(points) or not (x.stepped and y.stepped))
+                  for k, one in enumerate((x, y)))  # fmt: skip
+    size = float(np.clip(9000 / len(points), 9, 36))
+    for kind, look in enumerate(KINDS):
+        if (here := kinds[points] == kind).any():
+            ax.scatter(across[here], up[here], s=size, zorder=3, **look)
+    x.dress(ax.xaxis, 70)
+    y.dress(ax.yaxis, 48)
+    ax.grid(False)
+    ax.tick_params(left=len(settings) > 1)
+    outlines = [_outline(ax, x, y, bounds, k) for k, (_, bounds, _) in enumerate(boxes)]
+    if outlines:
+        place = {"loc": "lower left", "bbox_to_anchor": (-0.01, 1.0), "borderaxespad": 0.2, "borderpad": 0.3}
+        kept = ax.legend(outlines, texts, frameon=False, fontsize=9, handlelength=2.6, **place)
+        ax.add_artist(kept)
+        kept.set_clip_on(False)
+    _legend(ax)
+    hidden = sorted({name for _, bounds, _ in boxes for name in bounds} - {one.name for one in settings})
+    note += f" · not on the axes, but also bounded: {', '.join(hidden)}" if hidden else ""
+    note += f" · {len(points)} of the points are drawn" if len(points) < len(kinds) else ""
+    caption = f"Passing and failing points over {' and '.join(one.name for one in settings)}"
+    return style.finish(figure, ax, note, caption)
+
+
+def _legend(ax: Axes) -> None:
+    """The kinds of points, below the label of the horizontal axis."""
+    from matplotlib.transforms import ScaledTranslation, blended_transform_factory
+
+    slanted = [len(tick.get_text()) for tick in ax.get_xticklabels() if tick.get_rotation()]
+    down = ScaledTranslation(0, -0.5 - 0.07 * max(slanted, default=0), ax.figure.dpi_scale_trans)
+    ax.legend(
+        loc="upper center", bbox_to_anchor=(0.5, 0), ncols=len(KINDS), frameon=False, fontsize=9,
+        bbox_transform=blended_transform_factory(ax.transAxes, ax.transAxes + down), handletextpad=0.1,
+        borderaxespad=0, markerscale=1.2,
+    )  # fmt: skip
+
+
+def _outline(ax: Axes, x: SettingAxis, y: SettingAxis, bounds: Bounds, number: int) -> Any:
+    """Draw a box, in several pieces if its choices are not neighbours. Open ends of boxes do not coincide."""
+    from matplotlib.patches import Rectangle
+
+    look = {"edgecolor": style.INK, "facecolor": (style.COLOURS[1], 0.07), "linewidth": 1.3, "zorder": 2}
+    for left, right in _spans(x, bounds, 0.9 - 0.15 * number):
+        for bottom, top in _spans(y, bounds, 0.9 - 0.15 * number):
+            piece = Rectangle((left, bottom), right - left, top - bottom, linestyle=style.LINES[number], **look)
+            ax.add_patch(piece)
+    return piece
+
+
+def _spans(axis: SettingAxis, bounds: Bounds, beyond: float) -> list[tuple[float, float]]:
+    bound = bounds.get(axis.setting.name, (-np.inf, np.inf))
+    if isinstance(bound, tuple):
+        return [axis.span(*bound, beyond)]
+    levels = np.sort([axis.setting.labels.index(label) for label in bound])
+    return [axis.span(run[0], run[-1], beyond) for run in np.split(levels, np.flatnonzero(np.diff(levels) > 1) + 1)]

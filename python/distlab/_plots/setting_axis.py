@@ -1,0 +1,116 @@
+"""A setting along an axis of a scatter plot: its unit, scale and ticks, and the places of its values."""
+
+from __future__ import annotations
+
+import textwrap
+from typing import Any
+
+import numpy as np
+
+from distlab._base import style, units
+from distlab._base.aliases import Array
+from distlab._base.varied import Setting
+
+DRAWN_MAX = 2000  # points; more would only be ink
+BINS = 8
+STEPS_MAX = 12  # a setting with so few values has its points spread around them
+SPREAD = 0.22  # of the distance to the next value
+
+
+def drawn(count: int) -> Array:
+    """The points to draw: all, or a fixed random part of many."""
+    if count <= DRAWN_MAX:
+        return np.arange(count)
+    return np.sort(np.random.default_rng(0).choice(count, DRAWN_MAX, replace=False))
+
+
+def bins(setting: Setting) -> Array:
+    """For each point the number of its value, or of one of several ranges with equally many points."""
+    levels, which = np.unique(setting.values, return_inverse=True)
+    if setting.labels or len(levels) <= STEPS_MAX:
+        return which
+    edges = np.quantile(which, np.linspace(0, 1, BINS + 1)[1:-1])
+    return np.unique(np.searchsorted(edges, which), return_inverse=True)[1]
+
+
+def strength(setting: Setting, results: Array) -> float:
+    """The sum of squares of the results that the bins of a setting explain beyond chance."""
+    if not results.size:
+        return 0.0
+    which, centred = bins(setting), results - results.mean()
+    counts = np.bincount(which)
+    return float((np.bincount(which, centred) ** 2 / counts).sum() - (len(counts) - 1) * centred.var())
+
+
+class SettingAxis:
+    """The places of a setting's values, in display units."""
+
+    def __init__(self, setting: Setting, log: bool | None = None, *, own_unit: bool = False) -> None:
+        self.setting = setting
+        self.levels = levels = np.unique(setting.values[np.isfinite(setting.values)])
+        self.log = not setting.labels and bool(levels[0] > 0) and (setting.log if log is None else log)
+        size = float(np.sqrt(levels[0] * levels[-1]) if self.log else np.abs(levels).max())
+        fitting = {} if own_unit else {"display": units.fitting_display(setting.field, size)}
+        self.field = setting.field | ({"unit": None, "display": None} if setting.labels else fitting)
+        self.scale = units.field_factor(self.field)
+        self.stepped = bool(setting.labels) or len(levels) <= STEPS_MAX
+        even = self._even(levels)
+        self._step = float(np.diff(even).min()) if len(even) > 1 else 1.0
+        self._margin = max(self._step / 2 * self.stepped, 0.03 * float(np.ptp(even)))
+
+    def _even(self, values: Any) -> Any:
+        return np.log(values) if self.log else values
+
+    def _moved(self, values: Any, by: Any) -> Any:
+        return (values * np.exp(by) if self.log else values + by) * self.scale
+
+    def places(self, points: Array, salt: int = 0, *, spread: bool = True) -> Array:
+        """Where points are drawn. Those with equal values are spread, so that they do not hide each other."""
+        shifts = np.random.default_rng([1, salt]).uniform(-SPREAD, SPREAD, len(self.setting.values))[points]
+        return np.asarray(self._moved(self.setting.values[points], shifts * self._step * self.stepped * spread))
+
+    def span(self, low: float = -np.inf, high: float = np.inf, beyond: float = 1.0) -> tuple[float, float]:
+        """Where a range of values begins and ends. beyond: the part of the margin that an open end takes."""
+        half = 0.45 * self._step * beyond * self.stepped
+        first, last, margin = self.levels[0], self.levels[-1], self._margin * beyond
+        begin = self._moved(low, -half) if low > first else self._moved(first, -margin)
+        end = self._moved(high, half) if high < last else self._moved(last, margin)
+        return float(begin), float(end)
+
+    def dress(self, axis: Any, room: int) -> None:
+        """Give a matplotlib axis its scale, limits, ticks and label. room: the characters that fit along it."""
+        from matplotlib import ticker
+
+        if self.log:
+            getattr(axis.axes, f"set_{axis.axis_name}scale")("log")
+        getattr(axis.axes, f"set_{axis.axis_name}lim")(*self.span())
+        label = units.with_unit(self.setting.name, units.field_unit(self.field))
+        axis.set_label_text(textwrap.fill(label, room))
+        at, whole = self.levels * self.scale, self.field.get("type") == "int"
+        if self.setting.labels:
+            self._name_levels(axis, room)
+        elif self.stepped and self._fit(texts := [units.number(value, 3) for value in at], room):
+            axis.set_ticks(at, texts)
+        elif self.log and at[-1] > 4 * at[0]:
+            style.plain_log(axis, at)
+            decades = float(np.log10(at[-1] / at[0]))
+            inner = (1, 2, 5) if decades * 22 <= room else (1, 3) if decades * 13 <= room else (1,)
+            axis.set_major_locator(ticker.LogLocator(10, inner, numticks=12 if len(inner) > 1 else room // 6))
+        else:
+            style.plain_ticks(axis)
+            axis.set_major_locator(ticker.MaxNLocator(min(8, room // 7), steps=[1, 2, 5, 10], integer=whole))
+        axis.set_minor_locator(ticker.NullLocator())
+
+    def _fit(self, texts: list[str], room: int) -> bool:
+        """Whether a tick at each value leaves room for its text."""
+        return room * self._step >= (max(map(len, texts)) + 1) * (np.ptp(self._even(self.levels)) + self._step)
+
+    def _name_levels(self, axis: Any, room: int) -> None:
+        every = -(-len(self.levels) * 3 // room)
+        levels = self.levels[::every]
+        texts = [self.setting.text(level) for level in levels]
+        texts = [text if len(text) <= 24 else f"{text[:12]}…{text[-11:]}" for text in texts]
+        slanted = axis.axis_name == "x" and not self._fit(texts, room)
+        look = {"rotation": 40 if len(levels) * 5 <= room else 90, "ha": "right", "rotation_mode": "anchor"}
+        axis.set_ticks(levels, texts, **(look if slanted else {}))
+        axis.grid(False)

@@ -1,0 +1,86 @@
+"""What the points of sweeps say about goals, and which of them are held out."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import numpy as np
+
+from distlab._base import varied
+from distlab._base.aliases import Array
+from distlab._base.checks import short
+from distlab._base.varied import Setting
+from distlab._outputs.results import Sweep
+from distlab._studies.space import failures
+from distlab._studies.space import goals as _goals
+from distlab._studies.space.goals import Goal
+
+HELD_OUT = 3  # one point in so many
+SEARCHED_MAX = 20_000  # further points are all held out
+
+
+class Outcomes(NamedTuple):
+    """An entry for each point."""
+
+    refused: Array  # every run ended with an error
+    missed: Array  # (goals, points)
+    no_value: Array  # a column of a goal is NaN
+    lost: Array  # the share of failed requests, if a goal is about a latency
+    group: Array  # equal where further axes repeat a point of a design
+
+    @property
+    def fails(self) -> Array:
+        """Where any goal is missed."""
+        return np.asarray(self.missed.any(axis=0))
+
+
+def checked(given: object) -> list[Sweep]:
+    """The sweeps of a call."""
+    sweeps = list(given) if isinstance(given, (list, tuple)) else [given]
+    found = [one for one in sweeps if isinstance(one, Sweep)]
+    if not found or len(found) < len(sweeps):
+        raise TypeError(f"failure_region needs a Sweep, from dl.sample or dl.sweep, not {short(given)}")
+    if len({(one.model.name, *varied.names(one)) for one in found}) > 1:
+        raise ValueError("failure_region: the sweeps must vary the same settings of the same model")
+    return found
+
+
+def settings_of(sweeps: Sequence[Sweep]) -> list[Setting]:
+    """The settings that have more than one value."""
+    every = (varied.setting(sweeps, name) for name in varied.names(sweeps[0]))
+    found = [one for one in every if (one.values != one.values[0]).any()]
+    if not found:
+        raise ValueError("failure_region needs a sweep in which a setting has several values")
+    return found
+
+
+def of(sweeps: Sequence[Sweep], goals: Sequence[Goal]) -> Outcomes:
+    """The outcomes at all points of the sweeps, by the combined value of their repetitions."""
+    parts, first = [], 0
+    for sweep in sweeps:
+        values = np.array([sweep.mean(goal.column).reshape(-1) for goal in goals])
+        refused = sweep._mask.all(axis=1)
+        missed = ~np.array([_goals.met(goal, row) for goal, row in zip(goals, values, strict=True)])
+        shares = (failures.failed_share(sweep, goal.column) for goal in goals)
+        lost = next((share.reshape(-1) for share in shares if share is not None), np.zeros(sweep.points))
+        group = np.arange(sweep.points)
+        if varied.of_design(sweep):
+            group = np.unravel_index(group, sweep.shape)[sweep.dims.index(varied.POINT)]
+        parts.append((refused, missed & ~refused, np.isnan(values).any(axis=0) & ~refused, lost, first + group))
+        first += sweep.points
+    return Outcomes(*(np.concatenate(column, axis=-1) for column in zip(*parts, strict=True)))
+
+
+def held_out(outcomes: Outcomes, seed: int) -> Array:
+    """A random third of the points, with a third of the failing ones. A group stays together."""
+    usable, rng = ~outcomes.refused, np.random.default_rng([seed, 0, 2])
+    groups, which = np.unique(outcomes.group[usable], return_inverse=True)
+    order = np.lexsort((rng.random(len(groups)), np.bincount(which, outcomes.fails[usable], len(groups))))
+    held = np.zeros(len(groups), bool)
+    held[order[1::HELD_OUT]] = True
+    most = max(1, SEARCHED_MAX * len(groups) // max(1, len(which)))
+    held[rng.permutation(np.flatnonzero(~held))[most:]] = True
+    out = np.zeros(len(usable), bool)
+    out[usable] = held[which]
+    return out

@@ -1,0 +1,216 @@
+"""Boxes in which most points fail, by the patient rule induction method (PRIM) of Friedman and Fisher.
+
+A box starts as the whole space. Peeling takes thin slices from its faces, each time the one that raises the
+share of failing points, its density, most for the points that it costs. Pasting then moves each face to its
+best place. The points of the box are removed, and the search starts again.
+
+The method leaves it to a person to choose among the peeled boxes. Here a box scores the sum of (fails - t)
+over its points, so a slice belongs to it if more than the share t of the slice fails. t lies PURITY of the way
+from the density of all points to the highest one that peeling reaches. As in Bryant and Lempert's scenario
+discovery, a bound that chance would explain is dropped.
+
+A box is {(setting, side): limit}. The limit of LOW and HIGH is a number, and that of AMONG a tuple of indices.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Iterator, Sequence
+from typing import Any
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.aliases import Array
+from distlab._base.checks import need
+from distlab._base.varied import LEVELS_MAX, Setting
+from distlab._studies.space.runner import EXTRA
+
+LOW, HIGH, AMONG = "low", "high", "among"
+Face = tuple[int, str]
+Limits = dict[Face, Any]
+
+PEEL = 0.05  # share of a box's points in a slice
+PURITY = 0.7
+BOXES_MAX = 4
+SETTINGS_MAX = 4  # that one box restricts
+POINTS_MIN = 3  # of a box
+COVERAGE_MIN = 0.04  # share of the failing points that a box must add
+GAIN_MIN = 0.02  # the least rise in density that is worth a bound; see _gain
+CHANCE = 0.05  # that any face of a box is kept although it does not matter
+ROUNDING = 0.005  # score that a round number may cost, for each point of the box
+ROUNDS_MAX = 10
+
+
+def inside(settings: Sequence[Setting], box: Limits, without: Collection[Face] = ()) -> Array:
+    """Which points are in a box, if some of its faces are left out."""
+    mask = np.ones(len(settings[0].values), bool)
+    for (k, side), limit in box.items():
+        if (k, side) not in without:
+            x = settings[k].values
+            mask &= np.isin(x, limit) if side == AMONG else x >= limit if side == LOW else x <= limit
+    return mask
+
+
+def by_chance(fails: Array, chosen: Array) -> float:
+    """The probability that as many points, drawn at random, fail at least as often (Fisher's exact test)."""
+    if not chosen.any():
+        return 1.0
+    hypergeom = need("scipy.stats", EXTRA).hypergeom
+    return float(hypergeom.sf(fails[chosen].sum() - 1, len(fails), fails.sum(), chosen.sum()))
+
+
+def part(settings: Sequence[Setting], chosen: Array) -> list[Setting]:
+    """The settings at some of the points."""
+    return [one._replace(values=one.values[chosen]) for one in settings]
+
+
+def boxes(settings: Sequence[Setting], fails: Array) -> Iterator[Limits]:
+    """One box after the other, each for the failing points that the earlier ones have left."""
+    left, first = np.ones(len(fails), bool), 0.0
+    steps = [len(np.unique(one.values)) <= min(LEVELS_MAX, len(fails) / 2) for one in settings]
+    for _ in range(BOXES_MAX):
+        if not 0 < fails[left].sum() < left.sum():
+            return
+        search = _Search(part(settings, left), fails[left])
+        box = search.rounded(search.found(), steps)
+        new = left & inside(settings, box)
+        if not box or fails[new].sum() < max(POINTS_MIN, COVERAGE_MIN * fails.sum()):
+            return
+        first = first or float(fails[new].mean())
+        if fails[new].mean() < first / 2:
+            return
+        yield box
+        left &= ~new
+
+
+class _Search:
+    """The search for one box."""
+
+    def __init__(self, settings: Sequence[Setting], fails: Array) -> None:
+        self.settings, self.fails = settings, fails
+        self.peeled = list(self._peel())
+        counts, failing = np.array([sizes for _, *sizes in self.peeled], float).T
+        peak = np.max((failing + 1) / (counts + 2) - 1 / np.sqrt(counts + 2) / 2)  # small boxes are lucky
+        base = float(fails.mean())
+        self.threshold = base + PURITY * max(peak - base, (1 - base) / 100)
+        self.scores = fails - self.threshold
+
+    def found(self) -> Limits:
+        """The best peeled box, pasted, with only the bounds that matter."""
+        box = max(self.peeled, key=lambda one: one[2] - self.threshold * one[1])[0]
+        every = [(k, side) for k, one in enumerate(self.settings) for side in _sides(one)]
+        return self._pruned(self._pasted(self._pruned(self._pasted(box, list(box))), every))
+
+    def _peel(self) -> Iterator[tuple[Limits, int, int]]:
+        """Ever smaller boxes, each with the numbers of its points and of its failing points."""
+        box: Limits = {}
+        here = np.arange(len(self.fails))
+        while True:
+            fails = self.fails[here]
+            yield box, len(here), int(fails.sum())
+            best, density = None, fails.mean()
+            for face, limit, kept in self._slices(here) if density < 1 else ():
+                if POINTS_MIN <= (count := int(kept.sum())) < len(here):
+                    gain = (fails[kept].mean() - density) * count / (len(here) - count)
+                    if gain > 0 and (best is None or (gain, -count) > best[0]):
+                        best = (gain, -count), face, limit, kept
+            if best is None:
+                return
+            box, here = box | {best[1]: best[2]}, here[best[3]]
+
+    def _slices(self, here: Array) -> Iterator[tuple[Face, Any, Array]]:
+        """Each way to peel: the face, its new limit, and the points that stay. Equal values go together."""
+        for k, one in enumerate(self.settings):
+            x = one.values[here]
+            if one.labels:
+                levels = np.unique(x).tolist()
+                for level in levels if len(levels) <= LEVELS_MAX else ():
+                    yield (k, AMONG), tuple(v for v in levels if v != level), x != level
+                continue
+            for side, sign in ((LOW, 1), (HIGH, -1)):
+                signed, depth = sign * x, int(PEEL * len(x))
+                kept = signed > np.partition(signed, depth)[depth]
+                if kept.any():
+                    yield (k, side), sign * float(signed[kept].min()), kept
+
+    def _pasted(self, box: Limits, faces: Sequence[Face]) -> Limits:
+        """The box with each of these faces at the place where it scores most, given the others."""
+        for _ in range(ROUNDS_MAX):
+            before = box
+            for face in faces:
+                limit = self._best_limit(face, inside(self.settings, box, [face]))
+                box = {f: v for f, v in (box | {face: limit}).items() if v is not None}
+            if box == before:
+                break
+        return box
+
+    def _best_limit(self, face: Face, among: Array) -> Any:
+        """The limit with the highest score among some points; None if it excludes none of them."""
+        x = self.settings[face[0]].values
+        known = among & ~np.isnan(x)
+        levels, which = np.unique(x[known], return_inverse=True)
+        scores = np.bincount(which, self.scores[known], len(levels))
+        if not (scores > 0).any():
+            return None
+        if face[1] == AMONG:
+            return None if (scores > 0).all() else tuple(levels[scores > 0].tolist())
+        if face[1] == HIGH:
+            levels, scores = levels[::-1], scores[::-1]
+        best = int(np.argmax(np.cumsum(scores[::-1])[::-1]))
+        return float(levels[best]) if best else None
+
+    def _pruned(self, box: Limits) -> Limits:
+        """The box without the faces that chance explains, that gain little, or that are too many."""
+        tried = sum(len(_sides(one)) for one in self.settings)
+        while box:
+            within, doubts = inside(self.settings, box), {}
+            for face in box:
+                wider = inside(self.settings, box, [face])
+                chance = by_chance(self.fails[wider], within[wider])
+                slight = chance < 1 and self._gain(within, wider) < GAIN_MIN
+                doubts[face] = (slight or chance > CHANCE / tried, chance, -self.scores[within].sum()
+                                + self.scores[wider].sum())  # fmt: skip
+            weakest = max(doubts, key=doubts.__getitem__)
+            if not doubts[weakest][0] and len({k for k, _ in box}) <= SETTINGS_MAX:
+                break
+            box = {face: limit for face, limit in box.items() if face != weakest}
+            box = self._pasted(box, list(box))
+        return box
+
+    def _gain(self, within: Array, wider: Array) -> float:
+        """The rise in density, as a share of the most by which a box can exceed all points."""
+        return float(self.fails[within].mean() - self.fails[wider].mean()) / float(1 - self.fails.mean())
+
+    def rounded(self, box: Limits, steps: Sequence[bool]) -> Limits:
+        """The box with round limits. steps: whether a setting has a few values, which stay as they are."""
+        for face in box:
+            if face[1] != AMONG and not steps[face[0]]:
+                box = box | {face: self._round_limit(box, face)}
+        return box
+
+    def _round_limit(self, box: Limits, face: Face) -> float:
+        """The number with the fewest digits near the middle of the gap at a face that scores about as much."""
+        one, sign = self.settings[face[0]], 1 if face[1] == LOW else -1
+        among = inside(self.settings, box, [face])
+        x, scores, limit = sign * one.values[among], self.scores[among], sign * box[face]
+        outside = x[(x < limit) & np.isfinite(x)]
+        if not outside.size or not math.isfinite(limit):
+            return float(box[face])
+        whole = one.field.get("type") == "int"
+        scale = 1.0 if whole else units.field_factor(one.field)
+        middle = (limit + float(outside.max()) + whole) / 2
+        least = scores[x >= limit].sum() - ROUNDING * (x >= limit).sum() * (1 - self.threshold)
+        for digits in range(1, 7) if middle else ():
+            power = math.floor(math.log10(abs(middle * scale))) + 1 - digits
+            power = max(power, 0) if whole else power
+            count = middle * scale / 10.0**power
+            for near in sorted((math.floor(count), math.ceil(count)), key=lambda n: abs(n - count)):
+                value = float(f"{near * 10.0**power / scale:.12g}")
+                if scores[x >= value].sum() >= least:
+                    return sign * value
+        return float(box[face])
+
+
+def _sides(setting: Setting) -> tuple[str, ...]:
+    return (AMONG,) if setting.labels else (LOW, HIGH)

@@ -1,0 +1,291 @@
+"""In which region of a sweep do goals fail? Boxes are found on some points and measured on the others."""
+
+from __future__ import annotations
+
+import math
+import textwrap
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import numpy as np
+
+from distlab import _core
+from distlab._base import units
+from distlab._base.aliases import Array, Axes
+from distlab._base.checks import need, text_table, unknown
+from distlab._base.varied import Setting
+from distlab._outputs.results import Sweep
+from distlab._pages import markup
+from distlab._studies.region import outcomes, prim
+from distlab._studies.space import goals as _goals
+from distlab._studies.space.goals import Goals
+
+if TYPE_CHECKING:
+    import pandas
+
+    from distlab._base.style import Picture
+
+CONFIRMED = 0.05  # a box is shown if the held-out points favour it with a smaller p-value
+FEW = 12  # failing or passing points; with fewer, finding no box says little
+WIDTH = 100
+
+
+class Share(NamedTuple):
+    """A share of held-out points with Wilson's interval."""
+
+    value: float
+    low: float
+    high: float
+
+    def __str__(self) -> str:
+        return f"{_percent(self.value)} ({_percent(self.low)[:-2]} to {_percent(self.high)})"
+
+
+class Box(NamedTuple):
+    """A part of the region.
+
+    bounds: {setting: (low, high)} in SI units, both included and infinite if open, or {setting: [labels]}.
+    density: the share of its points that fail. coverage: the share of all failing points that it contains.
+    """
+
+    text: str
+    bounds: dict[str, tuple[float, float] | list[str]]
+    density: Share
+    coverage: Share
+
+
+def failure_region(sweep: Sweep | Sequence[Sweep], goals: Goals) -> FailureRegion:
+    """Describe where goals fail by a few bounds on the settings of a sweep (needs the studies extra).
+
+    Boxes are searched with two thirds of the points, by PRIM, and measured on the others. No model is run.
+
+    Parameters
+    ----------
+    sweep : Sweep, or a list of sweeps of the same settings
+        From ``dl.sample``, or a grid. A point fails if the combined value of its repetitions misses a goal, or
+        if it has no value, as a latency where no request succeeds. Points that the model refused are set apart.
+    goals : str or list of str
+        Such as ``["latency_p99 < 200ms", "success_ratio >= 99%"]``.
+
+    Returns
+    -------
+    FailureRegion
+
+    Examples
+    --------
+    >>> vary = {"arrival_rate": (10, 95), "service.mean": ("2ms", "10ms")}
+    >>> print(dl.failure_region(dl.sample("queueing.station", vary=vary), "wait < 5ms"))
+    """
+    return FailureRegion(outcomes.checked(sweep), goals)
+
+
+class FailureRegion:
+    """The result of ``dl.failure_region``.
+
+    Attributes
+    ----------
+    goals : list of str
+    boxes : list of Box
+        Each has ``text``, ``bounds``, ``density`` and ``coverage``. Boxes can overlap. There are none if the
+        goals fail nowhere, everywhere, or in no region that a few bounds describe.
+    density, coverage : Share or None
+        Of all boxes together: the share of their points that fail, and the share of the failing points that
+        they contain. A Share has ``value``, ``low`` and ``high``, measured on the held-out points.
+    points, failing, held_out, refused : int
+        The numbers of points with a result, of those that fail, of those that the search has not seen, and of
+        further points at which every run ended with an error.
+    """
+
+    def __init__(self, sweeps: Sequence[Sweep], goals: Goals) -> None:
+        first = sweeps[0]
+        asked = _goals.parse(first, goals)
+        if not asked:
+            raise ValueError(f"failure_region needs at least one goal: {_goals.SHAPE}")
+        self.model, self.confidence = str(first.model.name), float(first.confidence)
+        self.goals = [goal.text for goal in asked]
+        self._settings, self._seen = outcomes.settings_of(sweeps), outcomes.of(sweeps, asked)
+        self._error = next((str(one._failed[0][3]) for one in sweeps if one._failed), "")
+        self._shared_noise = bool(first.crn and not first.model.exact)
+        self._counts_requests = any(goal.column == "success_ratio" for goal in asked)
+        fails, usable = self._seen.fails, ~self._seen.refused
+        if not usable.any():
+            raise ValueError(f"every run of the sweep ended with an error; the first: {self._error}")
+        self._held = held = outcomes.held_out(self._seen, first.seed)
+        self.points, self.failing, self.held_out = int(usable.sum()), int(fails.sum()), int(held.sum())
+        self.refused = len(usable) - self.points
+        self.boxes: list[Box] = []
+        self._limits: list[prim.Limits] = []
+        covered = np.zeros(len(fails), bool)
+        for limits in prim.boxes(prim.part(self._settings, usable & ~held), fails[usable & ~held]):
+            within, left = prim.inside(self._settings, limits), held & ~covered
+            if prim.by_chance(fails[left], within[left]) < CONFIRMED:
+                self.boxes.append(Box(*_described(self._settings, limits), *self._measured(within)))
+                self._limits.append(limits)
+                covered |= within
+        self.density, self.coverage = self._measured(covered) if self.boxes else (None, None)
+
+    def _measured(self, within: Array) -> tuple[Share, Share]:
+        """The density and the coverage of some points."""
+        return self._share(self._seen.fails, within), self._share(within, self._seen.fails)
+
+    def _share(self, these: Array, among: Array) -> Share:
+        """A point of a design counts once for the interval, however often further axes repeat it."""
+        among = among & self._held
+        count, share = len(np.unique(self._seen.group[among])), float(these[among].mean())
+        return Share(share, *_core.proportion_interval(share * count, count, self.confidence)[1:3])
+
+    def _headline(self) -> str:
+        one = len(self.goals) == 1
+        goals = f"{'the goal' if one else 'the goals'} {' and '.join(self.goals)}"
+        if not self.failing:
+            return f"{goals} {'holds' if one else 'hold'} at all {self.points} points."
+        fail = f"{goals} fails" if one else f"at least one of {goals} fails"
+        if self.failing == self.points:
+            return f"{fail} at all {self.points} points."
+        return f"{fail} at {self.failing} of {self.points} points ({_percent(self.failing / self.points)})."
+
+    def _remarks(self) -> Iterator[str]:
+        seen, fewer = self._seen, min(self.failing, self.points - self.failing)
+        if self.boxes:
+            yield (
+                "Density is the share of a box's points that fail; coverage is its share of the failing points. "
+                f"Both are measured on {self.held_out} points that the search has not seen, with "
+                f"{units.number(100 * self.confidence)} % intervals."
+            )
+            if self._shared_noise:
+                yield "The points share their random numbers, so the intervals leave out the noise of the runs."
+        elif 0 < fewer < FEW:
+            which = "fail" if fewer == self.failing else "pass"
+            yield f"Too few points {which} to find a region and confirm it; use more points or other ranges."
+        elif fewer:
+            yield (
+                "No region of a few bounds sets the failing points apart. The noise of the runs may decide, or "
+                "many settings together; try more repetitions or more points."
+            )
+        if len(self.goals) > 1 and self.failing:
+            counts = zip(self.goals, seen.missed.sum(axis=1).tolist(), strict=True)
+            yield "Failing points by goal: " + ", ".join(f"{n} for {goal}" for goal, n in counts) + "."
+        if seen.no_value.any():
+            yield (
+                f"Without a value, as when no request succeeds, and therefore failing: "
+                f"{_points(seen.no_value.sum())}."
+            )
+        lost = seen.lost[~seen.fails & ~seen.refused & (seen.lost > 0)]
+        if lost.size and not self._counts_requests:
+            yield (
+                f"A latency counts only requests that succeed: up to {_percent(lost.max())} fail at "
+                f"{lost.size} of the passing points. A goal for success_ratio takes them into account."
+            )
+        if self.refused:
+            yield f"Set apart, because every run ended with an error: {_points(self.refused)} ({self._error})."
+
+    def _rows(self) -> list[tuple[str, str, Share, Share]]:
+        rows = [(str(k), box.text, box.density, box.coverage) for k, box in enumerate(self.boxes, 1)]
+        if len(rows) > 1 and self.density and self.coverage:
+            rows.append(("all", "any of these", self.density, self.coverage))
+        return rows
+
+    def records(self) -> list[dict[str, Any]]:
+        """A dict for each box, and one for all if there are several: box, where, density and coverage."""
+        ends = ("", "_low", "_high")
+        return [
+            {"box": box, "where": text}
+            | {f"density{end}": value for end, value in zip(ends, density, strict=True)}
+            | {f"coverage{end}": value for end, value in zip(ends, coverage, strict=True)}
+            for box, text, density, coverage in self._rows()
+        ]
+
+    def frame(self) -> pandas.DataFrame:
+        """The ``records`` as a pandas DataFrame (needs the sweep extra)."""
+        shares = [f"{name}{end}" for name in ("density", "coverage") for end in ("", "_low", "_high")]
+        return need("pandas", "sweep").DataFrame(self.records(), columns=["box", "where", *shares])
+
+    def plot(self, x: str | None = None, y: str | None = None, ax: Axes | None = None) -> Picture | Axes:
+        """Plot the passing and failing points and the boxes over two settings, by default the most important.
+
+        Returns a Picture, or the axes if ``ax`` is given (needs the notebooks extra).
+        """
+        from distlab._plots import region
+
+        names = [one.name for one in self._settings]
+        for name in (x, y):
+            if name is not None and name not in names:
+                raise unknown("setting", name, names)
+        if x is not None and x == y:
+            raise ValueError(f"x and y must be different settings, not both {x!r}")
+        ranked = iter([names[k] for k in self._ranked() if names[k] not in (x, y)])
+        chosen = [name or next(ranked, None) for name in (x, y)]
+        shown = [self._settings[names.index(name)] for name in chosen if name]
+        seen = self._seen
+        kinds = np.select([seen.refused, seen.no_value, seen.fails], [3, 2, 1], 0)
+        boxes = [(box.text, box.bounds, f"{_percent(box.density.value)} fail") for box in self.boxes]
+        return region.draw(shown, kinds, boxes, f"{self.model} · {self._headline()[:-1]}", ax)
+
+    def _ranked(self) -> list[int]:
+        """The settings by the passing points that their bounds exclude, then by their effect on failing."""
+        from distlab._plots.setting_axis import strength
+
+        usable, fails = ~self._seen.refused, self._seen.fails
+        excluded = np.zeros(len(self._settings))
+        for limits in self._limits:
+            within = prim.inside(self._settings, limits)
+            for face in limits:
+                excluded[face[0]] += (prim.inside(self._settings, limits, [face]) & ~within & ~fails).sum()
+        effects = [strength(one, fails[usable]) for one in prim.part(self._settings, usable)]
+        return sorted(range(len(effects)), key=lambda k: (-excluded[k], -effects[k]))
+
+    def __repr__(self) -> str:
+        boxes = f"{len(self.boxes)} box{'es' if len(self.boxes) != 1 else ''}"
+        return f"<distlab failure region of {self.model}: {self.failing} of {self.points} points, {boxes}>"
+
+    def __str__(self) -> str:
+        rows = []
+        for number, text, density, coverage in self._rows():
+            first, *others = text.split("; ")
+            rows += [(number, first, str(density), str(coverage)), *(("", f"and {o}", "", "") for o in others)]
+        table = [text_table(rows, ("box", "where", "density", "coverage"), 10 * WIDTH)] if rows else []
+        head = textwrap.fill(f"{self.model}: {self._headline()}", WIDTH)
+        return "\n".join([head, *table, *(textwrap.fill(text, WIDTH) for text in self._remarks())])
+
+    def _repr_html_(self) -> str:
+        rows = [
+            (number, "<br>and ".join(map(markup.escape, text.split("; "))), *map(markup.Number, shares))
+            for number, text, *shares in self._rows()
+        ]
+        return markup.block(
+            f"<p><b>{markup.escape(self.model)}</b> · {markup.escape(self._headline())}</p>",
+            markup.table(("box", "where", markup.Number("density"), markup.Number("coverage")), rows),
+            *(markup.quiet(markup.escape(text)) for text in self._remarks()),
+        )
+
+
+def _described(settings: Sequence[Setting], limits: prim.Limits) -> tuple[str, dict[str, Any]]:
+    """The text and the bounds of a box, in the order of the settings."""
+    texts, bounds = [], dict[str, Any]()
+    for k in sorted({k for k, _ in limits}):
+        one = settings[k]
+        if one.labels:
+            bounds[one.name] = labels = [one.text(level) for level in limits[k, prim.AMONG]]
+            others = [label for label in one.labels if label not in labels]
+            shorter = f"not {', '.join(others)}" if len(others) + 1 < len(labels) else " or ".join(labels)
+            texts.append(f"{one.name} is {shorter}")
+            continue
+        bounds[one.name] = low, high = limits.get((k, prim.LOW), -math.inf), limits.get((k, prim.HIGH), math.inf)
+        if low == high:
+            texts.append(f"{one.name} = {one.text(low)}")
+        elif (k, prim.HIGH) not in limits:
+            texts.append(f"{one.name} >= {one.text(low)}")
+        else:
+            texts.append(f"{one.text(low)} <= " * ((k, prim.LOW) in limits) + f"{one.name} <= {one.text(high)}")
+    return "; ".join(texts), bounds
+
+
+def _percent(share: float) -> str:
+    """Whole percents, but never 0 % or 100 % for a share that is neither."""
+    near = min(share, 1 - share)
+    places = min(6, -math.floor(math.log10(100 * near))) if 1e-9 < near < 0.01 else 0
+    return f"{100 * share:.{places}f} %"
+
+
+def _points(count: int) -> str:
+    return f"{count} point{'s' if count != 1 else ''}"

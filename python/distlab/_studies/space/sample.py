@@ -1,0 +1,119 @@
+"""A sweep of points that fill a space evenly: a scrambled Sobol sequence or a Latin hypercube, from SciPy."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from typing import Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.aliases import Array
+from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
+from distlab._base.varied import POINT
+from distlab._engine.sweep import REPS_MOST, _limited, sweep
+from distlab._inputs.design import POINTS_MAX, Axis
+from distlab._outputs.results import Sweep
+from distlab._studies.space.described import describe
+from distlab._studies.space.runner import EXTRA
+from distlab._studies.space.space import Space, Vary
+
+SAMPLERS = ("sobol", "lhs")
+POINTS, REPS = 256, 4
+
+
+def sample(
+    model: Any, /, *axes: Axis, vary: Vary, points: int = POINTS, sampler: str = "sobol",
+    reps: int | None = None, seed: int | None = 1, crn: bool = False, threads: int | None = None,
+    confidence: float = 0.95, errors: str = "mask", keep: Any = None,
+    precision: float | dict[str, float] | None = None, reps_max: int = REPS_MOST, keep_max: int | str = GIB,
+    progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
+    budget: object = None, executor: object = None, checkpoint: str | os.PathLike[str] | None = None,
+    **params: Any,
+) -> Sweep:  # fmt: skip
+    """Run a model at points that are spread evenly over many settings (needs the studies extra).
+
+    Parameters
+    ----------
+    model : str, Model, Preset or Cluster
+    *axes : Axis
+        As in ``dl.sweep``. Every point is run at every value of a further axis.
+    vary : dict or list of str
+        For each setting a range ``(low, high)``, one with its scale ``(low, high, "log")``, a list or dict of
+        choices, or None for its typical range. Names can be such as "db.workers", "service.mean" and
+        "service.sigma".
+    points : int
+        Number of points. A Sobol sequence is balanced only at a power of two; another number warns.
+    sampler : "sobol" or "lhs"
+        A scrambled Sobol sequence, which also covers pairs of settings evenly, or a Latin hypercube, which
+        covers each single setting evenly with any number of points.
+    reps : int, optional
+        Number of repetitions at each point, by default 4 (1 for exact models).
+    seed : int or None
+        Seed of the points and of the runs.
+    crn : bool
+        As in ``dl.sweep``, but by default each point has its own random numbers, so that noise averages out
+        over the points.
+    errors : "mask" or "raise"
+        By default a run that the model refuses becomes NaN and is listed in ``failures``, with a warning.
+    threads, confidence, keep, precision, reps_max, keep_max, progress, token, budget, executor, checkpoint
+        As in ``dl.sweep``.
+    **params
+        The other parameters, as in ``dl.sweep``; a list is a further axis.
+
+    Returns
+    -------
+    Sweep
+        With the dimension ``point``. ``aux`` and ``frame()`` have the settings, and ``plot()`` draws a column
+        against each of them.
+
+    Examples
+    --------
+    >>> dl.sample("queueing.station", vary={"arrival_rate": (10, 90), "servers": [1, 2, 4]}).plot()
+    """
+    if "design" in params:
+        raise TypeError("sample makes its own design from vary; dl.sweep takes design=")
+    if checkpoint is not None and seed is None:
+        raise ValueError("checkpoint needs a fixed seed, because seed=None uses another seed in each call")
+    sampler, seed = one_of("sampler", sampler, SAMPLERS), check_seed(seed)
+    count = integer("points", points, 1, POINTS_MAX)
+    space = Space(model, vary, params, axes=True)
+    if sampler == "sobol" and count & (count - 1):
+        below = 1 << count.bit_length() - 1
+        warn(
+            f"{count} points of a Sobol sequence are spread less evenly than a power of two; use {below} or "
+            f'{2 * below} points, or the sampler "lhs"'
+        )
+    count = integer("points", _limited("points", count), 1, POINTS_MAX)
+    drawn = space.numbers(positions(sampler, count, len(space), np.random.default_rng([seed, 0, 1])))
+    result: Sweep = sweep(
+        space.subject, *axes, design=space.design(drawn), seed=seed, crn=crn, threads=threads,
+        reps=REPS if reps is None and not space.model.exact else reps, confidence=confidence, errors=errors,
+        keep=keep, precision=precision, reps_max=reps_max, keep_max=keep_max, progress=progress, token=token,
+        budget=budget, executor=executor, checkpoint=checkpoint, **space.fixed,
+    )  # fmt: skip
+    describe(result, space, drawn)
+    result.about[POINT] = result.about[POINT] | {"sampler": sampler}
+    _tell_failures(result)
+    return result
+
+
+def positions(sampler: str, count: int, dimensions: int, rng: np.random.Generator) -> Array:
+    """Points in the unit cube, of shape (count, dimensions)."""
+    qmc = need("scipy.stats", EXTRA).qmc
+    if sampler == "lhs":
+        return np.asarray(qmc.LatinHypercube(dimensions, rng=rng).random(count))
+    return np.asarray(qmc.Sobol(dimensions, rng=rng).random_base2((count - 1).bit_length())[:count])
+
+
+def _tell_failures(result: Sweep) -> None:
+    failed, runs = len(result._failed), result.points * result.reps
+    if failed == runs:
+        raise ValueError(f"every run ended with an error; the first: {result._failed[0][3]}")
+    if failed:
+        point, _, _, text = result._failed[0]
+        warn(
+            f"{result.model.name}: {failed} of {runs} runs ended with an error and have no results; the first, "
+            f"at point {point}: {text}"
+        )
