@@ -70,8 +70,12 @@ class Runner:
         self._token, self._budget = check_token(token), budget
         self._bar, self._stack = Progress(progress), contextlib.ExitStack()
         self._failed, self._first_failure = 0, ""
-        plan = space.plan
-        self._call = params_hash(plan.model, plan.rows.reshape(-1), plan.pool), check_budget(budget)
+        self.switch(space)
+
+    def switch(self, space: Space) -> None:
+        """Go on with another space of the same model, such as one with shorter runs."""
+        self.space, plan = space, space.plan
+        self._call = params_hash(plan.model, plan.rows.reshape(-1), plan.pool), check_budget(self._budget)
 
     def __enter__(self) -> Self:
         self._stack.enter_context(self._bar)
