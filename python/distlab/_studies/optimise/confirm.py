@@ -94,8 +94,8 @@ class Confirmation:
         self.runner, self.goals, self.costs = runner, goals, costs
         names = [*(goal.column for goal in goals), *(name for cost in costs for name in cost.columns)]
         self.columns = list(dict.fromkeys(names))
-        besides = (failures.column_beside(runner.space.model, name) for name in self.columns)
-        self.beside = next(filter(None, besides), None)
+        model = runner.space.model
+        self.latency = next((name for name in self.columns if failures.left_out(model, name)), None)
         self.attempts, self._calls = 0, 0
 
     def attempt(self, point: Array, reps: int) -> Check:
@@ -112,7 +112,7 @@ class Confirmation:
         space = self.runner.space
         found = {name: _intervals(sweep, name, confidence) for name in self.columns}
         costs = [_cost_intervals(cost, points, found) for cost in self.costs]
-        failed = 1 - sweep[self.beside].reshape(-1) if self.beside else None
+        failed = failures.failed_share(sweep, self.latency) if self.latency else None
         errors = np.bincount([one["point"] for one in sweep.failures], minlength=len(points))
         checks = []
         for k, point in enumerate(points):
