@@ -15,6 +15,7 @@ from distlab._traces import known as _trace
 
 GRID_POINTS = 200
 GRID_MAX = 1_000_000
+ROW_TIME = "row_time"
 ROWS_AT_ONCE = 4096
 OWN_PAGES = 1 << 19  # bytes
 
@@ -29,6 +30,10 @@ class Block:
         self.decided = {}  # of one run: choices, skipped, incomplete
         self.cells = {}  # of the histograms in each output table, if the block ran in this process
         self.scene = None  # of one run that was recorded
+
+
+class Detailed(np.ndarray):
+    """Times at which a sweep also keeps the columns of histograms, and as ROW_TIME the time of each row."""
 
 
 def run_block(job, where, progress=None):
@@ -264,7 +269,7 @@ def _times(name, times):
         or (np.diff(grid) <= 0).any()
     ):
         raise ValueError(f"keep: times of {name} must be 1 to {GRID_MAX} finite seconds in ascending order")
-    return grid
+    return grid.view(Detailed) if isinstance(times, Detailed) else grid
 
 
 def resampled(output):
@@ -286,16 +291,26 @@ def quotients(ratios: np.ndarray) -> np.ndarray:
 def resample(model, block, name, times):
     """Replace the raw rows of a series by its values at these times: {column: (points, reps, times)}."""
     rows, offsets = block.outputs.pop(name)
-    for column in model.outputs[name].columns:
-        if column.type == "histogram":  # not resampled, and its cells are not kept
+    output = model.outputs[name]
+    cells = block.cells.get(name, ()) if isinstance(times, Detailed) else ()
+    for column in output.columns:
+        if column.type == "histogram" and not isinstance(times, Detailed):  # its cells are not kept
             rows = rows.copy()
             rows[column.name] = np.zeros((), rows.dtype[column.name])
-    shape = (*block.metrics.shape, len(times))
-    home = model.outputs[name].home(model.name)
+    shape, home = (*block.metrics.shape, len(times)), output.home(model.name)
     block.series[name] = {
-        column.name: np.asarray(_core.resample(*home, rows, offsets, column.name, times)).reshape(shape)
-        for column in value_columns(model.outputs[name])
+        kept: np.asarray(_core.resample(*home, rows, offsets, column, times, cells)).reshape(shape)
+        for kept, column in _sampled(output, times).items()
     }
+
+
+def _sampled(output, times):
+    """{name in the result: column of the series} of what is kept at these times."""
+    names = [column.name for column in value_columns(output)]
+    if not isinstance(times, Detailed):
+        return {name: name for name in names}
+    names += [column.name for column in output.expanded if column.name != "time"]
+    return {name: name for name in names} | {ROW_TIME: "time"}
 
 
 def finish_series(model, blocks, keep, points, reps):
@@ -313,8 +328,8 @@ def finish_series(model, blocks, keep, points, reps):
         if not isinstance(grid, np.ndarray):
             grid = np.linspace(0.0, end, (grid or GRID_POINTS) if end > 0 else 1)
         result[name] = {"time": grid}
-        for column in value_columns(model.outputs[name]):
-            result[name][column.name] = np.full((points, reps, len(grid)), np.nan)
+        for column in _sampled(model.outputs[name], grid):
+            result[name][column] = np.full((points, reps, len(grid)), np.nan)
         for block in blocks:
             if name in block.outputs:
                 resample(model, block, name, grid)

@@ -1,0 +1,161 @@
+"""Numbers with units as people write them: in a title, "p99 (ms)", or in a cell, "12.3ms" and "3 %"."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterable, Sequence
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.checks import short
+from distlab._base.decimals import Numbers, is_number
+from distlab._samples import percentiles
+
+BLANK = re.compile(r"[-–—?]*|n/?a|n\.a\.|#n/a|<na>|nan|nat|null|none|#div/0!", re.IGNORECASE)
+CELL = re.compile(r"([+-]?[\d.,][\d.,'’\s]*(?:[eE][+-]?\d+)?)\s*(\D*)")
+SPELLED = {
+    "ns": "nanos? nanoseconds? nsecs?", "us": "µs μs micros? microseconds? usecs?",
+    "ms": "millis? milliseconds? msecs?", "s": "secs? seconds?", "min": "mins minutes?", "h": "hrs? hours?",
+    "d": "days?", "%": "percent pct percentage", "byte": "bytes",
+}  # fmt: skip
+EVENTS = (
+    r"1|#|r|reqs?|requests?|ops?|operations|jobs|calls|msgs?|messages|events|queries|tx|txns?|transactions"
+)
+RATE = re.compile(rf"(k)? ?(?:(?:{EVENTS})? ?(?:/|per ) ?(\w+)|[rqt]p([sm]))")
+BRACKETS = re.compile(r"[(\[]([^()\[\]]*)[)\]]")
+
+
+class Unit(NamedTuple):
+    """A unit as it was written, its SI unit ("%" for a share, "" for a multiple), and its size in that."""
+
+    text: str
+    si: str
+    size: float
+
+
+def unit_of(text: str) -> Unit | None:
+    """The unit that a text names."""
+    text = " ".join(text.strip("()[] ").removeprefix("in ").split())
+    low = text.lower()
+    name = next((name for name, more in SPELLED.items() if re.fullmatch(more.replace(" ", "|"), low)), low)
+    if name in units._TIME:
+        return Unit(units.unit_text(name), "s", units._TIME[name])
+    if name in ("%", "fraction"):
+        return Unit(name, "%", 0.01 if name == "%" else 1.0)
+    if text in ("k", "K", "M"):
+        return Unit(text, "", 1e6 if text == "M" else 1e3)
+    sizes = {size.lower(): size for size in units._SIZE if size != "B"}
+    if name in sizes and text[-1] != "b" or text == "B":
+        return Unit(text, "byte", units._SIZE[sizes.get(name, "B")])
+    if found := RATE.fullmatch(low):
+        per = unit_of(found[2] or {"s": "s", "m": "min"}[found[3]])
+        return Unit(text, "1/s", (1e3 if found[1] else 1) / per.size) if per and per.si == "s" else None
+    top, slash, bottom = text.partition("/")
+    above, per = (unit_of(top), unit_of(bottom)) if slash and "/" not in bottom else (None, None)
+    if above and per and (above.si, per.si) == ("byte", "s"):
+        return Unit(text, "byte/s", above.size / per.size)
+    return None
+
+
+def is_unit(text: str) -> bool:
+    """Whether a text is a unit."""
+    return unit_of(text) is not None
+
+
+def split(title: str) -> tuple[str, Unit | None]:
+    """A title without its unit, and the unit: "p99 (ms)", "p99_ms", "p99 in ms", "error %", "% errors"."""
+    for found in BRACKETS.finditer(title):
+        if unit := unit_of(found[1]):
+            return f"{title[: found.start()]} {title[found.end() :]}".strip(), unit
+    if title.startswith("%"):
+        return title[1:].strip(), unit_of("%")
+    spaced = re.sub(r"(?<=[a-z\d])(?=[A-Z][a-z])|(?<=\D)(?=%)|(?<=\d)(?=[mun]s$)", " ", title)
+    for gap in (re.match("", spaced), *re.finditer(r"[\s_,/-]+", spaced)):
+        assert gap is not None
+        rest, unit = spaced[: gap.start()], unit_of(spaced[gap.end() :].replace("_", " "))
+        if unit and "/" in gap[0] and unit.si == "s" and re.search(r"[^\d%]s$", rest):  # "failures/s"
+            return rest, unit_of(f"/{unit.text}")
+        if not unit or (unit.text in ("min", "d", "h", "fraction") and " in " not in spaced):  # "latency min"
+            continue
+        if unit.si and (rest or unit.si == "1/s") and not (unit.si == "%" and rest[-1].isdigit()):
+            return rest, unit
+    return title, None
+
+
+def is_blank(cell: object) -> bool:
+    """Whether a cell says that there is no value."""
+    return BLANK.fullmatch(str(cell).strip()) is not None
+
+
+def has_numbers(cells: Iterable[Any]) -> bool:
+    """Whether any cell is a number, with or without a unit."""
+    return any(_parts(str(cell)) for cell in cells)
+
+
+def _parts(text: str) -> tuple[str, Unit | None] | None:
+    """The number and the unit of a cell."""
+    text = text.strip().replace("−", "-")
+    if is_number(text):
+        return text, None
+    found = CELL.fullmatch(text) if len(text) < 60 else None
+    if found and is_number(found[1].strip()) and (unit := unit_of(found[2])):
+        return found[1].strip(), unit
+    if re.fullmatch(percentiles.TIME, text) and not text.endswith("m"):  # 1m2.5s
+        return f"{percentiles.seconds(text):.9e}", unit_of("s")
+    return None
+
+
+def decimal_sign(columns: Iterable[Sequence[Any] | np.ndarray]) -> str | None:
+    """The decimal sign of a table, if its cells show one, and only one."""
+    found = Numbers("", 0, None, False)
+    for cells in columns:
+        for cell in () if isinstance(cells, np.ndarray) else cells:
+            if isinstance(cell, str) and ("," in cell or "." in cell) and (parts := _parts(cell)):
+                found.add(0, parts[0])
+    return next(iter(found.proof)) if len(found.proof) == 1 else None
+
+
+class Amounts(NamedTuple):
+    """The numbers of a column, NaN where it is blank, and the unit of each cell that has one."""
+
+    numbers: np.ndarray
+    units: dict[int, Unit]
+
+
+def of_cells(
+    cells: Sequence[Any] | np.ndarray, lines: Sequence[int], title: str, where: tuple[str, str],
+    decimal: str | None, semicolons: bool = False,
+) -> Amounts:  # fmt: skip
+    """Read a column. where: the name of the table, and what `lines` count."""
+    if isinstance(cells, np.ndarray) and cells.dtype.kind in "iuf" and not np.isinf(cells).any():
+        return Amounts(cells.astype(float), {})
+    out, own, texts = np.full(len(cells), np.nan), {}, []
+    found = Numbers(where[0], title, decimal, semicolons)
+    for row, cell in enumerate(cells):
+        if is_blank(cell):
+            continue
+        if isinstance(cell, np.timedelta64) or hasattr(cell, "total_seconds"):
+            seconds = (
+                cell / np.timedelta64(1, "s") if isinstance(cell, np.timedelta64) else cell.total_seconds()
+            )
+            out[row], own[row] = seconds, Unit("s", "s", 1.0)
+        elif not (parts := _parts(str(cell))) or not (isinstance(cell, str) or math.isfinite(float(cell))):
+            raise ValueError(
+                f"{where[0]}: {where[1]} {lines[row]}: expected a finite number in column {short(title)}, got "
+                f"{short(str(cell))}; correct it or leave the cell blank"
+            )
+        elif isinstance(cell, str):
+            found.add(lines[row], parts[0])
+            texts.append(row)
+            own |= {row: parts[1]} if parts[1] else {}
+        else:
+            out[row] = float(cell)
+    try:
+        out[texts] = found.done()
+    except ValueError as error:
+        text = re.sub("pass decimal=.*", "write it with a decimal point, or without a separator", str(error))
+        raise ValueError(text.replace("line ", f"{where[1]} ")) from None
+    return Amounts(out, own)

@@ -1,0 +1,204 @@
+"""A whole table of measurements, from a file, a data frame, a dict of lists, a list of dicts or an array.
+
+The cells stay as they were given. Rows that hold no measurement (a total, a repeated header, a remark) are
+left out and named. A row of units below the header becomes a part of the titles.
+"""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+import numpy as np
+
+from distlab._base import header, tables
+from distlab._base.checks import short
+from distlab._base.files import LEGACY, text_of
+from distlab._base.header import EmptyError, filled
+from distlab._base.lines import first_lines, spaced_rows
+from distlab._base.spreadsheets import unescaped
+from distlab._samples import amounts
+
+CHARACTERS_MAX = 2**26
+SUMMARY = re.compile(rf"({tables.TOTAL.pattern}|\b(average|avg|mean|aggregated|overall)\b)", re.IGNORECASE)
+RULE = re.compile(r"[-=:+\s]*")  # the line below the header of a table in Markdown
+KINDS = "the path of a CSV file, a DataFrame, a dict of lists, a list of dicts or a structured array"
+
+
+@dataclass
+class Sheet:
+    """Columns of cells. `lines` has the line of each row in its file, or its position from 0."""
+
+    name: str
+    titles: list[str]
+    columns: list[Sequence[Any] | np.ndarray]
+    lines: list[int]
+    kind: str = ""  # of a file
+    left_out: dict[str, list[int]] = field(default_factory=dict)  # reason -> lines
+
+    @property
+    def noun(self) -> str:
+        """What the numbers in `lines` count."""
+        return "line" if self.kind.startswith("table") else "row"
+
+    def where(self, row: int) -> str:
+        """The beginning of an error about a row."""
+        return f"{self.name}: {self.noun} {self.lines[row]}"
+
+    def drop(self, rows: Sequence[int] | np.ndarray, reason: str) -> None:
+        """Leave rows out."""
+        if len(rows):
+            self.left_out.setdefault(reason, []).extend(self.lines[row] for row in rows)
+            kept = np.setdiff1d(np.arange(len(self.lines)), rows)
+            self.lines = [self.lines[row] for row in kept]
+            self.columns = [
+                c[kept] if isinstance(c, np.ndarray) else [c[k] for k in kept] for c in self.columns
+            ]
+
+
+def read(source: Any, known: Callable[[str], bool]) -> Sheet:
+    """The table in a source. `known` tells which texts are titles, by which the header of a file is found."""
+    if isinstance(source, (str, bytes, os.PathLike)) or hasattr(source, "read"):
+        text, path = text_of(source, errors=LEGACY, most=CHARACTERS_MAX)
+        name = os.path.basename(path) or "text"
+        sheet = _of_json(text, name) if re.match(r'\s*(\[\s*)?\{\s*"', text) else _of_text(text, name, known)
+    else:
+        sheet = _of_object(source, "data")
+    if not sheet.lines:
+        raise EmptyError(f"{sheet.name}: there are no rows")
+    _drop_summaries(sheet)
+    used = [
+        k for k, title in enumerate(sheet.titles) if title or not all(map(amounts.is_blank, sheet.columns[k]))
+    ]
+    sheet.titles, sheet.columns = [sheet.titles[k] for k in used], [sheet.columns[k] for k in used]
+    return sheet
+
+
+def _of_object(source: Any, name: str) -> Sheet:
+    if hasattr(source, "columns") and hasattr(source, "iloc"):
+        if any(source.index.names) or source.index.dtype.kind in "mM":
+            unnamed = not any(source.index.names)
+            source = source.rename_axis("time") if unnamed else source
+            source = source.reset_index(allow_duplicates=True)
+        pairs = [(title, source.iloc[:, k].to_numpy()) for k, title in enumerate(source.columns)]
+    elif hasattr(source, "columns") and hasattr(source, "get_column"):  # polars
+        pairs = [(title, source.get_column(title).to_numpy()) for title in source.columns]
+    elif isinstance(source, np.ndarray) and source.dtype.names:
+        flat = source.reshape(-1)
+        pairs = [(title, np.ma.filled(flat[title].astype(object), None) if np.ma.isMA(flat) else flat[title])
+                 for title in source.dtype.names]  # fmt: skip
+    elif isinstance(source, Mapping):
+        pairs = list(source.items())
+    elif isinstance(source, (list, tuple)) and all(isinstance(row, Mapping) for row in source):
+        titles = dict.fromkeys(title for row in source for title in row)
+        pairs = [(title, [row.get(title) for row in source]) for title in titles]
+    else:
+        raise TypeError(f"data must be {KINDS}, not {short(source)}")
+    titles_ = [" ".join(map(str, t)).strip() if isinstance(t, tuple) else str(t).strip() for t, _ in pairs]
+    columns = [_cells(cells) for _, cells in pairs]
+    for title, cells in zip(titles_, columns, strict=True):
+        if len(cells) != len(columns[0]):
+            raise ValueError(
+                f"{name}: {short(title)} has {len(cells)} values, but {short(titles_[0])} has {len(columns[0])}"
+            )
+    return Sheet(name, titles_, columns, list(range(len(columns[0]) if columns else 0)))
+
+
+def _cells(values: Any) -> Sequence[Any] | np.ndarray:
+    values = values.to_numpy() if hasattr(values, "to_numpy") else values
+    if isinstance(values, np.ndarray) and values.ndim == 1 and values.dtype.kind in "iufmM":
+        return np.ma.filled(values.astype(float), np.nan) if np.ma.isMA(values) else values
+    if isinstance(values, np.ndarray):
+        values = values.tolist()
+    return [values] if isinstance(values, (str, Mapping)) or not np.iterable(values) else list(values)
+
+
+def _of_json(text: str, name: str) -> Sheet:
+    """A list of objects, an object of lists, or an object in each line."""
+    try:
+        try:
+            found = json.loads(text)
+        except json.JSONDecodeError as error:
+            if error.msg != "Extra data":
+                raise
+            found = [json.loads(line) for line in text.splitlines() if line.strip()]
+        sheet = _of_object(found, name)
+    except (json.JSONDecodeError, TypeError, RecursionError) as error:
+        raise ValueError(f"{name}: expected JSON with an object for each row ({error})") from None
+    sheet.kind = "JSON"
+    return sheet
+
+
+class _Reader(tables.TableReader):
+    """Takes a row of one cell, which may be a remark below the table."""
+
+    def _check(self, line: int, row: list[str], width: int) -> None:
+        if len(self.row) > 1 or not _is_remark(row):
+            super()._check(line, row, width)
+
+
+def _is_remark(row: list[str]) -> bool:
+    return filled(row) == 1 and not any(cell.strip()[:1].isdigit() for cell in row)
+
+
+def _of_text(text: str, name: str, known: Callable[[str], bool]) -> Sheet:
+    reader = _Reader(io.StringIO(text), name, _anchor(text, name, known), None, wide=True)
+    titles = [unescaped(title) for title in reader.header.cells]
+    rows: list[list[str]] = []
+    sheet = Sheet(name, titles, [], [], reader.kind)
+    for line, _ in reader.cells(None):
+        row = [unescaped(cell.strip()) for cell in reader.latest[: len(titles)]]
+        row += [""] * (len(titles) - len(row))
+        if all(map(RULE.fullmatch, row)):
+            continue
+        if not rows and all(amounts.is_unit(cell) for cell in row if cell):
+            sheet.titles = [f"{t} ({c.strip('()[]')})" if c else t for t, c in zip(titles, row, strict=True)]
+        elif row == titles or _is_remark(row):
+            sheet.left_out.setdefault("the header again" if row == titles else "a remark", []).append(line)
+        else:
+            rows.append(row)
+            sheet.lines.append(line)
+    sheet.columns = [[row[k] for row in rows] for k in range(len(titles))]
+    return sheet
+
+
+def _anchor(text: str, name: str, known: Callable[[str], bool]) -> str:
+    """A title in the row that has the most known ones."""
+    head = first_lines(iter(io.StringIO(text)))
+    rows = [row for separator in header.SEPARATORS for _, row in header._rows(head, separator)]
+    rows += [[cell.strip('"') for cell in row] for row in spaced_rows(head)[:1]]
+    found = [([cell for cell in row if known(cell)], row) for row in rows if filled(row) > 1]
+    titles, _ = max(found, key=lambda pair: len(pair[0]), default=([], []))
+    if titles:
+        return titles[0]
+    stream = io.StringIO(text)
+    stream.name = name  # type: ignore[misc]
+    titles = tables.preview(stream, None)[2]
+    if filled(titles) < 2:
+        raise ValueError(
+            f"{name}: expected a table whose header names its columns, such as rate,p50_ms,p99_ms"
+        )
+    return next(filter(None, titles))
+
+
+def _drop_summaries(sheet: Sheet) -> None:
+    """Leave out the rows that are labelled as the total or the average of the others."""
+    rows: set[int] = set()
+    for cells in sheet.columns:
+        if isinstance(cells, np.ndarray):
+            continue
+        found = [k for k, c in enumerate(cells) if isinstance(c, str) and len(c) < 20 and SUMMARY.search(c)]
+        if (
+            found
+            and len(found) < len(cells)
+            and found[0] == len(cells) - len(found)
+            or 2 * len(found) < len(cells)
+            and amounts.has_numbers(cells)
+        ):
+            rows.update(found)
+    sheet.drop(sorted(rows), "a total or an average")

@@ -1,0 +1,321 @@
+"""A table whose columns have meanings: their values in SI units, and the account of what was read."""
+
+from __future__ import annotations
+
+import itertools
+import re
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+import numpy as np
+
+from distlab._base import header, units
+from distlab._base.aliases import Array
+from distlab._base.checks import short
+from distlab._base.descriptors import Column, Field, accepted
+from distlab._inputs import params
+from distlab._samples import amounts
+from distlab._samples.amounts import Unit
+from distlab._samples.sheet import Sheet
+from distlab._studies.fit import titles
+from distlab._studies.fit.titles import COLUMN, ERROR, FAILED, REQUESTS, SETTING, TIME, UNUSED, Meaning, Names
+
+Chosen = Mapping[str, str | None]  # the argument `columns`
+SURELY_SECONDS = 0.1  # few services answer in less than 0.1 ms
+LINES_SHOWN = 8
+SHARE = re.compile(r"(^|[._])(ratio|fraction|share|probability|utilisation|availability|loss|errors)$")
+KINDS = {"s": "a time", "1/s": "a rate", "%": "a share", "byte": "a size", "byte/s": "bytes per second"}
+
+
+class Labelled:
+    """A sheet with a meaning for each column. `unit` is that of the measured times that state none."""
+
+    def __init__(self, sheet: Sheet, names: Names, columns: Chosen, unit: Unit | None) -> None:
+        self.sheet, self.names, self.unit = sheet, names, unit
+        self.meanings = [titles.meaning(names, title) for title in sheet.titles]
+        self.chosen: set[int] = set()
+        self.notes: list[str] = []
+        self._units: dict[int, str] = {}  # as the account names them
+        self._decimal = amounts.decimal_sign(sheet.columns)
+        self._unit_used = False
+        top = header.Header(",", 0, sheet.titles)
+        for title, wanted in columns.items():
+            k = top.place(title, f"{sheet.name}: columns")
+            self.meanings[k] = titles.chosen(names, sheet.titles[k], wanted)
+            self.chosen.add(k)
+        for k, (role, name, *_) in enumerate(self.meanings):
+            if role != UNUSED and all(map(amounts.is_blank, sheet.columns[k])):
+                self.leave(k, "it is empty")
+            elif self._needs_numbers(k) and not amounts.has_numbers(sheet.columns[k]):
+                self.leave(k, "it has no numbers")
+            if role == COLUMN and self.column(name).choices:
+                self.leave(k, "it is a code, not a measurement")
+
+    def _needs_numbers(self, k: int) -> bool:
+        role, name, *_ = self.meanings[k]
+        if role in (UNUSED, TIME) or k in self.chosen:
+            return False
+        return role != SETTING or self.field(name).type in ("double", "int")
+
+    def field(self, name: str) -> Field:
+        """The description of a parameter."""
+        return self.names.model.field(name)
+
+    def column(self, name: str) -> Column:
+        """The description of a column."""
+        found = self.names.find(name)
+        assert found is not None
+        return found
+
+    def having(self, *roles: str, name: str | None = None) -> list[int]:
+        """The places of the columns with one of these roles."""
+        return [k for k, m in enumerate(self.meanings) if m.role in roles and name in (None, m.name)]
+
+    def title(self, k: int) -> str:
+        """The title of a column in quotes."""
+        return short(self.sheet.titles[k]) if self.sheet.titles[k] else f"column {k + 1}"
+
+    def leave(self, k: int, reason: str) -> None:
+        """Do not use a column."""
+        self.meanings[k] = Meaning(UNUSED, reason)
+
+    def make(self, k: int, role: str, name: str) -> None:
+        """Give a column another meaning."""
+        self.meanings[k] = self.meanings[k]._replace(role=role, name=name)
+
+    def advice(self, k: int, wanted: str | None) -> str:
+        """How to give a column a meaning, in Python and on the command line."""
+        return f"columns={{{short(self.sheet.titles[k])}: {wanted!r}}}"
+
+    def settle(self, *roles: str) -> None:
+        """Keep one of the columns that have the same counterpart: the chosen one, or else the model's own."""
+        for name in dict.fromkeys(self.meanings[k].name for k in self.having(*roles)):
+            same = self.having(*roles, name=name)
+            rank = [
+                (k in self.chosen, self.meanings[k].exact, self.meanings[k].unit is not None) for k in same
+            ]
+            best = [k for k, own in zip(same, rank, strict=True) if own == max(rank)]
+            texts = [list(map(str, self.sheet.columns[k])) for k in best] if len(best) > 1 else []
+            if any(one != texts[0] for one in texts) and self.meanings[best[0]].role not in (FAILED, TIME):
+                raise ValueError(
+                    f"{self.sheet.name}: {self.title(best[0])} and {self.title(best[1])} both stand for {name}; "
+                    f"leave one out, for example with {self.advice(best[1], None)}"
+                )
+            for k in same:
+                if k != best[0]:
+                    self.leave(k, f"{self.title(best[0])} gives {name}")
+
+    def amounts(self, k: int) -> amounts.Amounts:
+        """The numbers of a column as they are written."""
+        sheet = self.sheet
+        where, semicolons = (sheet.name, sheet.noun), sheet.kind.endswith("semicolons")
+        return amounts.of_cells(
+            sheet.columns[k], sheet.lines, sheet.titles[k], where, self._decimal, semicolons
+        )
+
+    def numbers(self, k: int, about: Field | Column) -> Array:
+        """A column in SI units, NaN where it is blank."""
+        numbers, own = self.amounts(k)
+        stated, sizes = self.meanings[k].unit, np.ones(len(numbers))
+        for row, unit in [*own.items(), *([(-1, stated)] if stated else [])]:
+            if unit.si not in ("", about.unit or "%"):
+                where = self.sheet.where(row) if row >= 0 else self.sheet.name
+                expected = KINDS.get(about.unit or "", "a number without a unit")
+                raise ValueError(
+                    f"{where}: {self.title(k)} is in {unit.text}, but {about.name} is {expected}"
+                )
+        full = {row: unit for row, unit in own.items() if unit.si}
+        bare = np.nan_to_num(numbers) != 0
+        bare[list(full)] = False
+        if bare.any() and full and not stated and (about.unit != "1/s"):
+            row, unit = int(np.argmax(bare)), next(iter(full.values()))
+            raise ValueError(
+                f"{self.sheet.where(row)}: {numbers[row]:g} in {self.title(k)} has no unit, but other cells are "
+                f"in {unit.text}; add its unit"
+            )
+        if bare.any() and (stated := stated or self._unstated(k, about, numbers)):
+            sizes[:] = stated.size
+        for row, unit in own.items():
+            sizes[row] = unit.size * (1 if unit.si else sizes[row])
+        used = [*([stated] if stated and bare.any() else []), *full.values()]
+        self._units.setdefault(
+            k, " and ".join(dict.fromkeys(unit.text for unit in used if unit.si and unit[1:] != ("1/s", 1)))
+        )
+        return np.asarray(numbers * sizes)
+
+    def _unstated(self, k: int, about: Field | Column, numbers: Array) -> Unit | None:
+        """The unit of numbers that state none."""
+        meaning = self.meanings[k]
+        if about.unit is None and SHARE.search(about.name):
+            if np.nanmax(numbers) > 1 and not meaning.exact:
+                raise ValueError(
+                    f"{self.sheet.name}: {self.title(k)} goes up to {np.nanmax(numbers):g}, but a share is at "
+                    f"most 1; if it is in per cent, pass {self.advice(k, '%')}"
+                )
+            return None if meaning.exact else Unit("shares of 1", "%", 1.0)
+        if about.unit != "s":
+            return None
+        if meaning.role == SETTING:
+            if meaning.exact or about.name == "duration":
+                return amounts.unit_of("s")
+            raise ValueError(
+                f"{self.sheet.name}: {self.title(k)} has no unit; write it into the title, or pass "
+                f"{self.advice(k, 'ms')} or another unit"
+            )
+        if self.unit:
+            self._unit_used = True
+            return self.unit
+        return self._unit_of_times(k, about)
+
+    def _unit_of_times(self, k: int, about: Field | Column) -> Unit | None:
+        """That of the other percentiles, or seconds under the model's own name, where milliseconds are absurd."""
+        times = {j: c for j in self.having(COLUMN) if (c := self.column(self.meanings[j].name)).unit == "s"}
+        stated = [self.meanings[j].unit for j, column in times.items() if column.metric == about["metric"]]
+        if len(found := {unit for unit in stated if unit}) == 1:
+            return found.pop()
+        if self.meanings[k].exact:
+            own = [self.amounts(j) for j in times if self.meanings[j].exact]
+            if any(((a.numbers > 0) & (a.numbers < SURELY_SECONDS)).any() and not a.units for a in own):
+                return amounts.unit_of("s")
+        raise ValueError(
+            f'{self.sheet.name}: {self.title(k)} has no unit; pass unit="ms" (--unit ms), or "s" or "us", or '
+            f"write the unit into the title: {short(self.sheet.titles[k] + ' (ms)')}"
+        )
+
+    def setting(self, k: int) -> Array:
+        """The values of a parameter: numbers in SI units, or objects. The column has no blank cell."""
+        field, cells = self.field(self.meanings[k].name), self.sheet.columns[k]
+        if field.type in ("double", "int", "distribution") and all(amounts.has_numbers([c]) for c in cells):
+            values = self.numbers(k, field)
+            wrong = (values < field.min) | (values > field.max)
+            wrong |= field.type == "int" and (np.abs(values - np.rint(values)) > 1e-9) | (
+                np.abs(values) > 2**53
+            )
+            if field.optional and field.type != "distribution":
+                wrong &= values != field.off
+            for row in np.flatnonzero(wrong)[:1]:
+                raise ValueError(
+                    f"{self.sheet.where(row)}: {self.title(k)} is {values[row]:g}, but {field.name} must be "
+                    f"{accepted(field)}"
+                )
+            if field.type != "distribution":
+                return np.rint(values).astype(np.int64) if field.type == "int" else values
+            cells = values.tolist()
+        for row, cell in enumerate(cells):
+            try:
+                params.convert(self.names.model, field, cell)
+            except (TypeError, ValueError, KeyError) as error:
+                raise ValueError(f"{self.sheet.where(row)}: {self.title(k)}: {error.args[0]}") from None
+        return np.fromiter(cells, object)
+
+    def measured(self) -> dict[str, tuple[Array, Array]]:
+        """The values and standard errors of each measured column, NaN where there is none."""
+        out: dict[str, tuple[Array, Array]] = {}
+        for k in self.having(COLUMN, FAILED):
+            role, name, *_ = self.meanings[k]
+            about = self.column(name)
+            values = self._successes(k, about) if role == FAILED else self.numbers(k, about)
+            if values is None:
+                continue
+            most = 1 if about.unit is None and name.endswith(("success_ratio", "hit_ratio")) else np.inf
+            least = 0 if about.unit == "1/s" or most == 1 or about.metric == "latency" else -np.inf
+            for row in np.flatnonzero((values < least) | (values > most))[:1]:
+                limits = "from 0 to 1" if most == 1 else "at least 0"
+                raise ValueError(
+                    f"{self.sheet.where(row)}: {self.title(k)} makes {name} {values[row]:g}, which must be {limits}"
+                )
+            if about.metric == "latency" and (values == 0).any():
+                lines = [self.sheet.lines[row] for row in np.flatnonzero(values == 0)]
+                self.notes.append(f"Not used: the latency of 0 in {self.title(k)}, {self._lines(lines)}.")
+                values = np.where(values == 0, np.nan, values)
+            errors = np.full(len(values), np.nan)
+            for j in self.having(ERROR, name=name)[:1]:
+                self.meanings[j] = self.meanings[j]._replace(
+                    unit=self.meanings[j].unit or self.meanings[k].unit
+                )
+                errors = np.abs(self.numbers(j, about))
+            out[name] = values, errors
+        for k in self.having(ERROR):
+            if k not in self._units:
+                self.leave(k, f"{self.meanings[k].name} is not measured")
+        for k in self.having(REQUESTS):
+            if k not in self._units:
+                self.leave(k, "a count of requests")
+        self._check_order(out)
+        return out
+
+    def _successes(self, k: int, about: Column) -> Array | None:
+        """The share that succeeds, from the share or the number of those that fail."""
+        numbers, own = self.amounts(k)
+        named = re.search("rate|ratio|share|fraction", self.sheet.titles[k], re.IGNORECASE)
+        if (
+            own
+            or self.meanings[k].unit
+            or named
+            or (np.nan_to_num(numbers) % 1).any()
+            or not np.nansum(numbers)
+        ):
+            return 1 - self.numbers(k, about)
+        for j in self.having(REQUESTS)[:1]:
+            total = self.numbers(j, Field(name="a count of requests"))
+            self._units[k] = f"parts of {self.title(j)}"
+            return np.asarray(1 - numbers / np.where(total > 0, total, np.nan))
+        self.leave(
+            k, f"a count without the number of requests; if it is in per cent, pass {self.advice(k, '%')}"
+        )
+        return None
+
+    def _check_order(self, measured: Mapping[str, tuple[Array, Array]]) -> None:
+        """Percentiles that decrease have different units, or are in the wrong columns."""
+        about = {name: self.column(name) for name in measured}
+        order = sorted((n.rpartition("_")[0], c.q, n) for n, c in about.items() if c.q)
+        for (metric, _, low), (other, _, high) in itertools.pairwise(order):
+            below, above = measured[low][0], measured[high][0]
+            for row in np.flatnonzero(below > 2 * above)[:1] if metric == other else ():
+                first, second = (units.value_text(v[row], about[low]) for v in (below, above))
+                raise ValueError(
+                    f"{self.sheet.where(row)}: {low} is {first}, more than {high} with {second}; check their units"
+                )
+
+    def _lines(self, lines: Iterable[int]) -> str:
+        """ "line 4", "lines 4 to 9, 12"."""
+        numbers = np.unique(list(lines))
+        runs = np.split(numbers, np.flatnonzero(np.diff(numbers) > 1) + 1)
+        texts = [f"{r[0]} to {r[-1]}" if len(r) > 2 else ", ".join(map(str, r)) for r in runs[:LINES_SHOWN]]
+        more = sum(map(len, runs[LINES_SHOWN:]))
+        return f"{self.sheet.noun}{'s' * (len(numbers) > 1)} {', '.join(texts)}" + f" and {more} more" * bool(
+            more
+        )
+
+    def account(self) -> tuple[str, ...]:
+        """Sentences that say what was read and assumed, and name everything that was not used."""
+        sheet, read = self.sheet, []
+        for k in self.having(TIME, SETTING, COLUMN, FAILED, ERROR):
+            role, name, *_ = self.meanings[k]
+            name = {FAILED: f"1 - {name}", ERROR: f"the standard error of {name}", TIME: "time"}.get(
+                role, name
+            )
+            unit = f" in {self._units[k]}" if self._units.get(k) else ""
+            read.append((name if name == sheet.titles[k] else f"{self.title(k)} as {name}") + unit)
+        count = len(sheet.lines)
+        source = sheet.name + f" ({sheet.kind})" * bool(sheet.kind)
+        notes = [f"Read {count} row{'s' * (count != 1)} of {source}: {', '.join(read)}."]
+        unused: dict[str, list[str]] = {}
+        for k in self.having(UNUSED):
+            unused.setdefault(self.meanings[k].name, []).append(self.title(k))
+        parts = [f"{', '.join(names)} ({reason})" for reason, names in unused.items()]
+        parts += [f"{self._lines(lines)} ({reason})" for reason, lines in sheet.left_out.items()]
+        if self.unit and not self._unit_used:
+            parts.append("the argument unit (no measured time lacks a unit)")
+        return (*notes, *([f"Not used: {'; '.join(parts)}."] if parts else []), *self.notes)
+
+    def nothing_measured(self, known: Iterable[str]) -> ValueError:
+        """The error for a table in which no column has a counterpart among these."""
+        found = [f"{self.title(k)} ({self.meanings[k].name})" for k in self.having(UNUSED)][:LINES_SHOWN]
+        known = list(known)
+        example: dict[str, Any] = {self.sheet.titles[(self.having(UNUSED) or [-1])[-1]][:60]: known[0]}
+        return ValueError(
+            f"{self.sheet.name}: no column is a measurement of {self.names.model.name}"
+            + f"; not used: {', '.join(found)}" * bool(found)
+            + f". The model has {', '.join(known)}; name one, for example with columns={example}"
+        )

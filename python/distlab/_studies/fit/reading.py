@@ -1,0 +1,180 @@
+"""From what people bring to observations: a load test with one row for each step, or a time series.
+
+A table is a time series if it has a time, the model has a series, and either no parameter changes from row to
+row or there are more rows than a load test has steps.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import header
+from distlab._base.aliases import Array
+from distlab._base.checks import short
+from distlab._outputs import merged
+from distlab._samples import amounts, sheet
+from distlab._studies.fit import conditions, recording, series, titles
+from distlab._studies.fit.labelled import Chosen, Labelled
+from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.titles import COLUMN, FAILED, RATE, SETTING, TIME, UNUSED
+from distlab._studies.space.space import Space
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+
+STEPS_MAX = 24  # of a load test whose rows have times
+NEAR_PEAK, SLOWER = 0.9, 2.0  # a saturated step has this share of the highest throughput, and this latency
+
+
+class LoadTest(Observations):
+    """Observations that can have percentiles for which the model has a histogram, but no column."""
+
+    def read(self, sweep: Sweep, at: Array) -> Array:
+        """The counterpart of each value in each repetition: shape (candidates, reps, values)."""
+        others = [name for name in self.columns if "." not in name and name not in sweep.model.columns]
+        plain, out = ~np.isin(self.column, others), np.empty((len(at), sweep.reps, len(self)))
+        out[:, :, plain] = Observations.read(self.only(plain), sweep, at[:, plain])
+        for name in others:
+            rows, cells, metric, good, _, output, model = merged.histograms(sweep, self.columns[name].metric)
+            alone = rows, cells, metric, good, np.arange(len(good) + 1), output, model
+            singles, own = np.full((sweep.points, sweep.reps), np.nan), self.column == name
+            singles.flat[good] = merged.quantiles(alone, self.columns[name].q, (len(good),))
+            out[:, :, own] = singles[at[:, own]].transpose(0, 2, 1)
+        return out
+
+
+def read(
+    space: Space, data: Any, columns: Chosen | None = None, unit: str | None = None, **limits: Any
+) -> tuple[Observations, dict[str, Any]]:
+    """The observations in a table, and the parameters that it implies, such as load="closed".
+
+    limits: `token` and `budget` for the few runs that find out how long a series is.
+    """
+    chosen, stated = _checked(columns, unit)
+    of_steps, of_series = titles.of_model(space.model), series.names(space)
+
+    def known(title: str) -> bool:
+        named = any(header.position(key, [title]) is not None for key in chosen)
+        return named or any(titles.meaning(names, title).role != UNUSED for names in (of_steps, of_series))
+
+    found = sheet.read(data, known)
+    plain = Labelled(found, of_series, {}, stated)
+    if _is_series(plain, chosen):
+        return recording.read(space, Labelled(found, of_series, chosen, stated), limits)
+    return _load_test(space, Labelled(found, of_steps, chosen, stated))
+
+
+def _checked(columns: object, unit: object) -> tuple[Chosen, amounts.Unit | None]:
+    columns = {} if columns is None else columns
+    if not isinstance(columns, Mapping) or not all(v is None or isinstance(v, str) for v in columns.values()):
+        raise TypeError(
+            'columns must be a dict of titles and what they mean, such as {"slow": "latency_p99 (ms)", '
+            f'"cpu": None}}, not {short(columns)}'
+        )
+    stated = amounts.unit_of(unit) if isinstance(unit, str) else None
+    if unit is not None and (stated is None or stated.si != "s"):
+        raise ValueError(f'unit must be that of a time, such as "ms", "s" or "us", not {short(unit)}')
+    return {str(title): wanted for title, wanted in columns.items()}, stated
+
+
+def _is_series(table: Labelled, chosen: Chosen) -> bool:
+    model, cells = table.names.model, table.sheet.columns
+    if any(wanted and amounts.split(wanted)[0] in titles.CLOCKS for wanted in chosen.values()):
+        if not table.names.columns:
+            raise ValueError(f"columns: {model.name} has no series, so it cannot be fitted over time")
+        return True
+    named = {header.position(title, table.sheet.titles): wanted for title, wanted in chosen.items()}
+    clocks = [k for k in table.having(TIME) if k not in named or amounts.is_unit(named[k] or "")]
+    if not any(recording.can_be_times(cells[k]) for k in clocks):
+        return False
+    load = table.having(COLUMN, name="offered") + table.having(COLUMN, name="arrival_rate")
+    changing = any(len(set(map(str, cells[k]))) > 1 for k in table.having(SETTING) + load)
+    if not table.names.columns and not changing:
+        raise ValueError(
+            f"{table.sheet.name}: the table is a time series, but {model.name} has no series; to fit its rows as "
+            f"repeated measurements, pass {table.advice(clocks[0], None)}"
+        )
+    return bool(table.names.columns) and (len(table.sheet.lines) > STEPS_MAX or not changing)
+
+
+def _load_test(space: Space, table: Labelled) -> tuple[Observations, dict[str, Any]]:
+    for k in table.having(TIME):
+        table.leave(k, "each row is fitted as a steady state")
+    conditions.leave_given(space, table)
+    table.settle(SETTING)
+    achieved = _place_rates(space, table)
+    table.settle(COLUMN, FAILED)
+    implied = conditions.kind_of_load(space, table)
+    conditions.drop_unset(table)
+    if not table.having(COLUMN, FAILED):
+        raise table.nothing_measured(_main_columns(space))
+    if achieved is not None:
+        _drop_saturated(table, achieved)
+    given = {table.meanings[k].name: table.setting(k) for k in table.having(SETTING)}
+    measured = table.measured()
+    if not any(np.isfinite(values).any() for values, _ in measured.values()):
+        raise table.nothing_measured(_main_columns(space))
+    some = np.isfinite([values for values, _ in measured.values()]).any(axis=0)
+    table.sheet.drop(np.flatnonzero(~some), "no measurement")
+    values, errors = (np.array([pair[k][some] for pair in measured.values()]).T for k in (0, 1))
+    row, place = np.nonzero(np.isfinite(values))
+    observations = LoadTest(
+        conditions={name: column[some] for name, column in given.items()},
+        fields={name: table.field(name) for name in given},
+        columns={name: table.column(name) for k, name in enumerate(measured) if k in place},
+        row=row, column=np.array(list(measured))[place], value=values[row, place], error=errors[row, place],
+        time=np.full(len(row), np.nan), notes=table.account(),
+    )  # fmt: skip
+    return observations, implied
+
+
+def _main_columns(space: Space) -> list[str]:
+    names = [c.name for c in space.model.columns if not c.choices and c.part not in ("se", "max")]
+    return names[:12] + [f"and {len(names) - 12} more"] * (len(names) > 12)
+
+
+def _place_rates(space: Space, table: Labelled) -> int | None:
+    """A throughput is a measurement if anything else tells the load. Returns its place if it is the load."""
+    load = table.names.load
+    rates = (
+        table.having(RATE) or table.having(COLUMN, name="throughput") or table.having(COLUMN, name="goodput")
+    )
+    offered = table.having(COLUMN, name="offered")
+    told = any(table.meanings[k].name in (load, "clients") for k in table.having(SETTING))
+    told = told or conditions.is_set(space, load) or space.fixed.get("load") == "closed"
+    found = None
+    if load and not told and offered:
+        table.make(offered[0], SETTING, load)
+    elif load and not told and rates and rates[0] not in table.chosen and len(table.having(COLUMN, RATE)) > 1:
+        found = rates[0]
+        table.make(found, SETTING, load)
+        table.notes.append(
+            f"The table has no offered rate, so {table.title(found)} stands for it. That holds while the system "
+            "keeps up and an open load generator sets the pace."
+        )
+    for k in table.having(RATE):
+        name = table.meanings[k].name
+        table.make(k, COLUMN, name) if name else table.leave(k, "the model has no throughput")
+    return found
+
+
+def _drop_saturated(table: Labelled, achieved: int) -> None:
+    """Where latency has grown and throughput has not, more was offered than the throughput shows."""
+    times = [k for k in table.having(COLUMN) if table.column(table.meanings[k].name).unit == "s"]
+    if not times or len(table.having(SETTING)) > 1:
+        return
+    k = min(times, key=lambda k: table.column(table.meanings[k].name).q or 0.5)
+    rate: Array = table.setting(achieved)
+    latency = table.numbers(k, table.column(table.meanings[k].name))
+
+    order = np.argsort(latency)
+    order = order[latency[order] > 0]
+    best = np.maximum.accumulate(rate[order])  # the highest throughput with at most this latency
+    faster = np.searchsorted(latency[order], latency[order] / SLOWER, side="right")
+    flat = (
+        (faster > 0) & (rate[order] <= 1.01 * best[faster - 1]) & (best[faster - 1] >= NEAR_PEAK * rate.max())
+    )
+    table.sheet.drop(np.sort(order[flat]), "saturated, so the offered rate is unknown")

@@ -1,0 +1,366 @@
+"""Read a table as a time series: its clock, its load, and how long and how finely the model must run."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+import warnings
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.aliases import Array
+from distlab._base.checks import short
+from distlab._base.vocabulary import PARAMETERS, synonym
+from distlab._engine import unused
+from distlab._samples import amounts, timestamps
+from distlab._samples.load_test import REPEAT
+from distlab._studies.fit import conditions, scale, series
+from distlab._studies.fit.labelled import Labelled
+from distlab._studies.fit.series import Series, Source
+from distlab._studies.fit.titles import COLUMN, FAILED, RATE, SETTING, TIME, UNUSED
+from distlab._studies.space.runner import Runner
+from distlab._studies.space.space import Space
+
+ROWS_MIN = 5
+VALUES_MAX = 240  # the fit works with the covariance of all values
+EPOCH = 1e8  # seconds; a time above this is a date
+STEADY = 0.1  # the most that the mean load of a fifth of the rows differs from that of all
+SPARE = 1.3  # a run of a number of jobs is this much longer than the data, because its end varies
+
+
+class Clock(NamedTuple):
+    """The time of each row in the seconds of the model, what a row covers, and its part before that time."""
+
+    time: Array
+    step: float
+    before: float
+
+
+def can_be_times(cells: Sequence[Any] | Array) -> bool:
+    """Whether a column can be a clock: it has several values, and numbers do not go up and down."""
+    if len(set(map(str, cells))) < 3:
+        return False
+    try:
+        numbers = np.array([cell for cell in cells if not amounts.is_blank(cell)], float)
+    except (TypeError, ValueError):
+        return True
+    steps = np.diff(numbers)
+    return (
+        len(np.unique(numbers)) < len(numbers) or min((steps > 0).sum(), (steps < 0).sum()) <= len(steps) / 10
+    )
+
+
+def read(space: Space, table: Labelled, limits: Mapping[str, Any]) -> tuple[Series, dict[str, Any]]:
+    """The observations of a time series, and the parameters that it implies."""
+    k = _place_of_clock(table)
+    for j in table.having(RATE):
+        name = table.meanings[j].name
+        table.make(j, COLUMN, name) if name else table.leave(j, "the series has no throughput")
+    for j in table.having(COLUMN):
+        if (
+            table.meanings[j].name in ("offered", "arrival_rate")
+            and table.names.load
+            and j not in table.chosen
+        ):
+            table.make(j, SETTING, table.names.load)
+    table.sheet.drop(
+        [r for r, cell in enumerate(table.sheet.columns[k]) if amounts.is_blank(cell)], "no time"
+    )
+    table.settle(COLUMN, FAILED)
+    table.settle(SETTING)
+    catalogue = series.Catalogue(space)
+    every = (catalogue.find(table.meanings[j].name) for j in table.having(COLUMN, FAILED))
+    sources = {column.name: source for column, source in filter(None, every)}
+    if not sources:
+        raise table.nothing_measured(table.names.columns)
+    clock = _clock(table, k, any(source.intervals for source in sources.values()))
+    row = _recordings(table, k, clock.time)
+    given, implied = _conditions(space, table, clock, row)
+    implied |= conditions.kind_of_load(space, table) | _sampling(space, sources, clock.step)
+    given = {name: values for name, values in given.items() if table.having(SETTING, name=name)}
+    trial = Trial(space, sources, {name: values[0] for name, values in given.items()}, limits)
+    end = trial.lengthen(implied, float(clock.time.max() - clock.before + clock.step * trial.intervals))
+    _tell(table, implied, trial)
+    kept = _rows_in_run(table, clock, trial, end)
+    values = _values(table, clock.time[kept], row[kept])
+    found = Series(
+        conditions=given, fields={name: table.field(name) for name in given}, notes=table.account(),
+        columns={name: table.column(name) for name in dict.fromkeys(values["column"].tolist())},
+        sources=sources, step=clock.step, before=clock.before, spacing=trial.spacing,
+        stays=trial.length is None, **values,
+    )  # fmt: skip
+    return dataclasses.replace(found, knees=scale.knees(space.model, found)), implied
+
+
+def _values(table: Labelled, time: Array, recording: Array) -> dict[str, Any]:
+    """The arrays of a `Series`. A long one is cut into stretches, each of which gives its mean."""
+    measured = table.measured()
+    values, errors = (
+        np.array([pair[j] for pair in measured.values()]).reshape(-1, len(time)) for j in (0, 1)
+    )
+    some = np.isfinite(values).any(axis=0)
+    if len(np.unique(time[some])) < ROWS_MIN:
+        raise ValueError(f"{table.sheet.name}: a time series needs measurements at {ROWS_MIN} times or more")
+    table.sheet.drop(np.flatnonzero(~some), "no measurement")
+    place, at = np.nonzero(np.isfinite(values))
+    length = min(math.ceil(len(at) / VALUES_MAX), len(np.unique(time[some])) // ROWS_MIN)
+    if length > 1:
+        table.notes.append(f"The series is long, so the means of {length} rows at a time are compared.")
+    stretch = np.unique(time[at], return_inverse=True)[1] // length
+    order = np.lexsort((time[at], place, recording[at]))
+    place, at, stretch = place[order], at[order], stretch[order]
+    begins = np.diff([recording[at], place, stretch], prepend=-1).any(axis=0)
+    first, number = np.flatnonzero(begins), np.cumsum(begins) - 1
+    members, counts = np.full((len(first), length), np.nan), np.bincount(number)
+    members[number, np.arange(len(at)) - first[number]] = time[at]
+    return {
+        "row": recording[at[first]], "column": np.array(list(measured))[place[first]], "members": members,
+        "value": np.bincount(number, values[place, at]) / counts, "time": np.nanmean(members, axis=1),
+        "error": np.sqrt(np.bincount(number, errors[place, at] ** 2)) / counts,
+    }  # fmt: skip
+
+
+def _place_of_clock(table: Labelled) -> int:
+    places = table.having(TIME)
+    k = max(places, key=lambda k: (k in table.chosen, can_be_times(table.sheet.columns[k]),
+                                   amounts.has_numbers(table.sheet.columns[k][:1]), ":" in str(table.sheet.columns[k][0])))  # fmt: skip
+    for other in places:
+        if other != k:
+            table.leave(other, f"{table.title(k)} gives the time")
+    return k
+
+
+def _seconds(table: Labelled, k: int) -> tuple[Array, bool]:
+    """The times of the rows, and whether they are dates or times of day, whose 0 is the earliest."""
+    sheet, unit = table.sheet, table.meanings[k].unit
+    cells = sheet.columns[k]
+    if isinstance(cells, np.ndarray) and cells.dtype.kind == "M":
+        return (cells - cells.min()) / np.timedelta64(1, "s"), True
+    texts = timestamps.with_halves_behind(list(zip(sheet.lines, map(str, cells), strict=True)))
+    is_span = isinstance(cells[0], np.timedelta64) or hasattr(cells[0], "total_seconds")
+    if not is_span and (form := timestamps.form_of([text for _, text in texts[:50]]) or _short_clock(texts)):
+        matches = [(line, form.search(text), text) for line, text in texts]
+        for line, _, text in (one for one in matches if not one[1]):
+            raise ValueError(f"{sheet.name}: {sheet.noun} {line}: expected a timestamp, got {short(text)}")
+        ns = timestamps.of_matches(((line, match) for line, match, _ in matches if match), sheet.name).ns
+        return (ns - ns.min()) / timestamps.NS, True
+    if not is_span and all(timestamps.DATE.fullmatch(text) for _, text in texts):
+        form = timestamps.form_of([f"{texts[0][1]} 00:00"])
+        days = ((line, form and form.search(f"{text} 00:00")) for line, text in texts)
+        ns = timestamps.of_matches(((line, match) for line, match in days if match), sheet.name).ns
+        return (ns - ns.min()) / timestamps.NS, True
+    numbers, own = table.amounts(k)
+    if not own and not unit and numbers.min() > EPOCH:
+        return timestamps.of_numbers(numbers, sheet.name, None).ns / timestamps.NS, True
+    table.meanings[k] = table.meanings[k]._replace(unit=unit or (None if own else amounts.unit_of("s")))
+    seconds = table.numbers(k, series.Column(name="the time", unit="s"))
+    return (seconds - seconds.min(), True) if seconds.min() > EPOCH else (seconds, False)
+
+
+def _short_clock(texts: Sequence[tuple[int, str]]) -> Any:
+    return timestamps.TIME_OF_DAY if timestamps.TIME_OF_DAY.fullmatch(texts[0][1]) else None
+
+
+def _clock(table: Labelled, k: int, intervals: bool) -> Clock:
+    """Unless the title says otherwise, the first row is the first interval, or the first instant."""
+    time, dated = _seconds(table, k)
+    steps = np.diff(np.unique(time))
+    if len(steps) < ROWS_MIN - 1:
+        raise ValueError(
+            f"{table.sheet.name}: a time series needs {ROWS_MIN} times or more, not {len(steps) + 1}"
+        )
+    middle = float(np.median(steps))
+    step = float(f"{middle:.9g}" if np.mean(np.isclose(steps, middle, rtol=1e-6)) > 0.8 else f"{middle:.2g}")
+    edge, text = table.meanings[k].name, _duration(step)
+    ends = intervals and (edge == "end" or (edge == "time" and (dated or math.isclose(time.min(), step))))
+    if not intervals:
+        told = "Each row is the state at its time" + ", and the first is at time 0 of the model" * dated
+    else:
+        told = f"Each row covers the interval of {text} that {'ends' if ends else 'begins'} at its time"
+        told += ", and the model starts with the first interval" * dated
+        told += f" (otherwise pass {table.advice(k, 'start' if ends else 'end')})" * (
+            edge == "time" and not dated
+        )
+    table.notes.append(told + ".")
+    return Clock(time + step * (ends and dated), step, step * ends)
+
+
+def _duration(seconds: float) -> str:
+    return units.quantity(seconds, "s", units.fitting_display({"unit": "s"}, seconds))
+
+
+def _recordings(table: Labelled, k: int, time: Array) -> Array:
+    """The number of the recording of each row. Times repeat only in runs that other columns tell apart."""
+    if len(np.unique(time)) == len(time):
+        return np.zeros(len(time), np.intp)
+    titles, cells = table.sheet.titles, table.sheet.columns
+    runs = [j for j in table.having(UNUSED) if REPEAT.search(titles[j].lower()) and j not in table.chosen]
+    settings = [j for j in table.having(SETTING) if len(set(map(str, cells[j]))) * ROWS_MIN <= len(time)]
+    keys = [tuple(str(cells[j][row]) for j in runs + settings) for row in range(len(time))]
+    seen: dict[tuple[object, ...], int] = {}
+    for row, key in enumerate(keys):
+        if (first := seen.setdefault((time[row], key), row)) != row:
+            raise ValueError(
+                f"{table.sheet.where(row)}: the time {short(str(cells[k][row]))} is also that of {table.sheet.noun} "
+                f"{table.sheet.lines[first]}; give one row for each time, or number the runs in a column 'run'"
+            )
+    for j in runs:
+        table.leave(j, "it only tells the runs apart")
+    numbers = {key: number for number, key in enumerate(dict.fromkeys(keys))}
+    return np.array([numbers[key] for key in keys])
+
+
+def _conditions(
+    space: Space, table: Labelled, clock: Clock, row: Array
+) -> tuple[dict[str, Array], dict[str, Any]]:
+    """The parameters of each recording, and the load over time if the model takes one."""
+    conditions.leave_given(space, table)
+    first = np.unique(row, return_index=True)[1]
+    given: dict[str, Array] = {}
+    for k in table.having(SETTING):
+        name, texts = table.meanings[k].name, np.array(list(map(str, table.sheet.columns[k])))
+        if (texts == texts[first][row]).all() and not any(map(amounts.is_blank, texts[first])):
+            given[name] = table.setting(k)[first]
+        elif name != table.names.load:
+            table.leave(k, f"{name} cannot change during a run of the model")
+    implied: dict[str, Any] = {}
+    for k in (j for j in table.having(SETTING) if table.meanings[j].name not in given):
+        name = table.meanings[k].name
+        rates = table.numbers(k, table.field(name))
+        known = np.flatnonzero(~np.isnan(rates))[np.argsort(clock.time[~np.isnan(rates)])]
+        shaped = any(
+            conditions.is_set(space, n) for n in (name, "profile", "peak_factor", "crowd", "rate_curve")
+        )
+        fifths = [part.mean() for part in np.array_split(rates[known], min(5, len(known)))]
+        if "rate_curve" in space.model.fields and not shaped and len(first) == 1:
+            middles = np.maximum(clock.time - clock.before + clock.step / 2, 0)[known]
+            implied["rate_curve"] = "; ".join(
+                f"time={t:.9g}, rate={r:.9g}" for t, r in zip(middles, rates[known], strict=True)
+            )
+            table.make(k, SETTING, "rate_curve")
+        elif not shaped and len(first) == 1 and np.ptp(fifths) <= 2 * STEADY * np.mean(fifths):
+            implied[name] = float(np.nanmean(rates))
+            table.notes.append(f"The load is steady, so {name} is the mean of {table.title(k)}.")
+        else:
+            why = (
+                "the call sets the load"
+                if shaped
+                else f"the model takes no load over time; set {name} and its shape"
+            )
+            more = f"; to fit it as a measurement, pass {table.advice(k, 'offered')}" * bool(
+                table.names.find("offered")
+            )
+            table.leave(k, why + more)
+    return given, implied
+
+
+def _sampling(space: Space, sources: Mapping[str, Source], step: float) -> dict[str, Any]:
+    """The model's rows are as long as the measured ones, or its samples at least as close."""
+    intervals = any(source.intervals for source in sources.values())
+    name = "interval" if intervals else "sample_interval"
+    if name not in space.model.fields or conditions.is_set(space, name):
+        return {}
+    field = space.model.field(name)
+    if not field.min <= step <= field.max or (not intervals and (field.default or 0) <= step):
+        return {}
+    return {} if field.default == step else {name: step}
+
+
+class Trial:
+    """Runs in the middle of the space that show how long the model's series are, and how close their rows.
+
+    Attributes
+    ----------
+    length : str or None
+        The parameter that is the length of a run, in seconds or as a count.
+    """
+
+    def __init__(
+        self, space: Space, sources: Mapping[str, Source], given: Mapping[str, Any], limits: Mapping[str, Any]
+    ) -> None:
+        self.space, self.sources, self.given, self.limits = space, sources, given, limits
+        self.intervals = any(source.intervals for source in sources.values())
+        self.length = (synonym("horizon", space.model.fields.names, PARAMETERS) or [None])[0]
+        self.spacing: dict[str, float] = {}
+
+    def lengthen(self, implied: dict[str, Any], wanted: float) -> float:
+        """Add a length of the run that reaches a time, unless the call has one. Returns the end of the run."""
+        name, end = self.length, self._end(implied, wanted)
+        if name is None or conditions.is_set(self.space, name) or name in self.given:
+            return end
+        field = self.space.model.field(name)
+        for _ in range(3):
+            now = implied.get(name, field.default)
+            if field.unit == "s" and end < wanted * (1 - 1e-6):
+                implied[name] = min(
+                    max(wanted, (now or 0) + wanted - end if name in implied else 0), field.max
+                )
+            elif field.type == "int" and now and end > 0 and not 1.1 * wanted <= end <= 2 * wanted:
+                implied[name] = int(
+                    np.clip(float(f"{now * SPARE * wanted / end:.2g}"), max(field.min, 100), field.max)
+                )
+            else:
+                break
+            end = self._end(implied, wanted)
+        return end
+
+    def _end(self, implied: Mapping[str, Any], wanted: float) -> float:
+        """The time up to which every series has values. The highest load ends a number of jobs first."""
+        space, sources = self.space, list(self.sources.values())
+        fastest = [1.0 if name.endswith("_rate") else 0.5 for name in space.names]
+        points = space.numbers(np.array([[0.5] * len(space), fastest]))
+        times = np.append(np.linspace(0, wanted, 2001), series.LAST)
+        also = {name: [value] * len(points) for name, value in {**self.given, **implied}.items()}
+        with (
+            warnings.catch_warnings(),
+            unused.collected(),
+            Runner(space, threads=1, progress=False, **self.limits) as runner,
+        ):
+            warnings.simplefilter("ignore")  # the fit itself warns
+            sweep = runner.run(points, also=also, keep=series.keeping(sources, [times] * len(sources)))
+        ends = []
+        for name, source in self.sources.items():
+            rows = series.sampled(sweep, source, times)[1]
+            if np.isnan(rows).all():
+                about = space.model.outputs[source.output].doc
+                raise ValueError(f"with these parameters {space.model.name} has no rows for {name}: {about}")
+            rows = rows[np.isfinite(rows[:, 0, -1]), 0]
+            steps = np.diff(np.unique(rows[0, :-1][np.isfinite(rows[0, :-1])]))
+            middle = float(np.median(steps)) if len(steps) else wanted
+            regular = len(steps) == 0 or np.mean(np.abs(steps - middle) < 0.1 * middle) > 0.9
+            self.spacing[source.output] = float(f"{middle:.9g}") if regular or source.intervals else 0.0
+            ends.append(rows[:, -1].min() + self.spacing[source.output])
+        return float(min(ends))
+
+
+def _tell(table: Labelled, implied: Mapping[str, Any], trial: Trial) -> None:
+    names = [name for name in ("interval", "sample_interval", trial.length) if name in implied]
+    if names:
+        values = " and ".join(f"{n} = {units.value_text(implied[n], table.field(n))}" for n in names if n)
+        table.notes.append(f"To match the data, the model runs with {values}.")
+
+
+def _rows_in_run(table: Labelled, clock: Clock, trial: Trial, end: float) -> Array:
+    """Leave out the rows before and after the run. Returns the others."""
+    begins, counted = clock.time - clock.before, trial.length and table.field(trial.length).type == "int"
+    early = begins < -clock.step / 2 * trial.intervals
+    end = end - max(trial.spacing.values()) if counted else end  # the last interval is a part of one
+    late = begins + clock.step / 2 * trial.intervals > end * (1 + 1e-6)
+    if late.any() and trial.length is None:
+        table.notes.append(
+            f"The model's series ends at about {_duration(end)}; its last state is taken to stay."
+        )
+        late[:] = False
+    if (early | late).mean() > 0.5:
+        raise ValueError(
+            f"{table.sheet.name}: the data run from {_duration(max(begins.min(), 0))} to {_duration(clock.time.max())}, "
+            f"but the model's series from 0 to {_duration(end)}; raise {trial.length}, or begin the times at 0"
+        )
+    table.sheet.drop(
+        np.flatnonzero(late), f"after the end of the run at {_duration(end)}; raise {trial.length}"
+    )
+    table.sheet.drop(np.flatnonzero(early[~late]), "before time 0")
+    return np.flatnonzero(~early & ~late)

@@ -1,0 +1,273 @@
+"""A time series as observations, and its counterpart in the series of a model.
+
+A model's series has one of two forms. In one, a row is the state at an instant. In the other, a row begins an
+interval: its rates, shares and latencies are those of the interval, and its levels are those at the end. A
+measured row covers `step` seconds. Its counterpart is the mean over the model's intervals in that time, or the
+level in the last of them.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import itertools
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, NamedTuple, Self
+
+import numpy as np
+
+from distlab._base import dotted
+from distlab._base.aliases import Array
+from distlab._base.descriptors import Column, TableSchema
+from distlab._inputs import cells
+from distlab._outputs import block, named
+from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.scale import Scale
+from distlab._studies.fit.titles import Names
+from distlab._studies.space.space import Space
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+
+BEGINS = re.compile(r"(Start|Beginning) of the (interval|window|second)")  # the description of `time`
+NUMBERS = ("double", "int", "bool", "ratio", "histogram")
+FOLDS = 5
+MEMORIES = (0, 1, 2, 4, 8, 16, 32)  # values after which the correlation of errors has fallen to 1 / e
+PARTS_MAX = 20_000  # times at which a series is read, unless there are more rows
+LAST = 1e18  # a time at which every series shows its last row
+ROUNDING = 1e-9  # of a time that is a sum of steps
+
+
+class Source(NamedTuple):
+    """Where a measured column is in the model: a series, its column, and the key of the rows if it has any."""
+
+    output: str
+    column: str
+    key: int | None
+    intervals: bool  # whether a row of the series is an interval
+    averaged: bool  # whether the column belongs to the whole interval
+
+
+class Catalogue:
+    """The columns of all series of a model: `goodput`, `fleet.backlog`, and with a key `db.busy` or `0.lag`."""
+
+    def __init__(self, space: Space) -> None:
+        model = space.model
+        first = model._output_name("series")
+        outputs = sorted((o for o in model.outputs if o.series), key=lambda o: o.name != first)
+        self.space, self.outputs = space, [o for o in outputs if len(o.key_columns) <= 1]
+        self.columns: dict[str, tuple[Column, Source]] = {}
+        for output in (o for o in self.outputs if not o.key_columns):
+            for name in _columns(output):
+                own = name if name not in self.columns and not dotted.is_dotted(output.name) else None
+                self.columns[own or f"{output.name}.{name}"] = _found(
+                    output, name, own or f"{output.name}.{name}"
+                )
+
+    def find(self, name: str) -> tuple[Column, Source] | None:
+        """The description and the source of a column. The name of a histogram means its mean."""
+        for wanted in (name, f"{name}_mean"):
+            if wanted in self.columns:
+                return self.columns[wanted]
+            place, _, last = wanted.rpartition(".")
+            for output in (o for o in self.outputs if place and last in _columns(o)):
+                if not output.key_columns and place == output.name:
+                    return _found(output, last, wanted)
+                if output.key_columns and (key := self._key(output, place)) is not None:
+                    return _found(output, last, wanted, key)
+        return None
+
+    def _key(self, output: TableSchema, place: str) -> int | None:
+        row = place.removeprefix(f"{output.name}.")
+        if row.isdecimal() and len(row) < 10:
+            return int(row)
+        model, plan = self.space.model, self.space.plan
+        of = next(column.rows_of for column in output.columns if column.name == output.key_columns[0])
+        for table in (f for f in model.fields if f.type == "table" and f.table.name == of):
+            if (key := int(cells.row_numbers(table, row, plan.rows.reshape(-1), plan.pool)[0])) >= 0:
+                return key
+        return None
+
+    def listed(self) -> list[str]:
+        """The names for a message; a key is written in capitals."""
+        keyed = [(o.key_columns[0].upper(), _columns(o)) for o in self.outputs if o.key_columns]
+        return [*self.columns, *(f"{key}.{name}" for key, names in keyed for name in names)]
+
+
+def _columns(output: TableSchema) -> dict[str, Column]:
+    fields = {c.name: c for c in output.columns[1:] if c.type in NUMBERS and c.name not in output.key_columns}
+    plain = (
+        Column(name=c.name, metric=c.name, part="whole", q=None, doc=c.doc, unit=c.unit, display=c.display)
+        for c in fields.values()
+    )
+    return {c.name: c for c in output.expanded or plain if c.metric in fields and c.part != "max"}
+
+
+def _found(output: TableSchema, name: str, title: str, key: int | None = None) -> tuple[Column, Source]:
+    column, intervals = _columns(output)[name], bool(BEGINS.match(output.columns[0].doc))
+    kind = next(c.type for c in output.columns if c.name == column.metric)
+    averaged = kind in ("ratio", "histogram") or (column.unit or "").endswith("/s") or name.endswith("_ratio")
+    return column | {"name": title}, Source(output.name, name, key, intervals, intervals and averaged)
+
+
+def names(space: Space) -> Names:
+    """What the columns of a time series can be."""
+    catalogue = Catalogue(space)
+    return Names(
+        space.model, catalogue.listed(), lambda name: (catalogue.find(name) or [None])[0], series=True
+    )
+
+
+def sampled(sweep: Sweep, source: Source, times: Array) -> tuple[Array, Array]:
+    """The last value at or before each time, and the time of its row: shapes (points, reps, times).
+
+    Of a series without a key, the sweep must have kept these times.
+    """
+    if source.key is None:
+        kept = sweep._flat_series[source.output]
+        place = np.searchsorted(kept["time"], times)
+        return kept[source.column][..., place], kept[block.ROW_TIME][..., place]
+    table = sweep.tables[source.output]
+    own = table[sweep.model.outputs[source.output].key_columns[0]] == source.key
+    plain = source.column in (table.dtype.names or ())
+    values = (table if plain else named.flat_table(sweep, source.output))[source.column][own]
+    values, at = block.quotients(values) if values.dtype.names else values, table["time"][own]
+    ends = np.searchsorted(table["row"][own], np.arange(sweep.points * sweep.reps + 1))
+    out = np.full((2, len(ends) - 1, len(times)), np.nan)
+    for run, (first, end) in enumerate(itertools.pairwise(ends)):
+        place = first + np.searchsorted(at[first:end], times, side="right") - 1
+        there = place >= first
+        out[:, run, there] = values[place[there]], at[place[there]]
+    found, rows = out.reshape(2, sweep.points, sweep.reps, -1)
+    return found, rows
+
+
+def keeping(sources: list[Source], times: list[Array]) -> dict[str, Any]:
+    """The argument `keep` with which `sampled` can read each source at its times."""
+    keep: dict[str, Any] = {}
+    for source, own in zip(sources, times, strict=True):
+        before = keep.get(source.output, ())
+        keep[source.output] = np.union1d(before, own).view(block.Detailed) if source.key is None else None
+    return keep
+
+
+def _mean(values: Array) -> Array:
+    """Of the values in the last dimension that are not NaN."""
+    count = (~np.isnan(values)).sum(axis=-1)
+    return np.asarray(np.nansum(values, axis=-1) / np.where(count, count, np.nan))
+
+
+@dataclass(frozen=True)
+class Series(Observations):
+    """The values of time series. A row is one recording, and `time` is in the seconds of the model.
+
+    Attributes
+    ----------
+    sources : dict
+        The `Source` of each column.
+    members : array
+        The times of the measurements of which each value is the mean: shape (values, n), NaN where fewer.
+    knees : dict
+        Of the scale on which each column is compared.
+    step, before : float
+        The time that a measured value covers, and the part of it that lies before its `time`.
+    spacing : dict
+        The time between the rows of each series of the model; 0 if it varies.
+    stays : bool
+        Whether a run ends when its work is done, so that its last state stays and its rates become 0.
+    """
+
+    sources: Mapping[str, Source] = field(default_factory=dict)
+    members: Array = field(default_factory=lambda: np.zeros((0, 1)))
+    knees: Mapping[str, float] = field(default_factory=dict)
+    step: float = 1.0
+    before: float = 0.0
+    spacing: Mapping[str, float] = field(default_factory=dict)
+    stays: bool = False
+
+    def only(self, chosen: Array) -> Self:
+        """The same recordings with some of the values."""
+        return dataclasses.replace(super().only(chosen), members=self.members[chosen])
+
+    def _times(self, name: str) -> Array:
+        """The times at which the model is read for each measurement of a column: shape (n, parts)."""
+        source, members = self.sources[name], self.members[self.column == name]
+        time = members[~np.isnan(members)][:, None]
+        spacing = self.spacing[source.output]
+        if not source.intervals:
+            return (time + np.array([0, spacing])) * (1 + ROUNDING)
+        ratio = self.step / spacing if spacing else 7.5
+        parts = round(ratio) if abs(ratio - round(ratio)) < 0.01 * ratio else 4 * np.ceil(ratio)
+        parts = min(parts, max(1, PARTS_MAX // len(time)))
+        middles = (np.arange(parts) + 0.5) / parts
+        return np.asarray(time - self.before + self.step * (middles if source.averaged else middles[-1:]))
+
+    def _names(self) -> list[str]:
+        return list(dict.fromkeys(self.column.tolist()))
+
+    def keep(self) -> Mapping[str, Any]:
+        """The series at the times of the measurements, and at their ends."""
+        own = self._names()
+        return keeping([self.sources[name] for name in own], [np.append(self._times(n), LAST) for n in own])
+
+    def read(self, sweep: Sweep, at: Array) -> Array:
+        """The counterpart of each value: shape (candidates, reps, values); NaN after the end of a run."""
+        out = np.empty((len(at), sweep.reps, len(self)))
+        for name in self._names():
+            own = self.column == name
+            each = np.full((sweep.points, sweep.reps, *self.members[own].shape), np.nan)
+            each[:, :, ~np.isnan(self.members[own])] = self._counterparts(sweep, name)
+            out[:, :, own] = _mean(each)[at[:, own], :, np.arange(own.sum())].transpose(0, 2, 1)
+        return out
+
+    def _counterparts(self, sweep: Sweep, name: str) -> Array:
+        """Shape (points, reps, measurements of the column)."""
+        source, times = self.sources[name], self._times(name)
+        values, rows = sampled(sweep, source, np.append(times, LAST))
+        spacing, last = self.spacing[source.output], rows[..., -1, None, None]
+        values, rows = (one[..., :-1].reshape(*one.shape[:2], *times.shape) for one in (values, rows))
+        ended = (times if source.intervals else times[:, :1]) > last + 1.01 * (spacing or np.inf)
+        if not self.stays:
+            values = np.where(ended, np.nan, values)
+        elif source.averaged:
+            values = np.where(ended, 0 if (self.columns[name].unit or "").endswith("/s") else np.nan, values)
+        if source.intervals:
+            return _mean(values)
+        with np.errstate(invalid="ignore", divide="ignore"):
+            share = (times[:, 0] - rows[..., 0]) / (rows[..., 1] - rows[..., 0])
+            between = values[..., 0] + share * (values[..., 1] - values[..., 0])
+        return np.where(np.isfinite(between) & (share > 1e-5), between, values[..., 0])
+
+    def folds(self) -> list[Array]:
+        """Blocks of time, because neighbours in time would tell a single value."""
+        times = np.unique(self.time)
+        blocks = np.array_split(times, min(FOLDS, len(times)))
+        return [(self.time >= block[0]) & (self.time <= block[-1]) for block in blocks]
+
+    def correlations(self) -> list[Array]:
+        """Errors whose correlation decays in time, of one relative or one absolute size in each column."""
+        same = (self.column[:, None] == self.column) & (self.row[:, None] == self.row)
+        apart = np.abs(self.time[:, None] - self.time) / (self.step * self.members.shape[1])
+        decays = [same * np.exp(-apart / memory) if memory else np.eye(len(self)) for memory in MEMORIES]
+        return [decay * np.outer(sizes, sizes) for sizes in self._error_sizes() for decay in decays]
+
+    def _error_sizes(self) -> list[Array]:
+        """On the scale of the comparison, with a median of 1. How rough a column is tells its errors."""
+        scaled = Scale(self.knees, self.column).of
+        relative, rough, smooth = np.ones(len(self)), np.ones(len(self)), self.value.copy()
+        for name in self._names():
+            own = self.column == name
+            if own.sum() >= 5:
+                relative[own], rough[own] = _roughness(scaled(self.value)[own]), _roughness(self.value[own])
+                around = np.lib.stride_tricks.sliding_window_view(np.pad(self.value[own], 2, "edge"), 5)
+                smooth[own] = np.median(around, axis=1)
+        absolute = (scaled(smooth + rough) - scaled(smooth - rough)) / 2
+        sizes = [np.maximum(one, 0.05 * one.mean()) for one in (relative, absolute) if one.any()]
+        return [one / np.median(one) for one in sizes] or [np.ones(len(self))]
+
+
+def _roughness(values: Array) -> float:
+    """The size of second differences, without the largest tenth, which are those of jumps."""
+    bends = np.sort(np.abs(np.diff(values, 2)))
+    return float(bends[: max(1, int(0.9 * len(bends)))].mean())

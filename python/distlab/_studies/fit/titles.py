@@ -1,0 +1,241 @@
+"""What the title of a column means for a model: "Offered load (req/s)", "users", "99%", "error %".
+
+The model's own names come first, then the words of load generators, then the vocabulary of synonyms.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection, Mapping
+from typing import NamedTuple
+
+from distlab._base import vocabulary
+from distlab._base.descriptors import Column, Field
+from distlab._base.vocabulary import synonym
+from distlab._inputs.model import Model
+from distlab._samples import amounts, load_test
+from distlab._samples.amounts import Unit
+
+# Roles. A RATE is a throughput, or the load if the table has no other. FAILED is 1 - success_ratio.
+SETTING, COLUMN, ERROR, RATE, FAILED, REQUESTS, TIME, UNUSED = (
+    "setting", "column", "error", "rate", "failed", "requests", "time", "unused"
+)  # fmt: skip
+CLOCKS = ("time", "start", "end")  # what a time can be: start and end are those of an interval
+TIMES = re.compile(
+    r"t|ts|(date ?|unix |epoch |sim |elapsed )?time( ?stamp)?|date|epoch|elapsed|seconds?|secs?|minutes?"
+    r"|(?:interval |window )?(?P<edge>start|end)(?: time)?"
+)
+PER_SECOND = rf"(?:{load_test.THROUGHPUT}|rpm|rate)"
+OFFERED = re.compile(
+    rf"(offered|target|requested|intended|input|arrivals?|incoming|planned)( load| traffic)?( {PER_SECOND})?"
+    rf"|(request |req |message )?rate|load|traffic|lambda|λ|{PER_SECOND} (target|offered)"
+)
+ACHIEVED = re.compile(
+    rf"((achieved|actual|measured|completed|observed|total|avg|mean) )?{PER_SECOND}|achieved"
+)
+GOOD = re.compile(rf"goodput|(successful|success|ok|good) (?:{load_test.THROUGHPUT})")
+CLIENTS = re.compile(
+    r"((num|number of|n|concurrent|virtual|active) )?(concurrency|conns|vus?|(thread|client|user|connection)s?)"
+    r"( count)?"
+)
+FAILURES = re.compile(
+    r"(http req |requests? )?(err|errors?|fail|fails|failed|failures?|ko)"
+    rf"( (rate|count|requests|{'|'.join(vocabulary.SHARES)}))?"
+)
+COUNTS = re.compile(r"(total |num )?(requests|samples|reqs)|(request |sample )?count|total")
+PERCENTILE = re.compile(
+    r"(?<![\w.])(?:(?:p|percentile|pct) ?(\d+(?:\.\d+)?)|(\d+(?:\.\d+)?) ?(?:%(?: ?ile| line)?|(?:th|st|nd|rd)"
+    r"(?: percentile| pct)?|percentile|pct)|q(?:uantile)? ?0\.(\d+))(?![\w.])"
+)
+STATISTICS = {"median": "p50", "med": "p50", "avg": "mean", "average": "mean", "mean": "mean", "max": "max",
+              "maximum": "max"}  # fmt: skip
+LATENCY = re.compile(
+    r"|(request |req |http req |e2e |end to end )?(latency|latencies|lat|rt|response|resp|duration)( times?)?|time"
+)
+NO_COUNTERPART = "no counterpart in the model"
+
+
+class Meaning(NamedTuple):
+    """The role of a column, the name of its counterpart or the reason why it has none, and its unit."""
+
+    role: str
+    name: str
+    unit: Unit | None = None
+    exact: bool = False  # whether the title is the model's own name
+
+
+class Names(NamedTuple):
+    """What a table can be about: the parameters of a model, and its columns or those of its series."""
+
+    model: Model
+    columns: Collection[str]
+    find: Callable[[str], Column | None]  # also names with dots, and percentiles without a column
+    series: bool = False
+
+    def field(self, name: str) -> Field | None:
+        """The parameter of this name."""
+        try:
+            return self.model.field(name)
+        except (KeyError, ValueError, TypeError):
+            return None
+
+    def first(self, *names: str) -> str | None:
+        """The first of these columns that exists."""
+        return next((found.name for name in names if (found := self.find(name))), None)
+
+    @property
+    def load(self) -> str | None:
+        """The parameter that is the offered load."""
+        found = synonym("rate", self.model.fields.names, vocabulary.PARAMETERS)
+        return found[0] if found and not found[1] else None
+
+
+def of_model(model: Model) -> Names:
+    """The names for a load test."""
+
+    def find(name: str) -> Column | None:
+        try:
+            return model.column(name)
+        except (KeyError, ValueError, TypeError):
+            return _other_percentile(model, name)
+
+    return Names(model, model.columns.names, find)
+
+
+def _other_percentile(model: Model, name: str) -> Column | None:
+    """A column such as latency_p75, which the histogram of the model gives."""
+    found = re.fullmatch(r"(\w+)_p(\d\d+)", name)
+    if not found or found[1] not in model.metrics or model.metrics[found[1]].type != "histogram":
+        return None
+    q = float(f"0.{found[2]}")
+    return model.column(found[1]) | {"name": name, "part": "quantile", "q": q} if q else None
+
+
+def meaning(names: Names, title: str) -> Meaning:
+    """What a title means."""
+    if len(title) > 200:
+        return Meaning(UNUSED, NO_COUNTERPART)
+    text, unit = amounts.split(title)
+    found = exact(names, title) or exact(names, text) or exact(names, "_".join(_words(text).split()))
+    if found and found.name.endswith("_max") and not title.startswith(found.name):
+        found = None
+    if found:
+        own = exact(names, title) is not None
+        return found._replace(unit=None if own else unit, exact=own)
+    words = _words(text)
+    if unit and unit.si == "1/s" and re.fullmatch(rf"|{amounts.EVENTS}|http reqs", words):
+        words = "rps"
+    role, name = _loose(names, words, unit)
+    if role == TIME and words.startswith(("sec", "min")):
+        unit = amounts.unit_of(words)
+    return Meaning(role, name, unit)
+
+
+def exact(names: Names, name: str) -> Meaning | None:
+    """The meaning of one of the model's own names."""
+    if name in CLOCKS:
+        return Meaning(TIME, name)
+    if name.endswith("_se") and (of := names.find(name.removesuffix("_se"))):
+        return Meaning(ERROR, of.name)
+    field, column = names.field(name), names.find(name)
+    if column and (names.series or not field):
+        return Meaning(COLUMN, column.name)
+    return Meaning(SETTING, name) if field else None
+
+
+def _words(title: str) -> str:
+    """A title in small letters, with spaces between its words: "p(99.9)" is "p 99.9"."""
+    text = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", title).casefold()
+    text = re.sub(r"(?<=p\d\d)_(?=9)|(?<=\d),(?=\d)", ".", text)
+    return " ".join(re.findall(r"\d+(?:\.\d+)?[^\W_]*|[^\W_]+(?:\.\d+)?|%", text))
+
+
+def _loose(names: Names, words: str, unit: Unit | None) -> tuple[str, str]:
+    """(role, name) for words that are not the model's."""
+    fields, snake = names.model.fields.names, words.replace(" ", "_")
+    if found := TIMES.fullmatch(words):
+        return TIME, found["edge"] or "time"
+    if OFFERED.fullmatch(words) and not (unit and unit.si == "%"):
+        return (SETTING, names.load) if names.load else _column(names.first("offered"))
+    if GOOD.fullmatch(words):
+        return _column(names.first("goodput", "throughput"))
+    if ACHIEVED.fullmatch(words):
+        return RATE, names.first("throughput", "goodput") or ""
+    if CLIENTS.fullmatch(words) and (clients := synonym("users", fields, vocabulary.PARAMETERS)):
+        return SETTING, clients[0]
+    if FAILURES.fullmatch(words) and not (unit and unit.si == "1/s"):
+        share = names.first("success_ratio", "availability")
+        return (FAILED, share) if share else _column(names.first("error_ratio", "errors"))
+    if COUNTS.fullmatch(words):
+        return REQUESTS, ""
+    if statistic := _statistic(names, words):
+        return statistic
+    if words != "duration" and (same := synonym(snake, names.columns, vocabulary.METRICS)) and not same[1]:
+        return COLUMN, same[0]
+    if (
+        (same := synonym(snake, fields, vocabulary.PARAMETERS))
+        and not same[1]
+        and words not in ("latency", "n")
+    ):
+        return SETTING, same[0]
+    if re.fullmatch(rf"{load_test.NODES}|n", words) and "nodes" in fields and not names.load:
+        return SETTING, "nodes"
+    return UNUSED, NO_COUNTERPART
+
+
+def _column(name: str | None) -> tuple[str, str]:
+    return (COLUMN, name) if name else (UNUSED, NO_COUNTERPART)
+
+
+def _statistic(names: Names, words: str) -> tuple[str, str] | None:
+    """The column for "p99", "median response time", "avg wait" and the like."""
+    if re.fullmatch(r"0\.\d+|50|75|9\d(\.\d+)?", words):
+        words = f"q {words}" if words[0] == "0" else f"p{words}"
+    if found := PERCENTILE.search(words):
+        part, rest = _part(found), words[: found.start()] + words[found.end() :]
+    else:
+        word = next((word for word in words.split() if word in STATISTICS), "")
+        part, rest = STATISTICS.get(word, "mean"), " ".join(w for w in words.split() if w != word)
+        if not word and (words in ("", "duration") or not LATENCY.fullmatch(words)):
+            return None
+    if part == "max":
+        return UNUSED, "a maximum depends on the length of the test"
+    rest = " ".join(rest.split())
+    metrics = {re.sub(r"_(mean|p\d+)$", "", name) for name in names.columns}
+    base = "latency" if LATENCY.fullmatch(rest) else rest.replace(" ", "_")
+    same = synonym(base, metrics, vocabulary.METRICS)
+    base = base if base in metrics or not same or same[1] else same[0]
+    name = names.first(f"{base}_{part}", *[base] * (part == "mean"))
+    if name is None and base in metrics:
+        return UNUSED, f"the model does not give this percentile of {base}"
+    return (COLUMN, name) if name else None
+
+
+def _part(found: re.Match[str]) -> str:
+    """The end of the name of a column: "p999" for 99.9 %, "p05" for 5 %."""
+    if found[3]:
+        return "p" + found[3].rstrip("0").ljust(2, "0")
+    whole, _, rest = (found[1] or found[2]).partition(".")
+    return "max" if whole == "100" else "p" + whole.zfill(2) + rest.rstrip("0")
+
+
+def chosen(names: Names, title: str, wanted: str | None) -> Meaning:
+    """The meaning that the argument `columns` gives a title: a name, a name with a unit, a unit, or None."""
+    if wanted is None:
+        return Meaning(UNUSED, "left out by columns")
+    own = meaning(names, title)
+    if exact(names, wanted) is None and (unit := amounts.unit_of(wanted)):
+        return own._replace(unit=unit)
+    found = meaning(names, wanted)
+    if found.role == UNUSED:
+        _refuse(names, title, amounts.split(wanted)[0])
+    return found._replace(unit=found.unit or amounts.split(title)[1], exact=found.exact and own.exact)
+
+
+def _refuse(names: Names, title: str, wanted: str) -> None:
+    from distlab._base.checks import short, unknown
+
+    kind = "parameter or column of a series" if names.series else "parameter or column"
+    known: Mapping[str, None] = dict.fromkeys([*names.columns, *names.model.fields.names])
+    error = unknown(f"columns: {short(title)}: {names.model.name}: {kind}", wanted, known, vocabulary.METRICS)
+    raise ValueError(error.args[0])
