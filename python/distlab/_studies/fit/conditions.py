@@ -1,62 +1,77 @@
-"""The parameters that a table gives, beside those of the call."""
+"""The part that each condition of a load test plays, and the conditions of a prediction."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
-from distlab._base import units
-from distlab._samples import amounts
-from distlab._studies.fit.labelled import Labelled
-from distlab._studies.fit.titles import SETTING
-from distlab._studies.space.space import Space
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.checks import short
+from distlab._base.descriptors import Column
+from distlab._inputs import params
+from distlab._inputs.model import Model
+from distlab._studies.fit.observations import Observations
+
+LOADS = ("arrival_rate", "clients")
+LENGTHS = ("jobs", "duration", "requests", "operations", "trials", "runs", "samples")  # of a run
+POINTS_MAX = 10_000
 
 
-def is_set(space: Space, name: str | None) -> bool:
-    """Whether the call gives a parameter a value, or fits it or a part of it."""
-    return name in space.fixed or any(name in (own, own.rpartition(".")[0]) for own in space.names)
+def varies(values: Array) -> bool:
+    """Whether a condition has more than one value."""
+    return len(set(map(repr, values))) > 1
 
 
-def leave_given(space: Space, table: Labelled) -> None:
-    """A parameter has one source. What the call fits is not read; a value in both places is an error."""
-    for k in table.having(SETTING):
-        name, cells = table.meanings[k].name, table.sheet.columns[k]
-        if name in space.names and k not in table.chosen:
-            table.leave(k, f"{name} is fitted")
-        elif name in space.names:
-            raise ValueError(f"columns: {table.title(k)} cannot give {name}, which is in vary")
-        elif name in space.fixed and k not in table.chosen and len(set(map(str, cells))) == 1:
-            table.leave(k, f"the call gives {name}")
+def load_of(data: Observations) -> str | None:
+    """The condition along which the test goes: a number that varies, by preference a rate or clients."""
+    numeric = [name for name, values in data.conditions.items() if values.dtype.kind in "iuf"]
+    varying = [name for name in numeric if varies(data.conditions[name]) and name not in LENGTHS]
+    usual = [name for name in LOADS if name in numeric]
+    return next(iter([name for name in usual if name in varying] + varying + usual), None)
 
 
-def kind_of_load(space: Space, table: Labelled) -> dict[str, Any]:
-    """A number of users means a closed load, and a rate an open one, unless the call says otherwise."""
-    model, implied = space.model, {}
-    if "load" not in model.fields or "clients" not in model.fields or table.having(SETTING, name="load"):
-        return {}
-    users, rates = (table.having(SETTING, name=name) for name in ("clients", table.names.load or ""))
-    kind = space.fixed.get("load", model.field("load").default)
-    if not is_set(space, "load") and (users or rates) and kind != ("open" if rates else "closed"):
-        implied["load"] = kind = "open" if rates else "closed"
-        table.notes.append(f"The table gives {'a rate' if rates else 'users'}, so load is {kind}.")
-    for k in users if kind == "open" else rates if kind == "closed" else ():
-        table.leave(k, f"it has no effect while load is {kind}")
-    thinking = is_set(space, "think_time") or table.having(SETTING, name="think_time")
-    if users and kind == "closed" and not thinking:
-        field = model.field("think_time")
-        table.notes.append(
-            f"Between requests the users think for {units.value_text(field.default, field)}, the default. "
-            "Give think_time (0 for wrk or ab), or fit it."
-        )
-    return implied
+def given_values(model: Model, given: Mapping[str, Any]) -> dict[str, Array]:
+    """Parameters as arrays of one length: numbers in SI units, or objects."""
+    lists = {name: list(value) if params.is_axis(value) else [value] for name, value in given.items()}
+    sizes = {name: len(values) for name, values in lists.items() if len(values) != 1}
+    if len(set(sizes.values())) > 1 or not all(0 < size <= POINTS_MAX for size in sizes.values()):
+        raise ValueError(f"lists must have the same length, from 1 to {POINTS_MAX}, not {short(sizes)}")
+    out = {}
+    for name, values in lists.items():
+        field = model.field(name)
+        stored = [params.convert(model, field, value) for value in values]
+        is_number = field.type in ("double", "int") and not (field.optional and field.off in stored)
+        one = np.array(stored) if is_number else np.fromiter(values, object)
+        out[name] = np.resize(one, max(sizes.values(), default=1))
+    return out
 
 
-def drop_unset(table: Labelled) -> None:
-    """Leave out the rows that lack a parameter, and those without load."""
-    for k in table.having(SETTING):
-        name = table.meanings[k].name
-        field, cells = table.field(name), table.sheet.columns[k]
-        words = [*field.choices, *(["none", "None"] if field.optional else [])]
-        blank = [row for row, cell in enumerate(cells) if amounts.is_blank(cell) and cell not in words]
-        table.sheet.drop(blank, f"no value in {table.title(k)}")
-        if name in ("clients", table.names.load):
-            table.sheet.drop((table.amounts(k).numbers == 0).nonzero()[0], "no load")
+def completed(data: Observations, given: Mapping[str, Array]) -> dict[str, Array]:
+    """These conditions with the others of the test. A run is as long as at the nearest measured loads."""
+    count, load = max(map(len, given.values()), default=1), load_of(data)
+    out = dict(given)
+    for name, values in data.conditions.items():
+        if name in given:
+            continue
+        if not varies(values):
+            out[name] = np.repeat(values[:1], count)
+        elif name in LENGTHS and load in given and given[load].dtype.kind in "iuf":
+            order = np.argsort(data.conditions[load])
+            out[name] = np.interp(given[load], data.conditions[load][order], values[order]).astype(values.dtype)
+        elif name in LENGTHS:
+            out[name] = np.repeat(values.max(), count)
+        else:
+            raise TypeError(f"{name} varies in the measurements, so it needs a value: give {name}=...")
+    return out
+
+
+def grid(model: Model, conditions: Mapping[str, Array], columns: Mapping[str, Column]) -> Observations:
+    """Every column in every row of the conditions, row by row, with 0 for a value."""
+    rows = max(map(len, conditions.values()), default=1)
+    row, unknown = np.repeat(np.arange(rows), len(columns)), np.full(rows * len(columns), np.nan)
+    fields = {name: model.field(name) for name in conditions}
+    return Observations(
+        conditions, fields, columns, row, np.tile(list(columns), rows), np.zeros(len(row)), unknown, unknown
+    )

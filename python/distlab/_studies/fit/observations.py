@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Observations:
-    """The values of a load test. A time series overrides `keep`, `read` and `folds`.
+    """The values of a load test. A time series overrides `keep`, `read`, `folds` and `correlations`.
 
     Attributes
     ----------
@@ -92,17 +92,21 @@ class Observations:
         setting = self.settings()[1][self.row]
         return [setting == one for one in np.unique(setting)]
 
-    def simulate(self, runner: Runner, points: Array, *, reps: int, stream: int) -> Array:
-        """`read` for candidate points, from one sweep in which all candidates have the same random numbers.
+    def correlations(self) -> list[Array]:
+        """How errors that the model's own noise does not explain may be correlated; the fit picks one."""
+        return [np.eye(len(self))]
 
-        The result can have fewer repetitions than `reps`.
+    def simulate(self, runner: Runner, points: Array, *, reps: int, stream: int, crn: bool = True) -> Array:
+        """`read` for candidate points, from one sweep; it can have fewer repetitions than `reps`.
+
+        With `crn` all candidates and all conditions have the same random numbers.
         """
         first, setting = self.settings()
         used, place = np.unique(setting[self.row], return_inverse=True)
         also = {name: np.tile(values[first[used]], len(points)) for name, values in self.conditions.items()}
         keep = self.keep()
         sweep = runner.run(
-            np.repeat(points, len(used), axis=0), reps=reps, stream=stream, also=also, keep=keep,
+            np.repeat(points, len(used), axis=0), reps=reps, stream=stream, crn=crn, also=also, keep=keep,
             columns=() if keep else self.columns,
         )  # fmt: skip
         return self.read(sweep, np.arange(len(points))[:, None] * len(used) + place)

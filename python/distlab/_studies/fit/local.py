@@ -1,0 +1,156 @@
+"""Least squares over the free factors, with the others held at one level, and the model near the result."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.checks import need
+from distlab._studies.fit.problem import CENTRE, Problem, deviations, mean_of
+from distlab._studies.space.runner import EXTRA
+
+STEP = 0.02  # of a difference quotient, relative; a bucket of a histogram is up to 0.008 wide
+EXACT_STEP = 1e-5
+STRIDE_MAX = 0.25  # of a secant, as a share of the range and as a relative change
+SIGNAL_MIN = 4.0  # a slope whose square is less than this many times that of its noise counts as 0
+ROUNDS = 3
+SLACK = 1e-7  # keeps a direction without information where it is
+
+
+def optimize() -> Any:
+    """The module scipy.optimize."""
+    return need("scipy.optimize", EXTRA)
+
+
+@dataclass(frozen=True)
+class Local:
+    """The best point of one level, with the model's values there and their slopes.
+
+    Attributes
+    ----------
+    free : bool array
+        The factors that least squares has moved. `slopes` has a column for the coordinate of each.
+    deviations : array or None
+        Of the repetitions from their mean, shape (reps, values); None if only the search has been here.
+    """
+
+    point: Array
+    free: Array
+    mean: Array
+    slopes: Array
+    deviations: Array | None = None
+
+
+def solve(matrix: Array, wanted: Array, at: Array) -> Array:
+    """The coordinates x from 0 to 1 for which matrix @ (x - at) is nearest to `wanted`."""
+    if not len(at):
+        return at
+    slack = SLACK * max(float(np.abs(matrix).max(initial=0)), 1.0) * np.eye(len(at))
+    wanted = np.concatenate([wanted, np.zeros(len(at))])
+    found = optimize().lsq_linear(np.vstack([matrix, slack]), wanted, (-at, 1 - at), method="bvls")
+    return np.asarray(np.clip(at + found.x, 0, 1))
+
+
+def descend(
+    problem: Problem, point: Array, free: Array, weights: Array | None = None, offset: Array | float = 0.0
+) -> Local:
+    """Least squares on few repetitions, to which `offset` is added.
+
+    Without weights, all values count alike and far ones less than their square.
+    """
+    axes = problem.axes
+    relative = EXACT_STEP if problem.exact else STEP
+    steps = np.where(axes.log, np.minimum(relative / axes.width, 0.25), relative / 2)
+    steps = np.where(axes.whole, np.maximum(steps, 2 / (axes.high - axes.low + 2)), steps)[free]
+    matrix = np.eye(len(problem.measured)) if weights is None else weights
+
+    def means(x: Array) -> Array:
+        return np.asarray(problem.means(axes.moved(point, free, np.atleast_2d(x))) + offset)
+
+    def slopes(x: Array) -> Array:
+        signed = np.where(x + steps <= 1, steps, -steps)
+        found = means(np.vstack([x, x + np.diag(signed)]))
+        return np.asarray(np.nan_to_num((found[1:] - found[0]).T / signed))
+
+    x = axes.of(point)[free]
+    if (matrix @ slopes(x)).any():
+        tolerance = 1e-9 if problem.exact else 1e-3
+        with np.errstate(all="ignore"):  # slopes that vanish on the way
+            x = -1 + optimize().least_squares(  # from 1 to 2, because the first step is as long as the start
+                lambda u: matrix @ problem.misses(means(u - 1)[0]), x + 1, lambda u: -matrix @ slopes(u - 1),
+                bounds=(1, 2), loss="soft_l1" if weights is None else "linear", f_scale=0.2,
+                xtol=tolerance / 2, ftol=tolerance * 10, gtol=1e-12, max_nfev=60 if problem.exact else 15,
+            ).x  # fmt: skip
+    return Local(axes.moved(point, free, x), free, means(x)[0], slopes(x))
+
+
+def polish(problem: Problem, local: Local, weights: Array, size: float) -> Local:
+    """Linear steps from all repetitions, until they are short. size: of the weighted errors."""
+    axes, free, point, slopes = problem.axes, local.free, local.point, local.slopes
+    for _ in range(ROUNDS):
+        runs = problem.runs(point[None], problem.reps, CENTRE)[0]
+        mean, here = mean_of(runs), axes.of(point)[free]
+        if free.any():
+            slopes = _secants(problem, Local(point, free, mean, slopes), weights, size)
+        x = solve(weights @ slopes, weights @ np.nan_to_num(problem.measured - mean), here)
+        change = slopes @ (x - here)
+        moved = axes.moved(point, free, x)
+        if np.linalg.norm(weights @ change) <= 2 * size and np.abs(x - here).max(initial=0) < STRIDE_MAX / 2:
+            return Local(moved, free, mean + change, slopes, deviations(runs))
+        costs = np.square(problem.misses(problem.means(np.array([point, moved]))) @ weights.T).sum(axis=1)
+        if costs[1] > 2 * costs[0] + len(mean) * size**2:  # too far for a straight line
+            break
+        point = moved
+    runs = problem.runs(point[None], problem.reps, CENTRE)[0]
+    return Local(point, free, mean_of(runs), slopes, deviations(runs))
+
+
+def _secants(problem: Problem, local: Local, weights: Array, size: float) -> Array:
+    """Slopes from secants along the axes of the confidence ellipsoid, about as long as these.
+
+    Over a short step, the noise of the simulation looks like a slope, and would seem to determine a setting
+    that the data say nothing about. So a step grows until its effect stands out, and is dropped otherwise.
+    """
+    axes, free, slopes = problem.axes, local.free, local.slopes
+    unit = np.where(axes.log, np.maximum(axes.width, 1), 1)[free]  # a relative change, or a part of the range
+    longest, shortest = (1e-3, 1e-4) if problem.exact else (STRIDE_MAX, STEP / 2)
+    wanted, used = 2 * size, None
+    for _ in range(ROUNDS):
+        gains, directions = principal(weights @ slopes / unit)
+        lengths = np.clip(wanted / np.maximum(gains, 1e-300), shortest, longest)
+        steps = directions * lengths[:, None]
+        if used is not None and np.abs(np.log(np.linalg.svd(steps @ np.linalg.inv(used))[1])).max() < 0.8:
+            break
+        used, ends = steps, _ends(axes.of(local.point)[free], steps / unit)
+        points = axes.moved(local.point, free, ends.reshape(-1, len(unit)))
+        runs = problem.runs(points, max(2, problem.reps // 4))
+        changes = np.nan_to_num(runs[1::2] - runs[::2])  # (steps, reps, values)
+        spans = (axes.of(points[1::2]) - axes.of(points[::2]))[:, free]
+        each = np.einsum("fs,srv->rvf", np.linalg.pinv(spans), changes)
+        slopes, reps = each.mean(axis=0), max(len(each) * (len(each) - 1), 1)
+        wanted = max(wanted, 2.5 * np.sqrt(np.square(deviations(changes) @ weights.T).sum((1, 2)).max() / reps))
+    directions = principal(weights @ slopes / unit)[1]
+    along = (weights @ each / unit) @ directions.T  # (reps, values, directions)
+    signal = np.square(along.mean(axis=0)).sum(axis=0)
+    noise = np.square(along - along.mean(axis=0)).sum(axis=(0, 1)) / reps
+    kept = directions[signal > SIGNAL_MIN * noise + 1e-12 * signal.max()]
+    return np.asarray((slopes / unit) @ kept.T @ kept * unit)
+
+
+def principal(matrix: Array) -> tuple[Array, Array]:
+    """The singular values of a matrix, one for each of its columns, and the directions as rows."""
+    count = matrix.shape[1]
+    _, gains, directions = np.linalg.svd(np.vstack([matrix, np.zeros((count, count))]), full_matrices=False)
+    return gains, directions
+
+
+def _ends(at: Array, steps: Array) -> Array:
+    """Both ends of each step, shape (steps, 2, factors): cut at the bounds, or shifted if little is left."""
+    both = np.stack([-steps, steps], axis=1)
+    room = np.where(both > 0, 1 - at, at) / np.maximum(np.abs(both), 1e-12)
+    parts = np.minimum(np.where(np.abs(both) > 1e-12, room, 1).min(axis=2), 1)
+    shifted = np.clip(at, np.abs(steps), 1 - np.abs(steps))[:, None] + both
+    return np.where((parts.sum(axis=1) >= 1)[:, None, None], at + both * parts[..., None], shifted)

@@ -1,0 +1,182 @@
+"""The errors of the measurements: their weights in the fit, and their covariance for the intervals.
+
+Repetitions of the model tell how the values of one row scatter together. The covariance of the measurements
+is taken to be a multiple of that, because a real test is seldom as long as the model's run, and the residuals
+tell the multiple. If they reject this form (restricted likelihood), errors of one relative size are added.
+
+Weights that come from a few repetitions are not the ideal ones, so nothing assumes that they are: intervals
+use the sandwich form with the covariance of other repetitions, and Satterthwaite's degrees of freedom.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.checks import need
+from distlab._studies.fit.local import Local
+from distlab._studies.fit.problem import WEIGHTS, Problem, deviations
+from distlab._studies.space.runner import EXTRA
+
+RESOLUTION = 1e-3  # no simulated value counts as more precise than this
+ASSUMED = 0.01  # the error of a measurement, if neither the model nor the data tell one
+EXTRAS = np.geomspace(1e-2, 1e3, 11)  # variances that may be added, relative to the median of the model's
+CHI2_95 = 3.84
+RARE = 0.01  # stated errors that make the residuals less likely than this are scaled up
+
+
+@dataclass(frozen=True)
+class Errors:
+    """What the residuals say about the errors.
+
+    Attributes
+    ----------
+    covariance : array
+        Of the residuals' sources: the measurements, and the mean of the repetitions.
+    freedom : float
+        Degrees of freedom of its size; infinite if the size is stated or assumed.
+    size : float
+        The typical size of a weighted error.
+    """
+
+    covariance: Array
+    freedom: float
+    size: float
+    spare: float  # the number of values beyond those that the settings take up
+
+    def radius(self, confidence: float) -> float:
+        """The half-width of an interval in standard errors."""
+        return float(need("scipy.stats", EXTRA).t.ppf((1 + confidence) / 2, min(self.freedom, 1e9)))
+
+
+def whitening(covariance: Array) -> Array:
+    """The matrix that turns errors with this covariance into independent ones of size 1."""
+    root = np.linalg.cholesky(covariance)
+    return np.asarray(need("scipy.linalg", EXTRA).solve_triangular(root, np.eye(len(root)), lower=True))
+
+
+def basis(matrix: Array) -> Array:
+    """Orthonormal columns that span those of a matrix."""
+    left, gains, _ = np.linalg.svd(matrix, full_matrices=False)
+    return np.asarray(left[:, gains > 1e-9 * gains.max(initial=0)])
+
+
+class Noise:
+    """The noise of the model near one point, and the weights that follow from it.
+
+    Attributes
+    ----------
+    shape, weights : array
+        The covariance that the fit works with, and its `whitening`.
+    extra : array or None
+        The part of `shape` that is not the model's noise.
+    stated : bool
+        Whether the data give all standard errors.
+    """
+
+    def __init__(self, problem: Problem, point: Array) -> None:
+        self.problem, data = problem, problem.observations
+        self.same_row = data.row[:, None] == data.row
+        setting = data.settings()[1][data.row]
+        self.same_setting = setting[:, None] == setting
+        scaled = problem.scale.of
+        self.errors = np.maximum((scaled(data.value + data.error) - scaled(data.value - data.error)) / 2, 1e-6)
+        self.stated = bool(np.isfinite(self.errors).all())
+        found = deviations(problem.runs(point[None], problem.reps, WEIGHTS)[0])
+        self.silent = len(found) < 3 or float(np.abs(found).max()) < 1e-9  # the model has no noise to go by
+        own = self.of_a_run(found)
+        variance = np.diag(own).copy()
+        for name in data.columns:  # a value that seldom moves may not have moved in these repetitions
+            mine = (data.column == name) & np.isnan(self.errors)
+            variance[mine] = np.maximum(variance[mine], 0.04 * variance[mine].sum() / max(mine.sum(), 1))
+        variance = np.where(np.isnan(self.errors), np.maximum(variance, RESOLUTION**2), variance)
+        trust = len(found) / (len(found) + self.same_row.sum(axis=1).max())  # in the correlations
+        self._own = trust * (own - np.diag(np.diag(own))) + np.diag(variance)
+        self.extra: Array | None = None
+        self.own_weights = whitening(self._own)  # without `extra`
+        self.shape, self.weights = self._own, self.own_weights
+
+    def of_a_run(self, found: Array) -> Array:
+        """The covariance of the measurements by these deviations of repetitions, and by stated errors."""
+        own = found.T @ found / max(len(found) - 1, 1) * self.same_row
+        if self.silent:
+            own = ASSUMED**2 * np.eye(len(own))
+        known, spread = np.isfinite(self.errors), np.sqrt(np.diag(own))
+        if not known.any():
+            return np.asarray(own)
+        moves = spread > 1e-9
+        factors = np.where(moves, self.errors / np.where(moves, spread, 1), np.where(known, 0, np.nan))
+        factors[~known] = np.median(factors[known & moves]) if (known & moves).any() else 1
+        return np.asarray(own * np.outer(factors, factors) + np.diag(np.where(known & ~moves, self.errors**2, 0)))
+
+    def informative(self, local: Local) -> Array:
+        """The values that are not the same constant in model and data, such as a share of failures of 0."""
+        assert local.deviations is not None
+        misses = np.abs(self.problem.measured - local.mean)
+        moves = np.abs(np.vstack([local.deviations, local.slopes.T])).max(axis=0) > 1e-9
+        return np.asarray((moves | (misses > 1e-9)) & np.isfinite(misses))
+
+    def widen(self, local: Local) -> bool:
+        """Add errors that are not the model's noise, if the residuals call for them."""
+        used = self.informative(local)
+        misses, slopes = (self.problem.measured - local.mean)[used], basis(local.slopes[used])
+        spare, inside = len(misses) - slopes.shape[1], np.ix_(used, used)
+        if spare < 2 or np.abs(misses).max() < 1e-9:
+            return False
+
+        def deviance(extra: Array | float) -> float:
+            weights = whitening((self._own + extra)[inside])
+            left, gains, _ = np.linalg.svd(weights @ slopes, full_matrices=False)
+            rest = weights @ misses - left @ (left.T @ weights @ misses)
+            volume = np.log(gains).sum() - np.log(np.diag(weights)).sum()
+            return float(spare * np.log(rest @ rest + 1e-300) + 2 * volume)
+
+        typical, lowest = np.median(np.diag(self._own)[used]), deviance(0.0) - CHI2_95
+        for correlation in self.problem.observations.correlations():
+            for extra in (typical * size * correlation for size in EXTRAS):
+                if (found := deviance(extra)) < lowest:
+                    lowest, self.extra = found, extra
+        if self.extra is not None:
+            self.shape = self._own + self.extra
+            self.weights = whitening(self.shape)
+        return self.extra is not None
+
+    def squares(self, local: Local, covariance: Array) -> tuple[float, float, float]:
+        """The weighted sum of squared residuals, its mean under a covariance, and its degrees of freedom."""
+        used = self.informative(local)
+        weighted = self.weights @ np.where(used, self.problem.measured - local.mean, 0)
+        taken = basis(self.weights @ local.slopes)
+        rest = self.weights - taken @ (taken.T @ self.weights)
+        left = rest @ (covariance * np.outer(used, used)) @ rest.T
+        mean, spare = float(np.trace(left)), int(used.sum()) - taken.shape[1]
+        if spare < 1 or mean < 1e-9:
+            return float(weighted @ weighted), 0.0, 0.0
+        return float(weighted @ weighted), mean, min(mean**2 / float(np.square(left).sum()), spare)
+
+    def of_the_mean(self, local: Local) -> Array:
+        """The covariance of the mean of the repetitions."""
+        assert local.deviations is not None
+        found = local.deviations
+        return np.asarray(found.T @ found / max(len(found) * (len(found) - 1), 1) * self.same_setting)
+
+    def chance(self, local: Local) -> float:
+        """The probability of residuals this large, if the errors are the stated ones or those of a run."""
+        assert local.deviations is not None
+        covariance = self.of_a_run(local.deviations) + self.of_the_mean(local)
+        found, mean, freedom = self.squares(local, covariance + RESOLUTION**2 * np.eye(len(covariance)))
+        return float(need("scipy.stats", EXTRA).chi2.sf(found / mean * freedom, freedom)) if freedom else 1.0
+
+    def assess(self, local: Local) -> Errors:
+        """The errors by the residuals of a polished point."""
+        assert local.deviations is not None
+        covariance = self.of_a_run(local.deviations) + (0 if self.extra is None else self.extra)
+        found, mean, spare = self.squares(local, covariance)
+        as_given = not spare or (self.stated and self.extra is None and self.chance(local) > RARE)
+        covariance = covariance * (1 if as_given else found / mean) + self.of_the_mean(local)
+        floor = 1e-9 if self.problem.exact else RESOLUTION
+        covariance += np.diag(np.maximum(floor**2 - np.diag(covariance), 0))
+        size = math.sqrt(np.mean(np.sum(self.weights @ covariance * self.weights, axis=1)))
+        return Errors(covariance, math.inf if as_given else spare, size, spare)

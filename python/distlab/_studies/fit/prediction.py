@@ -1,0 +1,203 @@
+"""Predictions of a fitted model, from runs at the estimate and on the boundary of the plausible settings."""
+
+from __future__ import annotations
+
+import copy
+import math
+from collections.abc import Callable, Iterator, Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.aliases import Array
+from distlab._base.checks import need, text_table, unknown
+from distlab._base.descriptors import Column, Field
+from distlab._engine import unused
+from distlab._pages import markup
+from distlab._samples.scalability import Estimate
+from distlab._studies.fit import conditions, scale, verdict
+from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.problem import PREDICTION, Problem, deviations, mean_of
+from distlab._studies.fit.region import Part
+from distlab._studies.space import failures
+from distlab._studies.space.runner import EXTRA, Runner
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+DOUBLINGS = 6  # of the highest measured load, up to which a value is looked for
+NARROWINGS, BETWEEN = 2, 6  # how often the loads around a crossing are filled in, and with how many
+
+
+class Predictor:
+    """What a fit keeps of its search in order to predict. options: those of `Runner`."""
+
+    def __init__(self, problem: Problem, parts: list[Part], options: Mapping[str, Any]) -> None:
+        self.space, self.data, self.knees = problem.space, problem.observations, problem.knees
+        self.options, self.reps = dict(options), max(1, problem.reps // 2)
+        self.ends = 2 * len(parts[0].ends) + 1  # points of each part: its best, then both ends of each axis
+        self.points = np.vstack([[part.point, *part.ends.reshape(-1, len(part.point))] for part in parts])
+        self._normal = float(need("scipy.stats", EXTRA).norm.ppf((1 + options["confidence"]) / 2))
+
+    def runs(self, wanted: Observations, points: Array, reps: int) -> tuple[Array, scale.Scale]:
+        """Shape (points, reps, values), and the scale that they are on."""
+        space = copy.copy(self.space)
+        space.fixed = {name: value for name, value in space.fixed.items() if name not in wanted.conditions}
+        shares = {n: scale.SHARE for n, one in wanted.columns.items() if scale.is_share(space.model, one)}
+        on = scale.Scale(shares | self.knees, wanted.column)
+        with Runner(space, **self.options) as runner, unused.collected() as remarks:
+            found = wanted.simulate(runner, points, reps=reps, stream=PREDICTION)
+        for remark in remarks:  # the fit has made those about its own settings
+            if any(name in remark for name in wanted.conditions if name not in self.data.conditions):
+                unused.warn(remark)
+        return on.of(found), on
+
+    def spread(self, found: Array, noise: Array | float) -> Array:
+        """Value, low and high from something computed at each of `points`, with this standard error."""
+        parts = found.reshape(-1, self.ends, *found.shape[1:])
+        with np.errstate(invalid="ignore"):  # infinite at the best point and at an end
+            moves = np.nan_to_num(parts[:, 1:] - parts[:, :1], posinf=np.inf, neginf=-np.inf)
+            moves = moves.reshape(len(parts), self.ends // 2, 2, *found.shape[1:])
+            own = (self._normal * np.nan_to_num(noise)) ** 2
+            down = np.sqrt(np.square(moves.min(axis=2, initial=0)).sum(axis=1) + own)
+            up = np.sqrt(np.square(moves.max(axis=2, initial=0)).sum(axis=1) + own)
+            low = np.where(np.isinf(parts[:, 0]), parts.min(axis=1), parts[:, 0] - down)
+        return np.array([found[0], np.fmin.reduce(low), np.fmax.reduce(parts[:, 0] + up)])
+
+    def band(self, wanted: Observations, reps: int | None = None) -> Array:
+        """Value, low and high of each value: shape (3, values)."""
+        runs, on = self.runs(wanted, self.points, reps or self.reps)
+        found = self.spread(mean_of(runs), _standard_error(runs[0]))
+        return on.back(np.where((np.nan_to_num(runs) >= 0).all(axis=(0, 1)), np.maximum(found, 0), found))
+
+    def crossing(
+        self, column: Column, load: str, others: Mapping[str, Array], level: Callable[[Array], Array]
+    ) -> Estimate:
+        """The first load at which a column reaches a level, which is a function of its values at the lowest."""
+        model, measured = self.space.model, self.data.conditions[load]
+        field, known = model.field(load), dict[float, Array]()
+
+        def add(wanted: Array) -> tuple[Array, Array, Array]:
+            wanted = np.minimum(np.round(wanted) if field.type == "int" else wanted, field.max)
+            if new := sorted(set(wanted.tolist()) - set(known)):
+                given = {name: np.repeat(values, len(new)) for name, values in others.items()}
+                given[load] = np.array(new, np.int64 if field.type == "int" else float)
+                asked = conditions.grid(model, conditions.completed(self.data, given), {column.name: column})
+                known.update(zip(new, self.runs(asked, self.points, self.reps)[0].transpose(2, 0, 1), strict=True))
+            loads = np.array(sorted(known))
+            runs = np.stack([known[one] for one in loads], axis=-1)
+            return loads, *_crossings(loads, runs, on, level)
+
+        shares = {column.name: scale.SHARE} if scale.is_share(model, column) else {}
+        on = scale.Scale(shares | self.knees, np.array([column.name]))
+        loads, found, noise = add(np.linspace(measured.min(), measured.max(), 3))
+        for _ in range(DOUBLINGS):
+            if np.isinf(found).any():
+                loads, found, noise = add(loads[-1] * np.array([1.4, 2]))
+        for _ in range(NARROWINGS):
+            after = np.unique(np.searchsorted(loads, found[np.isfinite(found)]).clip(1, len(loads) - 1))
+            count = max(2, BETWEEN // max(len(after), 1))
+            loads, found, noise = add(np.linspace(loads[after - 1], loads[after], count + 2).reshape(-1))
+        value, low, high = self.spread(found, noise).tolist()
+        return Estimate(value, max(low, float(loads[0])), high)
+
+
+def _standard_error(runs: Array) -> Array:
+    count = np.isfinite(runs).sum(axis=0)
+    return np.asarray(np.sqrt(np.square(deviations(runs)).sum(axis=0) / np.maximum(count * (count - 1), 1)))
+
+
+def _crossings(loads: Array, runs: Array, on: scale.Scale, level: Callable[[Array], Array]) -> tuple[Array, Array]:
+    """For each point the load at which it reaches its level; for the first, also the standard error."""
+
+    def first(curves: Array) -> Array:
+        gaps = curves - on.of(level(on.back(curves[:, :1])))
+        gaps = np.nan_to_num(gaps * -np.sign(gaps[0, 0]), nan=1.0)  # below 0 until the level is reached
+        k = np.argmax(gaps >= 0, axis=1)
+        before, after = gaps[np.arange(len(k)), k - 1], gaps[np.arange(len(k)), k]
+        part = np.divide(after, after - before, out=np.zeros(len(k)), where=(k > 0) & (after > before))
+        return np.where((gaps >= 0).any(axis=1), loads[k] - part * (loads[k] - loads[k - 1]), np.inf)
+
+    found, reps = first(mean_of(runs)), runs.shape[1]
+    if reps < 3 or math.isinf(found[0]):
+        return found, np.zeros(())
+    without = first(mean_of(runs[0]) - deviations(runs[0]) / (reps - 1))  # the jackknife
+    return found, np.sqrt((reps - 1) * np.var(np.minimum(without, loads[-1])))
+
+
+class Prediction(Mapping[str, Estimate]):
+    """Columns of a fitted model at given conditions; made by ``Fit.predict``.
+
+    ``prediction["latency_p99"]`` is (value, low, high) in SI units: arrays if a condition was a list. The
+    interval is that of a typical run; single measurements scatter around it.
+
+    Attributes
+    ----------
+    conditions : dict
+        The values of the parameters that were given.
+    notes : list of str
+        What to know about the numbers, such as the share of requests that a latency leaves out.
+    """
+
+    def __init__(
+        self, predictor: Predictor, given: Mapping[str, Array], columns: Mapping[str, Column], single: bool
+    ) -> None:
+        model = predictor.space.model
+        rules = verdict.left_out(model, columns)
+        beside = {name: model.column(name) for rule in rules.values() for name in rule.columns}
+        asked = conditions.grid(model, conditions.completed(predictor.data, given), {**columns, **beside})
+        found = predictor.band(asked)
+        every = {name: found[:, asked.column == name] for name in asked.columns}
+        self.conditions, self.confidence = dict(given), predictor.options["confidence"]
+        self._fields: dict[str, Field] = {name: model.field(name) for name in given}
+        self._columns, self._single = dict(columns), single
+        self._values = {name: every[name] for name in columns}
+        self.notes: list[str] = []
+        for name, rule in rules.items():
+            total = np.sum([every[one][0] for one in rule.columns], axis=0)
+            self.notes += filter(None, [failures.sentence(model, name, 1 - total if rule.good else total)])
+
+    def __getitem__(self, column: str) -> Estimate:
+        found = [name for name in (column, f"{column}_mean") if name in self._values]
+        if not found:
+            raise unknown("predicted column", column, self._values)
+        values = self._values[found[0]]
+        return Estimate(*(values[:, 0].tolist() if self._single else values))
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._values)
+
+    def __len__(self) -> int:
+        return len(self._values)
+
+    def frame(self) -> DataFrame:
+        """Return a pandas DataFrame with the conditions, and each column with `_low` and `_high`."""
+        ends = ("", "_low", "_high")
+        table = {name + end: v for name, three in self._values.items() for end, v in zip(ends, three, strict=True)}
+        frame: DataFrame = need("pandas", "notebooks").DataFrame(self.conditions | table)
+        return frame
+
+    def _table(self) -> tuple[list[str], list[list[str]]]:
+        cells = [[units.value_text(v, self._fields[n]) for v in values] for n, values in self.conditions.items()]
+        for name, three in self._values.items():
+            cells.append([with_range(*one, self._columns[name]) for one in three.T.tolist()])
+        return [*self.conditions, *self._values], [list(row) for row in zip(*cells, strict=True)]
+
+    def _sentences(self) -> list[str]:
+        return [f"In brackets: {units.number(100 * self.confidence)} % intervals.", *self.notes]
+
+    def __repr__(self) -> str:
+        head, rows = self._table()
+        return "\n".join([text_table(rows, head, width=10_000), "", *self._sentences()])
+
+    def _repr_html_(self) -> str:
+        head, rows = self._table()
+        table = markup.table(list(map(markup.escape, head)), ([*map(markup.escape, row)] for row in rows))
+        return markup.block(table, markup.quiet(markup.escape(" ".join(self._sentences()))))
+
+
+def with_range(value: float, low: float, high: float, about: Mapping[str, Any]) -> str:
+    """Such as "12.3 ms (11.9 to 12.8)"."""
+    text, begin, end = (units.value_text(one, about, 3, unit=k == 0) for k, one in enumerate((value, low, high)))
+    return text if begin == end else f"{text} ({begin} to {end})"

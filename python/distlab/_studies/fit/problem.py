@@ -1,0 +1,101 @@
+"""The model as a function of the settings that are fitted, on the scale of the comparison."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._studies.fit import scale
+from distlab._studies.fit.observations import Observations
+from distlab._studies.space.runner import Runner
+from distlab._studies.space.space import Space
+
+FAR = 10.0  # how far from a measurement a model without a value counts
+# Streams of random numbers. None is 0, with which the user may have simulated the measurements.
+SEARCH, WEIGHTS, CENTRE, PREDICTION = 1, 2, 3, 4
+
+
+def mean_of(runs: Array) -> Array:
+    """The mean over the repetitions (the last dimension but one) that have a value; NaN if none has."""
+    count = np.isfinite(runs).sum(axis=-2)
+    return np.asarray(np.nansum(runs, axis=-2) / np.where(count, count, np.nan))
+
+
+def deviations(runs: Array) -> Array:
+    """Each repetition minus the mean; 0 where it has no value."""
+    return np.asarray(np.nan_to_num(runs - mean_of(runs)[..., None, :]))
+
+
+class Axes:
+    """A coordinate from 0 to 1 for each factor: logarithmic if its range is positive, else linear."""
+
+    def __init__(self, space: Space) -> None:
+        factors = space.factors
+        self.low = np.array([0 if one.choices else one.low for one in factors], float)
+        self.high = np.array([len(one.choices) - 1 if one.choices else one.high for one in factors], float)
+        self.whole = np.array([one.levels is not None for one in factors])
+        self.log = self.low > 0
+        self._begin = self._scaled(self.low)
+        self.width = np.maximum(self._scaled(self.high) - self._begin, np.finfo(float).tiny)
+
+    def _scaled(self, points: Array) -> Array:
+        return np.where(self.log, np.log(np.where(self.log, points, 1)), points)
+
+    def of(self, points: Array) -> Array:
+        """The coordinates of points."""
+        return np.asarray(np.clip((self._scaled(points) - self._begin) / self.width, 0, 1))
+
+    def points(self, coordinates: Array) -> Array:
+        """The points at coordinates."""
+        found = self._begin + coordinates * self.width
+        found = np.where(self.log, np.exp(np.where(self.log, found, 0)), found)
+        found = np.where(coordinates <= 0, self.low, np.where(coordinates >= 1, self.high, found))
+        return np.asarray(np.clip(np.where(self.whole, np.round(found), found), self.low, self.high))
+
+    def moved(self, point: Array, free: Array, coordinates: Array) -> Array:
+        """A point with other coordinates for its free factors; several if there are several."""
+        every = np.broadcast_to(self.of(point), (*coordinates.shape[:-1], len(point))).copy()
+        every[..., free] = coordinates
+        return np.where(free, self.points(every), point)
+
+
+class Problem:
+    """Measurements, and the runs of the model that are compared with them. No run is made twice.
+
+    Attributes
+    ----------
+    measured : array
+        The values on the scale of the comparison.
+    reps : int
+        Repetitions for an estimate and for the noise. Slopes take a quarter, and the search an eighth.
+    """
+
+    def __init__(self, runner: Runner, observations: Observations, reps: int) -> None:
+        self.runner, self.space, self.observations, self.reps = runner, runner.space, observations, reps
+        self.axes = Axes(self.space)
+        self.knees = scale.knees(self.space.model, observations)
+        self.scale = scale.Scale(self.knees, observations.column)
+        self.measured = self.scale.of(observations.value)
+        self.exact = bool(self.space.model.exact)
+        self.search_reps = max(1, reps // 8)
+        self._known: dict[tuple[bytes, int, int], Array] = {}
+
+    def runs(self, points: Array, reps: int, stream: int = SEARCH) -> Array:
+        """Shape (points, reps, values). Only the search has the same random numbers at all conditions."""
+        reps, stream = (1, SEARCH) if self.exact else (reps, stream)
+        keys = [(point.tobytes(), reps, stream) for point in points]
+        new = {key: point for key, point in zip(keys, points, strict=True) if key not in self._known}
+        if new:
+            found = self.observations.simulate(
+                self.runner, np.array(list(new.values())), reps=reps, stream=stream, crn=stream == SEARCH
+            )
+            self._known.update(zip(new, self.scale.of(found), strict=True))
+        return np.array([self._known[key] for key in keys])
+
+    def means(self, points: Array, reps: int | None = None) -> Array:
+        """The means of a few repetitions with common random numbers: shape (points, values)."""
+        return mean_of(self.runs(points, reps or self.search_reps))
+
+    def misses(self, means: Array) -> Array:
+        """Measured minus simulated values."""
+        return np.asarray(np.nan_to_num(self.measured - means, nan=FAR))

@@ -1,0 +1,177 @@
+"""A fit in words and tables."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.checks import one_of, text_table
+from distlab._pages import markup
+from distlab._studies.fit import conditions
+from distlab._studies.fit.noise import ASSUMED
+from distlab._studies.fit.search import LEVELS_MAX, Search
+from distlab._studies.space import failures
+
+if TYPE_CHECKING:
+    from distlab._studies.fit.result import Fit
+
+Table = tuple[list[str], list[list[str]]]  # head and rows
+FEW = 3  # degrees of freedom below which the intervals are mostly ignorance of the noise
+
+
+def listed(names: Sequence[str], word: str = "and") -> str:
+    """Such as "a, b and c"."""
+    return f"{', '.join(names[:-1])} {word} {names[-1]}" if len(names) > 1 else names[0]
+
+
+def error_text(error: float, share: bool, signed: bool = False) -> str:
+    """An error in per cent; that of a share in percentage points."""
+    if math.isnan(error):
+        return "–"
+    size = 100 * abs(error)
+    sign = "" if not signed or size < 0.05 else "+" if error > 0 else "-"
+    return f"{sign}{f'{size:.1f}' if size < 9.95 else units.number(round(size, 0))} {'points' if share else '%'}"
+
+
+def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> list[str]:
+    """What limits a fit, the most important first. wrong: columns that it misses, judged `against` this."""
+    out = _misfit(fit, wrong, against)
+    for one in fit.confounded:
+        known = f": only {one.combination} is determined (about {one.value})" if one.combination else ""
+        out.append(f"The data cannot tell {listed(one.names)} apart{known}.")
+    if fit.confounded:
+        out.append("Give one of these settings its real value, or measure a column that depends on one alone.")
+    tied = {name for one in fit.confounded for name in one.names}
+    if idle := [name for name in fit.undetermined if name not in tied]:
+        verb, whose = ("has", "its") if len(idle) == 1 else ("have", "their")
+        out.append(f"{listed(idle)} {verb} no measurable influence on the data: {whose} whole range fits.")
+    for name in fit.at_edge:
+        out.append(f"{name} is at the edge of its range, and the best value may lie beyond it: widen the range.")
+    assert found.walk is not None
+    if not found.walk.complete:
+        out.append(
+            f"The search ended after {LEVELS_MAX} combinations of settings, so more values may be plausible: "
+            "fit fewer settings, or narrow their ranges."
+        )
+    if not found.errors.spare and not found.noise.stated:
+        assumed = f"errors of {100 * ASSUMED:g} %" if found.noise.silent else "the noise of one run of the model"
+        out.append(f"No value is left to check the fit, so the intervals assume {assumed}: measure more.")
+    elif found.errors.freedom < FEW:
+        out.append("Few values are left to tell the noise, which widens the intervals: measure more.")
+    for name, shares in fit._failed.items():
+        if sentence := failures.sentence(fit.model, name, shares):
+            out.append(f"In the fitted model, {sentence[0].lower()}{sentence[1:]}")
+    return out + list(fit.observations.notes)
+
+
+def _misfit(fit: Fit, wrong: list[str], against: str | None) -> list[str]:
+    out = []
+    if wrong:
+        misses = listed([f"{n} by {error_text(fit.errors[n].fitted, fit.errors[n].share)}" for n in wrong[:3]])
+        start = f"The model does not fit the data: it misses {misses} on average"
+        length = next((name for name in conditions.LENGTHS if name in fit.model.fields), None)
+        if against:
+            out.append(f"{start}, which is more than {against} can explain.")
+        elif length and not fit.model.exact:
+            out.append(f"{start}. If the tests were short, that may be noise: give their length as {length}.")
+        else:
+            out.append(f"{start}.")
+        out.append("Do not rely on the intervals; fit other settings, or change the model.")
+    missing = np.isnan(fit.fitted)
+    if missing.any():
+        names = listed(list(dict.fromkeys(fit.observations.column[missing].tolist())))
+        out.append(f"The fitted model has no value for {missing.sum()} of the measurements of {names}.")
+    return out
+
+
+def heading(fit: Fit) -> str:
+    """What was fitted to what."""
+    data, seen = fit.observations, int(fit._seen.sum())
+    text = f"{fit.model.name} fitted to {seen} value{'s' * (seen != 1)}"
+    if fit.load is not None and conditions.varies(data.conditions[fit.load]):
+        loads = data.conditions[fit.load][data.row[fit._seen]]
+        low, high = (units.value_text(end, data.fields[fit.load]) for end in (loads.min(), loads.max()))
+        text += f" at {fit.load} {low}" + f" to {high}" * (low != high)
+    return text + (f"; {len(data) - seen} held out" if seen < len(data) else "")
+
+
+def _plausible(fit: Fit, k: int) -> str:
+    one, low, high = fit._factors[k], fit._ends[0][k], fit._ends[1][k]
+    if not one.ordered:
+        return ", ".join(one.text(number) for number in np.unique(fit._choices[:, k]))
+    if low == high:
+        return f"only {one.text(low)}" if one.levels else one.text(low)
+    return f"{one.text(low)} to {one.text(high)}"
+
+
+def _remark(fit: Fit, name: str) -> str:
+    partners = [n for one in fit.confounded if name in one.names for n in one.names if n != name]
+    if partners:
+        return f"depends on {listed(list(dict.fromkeys(partners)))}"
+    return "no influence" if name in fit.undetermined else "at the edge" if name in fit.at_edge else ""
+
+
+def settings_table(fit: Fit) -> Table:
+    """The fitted settings."""
+    unknown = fit._open()
+    rows = [
+        [one.name, "unknown" if one.name in unknown else one.text(fit._point[k]), _plausible(fit, k)]
+        for k, one in enumerate(fit._factors)
+    ]
+    head = ["setting", "estimate", f"{units.number(100 * fit.confidence)} % interval"]
+    remarks = [_remark(fit, one.name) for one in fit._factors]
+    if not any(remarks):
+        return head, rows
+    return [*head, "remark"], [[*row, remark] for row, remark in zip(rows, remarks, strict=True)]
+
+
+def errors_table(fit: Fit) -> Table:
+    """The errors of each column; a kind of error that no column has is left out."""
+    titles = {"fitted": "mean error", "held_out": "when held out", "highest": "at the highest load, held out"}
+    kinds = [kind for kind in titles if any(not math.isnan(getattr(e, kind)) for e in fit.errors.values())]
+    rows = [
+        [name, *(error_text(getattr(error, kind), error.share, kind == "highest") for kind in kinds)]
+        for name, error in fit.errors.items()
+    ]
+    return ["column", *(titles[kind] for kind in kinds)], rows
+
+
+def text(fit: Fit) -> str:
+    """A fit for a terminal."""
+    import textwrap
+
+    tables = [text_table(rows, head, width=120) for head, rows in (settings_table(fit), errors_table(fit))]
+    sentences = "\n".join(textwrap.fill(note, 100, break_on_hyphens=False) for note in fit.notes)
+    return "\n\n".join(filter(None, [heading(fit), *tables, sentences]))
+
+
+def html(fit: Fit) -> str:
+    """A fit for a notebook."""
+    tables = [
+        markup.table(head, ([markup.code(row[0]), *map(markup.escape, row[1:])] for row in rows))
+        for head, rows in (settings_table(fit), errors_table(fit))
+    ]
+    sentences = (f"<p>{markup.escape(note)}</p>" for note in fit.notes)
+    return markup.block(f"<p><b>{markup.escape(heading(fit))}</b></p>", *tables, *sentences)
+
+
+def records(fit: Fit, per: str) -> list[dict[str, Any]]:
+    """The rows of `Fit.frame`, in SI units."""
+    data = fit.observations
+    if one_of("per", per, ("setting", "column", "value")) == "column":
+        return [{"column": name, **error._asdict()} for name, error in fit.errors.items()]
+    if per == "setting":
+        return [
+            {"setting": one.name, "value": fit.values[one.name] if one.ordered else one.text(fit._point[k])}
+            | dict(zip(("low", "high"), fit.intervals[one.name] if one.ordered else [math.nan] * 2, strict=True))
+            | {"unit": one.field.unit or "", "plausible": _plausible(fit, k), "remark": _remark(fit, one.name)}
+            for k, one in enumerate(fit._factors)
+        ]
+    table = {"row": data.row, **{name: values[data.row] for name, values in data.conditions.items()}}
+    table |= {} if np.isnan(data.time).all() else {"time": data.time}
+    table |= {"column": data.column, "measured": fit.measured, "fitted": fit.fitted, "held_out": fit.held_out}
+    return [dict(zip(table, row, strict=True)) for row in zip(*(v.tolist() for v in table.values()), strict=True)]

@@ -1,0 +1,222 @@
+"""The result of ``dl.fit``."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.aliases import Array
+from distlab._base.checks import need, real, short
+from distlab._base.descriptors import Column
+from distlab._inputs import params
+from distlab._samples.scalability import Estimate
+from distlab._studies.fit import conditions, doubts, report, scale, settings, verdict
+from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.prediction import Prediction, Predictor
+from distlab._studies.fit.problem import CENTRE, mean_of
+from distlab._studies.fit.region import Region
+from distlab._studies.fit.search import Search
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._base.style import Picture
+
+
+class Fit:
+    """A model whose settings were fitted to measurements; made by :func:`fit`.
+
+    Attributes
+    ----------
+    values : dict
+        The best value of each fitted setting, in SI units.
+    intervals : dict
+        (low, high) of each; the list of the plausible choices if the choices are not numbers.
+    settings : dict
+        Keywords that give ``dl.run``, ``dl.sweep`` and the studies the fitted model, without the load. A
+        fitted mean is part of its distribution there, so it can be varied again.
+        ``settings.without("servers")`` leaves out what a call gives or varies itself.
+    confounded : list
+        Settings that the data cannot tell apart: each entry has their `names`, and the `combination` of them
+        that is determined, such as "service.mean / servers".
+    undetermined : list of str
+        Settings whose whole range is plausible.
+    at_edge : list of str
+        Settings whose best value is an end of their range.
+    fits : bool
+        False if the model misses the measurements by more than noise explains.
+    errors : dict
+        For each column the mean relative error of `fitted` and of `held_out` values, and the error at the
+        `highest` load when that is held out. The error of a share is a difference.
+    measured, fitted, held_out : array
+        One entry for each measured value, as in ``frame("value")``: the value, the fitted model's, and the
+        prediction of a fit that has not seen it (NaN if there is none).
+    notes : list of str
+        What limits the answer, as sentences.
+    runs : int
+        The number of runs that the fit took.
+    """
+
+    def __init__(
+        self, found: Search, data: Observations, seen: Array, held_out: Array, options: Mapping[str, Any]
+    ) -> None:
+        """seen: the values of `data` that the fit has used. held_out: of these."""
+        space, region, problem = found.problem.space, Region(found), found.problem
+        self.model, self.observations, self.confidence = space.model, data, problem.runner.confidence
+        self.seed, self.load = problem.runner.seed, conditions.load_of(data)
+        self._factors, self._seen, self._point = space.factors, seen, region.parts[0].point
+        self._ends = region.low, region.high
+        self._predictor = Predictor(problem, region.outer_parts(), options)
+        self._predictor.data = data
+        self.values = space.values(self._point)
+        self.settings = settings.at(space, self._point, data)
+        self._choices = np.array([part.point for part in region.parts])
+        self.intervals: dict[str, Any] = {
+            one.name: (one.value(region.low[k]), one.value(region.high[k]))
+            if one.ordered
+            else [one.value(number) for number in np.unique(self._choices[:, k])]
+            for k, one in enumerate(space.factors)
+        }
+        self.confounded = doubts.confounded(space, region)
+        self.undetermined = doubts.unbounded(space, region)
+        self.at_edge = [n for n in doubts.at_edge(problem, region) if n not in self._open()]
+        self.measured, self.fitted, self.held_out = data.value, *np.full((2, len(data)), np.nan)
+        self.fitted[seen], self.held_out[seen] = problem.scale.back(found.best.mean), held_out
+        if not seen.all():
+            unseen = data.only(~seen)
+            on = scale.Scale(scale.knees(space.model, data), unseen.column)
+            runs = unseen.simulate(problem.runner, self._point[None], reps=problem.reps, stream=CENTRE)
+            self.fitted[~seen] = self.held_out[~seen] = on.back(mean_of(on.of(runs[0])))
+        self.errors = {name: self._error(name) for name in data.columns if name in data.column}
+        against, chance = verdict.yardstick(found)
+        wrong = verdict.misfits(self.errors, against, chance)
+        self.fits = not wrong and bool(np.isfinite(self.fitted[seen]).all())
+        self._failed = verdict.failed_shares(problem, self._point)
+        self.runs = problem.runner.runs
+        self.notes = report.notes(self, found, wrong, against)
+        self._curves: Any = None
+
+    def _open(self) -> set[str]:
+        """The settings for which the data give no value."""
+        return {*self.undetermined, *(name for one in self.confounded for name in one.names)}
+
+    def _highest(self) -> Array:
+        """Which values are those at the highest load."""
+        data = self.observations
+        if self.load is None or not conditions.varies(data.conditions[self.load]):
+            return np.zeros(len(data), bool)
+        loads = data.conditions[self.load][data.row]
+        return np.asarray(loads == loads.max())
+
+    def _error(self, name: str) -> verdict.ColumnError:
+        data = self.observations
+        own, share = data.column == name, scale.is_share(self.model, data.columns[name])
+        fitted, held_out = (verdict.relative(v[own], data.value[own], share) for v in (self.fitted, self.held_out))
+        highest = verdict.mean(held_out[self._highest()[own]])
+        return verdict.ColumnError(
+            verdict.mean(np.abs(fitted[self._seen[own]])), verdict.mean(np.abs(held_out)), highest, share
+        )
+
+    def _column(self, name: str) -> Column:
+        if not isinstance(name, str):
+            raise TypeError(f'a column is given by its name, such as "latency_p99", not {short(name)}')
+        known = self.observations.columns if np.isnan(self.observations.time).all() else {}
+        return known.get(name) or self._predictor.space.column(name)
+
+    def predict(self, columns: str | Sequence[str] | None = None, /, **parameters: Any) -> Prediction:
+        """Predict columns with intervals that carry the uncertainty of the fitted settings.
+
+        Parameters
+        ----------
+        columns : str or list of str, optional
+            By default the measured ones.
+        **parameters
+            The conditions, such as ``arrival_rate=[100, 120]``, and any parameter that shall differ from
+            the measured system. Lists have one length and are taken row by row.
+
+        Returns
+        -------
+        Prediction
+            ``["latency_p99"]`` gives (value, low, high); it prints as a table, and has ``frame()``.
+        """
+        if columns is None and not np.isnan(self.observations.time).all():
+            raise TypeError('the fit of a time series needs the columns to predict, such as "latency_p99"')
+        names = list(self.errors) if columns is None else [columns] if isinstance(columns, str) else columns
+        if not isinstance(names, (list, tuple)) or not names:
+            raise TypeError(f"columns must be a name or a list of names, not {short(columns)}")
+        given = conditions.given_values(self.model, parameters)
+        single = not any(map(params.is_axis, parameters.values()))
+        return Prediction(self._predictor, given, {c.name: c for c in map(self._column, names)}, single)
+
+    def load_at(
+        self, column: str, value: float | str | None = None, /, *, times: float | None = None, **parameters: Any
+    ) -> Estimate:
+        """Return the load at which a column reaches a value, with its interval.
+
+        The search begins at the lowest measured load, and ends at 64 times the highest.
+
+        Parameters
+        ----------
+        column : str
+            Such as "latency_p99".
+        value : number or str, optional
+            In SI units, or text such as "200ms".
+        times : float, optional
+            Instead of a value: a multiple of the model's value at the lowest measured load.
+        **parameters
+            Parameters that shall differ from the measured system.
+
+        Returns
+        -------
+        Estimate
+            (value, low, high) of the condition ``load``; infinite where the value is not reached.
+        """
+        about, load = self._column(column), self.load
+        if load is None:
+            raise ValueError("load_at needs measurements with a load, such as a column arrival_rate or clients")
+        if (value is None) == (times is None):
+            raise TypeError('load_at needs either a value, such as "200ms", or times=, such as times=2')
+        for name, one in parameters.items():
+            if name == load or params.is_axis(one):
+                raise TypeError(f"load_at looks for {load}, and takes one value of other parameters: {name}")
+        if times is None:
+            number = _core.quantity(value, about.unit) if isinstance(value, str) else value
+            factor, limit = 0.0, real("value", number, -1e300, 1e300)
+        else:
+            factor, limit = real("times", times, 0, 1e9, closed=False), 0.0
+        others = conditions.given_values(self.model, parameters)
+        return self._predictor.crossing(about, load, others, lambda lowest: factor * lowest + limit)
+
+    def band(self, observations: Observations) -> Array:
+        """Return value, low and high of the model for other observations: shape (3, values)."""
+        return self._predictor.band(observations, max(1, self._predictor.reps // 2))
+
+    def frame(self, per: str = "setting") -> DataFrame:
+        """Return a pandas DataFrame with a row for each fitted "setting", measured "column" or "value"."""
+        frame: DataFrame = need("pandas", "notebooks").DataFrame(report.records(self, per))
+        return frame
+
+    def plot(self) -> Picture:
+        """Draw the measurements, and the fitted model with its intervals, also beyond the measured loads."""
+        from distlab._studies.fit import picture
+
+        own = getattr(self.observations, "picture", picture.draw)
+        drawn: Picture = own(self)
+        return drawn
+
+    def summary(self) -> str:
+        """Return the fitted settings, the errors and the notes as text."""
+        return report.text(self)
+
+    __str__ = summary
+
+    def __repr__(self) -> str:
+        parts = (f"{one.name} {one.text(number)}" for one, number in zip(self._factors, self._point, strict=True))
+        text = f"<distlab fit of {self.model.name}: {', '.join(parts)}"
+        return (text if len(text) < 99 else text[:98] + "…") + ">"
+
+    def _repr_html_(self) -> str:
+        return report.html(self)

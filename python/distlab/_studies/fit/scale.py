@@ -1,0 +1,62 @@
+"""The scale on which measurements and model are compared: one on which a difference is a relative error.
+
+Times, rates and counts are compared by asinh(value / knee). That is the logarithm well above the knee and
+linear near 0, so a measured 0 is no obstacle. Shares are compared by 2 asin(sqrt(share)), which is finite at
+0 and 1 and on which the noise of a counted share is about the same everywhere.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping
+
+import numpy as np
+
+from distlab._base import dotted
+from distlab._base.aliases import Array
+from distlab._base.descriptors import Column
+from distlab._inputs.model import Model
+from distlab._studies.fit.observations import Observations
+
+KNEE = 0.05  # of the smallest measured value
+SHARE = 0.0  # in place of a knee
+LINEAR = 2.0**100  # the knee of a column that was not measured
+
+
+def is_share(model: Model, column: Column) -> bool:
+    """Whether all values of a column lie between 0 and 1."""
+    about: Mapping[str, object] = column
+    with contextlib.suppress(KeyError, ValueError):
+        name = column.name
+        about = dotted.metric(model, name) if dotted.is_dotted(name) else model.metrics[column.metric]
+    return (about.get("min"), about.get("max")) == (0, 1)
+
+
+def knees(model: Model, observations: Observations) -> dict[str, float]:
+    """The knee of each measured column. That of a column with zeros is its typical size."""
+    found = {}
+    for name in dict.fromkeys(observations.column.tolist()):
+        values = observations.value[observations.column == name]
+        knee = KNEE * values.min() if values.min() > 0 else np.abs(values).mean() or 1.0
+        found[name] = SHARE if is_share(model, observations.columns[name]) else float(knee)
+    return found
+
+
+class Scale:
+    """The scale of each value in a list of columns; the values are the last dimension of all arrays."""
+
+    def __init__(self, by_column: Mapping[str, float], columns: Array) -> None:
+        knee = np.array([by_column.get(name, LINEAR) for name in columns.tolist()])
+        self.share = knee == SHARE
+        self._knee = np.where(self.share, 1.0, knee)
+
+    def of(self, values: Array) -> Array:
+        """Values on this scale; NaN for one that is not finite."""
+        values = np.where(np.isfinite(values), values, np.nan)
+        angle = 2 * np.arcsin(np.sqrt(np.clip(values, 0, 1)))
+        return np.where(self.share, angle, np.arcsinh(values / self._knee))
+
+    def back(self, scaled: Array) -> Array:
+        """The inverse of `of`."""
+        share = np.sin(np.clip(scaled, 0, np.pi) / 2) ** 2
+        return np.where(self.share, share, self._knee * np.sinh(np.clip(scaled, -600, 600)))

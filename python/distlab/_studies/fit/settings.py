@@ -1,0 +1,54 @@
+"""The fitted model as keywords for other calls."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from distlab._base import dotted
+from distlab._base.aliases import Array
+from distlab._base.checks import unknown
+from distlab._inputs import distribution, params
+from distlab._studies.fit import conditions
+from distlab._studies.fit.observations import Observations
+from distlab._studies.space.space import Space
+
+
+class Settings(dict[str, Any]):
+    """Keywords for ``dl.run``, ``dl.sweep`` and the studies."""
+
+    def without(self, *names: str) -> Settings:
+        """Return the same without some parameters, which a call gives or varies itself."""
+        for name in names:
+            if name not in self:
+                raise unknown("setting", name, self)
+        return Settings({name: value for name, value in self.items() if name not in names})
+
+
+def at(space: Space, point: Array, data: Observations) -> Settings:
+    """The parameters of a point, with the conditions that are the same in all rows, apart from the load.
+
+    A mean becomes part of its distribution, so that a later study can vary it.
+    """
+    load = conditions.load_of(data)
+    same = {n: v.tolist()[0] for n, v in data.conditions.items() if n != load and not conditions.varies(v)}
+    found = Settings(same | space.settings(point))
+    for name in [name for name in found if name.endswith(dotted.MEAN)]:
+        of = name.removesuffix(dotted.MEAN)
+        given = params.convert(space.model, space.model.field(of), found[of]) if of in found else None
+        given = given or _planned(space, name)
+        if given is not None:
+            found[of] = given.with_mean(found.pop(name))
+    return found
+
+
+def _planned(space: Space, name: str) -> distribution.Distribution | None:
+    """The distribution of which a name is the mean, at some point of the space; None inside a component."""
+    setting, row, pool = dotted.setting(space.model, name), space.plan.rows.reshape(-1)[0], space.plan.pool
+    records = [] if setting.tables else [row[setting.field.name]]
+    for table in map(space.model.field, setting.tables if setting.of is None else ()):
+        rows, names = params.decode(space.model, table, row, pool), dotted.name_column(table)
+        if rows is not None:
+            k = dotted.find_row(rows[names].tolist() if names else [""] * len(rows), setting.row)
+            records += [] if k is None else [rows[k][setting.field.name]]
+    found: distribution.Distribution | None = distribution.from_row(records[0], pool) if records else None
+    return found

@@ -1,0 +1,131 @@
+"""Fit settings of a model to measurements: `dl.fit(model, data, vary=...)`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.aliases import Array
+from distlab._base.checks import integer, short
+from distlab._engine.sweep import _limited
+from distlab._studies.fit import conditions, held_out, table
+from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.problem import Problem
+from distlab._studies.fit.result import Fit
+from distlab._studies.fit.search import search
+from distlab._studies.space.runner import Runner
+from distlab._studies.space.space import Space, Vary
+
+REPS = 32
+FACTORS_MAX = 20
+VALUES_MAX = 2000
+OF_A_SWEEP = ("crn", "errors", "keep", "keep_max", "precision", "reps_max", "design")
+
+
+def fit(
+    model: Any, data: Any, /, *, vary: Vary, hold_out: Sequence[int] | Array | bool = True, reps: int = REPS,
+    seed: int | None = 1, confidence: float = 0.95, threads: int | None = None, executor: object = None,
+    checkpoint: str | os.PathLike[str] | None = None,
+    progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
+    budget: object = None, **params: Any,
+) -> Fit:  # fmt: skip
+    """Find the settings with which a model reproduces measurements, such as those of a load test.
+
+    The fit is weighted least squares on relative errors. The weights come from the model's own noise, and the
+    intervals from the size of the residuals.
+
+    Parameters
+    ----------
+    model : str, Model, Preset or Cluster
+        Name of the model.
+    data : dict of columns or DataFrame
+        One row for each run of the real system. Columns named as parameters, such as ``arrival_rate``, are
+        its conditions; ``jobs`` or ``duration`` is its length. Columns named as results, such as ``goodput``,
+        ``latency_p99`` or ``db.utilisation``, are what was measured, and ``latency_p99_se`` is a standard
+        error. Rows may repeat and cells may be missing.
+    vary : dict or list of names
+        The settings to fit, each with a range (low, high), a list of choices, or None for its typical range:
+        ``{"service.mean": ("1ms", "50ms"), "servers": (1, 16)}``.
+    hold_out : bool or list of int
+        True: each load is left out in turn and predicted from the others; the result uses all rows. Numbers
+        of rows (from 0; -1 is the last) or a mask: these rows are not fitted, only predicted. False: neither.
+    reps : int
+        Repetitions for the estimate and for the noise of a run; the search takes an eighth of them.
+    seed, confidence, threads, executor, progress, token, budget
+        As in :func:`sweep`.
+    checkpoint : path, optional
+        A directory for the finished runs, from which the same call resumes.
+    **params
+        The other parameters of the model.
+
+    Returns
+    -------
+    Fit
+        The settings with intervals, what the data leave open, the errors on held-out values, and predictions.
+
+    Examples
+    --------
+    >>> test = {"arrival_rate": [20, 40, 60], "latency_mean": [0.0125, 0.0167, 0.025]}
+    >>> fit = dl.fit("queueing.station", test, vary={"service.mean": ("1ms", "15ms")}, jobs=10_000)
+    >>> round(1000 * fit.values["service.mean"])
+    10
+    """
+    for name in OF_A_SWEEP:
+        if name in params:
+            raise TypeError(f"dl.fit has no argument {name}, which is one of dl.sweep")
+    reps = integer("reps", _limited("reps", integer("reps", reps, 8, 10_000)), 1, 10_000)
+    space = Space(model, vary, params)
+    observations = table.read(space, data)
+    _check(space, observations, params)
+    space.fixed = {name: value for name, value in space.fixed.items() if name not in observations.conditions}
+    seen = _seen(observations, hold_out)
+    with Runner(
+        space, seed=seed, confidence=confidence, threads=threads, executor=executor, checkpoint=checkpoint,
+        progress=progress, token=token, budget=budget,
+    ) as runner:  # fmt: skip
+        found = search(Problem(runner, observations.only(seen), reps))
+        predicted = held_out.cross_validate(found, _folds(observations) if hold_out is True else [])
+        later = {"seed": runner.seed, "confidence": runner.confidence, "budget": budget, "threads": threads}
+        later |= {"executor": executor} if isinstance(executor, str) else {}
+        return Fit(found, observations, seen, predicted, later)
+
+
+def _check(space: Space, data: Observations, params: Mapping[str, Any]) -> None:
+    if len(space) > FACTORS_MAX:
+        raise ValueError(f"vary must name at most {FACTORS_MAX} settings for a fit, not {len(space)}")
+    if not 1 <= len(data) <= VALUES_MAX:
+        raise ValueError(f"data must have 1 to {VALUES_MAX} measured values, not {len(data)}")
+    for name in data.conditions:
+        if name in space.names:
+            raise ValueError(f"{name} is a column of the data, so it cannot be fitted")
+        if name in params:
+            raise ValueError(f"{name} is a column of the data, so it cannot be given a value too")
+
+
+def _seen(data: Observations, hold_out: object) -> Array:
+    """Which values the fit may use."""
+    if isinstance(hold_out, bool):
+        return np.ones(len(data), bool)
+    rows = np.asarray(hold_out if isinstance(hold_out, (list, tuple, range)) or np.ndim(hold_out) else None)
+    if rows.ndim != 1 or (rows.size and rows.dtype.kind not in "biu"):
+        raise TypeError(f"hold_out must be True, False or a list of row numbers, not {short(hold_out)}")
+    if rows.dtype.kind == "b":
+        if len(rows) != data.rows:
+            raise ValueError(f"a mask for hold_out needs {data.rows} entries, one for each row, not {len(rows)}")
+        rows = np.flatnonzero(rows)
+    if ((rows < -data.rows) | (rows >= data.rows)).any():
+        raise ValueError(f"hold_out: the rows have the numbers 0 to {data.rows - 1}, not {short(hold_out)}")
+    seen = ~np.isin(data.row, rows % data.rows)
+    if not seen.any():
+        raise ValueError("hold_out leaves no measurement to fit")
+    return seen
+
+
+def _folds(data: Observations) -> list[Array]:
+    load = conditions.load_of(data)
+    loads = None if load is None else data.conditions[load][data.row]
+    return held_out.merged(data.folds(), None if loads is None else loads == loads.max())

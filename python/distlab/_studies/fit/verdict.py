@@ -1,0 +1,97 @@
+"""How far the model is from the measurements, and whether noise can explain that."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Iterable
+from typing import NamedTuple
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.checks import need
+from distlab._inputs.model import Model
+from distlab._studies.fit import conditions
+from distlab._studies.fit.problem import CENTRE, Problem, mean_of
+from distlab._studies.fit.search import Search
+from distlab._studies.space import failures
+from distlab._studies.space.runner import EXTRA
+
+UNLIKELY = 0.001  # residuals that noise makes less often than this are the model's fault
+MATTERS = 0.05  # a smaller mean error of a column is no reason to reject a model
+MATTERS_ANYWAY = 0.10  # the same if nothing tells the noise of the measurements
+
+
+class ColumnError(NamedTuple):
+    """The errors of one column: relative to the measurement, or as a difference if `share`; NaN if unknown.
+
+    `fitted` and `held_out` are means of absolute errors. `highest` is the error at the highest load when that
+    is held out: positive if the model predicts too much.
+    """
+
+    fitted: float
+    held_out: float
+    highest: float
+    share: bool
+
+
+def relative(model: Array, measured: Array, share: bool) -> Array:
+    """The errors of one column. Those of a column with zeros are relative to its mean size."""
+    size = measured if measured.min() > 0 else np.abs(measured).mean() or 1.0
+    return np.asarray((model - measured) / (1 if share else size))
+
+
+def mean(values: Array) -> float:
+    """The mean of the values that are not NaN."""
+    known = values[~np.isnan(values)]
+    return float(known.mean()) if len(known) else math.nan
+
+
+def yardstick(found: Search) -> tuple[str | None, float]:
+    """What tells the noise of the measurements, and the probability of such residuals by it."""
+    problem, noise, data = found.problem, found.noise, found.problem.observations
+    if noise.stated:
+        return "the stated errors", noise.chance(found.best)
+    used = noise.informative(found.best)
+    keys = np.stack([data.settings()[1][data.row], np.unique(data.column, return_inverse=True)[1], data.time])
+    _, group, sizes = np.unique(np.nan_to_num(keys), axis=1, return_inverse=True, return_counts=True)
+    group = group.reshape(-1)
+    pure, spare = int(used.sum()) - len(np.unique(group[used])), int(used.sum() - found.best.free.sum())
+    if pure >= 3 and spare > pure:  # the F test for lack of fit
+        scatter = problem.measured - (np.bincount(group, problem.measured) / sizes)[group]
+        within = float(np.square(noise.own_weights @ (scatter * used)).sum())
+        total = float(np.square(noise.own_weights @ np.where(used, problem.measured - found.best.mean, 0)).sum())
+        ratio = (total - within) / (spare - pure) / max(within / pure, 1e-300) / (1 + sizes.max() / problem.reps)
+        return "the scatter of repeated rows", float(need("scipy.stats", EXTRA).f.sf(ratio, spare - pure, pure))
+    if noise.silent:
+        return None, 0.0
+    has_length = any(name in conditions.LENGTHS for name in (*data.conditions, *problem.space.fixed))
+    return "the noise of runs of this length" if has_length else None, noise.chance(found.best)
+
+
+def misfits(errors: dict[str, ColumnError], against: str | None, chance: float) -> list[str]:
+    """The columns that the model does not fit, the worst first."""
+    limit = MATTERS if against else MATTERS_ANYWAY
+    wrong = [name for name, error in errors.items() if error.fitted > limit and chance < UNLIKELY]
+    return sorted(wrong, key=lambda name: -errors[name].fitted)
+
+
+def left_out(model: Model, columns: Iterable[str]) -> dict[str, failures.LeftOut]:
+    """What the latencies among some columns leave out; of those that leave out the same, the last."""
+    found = {}
+    for name in columns:
+        with contextlib.suppress(KeyError, ValueError):  # a measured quantile that is no column of the model
+            found[failures.left_out(model, name)] = name
+    return {name: rule for rule, name in found.items() if rule}
+
+
+def failed_shares(problem: Problem, point: Array) -> dict[str, Array]:
+    """For measured latencies, the share of the requests that fail in the model in each row."""
+    model, data, found = problem.space.model, problem.observations, {}
+    for name, rule in left_out(model, data.columns).items():
+        asked = conditions.grid(model, data.conditions, {one: model.column(one) for one in rule.columns})
+        runs = asked.simulate(problem.runner, point[None], reps=problem.search_reps, stream=CENTRE)
+        total = mean_of(runs[0]).reshape(-1, len(rule.columns)).sum(axis=1)[np.unique(data.row)]
+        found[name] = 1 - total if rule.good else total
+    return found
