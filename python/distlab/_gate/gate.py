@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import intervals
+from distlab._base import intervals, omitted
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import integer, naming, one_of, real, unknown, warn
 from distlab._engine.components import without_effect
@@ -44,6 +44,9 @@ class Experiment(NamedTuple):
     metric: str
 
 
+Findings = dict[Experiment, tuple[np.void, np.ndarray]]
+
+
 class Case(NamedTuple):
     """One target and one bound of a line."""
 
@@ -52,6 +55,7 @@ class Case(NamedTuple):
     experiment: Experiment
     system: str
     setting: str
+    beside: tuple[Experiment, ...] = ()  # these measure the failed requests that a latency leaves out
 
 
 def readiness_gate(
@@ -112,9 +116,12 @@ def readiness_gate(
     planned = [(label, *one) for label, design in setups.items() for one in _plan(design, listed, cases_of)]
     _check_idle(planned, parts, listed, bounds, only)
     _warn_of_unused(setups, planned, parts)
-    experiments = list(dict.fromkeys(case.experiment for *_, cases in planned for case in cases))
+    every = [case for *_, cases in planned for case in cases]
+    experiments = list(dict.fromkeys(one for case in every for one in (case.experiment, *case.beside)))
     found = _run(experiments, runs=reps, seed=root, threads=threads, progress=progress)
-    evidence_of = cache(lambda case: _evidence(case, *found[case.experiment], level))
+    evidence_of = cache(
+        lambda case: _with_failed(_evidence(case, *found[case.experiment], level), case, found)
+    )
     results = [
         GateResult(
             label, part, line.name, line.severity, line.claim, line.injection, line.settings,
@@ -229,17 +236,20 @@ def _cases(part: str, line: Line, text: str) -> list[Case]:
                     f"{one.text.strip()}: its runs are too short to test more than {seconds} s; "
                     "write your own line with a longer duration"
                 )
-        cases = []
+        cases, columns = [], [one.column for one in asked]
+        latency = None if "goodput" in columns else omitted.unwatched(model, columns)
+        rule = omitted.left_out(model, latency) if latency else None
         for target, setting, fault in line.injections(text):
             subject = _appended(text, setting)
             _appended(subject, fault)  # only to check the fault
-            cases += [
-                Case(target, one, Experiment(subject, fault, one.column), text, setting) for one in asked
-            ]
+            beside = tuple(Experiment(subject, fault, name) for name in (rule.columns if rule else ()))
+            for one in asked:
+                own = Experiment(subject, fault, one.column)
+                cases.append(Case(target, one, own, text, setting, beside if one.column == latency else ()))
     return cases
 
 
-def _run(experiments: list[Experiment], **call: Any) -> dict[Experiment, tuple[np.void, np.ndarray]]:
+def _run(experiments: list[Experiment], **call: Any) -> Findings:
     """The finding and the runs of each experiment."""
     points = {str(k): one._asdict() | {"fault": one.fault or None} for k, one in enumerate(experiments)}
     every = axis("experiment", list(points), points.__getitem__)
@@ -252,6 +262,17 @@ def _run(experiments: list[Experiment], **call: Any) -> dict[Experiment, tuple[n
         one: (findings[findings["point"] == k][0], runs[runs["point"] == k])
         for k, one in enumerate(experiments)
     }
+
+
+def _with_failed(evidence: Evidence, case: Case, found: Findings) -> Evidence:
+    """Say how many requests fail where a line bounds a latency and nothing about them."""
+    if not case.beside:
+        return evidence
+    model, every = _system.model_in(case.system), (found[one][1] for one in case.beside)
+    rule = omitted.left_out(model, case.asked.column)
+    share = rule.share([runs[runs["treated"]]["value"].mean() for runs in every]) if rule else 0.0
+    said = omitted.phrase(model, case.asked.column, share) if share >= omitted.NOTABLE else ""
+    return evidence._replace(reason="; ".join(filter(None, (evidence.reason, said))))
 
 
 def _text(cell: object) -> str:

@@ -11,7 +11,7 @@ The module `_base.intervals` has the methods, also those for outcomes that are 0
 
 import numpy as np
 
-from distlab._base import codes, dotted, grid, intervals, units
+from distlab._base import codes, dotted, grid, intervals, omitted, units
 from distlab._base.checks import boolean, need, real, short, text_table, unknown
 from distlab._base.descriptors import Field
 from distlab._outputs.layout import Origin, Stored, fitted
@@ -212,7 +212,15 @@ class Comparison(Stored):
         kind = "exact" if self.model.exact else f"{kind}, {100 * self.confidence:g} %"
         head = f"{name}: difference from {self.over}={self.baseline} ({kind})"
         more = f"\n... and {len(rows) - ROWS_SHOWN} more" if len(rows) > ROWS_SHOWN else ""
-        return "\n".join([head, text_table(lines) + more, *self.remarks])
+        return "\n".join([head, text_table(lines) + more, *self._failing(name), *self.remarks])
+
+    def _failing(self, column):
+        """The sentence about the requests that a latency leaves out, if they are many."""
+        rule = omitted.left_out(self.model, column)
+        if rule is None or self.origin:  # an older file can lack the share
+            return []
+        share = rule.share([np.concatenate([side.ravel() for side in self.means(n)]) for n in rule.columns])
+        return [omitted.sentence(self.model, column, share)] if (share >= omitted.NOTABLE).any() else []
 
     def __repr__(self):
         kind = "paired" if self.paired else "unpaired"

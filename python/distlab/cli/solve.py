@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import re
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base import units
 from distlab._inputs import model as _model
 from distlab._inputs.recipe import value_of
+from distlab._studies.solve import report
 from distlab._studies.solve.solution import solve
 from distlab.cli import from_file
-from distlab.cli.run import _given, _integer, _model_options, _name, _with_pairs
+from distlab.cli.run import SHORTHANDS, _check_files, _given, _integer, _model_options, _name, _with_pairs
 from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, _near, write_json
 
 if TYPE_CHECKING:
@@ -18,6 +19,8 @@ if TYPE_CHECKING:
     from distlab._studies.solve.solution import Solution
 
 EXAMPLE = f"{PROG} solve queueing.station arrival_rate=900 --vary servers=1:100 --target latency_p99=20ms"
+TARGET_HELP = "column and the value it should reach; with < <= > or >= instead of =, the answer meets it"
+GOAL_HELP = 'a further condition, such as "success_ratio >= 99%%"; repeat it for each'
 
 
 def command(argv: list[str]) -> int:
@@ -34,59 +37,60 @@ def command(argv: list[str]) -> int:
         known = [s for a in parser._actions for s in a.option_strings]
         raise Mistake(f"solve has no option {strange[0]}{_near(strange[0].partition('=')[0], known)}")
     vary, (low, high) = _span(args.vary)
-    column, target = _pair("target", args.target, "latency_p99=20ms")
+    column, target = _target(args.target)
     model, given = _given(model, args)
+    _check_files(args)
     texts, values = from_file.taken(model, given)
     values |= {name: value_of(model, name, text) for name, text in texts.items()}
-    call = {
+    call: dict[str, Any] = {
         name: _integer(name, getattr(args, name))
         for name in ("reps", "seed", "threads")
         if getattr(args, name)
     }
-    found = solve(model, vary=vary, between=(low, high), column=column, target=target, **call, **values)
+    call |= {name: value for name in ("executor", "checkpoint", "progress") if (value := vars(args)[name])}
+    found = solve(
+        model, vary=vary, between=(low, high), column=column, target=target, goals=args.goal, **call, **values
+    )
+    if args.plot:
+        found.plot().save(args.plot)
     if args.format == "json":
-        about: dict[str, object] = {
-            "model": model.name,
-            "vary": found.vary,
-            "value": found.value,
-            "column": found.column,
-        }
-        write_json(about | {"target": found.target, "reached": found.reached})
+        write_json(_about(found))
     else:
-        print(answer(found))
+        print(found)
     return EXIT_DONE
 
 
-def answer(found: Solution) -> str:
-    """The answer as a sentence, with what the neighbour would give."""
-    model, about = found.model, found.model.column(found.column)
-    field = model.field(found.vary)
-    text = f"{found.vary} = {units.value_text(found.value, field)}: {found.column} is "
-    if found.sweep is None or field.type != "int":
-        return text + units.value_text(found.reached, about)
-    means, ends, scale = found.sweep[found.column], found.sweep.ci(found.column), units.field_factor(about)
-    said = [
-        units.joined(units.with_interval(mean * scale, low * scale, high * scale), units.field_unit(about))
-        for mean, (low, high) in zip(means, ends, strict=True)
-    ]
-    other = units.value_text(found.sweep.coords[found.vary][0].item(), field)
-    return f"{text}{said[1]} ({said[0]} with {other})"
+def _about(found: Solution) -> dict[str, object]:
+    about = {"model": found.model.name, "vary": found.vary, "value": found.value, "column": found.column}
+    about |= {"target": found.target, "reached": found.reached}
+    if found.goals:
+        about["goals"] = [one._asdict() for one in report.findings(found)]
+    if found.latency:
+        about |= {"failed_share": found.failed_share, "remark": report.remark(found) or None}
+    return about
 
 
 def _parser(model: Model | None) -> Parser:
     parser = Parser(
         prog=f"{PROG} solve {model.name if model else 'MODEL'}",
-        usage="%(prog)s [name=value ...] --vary NAME=LOW:HIGH --target COLUMN=VALUE",
+        usage="%(prog)s [name=value ...] --vary NAME=LOW:HIGH --target COLUMN=VALUE [options]",
         description="Find the value of a parameter at which a column reaches a target.",
         epilog=f"example:\n  {EXAMPLE}",
     )
     parser.add_argument("pairs", nargs="*", metavar="name=value", help="parameters that stay as they are")
     call = parser.add_argument_group("the question")
     call.add_argument("--vary", metavar="NAME=LOW:HIGH", help="parameter to find, and where to look")
-    call.add_argument("--target", metavar="COLUMN=VALUE", help="column and the value it should reach")
+    call.add_argument("--target", metavar="COLUMN=VALUE", help=TARGET_HELP)
+    call.add_argument("--goal", action="append", metavar="GOAL", help=GOAL_HELP)
     call.add_argument("--reps", metavar="N", help="repetitions to begin with (default 10)")
     call.add_argument("--seed", metavar="N", help="root of all randomness (default 1)")
     call.add_argument("--threads", metavar="N", help="threads (default: every core)")
+    call.add_argument("--executor", choices=SHORTHANDS, help="who runs the rows")
+    call.add_argument(
+        "--checkpoint", metavar="DIRECTORY", help="keep finished runs; the same command goes on"
+    )
+    call.add_argument("--progress", action="store_true", help="show a progress bar")
+    call.add_argument("--plot", metavar="FILE.png", help="draw the answer (png, svg or pdf)")
     call.add_argument("--format", choices=FORMATS[::2], default="table", help="how to print (default table)")
     if model:
         _model_options(parser, model, "run")
@@ -98,6 +102,11 @@ def _pair(option: str, text: str | None, example: str) -> tuple[str, str]:
     if not equals or not name or not value:
         raise Mistake(f"solve needs --{option}, for example --{option} {example}")
     return _name(name), value.strip()
+
+
+def _target(text: str | None) -> tuple[str, str]:
+    signed = re.fullmatch(r"([^<>=]+)([<>].+)", text or "")
+    return (_name(signed[1].strip()), signed[2]) if signed else _pair("target", text, "latency_p99=20ms")
 
 
 def _span(text: str | None) -> tuple[str, tuple[float | str, float | str]]:

@@ -1,35 +1,41 @@
-"""Where does a model reach a target? For exact models a bracket is refined by whole rows of the core; for
-random ones see `stochastic`."""
+"""Where does a model reach a target? For exact models a bracket is refined by whole grids; for random ones
+see `stochastic`, and with goals `limits`."""
 
 from __future__ import annotations
 
 import math
-import warnings
+import os
+from collections.abc import Callable, Mapping, Sequence
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import codes, dotted, units
-from distlab._base.aliases import Array, Quantity
-from distlab._base.checks import check_budget, naming, real, short
+from distlab._base.aliases import Array, Axes, Quantity
+from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._engine.run import run
-from distlab._engine.sweep import sweep
 from distlab._inputs import design
 from distlab._inputs import params as _params
 from distlab._inputs.design import find_with
 from distlab._inputs.model import Model
-from distlab._outputs import block as _block
 from distlab._outputs import named
-from distlab._outputs.job import Job
+from distlab._studies.solve import limits, report
+from distlab._studies.solve.line import Line
+from distlab._studies.solve.stochastic import Search
+from distlab._studies.space import failures
+from distlab._studies.space import goals as _goals
 
 if TYPE_CHECKING:
+    from distlab._base.style import Picture
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
 
 ROUND = 65
 ROUNDS = 60
+REPR_MAX = 100
 
 
 class Solution:
@@ -41,11 +47,23 @@ class Solution:
         The parameter (SI units; also ``float(solution)``).
     reached : float
         The column at this value.
+    failed_share : float or None
+        If the column or that of a goal is a latency: the share of the requests that fail at this value, and
+        that the latency therefore leaves out.
     run : Run
         A run with this value.
     sweep : Sweep or None
-        Of a random model: the answer and its neighbour, with intervals.
+        Of a random model: the answer's neighbour and the answer, with intervals.
+    curves : dict
+        For the column and that of each goal, the rows (parameter, mean, low, high) that the search ran.
     """
+
+    # A solution from an earlier version has these values.
+    sign: str | None = None
+    goals: Sequence[_goals.Goal] = ()
+    curves: Mapping[str, Array] = MappingProxyType({})
+    latency: str | None = None
+    failed_share: float | None = None
 
     def __init__(
         self,
@@ -61,17 +79,35 @@ class Solution:
         self.value: Any = value  # an int or a float, as the parameter is
         self.reached, self.sweep = run[column], sweep
         if sweep is not None:
-            self.reached = float(sweep[column][-1] if isinstance(value, int) else sweep[column].mean())
+            self.reached = self._at_answer(sweep[column])
+
+    def _at_answer(self, values: Array) -> float:
+        """Of the values of the sweep, that of the answer; it lies between them if it is none of them."""
+        between = self.sweep is not None and self.sweep.coords[self.vary][-1] != self.value
+        return float(np.mean(values) if between else np.ravel(values)[-1])
+
+    def plot(self, ax: Axes | None = None) -> Picture | Axes:
+        """Draw the column along the parameter, and below it the goals and the share of failed requests.
+
+        With `ax`, only the column is drawn, into these matplotlib axes.
+        """
+        return report.picture(self, ax)
 
     def __float__(self) -> float:
         return float(self.value)
 
+    def __str__(self) -> str:
+        return report.text(self)
+
     def __repr__(self) -> str:
-        at = units.value_text(self.value, self.model.field(self.vary))
         reached = units.value_text(self.reached, self.model.column(self.column))
-        return f"<distlab solution of {self.model.name}: {self.vary} = {at} gives {self.column} = {reached}>"[
-            :100
-        ]
+        text = f"{report.setting(self)} gives {self.column} = {reached}"
+        if self.latency and (failing := failures.phrase(self.model, self.latency, self.failed_share)):
+            return f"<distlab solution: {text}; {failing}>"
+        return f"<distlab solution of {self.model.name}: {text}>"[:REPR_MAX]
+
+    def _repr_html_(self) -> str:
+        return report.html(self)
 
 
 def solve(
@@ -82,10 +118,14 @@ def solve(
     between: tuple[Quantity, Quantity],
     column: str,
     target: Quantity,
+    goals: str | Sequence[str] | None = None,
     reps: int | None = None,
     seed: int | None = 1,
     threads: int | None = None,
     executor: object = None,
+    checkpoint: str | os.PathLike[str] | None = None,
+    progress: bool | Callable[[int, int], object] | None = None,
+    token: object = None,
     **params: Any,
 ) -> Solution:
     """The value of one parameter at which a column of a model reaches a target.
@@ -101,15 +141,26 @@ def solve(
     column : str
         A column of the model, or of one service, such as "db.utilisation".
     target : float or str
-        SI units, or text with a unit such as "50ms".
+        SI units, or text with a unit such as "50ms". With a sign, as in "<= 50ms", the answer meets it.
+    goals : str or list of str, optional
+        Further conditions, such as "success_ratio >= 99%". The answer is the value nearest to the crossing,
+        on the side that meets the target, at which all of them hold. A latency meets its target from below,
+        a throughput or success ratio from above; the target of another column needs a sign.
     reps, seed, threads, executor
         As in ``dl.sweep``, for random models. The repetitions are doubled until the intervals of the answer
         and its neighbour exclude the target.
+    checkpoint, progress, token
+        As in ``dl.sweep``, but the checkpoint is a directory.
 
     Returns
     -------
     Solution
-        For an integer parameter the value is the first integer at or past the crossing.
+        Without goals and sign, the value of an integer parameter is the first one at or past the crossing.
+
+    Warns
+    -----
+    DistlabWarning
+        The answer is about a latency, 5 % or more of the requests fail, and no goal limits them.
 
     Examples
     --------
@@ -119,32 +170,72 @@ def solve(
     own = set(params)
     model, params = find_with(model, params)
     params = {name: value for name, value in params.items() if name != vary or name in own}
-    model, vary, name = _resolved(model, vary, column, params)
-    field = model.field(vary)
-    if isinstance(target, str):
-        with naming("target"):
-            target = _core.quantity(target, model.column(column).unit)
-    target = real("target", target, -math.inf, math.inf)
+    model, plan, vary, name = _resolved(model, vary, column, params)
+    field, wanted = model.field(vary), _goals.parse(model, goals)
+    for goal in wanted:
+        if dotted.is_dotted(goal.column):
+            named.locate(model, goal.column, plan.rows, plan.pool)
+    sign, level = _target(model, name, target, bool(wanted))
     low, high = _bounds(model, field, between)
     for word, value in params.items():
         if _params.is_axis(value) or isinstance(value, design.Axis):
             raise TypeError(f"solve: {word} takes one value, not {short(value)}")
-    if not model.exact:
-        from distlab._studies.solve.stochastic import Search
+    call = {"reps": reps, "seed": seed, "threads": threads, "executor": executor, "token": token}
+    call |= {"checkpoint": checkpoint, "progress": progress}
+    line = Line(model, field, [name, *(goal.column for goal in wanted)], params, call)
+    with line.running(plan):
+        if sign is None:
+            value, pair = _crossing(line, name, level, low, high)
+        else:
+            said = f"{name} {sign} {units.value_text(level, model.column(name))}"
+            first = _goals.Goal(said, None, name, sign, "value", level)
+            value, pair = limits.Walk(line, [first, *wanted]).answer(low, high)
+    one = run(model, seed=1 if model.exact else seed, **params, **{vary: value})
+    found = Solution(model, vary, name, level, value, one, None if model.exact else pair)
+    found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
+    _mention_failures(found, line.latency)
+    return found
 
-        call = {"reps": reps, "seed": seed, "threads": threads, "executor": executor}
-        search = Search(model, field, name, target, params, call)
-        value, pair = search.settle(*search.bracket(low, high))
-        value = int(value) if field.type == "int" else value
-        one = run(model, seed=seed, **params, **{vary: value})
-        return Solution(model, vary, name, target, value, one, pair)
-    refine = _integers if field.type == "int" else _reals
-    value = refine(_Column(model, field, name, params), target, low, high)
-    return Solution(model, vary, name, target, value, run(model, **params, **{vary: value}))
+
+def _target(model: Model, column: str, target: Quantity, needs_sign: bool) -> tuple[str | None, float]:
+    """The sign of a target, if it has or needs one, and its value."""
+    sign, level = None, target
+    if isinstance(target, str):
+        signed = limits.SIGNED.fullmatch(target)
+        sign, text = signed.groups() if signed else (None, target)
+        with naming("target"):
+            level = _core.quantity(text, model.column(column).unit)
+    level = real("target", level, -math.inf, math.inf)
+    return sign or (limits.usual_sign(model.column(column), target) if needs_sign else None), level
 
 
-def _resolved(model: Model, vary: str, column: str, params: dict[str, Any]) -> tuple[Model, str, str]:
-    """The model with the parts that `params` gives it, and the full names of `vary` and `column`."""
+def _crossing(line: Line, column: str, target: float, low: float, high: float) -> tuple[float, Sweep | None]:
+    """The value at which the column crosses the target; of a random model also the sweep around it."""
+    if line.model.exact:
+        return (_integers if line.whole else _reals)(_Column(line, column), target, low, high), None
+    search = Search(line, column, target)
+    value, pair = search.settle(*search.bracket(low, high))
+    return int(value) if line.whole else value, pair
+
+
+def _mention_failures(found: Solution, latency: str | None) -> None:
+    """Record the share that a latency leaves out, and warn unless a goal is about that share."""
+    share = None if latency is None else failures.failed_share(found.sweep or found.run, latency)
+    if latency is None or share is None:
+        return
+    found.latency, found.failed_share = latency, found._at_answer(share)
+    named_columns = [found.column, *(goal.column for goal in found.goals)]
+    if found.failed_share >= failures.NOTABLE and not failures.watched(found.model, latency, named_columns):
+        warn(
+            f"{found.model.name} at {report.setting(found)}: {report.remark(found)} To limit them, add a "
+            f'goal such as "{failures.example_goal(found.model, latency)}"'
+        )
+
+
+def _resolved(
+    model: Model, vary: str, column: str, params: dict[str, Any]
+) -> tuple[Model, design.Plan, str, str]:
+    """The model with the parts that `params` gives it, their plan, the full names of `vary` and `column`."""
     fixed = {name: value for name, value in params.items() if not _params.is_axis(value)}
     plan = design.plan(model, (), fixed, check=False)
     model = plan.model.for_rows(plan.rows)
@@ -158,7 +249,7 @@ def _resolved(model: Model, vary: str, column: str, params: dict[str, Any]) -> t
         raise ValueError(f"solve can vary numbers only, and {vary} is a {field.type}")
     if vary in params:
         raise ValueError(f"{vary} is what solve varies; it cannot be given too")
-    return model, vary, name
+    return model, plan, vary, name
 
 
 def _bounds(model: Model, field: Field, between: tuple[Quantity, Quantity]) -> tuple[float, float]:
@@ -174,22 +265,12 @@ def _bounds(model: Model, field: Field, between: tuple[Quantity, Quantity]) -> t
 class _Column:
     """The column as a function of the varied parameter, over whole arrays."""
 
-    def __init__(self, model: Model, field: Field, column: str, params: dict[str, Any]) -> None:
-        self.model, self.field, self.column, self.params = model, field, column, params
+    def __init__(self, line: Line, column: str) -> None:
+        self.line, self.column, self.model, self.field = line, column, line.model, line.field
 
     def __call__(self, values: Array) -> Array:
-        given = {**self.params, self.field.name: values}
-        if dotted.is_dotted(self.column):
-            with warnings.catch_warnings():  # the run of the answer gives those that matter
-                warnings.simplefilter("ignore")
-                keep = dotted.outputs(self.model, [self.column])
-                return sweep(self.model, keep=keep, threads=1, progress=False, **given)[self.column]
-        plan = design.plan(self.model, (), given)
-        rows = np.ascontiguousarray(plan.rows)
-        keys = np.asarray(_core.row_keys(1, len(rows), 1, True)).reshape(-1, 1)
-        job = Job(self.model, rows, plan.pool, keys, {}, check_budget(None), threads=1)
-        block = _block.run_block(job, (0, len(rows), 0, 1))
-        return _core.columns(self.model.name, block.metrics[:, 0], block.buckets)[self.column]
+        self.line.sweep(values)
+        return np.array([self.line.mean(value, self.column) for value in values.tolist()])
 
 
 def _bracket(column: _Column, target: float, grid: Array) -> tuple[float, float]:

@@ -1,128 +1,24 @@
-"""A latency counts only the requests that succeed, so a study names the share that fails beside it.
-
-Which times leave requests out, and which column counts those, differs from model to model: `success_ratio`
-of a station also counts late jobs as failed, although their latency is recorded. A time without an entry
-here, such as a replication lag or a time to recover, gets no sentence.
-"""
+"""A latency counts only the requests that succeed, so a study names the share that fails beside it."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from distlab._base.omitted import (
+    NOTABLE,
+    REQUESTS,
+    ROUNDING,
+    failed_share,
+    left_out,
+    percent,
+    phrase,
+    sentence,
+    watched,
+)
+from distlab._inputs.model import Model
 
-import numpy as np
-
-from distlab._base import dotted, units
-from distlab._base.aliases import Array
-
-if TYPE_CHECKING:
-    from distlab._inputs.model import Model
-    from distlab._outputs.results import Sweep
-    from distlab._outputs.run import Run
-
-ROUNDING = 1e-9  # a smaller share is none
-WORTH_A_WARNING = 0.05  # a smaller share is named in a result, but causes no warning
-
-
-class LeftOut(NamedTuple):
-    """What a time leaves out: the sum of some columns, or 1 minus it if they count the good cases."""
-
-    columns: tuple[str, ...] = ("success_ratio",)
-    good: bool = True
-    what: str = "requests fail"
-    counted: str = "those that succeed"
-
-
-def _bad(columns: str, what: str, counted: str = "the others") -> LeftOut:
-    return LeftOut(tuple(columns.split()), False, what, counted)
-
-
-def _good(what: str, counted: str = "the others", column: str = "success_ratio") -> LeftOut:
-    return LeftOut((column,), True, what, counted)
-
-
-REQUESTS = LeftOut()
-OR_LATE = _good("requests fail or are late", "those that get a reply")
-CLIENTS = {"latency read_latency write_latency": LeftOut(what="operations fail")}
-# By model, or by model and output table; the keys inside are names of metrics.
-RULES: dict[str, dict[str, LeftOut]] = {
-    "batch.dag": {"latency": _good("tasks are given up", "the items that leave a last stage")},
-    "caching.tier": {"read_latency write_latency": OR_LATE},
-    "consensus.binary": {"latency": _good("runs reach no decision", column="decided")},
-    "consensus.coordination_service": CLIENTS,
-    "consensus.paxos": CLIENTS,
-    "consensus.raft": CLIENTS,
-    "links.rpc_ambiguity": {"latency": LeftOut(what="calls fail")},
-    "messaging.event_store": {"latency": LeftOut(what="commands fail")},
-    "messaging.partitioned_log": {
-        "latency": _good("records are not acknowledged"),
-        "watermark_delay end_to_end consumer_wait visibility_delay": _good(
-            "records are not acknowledged", "those that arrive"
-        ),
-    },
-    "messaging.queue": {
-        "latency": _bad("never", "messages have not taken effect"),
-        "response_time": _good("messages get no confirmation or reply"),
-    },
-    "queueing.analytic": {
-        "latency latency_of_size wait": _bad("loss abandonment", "jobs are lost or give up", "accepted jobs")
-    },
-    "queueing.fanout_latency": {"latency": OR_LATE},
-    "queueing.flow_control_pipeline": {"latency": _bad("loss", "items are lost")},
-    "queueing.network": {"latency true_latency response": REQUESTS},
-    "queueing.station": {
-        "latency wait": _bad("loss abandonment drop_ratio", "jobs are lost, dropped or give up")
-    },
-    "quorum.system": {
-        "read_latency": _good("reads find no quorum", column="read_availability"),
-        "write_latency": _good("writes find no quorum", column="write_availability"),
-    },
-    "replication.causal_store": CLIENTS,
-    "replication.leader_follower_store": CLIENTS,
-    "replication.leaderless_quorum_kv": CLIENTS,
-    "replication.multi_leader_store": CLIENTS,
-    "replication.multi_region": CLIENTS,
-    "replication.multi_region users": CLIENTS,
-    "services.autoscaler": {"latency": _bad("rejected", "requests are rejected", "those that get a reply")},
-    "services.container_pod": {"latency added_latency": REQUESTS},
-    "services.graph": {"latency": REQUESTS},
-    "services.graph services": {
-        "latency": _bad("errors", "calls to this service fail", "those that it answers"),
-        "wait": _bad("rejected", "calls to this service are rejected", "those that get a worker"),
-    },
-    "services.load_balancer": {"latency": REQUESTS},
-    "services.rate_limiter": {"added_latency": _bad("rejected", "requests are rejected")},
-    "sharding.partitioned_store": {
-        "latency read_latency write_latency scan_latency lookup_latency": REQUESTS
-    },
-    "transactions.atomic_commit": {"latency completion_time": _good("transactions do not commit")},
-    "transactions.engine": {
-        "latency": _good("transactions fail", "those that commit"),
-        "long_latency": _good("long transactions fail", "those that commit", "long_success_ratio"),
-    },
-    "transactions.saga": {
-        "latency": _bad("stuck_fraction", "sagas are stuck", "those that end"),
-        "completion_time": _good("sagas do not complete"),
-    },
-}
-
-
-def left_out(model: Model, column: str) -> LeftOut | None:
-    """What a column leaves out, with the full names of the columns that count it; None if nothing."""
-    about, owner, prefix = model.column(column), model.name, ""
-    if dotted.is_dotted(about.name):
-        found = dotted.result(model, about.name)
-        about = found.column
-        if found.of is None:
-            owner, prefix = f"{model.name} {found.outputs[0]}", column.rpartition(".")[0] + "."
-        else:
-            owner, prefix = found.of.name, f"{found.row}.model."
-    if about.unit != "s" or about.part == "se":
-        return None
-    metric = units.base_and_part(about)[0]
-    rule = next((rule for names, rule in RULES.get(owner, {}).items() if metric in names.split()), None)
-    if owner not in RULES and not prefix and metric == "latency" and "success_ratio" in model.columns:
-        rule = REQUESTS  # a model of the user's own, with the usual names
-    return rule and rule._replace(columns=tuple(prefix + name for name in rule.columns))
+__all__ = [
+    "NOTABLE", "ROUNDING", "column_beside", "example_goal", "failed_share", "left_out", "percent", "phrase",
+    "sentence", "watched",
+]  # fmt: skip
 
 
 def column_beside(model: Model, column: str) -> str | None:
@@ -134,35 +30,8 @@ def column_beside(model: Model, column: str) -> str | None:
     return rule and (rule.columns[0] if len(rule.columns) == 1 else "success_ratio")
 
 
-def failed_share(sweep: Sweep | Run, column: str) -> Array | None:
-    """The share of the requests that a latency leaves out at each point; None if there is no such share."""
-    rule = left_out(sweep.model, column)
-    if rule is None:
-        return None
-    total = np.sum([sweep[name] for name in rule.columns], axis=0)
-    return np.asarray(np.clip(1 - total if rule.good else total, 0, 1))
-
-
-def percent(share: float) -> str:
-    """A share as "74 %" or "0.031 %". Only 1 is "100 %"."""
-    digits = next((n for n in range(2, 9) if float(f"{100 * share:.{n}g}") < 100), 3)
-    return f"{units.number(100 * share, digits)} %"
-
-
-def phrase(model: Model, column: str, share: float | Array | None) -> str:
-    """Such as "74 % of the requests fail"; empty if none does. Of several shares it names the largest."""
-    rule, shares = left_out(model, column), np.asarray(np.nan if share is None else share, float).reshape(-1)
-    if rule is None or not (shares > ROUNDING).any():
-        return ""
-    return f"{'up to ' * (shares.size > 1)}{percent(float(np.nanmax(shares)))} of the {rule.what}"
-
-
-def sentence(model: Model, column: str, share: float | Array | None) -> str:
-    """Such as "74 % of the requests fail; latency_p99 counts only those that succeed."; or empty.
-
-    `share` is what `failed_share` returned, or a part of it.
-    """
-    rule, start = left_out(model, column), phrase(model, column, share)
-    if rule is None or not start:
-        return ""
-    return f"{start[0].upper()}{start[1:]}; {column} counts only {rule.counted}."
+def example_goal(model: Model, column: str) -> str:
+    """A goal that limits the requests which a latency omits, such as "success_ratio >= 99%"."""
+    rule = left_out(model, column) or REQUESTS
+    good = rule.good or len(rule.columns) > 1
+    return f"{column_beside(model, column)} {'>= 99%' if good else '<= 1%'}"

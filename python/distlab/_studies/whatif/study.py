@@ -23,7 +23,7 @@ from distlab._engine.unused import standing
 from distlab._inputs import system
 from distlab._inputs.design import axis
 from distlab._outputs.compare import compare
-from distlab._studies.whatif import assertion, service_graph, service_results
+from distlab._studies.whatif import assertion, failed, service_graph, service_results
 from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
 
 if TYPE_CHECKING:
@@ -114,6 +114,7 @@ class WhatIf(Judged):
     """
 
     _services: service_results.Services | None = None
+    _failing: Sequence[str] = ()  # those of the warnings that are about failed requests
 
     def __init__(
         self,
@@ -139,6 +140,8 @@ class WhatIf(Judged):
         if self.verdicts and base.doubts:
             self.verdicts = [v._replace(verdict="undecided") for v in self.verdicts]
             self.warnings = [*told, *(f"the asserts are undecided because of this: {d}" for d in base.doubts)]
+        self._failing = failed.notes(self, BASE)
+        self.warnings = [*self.warnings, *self._failing]
 
     @property
     def confidence(self) -> float:
@@ -245,7 +248,7 @@ class WhatIf(Judged):
             parts.append(f"the same in every run: {', '.join(self.idle)}")
         if self.verdicts:
             parts.append(text_table(self.verdict_rows(), ("assert", "variant", "interval", "verdict"), 120))
-        parts += [f"note: {text}" for text in self.warnings if notes]
+        parts += [f"note: {text}" for text in (self.warnings if notes else self._failing)]
         return "\n\n".join(parts)
 
     def service_rows(self, label: str | None = None) -> list[list[str]]:
@@ -314,6 +317,7 @@ class WhatIf(Judged):
     def __repr__(self) -> str:
         many = f"{len(self.labels)} variant{'s' if len(self.labels) != 1 else ''}"
         told = f", asserts: {self.verdict}" if self.verdicts else ""
+        told += "; requests fail" if self._failing else ""
         return f"<distlab what-if of {self.model.name}: {many} beside the base{told}>"
 
     def _repr_html_(self) -> str:

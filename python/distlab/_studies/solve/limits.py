@@ -1,0 +1,146 @@
+"""`solve` with goals: from the crossing onwards, the first value at which the target and all goals hold.
+
+The search moves to where the goals that fail begin to hold, and looks at all goals again there. So it finds
+a narrow window between two goals, although no point of a grid lies in it. It goes by the means of common
+random numbers, and repeats runs until the intervals agree.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from distlab._base.checks import short, warn
+from distlab._studies.solve.line import REPS_MOST, Line
+from distlab._studies.space import goals as _goals
+from distlab._studies.space.goals import Goal
+
+if TYPE_CHECKING:
+    from distlab._base.descriptors import Column
+    from distlab._outputs.results import Sweep
+
+SIGNED = re.compile(r"\s*(<=|>=|<|>)\s*(.*)", re.DOTALL)
+SMALLER = re.compile(r"(.*_)?(latency|wait|lag|delay|response|staleness|downtime|loss|errors|rejected)(_.*)?")
+LARGER = re.compile(r"(.*_)?(success_ratio|availability|goodput|throughput|hit_ratio)")
+ROUNDS = 40  # of refinement, which a boundary at 0 would never end; and of moves from goal to goal
+
+
+def usual_sign(column: Column, target: object) -> str:
+    """On which side a target is met, where nobody would mean the other."""
+    name = column.name.rpartition(".")[2]
+    if LARGER.fullmatch(name):
+        return ">="
+    if SMALLER.fullmatch(name):
+        return "<="
+    given = target if isinstance(target, str) else short(target)
+    raise ValueError(
+        f'with goals, say on which side {column.name} meets its target: "<= {given}" or ">= {given}"'
+    )
+
+
+class Walk:
+    """The search. `goals` begins with the target."""
+
+    def __init__(self, line: Line, goals: Sequence[Goal]) -> None:
+        self.line, self.goals = line, list(goals)
+
+    def missed(self, value: float, goals: Sequence[Goal] | None = None) -> list[Goal]:
+        """The goals that the means at a value miss."""
+        mean = self.line.mean
+        return [g for g in goals or self.goals if not _goals.SIGNS[g.sign](mean(value, g.column), g.limit)]
+
+    def answer(self, low: float, high: float) -> tuple[float, Sweep]:
+        """The value, and a sweep of its neighbour and it."""
+        line, target = self.line, self.goals[:1]
+        grid = line.grid(low, high)
+        line.sweep(grid)
+        meets = [not self.missed(x, target) for x in grid]
+        if not any(meets) or (all(meets) and not self.missed(low) and not self.missed(high)):
+            raise ValueError(
+                f"{target[0].text} holds {'everywhere' if meets[0] else 'nowhere'} between them: it is "
+                f"{self._at(low, target[0])} and {self._at(high, target[0])} ({line.field.name})"
+            )
+        if all(meets):  # only the goals set a limit
+            start, end = (low, high) if self.missed(low) else (high, low)
+        else:  # the side that misses the target is behind the start
+            k = meets.index(not meets[0])
+            start, end = (grid[k], low) if meets[0] else (grid[k - 1], high)
+        return self._settle(*self._first(start, end), (low, high), end)
+
+    def _first(self, start: float, end: float) -> tuple[float, float]:
+        """The first value after start, which misses a goal, at which all hold; and its neighbour before it."""
+        here, passed = start, list[Goal]()
+        for _ in range(ROUNDS):
+            missed = self.missed(here)
+            if self.goals[0] in missed:
+                missed = self.goals[:1]
+            step = self._begin(here, end, missed)
+            if step is None:
+                break
+            if not self.missed(step[1]):
+                return step
+            here, passed = step[1], missed
+        raise ValueError(self._nowhere(here, end, passed))
+
+    def _begin(self, start: float, end: float, goals: Sequence[Goal]) -> tuple[float, float] | None:
+        """The neighbours between which these goals begin to hold, or None."""
+        for _ in range(ROUNDS):
+            grid = self.line.grid(start, end)
+            self.line.sweep(grid)
+            k = next((k for k in range(1, len(grid)) if not self.missed(grid[k], goals)), None)
+            if k is None:
+                return None
+            start, end = grid[k - 1 : k + 1]
+            if self.line.is_close(start, end):
+                break
+        return start, end
+
+    def _nowhere(self, here: float, end: float, passed: Sequence[Goal]) -> str:
+        line, name = self.line, self.line.field.name
+        grid = [x for x in line.grid(here, end) if x in line.seen]
+        missed = self.missed(here)
+        always = [g for g in missed if all(self.missed(x, [g]) for x in grid)]
+        ends = dict.fromkeys((here, end))
+        said = [
+            f"{g.text} fails (it is {' and '.join(self._at(x, g) for x in ends)})" for g in always or missed
+        ]
+        span = " to ".join(map(line.text, ends))
+        why = f", where {' and '.join(g.text for g in passed)} holds" if passed else ""
+        what = " and ".join(said) if always else " or ".join(said)
+        return f"no {name} meets the target and the goals: at {name} = {span}{why}, {what}"
+
+    def _at(self, value: float, goal: Goal) -> str:
+        found = self.line.mean(value, goal.column)
+        text = "without a value" if math.isnan(found) else self.line.text(value, goal.column)
+        return f"{text} at {self.line.text(value)}"
+
+    def _settle(
+        self, before: float, value: float, between: tuple[float, float], end: float
+    ) -> tuple[float, Sweep]:
+        """Repeat an integer and its neighbour until the intervals tell which is the answer."""
+        line, step = self.line, 1 if value > before else -1
+        while True:
+            pair = line.sweep([before, value])
+            if line.model.exact or not line.whole:
+                return value, pair
+            if self.missed(value):
+                before, value = self._first(value, end)
+                continue
+            if not self.missed(before):
+                if not between[0] <= before - step <= between[1]:
+                    return before, line.sweep([value, before])
+                before, value = before - step, before
+                continue
+            open_goals = [g for g in self.goals if _goals.verdict(g, pair, 1) != "holds"]
+            if not open_goals and any(_goals.verdict(g, pair, 0) == "fails" for g in self.goals):
+                return value, pair
+            if line.reps >= REPS_MOST or pair.reps < line.reps:
+                at, goal = (value, open_goals[0]) if open_goals else (before, self.missed(before)[0])
+                warn(
+                    f"{line.model.name}: {pair.reps} repetitions cannot tell whether {goal.text} holds at "
+                    f"{line.field.name} = {line.text(at)}; longer runs help"
+                )
+                return value, pair
+            line.reps = min(2 * line.reps, REPS_MOST)

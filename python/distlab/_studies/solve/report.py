@@ -1,0 +1,132 @@
+"""The answer of `solve` as text, as HTML and as a picture."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from distlab._base import units
+from distlab._pages import markup
+from distlab._studies.solve.line import FAILED
+from distlab._studies.space import failures
+from distlab._studies.space import goals as _goals
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import Axes
+    from distlab._base.style import Picture
+    from distlab._studies.solve.solution import Solution
+
+
+class Finding(NamedTuple):
+    """A column at the answer (SI units), and the goal that names it. NaN: there is no interval."""
+
+    goal: str
+    column: str
+    value: float
+    low: float
+    high: float
+    verdict: str
+
+
+def findings(found: Solution) -> list[Finding]:
+    """Each goal at the answer."""
+    out = []
+    for goal in found.goals:
+        curve = found.curves[goal.column]
+        mean, low, high = curve[curve[:, 0] == found.value][0, 1:].tolist()
+        verdict = "holds" if found.sweep is None else _goals.verdict(goal, found.sweep, 1)
+        out.append(Finding(goal.text, goal.column, mean, low, high, verdict))
+    return out
+
+
+def _measured(found: Solution, column: str, mean: float, low: float, high: float) -> str:
+    about = found.model.column(column)
+    if found.sweep is None:
+        return units.value_text(mean, about)
+    scale = units.field_factor(about)
+    return units.joined(units.with_interval(mean * scale, low * scale, high * scale), units.field_unit(about))
+
+
+def _both(found: Solution, column: str) -> list[str]:
+    """A column at the neighbour and at the answer."""
+    assert found.sweep is not None
+    means, ends = found.sweep[column], found.sweep.ci(column)
+    return [_measured(found, column, mean, *pair) for mean, pair in zip(means, ends, strict=True)]
+
+
+def _neighbour(found: Solution) -> str | None:
+    field = found.model.field(found.vary)
+    if found.sweep is None or field.type != "int":
+        return None
+    return units.value_text(found.sweep.coords[found.vary][0].item(), field)
+
+
+def setting(found: Solution) -> str:
+    """Such as "servers = 14"."""
+    return f"{found.vary} = {units.value_text(found.value, found.model.field(found.vary))}"
+
+
+def remark(found: Solution) -> str:
+    """The sentence about failed requests, or nothing."""
+    return failures.sentence(found.model, found.latency, found.failed_share) if found.latency else ""
+
+
+def text(found: Solution) -> str:
+    """The answer with what the neighbour would give, a line for each goal, and the failed requests."""
+    other = _neighbour(found)
+
+    def said(column: str, alone: str) -> str:
+        before, at = _both(found, column) if other else ("", alone)
+        return f"{column} is {at}" + (f" ({before} with {other})" if other else "")
+
+    reached = units.value_text(found.reached, found.model.column(found.column))
+    lines = [f"{setting(found)}: {said(found.column, reached)}"]
+    for one in findings(found):
+        verdict = "is at its limit" if one.verdict == "undecided" else one.verdict
+        lines.append(f"{one.goal} {verdict}: {said(one.column, _measured(found, *one[1:5]))}")
+    return "\n".join(filter(None, [*lines, remark(found)]))
+
+
+def html(found: Solution) -> str:
+    """The same as a block for a notebook."""
+    other, about = _neighbour(found), found.model.column(found.column)
+    target = f"{found.sign or 'reaches'} {units.value_text(found.target, about)}"
+    asked = [(found.column, target, units.value_text(found.reached, about))]
+    asked += [
+        (one.column, f"{goal.sign} {units.value_text(goal.limit, found.model.column(goal.column))}",
+         _measured(found, *one[1:5]))
+        for goal, one in zip(found.goals, findings(found), strict=True)
+    ]  # fmt: skip
+    rows = [
+        [markup.code(column), markup.escape(wanted)]
+        + [markup.Number(markup.escape(cell)) for cell in (_both(found, column)[::-1] if other else [alone])]
+        for column, wanted, alone in asked
+    ]
+    heads = [setting(found), *([f"{found.vary} = {other}"] if other else [])]
+    how = "exact"
+    if found.sweep is not None:
+        how = f"{found.sweep.reps} repetitions, {100 * found.sweep.confidence:g} % intervals"
+    return markup.block(
+        f"<p><b>{markup.escape(setting(found))}</b></p>",
+        markup.table(["column", "wanted", *(markup.Number(markup.escape(head)) for head in heads)], rows),
+        f"<p><b>{markup.escape(remark(found))}</b></p>" if remark(found) else "",
+        markup.quiet(markup.escape(f"{found.model.name}, {how}")),
+    )
+
+
+def picture(found: Solution, ax: Axes | None) -> Picture | Axes:
+    """A panel for the target, for the column of each goal, and for the failed requests."""
+    from distlab._plots import solution
+
+    if not found.curves:
+        raise ValueError("this solution comes from an earlier version and has no curve; call dl.solve again")
+    model, panels = found.model, []
+    limits = [(found.column, found.sign, found.target), *((g.column, g.sign, g.limit) for g in found.goals)]
+    for name in dict.fromkeys(column for column, _, _ in limits):
+        own = [(sign, limit) for column, sign, limit in limits if column == name]
+        panels.append(solution.Panel(model.column(name), found.curves[name], own))
+    beside = found.latency and failures.column_beside(model, found.latency)
+    if beside and beside not in found.curves and (found.curves[FAILED][:, 1] > failures.ROUNDING).any():
+        panels.append(solution.Panel({"name": "failed", "display": "%"}, found.curves[FAILED], []))
+    how = "exact" if found.sweep is None else f"bands: {100 * found.sweep.confidence:g} % intervals"
+    note = " · ".join(filter(None, [model.name, how, remark(found)]))
+    return solution.draw(ax, model.field(found.vary), found.value, panels, setting(found), note)

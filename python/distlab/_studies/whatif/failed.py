@@ -1,0 +1,25 @@
+"""Notes on failed requests, where a what-if judges or shows a latency without them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from distlab._base import omitted
+
+if TYPE_CHECKING:
+    from distlab._studies.whatif.protocols import WhatIfLike
+
+ROWS_SEEN = 8  # of the table in a notebook
+
+
+def notes(result: WhatIfLike, base: str) -> list[str]:
+    """A sentence for each variant in which a notable share fails. base: the label of the base."""
+    found, model = [], result.sweep.model
+    for label in (base, *result.labels):
+        asked = [v.column for v in result.verdicts if v.variant == label]
+        column = omitted.unwatched(model, asked) or omitted.unwatched(model, result.metrics[:ROWS_SEEN])
+        if column and (rule := omitted.left_out(model, column)):
+            share = rule.share([result.value(name, label)[0] for name in rule.columns])
+            if share >= omitted.NOTABLE:
+                found.append(f"{label}: {omitted.sentence(model, column, share)}")
+    return found
