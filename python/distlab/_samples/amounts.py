@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import re
+import unicodedata
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
@@ -67,6 +68,7 @@ def is_unit(text: str) -> bool:
 
 def split(title: str) -> tuple[str, Unit | None]:
     """A title without its unit, and the unit: "p99 (ms)", "p99_ms", "p99 in ms", "error %", "% errors"."""
+    title = unicodedata.normalize("NFKC", title)
     for found in BRACKETS.finditer(title):
         if unit := unit_of(found[1]):
             return f"{title[: found.start()]} {title[found.end() :]}".strip(), unit
@@ -97,7 +99,7 @@ def has_numbers(cells: Iterable[Any]) -> bool:
 
 def _parts(text: str) -> tuple[str, Unit | None] | None:
     """The number and the unit of a cell."""
-    text = text.strip().replace("−", "-")
+    text = unicodedata.normalize("NFKC", text).strip().replace("−", "-")
     if is_number(text):
         return text, None
     found = CELL.fullmatch(text) if len(text) < 60 else None

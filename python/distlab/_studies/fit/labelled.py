@@ -38,6 +38,7 @@ class Labelled:
         self._units: dict[int, str] = {}  # as the account names them
         self._decimal = amounts.decimal_sign(sheet.columns)
         self._unit_used = False
+        self._gaps: list[str] = []  # cells that are not used
         top = header.Header(",", 0, sheet.titles)
         for title, wanted in columns.items():
             k = top.place(title, f"{sheet.name}: columns")
@@ -178,7 +179,7 @@ class Labelled:
             if any(((a.numbers > 0) & (a.numbers < SURELY_SECONDS)).any() and not a.units for a in own):
                 return amounts.unit_of("s")
         raise ValueError(
-            f'{self.sheet.name}: {self.title(k)} has no unit; pass unit="ms" (--unit ms), or "s" or "us", or '
+            f'{self.sheet.name}: {self.title(k)} has no unit; pass unit="ms", or "s" or "us", or '
             f"write the unit into the title: {short(self.sheet.titles[k] + ' (ms)')}"
         )
 
@@ -224,10 +225,12 @@ class Labelled:
                 raise ValueError(
                     f"{self.sheet.where(row)}: {self.title(k)} makes {name} {values[row]:g}, which must be {limits}"
                 )
-            if about.metric == "latency" and (values == 0).any():
-                lines = [self.sheet.lines[row] for row in np.flatnonzero(values == 0)]
-                self.notes.append(f"Not used: the latency of 0 in {self.title(k)}, {self._lines(lines)}.")
-                values = np.where(values == 0, np.nan, values)
+            zero = (values == 0) & (about.metric == "latency")
+            for reason, rows in (("no value", np.isnan(values)), ("a latency of 0", zero)):
+                if rows.any():
+                    lines = self._lines(self.sheet.lines[row] for row in np.flatnonzero(rows))
+                    self._gaps.append(f"{self.title(k)} in {lines} ({reason})")
+            values = np.where(zero, np.nan, values)
             errors = np.full(len(values), np.nan)
             for j in self.having(ERROR, name=name)[:1]:
                 self.meanings[j] = self.meanings[j]._replace(
@@ -305,6 +308,7 @@ class Labelled:
             unused.setdefault(self.meanings[k].name, []).append(self.title(k))
         parts = [f"{', '.join(names)} ({reason})" for reason, names in unused.items()]
         parts += [f"{self._lines(lines)} ({reason})" for reason, lines in sheet.left_out.items()]
+        parts += self._gaps
         if self.unit and not self._unit_used:
             parts.append("the argument unit (no measured time lacks a unit)")
         return (*notes, *([f"Not used: {'; '.join(parts)}."] if parts else []), *self.notes)

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Self
 
 import numpy as np
 
+from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column, Field
 from distlab._outputs import merged
@@ -20,6 +21,17 @@ from distlab._studies.space.runner import Runner
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
+
+
+def _singles(sweep: Sweep, name: str, about: Column) -> Array:
+    """A column in each repetition. A percentile that the model has no column for comes from its histogram."""
+    if dotted.is_dotted(name) or name in sweep.model.columns or about.q is None:
+        return merged.singles(sweep, name)
+    rows, cells, metric, good, _, output, model = merged.histograms(sweep, about.metric)
+    alone = rows, cells, metric, good, np.arange(len(good) + 1), output, model
+    out = np.full(sweep.points * sweep.reps, np.nan)
+    out[good] = merged.quantiles(alone, about.q, (len(good),))
+    return out
 
 
 @dataclass(frozen=True)
@@ -83,7 +95,7 @@ class Observations:
         out = np.empty((len(at), sweep.reps, len(self)))
         for name in dict.fromkeys(self.column.tolist()):
             own = self.column == name
-            singles = merged.singles(sweep, name).reshape(sweep.points, sweep.reps)
+            singles = _singles(sweep, name, self.columns[name]).reshape(sweep.points, sweep.reps)
             out[:, :, own] = singles[at[:, own]].transpose(0, 2, 1)
         return out
 

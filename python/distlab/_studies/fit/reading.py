@@ -7,43 +7,23 @@ row or there are more rows than a load test has steps.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
 from distlab._base import header
 from distlab._base.aliases import Array
 from distlab._base.checks import short
-from distlab._outputs import merged
 from distlab._samples import amounts, sheet
-from distlab._studies.fit import conditions, recording, series, titles
+from distlab._studies.fit import recording, series, titles
+from distlab._studies.fit.given import drop_unset, is_set, kind_of_load, leave_given
 from distlab._studies.fit.labelled import Chosen, Labelled
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.titles import COLUMN, FAILED, RATE, SETTING, TIME, UNUSED
 from distlab._studies.space.space import Space
 
-if TYPE_CHECKING:
-    from distlab._outputs.results import Sweep
-
 STEPS_MAX = 24  # of a load test whose rows have times
 NEAR_PEAK, SLOWER = 0.9, 2.0  # a saturated step has this share of the highest throughput, and this latency
-
-
-class LoadTest(Observations):
-    """Observations that can have percentiles for which the model has a histogram, but no column."""
-
-    def read(self, sweep: Sweep, at: Array) -> Array:
-        """The counterpart of each value in each repetition: shape (candidates, reps, values)."""
-        others = [name for name in self.columns if "." not in name and name not in sweep.model.columns]
-        plain, out = ~np.isin(self.column, others), np.empty((len(at), sweep.reps, len(self)))
-        out[:, :, plain] = Observations.read(self.only(plain), sweep, at[:, plain])
-        for name in others:
-            rows, cells, metric, good, _, output, model = merged.histograms(sweep, self.columns[name].metric)
-            alone = rows, cells, metric, good, np.arange(len(good) + 1), output, model
-            singles, own = np.full((sweep.points, sweep.reps), np.nan), self.column == name
-            singles.flat[good] = merged.quantiles(alone, self.columns[name].q, (len(good),))
-            out[:, :, own] = singles[at[:, own]].transpose(0, 2, 1)
-        return out
 
 
 def read(
@@ -103,12 +83,12 @@ def _is_series(table: Labelled, chosen: Chosen) -> bool:
 def _load_test(space: Space, table: Labelled) -> tuple[Observations, dict[str, Any]]:
     for k in table.having(TIME):
         table.leave(k, "each row is fitted as a steady state")
-    conditions.leave_given(space, table)
+    leave_given(space, table)
     table.settle(SETTING)
     achieved = _place_rates(space, table)
     table.settle(COLUMN, FAILED)
-    implied = conditions.kind_of_load(space, table)
-    conditions.drop_unset(table)
+    implied = kind_of_load(space, table)
+    drop_unset(table)
     if not table.having(COLUMN, FAILED):
         raise table.nothing_measured(_main_columns(space))
     if achieved is not None:
@@ -121,7 +101,7 @@ def _load_test(space: Space, table: Labelled) -> tuple[Observations, dict[str, A
     table.sheet.drop(np.flatnonzero(~some), "no measurement")
     values, errors = (np.array([pair[k][some] for pair in measured.values()]).T for k in (0, 1))
     row, place = np.nonzero(np.isfinite(values))
-    observations = LoadTest(
+    observations = Observations(
         conditions={name: column[some] for name, column in given.items()},
         fields={name: table.field(name) for name in given},
         columns={name: table.column(name) for k, name in enumerate(measured) if k in place},
@@ -144,7 +124,7 @@ def _place_rates(space: Space, table: Labelled) -> int | None:
     )
     offered = table.having(COLUMN, name="offered")
     told = any(table.meanings[k].name in (load, "clients") for k in table.having(SETTING))
-    told = told or conditions.is_set(space, load) or space.fixed.get("load") == "closed"
+    told = told or is_set(space, load) or space.fixed.get("load") == "closed"
     found = None
     if load and not told and offered:
         table.make(offered[0], SETTING, load)

@@ -17,7 +17,8 @@ from distlab._base.vocabulary import PARAMETERS, synonym
 from distlab._engine import unused
 from distlab._samples import amounts, timestamps
 from distlab._samples.load_test import REPEAT
-from distlab._studies.fit import conditions, scale, series
+from distlab._studies.fit import scale, series
+from distlab._studies.fit.given import is_set, kind_of_load, leave_given
 from distlab._studies.fit.labelled import Labelled
 from distlab._studies.fit.series import Series, Source
 from distlab._studies.fit.titles import COLUMN, FAILED, RATE, SETTING, TIME, UNUSED
@@ -27,6 +28,7 @@ from distlab._studies.space.space import Space
 ROWS_MIN = 5
 VALUES_MAX = 240  # the fit works with the covariance of all values
 EPOCH = 1e8  # seconds; a time above this is a date
+SERIAL = (40_000, 50_000)  # the days of our time, as spreadsheets count them
 STEADY = 0.1  # the most that the mean load of a fifth of the rows differs from that of all
 SPARE = 1.3  # a run of a number of jobs is this much longer than the data, because its end varies
 
@@ -79,7 +81,7 @@ def read(space: Space, table: Labelled, limits: Mapping[str, Any]) -> tuple[Seri
     clock = _clock(table, k, any(source.intervals for source in sources.values()))
     row = _recordings(table, k, clock.time)
     given, implied = _conditions(space, table, clock, row)
-    implied |= conditions.kind_of_load(space, table) | _sampling(space, sources, clock.step)
+    implied |= kind_of_load(space, table) | _sampling(space, sources, clock.step)
     given = {name: values for name, values in given.items() if table.having(SETTING, name=name)}
     trial = Trial(space, sources, {name: values[0] for name, values in given.items()}, limits)
     end = trial.lengthen(implied, float(clock.time.max() - clock.before + clock.step * trial.intervals))
@@ -155,9 +157,14 @@ def _seconds(table: Labelled, k: int) -> tuple[Array, bool]:
     numbers, own = table.amounts(k)
     if not own and not unit and numbers.min() > EPOCH:
         return timestamps.of_numbers(numbers, sheet.name, None).ns / timestamps.NS, True
+    if not own and not unit and SERIAL[0] < numbers.min() < SERIAL[1] and np.ptp(numbers) < 1:
+        raise ValueError(
+            f"{sheet.name}: {table.title(k)} can be seconds, or dates of a spreadsheet; pass "
+            f"{table.advice(k, 's')} or {table.advice(k, 'days')}"
+        )
     table.meanings[k] = table.meanings[k]._replace(unit=unit or (None if own else amounts.unit_of("s")))
     seconds = table.numbers(k, series.Column(name="the time", unit="s"))
-    return (seconds - seconds.min(), True) if seconds.min() > EPOCH else (seconds, False)
+    return (np.round(seconds - seconds.min(), 3), True) if seconds.min() > EPOCH else (seconds, False)
 
 
 def _short_clock(texts: Sequence[tuple[int, str]]) -> Any:
@@ -217,7 +224,7 @@ def _conditions(
     space: Space, table: Labelled, clock: Clock, row: Array
 ) -> tuple[dict[str, Array], dict[str, Any]]:
     """The parameters of each recording, and the load over time if the model takes one."""
-    conditions.leave_given(space, table)
+    leave_given(space, table)
     first = np.unique(row, return_index=True)[1]
     given: dict[str, Array] = {}
     for k in table.having(SETTING):
@@ -231,9 +238,7 @@ def _conditions(
         name = table.meanings[k].name
         rates = table.numbers(k, table.field(name))
         known = np.flatnonzero(~np.isnan(rates))[np.argsort(clock.time[~np.isnan(rates)])]
-        shaped = any(
-            conditions.is_set(space, n) for n in (name, "profile", "peak_factor", "crowd", "rate_curve")
-        )
+        shaped = any(is_set(space, n) for n in (name, "profile", "peak_factor", "crowd", "rate_curve"))
         fifths = [part.mean() for part in np.array_split(rates[known], min(5, len(known)))]
         if "rate_curve" in space.model.fields and not shaped and len(first) == 1:
             middles = np.maximum(clock.time - clock.before + clock.step / 2, 0)[known]
@@ -261,7 +266,7 @@ def _sampling(space: Space, sources: Mapping[str, Source], step: float) -> dict[
     """The model's rows are as long as the measured ones, or its samples at least as close."""
     intervals = any(source.intervals for source in sources.values())
     name = "interval" if intervals else "sample_interval"
-    if name not in space.model.fields or conditions.is_set(space, name):
+    if name not in space.model.fields or is_set(space, name):
         return {}
     field = space.model.field(name)
     if not field.min <= step <= field.max or (not intervals and (field.default or 0) <= step):
@@ -289,7 +294,7 @@ class Trial:
     def lengthen(self, implied: dict[str, Any], wanted: float) -> float:
         """Add a length of the run that reaches a time, unless the call has one. Returns the end of the run."""
         name, end = self.length, self._end(implied, wanted)
-        if name is None or conditions.is_set(self.space, name) or name in self.given:
+        if name is None or is_set(self.space, name) or name in self.given:
             return end
         field = self.space.model.field(name)
         for _ in range(3):

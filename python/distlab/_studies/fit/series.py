@@ -17,8 +17,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 import numpy as np
 
-from distlab._base import dotted
+from distlab import _core
+from distlab._base import dotted, units
 from distlab._base.aliases import Array
+from distlab._base.checks import naming, real, short
 from distlab._base.descriptors import Column, TableSchema
 from distlab._inputs import cells
 from distlab._outputs import block, named
@@ -28,7 +30,9 @@ from distlab._studies.fit.titles import Names
 from distlab._studies.space.space import Space
 
 if TYPE_CHECKING:
+    from distlab._base.style import Picture
     from distlab._outputs.results import Sweep
+    from distlab._studies.fit.result import Fit
 
 BEGINS = re.compile(r"(Start|Beginning) of the (interval|window|second)")  # the description of `time`
 NUMBERS = ("double", "int", "bool", "ratio", "histogram")
@@ -106,8 +110,11 @@ def _columns(output: TableSchema) -> dict[str, Column]:
 
 def _found(output: TableSchema, name: str, title: str, key: int | None = None) -> tuple[Column, Source]:
     column, intervals = _columns(output)[name], bool(BEGINS.match(output.columns[0].doc))
-    kind = next(c.type for c in output.columns if c.name == column.metric)
-    averaged = kind in ("ratio", "histogram") or (column.unit or "").endswith("/s") or name.endswith("_ratio")
+    about = next(c for c in output.columns if c.name == column.metric)
+    column = column | {"min": about.min, "max": about.max}
+    averaged = (
+        about.type in ("ratio", "histogram") or (column.unit or "").endswith("/s") or name.endswith("_ratio")
+    )
     return column | {"name": title}, Source(output.name, name, key, intervals, intervals and averaged)
 
 
@@ -244,6 +251,46 @@ class Series(Observations):
         times = np.unique(self.time)
         blocks = np.array_split(times, min(FOLDS, len(times)))
         return [(self.time >= block[0]) & (self.time <= block[-1]) for block in blocks]
+
+    def after(self, time: object) -> Array:
+        """Which values lie after a time, given in seconds or as text such as "90s"."""
+        if not np.isscalar(time):
+            raise TypeError(
+                f'hold_out of a time series must be True, False or a time such as "90s", not {short(time)}'
+            )
+        with naming("hold_out"):
+            seconds = _core.quantity(time, "s") if isinstance(time, str) else real("hold_out", time, 0, LAST)
+        later = np.nanmax(self.members, axis=1) > seconds
+        if later.all() or not later.any():
+            raise ValueError(
+                f"hold_out: the series runs from {self.time.min():g} s to {self.time.max():g} s, so it cannot be "
+                f"divided at {seconds:g} s"
+            )
+        return np.asarray(later)
+
+    def picture(self, fit: Fit) -> Picture:
+        """The measurements and the fitted series with its band, one panel for each column."""
+        from distlab._plots import fitted_series
+
+        band, panels = fit.band(self), []
+        for name in self._names():
+            own = self.column == name
+            panels.append(
+                fitted_series.Panel(
+                    self.columns[name], self.row[own], self.time[own], self.value[own], band[:, own],
+                    fit.held_out[own], fit._seen[own],
+                )
+            )  # fmt: skip
+        first = np.unique(self.row)
+        differing = {n: v for n, v in self.conditions.items() if len(set(map(repr, v))) > 1}
+        runs = {
+            int(k): ", ".join(f"{n} {units.value_text(v[k], self.fields[n])}" for n, v in differing.items())
+            for k in first
+        }
+        blocks = [float(self.time[fold].min()) for fold in self.folds()[1:]]
+        found = zip(fit._factors, fit._point, strict=True)
+        note = " · ".join([fit.model.name, *(f"{one.name} {one.text(number)}" for one, number in found)])
+        return fitted_series.draw(panels, runs, blocks, fit.confidence, note)
 
     def correlations(self) -> list[Array]:
         """Errors whose correlation decays in time, of one relative or one absolute size in each column."""

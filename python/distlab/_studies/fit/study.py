@@ -12,11 +12,12 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import integer, short
 from distlab._engine.sweep import _limited
-from distlab._studies.fit import conditions, held_out, table
+from distlab._studies.fit import conditions, held_out, reading
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.problem import Problem
 from distlab._studies.fit.result import Fit
 from distlab._studies.fit.search import search
+from distlab._studies.fit.series import Series
 from distlab._studies.space.runner import Runner
 from distlab._studies.space.space import Space, Vary
 
@@ -27,7 +28,8 @@ OF_A_SWEEP = ("crn", "errors", "keep", "keep_max", "precision", "reps_max", "des
 
 
 def fit(
-    model: Any, data: Any, /, *, vary: Vary, hold_out: Sequence[int] | Array | bool = True, reps: int = REPS,
+    model: Any, data: Any, /, *, vary: Vary, columns: Mapping[str, str | None] | None = None,
+    unit: str | None = None, hold_out: Sequence[int] | Array | bool | float | str = True, reps: int = REPS,
     seed: int | None = 1, confidence: float = 0.95, threads: int | None = None, executor: object = None,
     checkpoint: str | os.PathLike[str] | None = None,
     progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
@@ -42,17 +44,28 @@ def fit(
     ----------
     model : str, Model, Preset or Cluster
         Name of the model.
-    data : dict of columns or DataFrame
-        One row for each run of the real system. Columns named as parameters, such as ``arrival_rate``, are
-        its conditions; ``jobs`` or ``duration`` is its length. Columns named as results, such as ``goodput``,
-        ``latency_p99`` or ``db.utilisation``, are what was measured, and ``latency_p99_se`` is a standard
-        error. Rows may repeat and cells may be missing.
+    data : path, DataFrame, dict of lists, list of dicts or structured array
+        A load test has one row for each run of the real system. Columns named as parameters, such as
+        ``arrival_rate``, are its conditions; ``jobs`` or ``duration`` is its length. Columns named as
+        results, such as ``goodput``, ``latency_p99`` or ``db.utilisation``, are what was measured, and
+        ``latency_p99_se`` is a standard error. The usual titles are understood too: "rate", "users", "RPS",
+        "median", "p75 (ms)", "99%", "error %". Rows may repeat, and cells may be missing or have units.
+        A time series has a column of seconds or timestamps, and columns of the model's series, such as
+        ``goodput`` or ``db.queue_length``. The notes of the result say what was read and what was not.
     vary : dict or list of names
         The settings to fit, each with a range (low, high), a list of choices, or None for its typical range:
         ``{"service.mean": ("1ms", "50ms"), "servers": (1, 16)}``.
-    hold_out : bool or list of int
+    columns : dict, optional
+        What titles mean: a name, a name with a unit, a unit, or None to leave the column out, as in
+        ``{"slow": "latency_p99 (ms)", "failed": "%", "cpu": None}``. "time" makes the table a time series;
+        "start" and "end" also say which edge of a row's interval the time is.
+    unit : str, optional
+        The unit of measured times that state none, such as "ms". Without it they are an error, except under
+        the model's own names with a value below 0.1, which are seconds.
+    hold_out : bool, list of int, or time
         True: each load is left out in turn and predicted from the others; the result uses all rows. Numbers
         of rows (from 0; -1 is the last) or a mask: these rows are not fitted, only predicted. False: neither.
+        A time series is left out in five blocks of time, or after a time such as "90s".
     reps : int
         Repetitions for the estimate and for the noise of a run; the search takes an eighth of them.
     seed, confidence, threads, executor, progress, token, budget
@@ -79,7 +92,8 @@ def fit(
             raise TypeError(f"dl.fit has no argument {name}, which is one of dl.sweep")
     reps = integer("reps", _limited("reps", integer("reps", reps, 8, 10_000)), 1, 10_000)
     space = Space(model, vary, params)
-    observations = table.read(space, data)
+    observations, implied = reading.read(space, data, columns, unit, token=token, budget=budget)
+    space = Space(model, vary, params | implied) if implied else space
     _check(space, observations, params)
     space.fixed = {name: value for name, value in space.fixed.items() if name not in observations.conditions}
     seen = _seen(observations, hold_out)
@@ -110,6 +124,8 @@ def _seen(data: Observations, hold_out: object) -> Array:
     """Which values the fit may use."""
     if isinstance(hold_out, bool):
         return np.ones(len(data), bool)
+    if isinstance(data, Series) and (data.rows == 1 or np.isscalar(hold_out)):
+        return ~data.after(hold_out)
     rows = np.asarray(hold_out if isinstance(hold_out, (list, tuple, range)) or np.ndim(hold_out) else None)
     if rows.ndim != 1 or (rows.size and rows.dtype.kind not in "biu"):
         raise TypeError(f"hold_out must be True, False or a list of row numbers, not {short(hold_out)}")

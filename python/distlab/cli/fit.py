@@ -1,0 +1,244 @@
+"""`distlab fit`: the settings with which a model reproduces a load test or a time series."""
+
+from __future__ import annotations
+
+import argparse
+import ast
+import os
+import re
+import shlex
+import sys
+from typing import TYPE_CHECKING, Any
+
+from distlab._base import units
+from distlab._base.checks import pieces
+from distlab._inputs import design, recipe
+from distlab.cli import study
+from distlab.cli.run import _integer, _name, _real
+from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, PROG, Mistake, write_json, write_rows
+
+if TYPE_CHECKING:
+    from distlab._samples.scalability import Estimate
+    from distlab._studies.fit.prediction import Prediction
+    from distlab._studies.fit.result import Fit
+
+QUOTED = r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\""""
+ADVICE = re.compile(rf"columns=\{{({QUOTED}): ({QUOTED}|None)\}}")  # as the readers word it for Python
+DIGITS = re.compile(r"\d+\.\d{9,}(e[+-]?\d+)?")  # more than a fit can tell
+OF_THE_DATA = ("rate_curve", "interval", "sample_interval")  # settings that describe the recording
+
+
+def _options(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--column", action="append", default=[], metavar="TITLE=NAME",
+        help='what a column is: "slow=latency_p99 (ms)", a unit as in failed=%%, or nothing to leave it out',
+    )  # fmt: skip
+    group.add_argument("--unit", metavar="UNIT", help="of measured times that state none, such as ms")
+    group.add_argument(
+        "--hold-out", metavar="ROWS|TIME|none",
+        help="only predict these rows (from 0; last is the last), or a series after a time such as 90s "
+        "(default: each load or block of time in turn)",
+    )  # fmt: skip
+    group.add_argument(
+        "--predict", action="append", default=[], metavar="NAME=A,B,C",
+        help="predict the measured columns with these values of a parameter; repeat it for several",
+    )  # fmt: skip
+    group.add_argument(
+        "--load-at", action="append", default=[], metavar="COLUMN=VALUE",
+        help="the load at which a column reaches a value (200ms), or a multiple of that at the lowest load (2x)",
+    )  # fmt: skip
+    group.add_argument("--reps", metavar="N", help="repetitions for the estimate and the noise (default 32)")
+
+
+COMMAND = study.Command(
+    "fit",
+    "Fit settings of a model to a load test or a time series in FILE, which follows the model (- is the\n"
+    "standard input). The exit code is 1 if the model does not fit the data.",
+    "queueing.station load.csv --vary service=1ms:50ms --vary servers=1:16 --load-at latency_p99=2x",
+    _options,
+)
+
+
+def command(argv: list[str]) -> int:
+    """Read, fit, predict, print, draw."""
+    source, argv = _file(argv)
+    call = study.parse(COMMAND, argv)
+    args = call.args
+    from distlab._studies.fit.study import fit
+
+    columns = {title: meaning or None for title, meaning in _pairs("--column", args.column, empty=True)}
+    asked = {_name(name): pieces(text, ",") for name, text in _pairs("--predict", args.predict)}
+    limits = _pairs("--load-at", args.load_at)
+    _check_questions(call, asked, limits)
+    more = {} if args.reps is None else {"reps": _integer("reps", args.reps)}
+    try:
+        result = fit(
+            call.model, sys.stdin.buffer if source == "-" else source, vary=call.vary, columns=columns,
+            unit=args.unit, hold_out=_hold_out(args.hold_out), **more, **call.keywords,
+        )  # fmt: skip
+    except ValueError as error:
+        error.args = (_for_terminal(str(error)),)
+        raise
+    result.notes = [_for_terminal(note) for note in result.notes]
+    prediction = result.predict(_predicted(result), **asked) if asked else None
+    loads = {f"{column}={text}": _load_at(result, column, text) for column, text in limits}
+    write = {"table": _write_table, "csv": _write_csv, "json": _write_json}[args.format]
+    write(result, _words(result, call), prediction, loads)
+    if args.plot:
+        result.plot().save(args.plot)
+    return EXIT_DONE if result.fits else EXIT_BROKEN
+
+
+def _file(argv: list[str]) -> tuple[str, list[str]]:
+    """The file, and the other arguments."""
+    if not argv or argv[0].startswith("-") or {"-h", "--help"} & set(argv):
+        return "", [word for k, word in enumerate(argv) if k == 0 or word in ("-h", "--help")]
+    word = argv[1] if len(argv) > 1 else ""
+    if word != "-" and not os.path.exists(word) and (not word or word.startswith("-") or "=" in word):
+        raise Mistake(f"fit needs a model and then a file, for example: {PROG} fit {COMMAND.example}")
+    return word, [argv[0], *argv[2:]]
+
+
+def _pairs(option: str, texts: list[str], empty: bool = False) -> list[tuple[str, str]]:
+    found: dict[str, str] = {}
+    out = []
+    for text in texts:
+        name, equals, value = (part.strip() for part in text.rpartition("="))
+        if not equals or not name or not (value or empty):
+            raise Mistake(f"{option} {text}: write NAME=VALUE")
+        if found.setdefault(name, value) != value and option != "--load-at":
+            raise Mistake(f"{option} {name} is given twice")
+        out.append((name, value))
+    return out
+
+
+def _check_questions(call: study.Call, asked: dict[str, list[str]], limits: list[tuple[str, str]]) -> None:
+    """Find mistakes in the questions before the fit has taken its time."""
+    from distlab._studies.fit import conditions, titles
+
+    conditions.given_values(call.model, asked)
+    for column, _ in limits:
+        if "." not in column and titles.of_model(call.model).find(column) is None:
+            call.model.column(column)
+
+
+def _hold_out(text: str | None) -> Any:
+    if text is None or text == "none":
+        return text is None
+    words = [word.strip().replace("last", "-1") for word in text.split(",")]
+    return [int(word) for word in words] if all(re.fullmatch(r"-?\d+", word) for word in words) else text
+
+
+def _for_terminal(text: str) -> str:
+    """Advice about the argument `columns`, as options of this command."""
+
+    def option(found: re.Match[str]) -> str:
+        title, meaning = map(ast.literal_eval, found.groups())
+        return "--column " + shlex.quote(f"{title}={meaning or ''}")
+
+    return ADVICE.sub(option, text).replace('unit="ms", or "s" or "us"', "--unit ms, or s or us")
+
+
+def _predicted(result: Fit) -> list[str] | None:
+    """The measured columns; for a series, the results of a whole run that have their names."""
+    from distlab._studies.fit.series import Series
+
+    if not isinstance(result.observations, Series):
+        return None
+    return [name for name in result.errors if name in result.model.columns] or [result.model.main_column]
+
+
+def _load_at(result: Fit, column: str, text: str) -> Estimate:
+    if text.endswith("x"):
+        return result.load_at(column, times=_real("load-at", text[:-1]))
+    return result.load_at(column, text)
+
+
+def _words(result: Fit, call: study.Call) -> list[str]:
+    """The model and its fitted settings as arguments of the other commands."""
+    settings = {n: v for n, v in result.settings.items() if n not in OF_THE_DATA or n in call.keywords}
+    own = {_name(name): text for name, _, text in (pair.partition("=") for pair in call.args.pairs)}
+    words = [result.model.name]
+    for name, value in settings.items():
+        if name in own and value is call.keywords.get(name):
+            text = own[name]
+        elif isinstance(value, (str, int, float)) or value is None:
+            text = str(value)
+        elif "." in name:
+            text = str(value.text)
+        else:
+            plan = design.plan(result.model, (), {name: value}, None, check=False)
+            text = recipe._value_text(plan.model, plan.model.field(name), plan.rows.reshape(-1)[0], plan.pool)
+        if name not in own and len(text) < 200:
+            text = DIGITS.sub(lambda number: f"{float(number[0]):.6g}", text)
+        words.append(f"{name}={text}")
+    return words
+
+
+def _write_table(
+    result: Fit, words: list[str], prediction: Prediction | None, loads: dict[str, Estimate]
+) -> None:
+    print(result)
+    if prediction is not None:
+        print(f"\n{prediction!r}")
+    print(end="\n" * bool(loads))
+    for question, estimate in loads.items():
+        field = result.observations.fields[result.load or ""]
+        value, low, high = (units.value_text(one, field, 3) for one in estimate)
+        told = re.sub(r"x$", " times its value at the lowest load", question.replace("=", " reaches "))
+        print(f"{told} at {result.load} {value} ({low} to {high}).")
+    load = result.load or next((name for name in result.settings if name == "rate_curve"), None)
+    print(f"\nThe fitted model{', without the load,' * bool(load)} for run, sweep, sensitivity and optimise:")
+    print(f"  {PROG} run {shlex.join(words)}")
+
+
+def _predictions(prediction: Prediction | None) -> list[dict[str, Any]]:
+    if prediction is None:
+        return []
+    given = {name: values.tolist() for name, values in prediction.conditions.items()}
+    return [
+        {"at": dict(zip(given, at, strict=True)), "column": name, "value": value, "low": low, "high": high}
+        for name, three in prediction.items()
+        for *at, value, low, high in zip(*given.values(), *(one.tolist() for one in three), strict=True)  # type: ignore[attr-defined]
+    ]
+
+
+def _write_csv(
+    result: Fit, words: list[str], prediction: Prediction | None, loads: dict[str, Estimate]
+) -> None:
+    """One row for each number, in SI units; the sentences go to stderr."""
+    from distlab._studies.fit.report import records
+
+    rows = [
+        ["setting", r["setting"], "", r["value"], r["low"], r["high"]] for r in records(result, "setting")
+    ]
+    for name, error in result.errors.items():
+        rows += [
+            ["error", name, kind, getattr(error, kind), "", ""] for kind in ("fitted", "held_out", "highest")
+        ]
+    for one in _predictions(prediction):
+        at = " ".join(f"{name}={value}" for name, value in one["at"].items())
+        rows.append(["prediction", one["column"], at, one["value"], one["low"], one["high"]])
+    rows += [["load", result.load, question, *estimate] for question, estimate in loads.items()]
+    write_rows("csv", ["kind", "name", "at", "value", "low", "high"], rows)
+    notes = [*result.notes, *(prediction.notes if prediction else ()), f"{PROG} run {shlex.join(words)}"]
+    print(*notes, sep="\n", file=sys.stderr)
+
+
+def _write_json(
+    result: Fit, words: list[str], prediction: Prediction | None, loads: dict[str, Estimate]
+) -> None:
+    from distlab._studies.fit.report import records
+
+    plain = ("fits", "confidence", "seed", "runs", "undetermined", "at_edge")
+    write_json(
+        {"model": result.model.name, **{name: getattr(result, name) for name in plain}}
+        | {f"{per}s": records(result, per) for per in ("setting", "column", "value")}
+        | {
+            "confounded": [one._asdict() for one in result.confounded],
+            "predictions": _predictions(prediction),
+            "loads": [{"at": at, "load": result.load, **one._asdict()} for at, one in loads.items()],
+            "arguments": words,
+            "notes": [*result.notes, *(prediction.notes if prediction else ())],
+        }
+    )
