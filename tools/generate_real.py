@@ -6,15 +6,17 @@ from collections.abc import Iterable, Sequence
 
 import distlab as dl
 import generate_real_picture
+from distlab._base import units
 from distlab._real import records
 from distlab._real.products import PRODUCTS
 
 NOTICE = "<!-- Written by `make generate` from python/distlab/_real; do not edit. -->"
-WHOLE_SYSTEMS = ("web_stack",)  # they combine programs that are also measured alone
+WHOLE_SYSTEMS = ("load_test", "web_stack")  # their programs are also measured alone
 RULE = """\
 A figure agrees if the model's mean is within 15 % of the real mean, or within the 95 % interval of that
 mean. A verdict, such as "no record is lost", agrees if it is the same. Scripts and other exact outcomes
-are compared one by one. No model has a fitted factor."""
+are compared one by one. No model has a fitted factor, except in the [load test](#load-test), which tests
+`dl.fit`."""
 FIRST = """\
 The models were corrected with the other experiments in view, so those cannot show that they predict. For
 the settings below, the prediction was committed first and the program measured afterwards. A column
@@ -39,8 +41,8 @@ holds the models against the stored measurements."""
 NOT_MEASURED = """\
 **Not measured:** every other product that distlab names, among them Oracle, DynamoDB, Spanner, Cassandra,
 MongoDB and Envoy. What it says about them comes from their documentation. The measured programs ran on
-one machine, without fsync and with relays as slow or cut links, so nothing here tests the speed of a disk
-or of a loaded server."""
+one machine, without fsync and with relays as slow or cut links, so nothing here tests the speed of a disk.
+Only the load test depends on the speed of a loaded server."""
 PRESETS = """\
 `dl.preset(NAME, settings={...})` takes a product's own settings, with its names and units, and returns
 the parameters of its model. `dl.run`, `dl.sweep` and `dl.show` take it in the place of the model; in a
@@ -102,19 +104,31 @@ def _first(rows: Sequence[dl.Measurement]) -> str:
     return table(head, [line[: len(head)] for line in lines])
 
 
+def _compared(rows: Sequence[dl.Measurement]) -> str:
+    lines = [
+        (row.text, row.setting_text(), len(row.values) if row.kind != "steps" else "", row.real_text())
+        + (row.predicted_text(row.simulated), _verdict(row, row.simulated))
+        for row in rows
+    ]
+    return table(("figure", "setting", "runs", "real", "distlab", "agrees"), lines)
+
+
+def _readings(columns: Sequence[dl.Measurement]) -> str:
+    cells = [
+        [units.quantity(value, one.unit, "ms" if one.unit == "s" else None, 3) for value in one.values]
+        for one in columns
+    ]
+    return table([one.text for one in columns], zip(*cells, strict=True))
+
+
 def _system(name: str) -> list[str]:
     record, rows = records.read(name), dl.measurements(name)
     where = dict.fromkeys(f"{row.version} on {row.machine}, {row.date}" for row in rows)
     parts = [f"### {record['title']}{_qualifier(name)}", f"Version {'; '.join(where)}."]
     for key, experiment in record["experiments"].items():
-        lines = [
-            (row.text, row.setting_text(), len(row.values) if row.kind != "steps" else "", row.real_text())
-            + (row.predicted_text(row.simulated), _verdict(row, row.simulated))
-            for row in rows
-            if row.experiment == key
-        ]
+        own = [row for row in rows if row.experiment == key]
         parts.append(f"**{key}** (`{experiment['model']}`). {_cell(experiment['text'])}")
-        parts.append(table(("figure", "setting", "runs", "real", "distlab", "agrees"), lines))
+        parts.append(_readings(own) if _of_kind(own, "readings") else _compared(own))
     return parts
 
 

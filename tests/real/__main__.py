@@ -46,7 +46,7 @@ class Session:
         for setting in () if self.args.old else experiment.new:
             first = trials.find(self.record, key, setting)["first"]
             known = "real" in trials.find(self.before, key, setting)
-            if known or trials.find(committed, key, setting).get("first") == first:
+            if known or (first and trials.find(committed, key, setting).get("first") == first):
                 chosen.append(setting)
             else:
                 print(f"{key} {setting} is left out: run `predict`, and commit its prediction first")
@@ -75,11 +75,14 @@ class Session:
             return {}
 
     def keep(self, key: str, setting: Setting, measured: trials.Record) -> None:
-        trial = trials.find(self.record, key, setting)
+        trial, experiment = trials.find(self.record, key, setting), self.product.experiments[key]
+        if experiment.fitted_to:  # which may just have been measured again
+            trial |= trials.prediction(experiment, setting, self.record)
         known = {row.figure for row in self.rows(trial) if not row.agrees}
         trial |= measured
         for row in self.rows(trial):
-            print(f"{'agrees' if row.agrees else 'MISSES'}  {row}", flush=True)
+            verdict = "" if row.kind == "readings" else "agrees" if row.agrees else "MISSES"
+            print(f"{verdict:6}  {row}", flush=True)
             self.good &= self.args.command != "check" or row.agrees or row.figure in known
         if self.args.command == "measure":
             trials.write(self.name, self.record)

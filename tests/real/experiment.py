@@ -23,8 +23,9 @@ class Figure:
 
     `unit` is an SI unit of the models, or None for counts and shares. `metric` is the model's column, if the
     figure is one. A "number" is compared by its mean. A "verdict" is a word for each run, and both sides must
-    give the same words. "steps" are texts that are compared one by one. `difference` says in a sentence why
-    the model may miss; it is shown only where it does.
+    give the same words. "steps" are texts that are compared one by one. "readings" are a column of a table
+    to which a model is fitted; they are not compared. `difference` says in a sentence why the model may miss;
+    it is shown only where it does.
     """
 
     text: str
@@ -47,6 +48,7 @@ class Experiment:
     live: whether CI repeats the settings, which needs clock=False.
     together: whether all settings are measured at the same time, because they mostly wait.
     needs: the packages, if they are fewer than the system's.
+    fitted_to: the experiment whose real values at the same setting `predict` gets as its first argument.
     """
 
     text: str
@@ -62,10 +64,11 @@ class Experiment:
     live: bool = False
     together: bool = False
     needs: Sequence[str] = ()
+    fitted_to: str = ""
 
-    def predicted(self, setting: Setting) -> Values:
+    def predicted(self, setting: Setting, *given: Values) -> Values:
         if self.predict:
-            return self.predict(**setting)
+            return self.predict(*given, **setting)
         rows = simulate(self.preset(**setting), self.reps)
         return {name: rows[figure.metric] for name, figure in self.figures.items()}
 

@@ -18,7 +18,7 @@ def test_every_system_has_its_file():
 
 @pytest.mark.parametrize("name", names())
 def test_the_stored_predictions_are_those_of_the_models(name):
-    stored, today = records.read(name), trials.predicted(name, system(name))
+    stored, today = records.read(name), trials.predicted(name, system(name), fit=False)
     advice = "if the change is meant, run `make real-predictions generate`"
     assert stored["experiments"] == today["experiments"], advice
     for was, now in zip(stored["trials"], today["trials"], strict=True):

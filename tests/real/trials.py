@@ -41,17 +41,21 @@ def real_values(experiment: Experiment, values: Values) -> Record:
     """Measured values as they are stored."""
     out: Record = {}
     for name, runs in values.items():
-        is_number = experiment.figures[name].kind == "number"
+        is_number = experiment.figures[name].kind in ("number", "readings")
         out[name] = [_rounded(run) for run in runs if np.isfinite(run)] if is_number else list(map(str, runs))
         if not out[name]:
             raise ValueError(f"the figure {name} has no value")
     return out
 
 
-def prediction(experiment: Experiment, setting: Setting) -> Record:
+def prediction(experiment: Experiment, setting: Setting, record: Record) -> Record:
+    """record: the file with the measurements to which the experiment's model may be fitted."""
+    given = [find(record, experiment.fitted_to, setting).get("real")] if experiment.fitted_to else []
+    if None in given:
+        return {"parameters": {}, "simulated": {}}
     preset = experiment.preset(**setting) if experiment.preset else {}
     plain = {name: v for name, v in preset.items() if v is None or isinstance(v, (bool, int, float, str))}
-    return {"parameters": plain, "simulated": _summary(experiment, experiment.predicted(setting))}
+    return {"parameters": plain, "simulated": _summary(experiment, experiment.predicted(setting, *given))}
 
 
 def stored(name: str) -> Record:
@@ -81,13 +85,17 @@ def find(record: Record, experiment: str, setting: Setting) -> Record:
     )
 
 
-def predicted(name: str, system: System) -> Record:
-    """The file with today's predictions. The first prediction of a new setting stays once it is measured."""
+def predicted(name: str, system: System, *, fit: bool = True) -> Record:
+    """The file with today's predictions. The first prediction of a new setting stays once it is measured.
+
+    Without `fit`, the predictions of fitted models stay as they are stored.
+    """
     before, trials = stored(name), []
     for key, experiment in system.experiments.items():
         for setting in (*experiment.settings, *experiment.new):
             trial = {"experiment": key, "setting": dict(setting)} | find(before, key, setting)
-            trial |= prediction(experiment, setting)
+            if fit or not experiment.fitted_to:
+                trial |= prediction(experiment, setting, before)
             if setting in experiment.new and "real" not in trial:
                 trial["first"] = trial["simulated"]
             trials.append(trial)

@@ -39,7 +39,8 @@ class Measurement:
     setting : dict
         What was varied in the experiment.
     kind : str
-        "number"; "verdict", a word for each run; or "steps", outcomes that are compared one by one.
+        "number"; "verdict", a word for each run; "steps", outcomes that are compared one by one; or
+        "readings", a column of a load test, which is there to be fitted and is not compared.
     values : tuple
         The real value of each repetition, in SI units (``unit``).
     simulated : float or tuple of str
@@ -104,6 +105,8 @@ class Measurement:
 
     def holds(self, predicted: Any) -> bool:
         """Whether this prediction agrees with the measurement."""
+        if self.kind == "readings":
+            return True
         if self.kind == "verdict":
             return set(predicted) == set(self.values)
         if self.kind == "steps":
@@ -121,6 +124,8 @@ class Measurement:
         """The measurement in a few characters."""
         if self.kind == "steps":
             return f"{len(self.values)} outcomes"
+        if self.kind == "readings":
+            return f"{len(self.values)} readings"
         if self.kind == "verdict":
             return " or ".join(sorted(set(self.values)))
         low, high = self.interval
@@ -131,6 +136,8 @@ class Measurement:
         """A prediction in a few characters."""
         if self.kind == "steps":
             return f"{self.equal(predicted)} equal"
+        if self.kind == "readings":
+            return "not compared"
         if self.kind == "verdict":
             return " or ".join(predicted)
         return "none" if predicted is None else self._number(predicted)
