@@ -90,6 +90,8 @@ class Check:
 class Confirmation:
     """Each call runs its points on new seeds, which they share."""
 
+    sweep: Sweep  # of the last call
+
     def __init__(self, runner: Runner, goals: Sequence[Goal], costs: Sequence[Cost]) -> None:
         self.runner, self.goals, self.costs = runner, goals, costs
         names = [*(goal.column for goal in goals), *(name for cost in costs for name in cost.columns)]
@@ -108,7 +110,7 @@ class Confirmation:
         """Check points with `reps` runs each, by default at the confidence of the study."""
         confidence = confidence or self.runner.confidence
         sweep = self.runner.run(points, reps=reps, stream=FIRST_STREAM + self._calls, columns=self.columns)
-        self._calls += 1
+        self._calls, self.sweep = self._calls + 1, sweep
         space = self.runner.space
         found = {name: _intervals(sweep, name, confidence) for name in self.columns}
         costs = [_cost_intervals(cost, points, found) for cost in self.costs]
