@@ -35,23 +35,32 @@ class Predictor:
 
     def __init__(self, problem: Problem, parts: list[Part], options: Mapping[str, Any]) -> None:
         self.space, self.data, self.knees = problem.space, problem.observations, problem.knees
-        self.options, self.reps = dict(options), max(1, problem.reps // 2)
+        self.options, self.reps = dict(options), problem.reps
         self.ends = 2 * len(parts[0].ends) + 1  # points of each part: its best, then both ends of each axis
         self.points = np.vstack([[part.point, *part.ends.reshape(-1, len(part.point))] for part in parts])
         self._normal = float(need("scipy.stats", EXTRA).norm.ppf((1 + options["confidence"]) / 2))
 
-    def runs(self, wanted: Observations, points: Array, reps: int) -> tuple[Array, scale.Scale]:
-        """Shape (points, reps, values), and the scale that they are on."""
-        space = copy.copy(self.space)
+    def _scale(self, columns: Mapping[str, Column], names: Array) -> scale.Scale:
+        shares = {name: scale.SHARE for name, one in columns.items() if scale.is_share(self.space.model, one)}
+        return scale.Scale(shares | self.knees, names)
+
+    def runs(self, wanted: Observations, reps: int) -> tuple[Array, Array]:
+        """The means at `points`, and the repetitions at the first, on the scale of the comparison.
+
+        The other points have fewer repetitions, which give their differences from the first.
+        """
+        space, on = copy.copy(self.space), self._scale(wanted.columns, wanted.column)
         space.fixed = {name: value for name, value in space.fixed.items() if name not in wanted.conditions}
-        shares = {n: scale.SHARE for n, one in wanted.columns.items() if scale.is_share(space.model, one)}
-        on = scale.Scale(shares | self.knees, wanted.column)
         with Runner(space, **self.options) as runner, unused.collected() as remarks:
-            found = wanted.simulate(runner, points, reps=reps, stream=PREDICTION)
+            best = on.of(wanted.simulate(runner, self.points[:1], reps=reps, stream=PREDICTION))[0]
+            means = mean_of(best)[None]
+            if len(self.points) > 1:
+                few = on.of(wanted.simulate(runner, self.points[1:], reps=-(-reps // 4), stream=PREDICTION))
+                means = np.vstack([means, mean_of(few) + np.nan_to_num(means - mean_of(best[: few.shape[1]]))])
         for remark in remarks:  # the fit has made those about its own settings
             if any(name in remark for name in wanted.conditions if name not in self.data.conditions):
                 unused.warn(remark)
-        return on.of(found), on
+        return means, best
 
     def spread(self, found: Array, noise: Array | float) -> Array:
         """Value, low and high from something computed at each of `points`, with this standard error."""
@@ -67,9 +76,10 @@ class Predictor:
 
     def band(self, wanted: Observations, reps: int | None = None) -> Array:
         """Value, low and high of each value: shape (3, values)."""
-        runs, on = self.runs(wanted, self.points, reps or self.reps)
-        found = self.spread(mean_of(runs), _standard_error(runs[0]))
-        return on.back(np.where((np.nan_to_num(runs) >= 0).all(axis=(0, 1)), np.maximum(found, 0), found))
+        means, best = self.runs(wanted, reps or self.reps)
+        found = self.spread(means, _standard_error(best))
+        found = np.where((best < 0).any(axis=0), found, np.maximum(found, 0))
+        return self._scale(wanted.columns, wanted.column).back(found)
 
     def crossing(
         self, column: Column, load: str, others: Mapping[str, Array], level: Callable[[Array], Array]
@@ -77,6 +87,7 @@ class Predictor:
         """The first load at which a column reaches a level, which is a function of its values at the lowest."""
         model, measured = self.space.model, self.data.conditions[load]
         field, known = model.field(load), dict[float, Array]()
+        on = self._scale({column.name: column}, np.array([column.name]))
 
         def add(wanted: Array) -> tuple[Array, Array, Array]:
             wanted = np.minimum(np.round(wanted) if field.type == "int" else wanted, field.max)
@@ -84,13 +95,11 @@ class Predictor:
                 given = {name: np.repeat(values, len(new)) for name, values in others.items()}
                 given[load] = np.array(new, np.int64 if field.type == "int" else float)
                 asked = conditions.grid(model, conditions.completed(self.data, given), {column.name: column})
-                known.update(zip(new, self.runs(asked, self.points, self.reps)[0].transpose(2, 0, 1), strict=True))
+                known.update(zip(new, np.vstack(self.runs(asked, self.reps)).T, strict=True))
             loads = np.array(sorted(known))
-            runs = np.stack([known[one] for one in loads], axis=-1)
-            return loads, *_crossings(loads, runs, on, level)
+            means, best = np.split(np.array([known[one] for one in loads]).T, [len(self.points)])
+            return loads, *_crossings(loads, means, best, lambda lowest: on.of(level(on.back(lowest))))
 
-        shares = {column.name: scale.SHARE} if scale.is_share(model, column) else {}
-        on = scale.Scale(shares | self.knees, np.array([column.name]))
         loads, found, noise = add(np.linspace(measured.min(), measured.max(), 3))
         for _ in range(DOUBLINGS):
             if np.isinf(found).any():
@@ -108,21 +117,21 @@ def _standard_error(runs: Array) -> Array:
     return np.asarray(np.sqrt(np.square(deviations(runs)).sum(axis=0) / np.maximum(count * (count - 1), 1)))
 
 
-def _crossings(loads: Array, runs: Array, on: scale.Scale, level: Callable[[Array], Array]) -> tuple[Array, Array]:
+def _crossings(loads: Array, means: Array, best: Array, level: Callable[[Array], Array]) -> tuple[Array, Array]:
     """For each point the load at which it reaches its level; for the first, also the standard error."""
 
     def first(curves: Array) -> Array:
-        gaps = curves - on.of(level(on.back(curves[:, :1])))
+        gaps = curves - level(curves[:, :1])
         gaps = np.nan_to_num(gaps * -np.sign(gaps[0, 0]), nan=1.0)  # below 0 until the level is reached
         k = np.argmax(gaps >= 0, axis=1)
         before, after = gaps[np.arange(len(k)), k - 1], gaps[np.arange(len(k)), k]
         part = np.divide(after, after - before, out=np.zeros(len(k)), where=(k > 0) & (after > before))
         return np.where((gaps >= 0).any(axis=1), loads[k] - part * (loads[k] - loads[k - 1]), np.inf)
 
-    found, reps = first(mean_of(runs)), runs.shape[1]
+    found, reps = first(means), len(best)
     if reps < 3 or math.isinf(found[0]):
         return found, np.zeros(())
-    without = first(mean_of(runs[0]) - deviations(runs[0]) / (reps - 1))  # the jackknife
+    without = first(means[0] - deviations(best) / (reps - 1))  # the jackknife
     return found, np.sqrt((reps - 1) * np.var(np.minimum(without, loads[-1])))
 
 

@@ -92,6 +92,7 @@ def failed_shares(problem: Problem, point: Array) -> dict[str, Array]:
     for name, rule in left_out(model, data.columns).items():
         asked = conditions.grid(model, data.conditions, {one: model.column(one) for one in rule.columns})
         runs = asked.simulate(problem.runner, point[None], reps=problem.search_reps, stream=CENTRE)
-        total = mean_of(runs[0]).reshape(-1, len(rule.columns)).sum(axis=1)[np.unique(data.row)]
+        total = mean_of(runs[0]).reshape(-1, len(rule.columns)).sum(axis=1)
+        total = total[np.unique(data.row)] if data.conditions else total
         found[name] = 1 - total if rule.good else total
     return found
