@@ -33,7 +33,20 @@ class Block:
 
 
 class Detailed(np.ndarray):
-    """Times at which a sweep also keeps the columns of histograms, and as ROW_TIME the time of each row."""
+    """Times at which a sweep keeps only `columns`, also those of histograms, and the ROW_TIME of each row."""
+
+    columns = ()
+
+    def __new__(cls, times, columns):
+        made = np.asarray(times).view(cls)
+        made.columns = tuple(columns)
+        return made
+
+    def __reduce__(self):
+        return Detailed, (np.asarray(self), self.columns)
+
+    def __repr__(self):
+        return f"Detailed({np.asarray(self)!r}, {self.columns!r})"
 
 
 def run_block(job, where, progress=None):
@@ -269,7 +282,7 @@ def _times(name, times):
         or (np.diff(grid) <= 0).any()
     ):
         raise ValueError(f"keep: times of {name} must be 1 to {GRID_MAX} finite seconds in ascending order")
-    return grid.view(Detailed) if isinstance(times, Detailed) else grid
+    return Detailed(grid, times.columns) if isinstance(times, Detailed) else grid
 
 
 def resampled(output):
@@ -306,11 +319,9 @@ def resample(model, block, name, times):
 
 def _sampled(output, times):
     """{name in the result: column of the series} of what is kept at these times."""
-    names = [column.name for column in value_columns(output)]
-    if not isinstance(times, Detailed):
-        return {name: name for name in names}
-    names += [column.name for column in output.expanded if column.name != "time"]
-    return {name: name for name in names} | {ROW_TIME: "time"}
+    if isinstance(times, Detailed):
+        return {name: name for name in times.columns} | {ROW_TIME: "time"}
+    return {column.name: column.name for column in value_columns(output)}
 
 
 def finish_series(model, blocks, keep, points, reps):

@@ -61,6 +61,7 @@ def draw(
         ax.grid(False, axis="x")
         ax.tick_params(labelbottom=ax is axes[-1])
     top.margins(x=0.01)
+    figure.align_ylabels(axes)
     axes[-1].set_xlabel(units.with_unit("Time", units.field_unit(clock)), fontsize=11, color=style.INK)
     _legend(top, labels, confidence, in_turn, not seen.all())
     picture = style.finish(figure, top, note, f"{note.partition(' · ')[0]} fitted to a time series")
@@ -75,12 +76,15 @@ def _panel(ax: Axes, panel: Panel, runs: Mapping[int, str], labels: list[str], i
         colour = style.look(labels.index(runs[int(run)]), len(labels)).colour
         dots = style.INK if len(labels) == 1 else colour
         own = panel.run == run
-        time, (value, low, high) = panel.time[own], panel.band[:, own] * scale
+        steps = np.diff(panel.time[own])
+        gaps = 1 + np.flatnonzero(steps > 2.5 * np.median(steps)) if len(steps) else []  # lines end there
+        lines = np.vstack([panel.time, panel.band * scale, panel.held_out * scale])[:, own]
+        time, value, low, high, held_out = np.insert(lines, gaps, np.nan, axis=1)
         ax.fill_between(time, low, high, color=colour, alpha=0.22, linewidth=0)
         if in_turn and len(labels) == 1:
             ax.plot(
                 time,
-                panel.held_out[own] * scale,
+                held_out,
                 color=style.COLOURS[1],
                 linewidth=1.2,
                 linestyle=style.LINES[2],
@@ -109,9 +113,9 @@ def _legend(ax: Axes, labels: list[str], confidence: float, in_turn: bool, held_
     if held_out:
         ax.plot([], [], "o", markersize=3.6, color=style.INK, markerfacecolor="white", label="held out")
     for k, text in enumerate(labels):
-        text = text if len(labels) > 1 else f"fitted, {units.number(100 * confidence)} % band"
+        text = text if len(labels) > 1 else f"typical run, {units.number(100 * confidence)} % interval"
         ax.plot([], [], color=style.look(k, len(labels)).colour, linewidth=1.8, label=label(text))
     if in_turn and len(labels) == 1:
         look = {"color": style.COLOURS[1], "linewidth": 1.2, "linestyle": style.LINES[2]}
-        ax.plot([], [], label="each block held out", **look)  # type: ignore[arg-type]
+        ax.plot([], [], label="block held out", **look)  # type: ignore[arg-type]
     style.legend(ax)

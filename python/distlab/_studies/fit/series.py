@@ -133,7 +133,7 @@ def sampled(sweep: Sweep, source: Source, times: Array) -> tuple[Array, Array]:
     """
     if source.key is None:
         kept = sweep._flat_series[source.output]
-        place = np.searchsorted(kept["time"], times)
+        place = np.searchsorted(np.asarray(kept["time"]), times)
         return kept[source.column][..., place], kept[block.ROW_TIME][..., place]
     table = sweep.tables[source.output]
     own = table[sweep.model.outputs[source.output].key_columns[0]] == source.key
@@ -154,8 +154,10 @@ def keeping(sources: list[Source], times: list[Array]) -> dict[str, Any]:
     """The argument `keep` with which `sampled` can read each source at its times."""
     keep: dict[str, Any] = {}
     for source, own in zip(sources, times, strict=True):
-        before = keep.get(source.output, ())
-        keep[source.output] = np.union1d(before, own).view(block.Detailed) if source.key is None else None
+        before = keep.get(source.output)
+        every, columns = (own, ()) if before is None else (np.append(before, own), before.columns)
+        columns = tuple(dict.fromkeys([*columns, source.column]))
+        keep[source.output] = block.Detailed(np.unique(every), columns) if source.key is None else None
     return keep
 
 
