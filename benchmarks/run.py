@@ -22,6 +22,7 @@ import page
 import partitioned_log
 import quorums
 import recursion
+import samples
 import scheduler
 import service_graph
 import stage
@@ -58,6 +59,7 @@ BENCHMARKS = {
     "eviction": eviction.measure,
     "staleness": staleness.measure,
     "nodes": nodes.measure,
+    "samples": samples.measure,
 }
 
 

@@ -16,7 +16,7 @@ HOMES = {
     "_cli_check": ["cli.check"],
     "_cli_export": ["cli.export"],
     "_cli_replay": ["cli.replay"],
-    "_cli_run": ["cli.run"],
+    "_cli_run": ["cli.run", "cli.values", "cli.sweep_table"],
     "_cli_whatif": ["cli.whatif"],
     "_common": ["_base.checks", "_base.files"],
     "_compare": ["_outputs.compare", "_base.intervals"],

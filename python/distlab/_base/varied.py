@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
 POINT = "point"  # the dimension of a design
 POINT_DOC = "Point of the design."
+SAMPLERS = {"sobol": "Sobol sample", "lhs": "Latin hypercube sample"}
 LEVELS_MAX = 32  # of a setting whose values are taken one by one
 
 
@@ -41,9 +42,9 @@ class Setting(NamedTuple):
         return self.labels[int(value)] if self.labels else units.value_text(value, self.field, 6)
 
 
-def sampler(sweep: SweepLike) -> str | None:
-    """The sampler that drew the points of a sweep, if one did."""
-    return sweep.field(POINT).get("sampler") if of_design(sweep) else None
+def sample_text(sweep: SweepLike) -> str:
+    """Such as "Sobol sample"; empty unless the points are those of ``dl.sample``."""
+    return SAMPLERS.get(sweep.field(POINT).get("sampler", ""), "") if of_design(sweep) else ""
 
 
 def of_design(sweep: SweepLike) -> list[str]:
@@ -61,7 +62,8 @@ def of_aux(sweep: SweepLike, name: str) -> Array:
 
 def at(sweep: SweepLike, name: str, points: Sequence[int] | Array) -> Array:
     """The values of a dimension, or of a parameter in ``aux``, at some points of the sweep."""
-    dim, values = (name, sweep.coords[name]) if name in sweep.dims else (sweep.aux[name][0], of_aux(sweep, name))
+    dim = name if name in sweep.dims else sweep.aux[name][0]
+    values = sweep.coords[name] if name in sweep.dims else of_aux(sweep, name)
     return values[np.unravel_index(points, sweep.shape)[sweep.dims.index(dim)]]
 
 

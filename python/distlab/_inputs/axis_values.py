@@ -14,6 +14,7 @@ from distlab._inputs.model import Model, accepted, find
 from distlab._inputs.table import Table
 
 NOISE = 1e-12  # relative; a sampler that computes in floats misses a whole number by less
+MANY = 1000  # points of a design
 
 
 def column(
@@ -29,6 +30,17 @@ def column(
     for k, value in enumerate(stored):
         out[k] = params._cell(model, field, value, pool)
     return out, _labels(field, values, stored)
+
+
+def repeating(model: Model, field: Field, values: Any, pool: params.Pool) -> tuple[np.ndarray, np.ndarray]:
+    """The same for a design, whose many points often share a few objects: each is converted once."""
+    if not isinstance(values, list) or len(values) < MANY:
+        return column(model, field, values, pool)
+    distinct = {id(value): value for value in values}
+    place = {key: k for k, key in enumerate(distinct)}
+    which = np.fromiter(map(place.__getitem__, map(id, values)), np.intp, len(values))
+    stored, labels = column(model, field, list(distinct.values()), pool)
+    return stored[which], labels[which]
 
 
 def _dtype(model: Model, field: Field) -> np.dtype:

@@ -111,7 +111,8 @@ def _change_table(
         if one.mean:
             given = column[at]
             if name in fallbacks:
-                blank = np.array([params.is_blank(one.field, record) for record in given])
+                kinds, kind = distinct(given)
+                blank = np.array([params.is_blank(one.field, record) for record in given[kinds]])[kind]
                 given[blank] = fallbacks[name][first][blank]
             column[at] = _with_means(name, given, values[first], pool)
         else:

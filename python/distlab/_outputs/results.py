@@ -437,12 +437,12 @@ class Sweep(Stored):
         return to_netcdf(self, path)
 
     def plot(self, x=None, y=None, hue=None, ax=None, **style):
-        """Plot columns of the sweep against one of its dimensions (needs the notebooks extra).
+        """Plot columns against a dimension, or against each setting of a sample (needs the notebooks extra).
 
         Parameters
         ----------
         x : str, optional
-            Dimension along the horizontal axis, by default the first one with numbers.
+            Dimension or design setting along the horizontal axis, by default the first with numbers.
         y : str or list of str, optional
             Columns to plot; they must have the same unit. The default is the model's headline metric if
             x moves it, or else another one that x moves. If there is none, a warning says why.

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import textwrap
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import cells, units
+from distlab._base import cells, units, varied
 from distlab._base.checks import short, text_table
 from distlab._inputs.recipe import maybe
 from distlab._pages.results import shown_columns
@@ -17,19 +18,22 @@ if TYPE_CHECKING:
 
 ROWS_MAX = 16
 COLUMNS_MAX = 4
-DESIGN_MAX = 3  # parameters of a design
+DESIGN_LEAST = 3  # parameters of a design
+INPUTS_WIDTH = 76  # characters, beyond which further parameters of a design are only named
 CELL_MAX = 30  # characters of a coordinate
 WIDTH = 100
 
 
 def table(sweep: StoredSweep) -> str:
-    """The headline metric and a few others at all points, or at evenly spaced ones if there are many."""
+    """The headline metric and a few others at all points, or at some if there are many."""
     spots = np.linspace(0, sweep.points - 1, min(sweep.points, ROWS_MAX)).round().astype(int).tolist()
+    if varied.sample_text(sweep):  # evenly spaced points of a Sobol sequence resemble each other
+        spots = list(range(len(spots)))
     part = sweep._at(spots)
     names = shown_columns(part, COLUMNS_MAX)
     moved = [default_column(sweep, dim).name for dim in sweep.dims[:2]]
     names = list(dict.fromkeys([names[0], *moved, *names]))[:COLUMNS_MAX]
-    columns = _inputs(sweep, spots)
+    columns, hidden = _inputs(sweep, spots)
     for name in names:
         head = units.with_unit(name, units.field_unit(sweep.column(name)))
         wider = [*columns, [head, *cells.texts(part, name, range(len(spots)))]]
@@ -39,24 +43,27 @@ def table(sweep: StoredSweep) -> str:
     if not sweep.model.exact and sweep.reps > 1:
         notes.append(f"{100 * sweep.confidence:g} % intervals")
     notes.append(f"frame() has all {len(sweep.model.columns)} columns")
+    more = textwrap.wrap(f"also varied: {', '.join(hidden)}", WIDTH) if hidden else []
     rows = text_table(zip(*columns, strict=True), width=max(WIDTH, (CELL_MAX + 2) * len(columns)))
-    return "\n".join([repr(sweep)[1:].removesuffix(">"), rows, "; ".join(notes), *sweep.remarks])
+    return "\n".join([repr(sweep)[1:].removesuffix(">"), rows, "; ".join(notes), *more, *sweep.remarks])
 
 
-def _inputs(sweep: StoredSweep, spots: list[int]) -> list[list[str]]:
-    """A heading and a text for each point: of each dimension, and of the first parameters of a design."""
+def _inputs(sweep: StoredSweep, spots: list[int]) -> tuple[list[list[str]], list[str]]:
+    """A heading and a text for each point, of each dimension and of the parameters of a design that have
+    room; and the names of its other parameters."""
     points = [sweep.point(p) for p in spots]
     values = {dim: [point[dim] for point in points] for dim in sweep.dims}
-    for name, (dim, listed) in list(sweep.aux.items())[:DESIGN_MAX]:
-        if dim == "point":
-            chosen = listed[np.unravel_index(spots, sweep.shape)[sweep.dims.index(dim)]].tolist()
-            field = sweep.field(name)
-            values[name] = [None if field.optional and v == field.get("off") else v for v in chosen]
+    for name, (dim, _) in sweep.aux.items():
+        if dim == varied.POINT:
+            values[name] = varied.at(sweep, name, spots).tolist()
     texts = {name: [units.value_text(v, sweep.field(name)) for v in some] for name, some in values.items()}
-    return [
+    columns = [
         [name, *(text if len(text) <= CELL_MAX else text[: CELL_MAX - 3] + "..." for text in some)]
         for name, some in texts.items()
     ]
+    ends = np.cumsum([max(map(len, column)) + 2 for column in columns])
+    count = max(len(sweep.dims) + DESIGN_LEAST, int((ends <= INPUTS_WIDTH).sum()))
+    return columns[:count], list(texts)[count:]
 
 
 def summary(sweep: StoredSweep) -> str:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import cells, codes, units
+from distlab._base import cells, codes, units, varied
 from distlab._base.descriptors import Field
 from distlab._base.protocols import DistributionLike, SourceLike
 from distlab._pages import markup
@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 ROWS_SHOWN = 8
 COLUMNS_SHOWN = 4
 SPARK_LINES = 6
+SETTINGS_SHOWN = 6  # of a design, in the table
+RANGES_SHOWN = 24
 REASONS_SHOWN = 2
 PARTS = ("mean", "p50", "p90", "p95", "p99", "p999", "max")
 
@@ -134,6 +136,17 @@ def _dim_line(sweep: SweepLike, dim: str) -> str:
     return f"{markup.code(dim)}{markup.unit_note(field)}: {count}, {text}"
 
 
+def _design_line(sweep: SweepLike) -> str:
+    """The settings of a design, each with its range or its choices."""
+    names, parts = varied.of_design(sweep), []
+    for name in names[:RANGES_SHOWN]:
+        one = varied.setting([sweep], name)
+        ends = (units.value_text(end(one.values), one.field, 3) for end in (np.nanmin, np.nanmax))
+        parts.append(f"{markup.code(name)} {escape(', '.join(one.labels) or ' to '.join(ends), 60)}")
+    parts += [f"{len(names) - RANGES_SHOWN} more"] if len(names) > RANGES_SHOWN else []
+    return f"{varied.sample_text(sweep) or 'Design'}: {'; '.join(parts)}"
+
+
 def _field(sweep: SweepLike, dim: str) -> Field:
     try:
         return sweep.field(dim)
@@ -177,16 +190,19 @@ def sweep_html(sweep: SweepLike) -> str:
     points = int(np.prod(sweep.shape)) if dims else 1
     texts = [cells.texts(sweep, n, range(min(points, ROWS_SHOWN))) for n in names]
 
+    design = varied.of_design(sweep)
+    inputs = {d: varied.at(sweep, d, range(min(points, ROWS_SHOWN))) for d in dims + design[:SETTINGS_SHOWN]}
+    described = [_design_line(sweep) if design and d == varied.POINT else _dim_line(sweep, d) for d in dims]
+
     def build(count: int) -> str:
         rows = []
         for i in range(min(points, count)):
-            place = np.unravel_index(i, sweep.shape) if dims else ()
             row = [
-                markup.Number(escape(units.value_text(sweep.coords[d][k], _field(sweep, d), unit=False), 40))
-                for d, k in zip(dims, place, strict=True)
+                markup.Number(escape(units.value_text(values[i], _field(sweep, d), unit=False), 40))
+                for d, values in inputs.items()
             ]
             rows.append(row + [markup.Number(escape(text[i], 60)) for text in texts])
-        head = [markup.Number(markup.code(d) + markup.unit_note(_field(sweep, d))) for d in dims]
+        head = [markup.Number(markup.code(d) + markup.unit_note(_field(sweep, d))) for d in inputs]
         head += [
             markup.Number(markup.code(n) + markup.unit_note(c)) for n, c in zip(names, columns, strict=True)
         ]
@@ -204,9 +220,9 @@ def sweep_html(sweep: SweepLike) -> str:
         return markup.block(
             f"<p><b>{escape(model.name)}</b> · {points} point{'s' if points != 1 else ''}"
             f" · {how}{failed}</p>",
-            *(markup.quiet(_dim_line(sweep, d)) for d in dims),
+            *map(markup.quiet, described),
             markup.quiet(_changed(sweep)),
-            _spark(sweep, names[0]),
+            "" if varied.sample_text(sweep) else _spark(sweep, names[0]),
             markup.table(head, rows),
             markup.quiet(
                 (f"and {more} more; " if more else "") + "<code>.frame()</code> <code>.dataset</code> "

@@ -12,14 +12,14 @@ from distlab._base import style
 from distlab._base.aliases import Array, Axes
 from distlab._base.descriptors import Field
 from distlab._base.varied import Setting
-from distlab._plots.setting_axis import SettingAxis, drawn
+from distlab._plots.setting_axis import SettingAxis, drawn, upright_inches
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
 
 Bounds = Mapping[str, tuple[float, float] | list[str]]
 KINDS: tuple[dict[str, Any], ...] = (
-    {"label": "passes", "marker": "o", "facecolors": "none", "edgecolors": style.COLOURS[5], "linewidths": 0.9},
+    {"label": "passes", "marker": "o", "facecolors": "none", "edgecolors": style.COLOURS[5], "linewidths": 1},
     {"label": "fails", "marker": "o", "color": style.COLOURS[1], "linewidths": 0},
     {"label": "fails: no value", "marker": "x", "color": style.INK, "linewidths": 1},
     {"label": "ended with an error", "marker": "+", "color": "#999999", "linewidths": 0.9},
@@ -39,14 +39,17 @@ def draw(
     y = SettingAxis(settings[1] if len(settings) > 1 else Setting(Field(name=""), 0 * kinds, ("",)))
     points = drawn(len(kinds))
     cells = np.unique([x.setting.values[points], y.setting.values[points]], axis=1).shape[1]
-    across, up = (one.places(points, k, spread=cells < len(points) or not (x.stepped and y.stepped))
-                  for k, one in enumerate((x, y)))  # fmt: skip
+    grid = x.stepped and y.stepped
+    across = x.places(points, spread=not grid or cells < len(points))
+    up = y.places(points, 1, spread=not grid or 4 * cells < len(points))
     size = float(np.clip(9000 / len(points), 9, 36))
     for kind, look in enumerate(KINDS):
         if (here := kinds[points] == kind).any():
             ax.scatter(across[here], up[here], s=size, zorder=3, **look)
     x.dress(ax.xaxis, 70)
     y.dress(ax.yaxis, 48)
+    if figure is not None:
+        figure.set_figheight(height + upright_inches(ax))
     ax.grid(False)
     ax.tick_params(left=len(settings) > 1)
     outlines = [_outline(ax, x, y, bounds, k) for k, (_, bounds, _) in enumerate(boxes)]
@@ -67,8 +70,7 @@ def _legend(ax: Axes) -> None:
     """The kinds of points, below the label of the horizontal axis."""
     from matplotlib.transforms import ScaledTranslation, blended_transform_factory
 
-    slanted = [len(tick.get_text()) for tick in ax.get_xticklabels() if tick.get_rotation()]
-    down = ScaledTranslation(0, -0.5 - 0.07 * max(slanted, default=0), ax.figure.dpi_scale_trans)
+    down = ScaledTranslation(0, -0.5 - 1.15 * upright_inches(ax), ax.figure.dpi_scale_trans)
     ax.legend(
         loc="upper center", bbox_to_anchor=(0.5, 0), ncols=len(KINDS), frameon=False, fontsize=9,
         bbox_transform=blended_transform_factory(ax.transAxes, ax.transAxes + down), handletextpad=0.1,
@@ -80,10 +82,11 @@ def _outline(ax: Axes, x: SettingAxis, y: SettingAxis, bounds: Bounds, number: i
     """Draw a box, in several pieces if its choices are not neighbours. Open ends of boxes do not coincide."""
     from matplotlib.patches import Rectangle
 
+    line = style.LINES[number]
     look = {"edgecolor": style.INK, "facecolor": (style.COLOURS[1], 0.07), "linewidth": 1.3, "zorder": 2}
     for left, right in _spans(x, bounds, 0.9 - 0.15 * number):
         for bottom, top in _spans(y, bounds, 0.9 - 0.15 * number):
-            piece = Rectangle((left, bottom), right - left, top - bottom, linestyle=style.LINES[number], **look)
+            piece = Rectangle((left, bottom), right - left, top - bottom, linestyle=line, **look)
             ax.add_patch(piece)
     return piece
 
@@ -93,4 +96,5 @@ def _spans(axis: SettingAxis, bounds: Bounds, beyond: float) -> list[tuple[float
     if isinstance(bound, tuple):
         return [axis.span(*bound, beyond)]
     levels = np.sort([axis.setting.labels.index(label) for label in bound])
-    return [axis.span(run[0], run[-1], beyond) for run in np.split(levels, np.flatnonzero(np.diff(levels) > 1) + 1)]
+    runs = np.split(levels, np.flatnonzero(np.diff(levels) > 1) + 1)
+    return [axis.span(run[0], run[-1], beyond) for run in runs]

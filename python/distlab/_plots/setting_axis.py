@@ -8,11 +8,12 @@ from typing import Any
 import numpy as np
 
 from distlab._base import style, units
-from distlab._base.aliases import Array
+from distlab._base.aliases import Array, Axes
 from distlab._base.varied import Setting
 
 DRAWN_MAX = 2000  # points; more would only be ink
 BINS = 8
+CHARACTER = 0.07  # inches
 STEPS_MAX = 12  # a setting with so few values has its points spread around them
 SPREAD = 0.22  # of the distance to the next value
 
@@ -56,7 +57,7 @@ class SettingAxis:
         self.stepped = bool(setting.labels) or len(levels) <= STEPS_MAX
         even = self._even(levels)
         self._step = float(np.diff(even).min()) if len(even) > 1 else 1.0
-        self._margin = max(self._step / 2 * self.stepped, 0.03 * float(np.ptp(even)))
+        self._margin = 0.03 * float(np.ptp(even))
 
     def _even(self, values: Any) -> Any:
         return np.log(values) if self.log else values
@@ -67,18 +68,19 @@ class SettingAxis:
     def places(self, points: Array, salt: int = 0, *, spread: bool = True) -> Array:
         """Where points are drawn. Those with equal values are spread, so that they do not hide each other."""
         shifts = np.random.default_rng([1, salt]).uniform(-SPREAD, SPREAD, len(self.setting.values))[points]
-        return np.asarray(self._moved(self.setting.values[points], shifts * self._step * self.stepped * spread))
+        shifts *= self._step * self.stepped * spread
+        return np.asarray(self._moved(self.setting.values[points], shifts))
 
     def span(self, low: float = -np.inf, high: float = np.inf, beyond: float = 1.0) -> tuple[float, float]:
         """Where a range of values begins and ends. beyond: the part of the margin that an open end takes."""
-        half = 0.45 * self._step * beyond * self.stepped
-        first, last, margin = self.levels[0], self.levels[-1], self._margin * beyond
+        half = (SPREAD + (0.5 - SPREAD) * beyond) * self._step * self.stepped
+        first, last, margin = self.levels[0], self.levels[-1], max(half, self._margin * beyond)
         begin = self._moved(low, -half) if low > first else self._moved(first, -margin)
         end = self._moved(high, half) if high < last else self._moved(last, margin)
         return float(begin), float(end)
 
     def dress(self, axis: Any, room: int) -> None:
-        """Give a matplotlib axis its scale, limits, ticks and label. room: the characters that fit along it."""
+        """Give a matplotlib axis its scale, limits, ticks and label. room: its length in characters."""
         from matplotlib import ticker
 
         if self.log:
@@ -94,8 +96,10 @@ class SettingAxis:
         elif self.log and at[-1] > 4 * at[0]:
             style.plain_log(axis, at)
             decades = float(np.log10(at[-1] / at[0]))
-            inner = (1, 2, 5) if decades * 22 <= room else (1, 3) if decades * 13 <= room else (1,)
-            axis.set_major_locator(ticker.LogLocator(10, inner, numticks=12 if len(inner) > 1 else room // 6))
+            fitting = room / (max(len(units.number(end, 1)) for end in at[[0, -1]]) + 2.5)  # ticks
+            inner = (1, 2, 5) if 4 * decades <= fitting else (1, 3) if 2.5 * decades <= fitting else (1,)
+            most = 12 if len(inner) > 1 else int(fitting) + 2
+            axis.set_major_locator(ticker.LogLocator(10, inner, numticks=most))
         else:
             style.plain_ticks(axis)
             axis.set_major_locator(ticker.MaxNLocator(min(8, room // 7), steps=[1, 2, 5, 10], integer=whole))
@@ -103,14 +107,20 @@ class SettingAxis:
 
     def _fit(self, texts: list[str], room: int) -> bool:
         """Whether a tick at each value leaves room for its text."""
-        return room * self._step >= (max(map(len, texts)) + 1) * (np.ptp(self._even(self.levels)) + self._step)
+        steps = float(np.ptp(self._even(self.levels))) / self._step + 1
+        return room >= (max(map(len, texts)) + 1) * steps
 
     def _name_levels(self, axis: Any, room: int) -> None:
-        every = -(-len(self.levels) * 3 // room)
+        every = -(-len(self.levels) * 2 // room)
         levels = self.levels[::every]
         texts = [self.setting.text(level) for level in levels]
         texts = [text if len(text) <= 24 else f"{text[:12]}…{text[-11:]}" for text in texts]
-        slanted = axis.axis_name == "x" and not self._fit(texts, room)
-        look = {"rotation": 40 if len(levels) * 5 <= room else 90, "ha": "right", "rotation_mode": "anchor"}
-        axis.set_ticks(levels, texts, **(look if slanted else {}))
+        upright = axis.axis_name == "x" and not self._fit(texts, room)
+        axis.set_ticks(levels, texts, rotation=90 * upright)
         axis.grid(False)
+
+
+def upright_inches(ax: Axes) -> float:
+    """The height that labels need which had to be turned to fit along the horizontal axis."""
+    turned = [len(tick.get_text()) for tick in ax.get_xticklabels() if tick.get_rotation()]
+    return CHARACTER * max(turned, default=0)

@@ -12,7 +12,7 @@ from distlab._base import style as _style
 from distlab._base import units, verbatim
 from distlab._base.aliases import Axes
 from distlab._base.checks import warn
-from distlab._plots import idle
+from distlab._plots import idle, sampled
 from distlab._plots import real as _real
 from distlab._plots.plan import Line, Plan, in_fitting_units, make_lines, make_plan
 
@@ -67,6 +67,10 @@ def plot_sweep(
 ) -> Picture | Axes:
     """Plot columns of a sweep against one of its dimensions, with a colour for each value of a second one."""
     _style.require()
+    if sampled.is_meant(sweep, x):
+        if real is not None:
+            raise ValueError("real needs a sweep along one parameter, not the points of a sample")
+        return sampled.plot(sweep, x, y, hue, ax, logx, logy)
     plan = make_plan(sweep, x, y, hue, logx)
     if ax is None:  # the caller's axes may get several sweeps, which must agree in their units
         plan = in_fitting_units(sweep, plan)

@@ -11,13 +11,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-import numpy as np
-
-from distlab import _core
-from distlab._base import cells, codes, dotted
+from distlab._base import codes, dotted
 from distlab._base import units as _units
-from distlab._base.checks import is_nan, pieces
-from distlab._base.descriptors import Field, sections
+from distlab._base.checks import pieces
+from distlab._base.descriptors import sections
+from distlab._base.late import public
 from distlab._base.vocabulary import PARAMETERS, caution, synonym
 from distlab._inputs import design, milliseconds, phrase, presets
 from distlab._inputs import model as _model
@@ -28,17 +26,18 @@ from distlab._outputs import named
 from distlab._outputs.component_run import violations
 from distlab._outputs.save import OTHERS, check_extras
 from distlab.cli import from_file
+from distlab.cli.sweep_table import _print_sweep
 from distlab.cli.terminal import (
     EXIT_DONE,
     FORMATS,
     PROG,
-    VALUES_MAX,
     Mistake,
     Parser,
     _near,
     write_json,
     write_rows,
 )
+from distlab.cli.values import VARY_HELP, _name, _sweep_value, varied, without_preset
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -142,12 +141,14 @@ def preset_option(call: argparse._ArgumentGroup, model: Model | None) -> None:
 
 
 def _sweep_options(call: argparse._ArgumentGroup) -> None:
-    call.add_argument("--reps", default=None, metavar="N", help="repetitions of each point (default 20)")
+    call.add_argument("--vary", action="append", metavar="NAME[=VALUES]", help=f"sample {VARY_HELP}")
+    call.add_argument("--points", metavar="N", help="points of the sample (default 256)")
+    call.add_argument("--sampler", choices=("sobol", "lhs"), help="how they are drawn (default sobol)")
+    call.add_argument("--reps", metavar="N", help="repetitions of each point (default 20; with --vary 4)")
     call.add_argument(
         "--crn",
         action=argparse.BooleanOptionalAction,
-        default=True,
-        help="common random numbers at all points (default)",
+        help="common random numbers at all points (default, except with --vary)",
     )
     call.add_argument("--threads", default=None, metavar="N", help="threads (default: every core)")
     call.add_argument("--confidence", default=None, metavar="P", help="level of intervals (default 0.95)")
@@ -179,12 +180,6 @@ def _model_options(parser: Parser, model: Model, name: str) -> None:
 
 def _flag(name: str) -> str:
     return "--" + name.replace("_", "-")
-
-
-def _name(text: str) -> str:
-    """The name of a parameter or column, in which - stands for _. The name of a row stays as it is."""
-    row, dot, key = text.strip().rpartition(".")
-    return row + dot + key.replace("-", "_")
 
 
 def _with_pairs(argv: list[str]) -> list[str]:
@@ -237,50 +232,6 @@ def _real(name: str, text: str) -> float:
         return float(text)
     except ValueError:
         raise Mistake(f"--{name} takes a number, not {text!r}") from None
-
-
-def axis_values(field: Field, text: str) -> object:
-    """What a parameter's text means in a sweep: several values of it, or one."""
-    plain = field.type in ("double", "int") and "(" not in text
-    if plain and ":" in text:
-        return _range(field, text)
-    parts = pieces(text, ",")
-    if len(parts) == 1:
-        return text
-    if any(not p for p in parts):
-        raise Mistake(f"{field.name}={text}: there is an empty value between the commas")
-    return parts
-
-
-def _sweep_value(model: Model, name: str, text: str) -> object:
-    """JSON, as in a recipe, is one value with commas of its own; so are the rows of a table."""
-    field = model.field(name)
-    if field.type == "table" or text[:1] in ("[", "{"):
-        return value_of(model, name, text)
-    if field.type == "phrase" and "=" in text and not text.startswith("("):
-        return text  # one list of changes, as in `run`; an axis has each list in parentheses
-    return axis_values(field, text)
-
-
-def _range(field: Field, text: str) -> object:
-    """`low:high:count`, or `log:low:high:count`."""
-    parts = text.split(":")
-    geometric = parts[0] == "log"
-    parts = parts[1:] if geometric else parts
-    name = field.name
-    if len(parts) != 3 or not parts[2].strip().isdigit() or not 2 <= int(parts[2]) <= VALUES_MAX:
-        raise Mistake(
-            f"{name}={text}: a range is low:high:count or log:low:high:count, count from 2 to {VALUES_MAX}"
-        )
-    low, high = (_core.quantity(p.strip(), field.unit) for p in parts[:2])
-    count = int(parts[2])
-    if not (math.isfinite(low) and math.isfinite(high)) or (geometric and min(low, high) <= 0):
-        raise Mistake(
-            f"{name}={text}: the ends of a {'log ' if geometric else ''}range must be finite"
-            f"{' and positive' if geometric else ''}"
-        )
-    values = np.geomspace(low, high, count) if geometric else np.linspace(low, high, count)
-    return np.unique(np.round(values).astype(np.int64)) if field.type == "int" else values
 
 
 def _wanted(model: Model, args: argparse.Namespace, default: list[str]) -> list[str]:
@@ -380,18 +331,37 @@ def _texts(model: Model, params: Mapping[str, object]) -> dict[str, object]:
     return {f.name: params[f.name] for f in model.fields if f.name in params}
 
 
-def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
-    given, from_files = from_file.taken(model, given)
-    values = from_files | {n: _sweep_value(model, n, text) for n, text in given.items()}
-    call: dict[str, Any] = {"seed": _integer("seed", args.seed), "crn": args.crn}
-    for name, read in (("reps", _integer), ("threads", _integer), ("confidence", _real)):
+def _sweep_call(args: argparse.Namespace) -> dict[str, Any]:
+    """The options of a sweep or a sample that are given."""
+    for name in ("points", "sampler"):
+        if getattr(args, name) is not None and not args.vary:
+            raise Mistake(f"--{name} needs settings to sample, for example: --vary NAME=LOW:HIGH")
+    call: dict[str, Any] = {"seed": _integer("seed", args.seed)}
+    for name in ("reps", "threads", "confidence", "points"):
         if getattr(args, name) is not None:
-            call[name] = read(name, getattr(args, name))
+            call[name] = (_real if name == "confidence" else _integer)(name, getattr(args, name))
     if args.progress:
         call["progress"] = True
-    for name in ("executor", "checkpoint"):
+    for name in ("executor", "checkpoint", "crn", "sampler"):
         if getattr(args, name) is not None:
             call[name] = getattr(args, name)
+    return call
+
+
+def _plan(model: Model, vary: dict[str, Any], values: dict[str, Any]) -> design.Plan:
+    """Points of the call, in which to look for the rows that columns name."""
+    if not vary:
+        return design.plan(model, (), values, check=False)
+    from distlab._studies.space.space import Space
+
+    return Space(model, vary, values, axes=True).plan
+
+
+def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
+    vary = varied(model, args.vary or ())
+    given, from_files = from_file.taken(model, without_preset(given, vary, args))
+    values = from_files | {n: _sweep_value(model, n, text) for n, text in given.items()}
+    call = _sweep_call(args)
     from distlab._pages.results import main_columns, shown_columns
 
     main = main_columns(model, COLUMNS_SHOWN)
@@ -399,10 +369,10 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
     names = _wanted(model, args, main + verdicts)
     y = [n.strip() for n in args.y.split(",")] if args.y else None
     if parts := list(filter(dotted.is_dotted, [*names, *(y or ())])):
-        plan = design.plan(model, (), values, check=False)
+        plan = _plan(model, vary, values)
         keep = {named.locate(plan.model, name, plan.rows, plan.pool)[0] for name in parts}
         call["keep"] = None if args.checkpoint else keep  # a checkpoint does not depend on what is printed
-    sweep = model.sweep(**call, **values)
+    sweep = public("sample")(model, vary=vary, **call, **values) if vary else model.sweep(**call, **values)
     if args.format == "table" and not args.columns:
         names = shown_columns(sweep, COLUMNS_SHOWN)
     if args.save:  # before anything is printed: a reader such as `head` can end the output at any line
@@ -414,58 +384,3 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
     _print_sweep(sweep, names, args.format, bool(args.columns))
     _print_violations(sweep)
     return EXIT_DONE
-
-
-def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None:
-    """One row for each point: its coordinates, then each column with its interval.
-
-    asked: the user has named the columns.
-    """
-    from distlab._outputs import merged
-
-    dims, shape = list(sweep.dims), tuple(sweep.shape)
-    stats = {n: merged.column(sweep, n, None, asked=asked and form != "table") for n in names}
-    head, bounds = list(dims), not sweep.model.exact
-    texts = {n: cells.texts(sweep, n, range(sweep.points)) for n in names} if form == "table" else {}
-    said = {} if texts else {n: cells.named(sweep, n, range(sweep.points)) for n in names}
-    for n in names:
-        head += [n, f"{n}_low", f"{n}_high"] if bounds and form != "table" else [n]
-        head += [f"{n}_name"] if said.get(n) else []
-    rows = []
-    for i in range(math.prod(shape)):
-        place = np.unravel_index(i, shape) if shape else ()
-        row: list[object] = [_item(sweep.coords[d][k], form) for d, k in zip(dims, place, strict=True)]
-        for n in names:
-            mean, low, high = stats[n][place][:3].tolist()
-            if form == "table":
-                row.append(texts[n][i])
-            else:
-                row += [mean, low, high] if bounds else [mean]
-                names_there = said.get(n)
-                row += [names_there[i]] if names_there else []
-        rows.append(row)
-    if form == "json":
-        write_json(
-            {
-                "model": sweep.model.name,
-                "dims": dims,
-                "reps": sweep.reps,
-                "confidence": sweep.confidence,
-                "provenance": dict(sweep.provenance),
-                "points": [dict(zip(head, r, strict=True)) for r in rows],
-            }
-        )
-        return
-    if form == "table":
-        units = [_units.field_unit(sweep.column(n)) for n in names]
-        note = ", ".join(f"{n} in {u}" for n, u in zip(names, units, strict=True) if u)
-        level = f"{100 * sweep.confidence:g}"
-        how = "exact" if sweep.model.exact else f"{sweep.reps} repetitions, ± half the {level} % interval"
-        print(f"{sweep.model.name}: {how}" + (f"; {note}" if note else ""))
-    write_rows(form, head, rows, right=names)
-
-
-def _item(value: object, form: str) -> object:
-    """A coordinate for printing. A numeric axis stores None as NaN, which is shown as off."""
-    plain = value.item() if isinstance(value, np.generic) else value
-    return "off" if is_nan(plain) and form != "json" else plain

@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 import argparse
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from distlab._base.checks import pieces
 from distlab._inputs import model as _model
 from distlab._inputs.recipe import value_of
-from distlab._studies.space import shapes
-from distlab._studies.space.factor import SCALES
 from distlab.cli import from_file
 from distlab.cli.run import (
     SHORTHANDS,
@@ -18,21 +15,15 @@ from distlab.cli.run import (
     _given,
     _integer,
     _model_options,
-    _name,
-    _range,
     _real,
     _with_pairs,
     preset_option,
 )
 from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, _near
+from distlab.cli.values import VARY_HELP, varied, without_preset
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
-
-VARY_HELP = (
-    "a setting to vary; repeat it for each. NAME is its typical range, NAME=LOW:HIGH a range, "
-    "NAME=log:LOW:HIGH or NAME=linear:LOW:HIGH one with its scale, NAME=A,B,C choices"
-)
 
 
 class Command(NamedTuple):
@@ -75,41 +66,6 @@ def parse(command: Command, argv: list[str]) -> Call:
     texts, values = from_file.taken(model, without_preset(given, vary, args))
     values |= {name: value_of(model, name, text) for name, text in texts.items()}
     return Call(model, vary, values | _options(args), args)
-
-
-def without_preset(given: dict[str, str], vary: dict[str, Any], args: argparse.Namespace) -> dict[str, str]:
-    """The parameters without those that only a preset gives and that vary. A distribution gives its shape."""
-    own = {_name(pair.partition("=")[0]) for pair in args.pairs}
-    own |= {name for name in given if getattr(args, f"param {name}", None) is not None}
-    shaped = {name for name, text in given.items() if "(" in text and not isinstance(vary.get(name), list)}
-    return {name: text for name, text in given.items() if name not in vary or name in own | shaped}
-
-
-def varied(model: Model, texts: Sequence[str]) -> dict[str, Any]:
-    """The argument `vary` from the texts of --vary."""
-    vary: dict[str, Any] = {}
-    for text in texts:
-        left, equals, right = text.partition("=")
-        for name in [_name(left)] if equals else map(_name, left.split(",")):
-            if name in vary:
-                raise Mistake(f"--vary {name} is given twice")
-            vary[name] = _values(model, name, right.strip()) if equals else None
-    return vary
-
-
-def _values(model: Model, name: str, text: str) -> object:
-    field = shapes.owner(model, name) or model.field(name)
-    parts = pieces(text, ":")
-    if len(parts) == 1 or field.type not in ("double", "int", "distribution"):
-        if not all(choices := pieces(text, ",")):
-            raise Mistake(f"--vary {name}={text}: a value is missing")
-        return choices
-    scale = [parts.pop(0)] if parts[0] in SCALES else []
-    if len(parts) == 3:
-        return _range(field, text.removeprefix("linear:"))
-    if len(parts) != 2 or not all(parts):
-        raise Mistake(f"--vary {name}={text}: a range is LOW:HIGH, log:LOW:HIGH or linear:LOW:HIGH")
-    return (*parts, *scale)
 
 
 def _options(args: argparse.Namespace) -> dict[str, Any]:

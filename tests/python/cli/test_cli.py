@@ -16,7 +16,7 @@ import distlab as dl
 from distlab import cli
 from distlab._base.descriptors import Field
 from distlab.cli import doctor
-from distlab.cli import run as _cli_run
+from distlab.cli.values import axis_values
 from interrupts import heard
 
 STATION = "queueing.station"
@@ -151,7 +151,7 @@ FIELD = {"name": "arrival_rate", "type": "double", "unit": "1/s"}
     ],
 )  # fmt: skip
 def test_axis_texts(field, text, values):
-    found = _cli_run.axis_values(Field(field), text)
+    found = axis_values(Field(field), text)
     if isinstance(found, np.ndarray):
         assert np.allclose(found, values)
     else:

@@ -26,7 +26,6 @@ class Outcomes(NamedTuple):
     refused: Array  # every run ended with an error
     missed: Array  # (goals, points)
     no_value: Array  # a column of a goal is NaN
-    lost: Array  # the share of failed requests, if a goal is about a latency
     group: Array  # equal where further axes repeat a point of a design
 
     @property
@@ -62,14 +61,23 @@ def of(sweeps: Sequence[Sweep], goals: Sequence[Goal]) -> Outcomes:
         values = np.array([sweep.mean(goal.column).reshape(-1) for goal in goals])
         refused = sweep._mask.all(axis=1)
         missed = ~np.array([_goals.met(goal, row) for goal, row in zip(goals, values, strict=True)])
-        shares = (failures.failed_share(sweep, goal.column) for goal in goals)
-        lost = next((share.reshape(-1) for share in shares if share is not None), np.zeros(sweep.points))
         group = np.arange(sweep.points)
         if varied.of_design(sweep):
             group = np.unravel_index(group, sweep.shape)[sweep.dims.index(varied.POINT)]
-        parts.append((refused, missed & ~refused, np.isnan(values).any(axis=0) & ~refused, lost, first + group))
+        parts.append((refused, missed & ~refused, np.isnan(values).any(axis=0) & ~refused, first + group))
         first += sweep.points
     return Outcomes(*(np.concatenate(column, axis=-1) for column in zip(*parts, strict=True)))
+
+
+def omitted(sweeps: Sequence[Sweep], goals: Sequence[Goal], passing: Array) -> list[str]:
+    """A sentence if points meet a goal for a latency while requests fail, and no goal looks at those."""
+    model, columns = sweeps[0].model, [goal.column for goal in goals]
+    for column in (column for column in columns if not failures.watched(model, column, columns)):
+        shares = [share for one in sweeps if (share := failures.failed_share(one, column)) is not None]
+        if shares and (said := failures.phrase(model, column, np.concatenate(shares, axis=None)[passing])):
+            example = failures.example_goal(model, column)
+            return [f'At passing points {said}, which {column} leaves out; add a goal such as "{example}".']
+    return []
 
 
 def held_out(outcomes: Outcomes, seed: int) -> Array:

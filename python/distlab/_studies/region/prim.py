@@ -1,15 +1,15 @@
-"""Boxes in which most points fail, by the patient rule induction method (PRIM) of Friedman and Fisher.
+"""Boxes in which most points fail, by the patient rule induction method (PRIM; Friedman and Fisher, 1999).
 
 A box starts as the whole space. Peeling takes thin slices from its faces, each time the one that raises the
 share of failing points, its density, most for the points that it costs. Pasting then moves each face to its
 best place. The points of the box are removed, and the search starts again.
 
 The method leaves it to a person to choose among the peeled boxes. Here a box scores the sum of (fails - t)
-over its points, so a slice belongs to it if more than the share t of the slice fails. t lies PURITY of the way
-from the density of all points to the highest one that peeling reaches. As in Bryant and Lempert's scenario
-discovery, a bound that chance would explain is dropped.
+over its points, so a slice belongs to it if more than the share t of the slice fails. t lies halfway
+between the density of all points and the highest one that peeling reaches. A bound that chance would explain
+is dropped.
 
-A box is {(setting, side): limit}. The limit of LOW and HIGH is a number, and that of AMONG a tuple of indices.
+A box is {(setting, side): limit}. The limit of LOW and HIGH is a number, that of AMONG a tuple of indices.
 """
 
 from __future__ import annotations
@@ -31,7 +31,6 @@ Face = tuple[int, str]
 Limits = dict[Face, Any]
 
 PEEL = 0.05  # share of a box's points in a slice
-PURITY = 0.7
 BOXES_MAX = 4
 SETTINGS_MAX = 4  # that one box restricts
 POINTS_MIN = 3  # of a box
@@ -65,14 +64,17 @@ def part(settings: Sequence[Setting], chosen: Array) -> list[Setting]:
     return [one._replace(values=one.values[chosen]) for one in settings]
 
 
-def boxes(settings: Sequence[Setting], fails: Array) -> Iterator[Limits]:
-    """One box after the other, each for the failing points that the earlier ones have left."""
+def boxes(settings: Sequence[Setting], fails: Array, grid: bool) -> Iterator[Limits]:
+    """One box after the other, each for the failing points that the earlier ones have left.
+
+    On a grid, settings do not coincide by chance, so a bound needs less evidence.
+    """
     left, first = np.ones(len(fails), bool), 0.0
-    steps = [len(np.unique(one.values)) <= min(LEVELS_MAX, len(fails) / 2) for one in settings]
+    steps = [grid or len(np.unique(one.values)) <= min(LEVELS_MAX, len(fails) / 2) for one in settings]
     for _ in range(BOXES_MAX):
         if not 0 < fails[left].sum() < left.sum():
             return
-        search = _Search(part(settings, left), fails[left])
+        search = _Search(part(settings, left), fails[left], grid)
         box = search.rounded(search.found(), steps)
         new = left & inside(settings, box)
         if not box or fails[new].sum() < max(POINTS_MIN, COVERAGE_MIN * fails.sum()):
@@ -87,13 +89,14 @@ def boxes(settings: Sequence[Setting], fails: Array) -> Iterator[Limits]:
 class _Search:
     """The search for one box."""
 
-    def __init__(self, settings: Sequence[Setting], fails: Array) -> None:
+    def __init__(self, settings: Sequence[Setting], fails: Array, grid: bool) -> None:
         self.settings, self.fails = settings, fails
+        self.doubt = CHANCE if grid else CHANCE / sum(len(_sides(one)) for one in settings)
         self.peeled = list(self._peel())
         counts, failing = np.array([sizes for _, *sizes in self.peeled], float).T
         peak = np.max((failing + 1) / (counts + 2) - 1 / np.sqrt(counts + 2) / 2)  # small boxes are lucky
         base = float(fails.mean())
-        self.threshold = base + PURITY * max(peak - base, (1 - base) / 100)
+        self.threshold = base + max(peak - base, (1 - base) / 100) / 2
         self.scores = fails - self.threshold
 
     def found(self) -> Limits:
@@ -162,15 +165,13 @@ class _Search:
 
     def _pruned(self, box: Limits) -> Limits:
         """The box without the faces that chance explains, that gain little, or that are too many."""
-        tried = sum(len(_sides(one)) for one in self.settings)
         while box:
             within, doubts = inside(self.settings, box), {}
             for face in box:
                 wider = inside(self.settings, box, [face])
                 chance = by_chance(self.fails[wider], within[wider])
                 slight = chance < 1 and self._gain(within, wider) < GAIN_MIN
-                doubts[face] = (slight or chance > CHANCE / tried, chance, -self.scores[within].sum()
-                                + self.scores[wider].sum())  # fmt: skip
+                doubts[face] = (slight or chance > self.doubt, chance, self.scores[wider].sum())
             weakest = max(doubts, key=doubts.__getitem__)
             if not doubts[weakest][0] and len({k for k, _ in box}) <= SETTINGS_MAX:
                 break
@@ -190,7 +191,7 @@ class _Search:
         return box
 
     def _round_limit(self, box: Limits, face: Face) -> float:
-        """The number with the fewest digits near the middle of the gap at a face that scores about as much."""
+        """The roundest number near the middle of the gap at a face that scores about as much."""
         one, sign = self.settings[face[0]], 1 if face[1] == LOW else -1
         among = inside(self.settings, box, [face])
         x, scores, limit = sign * one.values[among], self.scores[among], sign * box[face]

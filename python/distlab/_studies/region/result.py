@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import units, varied
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import need, text_table, unknown
 from distlab._base.varied import Setting
@@ -62,8 +62,9 @@ def failure_region(sweep: Sweep | Sequence[Sweep], goals: Goals) -> FailureRegio
     Parameters
     ----------
     sweep : Sweep, or a list of sweeps of the same settings
-        From ``dl.sample``, or a grid. A point fails if the combined value of its repetitions misses a goal, or
-        if it has no value, as a latency where no request succeeds. Points that the model refused are set apart.
+        From ``dl.sample``, or a grid. A point fails if the combined value of its repetitions misses a goal,
+        or if it has no value, as a latency where no request succeeds. Points that the model refused are set
+        apart.
     goals : str or list of str
         Such as ``["latency_p99 < 200ms", "success_ratio >= 99%"]``.
 
@@ -106,8 +107,8 @@ class FailureRegion:
         self._settings, self._seen = outcomes.settings_of(sweeps), outcomes.of(sweeps, asked)
         self._error = next((str(one._failed[0][3]) for one in sweeps if one._failed), "")
         self._shared_noise = bool(first.crn and not first.model.exact)
-        self._counts_requests = any(goal.column == "success_ratio" for goal in asked)
         fails, usable = self._seen.fails, ~self._seen.refused
+        self._omitted = outcomes.omitted(sweeps, asked, usable & ~fails)
         if not usable.any():
             raise ValueError(f"every run of the sweep ended with an error; the first: {self._error}")
         self._held = held = outcomes.held_out(self._seen, first.seed)
@@ -116,7 +117,8 @@ class FailureRegion:
         self.boxes: list[Box] = []
         self._limits: list[prim.Limits] = []
         covered = np.zeros(len(fails), bool)
-        for limits in prim.boxes(prim.part(self._settings, usable & ~held), fails[usable & ~held]):
+        searched, grid = usable & ~held, not varied.of_design(first)
+        for limits in prim.boxes(prim.part(self._settings, searched), fails[searched], grid):
             within, left = prim.inside(self._settings, limits), held & ~covered
             if prim.by_chance(fails[left], within[left]) < CONFIRMED:
                 self.boxes.append(Box(*_described(self._settings, limits), *self._measured(within)))
@@ -148,19 +150,21 @@ class FailureRegion:
         seen, fewer = self._seen, min(self.failing, self.points - self.failing)
         if self.boxes:
             yield (
-                "Density is the share of a box's points that fail; coverage is its share of the failing points. "
-                f"Both are measured on {self.held_out} points that the search has not seen, with "
+                "Density is the share of a box's points that fail; coverage is its share of the failing "
+                f"points. Both are measured on {self.held_out} points that the search has not seen, with "
                 f"{units.number(100 * self.confidence)} % intervals."
             )
+            if self.coverage and self.coverage.value < 0.5:
+                yield "Most failing points are in no box; more points may show where they are."
             if self._shared_noise:
-                yield "The points share their random numbers, so the intervals leave out the noise of the runs."
+                yield "The points share their random numbers, so the intervals omit the noise of the runs."
         elif 0 < fewer < FEW:
             which = "fail" if fewer == self.failing else "pass"
             yield f"Too few points {which} to find a region and confirm it; use more points or other ranges."
         elif fewer:
             yield (
-                "No region of a few bounds sets the failing points apart. The noise of the runs may decide, or "
-                "many settings together; try more repetitions or more points."
+                "No region of a few bounds sets the failing points apart. The noise of the runs may decide, "
+                "or many settings together; try more repetitions or more points."
             )
         if len(self.goals) > 1 and self.failing:
             counts = zip(self.goals, seen.missed.sum(axis=1).tolist(), strict=True)
@@ -170,14 +174,9 @@ class FailureRegion:
                 f"Without a value, as when no request succeeds, and therefore failing: "
                 f"{_points(seen.no_value.sum())}."
             )
-        lost = seen.lost[~seen.fails & ~seen.refused & (seen.lost > 0)]
-        if lost.size and not self._counts_requests:
-            yield (
-                f"A latency counts only requests that succeed: up to {_percent(lost.max())} fail at "
-                f"{lost.size} of the passing points. A goal for success_ratio takes them into account."
-            )
+        yield from self._omitted
         if self.refused:
-            yield f"Set apart, because every run ended with an error: {_points(self.refused)} ({self._error})."
+            yield f"Set apart, as every run ended with an error: {_points(self.refused)} ({self._error})."
 
     def _rows(self) -> list[tuple[str, str, Share, Share]]:
         rows = [(str(k), box.text, box.density, box.coverage) for k, box in enumerate(self.boxes, 1)]
@@ -216,6 +215,8 @@ class FailureRegion:
         ranked = iter([names[k] for k in self._ranked() if names[k] not in (x, y)])
         chosen = [name or next(ranked, None) for name in (x, y)]
         shown = [self._settings[names.index(name)] for name in chosen if name]
+        if x is None and y is None:
+            shown.sort(key=lambda one: bool(one.labels))  # labels have more room on the vertical axis
         seen = self._seen
         kinds = np.select([seen.refused, seen.no_value, seen.fails], [3, 2, 1], 0)
         boxes = [(box.text, box.bounds, f"{_percent(box.density.value)} fail") for box in self.boxes]
@@ -242,7 +243,8 @@ class FailureRegion:
         rows = []
         for number, text, density, coverage in self._rows():
             first, *others = text.split("; ")
-            rows += [(number, first, str(density), str(coverage)), *(("", f"and {o}", "", "") for o in others)]
+            rows.append((number, first, str(density), str(coverage)))
+            rows += [("", f"and {other}", "", "") for other in others]
         table = [text_table(rows, ("box", "where", "density", "coverage"), 10 * WIDTH)] if rows else []
         head = textwrap.fill(f"{self.model}: {self._headline()}", WIDTH)
         return "\n".join([head, *table, *(textwrap.fill(text, WIDTH) for text in self._remarks())])
@@ -270,13 +272,15 @@ def _described(settings: Sequence[Setting], limits: prim.Limits) -> tuple[str, d
             shorter = f"not {', '.join(others)}" if len(others) + 1 < len(labels) else " or ".join(labels)
             texts.append(f"{one.name} is {shorter}")
             continue
-        bounds[one.name] = low, high = limits.get((k, prim.LOW), -math.inf), limits.get((k, prim.HIGH), math.inf)
+        low, high = limits.get((k, prim.LOW), -math.inf), limits.get((k, prim.HIGH), math.inf)
+        bounds[one.name] = low, high
         if low == high:
             texts.append(f"{one.name} = {one.text(low)}")
         elif (k, prim.HIGH) not in limits:
             texts.append(f"{one.name} >= {one.text(low)}")
         else:
-            texts.append(f"{one.text(low)} <= " * ((k, prim.LOW) in limits) + f"{one.name} <= {one.text(high)}")
+            start = f"{one.text(low)} <= " if (k, prim.LOW) in limits else ""
+            texts.append(f"{start}{one.name} <= {one.text(high)}")
     return "; ".join(texts), bounds
 
 

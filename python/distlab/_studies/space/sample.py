@@ -11,7 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
-from distlab._base.varied import POINT
+from distlab._base.varied import POINT, SAMPLERS
 from distlab._engine.sweep import REPS_MOST, _limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
 from distlab._outputs.results import Sweep
@@ -19,7 +19,6 @@ from distlab._studies.space.described import describe
 from distlab._studies.space.runner import EXTRA
 from distlab._studies.space.space import Space, Vary
 
-SAMPLERS = ("sobol", "lhs")
 POINTS, REPS = 256, 4
 
 
@@ -114,6 +113,6 @@ def _tell_failures(result: Sweep) -> None:
     if failed:
         point, _, _, text = result._failed[0]
         warn(
-            f"{result.model.name}: {failed} of {runs} runs ended with an error and have no results; the first, "
-            f"at point {point}: {text}"
+            f"{result.model.name}: {failed} of {runs} runs ended with an error and have no results; the "
+            f"first, at point {point}: {text}"
         )

@@ -1,0 +1,251 @@
+"""The plot of a sample: a column against each setting, as small multiples with one vertical axis.
+
+All other settings vary within each panel, so the points scatter. A line through the medians of neighbouring
+points shows what the panel's own setting does.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import numpy as np
+
+from distlab._base import style, units, varied, verbatim
+from distlab._base.aliases import Array, Axes
+from distlab._base.checks import unknown
+from distlab._base.descriptors import Column
+from distlab._base.varied import Setting
+from distlab._pages.results import shown_columns
+from distlab._plots import captions
+from distlab._plots.plan import _columns, _typical, dim_field
+from distlab._plots.setting_axis import SettingAxis, bins, drawn, strength, upright_inches
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
+    from distlab._base.protocols import SweepLike
+    from distlab._base.style import Picture
+
+PANELS_MAX = 24
+LOG_SPREAD = 30.0  # above this ratio of largest to smallest value, the vertical axis is logarithmic
+SUCCEEDING = 0.99  # below this success_ratio, the latency of a point is marked
+EDGE = 0.07  # of a panel's height, for each kind of point without a finite value
+
+
+class Cloud(NamedTuple):
+    """Points of one colour: a value in display units for each point of the sweep, and which belong to it."""
+
+    label: str
+    values: Array
+    members: Array
+    colour: Any
+
+
+class Marks(NamedTuple):
+    """Points that are marked in the same way, and how."""
+
+    members: Array
+    look: dict[str, Any]
+
+
+def is_meant(sweep: SweepLike, x: str | None) -> bool:
+    """Whether this is the plot: of a sample unless x is the number of the point, or of a design's setting."""
+    design = varied.of_design(sweep)
+    return x != varied.POINT if varied.sample_text(sweep) else x in design and x not in sweep.dims
+
+
+def plot(
+    sweep: SweepLike, x: str | None, y: str | Sequence[str] | None, hue: str | None, ax: Axes | None,
+    logx: bool | None, logy: bool | None,
+) -> Picture | Axes:  # fmt: skip
+    """The arguments are those of `plot_sweep`. The caller's axes get the setting with the largest effect."""
+    names = varied.names(sweep)
+    for name in (x, hue):
+        if name is not None and name not in names:
+            raise unknown("setting", name, names)
+    columns = _columns(sweep, _default_column(sweep) if y is None else y)
+    if ax is None:
+        size = _typical(np.concatenate([sweep.mean(column.name) for column in columns], axis=None))
+        columns = [column | {"display": units.fitting_display(columns[0], size)} for column in columns]
+    clouds = _clouds(sweep, columns, hue)
+    wanted = [x] if x else [name for name in names if name != hue] or names
+    every = [varied.setting([sweep], name) for name in wanted]
+    settings = _strongest(every, clouds[0].values, PANELS_MAX if ax is None else 1)
+    settings.sort(key=lambda one: bool(one.labels))  # turned labels make a row tall
+    figure, panels, across = _panels(ax, len(settings))
+    points, marks = drawn(sweep.points), _marks(sweep, columns[0], clouds)
+    room = 84 // across
+    for panel, setting in zip(panels, settings, strict=True):
+        axis = SettingAxis(setting, logx, own_unit=ax is not None)
+        _draw(panel, axis, clouds, marks, points, 40 if len(settings) == 1 else 12)
+        axis.dress(panel.xaxis, room)
+    if figure is not None:
+        rows = (panels[k : k + across] for k in range(0, len(panels), across))
+        figure.set_figheight(figure.get_figheight() + sum(max(map(upright_inches, row)) for row in rows))
+    above = EDGE * sum(one.members.any() for one in marks[:-1]) + 0.04
+    _scale(panels[0], clouds, columns[0], logy, 8 if len(settings) == 1 else 5, above / (1 - above))
+    label = units.column_label(columns[0])
+    if len(columns) > 1:
+        label = units.with_unit(units.quantity_name(columns[0].unit), units.field_unit(columns[0]))
+    _label(figure, panels, label, hue)
+    note = _note(sweep, len(points), len(settings), len(every))
+    what = f"{', '.join(map(units.column_title, columns))} against {', '.join(one.name for one in settings)}"
+    done = style.finish(figure, panels[0], note, f"{sweep.model.name}: {what}")
+    for panel in panels if len(panels) > 1 else ():
+        panel.xaxis.label.set(fontsize=9 if across > 3 else 10, color=style.INK)
+    return done
+
+
+def _default_column(sweep: SweepLike) -> str:
+    """The first of the main columns that is not the same everywhere."""
+    names = shown_columns(sweep)
+    return next((name for name in names if len(np.unique(sweep.mean(name))) > 1), names[0])
+
+
+def _clouds(sweep: SweepLike, columns: Sequence[Column], hue: str | None) -> list[Cloud]:
+    values = [sweep.mean(column.name).reshape(-1) * units.field_factor(column) for column in columns]
+    ran = ~sweep._mask.all(axis=1)
+    groups = {"": ran}
+    if hue is not None:
+        setting = varied.setting([sweep], hue)
+        levels = np.unique(setting.values)
+        if len(levels) > len(style.COLOURS):
+            raise ValueError(f"hue needs a setting with at most {len(style.COLOURS)} values, not {hue}")
+        groups = {setting.text(level): ran & (setting.values == level) for level in levels}
+    titles = [units.column_title(column) if len(columns) > 1 else "" for column in columns]
+    parts = [
+        (f"{title} {text}".strip(), one, members)
+        for title, one in zip(titles, values, strict=True)
+        for text, members in groups.items()
+    ]
+    return [Cloud(*part, style.look(k, len(parts)).colour) for k, part in enumerate(parts)]
+
+
+def _strongest(settings: list[Setting], values: Array, most: int) -> list[Setting]:
+    """At most so many settings, in their order: those that move the ranks of the values most."""
+    if len(settings) <= most:
+        return settings
+    ranks = np.searchsorted(np.sort(values), values).astype(float)
+    return [settings[k] for k in sorted(np.argsort([-strength(one, ranks) for one in settings])[:most])]
+
+
+def _panels(ax: Axes | None, count: int) -> tuple[Figure | None, list[Axes], int]:
+    """The figure, its panels, and how many are side by side."""
+    across = count if count <= 3 else 2 if count == 4 else 3 if count <= 9 else 4
+    rows = math.ceil(count / across)
+    height = style.SIZE[1] if count == 1 else 1.0 + rows * (2.5 if rows == 1 else 1.9 if across < 4 else 1.7)
+    figure, first = style.canvas(ax, (style.SIZE[0] + (across > 3), height))
+    if figure is None or count == 1:
+        return figure, [first], 1
+    grid = figure.add_gridspec(rows, across)
+    first.set_subplotspec(grid[0])
+    panels = [first, *(figure.add_subplot(grid[k], sharey=first) for k in range(1, count))]
+    for k, panel in enumerate(panels):
+        panel.spines[["top", "right"]].set_visible(False)
+        panel.spines[["left", "bottom"]].set_color(style.QUIET)
+        panel.tick_params(colors=style.INK, labelsize=8.5, color=style.QUIET, labelleft=k % across == 0)
+        panel.grid(True, color=style.GRID, linewidth=0.6)
+        panel.set_axisbelow(True)
+    return figure, panels, across
+
+
+def _marks(sweep: SweepLike, column: Column, clouds: list[Cloud]) -> list[Marks]:
+    """The points at the upper edge, and last those whose latency leaves requests out."""
+    values, refused = np.array([cloud.values for cloud in clouds]), sweep._mask.all(axis=1)
+    lossy = np.zeros(sweep.points, bool)
+    if "latency" in column.metric and "." not in column.name and "success_ratio" in sweep.model.columns:
+        lossy = (sweep.mean("success_ratio").reshape(-1) < SUCCEEDING) & np.isfinite(values[0])
+    kinds = [
+        (np.isnan(values).any(axis=0) & ~refused, "no value", {"marker": "x", "color": style.INK}),
+        (np.isinf(values).any(axis=0), "infinite", {"marker": "^", "facecolors": "none", "color": style.INK}),
+        (refused, "ended with an error", {"marker": "+", "color": "#999999"}),
+        (lossy, f"success_ratio below {100 * SUCCEEDING:g} %", {"color": style.COLOURS[1]}),
+    ]
+    return [Marks(on, look | {"label": f"{text} ({units.number(on.sum())})"}) for on, text, look in kinds]
+
+
+def _draw(
+    ax: Axes, axis: SettingAxis, clouds: list[Cloud], marks: list[Marks], points: Array, size: float
+) -> None:
+    places, which, single = axis.places(points), bins(axis.setting), len(clouds) == 1
+    dots = {"s": size * float(np.clip(150 / len(points), 0.25, 1)) ** 0.5, "linewidths": 0, "alpha": 0.55}
+    *edge, lossy = marks
+    for cloud in clouds:
+        values, here = cloud.values[points], (cloud.members & ~lossy.members)[points]
+        ax.scatter(places[here], values[here], color=cloud.colour, zorder=2, **dots)
+        if (here := (cloud.members & lossy.members)[points]).any():
+            hollow = {"facecolors": "none", "edgecolors": cloud.colour, "linewidths": 0.7}
+            look = lossy.look if single else hollow | {"label": lossy.look["label"]}
+            ax.scatter(places[here], values[here], zorder=2, **dots | look)
+        _medians(ax, axis, which, cloud, style.INK if single else cloud.colour)
+    for k, (members, look) in enumerate(one for one in edge if one.members.any()):
+        here, look = members[points], look | {"s": 8 + size / 2, "linewidths": 0.7}
+        top = np.full(here.sum(), 1 - EDGE * (k + 0.5))
+        ax.scatter(places[here], top, transform=ax.get_xaxis_transform(), **look)
+
+
+def _medians(ax: Axes, axis: SettingAxis, which: Array, cloud: Cloud, colour: Any) -> None:
+    """The median of each bin in which most points have a value: a line, or a dash for each label."""
+    x, y = np.full((2, which.max() + 1), np.nan)
+    for k in range(len(x)):
+        here = cloud.members & (which == k)
+        known = here & ~np.isnan(cloud.values)
+        if 2 * known.sum() > here.sum():
+            x[k] = np.median(axis.setting.values[here]) * axis.scale
+            y[k] = np.quantile(cloud.values[known], 0.5, method="lower")
+    dashes = {"linestyle": "none", "marker": "_", "markersize": min(22, 70 / len(x)), "markeredgewidth": 2}
+    look: dict[str, Any] = dashes if axis.setting.labels else {"linewidth": 1.6, "marker": "."}
+    ax.plot(x, y, color=colour, zorder=3, label=verbatim.label(cloud.label or "median"), **look)
+
+
+def _scale(ax: Axes, clouds: list[Cloud], column: Column, log: bool | None, ticks: int, above: float) -> None:
+    """The vertical axis. above: the room over the values, as a share of their spread."""
+    from matplotlib import ticker
+
+    every = np.concatenate([cloud.values for cloud in clouds])
+    values = every[np.isfinite(every)] if np.isfinite(every).any() else np.zeros(1)
+    low, high = float(values.min()), float(values.max())
+    log = low > 0 and not column.choices and (high > LOG_SPREAD * low if log is None else log)
+    if log:
+        ax.set_yscale("log")
+        style.plain_log(ax.yaxis, (low, high))
+        if high > 30 * low:
+            ax.yaxis.set_major_locator(ticker.LogLocator(10, numticks=ticks + 2))
+        ax.yaxis.set_minor_locator(ticker.NullLocator())
+        spread = max(high / low, 2)
+        ax.set_ylim(low / spread**0.04, high * spread**above)
+        return
+    low = 0 if 0 < low < high / 2 else low
+    spread = high - low or abs(high) or 1
+    if column.choices:
+        ax.set_yticks(range(len(column.choices)), column.choices)
+    else:
+        style.plain_ticks(ax.yaxis)
+        ax.yaxis.set_major_locator(ticker.MaxNLocator(ticks, steps=[1, 2, 5, 10]))
+    ax.set_ylim(low - 0.04 * spread, high + above * spread)
+
+
+def _label(figure: Figure | None, panels: list[Axes], label: str, hue: str | None) -> None:
+    """One label for the vertical axes, and one legend."""
+    handles, texts = panels[0].get_legend_handles_labels()
+    entries = dict(zip(texts, handles, strict=True))
+    look = {"frameon": False, "fontsize": 9, "title": hue, "title_fontsize": 9, "alignment": "left"}
+    look |= {"ncols": style._columns(texts), "handletextpad": 0.4, "columnspacing": 1.2, "markerscale": 1.3}
+    if figure is None or len(panels) == 1:
+        panels[0].set_ylabel(label)
+        panels[0].legend(entries.values(), entries, loc="lower left", bbox_to_anchor=(-0.01, 1), **look)
+    else:
+        figure.supylabel(label, fontsize=11, color=style.INK)
+        figure.legend(entries.values(), entries, loc="outside upper left", **look)
+
+
+def _note(sweep: SweepLike, points: int, panels: int, settings: int) -> str:
+    fixed = list({**sweep.picked, **sweep.changed}.items())[:5]
+    parts = [sweep.model.name, *(captions.setting(name, v, dim_field(sweep, name)) for name, v in fixed)]
+    parts.append(f"{varied.sample_text(sweep) or 'design'} of {units.number(sweep.points)} points")
+    parts += [f"{points} are drawn"] if points < sweep.points else []
+    parts.append("exact" if sweep.model.exact else f"{sweep.reps} repetition{'s' if sweep.reps != 1 else ''}")
+    parts += [f"the {panels} of {settings} settings with the largest effect"] if panels < settings else []
+    return " · ".join(parts)

@@ -1,0 +1,85 @@
+"""A sweep on the terminal: a row for each point, as a table, CSV or JSON."""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from distlab._base import cells, varied
+from distlab._base import units as _units
+from distlab._base.aliases import Array
+from distlab._base.checks import is_nan
+from distlab._base.descriptors import Field
+from distlab.cli.terminal import write_json, write_rows
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+
+
+def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None:
+    """One row for each point: its coordinates and sampled settings, then each column with its interval.
+
+    asked: the user has named the columns.
+    """
+    from distlab._outputs import merged
+
+    dims, shape = list(sweep.dims), tuple(sweep.shape)
+    stats = {n: merged.column(sweep, n, None, asked=asked and form != "table") for n in names}
+    settings = {n: varied.at(sweep, n, np.arange(sweep.points)) for n in varied.of_design(sweep)}
+    head = [*dims, *(f"{n}_given" if n in sweep.model.columns else n for n in settings)]
+    shown = [_cells(values, sweep.field(n), form) for n, values in settings.items()]
+    bounds = not sweep.model.exact
+    texts = {n: cells.texts(sweep, n, range(sweep.points)) for n in names} if form == "table" else {}
+    said = {} if texts else {n: cells.named(sweep, n, range(sweep.points)) for n in names}
+    for n in names:
+        head += [n, f"{n}_low", f"{n}_high"] if bounds and form != "table" else [n]
+        head += [f"{n}_name"] if said.get(n) else []
+    rows = []
+    for i in range(math.prod(shape)):
+        place = np.unravel_index(i, shape) if shape else ()
+        row: list[object] = [_item(sweep.coords[d][k], form) for d, k in zip(dims, place, strict=True)]
+        row += [values[i] for values in shown]
+        for n in names:
+            mean, low, high = stats[n][place][:3].tolist()
+            if form == "table":
+                row.append(texts[n][i])
+            else:
+                row += [mean, low, high] if bounds else [mean]
+                names_there = said.get(n)
+                row += [names_there[i]] if names_there else []
+        rows.append(row)
+    if form == "json":
+        write_json(
+            {
+                "model": sweep.model.name,
+                "dims": dims,
+                "reps": sweep.reps,
+                "confidence": sweep.confidence,
+                "provenance": dict(sweep.provenance),
+                "points": [dict(zip(head, r, strict=True)) for r in rows],
+            }
+        )
+        return
+    if form == "table":
+        units = [_units.field_unit(sweep.column(n)) for n in names]
+        note = ", ".join(f"{n} in {u}" for n, u in zip(names, units, strict=True) if u)
+        level = f"{100 * sweep.confidence:g}"
+        how = "exact" if sweep.model.exact else f"{sweep.reps} repetitions, ± half the {level} % interval"
+        how = f"{drawn}, {how}" if (drawn := varied.sample_text(sweep)) else how
+        print(f"{sweep.model.name}: {how}" + (f"; {note}" if note else ""))
+    write_rows(form, head, rows, right=[*names, *(n for n, v in settings.items() if v.dtype.kind != "U")])
+
+
+def _cells(values: Array, field: Field, form: str) -> list[object]:
+    """The values of a sampled setting: with their unit in a table, otherwise in SI units."""
+    if form == "table":
+        return [_units.value_text(value, field) for value in values.tolist()]
+    return [_item(value, form) for value in values.tolist()]
+
+
+def _item(value: object, form: str) -> object:
+    """A coordinate for printing. A numeric axis stores None as NaN, which is shown as off."""
+    plain = value.item() if isinstance(value, np.generic) else value
+    return "off" if is_nan(plain) and form != "json" else plain
