@@ -1,0 +1,105 @@
+"""Settings as horizontal bars: the share of a variance that each explains alone, and with others."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from distlab._base import style
+from distlab._base.aliases import Axes, Figure
+
+NOISE = "(noise)"
+ALONE, TOGETHER, CHANCE = style.COLOURS[0], "#A6D3EE", "#BDBDBD"
+ROW, AROUND = 0.25, 1.7  # inches of a bar's row, and of what is above and below the bars
+TALL = 1.6  # rows for a label of two lines
+GAP = 0.5  # rows between the settings, the noise and the pairs
+NAME_WIDTH = 28  # characters
+
+
+class Bar(NamedTuple):
+    """A share with its interval, and the part of it that is a main effect."""
+
+    total: float
+    low: float
+    high: float
+    main: float
+
+
+def draw(
+    ax: Axes | None, panels: Mapping[str, Mapping[str, Bar]], pairs: Sequence[str], note: str, caption: str,
+    empty: str = "",
+) -> style.Picture | Axes:  # fmt: skip
+    """One or two panels by their titles. The first has all rows; `empty` is shown if there are none."""
+    names = list(next(iter(panels.values())))
+    places = _places(names, pairs)
+    depth = max(places.values(), default=0)
+    figure, ax = style.canvas(ax, (style.SIZE[0], AROUND + ROW * max(depth + 1, 3)))
+    if not names:
+        ax.set_axis_off()
+        ax.text(0.5, 0.5, textwrap.fill(empty, 70), ha="center", va="center", transform=ax.transAxes)
+        return style.finish(figure, ax, note, caption)
+    reaches = [118 * max(0.1, *(bar.high for bar in bars.values())) for bars in panels.values()]
+    axes = [ax] if figure is None or len(panels) == 1 else [ax, _second(figure, ax)]
+    for one, (title, bars), reach in zip(axes, panels.items(), reaches, strict=True):
+        _paint(one, bars, places, reach)
+        one.set_ylim(depth + 0.7, -0.7)
+        one.set_title(textwrap.fill(title, 56 // len(axes)), loc="left", fontsize=11, color=style.INK)
+        one.set_xlabel("% of variance", fontsize=11, color=style.INK)
+    ax.set_yticks(list(places.values()), [_label(name) for name in names])
+    ax.tick_params(axis="y", pad=6)
+    _legend(figure, ax)
+    return style.finish(figure, ax, note, caption)
+
+
+def _places(names: Sequence[str], pairs: Sequence[str]) -> dict[str, float]:
+    """The middle of each row, counted in rows from the first."""
+    places, edge = {}, -0.5
+    for name in names:
+        edge += GAP * (name == NOISE or name in pairs[:1])
+        height = TALL if "\n" in _label(name) else 1
+        places[name], edge = edge + height / 2, edge + height
+    return places
+
+
+def _label(name: str) -> str:
+    """A long pair takes two lines."""
+    lines = name.replace(" × ", "\n× ").splitlines() if len(name) > NAME_WIDTH else [name]
+    return "\n".join(line if len(line) <= NAME_WIDTH else "…" + line[1 - NAME_WIDTH :] for line in lines)
+
+
+def _second(figure: Figure, first: Axes) -> Axes:
+    grid = figure.add_gridspec(1, 2, width_ratios=(3, 2))
+    first.set_subplotspec(grid[0])
+    return style.dressed(figure.add_subplot(grid[1], yticks=[]))
+
+
+def _paint(ax: Axes, bars: Mapping[str, Bar], places: Mapping[str, float], reach: float) -> None:
+    from matplotlib.ticker import MaxNLocator
+
+    rows = [places[name] for name in bars]
+    total, low, high, main = ([100 * share for share in part] for part in zip(*bars.values(), strict=True))
+    ax.barh(rows, total, 0.68, color=[CHANCE if name == NOISE else TOGETHER for name in bars])
+    ax.barh(rows, main, 0.68, color=ALONE)
+    ax.hlines(rows, low, high, color=style.INK, linewidth=1.1)
+    for row, value, least, most in zip(rows, total, low, high, strict=True):
+        if least > 0:
+            text = f"{value:.0f}" if value >= 1 else "<1"
+            ax.text(most + 0.02 * reach, row, text, va="center", fontsize=9, color=style.INK)
+    ax.set_xlim(0, reach)
+    ax.set_xticks([x for x in MaxNLocator(5, steps=[1, 2, 5]).tick_values(0, reach) if x <= min(reach, 100)])
+    ax.grid(False, axis="y")
+    ax.tick_params(axis="y", length=0)
+
+
+def _legend(figure: Figure | None, ax: Axes) -> None:
+    from matplotlib.patches import Patch
+
+    keys = [
+        Patch(color=ALONE, label="alone (main effect)"),
+        Patch(color=TOGETHER, label="with other settings"),
+    ]
+    if figure is None:
+        ax.legend(handles=keys, loc="lower right", frameon=False, fontsize=10)
+    else:
+        figure.legend(handles=keys, loc="outside upper right", ncols=2, frameon=False, fontsize=10)

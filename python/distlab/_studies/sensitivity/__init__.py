@@ -1,0 +1,1 @@
+"""Which settings matter: a ranking by their shares of the variance of a column."""

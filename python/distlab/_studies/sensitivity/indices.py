@@ -1,0 +1,154 @@
+"""Sobol' indices of the mean result of a noisy model, with intervals.
+
+For one row, let y be the result of A, d the change when one setting comes from B, and n the change when only
+the random numbers are others. Each index is the mean of a term, divided by the variance of all results:
+
+    total effect   d (d - 2 n) / 2
+    noise          n n / 2
+    pair           D (D + 4 n) / 4, where D is the change by both settings less the change by each
+
+Without noise the first is the mean squared change, as in ``scipy.stats.sobol_indices``, and the
+mixed difference D measures every interaction that involves both settings. The terms with n remove the noise:
+a setting that only reshuffles the random numbers has E[d d] = 2 E[d n], and so the total effect 0. A setting
+that changes nothing has d = 0 in every row.
+
+A main effect is the covariance of two results that share only this setting. It comes from the independent
+points of the base that are neighbours in the setting, so every setting gets all of those points. Neighbours
+are close but not equal, which lowers the estimate by an amount that shrinks faster than its interval.
+
+The intervals are Student's, over the independent blocks of rows. Terms are skewed, so the side of the longer
+tail is widened. An effect that is confined to a small region can be missed altogether, so the upper limit
+also allows for rows in which a change would have been as large as that between two random points.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.checks import need
+from distlab._studies.sensitivity.design import BLOCKS, CHANGED, FROZEN, RESEEDED, Design
+from distlab._studies.space.runner import EXTRA
+
+ROUNDING = 1e-12  # of the largest value: smaller differences are not effects
+NEGLIGIBLE = 0.0005  # a smaller lower limit is 0, as it would be printed
+NEIGHBOURS = 8  # on each side of a point, at most
+MOSTLY = 0.9  # share of the squared changes that must have one sign for a direction
+
+
+class Indices(NamedTuple):
+    """Shares of the variance. The last dimension of the first five is (value, low, high)."""
+
+    total: Array
+    main: Array
+    interaction: Array
+    pairs: Array
+    noise: Array
+    rows: Array  # that each setting was changed in
+    moved: Array  # whether it changed the result in any of them
+    direction: Array  # 1: a larger value mostly raises the result; -1: lowers it; 0: neither
+
+
+class Share(NamedTuple):
+    """Estimates, what each row contributes to their errors, and the numbers of their rows."""
+
+    value: Array
+    errors: Array
+    count: Array
+
+
+def indices(design: Design, values: Array, confidence: float) -> Indices | None:
+    """The indices from a table of scaled values; None if the independent points do not differ."""
+    base = values[:FROZEN][np.isfinite(values[:FROZEN])]
+    if not base.size or np.ptp(base) <= ROUNDING:
+        return None
+    y = values - base.mean()
+    squares = _mean(y[:FROZEN].T ** 2)
+    changes, noise = y[CHANGED:] - y[FROZEN], y[RESEEDED] - y[FROZEN]
+    changes[np.abs(changes) <= ROUNDING] = 0
+    single, both = changes[: design.settings], changes[design.settings :]
+    mixed = both - single[np.array(design.pairs, np.intp).reshape(-1, 2)].sum(axis=1)
+    mixed[np.abs(mixed) <= 4 * ROUNDING] = 0
+    alike = np.array([_with_neighbours(design.points[..., k], y[:FROZEN]) for k in range(design.settings)])
+    terms = (single * (single - 2 * noise) / 2, alike, mixed * (mixed + 4 * noise) / 4, noise[None] ** 2 / 2)
+    shares = [_share(one, squares) for one in terms]
+    whole, own = shares[:2]
+    shares.append(Share(whole.value - own.value, whole.errors - own.errors, whole.count))
+    total, main, pairs, alone, interaction = (_interval(one, confidence) for one in shares)
+    main, interaction = np.minimum(main, total), np.minimum(interaction, total)  # both are parts of it
+    interaction[:, 0] = total[:, 0] - main[:, 0]
+    interaction[:, 1], interaction[:, 2] = interaction[:, :2].min(axis=1), interaction[:, ::2].max(axis=1)
+    signed = single * np.abs(single) * np.sign(design.points[1] - design.points[0]).T
+    rising, size = np.nansum(signed, axis=1), np.nansum(np.abs(signed), axis=1)
+    direction = np.sign(rising) * (np.abs(rising) >= (2 * MOSTLY - 1) * size)
+    rows = np.isfinite(single).sum(axis=1)
+    return Indices(total, main, interaction, pairs, alone[0], rows, size > 0, direction)
+
+
+def _with_neighbours(numbers: Array, y: Array) -> Array:
+    """The term of a main effect for each row. The arguments have a line for A and one for B."""
+    known = np.flatnonzero(np.isfinite(y))
+    order = known[np.argsort(numbers.flat[known], kind="stable")]
+    x, results, block = numbers.flat[order], y.flat[order], order % y.shape[1] % BLOCKS
+    reach = int(np.clip(len(order) // (2 * BLOCKS), 1, NEIGHBOURS))
+    level = np.searchsorted(x, x, "right") - np.searchsorted(x, x, "left") > 2 * reach  # has enough equals
+    products = np.full((y.size, 2 * reach), np.nan)
+    for step in range(1, reach + 1):
+        left, right = slice(None, -step), slice(step, None)
+        fits = (block[left] != block[right]) & ((x[left] == x[right]) | ~(level[left] | level[right]))
+        product = np.where(fits, results[left] * results[right], np.nan)
+        products[order[left], step - 1], products[order[right], -step] = product, product
+    terms = _mean(_mean(products).reshape(y.shape).T)
+    return np.asarray(2 * terms - _mean(terms))  # a point has a part in the terms of its neighbours too
+
+
+def _mean(terms: Array) -> Array:
+    """The mean of each line without its NaNs; NaN if it has nothing else."""
+    with np.errstate(invalid="ignore"):
+        return np.asarray(np.nansum(terms, axis=-1) / np.isfinite(terms).sum(axis=-1))
+
+
+def _errors(terms: Array) -> Array:
+    """What each row contributes to the error of the mean of its line."""
+    count = np.maximum(np.isfinite(terms).sum(axis=-1, keepdims=True), 1)
+    return np.asarray(np.nan_to_num(terms - _mean(terms)[..., None]) / count)
+
+
+def _share(terms: Array, squares: Array) -> Share:
+    """The mean of each line of terms, divided by the mean of the squares."""
+    variance = _mean(squares)
+    value = np.nan_to_num(_mean(terms) / variance)
+    errors = (_errors(terms) - value[:, None] * _errors(squares)) / variance
+    return Share(value, errors, np.isfinite(terms).sum(axis=1))
+
+
+def _interval(share: Share, confidence: float) -> Array:
+    """(value, low, high) for each line."""
+    value, errors, count = share
+    blocks = np.stack([errors[:, k::BLOCKS].sum(axis=1) for k in range(BLOCKS)], axis=1)
+    error = np.sqrt((blocks**2).sum(axis=1) * BLOCKS / (BLOCKS - 1))
+    t = need("scipy.stats", EXTRA).t.ppf((1 + confidence) / 2, BLOCKS - 1)
+    skew = (errors**3).sum(axis=1) / np.maximum((errors**2).sum(axis=1) ** 1.5, np.finfo(float).tiny)
+    below, above = (error * np.maximum(t, _skewed(t, side * skew)) for side in (-1, 1))
+    low, high = value - below, np.maximum(value, 0) + np.hypot(above, t / np.maximum(count, 1))
+    low[count < 2], high[count < 2] = 0, 1
+    low[low < NEGLIGIBLE] = 0
+    return np.clip(np.stack([value, low, high], axis=1), 0, 1)
+
+
+def _skewed(t: float, skew: Array) -> Array:
+    """The standard errors from a mean to its upper limit, by the cubic that removes the skew of Student's t.
+
+    With a = skew / 6, the statistic T + 2 a T^2 + 4 a^2 T^3 / 3 + a is symmetric to first order.
+    """
+    a = np.where(np.abs(skew) < 1e-6, 1e-6, skew) / 6
+    return np.asarray((1 - np.cbrt(1 - 6 * a * (t + a))) / (2 * a))
+
+
+def rank_ranges(total: Array) -> Array:
+    """The best and the worst rank of each setting, from the settings that are clearly above and below it."""
+    value, low, high = total.T
+    above = value[:, None] - value > np.hypot((value - low)[:, None], high - value)
+    return np.stack([1 + above.sum(axis=0), len(total) - above.sum(axis=1)], axis=1)

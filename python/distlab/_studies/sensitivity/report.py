@@ -1,0 +1,262 @@
+"""A ranking for people: its table, its sentences and the data of its picture."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.aliases import Axes
+from distlab._base.checks import text_table
+from distlab._pages import markup
+from distlab._studies.sensitivity import length, scales
+from distlab._studies.space import failures
+
+if TYPE_CHECKING:
+    from distlab._samples.scalability import Estimate
+    from distlab._studies.sensitivity.result import Outcome, Sensitivity
+
+WIDTH = 110
+NAMED = 4  # settings in a sentence
+DRAWN = 20  # settings in the picture
+NOISY = 0.2  # share of the noise from which longer runs are advised
+SCALE_WORDS = {"values": "values", "log": "logarithms", "ranks": "ranks"}
+LEGEND = (
+    "Total: what would vanish if the setting were fixed. Main: what it explains alone. Interaction: the "
+    "rest, which depends on other settings."
+)
+
+
+def _percent(share: float) -> str:
+    return "0" if share < 0.0005 else f"{100 * share:.{0 if share >= 0.0995 else 1}f}"
+
+
+def _cell(one: Estimate) -> str:
+    return f"{_percent(one.value):>3} ({_percent(one.low)} to {_percent(one.high)})"
+
+
+def _listed(words: Iterable[str], most: int = NAMED) -> str:
+    words = list(words)
+    *first, last = words if len(words) <= most + 1 else [*words[:most], f"{len(words) - most} more"]
+    return f"{', '.join(first)} and {last}" if first else last
+
+
+def _with_shares(shares: dict[str, Estimate]) -> str:
+    return _listed(f"{name} ({_percent(one.value)} %)" for name, one in shares.items())
+
+
+def _clear(result: Sensitivity) -> dict[str, Estimate]:
+    """The total effects that are not 0 at the level of the intervals."""
+    return {name: one.total for name, one in result.effects.items() if one.total.low > 0}
+
+
+def heading(result: Sensitivity) -> str:
+    """The question."""
+    return f"{result.sweep.model.name}: what drives {result.column}"
+
+
+def _caption(result: Sensitivity) -> str:
+    return f"% of the variance, with {units.number(100 * result.confidence)} % intervals"
+
+
+def _rows(result: Sensitivity) -> tuple[list[str], list[list[str]]]:
+    rows = []
+    for name, one in result.effects.items():
+        ranks = "-".join(map(str, dict.fromkeys(one.ranks)))
+        rows.append([ranks, name, *map(_cell, one[:3]), one.direction])
+    if result.noise is not None:
+        rows.append(["", "(noise)", _cell(result.noise), "", "", ""])
+    return ["rank", "setting", "total", "main", "interaction", "more of it"], rows
+
+
+def findings(result: Sensitivity) -> list[str]:
+    """What the runs show."""
+    found = [_order(result), _pairs(result), _idle(result)] if result.effects else [_constant(result)]
+    found += [_noise(result), _failed(result), _missing(result), _refused(result)]
+    return [sentence for sentence in found if sentence]
+
+
+def _constant(result: Sensitivity) -> str:
+    values = result._values
+    if np.isnan(values).all():
+        return f"{result.column} has no value at any of the {values.size} points: there is nothing to rank."
+    value = units.value_text(float(values[~np.isnan(values)][0]), result._about)
+    where = "wherever it has a value" if np.isnan(values).any() else f"at all {values.size} points"
+    return (
+        f"{result.column} is {value} {where}: there is nothing to rank. Try wider ranges or another column."
+    )
+
+
+def _order(result: Sensitivity) -> str:
+    """Who leads, and which neighbours in the ranking may be the other way round."""
+    clear = list(_clear(result))
+    if not clear:
+        return "No setting has an effect that is clearly above 0. More points narrow the intervals."
+    rivals = [name for name, one in result.effects.items() if one.ranks[0] == 1]
+    if len(rivals) > 1:
+        first = f"{_listed(rivals)} cannot be told apart for the first rank."
+    else:
+        first = f"{rivals[0]} matters most."
+    tied = any(len(set(result.effects[name].ranks)) > 1 for name in clear)
+    return first + tied * " A range of ranks shows where the order is open; more points narrow it."
+
+
+def _pairs(result: Sensitivity) -> str:
+    if not result.pairs:
+        return ""
+    clear = {" with ".join(pair): one for pair, one in result.pairs.items() if one.low > 0}
+    tried = _listed(name for name in result.effects if any(name in pair for pair in result.pairs))
+    if not clear:
+        return f"Among {tried}, no pair clearly interacts."
+    return f"Pairs that interact, among {tried}: {_with_shares(clear)}."
+
+
+def _idle(result: Sensitivity) -> str:
+    idle = {name: one.points for name, one in result.effects.items() if not one.moved and one.points}
+    if not idle:
+        return ""
+    return f"{_listed(idle, 2 * NAMED)} changed nothing at any of {min(idle.values())} points."
+
+
+def _noise(result: Sensitivity) -> str:
+    if result.noise is None or result.noise.value < NOISY:
+        return ""
+    return (
+        f"Noise makes {_percent(result.noise.value)} % of the variance. Longer runs or wider ranges let the "
+        "settings stand out."
+    )
+
+
+def _failed(result: Sensitivity) -> str:
+    failed = result.failed
+    if failed is None:
+        return ""
+    text = failures.sentence(result.sweep.model, result.column, float(np.nanmean(failed._values)))
+    clear = _clear(failed)
+    return text and f"On average {text}" + (f" That share depends on {_with_shares(clear)}." if clear else "")
+
+
+def _causes(outcome: Outcome) -> str:
+    if not outcome.causes:
+        return "The runs do not show which settings cause this."
+    return f"This depends on {_listed(outcome.causes)}."
+
+
+def _missing(result: Sensitivity) -> str:
+    if not 0 < result.missing.share < 1:
+        return ""
+    what = f"{result.column} has no value"
+    if result.failed is not None and (result.failed._values[np.isnan(result._values)] == 1).all():
+        what = "no request succeeded"
+    return (
+        f"At {failures.percent(result.missing.share)} of the points {what}; they count as the "
+        f"{scales.worst(result.column)} {result.column}. {_causes(result.missing)}"
+    )
+
+
+def _refused(result: Sensitivity) -> str:
+    if not result.refused.share:
+        return ""
+    return (
+        f"At {failures.percent(result.refused.share)} of the points the run ended with an error, such as: "
+        f"{result.sweep._failed[0][3].rstrip('.')}. {_causes(result.refused)} These points are left out, which "
+        "distorts the shares: choose ranges that avoid them."
+    )
+
+
+def conditions(result: Sensitivity) -> list[str]:
+    """How the ranking was made."""
+    found = []
+    if result.effects:
+        reason = result._reason and f", {result._reason}"
+        found.append(f"The variance is that of the {SCALE_WORDS[result.scale]} of {result.column}{reason}.")
+    found.append(f"{_size(result)}.")
+    trial = result._study.trial
+    if trial is not None and trial.passed:
+        only = f", and at {trial.one_sided} only one length gave a value" * bool(trial.one_sided)
+        found.append(
+            f"Runs are shorter than the default of {units.number(trial.default, 9)} jobs. In a trial at "
+            f"{trial.points} points that changed {trial.column} by {_percent(trial.difference)} % of its "
+            f"variance{only}. Give jobs to set the length."
+        )
+    elif trial is not None:
+        found.append(
+            f"Runs have their default length, because a trial did not show that {length.JOBS} jobs suffice. "
+            "Give jobs to set the length."
+        )
+    return found
+
+
+def _size(result: Sensitivity) -> str:
+    jobs = f" of {units.number(result.jobs, 9)} jobs" if result.jobs else ""
+    return f"{units.number(result.runs, 9)} runs{jobs}, points={result.points}, seed {result.seed}"
+
+
+def text(result: Sensitivity) -> str:
+    """Everything, for a terminal."""
+
+    def lines(sentences: Sequence[str]) -> str:
+        tied = (one.replace(" %", "\0%") for one in sentences)  # no line begins with the sign
+        return "\n".join(textwrap.fill(one, WIDTH, break_on_hyphens=False) for one in tied).replace("\0", " ")
+
+    parts = [heading(result)]
+    if result.effects:
+        head, rows = _rows(result)
+        parts = [f"{heading(result)} ({_caption(result)})", text_table(rows, head, 2 * WIDTH)]
+    parts += [lines(findings(result)), lines([LEGEND] * bool(result.effects) + conditions(result))]
+    return "\n\n".join(parts + ([] if result.region is None else [str(result.region)]))
+
+
+def html(result: Sensitivity) -> str:
+    """Everything, for a notebook."""
+    head, rows = _rows(result)
+    count = len(result.effects)
+
+    def build(shown: int) -> str:
+        kept = rows[: min(shown, count)] + rows[count:]
+        cells = [[row[0], markup.code(row[1]), *map(_html_cell, row[2:5]), row[5]] for row in kept]
+        more = [f"{count - shown} more settings are in frame()."] * (count > shown)
+        about = [*more, *[f"{_caption(result)}. {LEGEND}"] * bool(count), *conditions(result)]
+        return markup.block(
+            f"<p><b>{markup.escape(heading(result))}</b></p>",
+            markup.table(head, cells),
+            *(f"<p>{markup.escape(sentence)}</p>" for sentence in findings(result)),
+            markup.quiet(markup.escape(" ".join(about))),
+        )
+
+    return markup.fit(build, (30, 20, 10)) + ("" if result.region is None else result.region._repr_html_())
+
+
+def _html_cell(cell: str) -> str:
+    value, _, interval = cell.strip().partition(" ")
+    return f"{value} <span class=q>{interval}</span>" if cell else ""
+
+
+def picture(result: Sensitivity, ax: Axes | None) -> Any:
+    """The bars of the leading settings, their pairs and the noise."""
+    from distlab._plots import ranking
+
+    def bars(of: Sensitivity) -> dict[str, ranking.Bar]:
+        found = {name: ranking.Bar(*of[name].total, of[name].main.value) for name in names}
+        return found | ({} if of.noise is None else {ranking.NOISE: ranking.Bar(*of.noise, 0)})
+
+    names = result.ranking[:DRAWN]
+    pairs = {" × ".join(pair): ranking.Bar(*one, 0) for pair, one in result.pairs.items() if one.low > 0}
+    title = units.column_title(result._about)
+    scale = "" if result.scale == "values" else f" ({SCALE_WORDS[result.scale]})"
+    panels = {title + scale: bars(result) | pairs}
+    if ax is None and names and result.failed is not None and result.failed.effects:
+        panels["Failed share"] = bars(result.failed)
+    notes = [result.sweep.model.name, _size(result)]
+    notes.append(f"lines: {units.number(100 * result.confidence)} % intervals")
+    if len(result.effects) > DRAWN:
+        notes.append(f"the first {DRAWN} of {len(result.effects)} settings")
+    if 0 < result.missing.share < 1:
+        notes.append(f"no value at {failures.percent(result.missing.share)} of the points")
+    if result.refused.share:
+        notes.append(f"errors at {failures.percent(result.refused.share)} of the points")
+    empty = "" if names else _constant(result)
+    return ranking.draw(ax, panels, list(pairs), " · ".join(notes), heading(result), empty)

@@ -1,0 +1,224 @@
+"""The result of a sensitivity study: the indices of one column, from runs that can answer for any other."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import numpy as np
+
+from distlab._base import codes
+from distlab._base.aliases import Array, Axes
+from distlab._base.checks import need, one_of, unknown
+from distlab._base.descriptors import Column
+from distlab._base.late import public
+from distlab._samples.scalability import Estimate
+from distlab._studies.sensitivity import report, scales
+from distlab._studies.sensitivity.design import FROZEN, Design
+from distlab._studies.sensitivity.indices import Indices, indices, rank_ranges
+from distlab._studies.sensitivity.length import Trial
+from distlab._studies.space import failures
+from distlab._studies.space.factor import Factor
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+    from distlab._base.style import Picture
+    from distlab._outputs.results import Sweep
+    from distlab._studies.region.result import FailureRegion
+
+FAILED = Column(name="failed_share", metric="failed_share", part="value", unit=None, display=None)
+KINDS = ("total", "main", "interaction")
+DIRECTIONS = {1: "raises", -1: "lowers", 0: "both"}
+DTYPE = [
+    ("setting", object), ("rank_best", np.int64), ("rank_worst", np.int64),
+    *((kind + end, float) for kind in KINDS for end in ("", "_low", "_high")),
+    ("direction", object), ("points", np.int64),
+]  # fmt: skip
+
+
+class Study(NamedTuple):
+    """What does not depend on the column."""
+
+    design: Design
+    factors: tuple[Factor, ...]
+    confidence: float
+    seed: int
+    runs: int
+    jobs: int | None
+    trial: Trial | None
+    goals: str | Sequence[str] | None
+
+
+class Effect(NamedTuple):
+    """What one setting does. The first three are shares of the variance, each (value, low, high)."""
+
+    total: Estimate
+    main: Estimate
+    interaction: Estimate
+    ranks: tuple[int, int]  # the best and the worst that the intervals allow
+    direction: str  # of a larger value: "raises", "lowers" or "both"; empty if unknown, and for choices
+    points: int
+    moved: bool  # whether the setting changed the result at any of them
+
+
+class Outcome(NamedTuple):
+    """The share of the points with an outcome, and the settings that clearly decide it (total effects)."""
+
+    share: float
+    causes: dict[str, Estimate]
+
+
+class Sensitivity:
+    """Settings ranked by their share of the variance of a column; made by :func:`sensitivity`.
+
+    ``result["workers"]`` is the effect of one setting. Its *main* effect is the share that the setting
+    explains alone. Its *total* effect also has its *interaction* with other settings, so totals can add up to
+    more than 1. Neither includes noise.
+
+    Attributes
+    ----------
+    column, scale : str
+        What is explained, and whether by its "values", "log" or "ranks".
+    effects : dict
+        {setting: (total, main, interaction, ranks, direction, points, moved)}, the largest total first. The
+        first three are (value, low, high). Empty if the column is constant.
+    pairs : dict
+        {(setting, setting): (value, low, high)} for the four leaders: the share of all interactions that
+        involve both.
+    noise : (value, low, high) or None
+        The share that is due to the random numbers. None for an exact model or a constant column.
+    missing, refused : (share, causes)
+        The points without a value, which rank worst, such as those where no request succeeds; and the points
+        whose runs ended with an error, which are left out. ``causes`` maps settings to their total effects.
+    sweep : Sweep
+        The independent points of the study, one run each.
+    points, runs, jobs, seed, confidence
+        The size of the study and its arguments. ``jobs`` is the length of a run, or None.
+    """
+
+    def __init__(self, study: Study, column: str, scale: str | None, *, failed: bool = False) -> None:
+        self._study, design = study, study.design
+        self.sweep: Sweep = design.base
+        self.points, self.runs, self.jobs = design.rows, study.runs, study.jobs
+        self.seed, self.confidence = study.seed, study.confidence
+        self._about = FAILED if failed else self.sweep.column(column)
+        self.column: str = self._about.name
+        self._names = [one.name for one in study.factors]
+        table = design.table(column, failed)
+        values, self.scale, self._reason = scales.scaled(
+            self.sweep.model, column, table.values, table.finished, scale
+        )
+        self._values = table.values[:FROZEN][table.finished[:FROZEN]]
+        self.missing = self._outcome(np.isnan(table.values), table.finished)
+        self.refused = self._outcome(table.refused, table.finished | table.refused)
+        self.effects: dict[str, Effect] = {}
+        self.pairs: dict[tuple[str, ...], Estimate] = {}
+        self.noise: Estimate | None = None
+        found = indices(design, values, self.confidence)
+        if found is not None:
+            self._take(found)
+
+    def _take(self, found: Indices) -> None:
+        ranks = rank_ranges(found.total).tolist()
+        for k in np.lexsort((~found.moved, -found.total[:, 0])):
+            total, main, interaction = (Estimate(*one[k].tolist()) for one in found[:3])
+            known = total.low > 0 and self._study.factors[k].ordered
+            direction = DIRECTIONS[int(found.direction[k])] if known else ""
+            self.effects[self._names[k]] = Effect(
+                total, main, interaction, tuple(ranks[k]), direction, int(found.rows[k]), bool(found.moved[k])
+            )
+        for k in np.argsort(-found.pairs[:, 0], kind="stable"):
+            pair = sorted((self._names[one] for one in self._study.design.pairs[k]), key=self.ranking.index)
+            self.pairs[tuple(pair)] = Estimate(*found.pairs[k].tolist())
+        self.noise = None if self.sweep.model.exact else Estimate(*found.noise.tolist())
+
+    def _outcome(self, happened: Array, among: Array) -> Outcome:
+        share = float(happened[:FROZEN][among[:FROZEN]].sum() / max(1, among[:FROZEN].sum()))
+        found = indices(self._study.design, np.where(among, happened, np.nan), self.confidence)
+        if found is None:
+            return Outcome(share, {})
+        clear = [k for k in np.argsort(-found.total[:, 0], kind="stable") if found.total[k, 1] > 0]
+        return Outcome(share, {self._names[k]: Estimate(*found.total[k].tolist()) for k in clear})
+
+    def __getitem__(self, setting: str) -> Effect:
+        if not self.effects:
+            raise KeyError(f"no setting has an effect: {self.notes[0]}")
+        name = f"{setting}.mean" if f"{setting}.mean" in self.effects else setting
+        if name not in self.effects:
+            raise unknown("setting", setting, self.effects)
+        return self.effects[name]
+
+    __iter__ = None
+
+    @property
+    def ranking(self) -> list[str]:
+        """The names of the settings, the most important first."""
+        return list(self.effects)
+
+    def of(self, column: str, *, scale: str | None = None) -> Sensitivity:
+        """Rank the settings for another column, or on another scale, from the same runs.
+
+        The leaders of the first column have had the most runs, and only their pairs are known. A column of
+        one service, such as "db.utilisation", repeats the runs unless the first column was one too.
+        """
+        about = self.sweep.model.column(column)
+        codes.warn_of_mean(about)
+        scale = None if scale is None else one_of("scale", scale, scales.SCALES)
+        return Sensitivity(self._study, about.name, scale)
+
+    @cached_property
+    def failed(self) -> Sensitivity | None:
+        """The ranking for the share of failed requests, if the column is a latency and any request fails."""
+        shares = None if self._about == FAILED else failures.failed_share(self.sweep, self.column)
+        if shares is None or not (shares > failures.ROUNDING).any():
+            return None
+        failed = Sensitivity(self._study._replace(goals=None), self.column, "values", failed=True)
+        failed._reason = ""
+        return failed
+
+    @cached_property
+    def region(self) -> FailureRegion | None:
+        """Where the goals fail, from ``dl.failure_region``; None without goals."""
+        goals = self._study.goals
+        return public("failure_region")(self.sweep, goals) if goals else None
+
+    @property
+    def array(self) -> Array:
+        """The ranking as a structured array with a row for each setting."""
+        rows = [
+            (name, *one.ranks, *one.total, *one.main, *one.interaction, one.direction, one.points)
+            for name, one in self.effects.items()
+        ]
+        return np.array(rows, DTYPE)
+
+    def frame(self) -> pd.DataFrame:
+        """The ranking as a pandas DataFrame, indexed by setting (needs the sweep extra)."""
+        frame: pd.DataFrame = need("pandas", "sweep").DataFrame(self.array).set_index("setting")
+        return frame
+
+    @property
+    def notes(self) -> list[str]:
+        """What the ranking says and what limits it, as sentences."""
+        return report.findings(self) + report.conditions(self)
+
+    def summary(self) -> str:
+        """The ranking, its notes and the region where the goals fail, as text."""
+        return report.text(self)
+
+    def plot(self, ax: Axes | None = None) -> Picture | Any:
+        """Draw the effects as bars, beside those on the failed requests (needs the notebooks extra).
+
+        Returns a Picture, or the axes if ``ax`` is given; these get no second panel.
+        """
+        return report.picture(self, ax)
+
+    __str__ = summary
+
+    def __repr__(self) -> str:
+        first = ", ".join(self.ranking[:3]) + (", ..." if len(self.effects) > 3 else "")
+        return f"<distlab sensitivity of {self.column}: {first or 'constant'}>"
+
+    def _repr_html_(self) -> str:
+        return report.html(self)

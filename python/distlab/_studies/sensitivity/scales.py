@@ -1,0 +1,86 @@
+"""The scale on which the variance of a column is divided among the settings.
+
+The variance of a latency that spans orders of magnitude is that of its few largest values, and an infinite or
+missing value has none. Logarithms mend the first and ranks mend both.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import NamedTuple
+
+import numpy as np
+
+from distlab._base import dotted
+from distlab._base.aliases import Array
+from distlab._base.checks import need
+from distlab._inputs.model import Model
+from distlab._studies.space.runner import EXTRA
+
+SCALES = ("values", "log", "ranks")
+SPAN = 10  # largest value / smallest value, above which logarithms are taken
+FEW = 0.01  # if this share of the runs makes half of the variance, ranks are taken
+
+
+class Scaled(NamedTuple):
+    """Finite numbers for the finished runs and NaN for the others, their scale, and the reason for it."""
+
+    values: Array
+    scale: str
+    reason: str
+
+
+def worst(column: str) -> str:
+    """Whether a missing value counts as the "highest" or the "lowest"."""
+    from distlab._stage.opening import worst_of
+
+    try:
+        return worst_of(column.rpartition(".")[2])
+    except ValueError:
+        return "highest"
+
+
+def scaled(model: Model, column: str, values: Array, finished: Array, scale: str | None) -> Scaled:
+    """The values of a column on a scale; None chooses one."""
+    found = values[finished]
+    found[np.isnan(found)] = math.inf if worst(column) == "highest" else -math.inf
+    scale, reason = (scale, "as you asked") if scale else _choice(found, _is_bounded(model, column))
+    if scale == "ranks":
+        found = need("scipy.stats", EXTRA).rankdata(found)
+    else:
+        usable = np.isfinite(found) & ((found > 0) | (scale == "values"))
+        if not usable.all():
+            kind = "finite" if scale == "values" else "finite and positive"
+            if not usable.any() and np.unique(found).size > 1:
+                raise ValueError(f'scale="{scale}" needs values that are {kind}, and {column} has none')
+            reason += f"; {np.sum(~usable)} values that are not {kind} count as the nearest one that is"
+            found = np.clip(found, *((found[usable].min(), found[usable].max()) if usable.any() else (1, 1)))
+        found = np.log(found) if scale == "log" else found
+    out = np.full(values.shape, np.nan)
+    out[finished] = _within_one(found)
+    return Scaled(out, scale, reason)
+
+
+def _within_one(values: Array) -> Array:
+    """Powers of the values must neither overflow nor vanish; shares do not depend on their unit."""
+    return values / (np.abs(values).max(initial=0) or 1)
+
+
+def _is_bounded(model: Model, column: str) -> bool:
+    about = dotted.metric(model, column) if dotted.is_dotted(column) else None
+    about = about or model.metrics[model.column(column).metric]
+    return bool(about.min == 0 and about.max == 1)
+
+
+def _choice(values: Array, bounded: bool) -> tuple[str, str]:
+    if not np.isfinite(values).all():
+        return "ranks", "because some runs have no finite value"
+    if bounded or not values.size:
+        return "values", ""
+    if values.min() > 0 and values.max() / SPAN > values.min():
+        return "log", f"because the values span more than a factor of {SPAN}"
+    values = _within_one(values)
+    squares = np.sort((values - values.mean()) ** 2)
+    if squares[-math.ceil(FEW * values.size) :].sum() > squares.sum() / 2:
+        return "ranks", "because a few extreme values make most of the variance"
+    return "values", ""

@@ -1,0 +1,140 @@
+"""`dl.sensitivity`: screen every setting, spend the remaining runs on the leaders, then on their pairs."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Sequence
+from typing import Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.aliases import FilePath
+from distlab._base.checks import integer, need, one_of
+from distlab._engine.sweep import _limited
+from distlab._studies.sensitivity import design as designs
+from distlab._studies.sensitivity import length, scales
+from distlab._studies.sensitivity.design import BLOCKS, PAIRED, Design
+from distlab._studies.sensitivity.indices import indices
+from distlab._studies.sensitivity.result import Sensitivity, Study
+from distlab._studies.space import goals as _goals
+from distlab._studies.space.runner import EXTRA, Runner
+from distlab._studies.space.space import Space, Vary
+
+POINTS_EXACT, POINTS_SHORT, POINTS_LONG, POINTS_MAX = 1024, 512, 128, 2**16
+NOT_TAKEN = ("reps", "reps_max", "precision", "crn", "design", "errors", "keep", "keep_max")
+
+
+def sensitivity(
+    model: Any, /, *, vary: Vary, column: str | None = None, goals: str | Sequence[str] | None = None,
+    points: int | None = None, scale: str | None = None, seed: int | None = 1, confidence: float = 0.95,
+    threads: int | None = None, executor: object = None, checkpoint: FilePath | None = None,
+    progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
+    budget: object = None, **params: Any,
+) -> Sensitivity:  # fmt: skip
+    """Rank settings by their share of the variance of a column (Sobol' indices; needs the studies extra).
+
+    The ranking holds for the given ranges: a setting matters more if its range is wider.
+
+    Parameters
+    ----------
+    model : str, Model, Preset or Cluster
+    vary : dict or list of str
+        The settings, as in ``dl.sample``: {name: (low, high), a list of choices, or None for the typical
+        range}. A list of names takes their typical ranges.
+    column : str, optional
+        The result to explain, by default that of the first goal, or else the model's main column.
+    goals : str or list of str, optional
+        Goals such as "latency_p99 < 200ms". The result's ``region`` then says where they fail.
+    points : int, optional
+        Number of points at which a leading setting is changed. Of more than 5 settings the others get half
+        of them, and those after the first 10 a quarter. The default is 1024 for an exact model, 512 for runs
+        of up to 10 000 jobs, and otherwise 128. A point costs up to 16 runs with 20 settings.
+    scale : "values", "log" or "ranks", optional
+        What the variance is taken of. By default: ranks if a value is missing or infinite; values for a
+        share; logarithms if positive values span more than a factor of 10; ranks if 1 % of the runs make
+        half of the variance; otherwise values.
+    seed, confidence, threads, executor, progress, token, budget
+        As in ``dl.sweep``.
+    checkpoint : path, optional
+        Directory for finished runs. The same call continues an interrupted study.
+    **params
+        Parameters that stay as they are. If ``jobs`` is not among them, and no fault or load profile is, the
+        study compares runs of 5000 jobs with those of the default length. It takes the short ones if they
+        agree, and the result says so.
+
+    Returns
+    -------
+    Sensitivity
+    """
+    need("scipy.stats", EXTRA)
+    space = Space(model, vary, _parameters(params))
+    asked = _goals.parse(space, goals)
+    if column is None:
+        column = asked[0].column if asked else space.model.main_column
+    column = space.column(column).name
+    scale = None if scale is None else one_of("scale", scale, scales.SCALES)
+    points = None if points is None else integer("points", points, BLOCKS, POINTS_MAX)
+    with Runner(
+        space, seed=seed, confidence=confidence, threads=threads, executor=executor, checkpoint=checkpoint,
+        progress=progress, token=token, budget=budget,
+    ) as runner:  # fmt: skip
+        trial = None
+        if length.is_open(space):
+            trial = length.tried(runner, Space(model, vary, params | {"jobs": length.JOBS}), column, scale)
+        rows = max(BLOCKS, int(str(_limited("points", points or _points(runner.space)))))
+        design = _run(runner, rows, [column, *(goal.column for goal in asked)], scale)
+    jobs = length.jobs(runner.space)
+    jobs = jobs and int(design.base.params["jobs"])  # fast mode may have cut it
+    study = Study(design, space.factors, runner.confidence, runner.seed, runner.runs, jobs, trial, goals)
+    return Sensitivity(study, column, scale)
+
+
+def _parameters(params: dict[str, Any]) -> dict[str, Any]:
+    for name in NOT_TAKEN:
+        if name in params:
+            raise TypeError(
+                f"sensitivity takes no {name}: it plans its own runs; give more points for narrower intervals"
+            )
+    return params
+
+
+def _points(space: Space) -> int:
+    if space.model.exact:
+        return POINTS_EXACT
+    return POINTS_SHORT if 0 < (length.jobs(space) or 0) <= 2 * length.JOBS else POINTS_LONG
+
+
+def _run(runner: Runner, rows: int, columns: list[str], scale: str | None) -> Design:
+    """All runs. The first of the columns decides which settings lead."""
+    space = runner.space
+    plan = designs.rounds(rows, len(space))
+    runner.expect(runner.runs + designs.runs_at_most(plan, space.model.exact))
+    points = space.numbers(designs.matrices(rows, len(space), runner.rng()))
+    design = Design(points, runner.run(points.reshape(2 * rows, -1), crn=False, columns=columns))
+
+    def run(changed: tuple[int, ...], number: int) -> None:
+        mixed = design.mixed(changed, plan[number])
+        sweep = runner.run(mixed, stream=1 + number, crn=False, columns=columns)
+        design.parts.append((changed, plan[number].start, sweep))
+
+    def totals() -> Any:
+        table = design.table(columns[0])
+        values = scales.scaled(space.model, columns[0], table.values, table.finished, scale).values
+        found = indices(design, values, runner.confidence)
+        return np.zeros((len(space), 3)) if found is None else found.total
+
+    leaders = list(range(len(space)))
+    for number, one in enumerate(plan):
+        if number:  # by the upper limit, so that a setting in doubt stays
+            leaders = _first(leaders, totals()[:, 2], one.kept)
+        for changed in [*([] if space.model.exact else [()]), *((k,) for k in leaders)]:
+            run(changed, number)
+    total = totals()[:, 0]
+    for pair in itertools.combinations(_first([k for k in leaders if total[k] > 0], total, PAIRED), 2):
+        run(pair, len(plan) - 1)
+    return design
+
+
+def _first(settings: list[int], scores: Any, count: int) -> list[int]:
+    return sorted(sorted(settings, key=lambda k: -scores[k])[:count])

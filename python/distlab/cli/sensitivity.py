@@ -1,0 +1,86 @@
+"""`distlab sensitivity`: which of many settings matter, and where a goal fails."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from typing import TYPE_CHECKING, Any
+
+from distlab.cli import study
+from distlab.cli.run import _integer
+from distlab.cli.terminal import EXIT_DONE, write_json, write_rows
+
+if TYPE_CHECKING:
+    from distlab._studies.sensitivity.result import Sensitivity
+
+
+def _options(group: argparse._ArgumentGroup) -> None:
+    group.add_argument("--column", metavar="NAME", help="the result to explain (default: the main column)")
+    group.add_argument(
+        "--goal",
+        action="append",
+        metavar="TEXT",
+        help='also say where a goal such as "latency_p99 < 1s" fails',
+    )
+    group.add_argument(
+        "--points", metavar="N", help="more points give narrower intervals (default 128 to 1024)"
+    )
+    group.add_argument(
+        "--scale", choices=("values", "log", "ranks"), help="what the variance is taken of (default: chosen)"
+    )
+
+
+COMMAND = study.Command(
+    "sensitivity",
+    "Rank settings by their share of the variance of a result, with intervals, interactions and noise.",
+    "services.graph --vary workers,queue,timeout --vary service=5ms:50ms --column latency_p99",
+    _options,
+)
+
+
+def command(argv: list[str]) -> int:
+    """Run, print, draw."""
+    model, vary, keywords, args = study.parse(COMMAND, argv)
+    from distlab._studies.sensitivity.study import sensitivity
+
+    points = None if args.points is None else _integer("points", args.points)
+    result = sensitivity(
+        model, vary=vary, column=args.column, goals=args.goal, points=points, scale=args.scale, **keywords
+    )
+    if args.format == "json":
+        write_json(_document(result))
+    elif args.format == "csv":
+        _write_csv(result)
+    else:
+        print(result)
+    if args.plot:
+        result.plot().save(args.plot)
+    return EXIT_DONE
+
+
+def _write_csv(result: Sensitivity) -> None:
+    """The settings, then the noise and the pairs; the sentences go to stderr."""
+    head, rows = list(result.array.dtype.names or ()), result.array.tolist()
+    others = {"(noise)": result.noise} | {" with ".join(pair): one for pair, one in result.pairs.items()}
+    rows += [[name, "", "", *one, *[""] * (len(head) - 6)] for name, one in others.items() if one]
+    write_rows("csv", head, rows)
+    print(*result.notes, *([] if result.region is None else [result.region]), sep="\n", file=sys.stderr)
+
+
+def _settings(result: Sensitivity) -> list[dict[str, Any]]:
+    return [dict(zip(result.array.dtype.names or (), row, strict=True)) for row in result.array.tolist()]
+
+
+def _document(result: Sensitivity) -> dict[str, Any]:
+    plain = ("column", "scale", "points", "runs", "jobs", "seed", "confidence", "notes")
+    outcomes = {"missing": result.missing, "refused": result.refused}
+    return {
+        "model": result.sweep.model.name,
+        **{name: getattr(result, name) for name in plain},
+        "settings": _settings(result),
+        "noise": result.noise and result.noise._asdict(),
+        "pairs": [{"settings": pair, **one._asdict()} for pair, one in result.pairs.items()],
+        "failed": result.failed and _settings(result.failed),
+        **{name: {"share": one.share, "causes": list(one.causes)} for name, one in outcomes.items()},
+        "region": None if result.region is None else result.region.records(),
+    }
