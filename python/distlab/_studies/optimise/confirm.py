@@ -16,6 +16,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.trials import errors_of
 from distlab._studies.space import failures
 from distlab._studies.space.goals import Goal, met
 from distlab._studies.space.runner import Runner
@@ -115,7 +116,7 @@ class Confirmation:
         found = {name: _intervals(sweep, name, confidence) for name in self.columns}
         costs = [_cost_intervals(cost, points, found) for cost in self.costs]
         failed = failures.failed_share(sweep, self.latency) if self.latency else None
-        errors = np.bincount([one["point"] for one in sweep.failures], minlength=len(points))
+        errors = errors_of(sweep)
         checks = []
         for k, point in enumerate(points):
             results = {name: Value(*three[:, k].tolist()) for name, three in found.items()}

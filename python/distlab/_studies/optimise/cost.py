@@ -137,9 +137,9 @@ class Cost:
                 return self._name(self._word(node))
             case ast.Subscript(value=ast.Dict() as prices, slice=ast.Name() as name):
                 return self._prices(prices, self._word(name))
-            case ast.Compare(ast.Name() as name, [ast.Eq() | ast.NotEq() as sign], [ast.Constant() as key]) if (
-                self._is_choice(self._word(name))
-            ):
+            case ast.Compare(
+                ast.Name() as name, [ast.Eq() | ast.NotEq() as sign], [ast.Constant() as key]
+            ) if self._is_choice(self._word(name)):
                 k, one = self._choice(self._word(name))
                 index = self._index(one, key.value)
                 return lambda points, results: 1.0 * OPERATORS[type(sign)](points[:, k], index)
@@ -243,10 +243,12 @@ class Cost:
         try:
             field = model.field(name)
         except (KeyError, ValueError):
-            known = [*space.names, *space.fixed, *model.columns, *model.params]
+            known = [*space.names, *space.fixed, *model.columns, *(one.name for one in model.fields)]
             raise self._error(f"{name} is neither a setting nor a result{suggestion(name, known)}") from None
         if name not in space.fixed and dotted.is_dotted(name):
-            raise self._error(f"{name} has no value of its own in this call; give it one, or write the number")
+            raise self._error(
+                f"{name} has no value of its own in this call; give it one, or write the number"
+            )
         value = space.fixed.get(name, field.default)
         if value is None or field.type not in (*NUMERIC, "bool", "distribution"):
             return value

@@ -2,42 +2,111 @@
 
 from __future__ import annotations
 
-from typing import Any
+import os
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, overload
 
-import numpy as np
-
-from distlab._base.checks import integer
+from distlab import _core
+from distlab._base.checks import integer, warn
 from distlab._engine.sweep import _limited
-from distlab._studies.optimise.confirm import REPS, Confirmation
+from distlab._studies.optimise import report
 from distlab._studies.optimise.cost import Cost, Formula
-from distlab._studies.optimise.result import Optimum
-from distlab._studies.optimise.trials import Trials
-from distlab._studies.space import goals as _goals
-from distlab._studies.space.runner import Runner, options_of
+from distlab._studies.optimise.decide import Decision
+from distlab._studies.optimise.result import Optimum, optimum
+from distlab._studies.space.goals import Goals, parse
+from distlab._studies.space.runner import Runner
 from distlab._studies.space.space import Space, Vary
 
+if TYPE_CHECKING:
+    from distlab._studies.optimise.front import ParetoFront
 
+RUNS_EACH = 250  # the default of runs_max, for each setting that varies
+RUNS_MIN, RUNS_MAX = 20, 1_000_000
+NOT_HERE = {
+    "reps precision reps_max": "it repeats a point as often as its verdict needs; runs_max limits the runs",
+    "crn": "the search always uses common random numbers",
+    "errors": "a point at which a run ends with an error is never the answer",
+    "keep keep_max": "run the answer to get its tables: dl.run(model, **best.settings, keep=...)",
+    "design": "it picks its own points from vary",
+}
+
+
+@overload
 def optimise(
-    model: Any, /, *, vary: Vary, cost: Formula, goals: _goals.Goals = None, against: Formula | None = None,
-    runs_max: int | None = None, **params: Any,
-) -> Any:  # fmt: skip
-    """Find the cheapest settings that meet the goals."""
-    options = options_of(params)
+    model: object, /, *, vary: Vary, cost: Formula, goals: Goals = None, against: None = None, **options: Any
+) -> Optimum: ...
+@overload
+def optimise(
+    model: object, /, *, vary: Vary, cost: Formula, goals: Goals = None, against: Formula, **options: Any
+) -> ParetoFront: ...
+def optimise(
+    model: object, /, *, vary: Vary, cost: Formula, goals: Goals = None, against: Formula | None = None,
+    runs_max: int | None = None, seed: int | None = 1, confidence: float = 0.95, threads: int | None = None,
+    executor: object = None, checkpoint: str | os.PathLike[str] | None = None,
+    progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
+    budget: object = None, **params: Any,
+) -> Optimum | ParetoFront:  # fmt: skip
+    """Find the cheapest settings that meet goals, and confirm them on new seeds (needs the studies extra).
+
+    Parameters
+    ----------
+    model : str, Model, Preset or Cluster
+    vary : dict or list of str
+        The settings to choose: {name: (low, high)} for a range, {name: [a, b, c]} for choices, and
+        {name: None} or a list of names for their typical ranges.
+    cost : str or function
+        What to minimise: a formula of settings, parameters and results in SI units, such as
+        "3 * api.replicas + db.workers" or "-goodput". It can have + - * / **, comparisons, quantities such as
+        5ms or 1GiB, min, max, abs, ceil, floor, sqrt, log, and prices: '{"lru": 1, "sieve": 2}[policy]'.
+        A function gets a dict in which it can look up the same names.
+    goals : str or list of str, optional
+        Such as ["latency_p99 < 200ms", "success_ratio > 99%"]. A column without a value misses its goal.
+    against : str or function, optional
+        A second cost. The result is then the Pareto front of the two.
+    runs_max : int, optional
+        The largest number of runs, including the confirmation; by default 250 for each setting in `vary`.
+    seed, confidence, threads, executor, progress, token, budget
+        As in ``dl.sweep``. The result does not depend on threads and executor.
+    checkpoint : path, optional
+        A directory that keeps finished runs, so that the same call goes on after an interruption.
+    **params
+        The parameters that stay as they are.
+
+    Returns
+    -------
+    Optimum or ParetoFront
+        An Optimum is false if no setting that was tried meets the goals.
+
+    Warns
+    -----
+    DistlabWarning
+        A latency of the answer leaves out many failed requests, and no goal limits them.
+
+    Examples
+    --------
+    >>> best = dl.optimise("queueing.analytic", vary={"servers": (1, 20)}, cost="servers",
+    ...                    goals="latency_mean < 12ms", arrival_rate=400, service_rate=100)
+    >>> best.values
+    {'servers': 6}
+    """
+    for names, reason in NOT_HERE.items():
+        for name in set(names.split()) & set(params):
+            raise TypeError(f"optimise has no argument {name}: {reason}")
     space = Space(model, vary, params)
-    price, wanted = Cost(space, cost), _goals.parse(space, goals)
-    runs = 250 * len(space) if runs_max is None else runs_max
-    runs = integer("runs_max", _limited("runs_max", runs), 20, 10**6)
-    with Runner(space, **options) as runner:
+    price, wanted = Cost(space, cost), list({goal.text: goal for goal in parse(space, goals)}.values())
+    other = None if against is None else Cost(space, against, "against")
+    runs = RUNS_EACH * len(space) if runs_max is None else integer("runs_max", runs_max, RUNS_MIN, RUNS_MAX)
+    runs = integer("runs_max", _limited("runs_max", runs), RUNS_MIN, RUNS_MAX)
+    with Runner(
+        space, seed=seed, confidence=confidence, threads=threads, executor=executor, checkpoint=checkpoint,
+        progress=progress, token=token, budget=budget,
+    ) as runner:  # fmt: skip
         runner.expect(runs)
-        if against is not None:
+        if other is not None:
             from distlab._studies.optimise.front import pareto_front
 
-            return pareto_front(runner, price, Cost(space, against, "against"), wanted, runs)
-        trials = Trials(runner, [goal.column for goal in wanted], [price])
-        trials.run(space.numbers(runner.rng().random((runs, len(space)))), runs * 3 // 4)
-        good = np.all([np.isfinite(trials.mean(price))] + [_goals.met(g, trials.mean(g.column)) for g in wanted], 0)
-        confirmation = Confirmation(runner, wanted, [price])
-        for point in trials.points[good][np.argsort(trials.mean(price)[good])]:
-            if runner.runs + REPS <= runs and (check := confirmation.attempt(point, REPS)).meets:
-                return Optimum(check, runner.runs)
-        return Optimum(None, runner.runs)
+            return pareto_front(runner, price, other, wanted, runs)
+        result = optimum(Decision(runner, wanted, price, runs))
+    if alarm := report.alarm(result):
+        warn(f"{space.model.name}: {alarm}")
+    return result

@@ -7,6 +7,7 @@ point, so differences between points are more precise than the values themselves
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -14,7 +15,15 @@ from distlab._base.aliases import Array
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.space.runner import Runner
 
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+
 BATCHES = (1, 1, 2, 4, 8, 16, 32)  # repetitions; batch k is stream k of the runner
+
+
+def errors_of(sweep: Sweep) -> Array:
+    """The number of runs of each point that ended with an error."""
+    return np.asarray(sweep._mask.reshape(sweep.points, -1).sum(axis=1))
 
 
 class Trials:
@@ -25,6 +34,8 @@ class Trials:
     points : array of shape (n, factors)
     reps : array of shape (n, batches)
         The repetitions in each batch; 0 if the point has not had it.
+    errors : array of shape (n,)
+        The runs that ended with an error.
     """
 
     def __init__(self, runner: Runner, columns: Iterable[str], costs: Sequence[Cost] = ()) -> None:
@@ -33,6 +44,7 @@ class Trials:
         self.batches = BATCHES[:1] if self.space.model.exact else BATCHES
         self.points = np.empty((0, len(self.space)))
         self.reps = np.zeros((0, len(self.batches)), int)
+        self.errors = np.zeros(0, int)
         keys: list[str | Cost] = [*self.columns, *costs]
         self._stats = {key: np.empty((0, len(self.batches), 2)) for key in keys}  # mean and standard error
         self._rows: dict[bytes, int] = {}
@@ -65,6 +77,7 @@ class Trials:
         self._rows |= {point.tobytes(): k for k, point in enumerate(points, len(self))}
         self.points = np.concatenate([self.points, points])
         self.reps = np.concatenate([self.reps, np.zeros((len(points), len(self.batches)), int)])
+        self.errors = np.append(self.errors, np.zeros(len(points), int))
         empty = np.full((len(points), len(self.batches), 2), np.nan)
         self._stats = {key: np.concatenate([stats, empty]) for key, stats in self._stats.items()}
 
@@ -72,6 +85,7 @@ class Trials:
         points = self.points[rows]
         sweep = self.runner.run(points, reps=self.batches[batch], stream=batch, columns=self.columns)
         self.reps[rows, batch] = sweep.reps
+        self.errors[rows] += errors_of(sweep)
         means, moved = {}, {}
         for name in self.columns:
             stats = sweep.stats(name)

@@ -1,0 +1,188 @@
+"""The answer of a search: each setting in its range, and each goal against the cost."""
+
+from __future__ import annotations
+
+import math
+import textwrap
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import numpy as np
+
+from distlab._base import style
+from distlab._base.aliases import Array, Axes
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
+GOOD, BAD, OTHER = style.COLOURS[0], style.COLOURS[1], "#b8b8b8"
+WIDTH, TRACK, PANEL, REST = 7.6, 0.42, 2.5, 1.3  # inches
+TRACKS_MAX, PANELS_MAX = 40, 6
+CHOSEN: dict[str, Any] = {"marker": "o", "markersize": 9, "markeredgecolor": "white", "linestyle": "none"}
+STEP: dict[str, Any] = {
+    "marker": "o", "markersize": 6.5, "color": BAD, "markerfacecolor": "white", "markeredgewidth": 1.5,
+    "linestyle": "none",
+}  # fmt: skip
+
+
+class Track(NamedTuple):
+    """A setting. Places are from 0 to 1; `labels` are those of the low end, the answer and the high end."""
+
+    name: str
+    labels: tuple[str, str, str]
+    place: float
+    step: float  # NaN without a cheaper step
+    ticks: Sequence[float]
+    ordered: bool
+    effect: str
+
+
+class Panel(NamedTuple):
+    """A goal. `checked` has value, low and high of the answer, then of its neighbours."""
+
+    label: str
+    tried: Array
+    limit: float
+    upper: bool  # whether the limit is an upper one
+    checked: Array
+    verdict: str
+
+
+class Search(NamedTuple):
+    """`costs` and `meets` are those of the points that were tried, `checked` the costs as in a Panel."""
+
+    tracks: Sequence[Track]
+    panels: Sequence[Panel]
+    label: str
+    costs: Array
+    meets: Array
+    checked: Array
+    found: bool
+
+
+def draw(ax: Axes | None, data: Search, title: str, note: str, *, alarmed: bool) -> style.Picture | Axes:
+    """The whole picture, or its first panel on the caller's axes."""
+    panels: list[Panel | None] = [*data.panels[:PANELS_MAX]] or [None]
+    columns = 3 if len(panels) in (3, 5, 6) else min(len(panels), 2)
+    rows, top = math.ceil(len(panels) / columns), TRACK * min(len(data.tracks), TRACKS_MAX) + 0.1
+    figure, first = style.canvas(ax, (WIDTH, top + PANEL * rows + REST))
+    if figure is None:
+        _panel(first, data, panels[0])
+        return style.finish(None, first, note, title)
+    first.remove()
+    upper, lower = figure.add_gridspec(2, 1, height_ratios=[top, PANEL * rows])
+    grid = lower.subgridspec(rows, columns)
+    for k, panel in enumerate(panels):
+        axes = _axes(figure, grid[k])
+        _panel(axes, data, panel)
+    _tracks(figure.add_subplot(upper), data)
+    _legend(figure.axes[-1], data)
+    heading = "\n".join(textwrap.wrap(title, 80))
+    figure.suptitle(heading, x=0.012, ha="left", fontsize=12, color=BAD if alarmed else style.INK)
+    if len(data.tracks) > TRACKS_MAX or len(data.panels) > PANELS_MAX:
+        note += f" · only the first {TRACKS_MAX} settings and {PANELS_MAX} goals are drawn"
+    return style.finish(figure, figure.axes[-1], note, title)
+
+
+def _axes(figure: Figure, place: Any) -> Axes:
+    ax = figure.add_subplot(place)
+    ax.spines[["top", "right"]].set_visible(False)
+    ax.spines[["left", "bottom"]].set_color(style.QUIET)
+    ax.tick_params(colors=style.INK, labelsize=9, color=style.QUIET)
+    return ax
+
+
+def _cut(text: str, width: int) -> str:
+    return text if len(text) <= width else text[: width - 1] + "…"
+
+
+def _tracks(ax: Axes, data: Search) -> None:
+    """One line for each setting. They span the figure, whatever the margins of the panels are."""
+    from matplotlib.transforms import blended_transform_factory
+
+    tracks, colour = data.tracks[:TRACKS_MAX], style.INK if data.found else BAD
+    names = 0.0095 * max(len(_cut(track.name, 26)) for track in tracks)
+    begin, end = names + 0.11, 0.58 if any(track.effect for track in tracks) else 0.88
+    small: dict[str, Any] = {"fontsize": 8, "color": style.QUIET, "va": "center"}
+    for row, track in enumerate(tracks):
+        place, step, *ticks = begin + (end - begin) * np.array([track.place, track.step, *track.ticks])
+        ax.text(0.012, row, _cut(track.name, 26), va="center", fontsize=10, color=style.INK)
+        if track.ordered:
+            ax.plot([begin, end], [row, row], color=style.GRID, linewidth=3, solid_capstyle="round")
+        else:
+            ax.plot([begin, end], [row, row], color=style.GRID, linewidth=1, linestyle=style.LINES[2])
+        ax.plot(ticks, [row] * len(ticks), "o", markersize=3, color=OTHER)
+        ax.text(begin - 0.018, row, _cut(track.labels[0], 10), ha="right", **small)
+        ax.text(end + 0.018, row, _cut(track.labels[2], 10), **small)
+        ax.plot(step, row, **STEP)
+        ax.plot(place, row, color=colour, **CHOSEN)
+        ax.text(
+            place,
+            row - 0.2,
+            _cut(track.labels[1], 24),
+            ha="center",
+            fontsize=9.5,
+            color=colour,
+            weight="bold",
+        )
+        ax.text(0.675, row, _cut(track.effect, 38), va="center", fontsize=8.5, color=BAD)
+    ax.set(xlim=(0, 1), ylim=(len(tracks) - 0.5, -0.7))
+    ax.set_axis_off()
+    across = blended_transform_factory(ax.figure.transFigure, ax.transData)
+    for artist in (*ax.texts, *ax.lines):
+        artist.set(transform=across, clip_on=False, in_layout=False)
+
+
+def _legend(ax: Axes, data: Search) -> None:
+    ax.plot(
+        [], [], color=style.INK if data.found else BAD, label="answer" if data.found else "nearest", **CHOSEN
+    )
+    if len(data.checked) > 1:
+        ax.plot([], [], label="one step away", **STEP)
+    for meets, colour, label in ((True, GOOD, "tried: meets all goals"), (False, OTHER, "tried: misses one")):
+        if (data.meets == meets).any():
+            ax.plot([], [], "o", markersize=4, color=colour, label=label if data.panels else "tried")
+    ax.legend(
+        frameon=False, loc="upper center", bbox_to_anchor=(0.5, 0), ncols=4, fontsize=9, handletextpad=0.1,
+        borderaxespad=0, columnspacing=1.2,
+    )  # fmt: skip
+
+
+def _panel(ax: Axes, data: Search, panel: Panel | None) -> None:
+    """A goal against the cost; without a goal, the cost in the order of the search."""
+    x, y = (data.costs, panel.tried) if panel else (np.arange(len(data.costs)) + 1.0, data.costs)
+    for meets, colour in ((False, OTHER), (True, GOOD)):
+        chosen = (data.meets == meets) & np.isfinite(x) & np.isfinite(y)
+        ax.plot(x[chosen], y[chosen], "o", markersize=3, markeredgewidth=0, color=colour, alpha=0.75)
+    if panel is None:
+        ax.axhline(
+            data.checked[0] if np.isfinite(data.checked[0]) else math.nan, color=style.INK, linewidth=1
+        )
+        ax.set(xlabel="Points in the order of the search", ylabel=data.label)
+        _scale(ax, "y", y)
+        return
+    value, low, high = np.where(np.isfinite(panel.checked), panel.checked, np.nan).T
+    ink = style.INK if data.found else BAD
+    ax.vlines(data.checked, low, high, colors=[ink, *[BAD] * (len(value) - 1)], linewidth=1.2, zorder=3)
+    ax.plot(data.checked[1:], value[1:], zorder=4, **STEP)
+    ax.plot(data.checked[:1], value[:1], color=ink, zorder=5, **CHOSEN)
+    ax.axhline(panel.limit, color=style.INK, linewidth=0.9, linestyle=style.LINES[1])
+    _scale(ax, "x", x)
+    _scale(ax, "y", np.concatenate([y, value, [panel.limit]]))
+    bottom, top = ax.get_ylim()
+    ax.axhspan(panel.limit, bottom if panel.upper else top, color=GOOD, alpha=0.07, linewidth=0, zorder=0)
+    ax.set(xlabel=data.label, ylabel=_cut(panel.label, 34), ylim=(bottom, top))
+    ax.set_title("\n".join(textwrap.wrap(panel.verdict, 32)), loc="left", fontsize=9.5, color=style.INK)
+
+
+def _scale(ax: Axes, which: str, values: Array) -> None:
+    """Logarithmic for positive values that differ widely."""
+    values, axis = values[np.isfinite(values)], getattr(ax, f"{which}axis")
+    if values.size and values.max() > 20 * values.min() > 0:
+        ax.set(**{f"{which}scale": "log"})
+        style.plain_log(axis, values)
+        if which == "x":
+            axis.get_major_locator().set_params(subs=(1.0,), numticks=5)
+    else:
+        axis.get_major_locator().set_params(nbins=5)
+        style.plain_ticks(axis)

@@ -1,0 +1,148 @@
+"""From the proposals of a search to an answer: the runs are shared between search and confirmation.
+
+The cheapest likely point is checked on unseen seeds. If a goal does not hold there, the search goes on without
+that point and proposes another. Last, the neighbours of the answer that are one step cheaper are checked; one
+that meets the goals is a candidate in turn.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._studies.optimise.confirm import REPS, Check, Confirmation
+from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.search import Search
+from distlab._studies.optimise.trials import Trials
+from distlab._studies.space.factor import Factor
+from distlab._studies.space.goals import Goal
+from distlab._studies.space.runner import Runner
+
+CHANCES = (0.5, 0.7, 0.85, 0.95)  # that the search must give its first, second ... candidate
+ATTEMPTS_MAX = 12
+REPS_MAX = 400  # of one attempt
+LEVELS_MAX = 200  # up to which a step is one level
+STEP = 0.05  # of any other range
+
+
+class Decision:
+    """Runs the study.
+
+    Attributes
+    ----------
+    attempts : list of Check
+        The candidates in the order in which they were checked; the last check of each.
+    answer : Check or None
+        The cheapest candidate at which the goals hold; without one, a candidate whose estimates meet them.
+    neighbours : dict
+        A Check for each setting that has a cheaper step, as far as the runs went.
+    steps : dict
+        The points of those steps.
+    """
+
+    def __init__(self, runner: Runner, goals: Sequence[Goal], cost: Cost, runs_max: int) -> None:
+        self.runner, self.space, self.cost, self.runs_max = runner, runner.space, cost, runs_max
+        self.trials = Trials(runner, [goal.column for goal in goals], [cost])
+        self.confirmation = Confirmation(runner, goals, [cost])
+        self.attempts: list[Check] = []
+        self.neighbours: dict[str, Check] = {}
+        self.steps: dict[str, Array] = {}
+        self._exact = self.space.model.exact
+        self._least = 1 if self._exact else min(REPS, runs_max // 5)  # repetitions of an attempt
+        self._most = 1 if self._exact else min(max(runs_max // 10, self._least), REPS_MAX)
+        self._spare = min(len(self.space) * self._least, runs_max // 10)  # for the neighbours
+        self.search = Search(self.trials, goals, cost, 2.5 / math.sqrt(self._most))
+        self.search.run(runs_max - self._spare - min(5 * self._most // 2, runs_max * 3 // 10))
+        self._confirm()
+        self._step_down()
+
+    @property
+    def answer(self) -> Check | None:
+        """The best of the attempts."""
+        held = [check for check in self.attempts if check.holds]
+        if held:
+            return min(held, key=lambda check: check.cost)
+        return next((check for check in reversed(self.attempts) if check.meets), None)
+
+    @property
+    def _left(self) -> int:
+        return self.runs_max - self.runner.runs
+
+    def _attempt(self, point: Array, wanted: float) -> Check:
+        """Check a candidate; a second time, with more runs, if it is undecided but looks good."""
+        most = min(self._most, max((self._left - self._spare) * 2 // 3, self._least))
+        check = self.confirmation.attempt(point, math.ceil(min(max(wanted, self._least), most)))
+        more = min(self._most, (self._left - self._spare) * 2 // 3)
+        if check.meets and not check.holds and more >= 2 * check.reps:
+            check = self.confirmation.attempt(point, more)
+        self.attempts.append(check)
+        return check
+
+    def _confirm(self) -> None:
+        search = self.search
+        while self._left >= self._least and len(self.attempts) < ATTEMPTS_MAX:
+            chances = CHANCES[: len(self.attempts) + 1]
+            if self._left - self._spare < 3 * self._least:  # this may be the last attempt
+                chances = CHANCES
+            row = next((row for row in map(search.best, reversed(chances)) if row is not None), None)
+            if row is None:
+                row = search.nearest()
+                if row in search.rejected or (self.attempts and search.miss[row] > 0):
+                    return
+            wanted = search.reps_for(row) if search.miss[row] == 0 else 0
+            if self._attempt(self.trials.points[row], wanted).holds:
+                return
+            search.rejected.append(row)
+            reps = min(self._most, max((self._left - self._spare) // 2, self._least))
+            search.margin = (2.5 + len(self.attempts)) / math.sqrt(reps)
+            search.run(max(self._left - self._spare - 2 * self._most, self._left // 10, 0))
+
+    def _step_down(self) -> None:
+        while (answer := self.answer) is not None:
+            self.steps, self.neighbours = self._cheaper_steps(answer.point), {}
+            reps = min(self._least, self._left // max(len(self.steps), 1))
+            if not self.steps or reps < min(2, self._least):
+                return
+            checks = self.confirmation.check(np.array(list(self.steps.values())), reps)
+            self.neighbours = dict(zip(self.steps, checks, strict=True))
+            tried = {check.point.tobytes() for check in self.attempts}
+            better = [
+                check for check in checks
+                if check.holds and check.costs[0].high < answer.costs[0].low
+                and check.point.tobytes() not in tried
+            ]  # fmt: skip
+            self._spare = len(self.steps) * min(self._least, 4)
+            if not better or self._left < self._least + self._spare:
+                return
+            self._attempt(min(better, key=lambda check: check.cost).point, 0)
+            if self.answer is answer:
+                return
+
+    def _cheaper_steps(self, point: Array) -> dict[str, Array]:
+        """For each setting, the step that saves least; if the cost needs runs, the most promising step."""
+        owners, points = [], [point]
+        for k, one in enumerate(self.space.factors):
+            for number in _steps(one, point[k]):
+                owners.append(one.name)
+                points.append(np.where(np.arange(len(point)) == k, number, point))
+        here, *costs = self.search.expected_costs(np.array(points))
+        found = {}
+        for k in np.argsort(costs if self.cost.columns else np.negative(costs), kind="stable"):
+            if self.cost.columns or costs[k] < here:
+                found.setdefault(owners[k], points[k + 1])
+        return {name: found[name] for name in self.space.names if name in found}
+
+
+def _steps(factor: Factor, number: float) -> list[float]:
+    """The numbers that are one step away."""
+    if not factor.ordered:
+        return [float(k) for k in range(len(factor.choices)) if k != number]
+    ends = factor.numbers(np.array([0.0, 1.0]))
+    found = factor.numbers((factor.positions(np.array(number)) + np.array([-STEP, STEP])).clip(0, 1))
+    if factor.levels is not None:
+        single = np.clip(number + np.array([-1, 1]), *ends)
+        found = np.where((factor.levels <= LEVELS_MAX) | (found == number), single, found)
+    return [one for one in found.tolist() if one != number]

@@ -1,0 +1,85 @@
+"""How far the points of a search are beyond a limit, and how sure that is.
+
+An *excess* is negative on the good side of the limit. It is linear near the limit and logarithmic far from
+it, so that a latency which has grown a thousandfold does not hide the differences that decide.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.trials import Trials
+from distlab._studies.space.goals import Goal, met
+
+FAR = 12.0  # the largest excess
+NEAR = 2.0  # points within this excess tell how noisy the results are at the limit
+PRIOR_RUNS = 2  # the weight of their noise in that of a point
+NOISE = 0.5  # what is assumed before any of them has been repeated
+
+
+class Excess(NamedTuple):
+    """For each point: the excess, the standard deviation of one run, and the number of runs."""
+
+    mean: Array
+    noise: Array
+    runs: Array
+    typical_noise: float
+
+    @property
+    def error(self) -> Array:
+        """The standard error."""
+        return np.asarray(self.noise / np.sqrt(self.runs))
+
+
+def of_goal(trials: Trials, goal: Goal) -> Excess:
+    """The excess over a goal. A point without a value is as bad as the worst."""
+    values, about = trials.mean(goal.column), trials.space.model.column(goal.column)
+    metric = trials.space.model.metrics.get(about.metric)
+    is_share = not about.unit and 0.5 < goal.limit <= 1 and (metric is None or metric.max == 1)
+    room = 1 - goal.limit if is_share else abs(goal.limit)
+    scale = room / 4 or _spread(values - goal.limit)
+    found = _excess(trials, goal.column, goal.limit, scale if "<" in goal.sign else -scale)
+    on_limit = values == goal.limit  # as every point is that meets "violations <= 0"
+    mean = np.where(on_limit, np.where(met(goal, values), -NEAR, NEAR), found.mean)
+    return found._replace(mean=np.where(np.isnan(mean), np.nanmax(mean, initial=2 * NEAR), mean))
+
+
+def of_cost(trials: Trials, cost: Cost, row: int) -> Excess:
+    """The excess of a cost that needs runs over its value at one point."""
+    values = trials.mean(cost)
+    limit = float(np.nan_to_num(values[row], posinf=0, neginf=0))
+    noise = float(np.nan_to_num(trials.deviation(cost)[row], posinf=0))
+    found = _excess(trials, cost, limit, max(_spread(values - limit), noise))
+    return found._replace(mean=np.nan_to_num(found.mean, nan=FAR))
+
+
+def _spread(differences: Array) -> float:
+    sizes = np.abs(differences[np.isfinite(differences) & (differences != 0)])
+    return float(np.quantile(sizes, 0.25)) if sizes.size else 1.0
+
+
+def _excess(trials: Trials, key: str | Cost, limit: float, scale: float) -> Excess:
+    runs = np.maximum(trials.count(key), 1)
+    with np.errstate(over="ignore", invalid="ignore"):
+        mean = np.clip(np.arcsinh((trials.mean(key) - limit) / scale), -FAR, FAR)
+        if trials.space.model.exact:
+            return Excess(mean, np.zeros(len(mean)), runs, 0.0)
+        own = np.nan_to_num(trials.deviation(key) / abs(scale) / np.cosh(mean), posinf=0).clip(0, FAR)
+        batches = np.clip(np.arcsinh((trials.by_batch(key) - limit) / scale), -FAR, FAR)
+    near = (np.abs(mean) <= NEAR) & (runs > 1)
+    squares, weights = np.append(own[near] ** 2, NOISE**2), np.append(np.minimum(runs[near] - 1, 7), 1)
+    typical = float(np.sqrt(np.average(squares, weights=weights)))
+    noise = np.sqrt(((runs - 1) * own**2 + PRIOR_RUNS * typical**2) / (runs - 1 + PRIOR_RUNS))
+    luck = _luck(batches - mean[:, None], near & (runs >= 8), trials.reps)
+    return Excess(mean - luck * np.minimum(noise / typical, 1), noise, runs, typical)
+
+
+def _luck(residuals: Array, repeated: Array, reps: Array) -> Array:
+    """What its seeds add to each point. They are common, so one bad first seed would condemn every point."""
+    seen = np.nan_to_num(residuals[repeated])
+    by_batch = seen.sum(axis=0) / (len(seen) + 1)
+    return np.asarray(reps @ by_batch / reps.sum(axis=1))

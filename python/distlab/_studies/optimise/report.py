@@ -1,0 +1,280 @@
+"""An optimum as sentences, records, text, HTML and a picture."""
+
+from __future__ import annotations
+
+import math
+import textwrap
+from collections.abc import Collection, Iterable, Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.aliases import Array, Axes
+from distlab._base.checks import text_table
+from distlab._pages import markup
+from distlab._studies.space import failures
+
+if TYPE_CHECKING:
+    from distlab._base.style import Picture
+    from distlab._studies.optimise.confirm import Check, Value
+    from distlab._studies.optimise.result import Optimum
+
+WIDTH = 110  # of a sentence in text
+Table = tuple[list[str], list[list[str]]]
+
+
+def _shown(best: Optimum) -> Check:
+    check = best.answer or best.nearest
+    assert check is not None
+    return check
+
+
+def _value(value: Value, about: Mapping[str, Any] | None) -> str:
+    if math.isnan(value.value):
+        return "no value"
+    if not (value.low < value.high and math.isfinite(value.high - value.low)):
+        return units.value_text(value.value, about or {})
+    scale = units.field_factor(about or {})
+    text = units.with_interval(*(scale * number for number in value))
+    return units.joined(text, units.field_unit(about or {}))
+
+
+def _cost(best: Optimum, check: Check) -> str:
+    return _value(check.costs[0], best.cost_column)
+
+
+def _listed(words: Iterable[str]) -> str:
+    *others, last = words
+    return f"{', '.join(others)} and {last}" if others else last
+
+
+def title(best: Optimum) -> str:
+    """The answer in one line."""
+    if best.answer is None:
+        wanted = "meets the goals" if best.goals else "has a cost"
+        return f"{best.model.name}: no setting{' that was tried' * (best.untried != 0)} {wanted}"
+    cost = _cost(best, best.answer)
+    if not best.goals:
+        line = f"the lowest cost found is {cost}"
+    elif best.confirmed:
+        line = f"{'the goal holds' if len(best.goals) == 1 else 'the goals hold'} at a cost of {cost}"
+    else:
+        line = f"undecided whether the goals hold at a cost of {cost}"
+    if alarm(best):
+        line += f", but {failures.phrase(best.model, _latency(best), best.answer.failed)}"
+    return f"{best.model.name}: {line}"
+
+
+def _latency(best: Optimum) -> str:
+    """The column to which the share of failed requests belongs; empty if there is none."""
+    return next((name for name in _shown(best).results if failures.left_out(best.model, name)), "")
+
+
+def _failed(best: Optimum) -> str:
+    latency = _latency(best)
+    return latency and failures.sentence(best.model, latency, _shown(best).failed)
+
+
+def alarm(best: Optimum) -> str:
+    """The warning for an answer that may owe its latency to failed requests; otherwise empty."""
+    if best.answer is None or not (best.answer.failed or 0) >= failures.NOTABLE:
+        return ""
+    if failures.watched(best.model, _latency(best), [goal.column for goal in best.goals]):
+        return ""
+    return f'{_failed(best)} Add a goal such as "{failures.example_goal(best.model, _latency(best))}".'
+
+
+def _how(best: Optimum) -> str:
+    check, runs = _shown(best), f"{best.runs} of at most {best.runs_max} runs"
+    if best.model.exact:
+        return f"exact; {runs}"
+    level = units.number(100 * check.confidence)
+    return f"{level} % intervals from {check.reps} seeds that the search has not seen; {runs}"
+
+
+def _differences(best: Optimum, check: Check) -> str:
+    pairs = zip(best.factors, check.point, _shown(best).point, strict=True)
+    found = [f"{one.name} = {one.text(number)}" for one, number, own in pairs if number != own]
+    return ", ".join(found) if len(found) <= 4 else f"{len(found)} other values"
+
+
+def _cheaper(best: Optimum, check: Check) -> bool:
+    return check.meets and check.costs[0].high < _shown(best).costs[0].low
+
+
+def notes(best: Optimum) -> list[str]:
+    """What limits the answer."""
+    check, said = _shown(best), [alarm(best) or _failed(best)]
+    if check.errors:
+        said.append(f"{check.errors} of its {check.reps} runs ended with an error.")
+    if best.found and not best.confirmed:
+        said.append(
+            "The estimates meet the goals, but the intervals do not prove it: raise runs_max, or make the "
+            "runs longer."
+        )
+    others = [one for one in (*best.attempts, *best.neighbours.values()) if one and _cheaper(best, one)]
+    if best.found and others:
+        other = min(others, key=lambda one: one.cost)
+        said.append(
+            f"With {_differences(best, other)} the cost is {_cost(best, other)} and the estimates meet the "
+            "goals too, but that is not confirmed: raise runs_max to decide."
+        )
+    for side in ("low", "high"):
+        if names := [name for name in best.edges if best.edges[name] == side]:
+            where = (
+                "is at the {} end of its range" if len(names) == 1 else "are at the {} end of their ranges"
+            )
+            hope = "have a cheaper answer" if best.found else "meet the goals"
+            said.append(f"{_listed(names)} {where.format(side)}: a wider range may {hope}.")
+    points = "cheaper points" if best.found and not best.cost_needs_runs else "points"
+    if best.untried is None:
+        said.append(f"The search ran {len(best._points)} points; it can miss a better one.")
+    elif best.untried:
+        said.append(f"{best.untried} of the {points} had no run; the search can miss a better one.")
+    elif best.found:
+        said.append(f"None of the {points} was left without a run.")
+    return list(filter(None, said))
+
+
+def _effect(best: Optimum, check: Check | None, *, brief: bool = False) -> str:
+    """What happens at a neighbour of the answer."""
+    if check is None:
+        return "not checked: no runs were left"
+    if check.errors:
+        return "ends with an error"
+    for verdict, verb in (("fails", "breaks"), ("undecided", "may break")):
+        if goals := [goal for goal in best.goals if check.verdicts[goal.text] == verdict]:
+            if brief:
+                return f"{verb} {goals[0].column}" + f" and {len(goals) - 1} more" * (len(goals) > 1)
+            column = best.model.column
+            values = (units.value_text(check.results[g.column].value, column(g.column), 3) for g in goals)
+            return f"{verb} " + ", ".join(f"{g.text} ({v})" for g, v in zip(goals, values, strict=True))
+    if not check.meets:
+        return "has no cost"
+    if _cheaper(best, check):
+        return "breaks no goal"
+    return "costs more" if check.costs[0].low > _shown(best).costs[0].high else "costs about the same"
+
+
+def _settings(best: Optimum) -> Table:
+    head = ["setting", "answer" if best.found else "nearest"]
+    step = "one step away" if best.cost_needs_runs else "one step cheaper"
+    head += [step, "cost", "effect"] if best.neighbours else []
+    rows = []
+    for k, one in enumerate(best.factors):
+        row, check = [one.name, one.text(_shown(best).point[k])], best.neighbours.get(one.name)
+        if one.name in best.neighbours:
+            row += [one.text(check.point[k]), _cost(best, check)] if check else ["", ""]
+            failed = check and _latency(best) and failures.phrase(best.model, _latency(best), check.failed)
+            row.append(_effect(best, check) + f"; {failed}" * bool(failed))
+        rows.append(row + [""] * (len(head) - len(row)))
+    return head, rows
+
+
+def _results(best: Optimum) -> Table:
+    check, column = _shown(best), best.model.column
+    rows = [
+        [g.text, _value(check.results[g.column], column(g.column)), check.verdicts[g.text]]
+        for g in best.goals
+    ]
+    watched = {goal.column for goal in best.goals}
+    rows += [[name, _value(v, column(name)), ""] for name, v in check.results.items() if name not in watched]
+    return ["goal" if best.goals else "column", "result", "verdict" if best.goals else ""], rows
+
+
+def _question(best: Optimum) -> str:
+    if best.nearest is None:
+        return f"cost = {best.formula}"
+    missed = f" misses {_listed(best.nearest.missed)} and" if best.nearest.missed else ""
+    return f"The nearest{missed} costs {_cost(best, best.nearest)}; cost = {best.formula}"
+
+
+def text(best: Optimum) -> str:
+    """Two tables and a few sentences."""
+    tables = [text_table(rows, head, 10**6) for head, rows in (_settings(best), _results(best)) if rows]
+    ending = [line for one in (*notes(best), _how(best)) for line in textwrap.wrap(one, WIDTH)]
+    return "\n\n".join([f"{title(best)}\n{_question(best)}", *tables, "\n".join(ending)])
+
+
+def html(best: Optimum) -> str:
+    """The same as a block for a notebook."""
+
+    def build(count: int) -> str:
+        tables = [
+            markup.table(head, ([markup.escape(cell, 200) for cell in row] for row in rows[:count]))
+            + markup.quiet(f"and {len(rows) - count} more" * (len(rows) > count))
+            for head, rows in (_settings(best), _results(best))
+        ]
+        return markup.block(
+            f"<p><b>{markup.escape(title(best))}</b></p>",
+            markup.quiet(markup.escape(_question(best), 400)),
+            f'<div style="overflow-x:auto">{"".join(tables)}</div>',
+            *(f"<p>{markup.escape(note, 400)}</p>" for note in notes(best)),
+            markup.quiet(f"{_how(best)} · <code>.settings</code> <code>.frame()</code> <code>.plot()</code>"),
+        )
+
+    return markup.fit(build, [500, 30, 20, 10, 5])
+
+
+def settings_record(best: Optimum, point: Array) -> dict[str, Any]:
+    """The settings of a point: numbers in SI units, and the labels of other choices."""
+    pairs = zip(best.factors, point, strict=True)
+    return {one.name: one.value(number) if one.ordered else one.text(number) for one, number in pairs}
+
+
+def free_name(name: str, taken: Collection[str]) -> str:
+    """A name for a result that no setting has."""
+    return f"{name}_result" if name in taken else name
+
+
+def records(best: Optimum) -> list[dict[str, Any]]:
+    """One for each check."""
+    shown = _shown(best)
+    roles = [("answer" if best.found else "nearest", shown)]
+    roles += [(f"step of {name}", check) for name, check in best.neighbours.items() if check]
+    roles += [("candidate", check) for check in best.attempts if check is not shown]
+    rows = []
+    for role, check in roles:
+        row = {"check": role} | settings_record(best, check.point)
+        for given, value in (("cost", check.costs[0]), *check.results.items()):
+            name = free_name(given, row)
+            row |= {name: value.value, f"{name}_low": value.low, f"{name}_high": value.high}
+        row |= {} if check.failed is None else {"failed_share": check.failed}
+        rows.append(row | check.verdicts | {"reps": check.reps, "confidence": check.confidence})
+    return rows
+
+
+def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
+    """The plot of an optimum."""
+    from distlab._plots import optimum
+
+    shown, tracks, panels = _shown(best), [], []
+    for k, one in enumerate(best.factors):
+        ends = one.numbers(np.array([0.0, 1.0]))
+        first, last = one.positions(ends)
+        check = best.neighbours.get(one.name)
+        levels = np.arange(ends[0], ends[1] + 1) if (one.levels or math.inf) <= 24 else np.empty(0)
+        numbers = np.array([shown.point[k], check.point[k] if check else math.nan, *levels])
+        here, step, *ticks = (one.positions(numbers) - first) / ((last - first) or 1)
+        effect = f"{one.text(check.point[k])}: {_effect(best, check, brief=True)}" if check else ""
+        labels = (one.text(ends[0]), one.text(shown.point[k]), one.text(ends[1]))
+        tracks.append(optimum.Track(one.name, labels, here, step, ticks, one.ordered, effect))
+    scale = units.field_factor(best.cost_column or {})
+    steps = [check for check in best.neighbours.values() if check]
+    for goal in best.goals:
+        about = best.model.column(goal.column)
+        factor = units.field_factor(about)
+        panel = optimum.Panel(
+            units.column_label(about), best._tried[goal.column] * factor, goal.limit * factor,
+            "<" in goal.sign, np.array([c.results[goal.column] for c in (shown, *steps)]) * factor,
+            f"{goal.text}: {shown.verdicts[goal.text]}",
+        )  # fmt: skip
+        panels.append(panel)
+    named = units.column_label(best.cost_column) if best.cost_column else "Cost"
+    data = optimum.Search(
+        tracks, panels, named, best._tried["cost"] * scale, best._tried["meets"],
+        np.array([check.cost for check in (shown, *steps)]) * scale, best.found,
+    )  # fmt: skip
+    parts = [f"cost = {textwrap.shorten(best.formula, 90, placeholder=' …')}", _how(best), _failed(best)]
+    return optimum.draw(ax, data, title(best), " · ".join(filter(None, parts)), alarmed=bool(alarm(best)))

@@ -1,0 +1,270 @@
+"""The search for the cheapest point that meets the goals.
+
+It begins with a Sobol design and goes on in rounds. One half of a round repeats points whose verdict is open.
+The other half runs new points, which a surrogate of each goal picks by their expected saving: the probability
+of meeting the goals times the cost saved. If the cost needs no run, only points that are cheaper than the
+cheapest proven one are run; otherwise the cost has a surrogate too.
+
+The search only proposes: its estimates are biased, because it keeps what looks good. See confirm.py.
+"""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections.abc import Sequence
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.checks import need
+from distlab._studies.optimise import excess
+from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.surrogate import POINTS_MAX, Surrogate
+from distlab._studies.optimise.trials import Trials
+from distlab._studies.space.goals import Goal
+from distlab._studies.space.runner import EXTRA
+from distlab._studies.space.space import Space
+
+ROUNDS = 30
+GRID_MAX = 50_000  # points of a grid that is listed
+POOL = 1024  # candidates that the surrogates judge at once
+PROVEN, PROVEN_RUNS = 0.97, 4  # the probability and the runs with which a point bounds the search
+OPEN = 0.01  # a point with a smaller probability is not repeated
+TAILS = 4  # degrees of freedom of a surrogate's error: it is often more wrong than it expects
+TINY, HUGE = 1e-300, 1e150
+
+
+class Search:
+    """Adds points to `trials`, which may have some already.
+
+    Attributes
+    ----------
+    margin : float
+        By how many standard deviations of one run a point must meet each goal, so that it can be confirmed.
+    rejected : list of int
+        Rows of `trials` that count as missing the goals.
+    grid : array or None
+        All points with a finite cost, if they are few enough to be listed.
+    chance, miss, costs : array
+        For each row: the probability that it meets the goals, the sum of its positive excesses, and its cost.
+        A cost that needs runs is given as an excess.
+    """
+
+    def __init__(self, trials: Trials, goals: Sequence[Goal], cost: Cost, margin: float = 0.0) -> None:
+        self.trials, self.space, self.goals, self.cost = trials, trials.space, goals, cost
+        self.margin = margin
+        self.rejected: list[int] = []
+        self._special, self._rng = need("scipy.special", EXTRA), trials.runner.rng(len(trials))
+        self._ordered = np.array([one.ordered for one in self.space.factors])
+        self._surrogates: dict[int | str, Surrogate] = {}
+        self._fitted, self._rounds = 0, 0
+        self.grid: Array | None = None
+        if self.space.size <= GRID_MAX:
+            grid = all_points(self.space)
+            self._grid_costs = self._known(grid)
+            self.grid, self._grid_costs = (a[self._grid_costs < math.inf] for a in (grid, self._grid_costs))
+
+    def run(self, runs: int) -> None:
+        """Search with at most this many runs; with fewer if nothing is left to try."""
+        runner = self.trials.runner
+        end = runner.runs + runs
+        if not len(self.trials):
+            self.trials.run(self._design(min(8 * len(self.space) + 8, max(runs // 3, 1))), runs)
+        self.judge()
+        while (left := end - runner.runs) > 0:
+            size = min(max(runs // ROUNDS, 8), left)
+            repeats = self._open()
+            prices = np.cumsum(self.trials.price(repeats))
+            made = self.trials.run(repeats, min(max(size // 2, *prices[:1], 0), left))
+            if made:
+                self.judge()
+            count = min(max(size - made, size // 2), left - made)
+            new = self.trials.run(self._promising(count), count) if count else 0
+            if (
+                not new
+                and not made
+                and not self.trials.run(repeats[self.trials.price(repeats) <= left], left)
+            ):
+                return
+            self.judge()
+
+    def best(self, chance: float = 0.5) -> int | None:
+        """The row of the cheapest point that meets the goals with this probability."""
+        rows = np.flatnonzero(self.chance >= chance)
+        if not rows.size:
+            return None
+        return int(rows[np.lexsort((self._worst[rows], (self.costs + self._cost_errors)[rows]))[0]])
+
+    def nearest(self) -> int:
+        """The row of the point that is most likely to meet the goals, or that misses them least."""
+        return int(np.lexsort((self.costs, self.miss, -self.chance.round(2), self._unusable))[0])
+
+    def reps_for(self, row: int) -> float:
+        """The repetitions with which the goals are five standard errors away from the estimates."""
+        ratios = [one.noise[row] / max(abs(one.mean[row]), 1e-9) for one in self._excesses]
+        return float(5 * max(ratios, default=0)) ** 2
+
+    def expected_costs(self, points: Array) -> Array:
+        """Numbers in the order of the costs, also for points that have not been run."""
+        if not self.cost.columns:
+            return self._known(points)
+        self._learn()
+        return self._surrogates["cost"].predict(self.space.positions(points))[0]
+
+    def judge(self) -> None:
+        """Bring the attributes up to date with the trials."""
+        trials = self.trials
+        self._excesses = [excess.of_goal(trials, goal) for goal in self.goals]
+        self.costs, self._cost_errors = trials.mean(self.cost), np.zeros(len(trials))
+        self._unusable = (trials.errors > 0) | ~(self.costs < math.inf)
+        self.chance, self.miss = 1.0 - self._unusable, np.zeros(len(trials))
+        self._worst = np.full(len(trials), -math.inf)
+        for one in self._excesses:
+            beyond = one.mean + self.margin * one.noise
+            self.chance *= self._below(beyond, one.error, one.runs - 1 + excess.PRIOR_RUNS)
+            self.miss += np.maximum(one.mean, 0)
+            self._worst = np.maximum(self._worst, beyond)
+        self.chance[self.rejected] = 0
+        if self.cost.columns:
+            row = self.best()
+            found = excess.of_cost(trials, self.cost, self.nearest() if row is None else row)
+            self.costs, self._cost_errors = found.mean, found.error
+        else:
+            self.costs = self.costs.clip(-HUGE, HUGE)
+        repeated = trials.reps.sum(axis=1) >= PROVEN_RUNS
+        proven = (self.chance >= PROVEN) & (repeated | (trials.price(trials.points) == 0))
+        upper = self.costs + self._cost_errors
+        self._bound = float(upper[proven].min(initial=math.inf))
+        self._likely = float(upper[self.chance >= 0.5].min(initial=math.inf))
+
+    def _below(self, mean: Array, error: Array, freedom: Array | int) -> Array:
+        """The probability that a value with this estimate and standard error is negative."""
+        return np.asarray(self._special.stdtr(freedom, -mean / np.maximum(error, 1e-100)))
+
+    def _known(self, points: Array) -> Array:
+        """The cost if it needs no run, otherwise 0. It is infinite where it has no value."""
+        if self.cost.columns:
+            return np.zeros(len(points))
+        return np.nan_to_num(self.cost(points), nan=math.inf, posinf=math.inf, neginf=-HUGE)
+
+    def _saving(self, costs: Array, errors: Array, bound: float) -> Array:
+        """The expected amount by which costs are below a bound; 1 without a bound."""
+        if bound == math.inf:
+            return np.ones(len(costs))
+        if not self.cost.columns:
+            return np.maximum(bound - costs, 0)
+        errors = np.maximum(errors, 1e-9)
+        z = np.maximum((bound - costs) / errors, -30)
+        return np.asarray(errors * (z * self._special.ndtr(z) + np.exp(-z * z / 2) / math.sqrt(2 * math.pi)))
+
+    def _design(self, count: int) -> Array:
+        """The first points, which span the space."""
+        sobol = need("scipy.stats.qmc", EXTRA).Sobol(len(self.space), rng=self._rng)
+        points = self.space.numbers(sobol.random_base2(max(count, POOL).bit_length()))
+        points = points[self._known(points) < math.inf]
+        points = points if self.grid is None else np.concatenate([points, self.grid[:count]])
+        if not len(points):
+            raise ValueError(f"{self.cost.argument} {self.cost.text!r} has no finite value at any point")
+        return _distinct(points)[:count]
+
+    def _open(self) -> Array:
+        """The points that may improve on the proven one and can have more runs, the most promising first."""
+        points = self.trials.points
+        cheaper = self.costs < self._bound
+        if self.cost.columns and self._bound < math.inf:
+            cheaper = self._below(self.costs - self._bound, self._cost_errors, TAILS)
+        price = self.trials.price(points)
+        rows = np.flatnonzero((self.chance * cheaper > OPEN) & (price > 0))
+        top = self._bound
+        if top == math.inf and rows.size:
+            top = self.costs[rows].max() + np.ptp(self.costs[rows]) / 10
+        worth = self.chance[rows] ** 2 * self._saving(self.costs[rows], self._cost_errors[rows], top)
+        return np.asarray(points[rows[np.argsort(-worth / np.sqrt(price[rows]), kind="stable")]])
+
+    def _ranked(self) -> Array:
+        """The rows, beginning with those that are cheap and nearly meet the goals."""
+        saving = self._saving(self.costs, self._cost_errors, self._likely)
+        dearer = np.searchsorted(np.sort(self.costs[self.costs > self._likely]), self.costs, "right")
+        return np.lexsort((-saving, 4 * self.miss + 20 * dearer / len(dearer), self._unusable))
+
+    def _learn(self) -> None:
+        """Train the surrogates on the best points, and on others from all over the space."""
+        ranked = self._ranked()
+        rest = self._rng.permutation(ranked[POINTS_MAX // 2 :])
+        rows = np.concatenate([ranked[: POINTS_MAX // 2], rest])
+        self._rounds += 1
+        lengths = len(rows) >= 1.5 * self._fitted or self._rounds % 8 == 0
+        self._fitted = len(rows) if lengths else self._fitted
+        usable = rows if self._unusable.all() else rows[~self._unusable[rows]]
+        targets: dict[int | str, tuple[Array, Array]] = {
+            k: (usable, one.mean + self.margin * one.typical_noise) for k, one in enumerate(self._excesses)
+        }
+        if self._unusable.any():
+            targets["unusable"] = rows, 2.0 * self._unusable - 1
+        if self.cost.columns:
+            targets["cost"] = usable, self.costs
+        for key, (chosen, values) in targets.items():
+            surrogate = self._surrogates.setdefault(key, Surrogate(self._ordered))
+            first = chosen[:POINTS_MAX]
+            surrogate.learn(self.space.positions(self.trials.points[first]), values[first], lengths=lengths)
+
+    def _promising(self, count: int) -> Array:
+        """New points with a large expected saving. Some randomness keeps them from being all alike."""
+        size = max(POOL, 4 * count)
+        parents = self.trials.points[self._ranked()[:8]]
+        if self.grid is None:
+            others = self.space.numbers(self._rng.random((size // 4, len(self.space))))
+        else:
+            others = self.grid if self.cost.columns else self.grid[self._grid_costs < self._bound]
+            others = self._rng.permutation(others[self.trials.find(others) < 0])
+        listed = self.grid is not None and len(others) <= 2 * size
+        points = others if listed else self._new(np.concatenate([others[:size], self._around(parents, size)]))
+        if len(points) <= count:
+            return points
+        self._learn()
+        scores = self._scores(points)
+        for _ in range(0 if listed else 2):
+            more = self._new(self._around(points[np.argsort(-scores)[: max(16, count)]], size // 2))
+            points, scores = np.concatenate([points, more]), np.append(scores, self._scores(more))
+        return _distinct(points[np.argsort(-scores - self._rng.gumbel(0, 0.2, len(points)))])[:count]
+
+    def _new(self, points: Array) -> Array:
+        points = _distinct(points)
+        bound = math.inf if self.cost.columns else self._bound
+        return np.asarray(points[(self.trials.find(points) < 0) & (self._known(points) < bound)])
+
+    def _around(self, parents: Array, count: int) -> Array:
+        """Points that differ from a parent in a few settings, by steps of many sizes."""
+        rng, shape = self._rng, (count, len(self.space))
+        start = parents[rng.integers(len(parents), size=count)]
+        least = np.array([0.7 / (one.levels or math.inf) for one in self.space.factors])
+        steps = np.maximum(10 ** rng.uniform(-2.5, -0.4, (count, 1)), least) * rng.standard_normal(shape)
+        moved = np.where(self._ordered, (self.space.positions(start) + steps).clip(0, 1), rng.random(shape))
+        changed = rng.random(shape) < rng.uniform(1, max(4, shape[1] / 2), (count, 1)) / shape[1]
+        return np.where(changed, self.space.numbers(moved), start)
+
+    def _scores(self, points: Array) -> Array:
+        """The logarithm of the expected saving."""
+        positions, scores = self.space.positions(points), np.zeros(len(points))
+        costs, errors = self._known(points), np.zeros(len(points))
+        for key, surrogate in self._surrogates.items():
+            if key == "cost":
+                costs, errors = surrogate.predict(positions)
+            else:
+                scores += np.log(self._below(*surrogate.predict(positions), TAILS) + TINY)
+        saving = self._saving(costs, errors, self._likely)
+        if self._bound < math.inf:  # the likely point may turn out to miss the goals
+            saving = saving + 0.1 * self._saving(costs, errors, self._bound)
+        return np.asarray(scores + np.log(saving + TINY))
+
+
+def all_points(space: Space) -> Array:
+    """The full grid of a space without real ranges."""
+    levels = [np.arange(one.levels or 0) + (0 if one.choices else one.low) for one in space.factors]
+    return np.array(list(itertools.product(*levels)), float)
+
+
+def _distinct(points: Array) -> Array:
+    """The points without repetitions, in their order."""
+    return np.asarray(points[np.sort(np.unique(points, axis=0, return_index=True)[1])])
