@@ -338,6 +338,8 @@ class Origin:
 
     def series(self, output: str, columns: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
         """The recorded columns of a series: {name: values}."""
+        if block.ROW_TIME in columns:  # a study has chosen them
+            return columns
         known = ["time", *(column.name for column in block.value_columns(self.model.outputs[output]))]
         for name in columns:
             if name not in known:
