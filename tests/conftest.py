@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 import one_model
+import sampling
 from browsing import driver  # noqa: F401, a fixture
 
 BEGAN = time.monotonic()
@@ -24,7 +25,8 @@ STRICT = os.environ.get("DISTLAB_STRICT") == "1"
 LONG = (
     "test_notebooks", "test_browser", "test_package", "test_book", "test_write_a_protocol", "test_new_model",
     "test_one_line", "test_stubs", "test_page_core", "test_diagram_browser", "test_docs", "test_fuzz_history",
-    "test_scenes", "test_stage_browser",
+    "test_scenes", "test_front_ends", "test_recorded_answers", "test_stage_browser", "test_properties",
+    "test_front_page", "test_course", "test_grade_class",
 )  # fmt: skip
 
 # What `make test` has set for itself is not for the makes and pytests that tests start.
@@ -41,6 +43,9 @@ def pytest_addoption(parser):
     parser.addoption(
         "--model", metavar="NAME", help="of the walks in tests/models, run only this model's cases"
     )
+    parser.addoption(
+        "--sample", type=int, metavar="N", help="of the walks with the mark `sampled`, run only sample N"
+    )
 
 
 def pytest_configure(config):
@@ -50,6 +55,7 @@ def pytest_configure(config):
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
     one_model.select(config, items)
+    sampling.select(config, items)
     if not hasattr(config, "workerinput"):
         return
     tests = Counter(item.path for item in items)

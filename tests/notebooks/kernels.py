@@ -134,9 +134,12 @@ def warm_up() -> None:
     """What every lesson would do first. Frozen objects are not visited by a kernel's garbage collector."""
     for name in IMPORTS:
         importlib.import_module(name)
-    from distlab.lesson import _figure, _sources
+    from distlab.lesson import _figure, _panel, _sources
 
     _sources.lessons()
+    _sources.glossary()
+    _sources.extras()
+    _panel.code("")
     _figure.draw(lambda ax: ax.plot([0, 1])).png()
     gc.collect()
     gc.freeze()

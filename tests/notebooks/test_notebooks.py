@@ -3,6 +3,7 @@
 A lesson is executed in fast mode, as a page for readers without a kernel. Then the same kernel grades the
 answers of the solutions tree, right and wrong. A second execution plants the bug that curriculum.toml names
 for it and draws no pictures: at least one check must fail, or the lesson would not notice.
+With --sample, the lessons outside the sample are executed up to their last check, without pictures.
 An extra is executed as it is; its file in the solutions tree then asserts what its text says.
 """
 
@@ -37,7 +38,7 @@ from distlab.lesson import _figure as _F
 _F.style.Picture._render, _F.axes_of = lambda *_: b"", lambda _: []
 from distlab.lesson import Lesson as _L
 _L.walk = lambda *_, **__: None
-"""  # nobody looks at the pictures of a mutant, and its runs need not have the steps of a walk
+"""  # where only the checks count; the runs of a mutant need not have the steps of a walk
 CHECKER = str(Path(__file__).with_name("after_lesson.py"))
 AFTER = f"import runpy; runpy.run_path({CHECKER!r})['check_lesson'](globals())"
 ANSWER = "for _name, _pair in ANSWERS.items():\n    lesson.exercises[_name].answer(_pair[{which}]())"
@@ -78,7 +79,7 @@ def executed(nursery, path, folder, before, after, **more):
     """The cells of a notebook, with some more around them, after a run in fast mode."""
     notebook = nbformat.read(path, 4)
     first, last = ([nbformat.v4.new_code_cell(source) for source in part] for part in (before, after))
-    if "DISTLAB_MUTANT" in more and "teaches" in lesson_of(path):  # what follows the checks tells sound runs
+    if UNSEEN in before and "teaches" in lesson_of(path):  # what follows the checks tells sound runs
         checks = [k for k, cell in enumerate(notebook.cells) if "lesson.check(" in cell.source]
         del notebook.cells[checks[-1] + 1 :]
     notebook.cells = [*first, *notebook.cells, *last]
@@ -156,6 +157,7 @@ def test_source(path):
 
 
 @every_notebook
+@pytest.mark.sampled(6)
 def test_lesson(nursery, path, tmp_path):
     entry = lesson_of(path)
     more = []
@@ -192,6 +194,14 @@ def test_lesson(nursery, path, tmp_path):
 
 
 @every_notebook
+@pytest.mark.instead_of("test_lesson")
+def test_checks(nursery, path, tmp_path):
+    (report,) = execute(nursery, path, tmp_path, before=[UNSEEN])
+    assert report["checks"] and all(check["ok"] for check in report["checks"]), report["checks"]
+
+
+@every_notebook
+@pytest.mark.sampled(6)
 def test_mutant(nursery, path, tmp_path):
     mutant = lesson_of(path)["mutant"]
     (report,) = execute(nursery, path, tmp_path, before=[UNSEEN], DISTLAB_MUTANT=mutant)

@@ -70,6 +70,43 @@ def test_one_model_gets_its_cases_of_the_walks() -> None:
     assert "test_random_settings_of_every_model" in said and "queueing.station" not in said
 
 
+WALKS = """
+import pytest
+
+every = pytest.mark.parametrize("case", range(7))
+
+@every
+@pytest.mark.sampled(3)
+def test_long(case): ...
+
+@every
+@pytest.mark.instead_of("test_long")
+def test_short(case): ...
+
+@every
+def test_plain(case): ...
+"""
+
+
+def test_the_samples_together_are_the_whole_walk(tmp_path: Path) -> None:
+    (tmp_path / "test_walks.py").write_text(WALKS)
+    (tmp_path / "conftest.py").write_text(
+        "from sampling import select as pytest_collection_modifyitems\n"
+        "def pytest_addoption(parser): parser.addoption('--sample', type=int)\n"
+    )
+
+    def cases(*words: str) -> list[list[str]]:
+        command = [sys.executable, "-m", "pytest", "-q", "--collect-only", *words]
+        env = {"PYTHONPATH": str(ROOT / "tests/support"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+        said = subprocess.check_output(command, cwd=tmp_path, env=env, text=True)
+        return [re.findall(rf"::test_{name}\[(\d)]", said) for name in ("long", "short", "plain")]
+
+    every, samples = list("0123456"), [cases(f"--sample={number}") for number in (1, 2, 3)]
+    assert cases() == [every, [], every]
+    assert sorted(case for long, _, _ in samples for case in long) == every
+    assert all(sorted(long + short) == plain == every for long, short, plain in samples)
+
+
 @pytest.mark.parametrize(("body", "status"), [(PASSES, 0), (FAILS, 3), ("kill -SEGV $$", 139)])
 def test_one_line_or_everything(tmp_path: Path, body: str, status: int) -> None:
     program, times = tmp_path / "test_it", tmp_path / "times"

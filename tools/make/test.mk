@@ -1,5 +1,5 @@
 # The tests. `make test`: C tests under sanitizers, then pytest. `make test MODEL=consensus.raft`: those about one
-# model. `make test-release`: what only a release needs.
+# model. `make test-release`: what only a release needs. `make test-whole`: both, without sampling long walks.
 ifeq ($(origin MODEL),command line)
 MODEL_TESTS := $(shell $(PYTHON) tools/model_tests.py $(MODEL))
 $(if $(filter 0,$(.SHELLSTATUS)),,$(error $(MODEL_TESTS)))
@@ -22,10 +22,12 @@ TIMES  = $(CURDIR)/build/times.txt
 # A file stays with one worker, so that what its tests share (a wheel, the book, a browser) is made once. There
 # is a worker to spare, since tests of kernels, browsers and interrupts often wait.
 PYTEST = $(BIN)/python -m pytest -n $$(($(JOBS) + 1)) --dist loadfile -q
+# Which cases of the long walks run; empty: all. See tests/support/sampling.py.
+SAMPLE = 1
 SIDE_BY_SIDE = -k -j$$(($(JOBS) + 1)) --output-sync=target --no-print-directory
 
-.PHONY: test test-release test-sanitizers check-c check-walks check-threads check-python check-model check-ports \
-        c-tests stage-python stage-c javascript-tools workflow-tools $(WALKS) $(FUZZES) $(RUNS)
+.PHONY: test test-release test-whole test-sanitizers check-c check-walks check-threads check-python check-model \
+        check-ports c-tests stage-python stage-c javascript-tools workflow-tools $(WALKS) $(FUZZES) $(RUNS)
 
 # Written first, because the builds that run side by side all read them.
 test test-release: $(UNITS:%=$(BUILD)/units/%.c)
@@ -46,8 +48,12 @@ endif
 # The source distribution, the wheel, the second compiler, the book, and the compilers of other systems.
 test-release: $(VENV)/.test
 	@tools/prepare.sh $(PYTHON) tests
-	$(PYTEST) -m release $(shell grep -rl --include='test_*.py' 'mark\.release' tests)
+	$(PYTEST) $(SAMPLE:%=--sample=%) -m release $(shell grep -rl --include='test_*.py' 'mark\.release' tests)
 	$(MAKE) -s -j$(JOBS) --no-print-directory check-ports
+
+test-whole:
+	$(MAKE) test SAMPLE=
+	$(MAKE) test-release SAMPLE=
 
 # axe-core and the width of a phone on every page of a built site, or on those that match PAGES='lessons/03*/*'.
 SITE = build/book
@@ -106,7 +112,7 @@ $(BUILD)/threads/app/registry.h: csrc/app/registry.h
 	grep ^X.dlab_check_ $< > $@
 
 check-python:
-	$(PYTEST) -m 'not release' tests
+	$(PYTEST) $(SAMPLE:%=--sample=%) -m 'not release' tests
 
 # The extension is linked in place, which takes seconds. Installing it would rebuild the cores for pages as well.
 check-model: $(VENV)/.needs-test lib
