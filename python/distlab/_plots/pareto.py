@@ -1,0 +1,145 @@
+"""A Pareto front before the settings that it beats, with a table of the settings of its points."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from distlab._base import labels, style
+from distlab._base.aliases import Array, Axes, Figure
+
+BEATEN = "#a9a9a9"
+ROW = 0.21  # inches of a row of the table
+ROWS_MAX = 14
+COLUMNS = (4, 10)  # least and most
+CHARACTERS = 80  # of a row of the table
+NAME_MAX = 26  # characters
+WIDE = 8  # an axis is logarithmic if the front spans a larger factor
+
+
+class Front(NamedTuple):
+    """What is drawn, in display units."""
+
+    points: Array  # shape (n, 2, 3): value and interval of x and y
+    sure: Array  # whether each point meets the goals beyond doubt
+    ties: Array  # like points
+    beaten: Array  # rows (x, y)
+    missed: Array  # rows (x, y) that miss a goal
+    listed: Sequence[int]  # the points that have a number
+    key: Mapping[str, Sequence[str]]  # for each setting, its value at each of these
+
+
+def room(key: Mapping[str, Sequence[str]]) -> int:
+    """For how many points the table has room, with these texts in each of its rows."""
+    widest = max((len(text) for texts in key.values() for text in texts), default=0)
+    return int(np.clip((CHARACTERS - min(NAME_MAX, max(map(len, key)))) // (widest + 1), *COLUMNS))
+
+
+def draw(ax: Axes | None, front: Front, x: str, y: str, *, note: str, caption: str) -> style.Picture | Axes:
+    """The plot, and below it the table, unless the axes are the caller's."""
+    rows = _rows(front) if ax is None and front.listed else {}
+    table = ROW * (len(rows) + 1.5) if rows else 0
+    figure, ax = style.canvas(ax, (style.SIZE[0], style.SIZE[1] + table))
+    _dots(ax, front)
+    shown = np.r_[front.points, front.ties] if len(front.points) else front.missed[:, :, None]
+    for k, axis in enumerate("xy"):
+        _scale(ax, axis, shown[:, k], np.r_[front.beaten, front.missed][:, k])
+    for k in front.listed:
+        if np.isfinite(front.points[k, :, 0]).all():
+            labels.note(ax, *front.points[k, :, 0], f" {k} ", style.COLOURS[0], weight="bold")
+            ax.texts[-1].set_bbox(None)  # it would cut into the dots
+    ax.set(xlabel=x, ylabel=y)
+    style.legend(ax)
+    if figure is not None and rows:
+        _table(figure, ax, front.listed, rows, table)
+    return style.finish(figure, ax, note, caption)
+
+
+def _dots(ax: Axes, front: Front) -> None:
+    blue = style.COLOURS[0]
+    quiet: dict[str, Any] = {"color": BEATEN, "alpha": 0.7, "zorder": 1}
+    if len(front.points):
+        ax.plot(*front.points[:, :, 0].T, drawstyle="steps-post", color=blue, linewidth=1.6, zorder=3)
+    kinds = (
+        ("front", front.points[front.sure], "o", blue, 6.5),
+        ("goals undecided", front.points[~front.sure], "o", "white", 6.5),
+        ("tie", front.ties, "D", "white", 4),
+    )
+    for name, points, marker, face, size in kinds:
+        if len(points):
+            across, up = np.where(np.isfinite(points), points, np.nan).transpose(1, 2, 0)
+            ax.vlines(across[0], up[1], up[2], color=blue, linewidth=1, zorder=3)
+            ax.hlines(up[0], across[1], across[2], color=blue, linewidth=1, zorder=3)
+            look: dict[str, Any] = {"markersize": size, "markerfacecolor": face, "color": blue}
+            ax.plot(across[0], up[0], marker, label=name, zorder=3.5 if name == "tie" else 4, **look)
+    for name, rows, marker in (("others tried", front.beaten, "o"), ("misses a goal", front.missed, "x")):
+        drawn = rows[np.isfinite(rows).all(axis=1)]
+        if len(drawn):
+            # As a collection called "ground", which labels may cover.
+            dots = ax.scatter(
+                *drawn.T, s=12, marker=marker, linewidths=0.7 * (marker == "x"), label=name, **quiet
+            )
+            dots.set_gid("ground")
+
+
+def _scale(ax: Axes, axis: str, front: Array, others: Array) -> None:
+    """Limits that show the front with some of its surroundings."""
+    values = front[np.isfinite(front)]
+    if not values.size:
+        return
+    if np.ptp(values) <= 0.02 * np.abs(values).max() and np.isfinite(others).any():
+        values = np.r_[values, np.quantile(others[np.isfinite(others)], [0.1, 0.5])]
+    means = front[:, 0][np.isfinite(front[:, 0])]
+    log = means.size and means.min() > 0 and means.max() > WIDE * means.min()
+    values = np.log(np.maximum(values, means.min() / 2)) if log else values
+    room = 0.14 * (np.ptp(values) or abs(values[0]) or 1)
+    ends = np.array([values.min() - room, values.max() + room])
+    own = getattr(ax, f"{axis}axis")
+    if log:
+        ends = np.exp(ends)
+        ax.set(**{f"{axis}scale": "log"})
+        style.plain_log(own, ends)
+    else:
+        style.plain_ticks(own)
+        if (values == values.round()).all():
+            own.get_major_locator().set_params(integer=True)
+    ax.set(**{f"{axis}lim": tuple(ends)})
+
+
+def _rows(front: Front) -> dict[str, list[str]]:
+    """The rows of the table, cut to its width. If they are too many, those that change most often."""
+    often = sorted(front.key, key=lambda name: -len(set(front.key[name])))[:ROWS_MAX]
+    names = [name for name in front.key if name in often]
+    width = (CHARACTERS - min(NAME_MAX, max(map(len, names)))) // len(front.listed) - 1
+    rows = {name: [_cut(text, width) for text in front.key[name]] for name in names}
+    return rows | ({f"and {len(front.key) - len(names)} more": []} if len(names) < len(front.key) else {})
+
+
+def _cut(text: str, width: int) -> str:
+    return text if len(text) <= width else text[: width - 1] + "…"
+
+
+def _table(
+    figure: Figure, above: Axes, listed: Sequence[int], rows: Mapping[str, Sequence[str]], height: float
+) -> None:
+    """A column for each point. A value is dark where it differs from the one before it."""
+    grid = figure.add_gridspec(2, height_ratios=[style.SIZE[1] - 1.5, height])
+    above.set_subplotspec(grid[0])
+    ax = figure.add_subplot(grid[1])
+    ax.set_axis_off()
+    ax.set(xlim=(0, 1), ylim=(len(rows) + 0.6, -0.6))
+    first = (min(NAME_MAX, max(map(len, rows))) + 1) / CHARACTERS
+    widest = max(len(text) for texts in rows.values() for text in texts)
+    step = min((1 - first) / len(listed), (widest + 8) / CHARACTERS)
+    places = first + step * (1 + np.arange(len(listed)))
+    look: dict[str, Any] = {"fontsize": 8.5, "va": "center", "in_layout": False, "parse_math": False}
+    for x, number in zip(places, listed, strict=True):
+        ax.text(x, 0, str(number), ha="right", color=style.COLOURS[0], weight="bold", **look)
+    ax.hlines(0.5, 0, places[-1], color=style.QUIET, linewidth=0.6)
+    for y, (name, texts) in enumerate(rows.items(), 1):
+        ax.text(0, y + 0.1, _cut(name, NAME_MAX), color=style.INK, **look)
+        for k, text in enumerate(texts):
+            same = k and text == texts[k - 1]
+            ax.text(places[k], y + 0.1, text, ha="right", color="#8c8c8c" if same else style.INK, **look)

@@ -1,0 +1,228 @@
+"""The trade-off between two costs: the settings that no others beat in both.
+
+The front that the search ends with has the luck of its seeds in it. So its points run again, all on the same
+new seeds. From the cheapest onwards, a point then stays on the front only if the interval of the paired
+difference shows that it is better than the last one that stayed. Otherwise it is a tie with that one.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import numpy as np
+
+from distlab._base import intervals
+from distlab._base.aliases import Array, Axes
+from distlab._base.checks import need, warn
+from distlab._studies.optimise import front_report
+from distlab._studies.optimise.confirm import REPS, Check, Confirmation
+from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.front_search import DOUBT, FrontSearch, non_dominated, thinned
+from distlab._studies.optimise.trials import Trials
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._base.style import Picture
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+    from distlab._studies.space.factor import Factor
+    from distlab._studies.space.goals import Goal
+    from distlab._studies.space.runner import Runner
+
+CONFIRMING = 0.3  # share of the runs for the new seeds
+REPS_LEAST, REPS_MOST = 6, 2 * REPS
+POINTS_MAX, POINTS_MAX_GRID = 24, 200  # of a front; of that of an exact model without ranges of real numbers
+ANY_VALUE = intervals.Range(-np.inf, np.inf, False)
+
+
+class Measure(NamedTuple):
+    """One of the two costs for people. `about` has its name and unit; `sign` is -1 for "-goodput"."""
+
+    text: str
+    about: Mapping[str, Any]
+    sign: int
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class ParetoFront:
+    """The settings that meet the goals and that no others beat in both `cost` and `against`.
+
+    ``len(front)``, ``front[0]`` and a loop give its points.
+
+    Attributes
+    ----------
+    points : tuple
+        By rising cost. Each has `values` (the varied settings), `settings` (all keywords for ``dl.run``),
+        `costs` (value, low and high of `cost` and of `against`), `results`, `verdicts` and `failed`, all
+        measured on seeds that the search has not seen. Empty if no setting that was tried meets the goals.
+    ties : tuple of tuples
+        For each point, the settings that these seeds cannot tell from it. They cost no less.
+    nearest : like a point, or None
+        If there are no points: the setting that came nearest to the goals.
+    tried : array of shape (settings, 3)
+        `cost`, `against`, and 1 if it met the goals, of each other setting, as the search estimated them.
+    notes : tuple of str
+        What to know before believing the result.
+    runs : int
+    """
+
+    model: Model
+    factors: tuple[Factor, ...]
+    measures: tuple[Measure, ...]
+    goals: tuple[Goal, ...]
+    points: tuple[Check, ...]
+    ties: tuple[tuple[Check, ...], ...]
+    nearest: Check | None
+    tried: Array
+    notes: tuple[str, ...]
+    runs: int
+
+    @property
+    def found(self) -> bool:
+        """Whether any setting meets the goals."""
+        return bool(self.points)
+
+    @property
+    def confirmed(self) -> bool:
+        """Whether there is a point at which the intervals of all goals are on the right side."""
+        return any(point.holds for point in self.points)
+
+    def __len__(self) -> int:
+        return len(self.points)
+
+    def __getitem__(self, index: int) -> Check:
+        return self.points[index]
+
+    def __iter__(self) -> Iterator[Check]:
+        return iter(self.points)
+
+    def records(self) -> list[dict[str, Any]]:
+        """A dict for each point and each of its ties, in SI units."""
+        return front_report.records(self)
+
+    def as_dict(self) -> dict[str, Any]:
+        """The whole result as plain data."""
+        head = {"model": self.model.name, "cost": self.measures[0].text, "against": self.measures[1].text}
+        state = {"found": self.found, "confirmed": self.confirmed, "runs": self.runs}
+        nearest = self.nearest and front_report.record(self, self.nearest)
+        return head | state | {"points": self.records(), "nearest": nearest, "notes": list(self.notes)}
+
+    def frame(self) -> DataFrame:
+        """``records`` as a pandas DataFrame (needs the sweep extra)."""
+        return need("pandas", "sweep").DataFrame(self.records())
+
+    def plot(self, ax: Axes | None = None) -> Picture | Axes:
+        """Draw the front before the other settings that were tried, with the settings of its points below.
+
+        With `ax`, the front is drawn into these matplotlib axes, without the settings.
+        """
+        return front_report.picture(self, ax)
+
+    def __str__(self) -> str:
+        return front_report.text(self)
+
+    def __repr__(self) -> str:
+        count = f"{len(self)} point{'s' * (len(self) != 1)}"
+        return f"<distlab Pareto front of {self.model.name}: {count} in {self.runs} runs>"
+
+    def _repr_html_(self) -> str:
+        return front_report.html(self)
+
+
+def pareto_front(
+    runner: Runner, cost: Cost, against: Cost, goals: Sequence[Goal], runs_max: int
+) -> ParetoFront:
+    """Search, measure the front again, and sort out its ties."""
+    space, costs = runner.space, (cost, against)
+    exact = space.model.exact
+    most = POINTS_MAX_GRID if exact and space.size < np.inf else POINTS_MAX
+    search = FrontSearch(Trials(runner, [goal.column for goal in goals], costs), costs, goals)
+    reserve = min(most, runs_max // 4) if exact else min(most * REPS, int(CONFIRMING * runs_max))
+    search.run(runs_max - reserve)
+    left, estimates = runs_max - runner.runs, search.outcomes()[:, :2]
+    # A point that only just meets a goal can miss it on new seeds; then a safer one takes its place.
+    rows = np.union1d(search.front(), search.front(DOUBT))
+    rows = rows[np.lexsort(estimates[rows].T[::-1])]
+    room = min(most, left if exact else max(2, left // REPS_LEAST))
+    chosen = _chosen(rows, estimates, room) if len(rows) else search.nearest()[:1]
+    confirmation = Confirmation(runner, goals, costs)
+    checks = confirmation.check(search.trials.points[chosen], min(left // len(chosen), REPS_MOST))
+    groups = _groups(checks, _singles(confirmation.sweep, costs, checks), runner.confidence)
+    notes = _notes(search, checks, len(rows) - len(chosen), room < most)
+    shown = [row for row, check in zip(chosen, checks, strict=True) if any(check in one for one in groups)]
+    others = np.delete(np.c_[estimates, search.feasible()], shown, axis=0)
+    front = ParetoFront(
+        space.model, space.factors, tuple(map(_measure, costs)), tuple(goals),
+        tuple(group[0] for group in groups), tuple(tuple(group[1:]) for group in groups),
+        None if groups else checks[-1], others, tuple(notes), runner.runs,
+    )  # fmt: skip
+    if alarm := front_report.alarm(front):
+        warn(f"{space.model.name}: {alarm}")
+    return front
+
+
+def _chosen(rows: Array, estimates: Array, room: int) -> Array:
+    """The rows for which there is room: first the front, then its substitutes."""
+    front = rows[non_dominated(estimates[rows])]
+    return np.r_[front[thinned(estimates[front], room)], rows[~np.isin(rows, front)]][:room]
+
+
+def _singles(sweep: Sweep, costs: Sequence[Cost], checks: Sequence[Check]) -> Array:
+    """The costs of single repetitions: shape (checks, costs, repetitions)."""
+    points = np.repeat([check.point for check in checks], sweep.reps, axis=0)
+    results = {name: np.ravel(sweep._singles(name)) for cost in costs for name in cost.columns}
+    return np.stack([cost(points, results).reshape(len(checks), -1) for cost in costs], axis=1)
+
+
+def _groups(checks: Sequence[Check], singles: Array, confidence: float) -> list[list[Check]]:
+    """Each point of the front, followed by its ties."""
+
+    def sign(k: int, one: int, other: int) -> int:
+        """-1 if cost k of one is clearly smaller than that of the other, 1 if larger, otherwise 0."""
+        mine, theirs = checks[one].costs[k].value, checks[other].costs[k].value
+        both = np.isfinite(singles[[one, other], k]).all(axis=0)
+        a, b = singles[other, k, both], singles[one, k, both]
+        if mine == theirs or len(a) < 2 or np.ptp(b - a) == 0:
+            return int(mine > theirs) - int(mine < theirs)
+        found = intervals.contrast("difference", a, b, ANY_VALUE, confidence, point=mine - theirs)
+        return int(found.low > 0) - int(found.high < 0)
+
+    groups: list[list[int]] = []
+    usable = [k for k, check in enumerate(checks) if check.meets]
+    for k in sorted(usable, key=lambda k: [cost.value for cost in checks[k].costs]):
+        dearer, worse = (sign(j, k, groups[-1][0]) for j in range(2)) if groups else (1, -1)
+        if worse < 0 and dearer <= 0:  # better, and not clearly more expensive
+            groups[-1] = [k]
+        elif worse < 0:
+            groups.append([k])
+        elif worse == 0:
+            groups[-1].append(k)
+    return [[checks[k] for k in group] for group in groups]
+
+
+def _notes(search: FrontSearch, checks: Sequence[Check], left_out: int, scarce: bool) -> Iterator[str]:
+    space, tried = search.space, len(search.trials)
+    if tried < space.size:
+        of = f" of {space.size:.6g}" if space.size < np.inf else ""
+        yield f"The search tried {tried}{of} settings; a larger runs_max can find better ones."
+    if left_out > 0:
+        more = "; a larger runs_max has room for more" if scarce else ""
+        yield f"{left_out} further points of the search lie between these and are left out{more}."
+    missed = sum(not check.meets for check in checks)
+    if 0 < missed < len(checks):
+        yield f"Left out because of a missed goal or an error on the new seeds: {missed} of {len(checks)} points."
+
+
+def _measure(cost: Cost) -> Measure:
+    """A cost that is one result or one setting, perhaps with a minus, is shown with its name and unit."""
+    space, name = cost.space, cost.text.removeprefix("-").strip()
+    sign = -1 if cost.text.startswith("-") else 1
+    if name in space.names and space.factors[space.names.index(name)].ordered:
+        return Measure(cost.text, space.factors[space.names.index(name)].field, sign)
+    if len(cost.columns) == 1 and re.fullmatch(r"[\w.]+", name) and cost.columns[0] in (name, f"{name}_mean"):
+        return Measure(cost.text, space.model.column(name), sign)
+    return Measure(cost.text, {"name": cost.argument}, 1)

@@ -1,0 +1,214 @@
+"""A Pareto front as records, as text, as HTML and as a picture."""
+
+from __future__ import annotations
+
+import math
+import textwrap
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.checks import text_table
+from distlab._pages import markup
+from distlab._studies.optimise.front_search import thinned
+from distlab._studies.space import failures
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import Axes
+    from distlab._base.style import Picture
+    from distlab._studies.optimise.confirm import Check, Value
+    from distlab._studies.optimise.front import Measure, ParetoFront
+
+WIDTH = 110  # of a sentence in text
+FAILED_LEAST = 0.001  # a picture has a row for the share of failed requests from here on
+TIE = "~"
+
+
+def _numbered(front: ParetoFront) -> Iterator[tuple[int, bool, Check]]:
+    """The number of the point, whether this is only a tie with it, and the check."""
+    for number, (point, ties) in enumerate(zip(front.points, front.ties, strict=True)):
+        yield number, False, point
+        yield from ((number, True, tie) for tie in ties)
+
+
+def _verdict(check: Check) -> str:
+    return "holds" if check.holds else "undecided" if check.meets else "fails"
+
+
+def record(front: ParetoFront, check: Check) -> dict[str, Any]:
+    """The settings of one point, and its results with their intervals."""
+    found: dict[str, Any] = {
+        one.name: one.value(number) if one.ordered else one.text(number)
+        for one, number in zip(front.factors, check.point, strict=True)
+    }
+    for given, value in (*zip(("cost", "against"), check.costs, strict=True), *check.results.items()):
+        name = f"{given}_result" if given in found else given
+        found |= {name: value.value, f"{name}_low": value.low, f"{name}_high": value.high}
+    found |= {} if check.failed is None else {"failed_share": check.failed}
+    return found | ({"goals": _verdict(check)} if front.goals else {})
+
+
+def records(front: ParetoFront) -> list[dict[str, Any]]:
+    """Those of all points and ties."""
+    return [{"point": k, "tie": tie} | record(front, check) for k, tie, check in _numbered(front)]
+
+
+def _cell(value: Value, about: Mapping[str, Any], sign: int = 1) -> str:
+    scale = sign * units.field_factor(about)
+    low, high = sorted((value.low * scale, value.high * scale))
+    if not (low < high and math.isfinite(high - low)):
+        return units.value_text(sign * value.value, about, unit=False)
+    return units.with_interval(value.value * scale, low, high)
+
+
+def _head(about: Mapping[str, Any]) -> str:
+    return units.with_unit(about["name"], units.field_unit(about))
+
+
+def _table(front: ParetoFront) -> tuple[list[str], list[list[str]]]:
+    """Heading and rows; the nearest setting if there are no points."""
+    numbered = list(_numbered(front)) or [(0, False, check) for check in filter(None, [front.nearest])]
+    checks, names = [check for *_, check in numbered], [one.name for one in front.factors]
+    columns = [["", *(f"{TIE * tie}{k}" if front.found else "" for k, tie, _ in numbered)]]
+    columns += [[one.name, *(one.text(c.point[k]) for c in checks)] for k, one in enumerate(front.factors)]
+    for k, (_, about, sign) in enumerate(front.measures):
+        if about["name"] not in names or "metric" in about:
+            columns.append([_head(about), *(_cell(check.costs[k], about, sign) for check in checks)])
+    shown = [measure.about["name"] for measure in front.measures]
+    for name in (name for name in checks[0].results if name not in shown):
+        about = front.model.column(name)
+        columns.append([_head(about), *(_cell(check.results[name], about) for check in checks)])
+    if any((check.failed or 0) > failures.ROUNDING for check in checks):
+        columns.append(["failed", *(failures.percent(check.failed or 0) for check in checks)])
+    if not all(check.holds for check in checks):
+        columns.append(["goals", *map(_verdict, checks)])
+    head, *rows = map(list, zip(*columns, strict=True))
+    return head, rows
+
+
+def _title(front: ParetoFront) -> str:
+    first, second = (f"{'more' if m.sign < 0 else 'less'} {m.about['name']}" for m in front.measures)
+    if front.found:
+        return f"{front.model.name}: {len(front)} point{'s' * (len(front) != 1)} between {first} and {second}"
+    wanted = "meets the goals" if front.goals else "has both costs"
+    return f"{front.model.name}: no setting that was tried {wanted}; this one came nearest"
+
+
+def _question(front: ParetoFront) -> list[str]:
+    named = zip(("cost", "against"), front.measures, strict=True)
+    lines = [f"{name} = {measure.text}" for name, measure in named if measure.about["name"] == name]
+    return lines + ([f"goals: {', '.join(goal.text for goal in front.goals)}"] if front.goals else [])
+
+
+def _how(front: ParetoFront) -> str:
+    check = front.nearest or front.points[0]
+    if front.model.exact:
+        return f"exact, {front.runs} runs"
+    level = units.number(100 * check.confidence)
+    return (
+        f"{level} % intervals from {check.reps} seeds that the search has not seen, {front.runs} runs in all"
+    )
+
+
+def _latency(front: ParetoFront) -> str | None:
+    names = (front.nearest or front[0]).results
+    return next((name for name in names if failures.left_out(front.model, name)), None)
+
+
+def alarm(front: ParetoFront) -> str:
+    """The warning if points are fast because many requests fail, and nothing in the question limits those."""
+    latency = _latency(front)
+    if latency is None or not any((check.failed or 0) >= failures.NOTABLE for check in front):
+        return ""
+    if failures.watched(front.model, latency, front[0].results):
+        return ""
+    goal = failures.example_goal(front.model, latency)
+    return f'{_failed(front)} To limit them, add a goal such as "{goal}"'
+
+
+def _failed(front: ParetoFront) -> str:
+    """The sentence about failed requests, or nothing."""
+    checks = front.points or tuple(filter(None, [front.nearest]))
+    latency, shares = _latency(front), np.array([check.failed or 0 for check in checks])
+    return failures.sentence(front.model, latency, shares) if latency else ""
+
+
+def _remarks(front: ParetoFront) -> list[str]:
+    said = [_failed(front)]
+    if front.nearest and front.nearest.missed:
+        said.append(f"It misses {' and '.join(front.nearest.missed)}.")
+    if any(front.ties):
+        equal = "is as good as" if front.model.exact else "cannot be told apart from"
+        said.append(
+            f"{TIE} marks a tie: it costs no less than the point with that number, and its "
+            f"{front.measures[1].about['name']} {equal} that point's."
+        )
+    if any(check.meets and not check.holds for *_, check in _numbered(front)):
+        said.append("undecided: the estimates meet the goals, but a limit lies inside its interval.")
+    return [*filter(None, said), *front.notes]
+
+
+def text(front: ParetoFront) -> str:
+    """A table and a few sentences."""
+    head, rows = _table(front)
+    ending = [line for one in (_how(front), *_remarks(front)) for line in textwrap.wrap(one, WIDTH)]
+    return "\n".join([_title(front), *_question(front), "", text_table(rows, head, 10**6), "", *ending])
+
+
+def html(front: ParetoFront) -> str:
+    """The same as a block for a notebook."""
+    head, rows = _table(front)
+
+    def build(count: int) -> str:
+        cells = [[markup.Number(markup.escape(cell, 40)) for cell in row] for row in rows[:count]]
+        faint = ["q" if row[0].startswith(TIE) else "" for row in rows]
+        table = markup.page_table([markup.Number(markup.escape(cell)) for cell in head], cells, faint)
+        more = f"and {len(rows) - count} more rows; " if len(rows) > count else ""
+        return markup.block(
+            f"<p><b>{markup.escape(_title(front))}</b></p>",
+            *(markup.quiet(markup.escape(line, 300)) for line in _question(front)),
+            f'<div style="overflow-x:auto">{table}</div>',
+            *(markup.quiet(markup.escape(line)) for line in (_how(front), *_remarks(front))),
+            markup.quiet(f"{more}<code>.frame()</code> <code>.plot()</code>"),
+        )
+
+    return markup.fit(build, [len(rows), 24, 16, 10, 5, 2])
+
+
+def _label(measure: Measure) -> str:
+    if "metric" in measure.about:
+        return units.column_label(measure.about)
+    if "type" in measure.about:
+        return units.axis_label(measure.about)
+    name = measure.about["name"]
+    return name.title() if measure.text == name else textwrap.shorten(measure.text, 60, placeholder=" …")
+
+
+def picture(front: ParetoFront, ax: Axes | None) -> Picture | Axes:
+    """The plot of a front."""
+    from distlab._plots import pareto
+
+    scale = np.array([measure.sign * units.field_factor(measure.about) for measure in front.measures])
+
+    def places(checks: list[Check]) -> np.ndarray:
+        return np.array([check.costs for check in checks], float).reshape(-1, 2, 3) * scale[:, None]
+
+    key = {one.name: [one.text(check.point[k]) for check in front] for k, one in enumerate(front.factors)}
+    shares = [check.failed or 0 for check in front]
+    if max(shares, default=0) >= FAILED_LEAST:
+        key["failed"] = [failures.percent(round(share, 3)) for share in shares]
+    listed = thinned(np.array([c.costs for c in front]).reshape(-1, 2, 3)[..., 0], pareto.room(key)).tolist()
+    key = {name: [texts[k] for k in listed] for name, texts in key.items()}
+    meets = front.tried[:, 2] > 0
+    data = pareto.Front(
+        places(list(front)), np.array([point.holds for point in front], bool),
+        places([tie for ties in front.ties for tie in ties]), front.tried[meets, :2] * scale,
+        front.tried[~meets, :2] * scale, listed, key,
+    )  # fmt: skip
+    parts = [front.model.name if front.found else _title(front).partition(";")[0]]
+    parts += [", ".join(goal.text for goal in front.goals), _how(front)]
+    parts += ["" if front.model.exact else "grey: rough estimates of the search", _failed(front)]
+    note = " · ".join(filter(None, parts))
+    return pareto.draw(ax, data, *map(_label, front.measures), note=note, caption=_title(front))

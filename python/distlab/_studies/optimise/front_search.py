@@ -1,0 +1,218 @@
+"""The search for the settings that no others beat in both of two costs.
+
+After a Sobol sample, each round varies the points of the front so far. Radial basis functions predict the
+results of these candidates, and the most promising ones are run. Of a random model, a part of each round
+repeats the points that noise could move onto the front or off it.
+
+Results are compared by their places among all results, so units and infinite values do not matter.
+"""
+
+from __future__ import annotations
+
+import itertools
+import warnings
+from collections.abc import Sequence
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.checks import need
+from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.trials import Trials
+from distlab._studies.space.goals import Goal, met
+from distlab._studies.space.runner import EXTRA
+
+ROUNDS = 16
+SAMPLE = 0.15  # share of the runs for the first sample
+REPEATS = 0.6  # share of a round for repetitions
+CANDIDATES = 1500  # of a round
+FITTED_MAX = 400  # points from which results are predicted
+BELIEVED_MAX = 60  # new points of a round that are chosen one by one
+DOUBT = 1.5  # standard errors by which a mean may be wrong
+
+
+def non_dominated(costs: Array) -> Array:
+    """The indices of the rows (x, y) that no other row beats, by rising x. Of equal rows, the first."""
+    order = np.lexsort(costs.T[::-1])
+    best_before = np.minimum.accumulate(np.r_[np.inf, costs[order, 1]])[:-1]
+    return np.asarray(order[costs[order, 1] < best_before])
+
+
+def thinned(costs: Array, count: int) -> Array:
+    """The indices of at most `count` rows of a front: its ends, and those that add most to its area."""
+    kept = np.arange(len(costs))
+    scaled = np.where((costs > 0).all(axis=0), np.log(np.where(costs > 0, costs, 1)), costs)
+    while len(kept) > max(count, 2):
+        steps = np.abs(np.diff(np.nan_to_num(scaled[kept], neginf=-1e150), axis=0))
+        kept = np.delete(kept, 1 + np.argmin(steps[1:, 0] * steps[:-1, 1]))
+    return kept[:count]
+
+
+class FrontSearch:
+    """Adds points to `trials`. An outcome is a cost or the column of a goal, signed so that less is better."""
+
+    def __init__(self, trials: Trials, costs: Sequence[Cost], goals: Sequence[Goal]) -> None:
+        self.trials, self.space, self.costs, self.goals = trials, trials.space, costs, goals
+        self.rng = trials.runner.rng()
+        self._keys: list[str | Cost] = [*costs, *(goal.column for goal in goals)]
+        self._signs = np.array([1, 1, *(1 if "<" in goal.sign else -1 for goal in goals)])
+        self._limits = self._signs[2:] * [goal.limit for goal in goals]
+
+    def run(self, runs: int) -> None:
+        """Make at most so many runs."""
+        trials, end = self.trials, self.trials.runner.runs + runs
+        trials.run(self._sample(runs), runs)
+        size = max(4, -(-(end - trials.runner.runs) // ROUNDS))
+        for _ in range(2 * ROUNDS):
+            allowed = min(size, end - trials.runner.runs)
+            if allowed <= 0:
+                break
+            new = self._promising(allowed)
+            made = trials.run(self._doubtful(), max(int(REPEATS * allowed), allowed - len(new)))
+            if not made + trials.run(new, allowed - made):
+                break
+
+    def _sample(self, runs: int) -> Array:
+        """The whole grid if it is small; otherwise two opposite corners and a Sobol sample."""
+        space = self.space
+        if space.size <= (runs if space.model.exact else runs / 3):
+            levels = [np.arange(one.levels or 0) + (0 if one.choices else one.low) for one in space.factors]
+            return np.array(list(itertools.product(*levels)), float)
+        sobol = need("scipy.stats", EXTRA).qmc.Sobol(len(space), rng=self.rng)
+        count = max(4, int(SAMPLE * runs))
+        corners = np.outer([0, 1], np.ones(len(space)))
+        return space.numbers(np.r_[corners, sobol.random_base2((count - 1).bit_length())[:count]])
+
+    def outcomes(self, doubt: float = 0) -> Array:
+        """Shape (points, outcomes), moved by `doubt` standard errors; infinite where there is no value."""
+        found = self._signs * np.stack([self.trials.mean(key) for key in self._keys], axis=1)
+        if doubt:
+            found = found + doubt * np.stack([self._error(key) for key in self._keys], axis=1)
+        return np.where(np.isnan(found), np.inf, found)
+
+    def _error(self, key: str | Cost) -> Array:
+        """Standard errors. A point with few runs borrows the relative noise that is typical of the others."""
+        size, own, count = np.abs(self.trials.mean(key)), self.trials.deviation(key), self.trials.count(key)
+        with np.errstate(all="ignore"):
+            known = (own / size)[np.isfinite(own / size)]
+            typical = size * (np.median(known) if known.size else 0)
+            variance = (2 * typical**2 + (count - 1) * np.nan_to_num(own) ** 2) / (count + 1)
+            return np.asarray(np.nan_to_num(np.sqrt(variance / count), posinf=0))
+
+    def feasible(self, doubt: float = 0) -> Array:
+        """Which points have both costs and meet the goals."""
+        found = self.outcomes(doubt)
+        meets = [met(g, self._signs[k] * found[:, k]) for k, g in enumerate(self.goals, 2)]
+        valued = [~np.isnan(self.trials.mean(key)) for key in self._keys]
+        return np.asarray(np.all([*(found[:, :2] < np.inf).T, *meets, *valued], axis=0))
+
+    def front(self, doubt: float = 0) -> Array:
+        """The rows of the front, among the points that meet the goals by `doubt` standard errors."""
+        rows = np.flatnonzero(self.feasible(doubt))
+        return rows[non_dominated(self.outcomes()[rows, :2])]
+
+    def _ranks(self, values: Array, first: int = 0) -> Array:
+        """The places of outcomes among those of the points, from 0 to 1: half rank and half size.
+
+        Ranks alone would hide the gaps in a front, and sizes alone everything but a cliff.
+        """
+        places = np.empty(values.shape)
+        for k, (known, wanted) in enumerate(zip(self.outcomes().T[first:], values.T, strict=False)):
+            distinct, counts = np.unique(known[np.isfinite(known)], return_counts=True)
+            if not len(distinct):
+                places[:, k] = wanted == np.inf
+                continue
+            ranks = (np.cumsum(counts) - counts / 2) / len(known)
+            sizes = np.log(distinct) if distinct[0] > 0 else distinct
+            sizes = (sizes - sizes[0]) / (np.ptp(sizes) or 1)
+            places[:, k] = np.interp(wanted, distinct, (ranks + sizes) / 2, 0, 1)
+        return places
+
+    def merit(self, ranks: Array, front: Array) -> Array:
+        """By how much points get ahead of a front and stay within the goals; negative if they do not."""
+        slack = (self._ranks(self._limits[None], 2) - ranks[:, 2:]).min(axis=1, initial=1)
+        ahead = (front[None, :, :2] - ranks[:, None, :2]).max(axis=2).min(axis=1, initial=1)
+        return np.asarray(np.minimum(ahead, slack))
+
+    def nearest(self) -> Array:
+        """The rows of all points, those on the front or nearest to it first."""
+        ranks = self._ranks(self.outcomes())
+        return np.argsort(-self.merit(ranks, ranks[self.front()]), kind="stable")
+
+    def _doubtful(self) -> Array:
+        """The points that could be on the front, those with the fewest runs first."""
+        if self.space.model.exact:
+            return self.trials.points[:0]
+        front = self.front()
+        hope = self.merit(self._ranks(self.outcomes(-DOUBT)), self._ranks(self.outcomes())[front])
+        hope[front if len(front) else self.nearest()[:3]] = 1
+        rows = np.flatnonzero(hope > 0)
+        runs = self.trials.reps[rows].sum(axis=1) / np.where(hope[rows] == 1, 4, 1)
+        return self.trials.points[rows[np.lexsort((-hope[rows], runs))]]
+
+    def _promising(self, count: int) -> Array:
+        """New points, the best first. Each counts as a part of the front for the next, so they spread."""
+        points = self._candidates()
+        if not len(points):
+            return points
+        ranks = self._predicted(points)
+        merit = self.merit(ranks, self._ranks(self.outcomes())[self.front()])
+        allowed, chosen = self.merit(ranks, ranks[:0]) >= 0, []
+        for _ in range(min(count, len(points), BELIEVED_MAX)):
+            chosen.append(k := int(np.argmax(merit)))
+            if allowed[k]:
+                merit = np.minimum(merit, (ranks[k, :2] - ranks[:, :2]).max(axis=1))
+            merit[k] = -np.inf
+        rest = np.argsort(-merit, kind="stable")[: len(points) - len(chosen)]
+        return points[np.r_[chosen, rest][:count].astype(int)]
+
+    def _candidates(self) -> Array:
+        """Points that were not run: steps of all sizes from the best ones, and the steps between those."""
+        space, rng, shape = self.space, self.rng, (CANDIDATES, len(self.space))
+        front = self.front()
+        best = self.trials.points[np.r_[front, self.nearest()[: len(front) + 8]]]
+        parents, one, other = (best[rng.integers(len(best), size=CANDIDATES)] for _ in range(3))
+        start = space.positions(parents)
+        steps = rng.normal(size=shape) * 10 ** rng.uniform(-2, -0.2, (CANDIDATES, 1))
+        moved = space.numbers(np.clip(start + steps, 0, 1))
+        for k, factor in enumerate(space.factors):
+            if not factor.ordered:
+                moved[:, k] = rng.integers(len(factor.choices), size=CANDIDATES)
+            elif factor.levels is not None:
+                further = moved[:, k] + (moved[:, k] == parents[:, k]) * np.sign(steps[:, k])
+                moved[:, k] = np.clip(further, *factor.numbers(np.array([0, 1])))
+        changes = rng.random(shape) < rng.uniform(1, 3, (CANDIDATES, 1)) / len(space)
+        across = np.clip(start + space.positions(one) - space.positions(other), 0, 1)
+        found = [np.where(changes, moved, parents), space.numbers(across[: CANDIDATES // 4])]
+        found.append(space.numbers(rng.random((CANDIDATES // 8, len(space)))))
+        points = np.unique(np.concatenate(found), axis=0)
+        return points[self.trials.find(points) < 0]
+
+    def _features(self, points: Array) -> Array:
+        """The position of each ordered factor, and a column for each choice of the others."""
+        pairs = zip(self.space.factors, points.T, strict=True)
+        return np.column_stack(
+            [one.positions(x) if one.ordered else x[:, None] == range(len(one.choices)) for one, x in pairs]
+        )
+
+    def _predicted(self, points: Array) -> Array:
+        """The ranks of the outcomes at new points. A cost that needs no run is known."""
+        interpolator = need("scipy.interpolate", EXTRA).RBFInterpolator
+        rows = self.nearest()[:FITTED_MAX]
+        known, wanted = self._features(self.trials.points[rows]), self._features(points)
+        ranks, found = self._ranks(self.outcomes())[rows], np.empty((len(points), len(self._keys)))
+        noise = 1e-6 if self.space.model.exact else 0.02 / self.trials.reps[rows].sum(axis=1)
+        for k, key in enumerate(self._keys):
+            if isinstance(key, Cost) and not key.columns:
+                found[:, k] = self._ranks(np.nan_to_num(key(points), nan=np.inf)[:, None], k)[:, 0]
+                continue
+            # Distances count more along the settings that move this outcome more.
+            slopes = np.linalg.lstsq(known - known.mean(axis=0), ranks[:, k] - ranks[:, k].mean())[0]
+            weights = np.sqrt(0.05 + np.abs(slopes) / (np.abs(slopes).max() or 1))
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore")  # an ill-conditioned system still orders the candidates
+                curve = interpolator(
+                    known * weights, ranks[:, k], kernel="multiquadric", epsilon=5, smoothing=noise
+                )
+            found[:, k] = curve(wanted * weights)
+        return found.round(6)  # so that the number of BLAS threads decides no tie
