@@ -24,6 +24,7 @@ import quorums
 import recursion
 import samples
 import scheduler
+import sensitivity
 import service_graph
 import stage
 import staleness
@@ -50,6 +51,7 @@ BENCHMARKS = {
     "message": messages.message,
     "raft": messages.raft,
     "service_graph": service_graph.measure,
+    "sensitivity": sensitivity.measure,
     "systems": systems.measure,
     "partitioned_log": partitioned_log.measure,
     "linearizability": checkers.linearizability,

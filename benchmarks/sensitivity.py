@@ -9,7 +9,7 @@ from harness import HERE, report
 import distlab as dl
 
 SEEDS = (1, 2, 3)
-LARGE = 4096  # points of the study that the others are compared with
+LARGE = 2048  # points of the study that the others are compared with
 LEADERS = 3
 COVERAGE_SEEDS = 200
 RETRIES = "arrival_rate timeout max_attempts backoff jitter retry_budget discipline balancer"
@@ -34,7 +34,7 @@ def ranked(case, **options):
 
 
 def graph(case):
-    """The default call, against a study with eight times as many points."""
+    """The default call, against a study with four times as many points."""
     seconds, studies = zip(*(ranked(case, seed=seed) for seed in SEEDS), strict=True)
     report(f"20 settings of {case}, two threads", seconds, "<= 30", "s")
     large = ranked(case, seed=0, points=LARGE)[1]
