@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import cells, units, varied
+from distlab._base import cells, omitted, units, varied
 from distlab._base.checks import short, text_table
 from distlab._inputs.recipe import maybe
 from distlab._pages.results import shown_columns
@@ -45,6 +45,8 @@ def table(sweep: StoredSweep) -> str:
     notes.append(f"frame() has all {len(sweep.model.columns)} columns")
     more = textwrap.wrap(f"also varied: {', '.join(hidden)}", WIDTH) if hidden else []
     rows = text_table(zip(*columns, strict=True), width=max(WIDTH, (CELL_MAX + 2) * len(columns)))
+    heads = [column[0].partition(" ")[0] for column in columns]
+    more += omitted.remarks(sweep, [name for name in names if name in heads])
     return "\n".join([repr(sweep)[1:].removesuffix(">"), rows, "; ".join(notes), *more, *sweep.remarks])
 
 
@@ -99,7 +101,7 @@ def summary(sweep: StoredSweep) -> str:
         lines.append(f"{len(sweep._failed)} rows failed; the first: point {p}, rep {r}: {code}: {text}")
         again = maybe(sweep.model, sweep._rows[p], sweep._pool, sweep._keys[p, r], sweep.seed, (p, r))
         lines += [f"repeat it with: {again}"] if again else []
-    return "\n".join(lines + sweep.remarks)
+    return "\n".join(lines + omitted.remarks(sweep, names) + sweep.remarks)
 
 
 def of_run(run: Any) -> str:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import cells, codes, units, varied
+from distlab._base import cells, codes, omitted, units, varied
 from distlab._base.descriptors import Field
 from distlab._base.protocols import DistributionLike, SourceLike
 from distlab._pages import markup
@@ -224,6 +224,7 @@ def sweep_html(sweep: SweepLike) -> str:
             markup.quiet(_changed(sweep)),
             "" if varied.sample_text(sweep) else _spark(sweep, names[0]),
             markup.table(head, rows),
+            *(f"<p>{escape(text)}</p>" for text in omitted.remarks(sweep, names)),
             markup.quiet(
                 (f"and {more} more; " if more else "") + "<code>.frame()</code> <code>.dataset</code> "
                 "<code>.plot()</code>"
@@ -322,6 +323,7 @@ def compare_html(comparison: ComparisonLike) -> str:
             f"<p><b>{escape(comparison.model.name)}</b> · difference from {escape(comparison.over)} "
             f"{escape(base, 60)}</p>",
             markup.table(head, rows),
+            *(f"<p>{escape(text)}</p>" for text in comparison._failing(about.name)),
             markup.quiet(
                 (f"and {more} more · " if more else "") + f"{escape(how)} · "
                 "for other columns: <code>.table(column)</code>, <code>.plot(column)</code>"

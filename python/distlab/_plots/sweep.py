@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
+from distlab._base import omitted, units, verbatim
 from distlab._base import style as _style
-from distlab._base import units, verbatim
 from distlab._base.aliases import Axes
 from distlab._base.checks import warn
 from distlab._plots import idle, sampled
@@ -353,7 +353,7 @@ def _note(sweep: SweepLike, plan: Plan, lines: list[Line], drawn: bool, infinite
     failed = len(sweep.failures or ())
     if failed:
         parts.append(f"{failed} failed run{'s' if failed != 1 else ''} left out")
-    return " · ".join(parts)
+    return " · ".join(parts + omitted.remarks(sweep, [column.name for column in plan.columns]))
 
 
 def _gaps_in_theory(sweep: SweepLike, plan: Plan, lines: list[Line]) -> list[str]:

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from distlab._base import codes, dotted
+from distlab._base import codes, dotted, omitted
 from distlab._base import units as _units
 from distlab._base.checks import pieces
 from distlab._base.descriptors import sections
@@ -303,13 +303,11 @@ def _print_table(model: Model, call: dict[str, Any], args: argparse.Namespace) -
 def print_run(run: Run, names: list[str], form: str) -> None:
     """One row for each column: value, unit, closed form."""
     model, theory = run.model, dict(run.theory or {})
-    rows = [
-        [n, float(run[n]), model.column(n).unit or "", float(theory.get(n, math.nan))] for n in names
-    ]
+    rows = [[n, float(run[n]), model.column(n).unit or "", float(theory.get(n, math.nan))] for n in names]
     if form == "table":
         rows = [_display(model, row) for row in rows]
     write_rows(form, ["column", "value", "unit", "closed_form"], rows)
-    for sentence in run.theory.reasons(names) if form == "table" else ():
+    for sentence in (*run.theory.reasons(names), *omitted.remarks(run, names)) if form == "table" else ():
         print(sentence)
     _print_violations(run)
 

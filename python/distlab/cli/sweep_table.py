@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
+import sys
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import cells, varied
+from distlab._base import cells, omitted, varied
 from distlab._base import units as _units
 from distlab._base.aliases import Array
 from distlab._base.checks import is_nan
@@ -70,6 +71,8 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
         how = f"{drawn}, {how}" if (drawn := varied.sample_text(sweep)) else how
         print(f"{sweep.model.name}: {how}" + (f"; {note}" if note else ""))
     write_rows(form, head, rows, right=[*names, *(n for n, v in settings.items() if v.dtype.kind != "U")])
+    for sentence in omitted.remarks(sweep, names) if form == "table" else ():
+        print(sentence, file=sys.stderr)  # a script may read the table's last line
 
 
 def _cells(values: Array, field: Field, form: str) -> list[object]:

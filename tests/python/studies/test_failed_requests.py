@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 import distlab as dl
+from distlab import cli
 from distlab._base import omitted, units
 from distlab._studies.space import failures
 
@@ -103,3 +104,20 @@ def test_a_comparison_of_latencies_names_the_failures() -> None:
     shorter = dl.sweep("services.graph", queue=[64, 4], reps=3, **OVERLOAD).compare("queue")
     assert "% of the requests fail" in shorter.summary("latency_p99")
     assert "fail" not in shorter.summary("goodput")
+    assert (
+        "% of the requests fail" in shorter._repr_html_() + shorter.plot("latency_p99").figure.get_supxlabel()
+    )
+
+
+def test_tables_and_plots_name_the_failures_unless_they_show_them(capsys: pytest.CaptureFixture[str]) -> None:
+    said = "% of the jobs are lost"
+    full = dl.sweep("queueing.station", capacity=[2, 8], arrival_rate=400, jobs=300, reps=3)
+    for text in (str(full), full.summary(), full._repr_html_(), full.plot().figure.get_supxlabel()):
+        assert said in text
+    assert said not in full.plot(y="loss").figure.get_supxlabel()
+    assert said not in str(dl.sweep("queueing.station", capacity=[20, 30], arrival_rate=50, jobs=300, reps=3))
+    words = ["queueing.station", "capacity=2", "arrival_rate=400", "jobs=300", "--columns"]
+    for command in ("run", "sweep"):
+        for columns, expected in (("latency_p99", True), ("latency_p99,loss", False)):
+            assert cli.main([command, *words, columns]) == 0
+            assert (said in "".join(capsys.readouterr())) == expected
