@@ -19,6 +19,7 @@ import models
 import mva
 import nodes
 import page
+import pareto
 import partitioned_log
 import quorums
 import recursion
@@ -61,6 +62,7 @@ BENCHMARKS = {
     "eviction": eviction.measure,
     "staleness": staleness.measure,
     "nodes": nodes.measure,
+    "pareto": pareto.measure,
     "samples": samples.measure,
 }
 
