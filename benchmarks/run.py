@@ -12,6 +12,7 @@ import closed_forms
 import events
 import eviction
 import explorer
+import fitting
 import hand_written
 import harness
 import messages
@@ -62,6 +63,7 @@ BENCHMARKS = {
     "eviction": eviction.measure,
     "staleness": staleness.measure,
     "nodes": nodes.measure,
+    "fit": fitting.measure,
     "pareto": pareto.measure,
     "samples": samples.measure,
 }

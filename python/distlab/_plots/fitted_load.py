@@ -39,7 +39,9 @@ def is_wide(loads: Array) -> bool:
     return bool(0 < WIDE * loads.min() < loads.max())
 
 
-def draw(curves: Sequence[Curve], load: Field, confidence: float, note: str, *, joined: bool = True) -> Picture:
+def draw(
+    curves: Sequence[Curve], load: Field, confidence: float, note: str, *, joined: bool = True
+) -> Picture:
     """joined: False if the model's values are separate points."""
     groups = list(dict.fromkeys(curve.group for curve in curves))
     panels: dict[str, list[Curve]] = {}
@@ -92,7 +94,9 @@ def _panel(ax: Axes, curves: list[Curve], groups: list[str], joined: bool) -> No
     about = first | {"display": units.fitting_display(first, float(measured.max()))}
     scale, several = units.field_factor(about), len(groups) == 1 and len(curves) > 1
     bands = np.concatenate([curve.band.reshape(-1) for curve in curves])
-    near = np.clip(bands[np.isfinite(bands)], min(measured.min() / 2, measured.min()), HEADROOM * abs(measured.max()))
+    near = np.clip(
+        bands[np.isfinite(bands)], min(measured.min() / 2, measured.min()), HEADROOM * abs(measured.max())
+    )
     low, high = (end(np.concatenate([measured, near])) * scale for end in (np.min, np.max))
     if about.unit == "s" and 0 < 6 * low < high:
         ax.set_yscale("log")
@@ -111,7 +115,9 @@ def _panel(ax: Axes, curves: list[Curve], groups: list[str], joined: bool) -> No
             height = float(np.clip(ends[-1] if len(ends) else curve.measured[-1] * scale, low, high))
             labels.end(ax, height, units.part_text(curve.column), colour)
     name = first.name.rpartition(".")[0] + "." * ("." in first.name) + first.metric
-    label = units.with_unit(units.title(name), units.field_unit(about)) if several else units.column_label(about)
+    label = (
+        units.with_unit(units.title(name), units.field_unit(about)) if several else units.column_label(about)
+    )
     ax.set_ylabel(verbatim.label(_folded(label)), fontsize=11, color=style.INK)
 
 
@@ -130,10 +136,17 @@ def _curve(ax: Axes, curve: Curve, scale: float, colour: Any, joined: bool) -> N
         ax.vlines(curve.at, low, high, color=colour, alpha=0.25, linewidth=9)
         ax.plot(curve.at, value, "_", color=colour, markersize=14, markeredgewidth=1.8)
     if curve.seen.all():
-        ax.plot(curve.x, curve.held_out * scale, "x", color=style.INK, markersize=5, markeredgewidth=1, zorder=4)
+        ax.plot(
+            curve.x, curve.held_out * scale, "x", color=style.INK, markersize=5, markeredgewidth=1, zorder=4
+        )
     for chosen, face, edge in ((curve.seen, colour, "white"), (~curve.seen, "white", colour)):
         size, width = (7.5, 0.8) if edge == "white" else (6.5, 1.5)
-        look = {"markerfacecolor": face, "markeredgecolor": edge, "markersize": size, "markeredgewidth": width}
+        look: dict[str, Any] = {
+            "markerfacecolor": face,
+            "markeredgecolor": edge,
+            "markersize": size,
+            "markeredgewidth": width,
+        }
         ax.plot(curve.x[chosen], curve.measured[chosen] * scale, "o", zorder=3, **look)
 
 
@@ -146,5 +159,7 @@ def _legend(ax: Axes, curves: Sequence[Curve], groups: list[str], confidence: fl
     fitted = f"fitted, {units.number(100 * confidence)} % {'band' if joined else 'interval'}"
     for k, group in enumerate(groups):
         colour = style.QUIET if len(groups) == 1 else style.look(k, len(groups)).colour
-        ax.plot([], [], color=colour, linewidth=1.8, label=fitted if len(groups) == 1 else verbatim.label(group))
+        ax.plot(
+            [], [], color=colour, linewidth=1.8, label=fitted if len(groups) == 1 else verbatim.label(group)
+        )
     style.legend(ax)

@@ -57,9 +57,11 @@ def completed(data: Observations, given: Mapping[str, Array]) -> dict[str, Array
             continue
         if not varies(values):
             out[name] = np.repeat(values[:1], count)
-        elif name in LENGTHS and load in given and given[load].dtype.kind in "iuf":
+        elif name in LENGTHS and load and load in given and given[load].dtype.kind in "iuf":
             order = np.argsort(data.conditions[load])
-            out[name] = np.interp(given[load], data.conditions[load][order], values[order]).astype(values.dtype)
+            out[name] = np.interp(given[load], data.conditions[load][order], values[order]).astype(
+                values.dtype
+            )
         elif name in LENGTHS:
             out[name] = np.repeat(values.max(), count)
         else:

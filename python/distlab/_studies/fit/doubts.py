@@ -24,23 +24,30 @@ class Confounded(NamedTuple):
     names: tuple[str, ...]
     combination: str | None = None  # such as "service.mean / servers"
     value: str | None = None  # of the combination, with its unit
+    solutions: tuple[str, ...] = ()  # if there are separate ones, such as with two tiers exchanged
 
 
 def confounded(space: Space, region: Region) -> list[Confounded]:
     """For each setting whose best value moves with that of held settings: these settings."""
     factors, parts = space.factors, region.parts
     points, low, high = (
-        np.stack([one.amount(numbers) for one, numbers in zip(factors, np.array(rows).T, strict=True)], axis=1)
+        np.stack(
+            [one.amount(numbers) for one, numbers in zip(factors, np.array(rows).T, strict=True)], axis=1
+        )
         for rows in zip(*((part.point, part.low, part.high) for part in parts), strict=True)
     )
     wide = (np.abs(points).max(axis=0) >= WIDE * np.abs(points).min(axis=0)) & (np.ptp(points, axis=0) > 0)
     numbers = np.array([part.point for part in parts])
-    held = [k for k in np.flatnonzero(~region.free) if wide[k] or _differs(factors[k], numbers[:, k])]
+    held = [
+        k for k in np.flatnonzero(~region.free).tolist() if wide[k] or _differs(factors[k], numbers[:, k])
+    ]
     found = []
     for j in np.flatnonzero(wide):
         if region.free[j]:
             own = 2 * (high[0, j] - low[0, j])  # what the setting may move by itself
-            partners = [k for k in held if _moves(points[:, j], numbers, k, held) > min(own, np.ptp(points[:, j]) / 2)]
+            partners = [
+                k for k in held if _moves(points[:, j], numbers, k, held) > min(own, np.ptp(points[:, j]) / 2)
+            ]
             partners = partners if np.ptp(points[:, j]) > own else []
         else:
             partners = [k for k in held if k > j and wide[k] and _in_step(points[:, j], points[:, k])]
@@ -48,6 +55,15 @@ def confounded(space: Space, region: Region) -> list[Confounded]:
             chosen = [int(j), *partners]
             names = tuple(factors[k].name for k in sorted(chosen))
             found.append(Confounded(names, *_combination([factors[k] for k in chosen], points[:, chosen])))
+    for rival in region.rivals[:1] if not any(one.combination for one in found) else ():
+        differ = np.flatnonzero((rival.low > parts[0].high) | (rival.high < parts[0].low))
+        texts = (
+            ", ".join(f"{factors[k].name} {factors[k].text(p.point[k])}" for k in differ)
+            for p in (parts[0], rival)
+        )
+        if len(differ) > 1:
+            names = tuple(factors[k].name for k in differ)
+            found = [one for one in found if one.names != names] + [Confounded(names, solutions=tuple(texts))]
     return found
 
 
@@ -69,7 +85,7 @@ def _in_step(first: Array, second: Array) -> bool:
 
 
 def _combination(factors: list[Factor], points: Array) -> tuple[str | None, str | None]:
-    """The product of powers or the sum that is the same at all points, and its value; the first has power 1."""
+    """The product of powers or the sum that is the same at all points, and its value."""
     if np.isnan(points).any():
         return None, None
     first, forms = factors[0], []  # of each form: how much it varies, its text and its value

@@ -37,7 +37,6 @@ def cross_validate(found: Search, folds: list[Array]) -> Array:
 def _refit(found: Search, weights: Array) -> Array:
     """The model's values after a fit with these weights, at the best of the examined levels."""
     problem, axes = found.problem, found.problem.axes
-    assert found.walk is not None
 
     def step(local: Local) -> tuple[float, Array, Array, Local]:
         # A slight pull to the middle of the ranges makes a setting forget what only the fold has told.
@@ -48,7 +47,7 @@ def _refit(found: Search, weights: Array) -> Array:
         moved = x - at[local.free]
         return float(np.square(matrix @ moved - wanted).sum()), x, local.slopes @ moved, local
 
-    _, x, change, local = min(map(step, found.walk.found.values()), key=lambda one: one[0])
+    _, x, change, local = min(map(step, found.examined()), key=lambda one: one[0])
     if np.abs(change).max() <= STRAIGHT:
         return np.asarray(local.mean + change)
     return descend(problem, axes.moved(local.point, local.free, x), local.free, weights, found.offset).mean

@@ -16,6 +16,7 @@ STEP = 0.02  # of a difference quotient, relative; a bucket of a histogram is up
 EXACT_STEP = 1e-5
 STRIDE_MAX = 0.25  # of a secant, as a share of the range and as a relative change
 SIGNAL_MIN = 4.0  # a slope whose square is less than this many times that of its noise counts as 0
+ROBUST = 0.2  # without weights, a larger relative error counts less than its square
 ROUNDS = 3
 SLACK = 1e-7  # keeps a direction without information where it is
 
@@ -59,16 +60,17 @@ def descend(
 ) -> Local:
     """Least squares on few repetitions, to which `offset` is added.
 
-    Without weights, all values count alike and far ones less than their square.
+    Without weights it is a first look: all values count alike, and far ones less than their square.
     """
     axes = problem.axes
     relative = EXACT_STEP if problem.exact else STEP
     steps = np.where(axes.log, np.minimum(relative / axes.width, 0.25), relative / 2)
     steps = np.where(axes.whole, np.maximum(steps, 2 / (axes.high - axes.low + 2)), steps)[free]
     matrix = np.eye(len(problem.measured)) if weights is None else weights
+    reps = -(-problem.search_reps // 2) if weights is None else problem.search_reps
 
     def means(x: Array) -> Array:
-        return np.asarray(problem.means(axes.moved(point, free, np.atleast_2d(x))) + offset)
+        return np.asarray(problem.means(axes.moved(point, free, np.atleast_2d(x)), reps) + offset)
 
     def slopes(x: Array) -> Array:
         signed = np.where(x + steps <= 1, steps, -steps)
@@ -81,7 +83,7 @@ def descend(
         with np.errstate(all="ignore"):  # slopes that vanish on the way
             x = -1 + optimize().least_squares(  # from 1 to 2, because the first step is as long as the start
                 lambda u: matrix @ problem.misses(means(u - 1)[0]), x + 1, lambda u: -matrix @ slopes(u - 1),
-                bounds=(1, 2), loss="soft_l1" if weights is None else "linear", f_scale=0.2,
+                bounds=(1, 2), loss="soft_l1" if weights is None else "linear", f_scale=ROBUST,
                 xtol=tolerance / 2, ftol=tolerance * 10, gtol=1e-12, max_nfev=60 if problem.exact else 15,
             ).x  # fmt: skip
     return Local(axes.moved(point, free, x), free, means(x)[0], slopes(x))
@@ -131,7 +133,9 @@ def _secants(problem: Problem, local: Local, weights: Array, size: float) -> Arr
         spans = (axes.of(points[1::2]) - axes.of(points[::2]))[:, free]
         each = np.einsum("fs,srv->rvf", np.linalg.pinv(spans), changes)
         slopes, reps = each.mean(axis=0), max(len(each) * (len(each) - 1), 1)
-        wanted = max(wanted, 2.5 * np.sqrt(np.square(deviations(changes) @ weights.T).sum((1, 2)).max() / reps))
+        wanted = max(
+            wanted, 2.5 * np.sqrt(np.square(deviations(changes) @ weights.T).sum((1, 2)).max() / reps)
+        )
     directions = principal(weights @ slopes / unit)[1]
     along = (weights @ each / unit) @ directions.T  # (reps, values, directions)
     signal = np.square(along.mean(axis=0)).sum(axis=0)

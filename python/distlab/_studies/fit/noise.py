@@ -4,6 +4,9 @@ Repetitions of the model tell how the values of one row scatter together. The co
 is taken to be a multiple of that, because a real test is seldom as long as the model's run, and the residuals
 tell the multiple. If they reject this form (restricted likelihood), errors of one relative size are added.
 
+A time series is as long as the model's run, so its errors are at least the model's noise. It seldom tells how
+long further errors last, so its intervals use the mean of all their forms, weighted by their likelihood.
+
 Weights that come from a few repetitions are not the ideal ones, so nothing assumes that they are: intervals
 use the sandwich form with the covariance of other repetitions, and Satterthwaite's degrees of freedom.
 """
@@ -83,7 +86,9 @@ class Noise:
         setting = data.settings()[1][data.row]
         self.same_setting = setting[:, None] == setting
         scaled = problem.scale.of
-        self.errors = np.maximum((scaled(data.value + data.error) - scaled(data.value - data.error)) / 2, 1e-6)
+        self.errors = np.maximum(
+            (scaled(data.value + data.error) - scaled(data.value - data.error)) / 2, 1e-6
+        )
         self.stated = bool(np.isfinite(self.errors).all())
         found = deviations(problem.runs(point[None], problem.reps, WEIGHTS)[0])
         self.silent = len(found) < 3 or float(np.abs(found).max()) < 1e-9  # the model has no noise to go by
@@ -96,6 +101,10 @@ class Noise:
         trust = len(found) / (len(found) + self.same_row.sum(axis=1).max())  # in the correlations
         self._own = trust * (own - np.diag(np.diag(own))) + np.diag(variance)
         self.extra: Array | None = None
+        self._in_time = not np.isnan(data.time).all()
+        self._likely: tuple[float, Array] | None = (
+            None  # of a series: the multiple of `_own`, and what is added
+        )
         self.own_weights = whitening(self._own)  # without `extra`
         self.shape, self.weights = self._own, self.own_weights
 
@@ -110,7 +119,9 @@ class Noise:
         moves = spread > 1e-9
         factors = np.where(moves, self.errors / np.where(moves, spread, 1), np.where(known, 0, np.nan))
         factors[~known] = np.median(factors[known & moves]) if (known & moves).any() else 1
-        return np.asarray(own * np.outer(factors, factors) + np.diag(np.where(known & ~moves, self.errors**2, 0)))
+        return np.asarray(
+            own * np.outer(factors, factors) + np.diag(np.where(known & ~moves, self.errors**2, 0))
+        )
 
     def informative(self, local: Local) -> Array:
         """The values that are not the same constant in model and data, such as a share of failures of 0."""
@@ -126,19 +137,28 @@ class Noise:
         spare, inside = len(misses) - slopes.shape[1], np.ix_(used, used)
         if spare < 2 or np.abs(misses).max() < 1e-9:
             return False
+        if self._in_time and not self.silent and self.chance(local) > RARE:
+            return False
 
-        def deviance(extra: Array | float) -> float:
+        def deviance(extra: Array | float) -> tuple[float, float]:
+            """Also the multiple of the covariance that suits the residuals."""
             weights = whitening((self._own + extra)[inside])
             left, gains, _ = np.linalg.svd(weights @ slopes, full_matrices=False)
             rest = weights @ misses - left @ (left.T @ weights @ misses)
             volume = np.log(gains).sum() - np.log(np.diag(weights)).sum()
-            return float(spare * np.log(rest @ rest + 1e-300) + 2 * volume)
+            return float(spare * np.log(rest @ rest + 1e-300) + 2 * volume), float(rest @ rest / spare)
 
-        typical, lowest = np.median(np.diag(self._own)[used]), deviance(0.0) - CHI2_95
-        for correlation in self.problem.observations.correlations():
-            for extra in (typical * size * correlation for size in EXTRAS):
-                if (found := deviance(extra)) < lowest:
-                    lowest, self.extra = found, extra
+        forms, sizes = self.problem.observations.correlations(), np.median(np.diag(self._own)[used]) * EXTRAS
+        found, multiples = np.array([[deviance(size * form) for size in sizes] for form in forms]).transpose(
+            2, 0, 1
+        )
+        if found.min() < deviance(0.0)[0] - CHI2_95:
+            form, size = np.unravel_index(found.argmin(), found.shape)
+            self.extra = sizes[size] * forms[form]
+        if self._in_time:
+            likely = np.exp((found.min() - found) / 2)
+            likely *= multiples / likely.sum()
+            self._likely = float(likely.sum()), np.tensordot(likely @ sizes, forms, 1)
         if self.extra is not None:
             self.shape = self._own + self.extra
             self.weights = whitening(self.shape)
@@ -167,7 +187,8 @@ class Noise:
         assert local.deviations is not None
         covariance = self.of_a_run(local.deviations) + self.of_the_mean(local)
         found, mean, freedom = self.squares(local, covariance + RESOLUTION**2 * np.eye(len(covariance)))
-        return float(need("scipy.stats", EXTRA).chi2.sf(found / mean * freedom, freedom)) if freedom else 1.0
+        known = 1e9 if self.stated else max(len(local.deviations) - 1, 1)  # how well the covariance is
+        return float(need("scipy.stats", EXTRA).f.sf(found / mean, freedom, known)) if freedom else 1.0
 
     def assess(self, local: Local) -> Errors:
         """The errors by the residuals of a polished point."""
@@ -175,7 +196,12 @@ class Noise:
         covariance = self.of_a_run(local.deviations) + (0 if self.extra is None else self.extra)
         found, mean, spare = self.squares(local, covariance)
         as_given = not spare or (self.stated and self.extra is None and self.chance(local) > RARE)
-        covariance = covariance * (1 if as_given else found / mean) + self.of_the_mean(local)
+        multiple, added = self._likely or (1 if as_given else found / mean, 0)
+        if self._in_time and (self._likely or not self.silent):
+            covariance = self.of_a_run(local.deviations)
+            multiple = multiple if self.silent else max(multiple, 1)
+            spare = spare if self.silent else min(spare, max(len(local.deviations) - 1, 1))
+        covariance = covariance * multiple + added + self.of_the_mean(local)
         floor = 1e-9 if self.problem.exact else RESOLUTION
         covariance += np.diag(np.maximum(floor**2 - np.diag(covariance), 0))
         size = math.sqrt(np.mean(np.sum(self.weights @ covariance * self.weights, axis=1)))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -46,7 +47,9 @@ def draw(fit: Fit) -> Picture:
             given = {load: at} | {name: np.repeat(data.conditions[name][[row]], len(at)) for name in others}
             x = data.conditions[load][data.row]
             fit._curves += _curves(fit, label, own, x, at, conditions.completed(data, given))
-    return fitted_load.draw(fit._curves, data.fields[load], fit.confidence, f"{note} · grey: beyond the fitted loads")
+    return fitted_load.draw(
+        fit._curves, data.fields[load], fit.confidence, f"{note} · grey: beyond the fitted loads"
+    )
 
 
 def _loads(data: Observations, load: str, seen: Array) -> Array:
@@ -65,7 +68,9 @@ def _loads(data: Observations, load: str, seen: Array) -> Array:
     return np.unique(np.round(at).astype(np.int64) if field.type == "int" else np.minimum(at, field.max))
 
 
-def _curves(fit: Fit, label: str, own: Array, x: Array, at: Array, given: dict[str, Array]) -> list[fitted_load.Curve]:
+def _curves(
+    fit: Fit, label: str, own: Array, x: Array, at: Array, given: Mapping[str, Array]
+) -> list[fitted_load.Curve]:
     """The values `own` at their `x`, with the model at `at`, whose conditions are `given`."""
     data = fit.observations
     columns = {name: data.columns[name] for name in fit.errors if name in data.column[own]}
@@ -77,6 +82,8 @@ def _curves(fit: Fit, label: str, own: Array, x: Array, at: Array, given: dict[s
         mine = own & (data.column == name)
         model = np.broadcast_to(band[:, asked.column == name], (3, len(at)))
         out.append(
-            fitted_load.Curve(column, label, x[mine], data.value[mine], fit._seen[mine], fit.held_out[mine], at, model)
+            fitted_load.Curve(
+                column, label, x[mine], data.value[mine], fit._seen[mine], fit.held_out[mine], at, model
+            )
         )
     return out

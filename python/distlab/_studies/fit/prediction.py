@@ -36,8 +36,13 @@ class Predictor:
     def __init__(self, problem: Problem, parts: list[Part], options: Mapping[str, Any]) -> None:
         self.space, self.data, self.knees = problem.space, problem.observations, problem.knees
         self.options, self.reps = dict(options), problem.reps
-        self.ends = 2 * len(parts[0].ends) + 1  # points of each part: its best, then both ends of each axis
-        self.points = np.vstack([[part.point, *part.ends.reshape(-1, len(part.point))] for part in parts])
+        self.ends = 2 * max(len(part.ends) for part in parts) + 1
+        rows = (
+            [part.point, *part.ends.reshape(-1, len(part.point)), *[part.point] * self.ends] for part in parts
+        )
+        self.points = np.vstack(
+            [own[: self.ends] for own in rows]
+        )  # of a part: its best, then its axes' ends
         self._normal = float(need("scipy.stats", EXTRA).norm.ppf((1 + options["confidence"]) / 2))
 
     def _scale(self, columns: Mapping[str, Column], names: Array) -> scale.Scale:
@@ -56,7 +61,9 @@ class Predictor:
             means = mean_of(best)[None]
             if len(self.points) > 1:
                 few = on.of(wanted.simulate(runner, self.points[1:], reps=-(-reps // 4), stream=PREDICTION))
-                means = np.vstack([means, mean_of(few) + np.nan_to_num(means - mean_of(best[: few.shape[1]]))])
+                means = np.vstack(
+                    [means, mean_of(few) + np.nan_to_num(means - mean_of(best[: few.shape[1]]))]
+                )
         for remark in remarks:  # the fit has made those about its own settings
             if any(name in remark for name in wanted.conditions if name not in self.data.conditions):
                 unused.warn(remark)
@@ -84,7 +91,7 @@ class Predictor:
     def crossing(
         self, column: Column, load: str, others: Mapping[str, Array], level: Callable[[Array], Array]
     ) -> Estimate:
-        """The first load at which a column reaches a level, which is a function of its values at the lowest."""
+        """The first load at which a column reaches a level: a function of its value at the lowest load."""
         model, measured = self.space.model, self.data.conditions[load]
         field, known = model.field(load), dict[float, Array]()
         on = self._scale({column.name: column}, np.array([column.name]))
@@ -117,7 +124,9 @@ def _standard_error(runs: Array) -> Array:
     return np.asarray(np.sqrt(np.square(deviations(runs)).sum(axis=0) / np.maximum(count * (count - 1), 1)))
 
 
-def _crossings(loads: Array, means: Array, best: Array, level: Callable[[Array], Array]) -> tuple[Array, Array]:
+def _crossings(
+    loads: Array, means: Array, best: Array, level: Callable[[Array], Array]
+) -> tuple[Array, Array]:
     """For each point the load at which it reaches its level; for the first, also the standard error."""
 
     def first(curves: Array) -> Array:
@@ -183,14 +192,18 @@ class Prediction(Mapping[str, Estimate]):
     def frame(self) -> DataFrame:
         """Return a pandas DataFrame with the conditions, and each column with `_low` and `_high`."""
         ends = ("", "_low", "_high")
-        table = {name + end: v for name, three in self._values.items() for end, v in zip(ends, three, strict=True)}
+        table = {
+            name + end: v for name, three in self._values.items() for end, v in zip(ends, three, strict=True)
+        }
         frame: DataFrame = need("pandas", "notebooks").DataFrame(self.conditions | table)
         return frame
 
     def _table(self) -> tuple[list[str], list[list[str]]]:
-        cells = [[units.value_text(v, self._fields[n]) for v in values] for n, values in self.conditions.items()]
+        cells = [
+            [units.value_text(v, self._fields[n]) for v in values] for n, values in self.conditions.items()
+        ]
         for name, three in self._values.items():
-            cells.append([with_range(*one, self._columns[name]) for one in three.T.tolist()])
+            cells.append([with_range(one, self._columns[name]) for one in three.T.tolist()])
         return [*self.conditions, *self._values], [list(row) for row in zip(*cells, strict=True)]
 
     def _sentences(self) -> list[str]:
@@ -206,7 +219,7 @@ class Prediction(Mapping[str, Estimate]):
         return markup.block(table, markup.quiet(markup.escape(" ".join(self._sentences()))))
 
 
-def with_range(value: float, low: float, high: float, about: Mapping[str, Any]) -> str:
+def with_range(three: list[float], about: Mapping[str, Any]) -> str:
     """Such as "12.3 ms (11.9 to 12.8)"."""
-    text, begin, end = (units.value_text(one, about, 3, unit=k == 0) for k, one in enumerate((value, low, high)))
+    text, begin, end = (units.value_text(one, about, 3, unit=k == 0) for k, one in enumerate(three))
     return text if begin == end else f"{text} ({begin} to {end})"

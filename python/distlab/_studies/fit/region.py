@@ -41,7 +41,9 @@ def _limit(matrix: Array, wanted: Array, at: Array, k: int, end: float, radius: 
     allowed = misfit(at[k]) + radius**2
     if misfit(end) <= allowed:
         return end
-    return float(optimize().brentq(lambda v: math.sqrt(misfit(v)) - math.sqrt(allowed), at[k], end, rtol=1e-9))
+    return float(
+        optimize().brentq(lambda v: math.sqrt(misfit(v)) - math.sqrt(allowed), at[k], end, rtol=1e-9)
+    )
 
 
 def _part(found: Search, local: Local) -> Part:
@@ -66,7 +68,9 @@ class Region:
     Attributes
     ----------
     parts : list of Part
-        The best one first.
+        The plausible levels, the best one first.
+    rivals : list of Part
+        Other minima that are plausible.
     low, high : array
         The interval of each factor, as its numbers.
     """
@@ -75,20 +79,26 @@ class Region:
         walk = found.walk
         assert walk is not None
         good = {level: one for level, one in walk.found.items() if found.plausible(one, found.best)}
-        ranked = sorted(good.values(), key=lambda one: (one is not found.best, found.cost(one.mean)))
-        self.parts = [_part(found, one) for one in ranked]
-        self.free, self.complete = walk.free, walk.complete
-        lows, highs = [part.low for part in self.parts], [part.high for part in self.parts]
-        for k in np.flatnonzero(walk.real & ~walk.free):  # the limit lies between two levels of the grid
+        others = [one for one in good.values() if one is not found.best]
+        rivals = [one for one in found.rivals if one is not found.best and found.plausible(one, found.best)]
+        self.parts = [
+            _part(found, one) for one in (found.best, *sorted(others, key=lambda one: found.cost(one.mean)))
+        ]
+        self.rivals = [_part(found, one) for one in rivals]
+        self.free, self.every = walk.free, self.parts + self.rivals
+        lows, highs = [part.low for part in self.every], [part.high for part in self.every]
+        for k in (
+            np.flatnonzero(walk.real & ~walk.free) if good else ()
+        ):  # the limit lies between two levels of the grid
             for sign, ends in ((-1, lows), (1, highs)):
-                level = list(max(good, key=lambda level: sign * level[k]))  # noqa: B023
+                level = list(max(good, key=lambda level: sign * level[k]))
                 level[k] = int(np.clip(level[k] + sign, walk.low[k], walk.high[k]))
                 ends.append(np.where(np.arange(len(level)) == k, walk.numbers(tuple(level)), ends[0]))
         self.low, self.high = np.min(lows, axis=0), np.max(highs, axis=0)
 
     def outer_parts(self) -> list[Part]:
-        """The best part, and those that lie farthest out."""
+        """The best part, those that lie farthest out, and the rivals."""
         points = np.array([part.point for part in self.parts])[:, ~self.free]
         order = [0, *np.stack([points.argmin(axis=0), points.argmax(axis=0)], axis=1).reshape(-1).tolist()]
         order += range(min(len(self.parts), 3))
-        return [self.parts[k] for k in list(dict.fromkeys(order))[:PARTS_MAX]]
+        return [self.parts[k] for k in list(dict.fromkeys(order))[:PARTS_MAX]] + self.rivals

@@ -34,7 +34,9 @@ def error_text(error: float, share: bool, signed: bool = False) -> str:
         return "–"
     size = 100 * abs(error)
     sign = "" if not signed or size < 0.05 else "+" if error > 0 else "-"
-    return f"{sign}{f'{size:.1f}' if size < 9.95 else units.number(round(size, 0))} {'points' if share else '%'}"
+    return (
+        f"{sign}{f'{size:.1f}' if size < 9.95 else units.number(round(size, 0))} {'points' if share else '%'}"
+    )
 
 
 def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> list[str]:
@@ -42,15 +44,24 @@ def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> lis
     out = _misfit(fit, wrong, against)
     for one in fit.confounded:
         known = f": only {one.combination} is determined (about {one.value})" if one.combination else ""
+        known += f": they fit {' as well as '.join(one.solutions)}" if one.solutions else ""
         out.append(f"The data cannot tell {listed(one.names)} apart{known}.")
     if fit.confounded:
-        out.append("Give one of these settings its real value, or measure a column that depends on one alone.")
+        out.append(
+            "Give one of these settings its real value, or measure a column that depends on one alone."
+        )
     tied = {name for one in fit.confounded for name in one.names}
     if idle := [name for name in fit.undetermined if name not in tied]:
         verb, whose = ("has", "its") if len(idle) == 1 else ("have", "their")
         out.append(f"{listed(idle)} {verb} no measurable influence on the data: {whose} whole range fits.")
-    for name in fit.at_edge:
-        out.append(f"{name} is at the edge of its range, and the best value may lie beyond it: widen the range.")
+    for k, factor in enumerate(fit._factors):
+        if side := _open_side(fit, k):
+            word, limit = ("least", fit._ends[0][k]) if side == "lower" else ("most", fit._ends[1][k])
+            out.append(f"The data only tell that {factor.name} is at {word} {factor.text(limit)}.")
+        elif factor.name in fit.at_edge:
+            out.append(
+                f"{factor.name} is at the edge of its range, and its best value may lie beyond: widen it."
+            )
     assert found.walk is not None
     if not found.walk.complete:
         out.append(
@@ -58,7 +69,9 @@ def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> lis
             "fit fewer settings, or narrow their ranges."
         )
     if not found.errors.spare and not found.noise.stated:
-        assumed = f"errors of {100 * ASSUMED:g} %" if found.noise.silent else "the noise of one run of the model"
+        assumed = (
+            f"errors of {100 * ASSUMED:g} %" if found.noise.silent else "the noise of one run of the model"
+        )
         out.append(f"No value is left to check the fit, so the intervals assume {assumed}: measure more.")
     elif found.errors.freedom < FEW:
         out.append("Few values are left to tell the noise, which widens the intervals: measure more.")
@@ -71,7 +84,9 @@ def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> lis
 def _misfit(fit: Fit, wrong: list[str], against: str | None) -> list[str]:
     out = []
     if wrong:
-        misses = listed([f"{n} by {error_text(fit.errors[n].fitted, fit.errors[n].share)}" for n in wrong[:3]])
+        misses = listed(
+            [f"{n} by {error_text(fit.errors[n].fitted, fit.errors[n].share)}" for n in wrong[:3]]
+        )
         start = f"The model does not fit the data: it misses {misses} on average"
         length = next((name for name in conditions.LENGTHS if name in fit.model.fields), None)
         if against:
@@ -108,10 +123,21 @@ def _plausible(fit: Fit, k: int) -> str:
     return f"{one.text(low)} to {one.text(high)}"
 
 
-def _remark(fit: Fit, name: str) -> str:
+def _open_side(fit: Fit, k: int) -> str:
+    """The only limit that the data give a setting whose plausible values go far, to one end of its range."""
+    one, low, high = fit._factors[k], fit._ends[0][k], fit._ends[1][k]
+    if one.choices or one.name in fit._open() or high < 2 * low or low == high or not fit.fits:
+        return ""
+    return "lower" if high == one.high < one.field.max else "upper" if low == one.low > one.field.min else ""
+
+
+def _remark(fit: Fit, k: int) -> str:
+    name = fit._factors[k].name
     partners = [n for one in fit.confounded if name in one.names for n in one.names if n != name]
     if partners:
         return f"depends on {listed(list(dict.fromkeys(partners)))}"
+    if side := _open_side(fit, k):
+        return f"only {'a lower' if side == 'lower' else 'an upper'} limit"
     return "no influence" if name in fit.undetermined else "at the edge" if name in fit.at_edge else ""
 
 
@@ -123,7 +149,7 @@ def settings_table(fit: Fit) -> Table:
         for k, one in enumerate(fit._factors)
     ]
     head = ["setting", "estimate", f"{units.number(100 * fit.confidence)} % interval"]
-    remarks = [_remark(fit, one.name) for one in fit._factors]
+    remarks = [_remark(fit, k) for k in range(len(rows))]
     if not any(remarks):
         return head, rows
     return [*head, "remark"], [[*row, remark] for row, remark in zip(rows, remarks, strict=True)]
@@ -167,11 +193,15 @@ def records(fit: Fit, per: str) -> list[dict[str, Any]]:
     if per == "setting":
         return [
             {"setting": one.name, "value": fit.values[one.name] if one.ordered else one.text(fit._point[k])}
-            | dict(zip(("low", "high"), fit.intervals[one.name] if one.ordered else [math.nan] * 2, strict=True))
-            | {"unit": one.field.unit or "", "plausible": _plausible(fit, k), "remark": _remark(fit, one.name)}
+            | dict(
+                zip(("low", "high"), fit.intervals[one.name] if one.ordered else [math.nan] * 2, strict=True)
+            )
+            | {"unit": one.field.unit or "", "plausible": _plausible(fit, k), "remark": _remark(fit, k)}
             for k, one in enumerate(fit._factors)
         ]
     table = {"row": data.row, **{name: values[data.row] for name, values in data.conditions.items()}}
     table |= {} if np.isnan(data.time).all() else {"time": data.time}
     table |= {"column": data.column, "measured": fit.measured, "fitted": fit.fitted, "held_out": fit.held_out}
-    return [dict(zip(table, row, strict=True)) for row in zip(*(v.tolist() for v in table.values()), strict=True)]
+    return [
+        dict(zip(table, row, strict=True)) for row in zip(*(v.tolist() for v in table.values()), strict=True)
+    ]

@@ -73,7 +73,7 @@ class Fit:
         self._predictor.data = data
         self.values = space.values(self._point)
         self.settings = settings.at(space, self._point, data)
-        self._choices = np.array([part.point for part in region.parts])
+        self._choices = np.array([part.point for part in region.every])
         self.intervals: dict[str, Any] = {
             one.name: (one.value(region.low[k]), one.value(region.high[k]))
             if one.ordered
@@ -114,7 +114,9 @@ class Fit:
     def _error(self, name: str) -> verdict.ColumnError:
         data = self.observations
         own, share = data.column == name, scale.is_share(self.model, data.columns[name])
-        fitted, held_out = (verdict.relative(v[own], data.value[own], share) for v in (self.fitted, self.held_out))
+        fitted, held_out = (
+            verdict.relative(v[own], data.value[own], share) for v in (self.fitted, self.held_out)
+        )
         highest = verdict.mean(held_out[self._highest()[own]])
         return verdict.ColumnError(
             verdict.mean(np.abs(fitted[self._seen[own]])), verdict.mean(np.abs(held_out)), highest, share
@@ -152,7 +154,13 @@ class Fit:
         return Prediction(self._predictor, given, {c.name: c for c in map(self._column, names)}, single)
 
     def load_at(
-        self, column: str, value: float | str | None = None, /, *, times: float | None = None, **parameters: Any
+        self,
+        column: str,
+        value: float | str | None = None,
+        /,
+        *,
+        times: float | None = None,
+        **parameters: Any,
     ) -> Estimate:
         """Return the load at which a column reaches a value, with its interval.
 
@@ -176,7 +184,9 @@ class Fit:
         """
         about, load = self._column(column), self.load
         if load is None:
-            raise ValueError("load_at needs measurements with a load, such as a column arrival_rate or clients")
+            raise ValueError(
+                "load_at needs measurements with a load, such as a column arrival_rate or clients"
+            )
         if (value is None) == (times is None):
             raise TypeError('load_at needs either a value, such as "200ms", or times=, such as times=2')
         for name, one in parameters.items():
@@ -214,7 +224,9 @@ class Fit:
     __str__ = summary
 
     def __repr__(self) -> str:
-        parts = (f"{one.name} {one.text(number)}" for one, number in zip(self._factors, self._point, strict=True))
+        parts = (
+            f"{one.name} {one.text(number)}" for one, number in zip(self._factors, self._point, strict=True)
+        )
         text = f"<distlab fit of {self.model.name}: {', '.join(parts)}"
         return (text if len(text) < 99 else text[:98] + "…") + ">"
 

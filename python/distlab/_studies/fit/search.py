@@ -7,16 +7,17 @@ straight line through the estimate cannot tell how far its plausible values reac
 
 from __future__ import annotations
 
+import functools
 import itertools
 import math
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import need
-from distlab._studies.fit.local import Local, descend, polish
+from distlab._studies.fit.local import ROBUST, Local, descend, polish
 from distlab._studies.fit.noise import Errors, Noise, basis, whitening
 from distlab._studies.fit.problem import Problem
 from distlab._studies.space.runner import EXTRA
@@ -25,6 +26,7 @@ STARTS = 3
 LEVELS_MAX = 64  # that one walk examines
 LARGE = 200  # from here on, an integer is treated as a real number
 GRID = 64  # steps from one end of a held real setting to the other
+APART = 2  # half-widths of the interval from which another minimum is not the same one
 WEAK = (0.25, 1.0)  # two standard errors, relative, from which the first and any further real setting is held
 Level = tuple[int, ...]
 
@@ -45,7 +47,7 @@ class Walk:
         """fit: the result of a level, from a start."""
         self.problem, self.free, self._fit = problem, first.free, fit
         axes = problem.axes
-        self.held = np.flatnonzero(~self.free)
+        self.held: list[int] = np.flatnonzero(~self.free).tolist()
         self.real = ~axes.whole | ((first.point >= LARGE) & axes.log)
         self.low = np.where(self.real, 0, axes.low).astype(np.int64)
         self.high = np.where(self.real, GRID, axes.high).astype(np.int64)
@@ -94,7 +96,7 @@ class Walk:
                 yield from ((_with(best, k, value), best) for value in range(self.high[k] + 1))
                 continue
             for sign in (-1, 1):
-                outermost = max(sorted(good), key=lambda level: (sign * level[k], level == best))  # noqa: B023
+                outermost = max(sorted(good), key=lambda level: (sign * level[k], level == best))
                 for parent in (outermost,) if self.real[k] else (best, outermost):
                     level = _with(parent, k, self._beyond(parent, k, sign, good))
                     yield level, parent
@@ -135,6 +137,7 @@ class Search:
     errors: Errors
     offset: Array  # of the mean of all repetitions from that of the search
     walk: Walk | None = None
+    rivals: list[Local] = field(default_factory=list)  # plausible minima that the walk has not found
 
     @property
     def radius(self) -> float:
@@ -185,6 +188,38 @@ class Search:
             self.walk.found[self.walk.level(found.point)] = found
         return found
 
+    def examined(self) -> list[Local]:
+        """The best point of each level, and the rivals."""
+        assert self.walk is not None
+        return [*self.walk.found.values(), *self.rivals]
+
+    def look_at(self, points: list[Array], best: Local, free: Array) -> None:
+        """Add the minima near those of some points that fit about as well as the best, if they are new."""
+        problem, axes = self.problem, self.problem.axes
+        assert self.walk is not None
+
+        def is_new(point: Array) -> bool:
+            known = [one for one in self.examined() if self.plausible(one, best)]
+            held = np.array([one.point for one in known or [best]])[:, ~best.free]
+            if ((point[~best.free] < held.min(axis=0)) | (point[~best.free] > held.max(axis=0))).any():
+                return True
+            if np.ptp(held, axis=0).any():  # among the plausible levels, not all of which were examined
+                return False
+            steps = [(axes.of(point) - axes.of(one.point))[best.free] for one in known or [best]]
+            matrix = information(best, self.noise, self.errors)[0]
+            return all(
+                np.linalg.norm(matrix @ step) > APART * self.radius and np.abs(step).max() > 0.02
+                for step in steps
+            )
+
+        means = problem.means(np.array([best.point, *points]))
+        limit = 2 * _rough_cost(problem, means[0]) + 0.005 * len(means[0])  # twice as bad, and 5 % off
+        for point, mean in zip(points, means[1:], strict=True):
+            if _rough_cost(problem, mean) < limit and is_new(point):
+                found = self.fit(point, free)
+                if self.plausible(found, best) and is_new(found.point):
+                    self.rivals.append(found)
+
     def determined(self) -> Array:
         """The free factors without those about which the data say little."""
         axes, free = self.problem.axes, self.best.free.copy()
@@ -200,27 +235,46 @@ class Search:
         return free
 
 
-def _start(problem: Problem) -> Local:
-    """The best result of least squares without weights, from the best points of a Sobol sample."""
-    space, axes = problem.space, problem.axes
+def _rough_cost(problem: Problem, mean: Array) -> float:
+    """The loss of `descend` without weights."""
+    return float(np.hypot(ROBUST, problem.misses(mean)).sum() - ROBUST * len(mean))
+
+
+def _starts(problem: Problem) -> list[Local]:
+    """Results of least squares without weights from a Sobol sample, the best first.
+
+    The first start is the best point of the sample. Each further one is a good point far from all results.
+    """
+    space, axes, cost = problem.space, problem.axes, functools.partial(_rough_cost, problem)
     sampler = need("scipy.stats", EXTRA).qmc.Sobol(len(space), rng=problem.runner.rng())
     points = np.unique(space.numbers(sampler.random(2 ** min(3 + len(space), 8))), axis=0)
-
-    def cost(mean: Array) -> float:
-        return float(np.hypot(0.2, problem.misses(mean)).sum() - 0.2 * len(mean))
-
     means = problem.means(points, 1)
     if np.isnan(means).all():
         names = ", ".join(problem.observations.columns)
         raise ValueError(f"{space.model.name} has no value for {names} anywhere in the ranges of vary")
-    starts = points[np.argsort([cost(mean) for mean in means], kind="stable")[:STARTS]]
-    free = ~axes.whole | ((starts[0] >= LARGE) & axes.log)
-    found = [descend(problem, starts[0], free)]
-    for start in starts[1:]:
-        if cost(found[0].mean) > 0.003 * len(problem.measured):  # it misses by more than about 3 %
-            found.append(descend(problem, start, free))
-    first = min(found, key=lambda local: cost(local.mean))
-    return Walk(problem, first, lambda start: descend(problem, start, free)).go(cost, lambda *_: False)
+    good = points[np.argsort([cost(mean) for mean in means], kind="stable")[: max(STARTS, len(points) // 4)]]
+    free = ~axes.whole | ((good[0] >= LARGE) & axes.log)
+    found, been = [descend(problem, good[0], free)], [good[0]]
+    for _ in range(STARTS - 1):
+        been.append(found[-1].point)
+        apart = np.linalg.norm(axes.of(good)[:, None] - axes.of(np.array(been)), axis=-1).min(axis=1)
+        been.append(good[apart.argmax()])
+        found.append(descend(problem, been[-1], free))
+    found.sort(key=lambda local: cost(local.mean))
+    walk = Walk(problem, found[0], lambda start: descend(problem, start, free))
+    return [walk.go(cost, lambda *_: False), *found]
+
+
+def _swapped(problem: Problem, best: Array, free: Array) -> list[Array]:
+    """The point with the values of two free factors of one unit exchanged, such as those of two tiers."""
+    factors, axes, out = problem.space.factors, problem.axes, []
+    for pair in map(list, itertools.combinations(np.flatnonzero(free), 2)):
+        point = best.copy()
+        point[pair] = point[pair[::-1]]
+        alike = len({(factors[k].field.unit, factors[k].field.type) for k in pair}) == 1
+        if alike and ((axes.low <= point) & (point <= axes.high)).all():
+            out.append(point)
+    return out
 
 
 def _settle(problem: Problem, local: Local) -> Search:
@@ -239,11 +293,13 @@ def _settle(problem: Problem, local: Local) -> Search:
 
 def search(problem: Problem) -> Search:
     """The best point and the plausible ones."""
-    local = _start(problem)
+    local, *others = _starts(problem)
     free = local.free
     for last in (False, False, True):
         found = _settle(problem, local)
         best = found.explore(found.determined())
+        found.look_at([one.point for one in others] + _swapped(problem, best.point, free), best, free)
+        best = next((one for one in found.rivals if not found.plausible(best, one)), best)
         if last or found.excess(found.best, best) <= found.radius**2:
             found.best = best
             break

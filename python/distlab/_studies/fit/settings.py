@@ -25,12 +25,12 @@ class Settings(dict[str, Any]):
 
 
 def at(space: Space, point: Array, data: Observations) -> Settings:
-    """The parameters of a point, with the conditions that are the same in all rows, apart from the load.
+    """The parameters of a point, with the conditions that all rows share, apart from load and length.
 
     A mean becomes part of its distribution, so that a later study can vary it.
     """
-    load = conditions.load_of(data)
-    same = {n: v.tolist()[0] for n, v in data.conditions.items() if n != load and not conditions.varies(v)}
+    own = (conditions.load_of(data), *conditions.LENGTHS)  # of the test, not of the system
+    same = {n: v.tolist()[0] for n, v in data.conditions.items() if n not in own and not conditions.varies(v)}
     found = Settings(same | space.settings(point))
     for name in [name for name in found if name.endswith(dotted.MEAN)]:
         of = name.removesuffix(dotted.MEAN)

@@ -104,7 +104,6 @@ def fit(
         found = search(Problem(runner, observations.only(seen), reps))
         predicted = held_out.cross_validate(found, _folds(observations) if hold_out is True else [])
         later = {"seed": runner.seed, "confidence": runner.confidence, "budget": budget, "threads": threads}
-        later |= {"executor": executor} if isinstance(executor, str) else {}
         return Fit(found, observations, seen, predicted, later)
 
 
@@ -120,7 +119,7 @@ def _check(space: Space, data: Observations, params: Mapping[str, Any]) -> None:
             raise ValueError(f"{name} is a column of the data, so it cannot be given a value too")
 
 
-def _seen(data: Observations, hold_out: object) -> Array:
+def _seen(data: Observations, hold_out: Any) -> Array:
     """Which values the fit may use."""
     if isinstance(hold_out, bool):
         return np.ones(len(data), bool)
@@ -131,7 +130,9 @@ def _seen(data: Observations, hold_out: object) -> Array:
         raise TypeError(f"hold_out must be True, False or a list of row numbers, not {short(hold_out)}")
     if rows.dtype.kind == "b":
         if len(rows) != data.rows:
-            raise ValueError(f"a mask for hold_out needs {data.rows} entries, one for each row, not {len(rows)}")
+            raise ValueError(
+                f"a mask for hold_out needs {data.rows} entries, one for each row, not {len(rows)}"
+            )
         rows = np.flatnonzero(rows)
     if ((rows < -data.rows) | (rows >= data.rows)).any():
         raise ValueError(f"hold_out: the rows have the numbers 0 to {data.rows - 1}, not {short(hold_out)}")

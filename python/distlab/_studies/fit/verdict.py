@@ -61,9 +61,15 @@ def yardstick(found: Search) -> tuple[str | None, float]:
     if pure >= 3 and spare > pure:  # the F test for lack of fit
         scatter = problem.measured - (np.bincount(group, problem.measured) / sizes)[group]
         within = float(np.square(noise.own_weights @ (scatter * used)).sum())
-        total = float(np.square(noise.own_weights @ np.where(used, problem.measured - found.best.mean, 0)).sum())
-        ratio = (total - within) / (spare - pure) / max(within / pure, 1e-300) / (1 + sizes.max() / problem.reps)
-        return "the scatter of repeated rows", float(need("scipy.stats", EXTRA).f.sf(ratio, spare - pure, pure))
+        total = float(
+            np.square(noise.own_weights @ np.where(used, problem.measured - found.best.mean, 0)).sum()
+        )
+        ratio = (
+            (total - within) / (spare - pure) / max(within / pure, 1e-300) / (1 + sizes.max() / problem.reps)
+        )
+        return "the scatter of repeated rows", float(
+            need("scipy.stats", EXTRA).f.sf(ratio, spare - pure, pure)
+        )
     if noise.silent:
         return None, 0.0
     has_length = any(name in conditions.LENGTHS for name in (*data.conditions, *problem.space.fixed))
