@@ -9,13 +9,13 @@ from typing import NamedTuple
 
 import numpy as np
 
+from distlab._base import omitted
 from distlab._base.aliases import Array
 from distlab._base.checks import need
 from distlab._inputs.model import Model
 from distlab._studies.fit import conditions
 from distlab._studies.fit.problem import CENTRE, Problem, mean_of
 from distlab._studies.fit.search import Search
-from distlab._studies.space import failures
 from distlab._studies.space.runner import EXTRA
 
 UNLIKELY = 0.001  # residuals that noise makes less often than this are the model's fault
@@ -83,12 +83,12 @@ def misfits(errors: dict[str, ColumnError], against: str | None, chance: float) 
     return sorted(wrong, key=lambda name: -errors[name].fitted)
 
 
-def left_out(model: Model, columns: Iterable[str]) -> dict[str, failures.LeftOut]:
+def left_out(model: Model, columns: Iterable[str]) -> dict[str, omitted.LeftOut]:
     """What the latencies among some columns leave out; of those that leave out the same, the last."""
     found = {}
     for name in columns:
         with contextlib.suppress(KeyError, ValueError):  # a measured quantile that is no column of the model
-            found[failures.left_out(model, name)] = name
+            found[omitted.left_out(model, name)] = name
     return {name: rule for rule, name in found.items() if rule}
 
 
