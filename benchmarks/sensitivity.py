@@ -1,4 +1,4 @@
-"""dl.sensitivity: 20 settings of a service graph in 30 s, the same leaders in each seed, intervals that cover."""
+"""dl.sensitivity: 20 settings of a graph in 30 s, the same leaders in each seed, intervals that cover."""
 
 import sys
 import time
