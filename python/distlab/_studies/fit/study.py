@@ -37,9 +37,6 @@ def fit(
 ) -> Fit:  # fmt: skip
     """Find the settings with which a model reproduces measurements, such as those of a load test.
 
-    The fit is weighted least squares on relative errors. The weights come from the model's own noise, and the
-    intervals from the size of the residuals.
-
     Parameters
     ----------
     model : str, Model, Preset or Cluster
@@ -87,15 +84,8 @@ def fit(
     >>> round(1000 * fit.values["service.mean"])
     10
     """
-    for name in OF_A_SWEEP:
-        if name in params:
-            raise TypeError(f"dl.fit has no argument {name}, which is one of dl.sweep")
     reps = integer("reps", _limited("reps", integer("reps", reps, 8, 10_000)), 1, 10_000)
-    space = Space(model, vary, params)
-    observations, implied = reading.read(space, data, columns, unit, token=token, budget=budget)
-    space = Space(model, vary, params | implied) if implied else space
-    _check(space, observations, params)
-    space.fixed = {name: value for name, value in space.fixed.items() if name not in observations.conditions}
+    space, observations = _read(model, vary, params, data, columns, unit, token=token, budget=budget)
     seen = _seen(observations, hold_out)
     with Runner(
         space, seed=seed, confidence=confidence, threads=threads, executor=executor, checkpoint=checkpoint,
@@ -105,6 +95,21 @@ def fit(
         predicted = held_out.cross_validate(found, _folds(observations) if hold_out is True else [])
         later = {"seed": runner.seed, "confidence": runner.confidence, "budget": budget, "threads": threads}
         return Fit(found, observations, seen, predicted, later)
+
+
+def _read(
+    model: Any, vary: Vary, params: dict[str, Any], *source: Any, **limits: Any
+) -> tuple[Space, Observations]:
+    """The space with what the data imply, and the data. source, limits: the arguments of `reading.read`."""
+    for name in OF_A_SWEEP:
+        if name in params:
+            raise TypeError(f"dl.fit has no argument {name}, which is one of dl.sweep")
+    space = Space(model, vary, params)
+    observations, implied = reading.read(space, *source, **limits)
+    space = Space(model, vary, params | implied) if implied else space
+    _check(space, observations, params)
+    space.fixed = {name: value for name, value in space.fixed.items() if name not in observations.conditions}
+    return space, observations
 
 
 def _check(space: Space, data: Observations, params: Mapping[str, Any]) -> None:

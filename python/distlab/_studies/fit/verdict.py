@@ -70,8 +70,8 @@ def yardstick(found: Search) -> tuple[str | None, float]:
         return "the scatter of repeated rows", float(
             need("scipy.stats", EXTRA).f.sf(ratio, spare - pure, pure)
         )
-    if noise.silent:
-        return None, 0.0
+    if noise.silent:  # or a lesson's fast mode has left too few repetitions to tell
+        return None, float(not problem.exact and problem.reps < 3)
     has_length = any(name in conditions.LENGTHS for name in (*data.conditions, *problem.space.fixed))
     return "the noise of runs of this length" if has_length else None, noise.chance(found.best)
 
