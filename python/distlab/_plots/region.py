@@ -54,7 +54,7 @@ def draw(
     ax.tick_params(left=len(settings) > 1)
     outlines = [_outline(ax, x, y, bounds, k) for k, (_, bounds, _) in enumerate(boxes)]
     if outlines:
-        place = {"loc": "lower left", "bbox_to_anchor": (-0.01, 1.0), "borderaxespad": 0.2, "borderpad": 0.3}
+        place: dict[str, Any] = {"loc": "lower left", "bbox_to_anchor": (-0.01, 1.0), "borderaxespad": 0.2}
         kept = ax.legend(outlines, texts, frameon=False, fontsize=9, handlelength=2.6, **place)
         ax.add_artist(kept)
         kept.set_clip_on(False)
@@ -83,7 +83,7 @@ def _outline(ax: Axes, x: SettingAxis, y: SettingAxis, bounds: Bounds, number: i
     from matplotlib.patches import Rectangle
 
     line = style.LINES[number]
-    look = {"edgecolor": style.INK, "facecolor": (style.COLOURS[1], 0.07), "linewidth": 1.3, "zorder": 2}
+    look: dict[str, Any] = {"edgecolor": style.INK, "facecolor": (style.COLOURS[1], 0.07), "linewidth": 1.3}
     for left, right in _spans(x, bounds, 0.9 - 0.15 * number):
         for bottom, top in _spans(y, bounds, 0.9 - 0.15 * number):
             piece = Rectangle((left, bottom), right - left, top - bottom, linestyle=line, **look)

@@ -106,7 +106,7 @@ def _default_column(sweep: SweepLike) -> str:
 
 def _clouds(sweep: SweepLike, columns: Sequence[Column], hue: str | None) -> list[Cloud]:
     values = [sweep.mean(column.name).reshape(-1) * units.field_factor(column) for column in columns]
-    ran = ~sweep._mask.all(axis=1)
+    ran = ~np.asarray(sweep._mask.all(axis=1))
     groups = {"": ran}
     if hue is not None:
         setting = varied.setting([sweep], hue)
@@ -163,7 +163,7 @@ def _marks(sweep: SweepLike, column: Column, clouds: list[Cloud]) -> list[Marks]
         (refused, "ended with an error", {"marker": "+", "color": "#999999"}),
         (lossy, f"success_ratio below {100 * SUCCEEDING:g} %", {"color": style.COLOURS[1]}),
     ]
-    return [Marks(on, look | {"label": f"{text} ({units.number(on.sum())})"}) for on, text, look in kinds]
+    return [Marks(np.asarray(on), look | {"label": f"{text} ({on.sum()})"}) for on, text, look in kinds]
 
 
 def _draw(
@@ -231,7 +231,8 @@ def _label(figure: Figure | None, panels: list[Axes], label: str, hue: str | Non
     """One label for the vertical axes, and one legend."""
     handles, texts = panels[0].get_legend_handles_labels()
     entries = dict(zip(texts, handles, strict=True))
-    look = {"frameon": False, "fontsize": 9, "title": hue, "title_fontsize": 9, "alignment": "left"}
+    look: dict[str, Any] = {"frameon": False, "fontsize": 9, "title": hue, "title_fontsize": 9}
+    look |= {"alignment": "left"}
     look |= {"ncols": style._columns(texts), "handletextpad": 0.4, "columnspacing": 1.2, "markerscale": 1.3}
     if figure is None or len(panels) == 1:
         panels[0].set_ylabel(label)

@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base import style, units
 from distlab._base.aliases import Array, Axes
-from distlab._base.varied import Setting
+from distlab._base.varied import LEVELS_MAX, Setting
 
 DRAWN_MAX = 2000  # points; more would only be ink
 BINS = 8
@@ -54,7 +54,8 @@ class SettingAxis:
         fitting = {} if own_unit else {"display": units.fitting_display(setting.field, size)}
         self.field = setting.field | ({"unit": None, "display": None} if setting.labels else fitting)
         self.scale = units.field_factor(self.field)
-        self.stepped = bool(setting.labels) or len(levels) <= STEPS_MAX
+        repeats = len(setting.values) // 4
+        self.stepped = bool(setting.labels) or len(levels) <= min(LEVELS_MAX, max(STEPS_MAX, repeats))
         even = self._even(levels)
         self._step = float(np.diff(even).min()) if len(even) > 1 else 1.0
         self._margin = 0.03 * float(np.ptp(even))

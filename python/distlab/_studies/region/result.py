@@ -124,6 +124,8 @@ class FailureRegion:
                 self.boxes.append(Box(*_described(self._settings, limits), *self._measured(within)))
                 self._limits.append(limits)
                 covered |= within
+        self.density: Share | None
+        self.coverage: Share | None
         self.density, self.coverage = self._measured(covered) if self.boxes else (None, None)
 
     def _measured(self, within: Array) -> tuple[Share, Share]:
