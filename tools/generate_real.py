@@ -35,6 +35,14 @@ real.frame()
 dl.sweep(etcd, election_timeout=[0.5, 1, 2, 3, 4, 5], reps=50).plot(y="downtime_mean", real=real)
 ```
 
+The [load test](#load-test) of a real server is a table for `dl.fit`:
+
+```python
+load_test = {row.figure: row.values for row in dl.measurements("load_test", "haproxy")}
+fit = dl.fit("services.graph", load_test, vary={"service.mean": ("10ms", "1s")}, workers=4, timeout=None)
+fit.load_at("latency_p99", times=2)     # the load at which p99 doubles
+```
+
 [Presets of products](reference/presets.md) lists the settings that each preset takes. `make real
 SYSTEM=etcd` repeats the experiments on your machine; `tests/real/README.md` has the details. `make test`
 holds the models against the stored measurements."""

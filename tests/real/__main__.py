@@ -32,7 +32,7 @@ class Session:
     def __init__(self, name: str, product: System, args: argparse.Namespace) -> None:
         self.name, self.product, self.args = name, product, args
         self.before = trials.stored(name)
-        self.record = trials.predicted(name, product)
+        self.record = trials.predicted(name, product, fit=False)
         self.good = True
 
     def settings(self, key: str, experiment: Experiment) -> list[Setting]:

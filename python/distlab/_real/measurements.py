@@ -72,14 +72,18 @@ class Measurements(Sequence[Measurement]):
     def _cells(self) -> list[tuple[str, ...]]:
         return [
             (row.system, f"{row.experiment}: {row.figure}", row.setting_text(), row.real_text())
-            + (row.predicted_text(row.simulated), "yes" if row.agrees else "no")
+            + (
+                row.predicted_text(row.simulated),
+                "" if row.kind == "readings" else "yes" if row.agrees else "no",
+            )
             for row in self
         ]
 
     def __repr__(self) -> str:
-        return (
-            f"<distlab measurements: {len(self)} figures, of which {sum(row.agrees for row in self)} agree>"
-        )
+        agree = [row.agrees for row in self if row.kind != "readings"]
+        if self and not agree:
+            return f"<distlab measurements: {len(self)} columns of readings>"
+        return f"<distlab measurements: {len(agree)} figures, of which {sum(agree)} agree>"
 
     def __str__(self) -> str:
         return text_table(self._cells(), HEAD, width=240)

@@ -9,7 +9,7 @@ distribution is not the one that either server has.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -53,15 +53,16 @@ def doubling_load(readings: Iterable[Mapping[str, float]]) -> float:
     raise ValueError(f"p99 has not doubled at {seen[-1][1]} requests per second")
 
 
-def fitted(load_test: Values, workers: int) -> dl.Fit:
+def fitted(load_test: Values, workers: int, **options: Any) -> dl.Fit:
     """Both servers get the same wide ranges. Their clients neither give up nor retry."""
     vary = {"service.mean": ("0.1ms", "1s"), "service.scv": (0.01, 10), "delay.mean": ("1us", "1s")}
     shapes = {"service": "lognormal(mean=10ms, scv=1)", "delay": "1ms"}
     known = {"workers": workers, "queue": None, "timeout": None}
-    return dl.fit(MODEL, load_test, vary=vary, **shapes, **known, hold_out=False, threads=1, progress=False)
+    options |= {"hold_out": False, "threads": 1, "progress": False}
+    return dl.fit(MODEL, load_test, vary=vary, **shapes, **known, **options)
 
 
-def experiments(name: str, title: str, text: str) -> dict[str, Experiment]:
+def experiments(name: str, title: str, text: str, remark: str) -> dict[str, Experiment]:
     plan = PLANS[name]
     setting = {"server": title, "workers": plan.server.servers}
 
@@ -91,7 +92,7 @@ def experiments(name: str, title: str, text: str) -> dict[str, Experiment]:
     high = Experiment(
         f"""`dl.fit` gets that load test and the number of workers. It fits the mean and the variability of a
         lognormal service time, and a delay outside the queue. Then the real load rises in steps until p99 is
-        twice what it is at {plan.low[0]} requests per second, in {HIGH_ROUNDS} rounds.""",
+        twice what it is at {plan.low[0]} requests per second, in {HIGH_ROUNDS} rounds. {remark}""",
         MODEL,
         {"doubling_load": Figure("Load at which p99 doubles", "1/s")},
         measure_high,
@@ -115,15 +116,21 @@ SYSTEM = System(
     experiments(
         "haproxy",
         "HAProxy",
-        f"""HAProxy queues the requests for a server with `maxconn {Proxy.servers}`. The queue is real, but the
-        work is not: the server sleeps for {Proxy.sleep_least} s plus an exponential time, {Proxy.sleep_mean} s
-        in all on average.""",
+        f"""HAProxy queues the requests for a server with `maxconn {Proxy.servers}`. The queue is real, but
+        the work is not: the server sleeps for {Proxy.sleep_least} s plus an exponential time,
+        {Proxy.sleep_mean} s in all on average.""",
+        """With several workers, p99 doubles close to saturation, so this mostly tests the fitted mean. The
+        lognormal's tail is longer than the real one, and the fit reports that it misses p99.""",
     )
     | experiments(
         "postgresql",
         "PostgreSQL",
-        f"""Queries wait for one connection to PostgreSQL. Each adds up a range of rows in memory, whose length
-        has a gamma distribution with shape 2 and mean {Database.rows_mean}. Nothing sleeps: the service time
-        is PostgreSQL's own work.""",
+        f"""Queries wait for one connection to PostgreSQL. Each adds up a range of rows in memory, whose
+        length has a gamma distribution with shape 2 and mean {Database.rows_mean}. Nothing sleeps: the
+        service time is PostgreSQL's own work.""",
+        """These data do not determine the load to 15 %. The median falls as the load rises, which a queue
+        with a fixed service time cannot do, and one step at the lowest load was disturbed. The fit reports
+        that it misses the data and cannot tell the service time from the delay. Its interval is wide, and its
+        prediction changes by about 10 % with its seed.""",
     ),
 )

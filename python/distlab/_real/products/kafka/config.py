@@ -147,9 +147,7 @@ class Config:
             checks = max(1, -(-(age or 0) // check))
             self.parameters |= {"flush": "interval", "flush_interval": checks * check / 1000}
         if by_time and 1 < messages < LONG:
-            self._ignore(
-                "flushes by time and by messages are both set; only those by time are simulated"
-            )
+            self._ignore("flushes by time and by messages are both set; only those by time are simulated")
         elif messages < LONG:
             self.parameters |= {"flush": "messages", "flush_messages": messages}
 
