@@ -175,7 +175,7 @@ def unwatched(model: DescribedModel, shown: Sequence[str]) -> str | None:
 def remarks(result: Any, shown: Sequence[str]) -> list[str]:
     """The sentence for a table or plot of these columns of a sweep or run, if it would mislead without."""
     column = unwatched(result.model, shown)
-    if column is None or getattr(result, "unrecorded", ()):  # an older file can lack the share
+    if column is None or getattr(result, "unrecorded", None):  # an older file can lack the share
         return []
     share = failed_share(result, column)
     return [sentence(result.model, column, share)] if share is not None and (share >= NOTABLE).any() else []

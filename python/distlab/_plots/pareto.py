@@ -47,8 +47,9 @@ def draw(ax: Axes | None, front: Front, x: str, y: str, *, note: str, caption: s
     for k, axis in enumerate("xy"):
         _scale(ax, axis, shown[:, k], np.r_[front.beaten, front.missed][:, k])
     for k in front.listed:
-        if np.isfinite(front.points[k, :, 0]).all():
-            labels.note(ax, *front.points[k, :, 0], f" {k} ", style.COLOURS[0], weight="bold")
+        across, up = front.points[k, :, 0]
+        if np.isfinite([across, up]).all():
+            labels.note(ax, across, up, f" {k} ", style.COLOURS[0], weight="bold")
             ax.texts[-1].set_bbox(None)  # it would cut into the dots
     ax.set(xlabel=x, ylabel=y)
     style.legend(ax)
@@ -79,7 +80,13 @@ def _dots(ax: Axes, front: Front) -> None:
         if len(drawn):
             # As a collection called "ground", which labels may cover.
             dots = ax.scatter(
-                *drawn.T, s=12, marker=marker, linewidths=0.7 * (marker == "x"), label=name, **quiet
+                drawn[:, 0],
+                drawn[:, 1],
+                s=12,
+                marker=marker,
+                linewidths=0.7 * (marker == "x"),
+                label=name,
+                **quiet,
             )
             dots.set_gid("ground")
 

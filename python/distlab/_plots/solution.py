@@ -41,7 +41,7 @@ def draw(
         first.set_xscale("log")
         style.plain_log(first.xaxis, across * scale)
     elif field.get("type") == "int":
-        first.xaxis.get_major_locator().set_params(integer=True)
+        first.locator_params(axis="x", integer=True)
     for one, panel in zip(axes, panels, strict=False):
         _panel(one, panel, scale, value, log)
         one.tick_params(labelbottom=one is axes[-1])

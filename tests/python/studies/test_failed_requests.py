@@ -115,7 +115,7 @@ def test_tables_and_plots_name_the_failures_unless_they_show_them(capsys: pytest
     for text in (str(full), full.summary(), full._repr_html_(), full.plot().figure.get_supxlabel()):
         assert said in text
     assert said not in full.plot(y="loss").figure.get_supxlabel()
-    assert said not in str(dl.sweep("queueing.station", capacity=[20, 30], arrival_rate=50, jobs=300, reps=3))
+    assert said not in str(dl.sweep("queueing.station", capacity=30, arrival_rate=[40, 50], jobs=300, reps=3))
     words = ["queueing.station", "capacity=2", "arrival_rate=400", "jobs=300", "--columns"]
     for command in ("run", "sweep"):
         for columns, expected in (("latency_p99", True), ("latency_p99,loss", False)):

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 import numpy as np
 
@@ -115,6 +115,10 @@ class ParetoFront:
         """``records`` as a pandas DataFrame (needs the sweep extra)."""
         return need("pandas", "sweep").DataFrame(self.records())
 
+    @overload
+    def plot(self, ax: None = None) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes) -> Axes: ...
     def plot(self, ax: Axes | None = None) -> Picture | Axes:
         """Draw the front before the other settings that were tried, with the settings of its points below.
 

@@ -7,7 +7,7 @@ import math
 import os
 from collections.abc import Callable, Mapping, Sequence
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
@@ -86,6 +86,10 @@ class Solution:
         between = self.sweep is not None and self.sweep.coords[self.vary][-1] != self.value
         return float(np.mean(values) if between else np.ravel(values)[-1])
 
+    @overload
+    def plot(self, ax: None = None) -> Picture: ...
+    @overload
+    def plot(self, ax: Axes) -> Axes: ...
     def plot(self, ax: Axes | None = None) -> Picture | Axes:
         """Draw the column along the parameter, and below it the goals and the share of failed requests.
 
