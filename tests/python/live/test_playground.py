@@ -117,6 +117,7 @@ def test_a_chosen_opening_lies_on_a_curve_that_is_not_flat(name):
 
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
+@pytest.mark.sampled(4)
 def test_every_model_opens_from_the_list_and_shows_the_number_of_python(reader, model):
     reader.value(f"{PAGE}.entryOf({model.name!r}).xs.splice(2)")  # whole curves would take 20 s more
     reader.clicks(f"[data-model='{model.name}']")

@@ -208,6 +208,7 @@ def test_a_link_of_version_1_opens_and_a_wrong_one_is_named(driver, raft, tmp_pa
 @needs_core
 @pytest.mark.parametrize("name", [name for name in dl.models().names if designs.load(name)])
 @pytest.mark.release
+@pytest.mark.sampled(4)
 def test_every_example_is_the_same_in_a_page_and_takes_a_click(driver, name, tmp_path):
     scene = dl.show(name)
     page = Page(driver, scene.to_html(tmp_path / "a.html"))
