@@ -13,6 +13,7 @@ import events
 import eviction
 import explorer
 import fitting
+import fitting_series
 import hand_written
 import harness
 import messages
@@ -64,6 +65,7 @@ BENCHMARKS = {
     "staleness": staleness.measure,
     "nodes": nodes.measure,
     "fit": fitting.measure,
+    "fit_series": fitting_series.measure,
     "pareto": pareto.measure,
     "samples": samples.measure,
 }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
@@ -92,8 +92,8 @@ def _panel(ax: Axes, panel: Panel, runs: Mapping[int, str], labels: list[str], i
         ax.plot(time, value, color=colour, linewidth=1.8)
         for chosen, face in ((own & panel.seen, dots), (own & ~panel.seen, "white")):
             size = 3.6 if len(time) <= 80 else 2.6
-            look = {"color": dots, "markerfacecolor": face, "markeredgewidth": 0.7, "alpha": 0.8}
-            ax.plot(panel.time[chosen], panel.measured[chosen] * scale, "o", markersize=size, **look)  # type: ignore[arg-type]
+            look: dict[str, Any] = {"color": dots, "mfc": face, "mew": 0.7, "alpha": 0.8}
+            ax.plot(panel.time[chosen], panel.measured[chosen] * scale, "o", markersize=size, **look)
     measured = panel.measured * scale
     if column.unit == "s" and 0 < WIDE * measured.min() < measured.max():
         ax.set_yscale("log")

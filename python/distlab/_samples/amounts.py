@@ -16,6 +16,8 @@ from distlab._base.decimals import Numbers, is_number
 from distlab._samples import percentiles
 
 BLANK = re.compile(r"[-–—?]*|n/?a|n\.a\.|#n/a|<na>|nan|nat|null|none|#div/0!", re.IGNORECASE)
+ROWS_SEEN = 1000  # for the decimal sign
+PLAIN = re.compile(r"[0-9]{1,30}([.,][0-9]+)?")
 CELL = re.compile(r"([+-]?[\d.,][\d.,'’\s]*(?:[eE][+-]?\d+)?)\s*(\D*)")
 SPELLED = {
     "ns": "nanos? nanoseconds? nsecs?", "us": "µs μs micros? microseconds? usecs?",
@@ -99,6 +101,8 @@ def has_numbers(cells: Iterable[Any]) -> bool:
 
 def _parts(text: str) -> tuple[str, Unit | None] | None:
     """The number and the unit of a cell."""
+    if PLAIN.fullmatch(text):
+        return text, None
     text = unicodedata.normalize("NFKC", text).strip().replace("−", "-")
     if is_number(text):
         return text, None
@@ -114,7 +118,7 @@ def decimal_sign(columns: Iterable[Sequence[Any] | np.ndarray]) -> str | None:
     """The decimal sign of a table, if its cells show one, and only one."""
     found = Numbers("", 0, None, False)
     for cells in columns:
-        for cell in () if isinstance(cells, np.ndarray) else cells:
+        for cell in () if isinstance(cells, np.ndarray) else cells[:ROWS_SEEN]:
             if isinstance(cell, str) and ("," in cell or "." in cell) and (parts := _parts(cell)):
                 found.add(0, parts[0])
     return next(iter(found.proof)) if len(found.proof) == 1 else None
@@ -146,7 +150,8 @@ def of_cells(
             out[row], own[row] = seconds, Unit("s", "s", 1.0)
         elif not (parts := _parts(str(cell))) or not (isinstance(cell, str) or math.isfinite(float(cell))):
             raise ValueError(
-                f"{where[0]}: {where[1]} {lines[row]}: expected a finite number in column {short(title)}, got "
+                f"{where[0]}: {where[1]} {lines[row]}: expected a finite number in "
+                f"column {short(title)}, got "
                 f"{short(str(cell))}; correct it or leave the cell blank"
             )
         elif isinstance(cell, str):

@@ -18,6 +18,7 @@ import numpy as np
 
 from distlab._base import header, tables
 from distlab._base.checks import short
+from distlab._base.decimals import is_number
 from distlab._base.files import LEGACY, text_of
 from distlab._base.header import EmptyError, filled
 from distlab._base.lines import first_lines, spaced_rows
@@ -104,7 +105,8 @@ def _of_object(source: Any, name: str) -> Sheet:
     for title, cells in zip(titles_, columns, strict=True):
         if len(cells) != len(columns[0]):
             raise ValueError(
-                f"{name}: {short(title)} has {len(cells)} values, but {short(titles_[0])} has {len(columns[0])}"
+                f"{name}: {short(title)} has {len(cells)} values, but "
+                f"{short(titles_[0])} has {len(columns[0])}"
             )
     return Sheet(name, titles_, columns, list(range(len(columns[0]) if columns else 0)))
 
@@ -170,9 +172,16 @@ def _of_text(text: str, name: str, known: Callable[[str], bool]) -> Sheet:
 def _anchor(text: str, name: str, known: Callable[[str], bool]) -> str:
     """A title in the row that has the most known ones."""
     head = first_lines(iter(io.StringIO(text)))
-    rows = [row for separator in header.SEPARATORS for _, row in header._rows(head, separator)]
+    rows = []
+    for separator in header.SEPARATORS:
+        wide = [row for _, row in header._rows(head, separator) if filled(row) > 1]
+        rows += wide[:1] + [row for row in wide[1:] if not any(map(is_number, row))]
     rows += [[cell.strip('"') for cell in row] for row in spaced_rows(head)[:1]]
-    found = [([cell for cell in row if known(cell)], row) for row in rows if filled(row) > 1]
+    found = [
+        ([cell for cell in row if not is_number(cell) and known(cell)], row)
+        for row in rows
+        if filled(row) > 1
+    ]
     titles, _ = max(found, key=lambda pair: len(pair[0]), default=([], []))
     if titles:
         return titles[0]

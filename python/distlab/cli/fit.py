@@ -10,6 +10,8 @@ import shlex
 import sys
 from typing import TYPE_CHECKING, Any
 
+import numpy as np
+
 from distlab._base import units
 from distlab._base.checks import pieces
 from distlab._inputs import design, recipe
@@ -45,7 +47,7 @@ def _options(group: argparse._ArgumentGroup) -> None:
     )  # fmt: skip
     group.add_argument(
         "--load-at", action="append", default=[], metavar="COLUMN=VALUE",
-        help="the load at which a column reaches a value (200ms), or a multiple of that at the lowest load (2x)",
+        help="the load at which a column reaches a value (200ms), or a multiple of its first (2x)",
     )  # fmt: skip
     group.add_argument("--reps", metavar="N", help="repetitions for the estimate and the noise (default 32)")
 
@@ -196,10 +198,11 @@ def _predictions(prediction: Prediction | None) -> list[dict[str, Any]]:
     if prediction is None:
         return []
     given = {name: values.tolist() for name, values in prediction.conditions.items()}
+    columns = {name: [np.asarray(one).tolist() for one in three] for name, three in prediction.items()}
     return [
         {"at": dict(zip(given, at, strict=True)), "column": name, "value": value, "low": low, "high": high}
-        for name, three in prediction.items()
-        for *at, value, low, high in zip(*given.values(), *(one.tolist() for one in three), strict=True)  # type: ignore[attr-defined]
+        for name, three in columns.items()
+        for *at, value, low, high in zip(*given.values(), *three, strict=True)
     ]
 
 

@@ -33,6 +33,9 @@ class Labelled:
     def __init__(self, sheet: Sheet, names: Names, columns: Chosen, unit: Unit | None) -> None:
         self.sheet, self.names, self.unit = sheet, names, unit
         self.meanings = [titles.meaning(names, title) for title in sheet.titles]
+        for k in self.having(SETTING, name="load"):  # its choices are words
+            if amounts.has_numbers(sheet.columns[k]):
+                self.meanings[k] = titles.meaning(names, "rate")._replace(unit=self.meanings[k].unit)
         self.chosen: set[int] = set()
         self.notes: list[str] = []
         self._units: dict[int, str] = {}  # as the account names them
@@ -99,7 +102,8 @@ class Labelled:
             texts = [list(map(str, self.sheet.columns[k])) for k in best] if len(best) > 1 else []
             if any(one != texts[0] for one in texts) and self.meanings[best[0]].role not in (FAILED, TIME):
                 raise ValueError(
-                    f"{self.sheet.name}: {self.title(best[0])} and {self.title(best[1])} both stand for {name}; "
+                    f"{self.sheet.name}: {self.title(best[0])} and "
+                    f"{self.title(best[1])} both stand for {name}; "
                     f"leave one out, for example with {self.advice(best[1], None)}"
                 )
             for k in same:
@@ -131,7 +135,8 @@ class Labelled:
         if bare.any() and full and not stated and (about.unit != "1/s"):
             row, unit = int(np.argmax(bare)), next(iter(full.values()))
             raise ValueError(
-                f"{self.sheet.where(row)}: {numbers[row]:g} in {self.title(k)} has no unit, but other cells are "
+                f"{self.sheet.where(row)}: {numbers[row]:g} in {self.title(k)} has "
+                "no unit, but other cells are "
                 f"in {unit.text}; add its unit"
             )
         if bare.any() and (stated := stated or self._unstated(k, about, numbers)):
@@ -150,7 +155,8 @@ class Labelled:
         if about.unit is None and SHARE.search(about.name):
             if np.nanmax(numbers) > 1 and not meaning.exact:
                 raise ValueError(
-                    f"{self.sheet.name}: {self.title(k)} goes up to {np.nanmax(numbers):g}, but a share is at "
+                    f"{self.sheet.name}: {self.title(k)} goes up to "
+                    f"{np.nanmax(numbers):g}, but a share is at "
                     f"most 1; if it is in per cent, pass {self.advice(k, '%')}"
                 )
             return None if meaning.exact else Unit("shares of 1", "%", 1.0)
@@ -169,7 +175,7 @@ class Labelled:
         return self._unit_of_times(k, about)
 
     def _unit_of_times(self, k: int, about: Field | Column) -> Unit | None:
-        """That of the other percentiles, or seconds under the model's own name, where milliseconds are absurd."""
+        """That of the other percentiles; or seconds, if the name is the model's and the values are small."""
         times = {j: c for j in self.having(COLUMN) if (c := self.column(self.meanings[j].name)).unit == "s"}
         stated = [self.meanings[j].unit for j, column in times.items() if column.metric == about["metric"]]
         if len(found := {unit for unit in stated if unit}) == 1:
@@ -223,7 +229,8 @@ class Labelled:
             for row in np.flatnonzero((values < least) | (values > most))[:1]:
                 limits = "from 0 to 1" if most == 1 else "at least 0"
                 raise ValueError(
-                    f"{self.sheet.where(row)}: {self.title(k)} makes {name} {values[row]:g}, which must be {limits}"
+                    f"{self.sheet.where(row)}: {self.title(k)} makes {name} "
+                    f"{values[row]:g}, which must be {limits}"
                 )
             zero = (values == 0) & (about.metric == "latency")
             for reason, rows in (("no value", np.isnan(values)), ("a latency of 0", zero)):
@@ -277,7 +284,8 @@ class Labelled:
             for row in np.flatnonzero(below > 2 * above)[:1] if metric == other else ():
                 first, second = (units.value_text(v[row], about[low]) for v in (below, above))
                 raise ValueError(
-                    f"{self.sheet.where(row)}: {low} is {first}, more than {high} with {second}; check their units"
+                    f"{self.sheet.where(row)}: {low} is {first}, more than {high} with "
+                    f"{second}; check their units"
                 )
 
     def _lines(self, lines: Iterable[int]) -> str:

@@ -74,7 +74,8 @@ def _is_series(table: Labelled, chosen: Chosen) -> bool:
     changing = any(len(set(map(str, cells[k]))) > 1 for k in table.having(SETTING) + load)
     if not table.names.columns and not changing:
         raise ValueError(
-            f"{table.sheet.name}: the table is a time series, but {model.name} has no series; to fit its rows as "
+            f"{table.sheet.name}: the table is a time series, but {model.name} has "
+            "no series; to fit its rows as "
             f"repeated measurements, pass {table.advice(clocks[0], None)}"
         )
     return bool(table.names.columns) and (len(table.sheet.lines) > STEPS_MAX or not changing)
@@ -132,7 +133,8 @@ def _place_rates(space: Space, table: Labelled) -> int | None:
         found = rates[0]
         table.make(found, SETTING, load)
         table.notes.append(
-            f"The table has no offered rate, so {table.title(found)} stands for it. That holds while the system "
+            f"The table has no offered rate, so {table.title(found)} stands for "
+            "it. That holds while the system "
             "keeps up and an open load generator sets the pace."
         )
     for k in table.having(RATE):

@@ -127,8 +127,12 @@ def _values(table: Labelled, time: Array, recording: Array) -> dict[str, Any]:
 
 def _place_of_clock(table: Labelled) -> int:
     places = table.having(TIME)
-    k = max(places, key=lambda k: (k in table.chosen, can_be_times(table.sheet.columns[k]),
-                                   amounts.has_numbers(table.sheet.columns[k][:1]), ":" in str(table.sheet.columns[k][0])))  # fmt: skip
+
+    def rank(k: int) -> tuple[bool, ...]:
+        cells = table.sheet.columns[k]
+        return k in table.chosen, can_be_times(cells), amounts.has_numbers(cells[:1]), ":" in str(cells[0])
+
+    k = max(places, key=rank)
     for other in places:
         if other != k:
             table.leave(other, f"{table.title(k)} gives the time")
@@ -211,8 +215,10 @@ def _recordings(table: Labelled, k: int, time: Array) -> Array:
     for row, key in enumerate(keys):
         if (first := seen.setdefault((time[row], key), row)) != row:
             raise ValueError(
-                f"{table.sheet.where(row)}: the time {short(str(cells[k][row]))} is also that of {table.sheet.noun} "
-                f"{table.sheet.lines[first]}; give one row for each time, or number the runs in a column 'run'"
+                f"{table.sheet.where(row)}: the time {short(str(cells[k][row]))} is "
+                f"also that of {table.sheet.noun} "
+                f"{table.sheet.lines[first]}; give one row for each time, or "
+                "number the runs in a column 'run'"
             )
     for j in runs:
         table.leave(j, "it only tells the runs apart")
@@ -288,11 +294,12 @@ class Trial:
     ) -> None:
         self.space, self.sources, self.given, self.limits = space, sources, given, limits
         self.intervals = any(source.intervals for source in sources.values())
-        self.length = (synonym("horizon", space.model.fields.names, PARAMETERS) or [None])[0]
+        names = set(space.model.fields.names) - {"trials"}  # more trials do not make a series longer
+        self.length = (synonym("horizon", names, PARAMETERS) or [None])[0]
         self.spacing: dict[str, float] = {}
 
     def lengthen(self, implied: dict[str, Any], wanted: float) -> float:
-        """Add a length of the run that reaches a time, unless the call has one. Returns the end of the run."""
+        """Add a length of the run that reaches a time, unless the call has one. Returns its end."""
         name, end = self.length, self._end(implied, wanted)
         if name is None or is_set(self.space, name) or name in self.given:
             return end
@@ -361,8 +368,10 @@ def _rows_in_run(table: Labelled, clock: Clock, trial: Trial, end: float) -> Arr
         late[:] = False
     if (early | late).mean() > 0.5:
         raise ValueError(
-            f"{table.sheet.name}: the data run from {_duration(max(begins.min(), 0))} to {_duration(clock.time.max())}, "
-            f"but the model's series from 0 to {_duration(end)}; raise {trial.length}, or begin the times at 0"
+            f"{table.sheet.name}: the data run from {_duration(max(begins.min(), 0))} to "
+            f"{_duration(clock.time.max())}, "
+            f"but the model's series from 0 to {_duration(end)}; raise "
+            f"{trial.length}, or begin the times at 0"
         )
     table.sheet.drop(
         np.flatnonzero(late), f"after the end of the run at {_duration(end)}; raise {trial.length}"

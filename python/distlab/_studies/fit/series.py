@@ -2,8 +2,8 @@
 
 A model's series has one of two forms. In one, a row is the state at an instant. In the other, a row begins an
 interval: its rates, shares and latencies are those of the interval, and its levels are those at the end. A
-measured row covers `step` seconds. Its counterpart is the mean over the model's intervals in that time, or the
-level in the last of them.
+measured row covers `step` seconds. Its counterpart is the mean over the model's intervals in that time, or
+the level in the last of them.
 """
 
 from __future__ import annotations
@@ -37,14 +37,14 @@ if TYPE_CHECKING:
 BEGINS = re.compile(r"(Start|Beginning) of the (interval|window|second)")  # the description of `time`
 NUMBERS = ("double", "int", "bool", "ratio", "histogram")
 FOLDS = 5
-MEMORIES = (0, 1, 2, 4, 8, 16, 32)  # values after which the correlation of errors has fallen to 1 / e
+MEMORIES = (0, 1, 2, 4, 8, 16, 32, 64)  # values after which the correlation of errors has fallen to 1 / e
 PARTS_MAX = 20_000  # times at which a series is read, unless there are more rows
 LAST = 1e18  # a time at which every series shows its last row
 ROUNDING = 1e-9  # of a time that is a sum of steps
 
 
 class Source(NamedTuple):
-    """Where a measured column is in the model: a series, its column, and the key of the rows if it has any."""
+    """Where a measured column is in the model: a series, its column, and the key of its rows, if any."""
 
     output: str
     column: str
@@ -54,7 +54,7 @@ class Source(NamedTuple):
 
 
 class Catalogue:
-    """The columns of all series of a model: `goodput`, `fleet.backlog`, and with a key `db.busy` or `0.lag`."""
+    """The columns of all series of a model: `goodput`, `fleet.backlog`, with a key `db.busy` or `0.lag`."""
 
     def __init__(self, space: Space) -> None:
         model = space.model
@@ -265,7 +265,8 @@ class Series(Observations):
         later = np.nanmax(self.members, axis=1) > seconds
         if later.all() or not later.any():
             raise ValueError(
-                f"hold_out: the series runs from {self.time.min():g} s to {self.time.max():g} s, so it cannot be "
+                f"hold_out: the series runs from {self.time.min():g} s to "
+                f"{self.time.max():g} s, so it cannot be "
                 f"divided at {seconds:g} s"
             )
         return np.asarray(later)

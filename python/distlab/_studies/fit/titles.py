@@ -35,8 +35,8 @@ ACHIEVED = re.compile(
 )
 GOOD = re.compile(rf"goodput|(successful|success|ok|good) (?:{load_test.THROUGHPUT})")
 CLIENTS = re.compile(
-    r"((num|number of|n|concurrent|virtual|active) )?(concurrency|conns|vus?|(thread|client|user|connection)s?)"
-    r"( count)?"
+    r"((num|number of|n|concurrent|virtual|active) )?"
+    r"(concurrency|conns|vus?|(thread|client|user|connection)s?)( count)?"
 )
 FAILURES = re.compile(
     r"(http req |requests? )?(err|errors?|fail|fails|failed|failures?|ko)"
@@ -44,13 +44,15 @@ FAILURES = re.compile(
 )
 COUNTS = re.compile(r"(total |num )?(requests|samples|reqs)|(request |sample )?count|total")
 PERCENTILE = re.compile(
-    r"(?<![\w.])(?:(?:p|percentile|pct) ?(\d+(?:\.\d+)?)|(\d+(?:\.\d+)?) ?(?:%(?: ?ile| line)?|(?:th|st|nd|rd)"
+    r"(?<![\w.])(?:(?:p|percentile|pct) ?(\d+(?:\.\d+)?)|(\d+(?:\.\d+)?) ?"
+    r"(?:%(?: ?ile| line)?|(?:th|st|nd|rd)"
     r"(?: percentile| pct)?|percentile|pct)|q(?:uantile)? ?0\.(\d+))(?![\w.])"
 )
 STATISTICS = {"median": "p50", "med": "p50", "avg": "mean", "average": "mean", "mean": "mean", "max": "max",
               "maximum": "max"}  # fmt: skip
 LATENCY = re.compile(
-    r"|(request |req |http req |e2e |end to end )?(latency|latencies|lat|rt|response|resp|duration)( times?)?|time"
+    r"|(request |req |http req |e2e |end to end )?(latency|latencies|lat|rt|response|resp|duration)"
+    r"( times?)?|time"
 )
 NO_COUNTERPART = "no counterpart in the model"
 

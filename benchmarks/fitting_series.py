@@ -1,0 +1,88 @@
+"""Whether dl.fit recovers known settings from time series: `python benchmarks/fitting_series.py [CASE...]`.
+
+A recording is one run of a model with random numbers of its own, or the series of an exact model with errors
+that are correlated in time. Shares come with their binomial interval; a goal is missed if that lies below it.
+"""
+
+import collections
+import sys
+import time
+from typing import Any, NamedTuple
+
+import harness
+import numpy as np
+from scipy import signal, stats
+
+import distlab as dl
+
+CONFIDENCE = 0.95
+
+
+class Case(NamedTuple):
+    """A system whose settings are known, and what is recorded of it."""
+
+    model: str
+    truth: dict[str, float]
+    vary: dict[str, Any]
+    fixed: dict[str, Any]
+    errors: dict[str, float]  # the columns, each with the relative error that is added
+    rows: slice
+    correlation: float = 0.0  # of the errors in neighbouring rows
+    length: dict[str, Any] | None = None  # of the recorded run; the fit has to find its own
+    tests: int = 100
+
+
+OVERLOAD = Case(
+    "services.overload_fluid", {"peak_factor": 1.5, "retry_delay": 1.5},
+    {"peak_factor": (1.1, 3), "retry_delay": (0.3, 5)},
+    {"offered": 0.6, "overload_law": "queue", "queue": 4, "max_attempts": 3},
+    {"attempts": 0.03, "goodput": 0.01}, np.s_[:120:2],
+)  # fmt: skip
+PAUSE = {"workers": 1, "queue": 1000, "timeout": 60, "faults": "time=5, kind=pause, node=0, duration=3"}
+CASES = {
+    "overload": OVERLOAD,
+    "overload_drifting": OVERLOAD._replace(correlation=0.8),
+    "recovery": Case(
+        "services.graph", {"service.mean": 0.011, "arrival_rate": 60},
+        {"service.mean": ("4ms", "15ms"), "arrival_rate": (30, 80)}, PAUSE,
+        {"goodput": 0, "in_system": 0, "latency_p99": 0}, np.s_[:25], length={"jobs": 2000},
+    ),
+}  # fmt: skip
+
+
+def recording(case: Case, seed: int) -> dict[str, Any]:
+    """Measurements of the system over time."""
+    run = dl.run(case.model, seed=seed, keep="series", **case.fixed, **case.truth, **(case.length or {}))
+    rows = run.table("series")[case.rows]
+    shocks = np.random.default_rng(seed).normal(size=(len(case.errors), 100 + len(rows)))
+    errors = signal.lfilter([np.sqrt(1 - case.correlation**2)], [1, -case.correlation], shocks)[:, 100:]
+    measured = {c: rows[c] * np.exp(size * errors[k]) for k, (c, size) in enumerate(case.errors.items())}
+    return {"time": rows["time"], **measured}
+
+
+def outcomes(case: Case, seed: int) -> dict[str, bool]:
+    """What the fit of one recording gets right."""
+    fit = dl.fit(
+        case.model, recording(case, seed), vary=case.vary, hold_out=False, seed=seed, threads=1,
+        **case.fixed,
+    )  # fmt: skip
+    found = {f"covers {n}": fit.intervals[n][0] <= v <= fit.intervals[n][1] for n, v in case.truth.items()}
+    return found | {"accepts the model": fit.fits}
+
+
+def measure(names: list[str] | None = None) -> None:
+    """Print how often each statement of a fit is right."""
+    for name in names or CASES:
+        case, right, start = CASES[name], collections.Counter[str](), time.process_time()
+        for seed in range(1, case.tests + 1):
+            right.update({claim: int(holds) for claim, holds in outcomes(case, seed).items()})
+        print(f"{name}: {case.model}, {(time.process_time() - start) / case.tests:.2f} s for each recording")
+        for claim, count in right.items():
+            low, high = stats.binomtest(count, case.tests).proportion_ci()
+            verdict = harness.judged(f"{name} {claim}", high, f">= {CONFIDENCE}")
+            share = f"{count} of {case.tests} ({100 * low:.1f} to {100 * high:.1f} %)"
+            print(f"  {claim:<34} {share:<32} {verdict}", flush=True)
+
+
+if __name__ == "__main__":
+    measure(sys.argv[1:])
