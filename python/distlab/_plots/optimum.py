@@ -102,7 +102,7 @@ def _tracks(ax: Axes, data: Search) -> None:
 
     tracks, colour = data.tracks[:TRACKS_MAX], style.INK if data.found else BAD
     names = 0.0095 * max(len(_cut(track.name, 26)) for track in tracks)
-    begin, end = names + 0.11, 0.58 if any(track.effect for track in tracks) else 0.88
+    begin, end = names + 0.11, 0.575 if any(track.effect for track in tracks) else 0.88
     small: dict[str, Any] = {"fontsize": 8, "color": style.QUIET, "va": "center"}
     for row, track in enumerate(tracks):
         place, step, *ticks = begin + (end - begin) * np.array([track.place, track.step, *track.ticks])
@@ -125,7 +125,7 @@ def _tracks(ax: Axes, data: Search) -> None:
             color=colour,
             weight="bold",
         )
-        ax.text(0.675, row, _cut(track.effect, 38), va="center", fontsize=8.5, color=BAD)
+        ax.text(0.69, row, _cut(track.effect, 36), va="center", fontsize=8.5, color=BAD)
     ax.set(xlim=(0, 1), ylim=(len(tracks) - 0.5, -0.7))
     ax.set_axis_off()
     across = blended_transform_factory(ax.figure.transFigure, ax.transData)

@@ -30,7 +30,7 @@ Formula = str | Callable[[dict[str, Any]], float]  # the argument `cost`
 Results = Mapping[str, Array]  # the value of each column at each point
 Term = Callable[[Array, Results], Any]
 
-LENGTH_MAX, DEPTH_MAX, PROBES = 20_000, 600, 64
+LENGTH_MAX, DEPTH_MAX, PROBES = 20_000, 300, 64
 OPERATORS: dict[type, Any] = {
     ast.Add: np.add, ast.Sub: np.subtract, ast.Mult: np.multiply, ast.Div: np.divide, ast.Pow: np.power,
     ast.USub: np.negative, ast.UAdd: np.positive, ast.Lt: np.less, ast.LtE: np.less_equal, ast.Gt: np.greater,
@@ -119,7 +119,7 @@ class Cost:
         if not found["unit"]:
             return word
         for unit in ("s", "byte"):
-            with contextlib.suppress(ValueError):
+            with contextlib.suppress(TypeError, ValueError):
                 return repr(_core.quantity(word, unit))
         raise self._error(f"{word} is not a number, a time such as 5ms or a size such as 1GiB")
 
@@ -131,8 +131,8 @@ class Cost:
         if depth > DEPTH_MAX:
             raise self._error("it has too many terms; give a function instead")
         match node:
-            case ast.Constant(value=int() | float() as value):
-                return lambda points, results: float(str(value + 0))  # a huge integer becomes infinite
+            case ast.Constant(value=int() | float() as value) if value < 1e308:
+                return lambda points, results: float(value)
             case ast.Name():
                 return self._name(self._word(node))
             case ast.Subscript(value=ast.Dict() as prices, slice=ast.Name() as name):
@@ -144,10 +144,8 @@ class Cost:
                 index = self._index(one, key.value)
                 return lambda points, results: 1.0 * OPERATORS[type(sign)](points[:, k], index)
         function, operands = self._operation(node)
-        terms = []
-        for operand in operands:
-            terms.append(self._read(operand, depth + 1))  # noqa: PERF401  (one frame for each level)
-        return functools.partial(_applied, function, terms)
+        terms = [self._read(operand, depth + 1) for operand in operands]
+        return lambda points, results: 1.0 * function(*[term(points, results) for term in terms])
 
     def _operation(self, node: ast.expr) -> tuple[Any, list[ast.expr]]:
         match node:
@@ -243,7 +241,7 @@ class Cost:
         try:
             field = model.field(name)
         except (KeyError, ValueError):
-            known = [*space.names, *space.fixed, *model.columns, *(one.name for one in model.fields)]
+            known = [*space.names, *space.fixed, *(one.name for one in (*model.columns, *model.fields))]
             raise self._error(f"{name} is neither a setting nor a result{suggestion(name, known)}") from None
         if name not in space.fixed and dotted.is_dotted(name):
             raise self._error(
@@ -266,13 +264,6 @@ class Cost:
                 raise TypeError(f"{self.argument} must return a number, not {short(value)}")
             found[k] = value
         return found
-
-
-def _applied(function: Any, terms: list[Term], points: Array, results: Results) -> Any:
-    values = []
-    for term in terms:
-        values.append(term(points, results))  # noqa: PERF401  (one frame for each level)
-    return 1.0 * function(*values)
 
 
 class _Values(dict[str, Any]):

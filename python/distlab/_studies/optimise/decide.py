@@ -82,7 +82,7 @@ class Decision:
         return check
 
     def _confirm(self) -> None:
-        search = self.search
+        search, optimism = self.search, []
         while self._left >= self._least and len(self.attempts) < ATTEMPTS_MAX:
             chances = CHANCES[: len(self.attempts) + 1]
             if self._left - self._spare < 3 * self._least:  # this may be the last attempt
@@ -93,12 +93,29 @@ class Decision:
                 if row in search.rejected or (self.attempts and search.miss[row] > 0):
                     return
             wanted = search.reps_for(row) if search.miss[row] == 0 else 0
-            if self._attempt(self.trials.points[row], wanted).holds:
+            check = self._attempt(self.trials.points[row], wanted)
+            if check.holds:
                 return
+            optimism.append(self._optimism(check, row))
             search.rejected.append(row)
             reps = min(self._most, max((self._left - self._spare) // 2, self._least))
-            search.margin = (2.5 + len(self.attempts)) / math.sqrt(reps)
-            search.run(max(self._left - self._spare - 2 * self._most, self._left // 10, 0))
+            search.margin = (2.5 + len(self.attempts)) / math.sqrt(reps) + float(np.mean(optimism))
+            runs = max(self._left - self._spare - 2 * self._most, self._left // 10)
+            search.run(min(runs, self._left - self._least))
+
+    def _optimism(self, check: Check, row: int) -> float:
+        """By how many standard deviations of one run the search was too hopeful about a goal that fails.
+
+        It is so systematically if runs are short, because a quantile of few values is too small.
+        """
+        found = [0.0]
+        for goal in self.search.goals:
+            deviation = self.trials.deviation(goal.column)[row]
+            if check.verdicts[goal.text] == "fails" and deviation > 0:
+                found.append(
+                    abs(check.results[goal.column].value - self.trials.mean(goal.column)[row]) / deviation
+                )
+        return min(float(np.nanmax(found)), 1.0)
 
     def _step_down(self) -> None:
         while (answer := self.answer) is not None:

@@ -194,7 +194,9 @@ def text(best: Optimum) -> str:
     """Two tables and a few sentences."""
     tables = [text_table(rows, head, 10**6) for head, rows in (_settings(best), _results(best)) if rows]
     ending = [line for one in (*notes(best), _how(best)) for line in textwrap.wrap(one, WIDTH)]
-    return "\n\n".join([f"{title(best)}\n{_question(best)}", *tables, "\n".join(ending)])
+    return "\n\n".join(
+        [f"{title(best)}\n{textwrap.fill(_question(best), WIDTH)}", *tables, "\n".join(ending)]
+    )
 
 
 def html(best: Optimum) -> str:

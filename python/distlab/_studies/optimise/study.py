@@ -85,7 +85,7 @@ def optimise(
     Examples
     --------
     >>> best = dl.optimise("queueing.analytic", vary={"servers": (1, 20)}, cost="servers",
-    ...                    goals="latency_mean < 12ms", arrival_rate=400, service_rate=100)
+    ...                    goals="latency_mean < 12ms", system="mmc", arrival_rate=400, service_rate=100)
     >>> best.values
     {'servers': 6}
     """

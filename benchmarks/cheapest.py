@@ -1,0 +1,131 @@
+"""Does `dl.optimise` find the optimum of the full grid with a tenth of its runs?
+
+The grid has dl.sweep's 20 repetitions and a seed of its own. Its optimum is the cheapest point whose estimates
+meet the goals; several points can share that cost. The margins say in standard errors how clearly the grid
+decides: how far inside its limits the optimum is, and how far outside the best of all cheaper points.
+
+As a program: `python benchmarks/cheapest.py [PROBLEM...]`. All problems take about five minutes of one core.
+"""
+
+import sys
+
+import numpy as np
+
+import distlab as dl
+from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.search import all_points
+from distlab._studies.space import goals
+from distlab._studies.space.runner import Runner
+from distlab._studies.space.space import Space
+
+REPS, GRID_SEED, SEEDS = 20, 999, range(101, 121)
+PROBLEMS = {
+    "graph": {
+        "model": "services.graph",
+        "vary": {
+            "api.replicas": (1, 6), "api.workers": [4, 8, 12, 16], "db.workers": (7, 14),
+            "db.timeout": ["10ms", "20ms", "50ms", "100ms", "200ms"],
+        },
+        "cost": "api.replicas * (4 + api.workers) + 3 * db.workers",
+        "goals": ["latency_p99 < 100ms", "success_ratio > 99%"],
+        "topology": "name=api, calls=db, service=exponential(10ms); "
+        "name=db, service=lognormal(median=5ms, sigma=1)",
+        "arrival_rate": 1000, "jobs": 2000,
+    },
+    "cache": {
+        "model": "caching.tier",
+        "vary": {
+            "capacity": [25, 50, 100, 200, 400, 800], "ttl": ["50ms", "100ms", "200ms", "500ms", "1s", "2s"],
+            "policy": ["fifo", "lru", "sieve"], "workers": (3, 10),
+        },
+        "cost": "capacity / 100 + 2 * workers",
+        "goals": ["read_latency_p99 < 50ms", "stale_fraction < 20%"],
+        "read_rate": 1000, "write_rate": 100, "keys": 1000, "zipf": 1.0, "invalidate": "none",
+        "recompute": "exponential(10ms)", "duration": 3, "warmup": 1,
+    },
+    "kafka": {
+        "model": dl.preset("kafka"),
+        "vary": {
+            "brokers": (2, 6), "partitions": [4, 6, 8, 12, 16, 24], "consumers": (3, 10),
+            "linger": ["5ms", "10ms", "20ms", "50ms", "100ms"],
+        },
+        "cost": "10 * brokers + 4 * consumers + 0.5 * partitions",
+        "goals": ["end_to_end_p99 < 150ms", "latency_p99 < 70ms"],
+        "replication_factor": 2, "arrival_rate": 1000, "producers": 10, "request_cost": "5ms",
+        "service": "exponential(4ms)", "initial_rebalance_delay": 0, "duration": 2,
+    },
+    "quorums": {  # the search was not developed on this one
+        "model": "replication.leaderless_quorum_kv",
+        "vary": {"n": (3, 6), "r": (1, 3), "w": (1, 3), "read_repair": ["none", "async", "blocking"],
+                 "read_from_all": [False, True], "write_to_all": [False, True]},
+        "cost": "10 * n + r + 2 * w + 3 * read_from_all + 2 * write_to_all",
+        "goals": ["stale_fraction < 1%", "latency_p99 < 50ms"],
+        "delay": "lognormal(median=2ms, sigma=1)", "duration": 2,
+    },
+}  # fmt: skip
+
+
+class Grid:
+    """All points of a problem. `margins` is negative where an estimate misses a goal."""
+
+    def __init__(self, problem, reps=REPS):
+        fixed = dict(problem)
+        model, vary, cost, texts = (fixed.pop(name) for name in ("model", "vary", "cost", "goals"))
+        space = Space(model, vary, fixed)
+        self.points, wanted = all_points(space), goals.parse(space, texts)
+        with Runner(space, seed=GRID_SEED) as runner:
+            sweep = runner.run(self.points, reps=reps)
+        self.runs, self.costs = runner.runs, Cost(space, cost)(self.points)
+        self.meets = np.all([goals.met(goal, sweep[goal.column]) for goal in wanted], axis=0)
+        self.optimum = self.costs[self.meets].min()
+        self.optimal = self.meets & (self.costs == self.optimum)
+        self.answers = [space.values(point) for point in self.points[self.optimal]]
+        with np.errstate(divide="ignore", invalid="ignore"):
+            margins = [
+                (goal.limit - sweep[goal.column])
+                / sweep.stats(goal.column)["se"]
+                * (1 if "<" in goal.sign else -1)
+                for goal in wanted
+            ]
+        self.margins = np.nan_to_num(np.min(margins, axis=0), nan=-np.inf, neginf=-np.inf, posinf=np.inf)
+
+    def has(self, best):
+        """Whether an answer is an optimum of the grid."""
+        return best.found and best.values in self.answers
+
+
+def search(problem, **options):
+    """`dl.optimise` for a problem."""
+    keywords = dict(problem)
+    return dl.optimise(keywords.pop("model"), **keywords, **options)
+
+
+def measure(names=PROBLEMS):
+    """How many seeds find the optimum, beside random points with the repetitions of the grid."""
+    from harness import judged
+    from scipy.stats import hypergeom
+
+    for name in names:
+        grid = Grid(PROBLEMS[name])
+        size, optima, cheaper = len(grid.points), grid.optimal.sum(), grid.costs < grid.optimum
+        print(
+            f"{name}: {size} points, {grid.runs} runs; {optima} optimal at a cost of {grid.optimum:g}, "
+            f"{cheaper.sum()} cheaper; margins {grid.margins[grid.optimal].max():+.1f} and "
+            f"{grid.margins[cheaper].max(initial=-np.inf):+.1f} standard errors",
+            flush=True,
+        )
+        found = [search(PROBLEMS[name], seed=seed, runs_max=grid.runs // 10) for seed in SEEDS]
+        hits, runs = sum(map(grid.has, found)), [best.runs for best in found]
+        others = [f"{best.cost:g}" if best else "none" for best in found if not grid.has(best)]
+        print(
+            f"  dl.optimise finds one with {hits} of {len(found)} seeds in {min(runs)} to {max(runs)} runs, "
+            f"{judged(name, hits, '>= 19')}" + f"; other costs: {', '.join(others)}" * bool(others)
+        )
+        chance = hypergeom.sf(0, size, optima, size // 10)
+        print(
+            f"  a random tenth of the grid has one with {len(found) * chance:.1f} of {len(found)}", flush=True
+        )
+
+
+if __name__ == "__main__":
+    measure(sys.argv[1:] or PROBLEMS)
