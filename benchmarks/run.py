@@ -7,6 +7,7 @@ distlab runs as installed. A peer that is not installed is "not measured" (peer.
 
 import argparse
 
+import cheapest
 import checkers
 import closed_forms
 import events
@@ -64,6 +65,7 @@ BENCHMARKS = {
     "eviction": eviction.measure,
     "staleness": staleness.measure,
     "nodes": nodes.measure,
+    "cheapest": cheapest.measure,
     "fit": fitting.measure,
     "fit_series": fitting_series.measure,
     "pareto": pareto.measure,
