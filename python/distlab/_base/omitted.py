@@ -132,7 +132,8 @@ def left_out(model: DescribedModel, column: str) -> LeftOut | None:
 def failed_share(sweep: Any, column: str) -> Array | None:
     """The share that a latency leaves out at each point of a sweep, or in a run; None for other columns."""
     rule = left_out(sweep.model, column)
-    return None if rule is None else rule.share([sweep[name] for name in rule.columns])
+    read = sweep.mean if hasattr(sweep, "dims") else sweep.__getitem__
+    return None if rule is None else rule.share([read(name) for name in rule.columns])
 
 
 def watched(model: DescribedModel, column: str, columns: Iterable[str]) -> bool:

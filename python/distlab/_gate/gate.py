@@ -266,13 +266,13 @@ def _run(experiments: list[Experiment], **call: Any) -> Findings:
 
 def _with_failed(evidence: Evidence, case: Case, found: Findings) -> Evidence:
     """Say how many requests fail where a line bounds a latency and nothing about them."""
-    if not case.beside:
+    if not case.beside or evidence.reason:
         return evidence
     model, every = _system.model_in(case.system), (found[one][1] for one in case.beside)
     rule = omitted.left_out(model, case.asked.column)
     share = rule.share([runs[runs["treated"]]["value"].mean() for runs in every]) if rule else 0.0
     said = omitted.phrase(model, case.asked.column, share) if share >= omitted.NOTABLE else ""
-    return evidence._replace(reason="; ".join(filter(None, (evidence.reason, said))))
+    return evidence._replace(reason=said)
 
 
 def _text(cell: object) -> str:

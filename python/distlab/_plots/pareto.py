@@ -31,7 +31,7 @@ class Front(NamedTuple):
     key: Mapping[str, Sequence[str]]  # for each setting, its value at each of these
 
 
-def room(key: Mapping[str, Sequence[str]]) -> int:
+def capacity(key: Mapping[str, Sequence[str]]) -> int:
     """For how many points the table has room, with these texts in each of its rows."""
     widest = max((len(text) for texts in key.values() for text in texts), default=0)
     return int(np.clip((CHARACTERS - min(NAME_MAX, max(map(len, key)))) // (widest + 1), *COLUMNS))
@@ -101,8 +101,8 @@ def _scale(ax: Axes, axis: str, front: Array, others: Array) -> None:
     means = front[:, 0][np.isfinite(front[:, 0])]
     log = means.size and means.min() > 0 and means.max() > WIDE * means.min()
     values = np.log(np.maximum(values, means.min() / 2)) if log else values
-    room = 0.14 * (np.ptp(values) or abs(values[0]) or 1)
-    ends = np.array([values.min() - room, values.max() + room])
+    margin = 0.14 * (np.ptp(values) or abs(values[0]) or 1)
+    ends = np.array([values.min() - margin, values.max() + margin])
     own = getattr(ax, f"{axis}axis")
     if log:
         ends = np.exp(ends)

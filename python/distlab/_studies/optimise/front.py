@@ -8,9 +8,9 @@ difference shows that it is better than the last one that stayed. Otherwise it i
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, NamedTuple, overload
+from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
@@ -20,6 +20,7 @@ from distlab._base.checks import need, warn
 from distlab._studies.optimise import front_report
 from distlab._studies.optimise.confirm import REPS, Check, Confirmation
 from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.front_report import Measure
 from distlab._studies.optimise.front_search import DOUBT, FrontSearch, non_dominated, thinned
 from distlab._studies.optimise.trials import Trials
 
@@ -37,14 +38,6 @@ CONFIRMING = 0.3  # share of the runs for the new seeds
 REPS_LEAST, REPS_MOST = 6, 2 * REPS
 POINTS_MAX, POINTS_MAX_GRID = 24, 200  # of a front; of that of an exact model without ranges of real numbers
 ANY_VALUE = intervals.Range(-np.inf, np.inf, False)
-
-
-class Measure(NamedTuple):
-    """One of the two costs for people. `about` has its name and unit; `sign` is -1 for "-goodput"."""
-
-    text: str
-    about: Mapping[str, Any]
-    sign: int
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -151,12 +144,12 @@ def pareto_front(
     # A point that only just meets a goal can miss it on new seeds; then a safer one takes its place.
     rows = np.union1d(search.front(), search.front(DOUBT))
     rows = rows[np.lexsort(estimates[rows].T[::-1])]
-    room = min(most, left if exact else max(2, left // REPS_LEAST))
-    chosen = _chosen(rows, estimates, room) if len(rows) else search.nearest()[:1]
+    capacity = min(most, left if exact else max(2, left // REPS_LEAST))
+    chosen = _chosen(rows, estimates, capacity) if len(rows) else search.nearest()[:1]
     confirmation = Confirmation(runner, goals, costs)
     checks = confirmation.check(search.trials.points[chosen], min(left // len(chosen), REPS_MOST))
     groups = _groups(checks, _singles(confirmation.sweep, costs, checks), runner.confidence)
-    notes = _notes(search, checks, len(rows) - len(chosen), room < most)
+    notes = _notes(search, checks, len(rows) - len(chosen), capacity < most)
     shown = [row for row, check in zip(chosen, checks, strict=True) if any(check in one for one in groups)]
     others = np.delete(np.c_[estimates, search.feasible()], shown, axis=0)
     front = ParetoFront(
@@ -169,10 +162,10 @@ def pareto_front(
     return front
 
 
-def _chosen(rows: Array, estimates: Array, room: int) -> Array:
+def _chosen(rows: Array, estimates: Array, capacity: int) -> Array:
     """The rows for which there is room: first the front, then its substitutes."""
     front = rows[non_dominated(estimates[rows])]
-    return np.r_[front[thinned(estimates[front], room)], rows[~np.isin(rows, front)]][:room]
+    return np.r_[front[thinned(estimates[front], capacity)], rows[~np.isin(rows, front)]][:capacity]
 
 
 def _singles(sweep: Sweep, costs: Sequence[Cost], checks: Sequence[Check]) -> Array:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from distlab._base import units
 from distlab._pages import markup
@@ -11,9 +12,27 @@ from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import Axes
+    from distlab._base.aliases import Array, Axes
     from distlab._base.style import Picture
-    from distlab._studies.solve.solution import Solution
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+
+
+class SolutionLike(Protocol):
+    """A `Solution`."""
+
+    model: Model
+    vary: str
+    column: str
+    target: float
+    value: Any
+    reached: Any
+    sweep: Sweep | None
+    sign: str | None
+    goals: Sequence[_goals.Goal]
+    curves: Mapping[str, Array]
+    latency: str | None
+    failed_share: float | None
 
 
 class Finding(NamedTuple):
@@ -27,7 +46,7 @@ class Finding(NamedTuple):
     verdict: str
 
 
-def findings(found: Solution) -> list[Finding]:
+def findings(found: SolutionLike) -> list[Finding]:
     """Each goal at the answer."""
     out = []
     for goal in found.goals:
@@ -38,7 +57,7 @@ def findings(found: Solution) -> list[Finding]:
     return out
 
 
-def _measured(found: Solution, column: str, mean: float, low: float, high: float) -> str:
+def _measured(found: SolutionLike, column: str, mean: float, low: float, high: float) -> str:
     about = found.model.column(column)
     if found.sweep is None:
         return units.value_text(mean, about)
@@ -46,31 +65,31 @@ def _measured(found: Solution, column: str, mean: float, low: float, high: float
     return units.joined(units.with_interval(mean * scale, low * scale, high * scale), units.field_unit(about))
 
 
-def _both(found: Solution, column: str) -> list[str]:
+def _both(found: SolutionLike, column: str) -> list[str]:
     """A column at the neighbour and at the answer."""
     assert found.sweep is not None
     means, ends = found.sweep[column], found.sweep.ci(column)
     return [_measured(found, column, mean, *pair) for mean, pair in zip(means, ends, strict=True)]
 
 
-def _neighbour(found: Solution) -> str | None:
+def _neighbour(found: SolutionLike) -> str | None:
     field = found.model.field(found.vary)
     if found.sweep is None or field.type != "int":
         return None
     return units.value_text(found.sweep.coords[found.vary][0].item(), field)
 
 
-def setting(found: Solution) -> str:
+def setting(found: SolutionLike) -> str:
     """Such as "servers = 14"."""
     return f"{found.vary} = {units.value_text(found.value, found.model.field(found.vary))}"
 
 
-def remark(found: Solution) -> str:
+def remark(found: SolutionLike) -> str:
     """The sentence about failed requests, or nothing."""
     return failures.sentence(found.model, found.latency, found.failed_share) if found.latency else ""
 
 
-def text(found: Solution) -> str:
+def text(found: SolutionLike) -> str:
     """The answer with what the neighbour would give, a line for each goal, and the failed requests."""
     other = _neighbour(found)
 
@@ -86,7 +105,7 @@ def text(found: Solution) -> str:
     return "\n".join(filter(None, [*lines, remark(found)]))
 
 
-def html(found: Solution) -> str:
+def html(found: SolutionLike) -> str:
     """The same as a block for a notebook."""
     other, about = _neighbour(found), found.model.column(found.column)
     target = f"{found.sign or 'reaches'} {units.value_text(found.target, about)}"
@@ -113,7 +132,7 @@ def html(found: Solution) -> str:
     )
 
 
-def picture(found: Solution, ax: Axes | None) -> Picture | Axes:
+def picture(found: SolutionLike, ax: Axes | None) -> Picture | Axes:
     """A panel for the target, for the column of each goal, and for the failed requests."""
     from distlab._plots import solution
 
