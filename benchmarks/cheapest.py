@@ -1,8 +1,9 @@
 """Does `dl.optimise` find the optimum of the full grid with a tenth of its runs?
 
-The grid has dl.sweep's 20 repetitions and a seed of its own. Its optimum is the cheapest point whose estimates
-meet the goals; several points can share that cost. The margins say in standard errors how clearly the grid
-decides: how far inside its limits the optimum is, and how far outside the best of all cheaper points.
+The grid has dl.sweep's 20 repetitions and a seed of its own. Its optimum is the cheapest point whose
+estimates meet the goals; several points can share that cost. The margins say in standard errors how clearly
+the grid decides: how far inside its limits the optimum is, and how far outside the best cheaper point.
+The problems are posed so that it does decide: with a margin near 0, two grids do not agree with each other.
 
 As a program: `python benchmarks/cheapest.py [PROBLEM...]`. All problems take about five minutes of one core.
 """

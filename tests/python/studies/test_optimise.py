@@ -79,6 +79,13 @@ def test_the_answer_comes_from_unseen_seeds_and_not_from_the_threads(monkeypatch
     assert best.plot().clashes() == []
 
 
+def test_a_checkpoint_repeats_no_run(tmp_path, monkeypatch):
+    question = {"cost": "servers", "goals": "latency_p99 < 70ms", "runs_max": 40, "checkpoint": tmp_path}
+    first = dl.optimise(STATION, **question, **NOISY)
+    monkeypatch.setattr("distlab._engine.executor.run_task", None)
+    assert str(dl.optimise(STATION, **question, **NOISY)) == str(first)
+
+
 def test_the_nearest_point_is_not_an_answer():
     best = dl.optimise(ANALYTIC, vary={"servers": (2, 6)}, cost="servers", goals="wait < 1us", **MMC)
     assert not best and best.nearest.values == {"servers": 6} and best.edges == {"servers": "high"}

@@ -119,7 +119,7 @@ class Cost:
         if not found["unit"]:
             return word
         for unit in ("s", "byte"):
-            with contextlib.suppress(TypeError, ValueError):
+            with contextlib.suppress(KeyError, TypeError, ValueError):
                 return repr(_core.quantity(word, unit))
         raise self._error(f"{word} is not a number, a time such as 5ms or a size such as 1GiB")
 

@@ -1,8 +1,8 @@
 """From the proposals of a search to an answer: the runs are shared between search and confirmation.
 
-The cheapest likely point is checked on unseen seeds. If a goal does not hold there, the search goes on without
-that point and proposes another. Last, the neighbours of the answer that are one step cheaper are checked; one
-that meets the goals is a candidate in turn.
+The cheapest likely point is checked on unseen seeds. If a goal does not hold there, the search goes on
+without that point and proposes another. Last, the neighbours that are one step cheaper are checked; one that
+meets the goals is a candidate in turn.
 """
 
 from __future__ import annotations

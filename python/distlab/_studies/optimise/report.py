@@ -213,7 +213,7 @@ def html(best: Optimum) -> str:
             markup.quiet(markup.escape(_question(best), 400)),
             f'<div style="overflow-x:auto">{"".join(tables)}</div>',
             *(f"<p>{markup.escape(note, 400)}</p>" for note in notes(best)),
-            markup.quiet(f"{_how(best)} · <code>.settings</code> <code>.frame()</code> <code>.plot()</code>"),
+            markup.quiet(f"{_how(best)} · <code>.frame()</code> <code>.plot()</code>"),
         )
 
     return markup.fit(build, [500, 30, 20, 10, 5])
