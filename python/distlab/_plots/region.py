@@ -24,14 +24,18 @@ KINDS: tuple[dict[str, Any], ...] = (
     {"label": "fails: no value", "marker": "x", "color": style.INK, "linewidths": 1},
     {"label": "ended with an error", "marker": "+", "color": "#999999", "linewidths": 0.9},
 )
+FAINT = 0.25  # opacity
 LINE = 0.19  # inches for a line of the legend
 
 
 def draw(
-    settings: Sequence[Setting], kinds: Array, boxes: Sequence[tuple[str, Bounds, str]], note: str,
-    ax: Axes | None,
+    settings: Sequence[Setting], kinds: Array, faint: Array, boxes: Sequence[tuple[str, Bounds, str]],
+    note: str, ax: Axes | None,
 ) -> Picture | Axes:  # fmt: skip
-    """settings: one or two. kinds: an index into KINDS for each point. boxes: text, bounds and a remark."""
+    """settings: one or two. kinds: an index into KINDS for each point. boxes: text, bounds and a remark.
+
+    faint: the points that only seem to be in a box.
+    """
     texts = [textwrap.fill(f"{text.replace('; ', ' and ')}: {more}", 84) for text, _, more in boxes]
     height = (4.6 if len(settings) > 1 else 2.4) + LINE * sum(text.count("\n") + 1 for text in texts)
     figure, ax = style.canvas(ax, (style.SIZE[0], height))
@@ -44,8 +48,9 @@ def draw(
     up = y.places(points, 1, spread=not grid or 4 * cells < len(points))
     size = float(np.clip(9000 / len(points), 9, 36))
     for kind, look in enumerate(KINDS):
-        if (here := kinds[points] == kind).any():
-            ax.scatter(across[here], up[here], s=size, zorder=3, **look)
+        for among, more in ((~faint, {}), (faint, {"alpha": FAINT, "label": "_faint"})):
+            if (here := (among & (kinds == kind))[points]).any():
+                ax.scatter(across[here], up[here], s=size, zorder=3, **look | more)
     x.dress(ax.xaxis, 70)
     y.dress(ax.yaxis, 48)
     if figure is not None:
@@ -60,7 +65,7 @@ def draw(
         kept.set_clip_on(False)
     _legend(ax)
     hidden = sorted({name for _, bounds, _ in boxes for name in bounds} - {one.name for one in settings})
-    note += f" · not on the axes, but also bounded: {', '.join(hidden)}" if hidden else ""
+    note += f" · faint points are outside the bounds on {', '.join(hidden)}" if hidden else ""
     note += f" · {len(points)} of the points are drawn" if len(points) < len(kinds) else ""
     caption = f"Passing and failing points over {' and '.join(one.name for one in settings)}"
     return style.finish(figure, ax, note, caption)

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import style, units, varied, verbatim
+from distlab._base import omitted, style, units, varied, verbatim
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Column
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 PANELS_MAX = 24
 LOG_SPREAD = 30.0  # above this ratio of largest to smallest value, the vertical axis is logarithmic
-SUCCEEDING = 0.99  # below this success_ratio, the latency of a point is marked
+LOSSY = 0.01  # a latency that leaves out a larger share of the requests is marked
 EDGE = 0.07  # of a panel's height, for each kind of point without a finite value
 
 
@@ -154,14 +154,15 @@ def _panels(ax: Axes | None, count: int) -> tuple[Figure | None, list[Axes], int
 def _marks(sweep: SweepLike, column: Column, clouds: list[Cloud]) -> list[Marks]:
     """The points at the upper edge, and last those whose latency leaves requests out."""
     values, refused = np.array([cloud.values for cloud in clouds]), sweep._mask.all(axis=1)
-    lossy = np.zeros(sweep.points, bool)
-    if "latency" in column.metric and "." not in column.name and "success_ratio" in sweep.model.columns:
-        lossy = (sweep.mean("success_ratio").reshape(-1) < SUCCEEDING) & np.isfinite(values[0])
+    lossy, rule = np.zeros(sweep.points, bool), omitted.left_out(sweep.model, column.name)
+    if rule is not None:
+        shares = rule.share([sweep.mean(name).reshape(-1) for name in rule.columns])
+        lossy = (shares > LOSSY) & np.isfinite(values[0])
     kinds = [
         (np.isnan(values).any(axis=0) & ~refused, "no value", {"marker": "x", "color": style.INK}),
         (np.isinf(values).any(axis=0), "infinite", {"marker": "^", "facecolors": "none", "color": style.INK}),
         (refused, "ended with an error", {"marker": "+", "color": "#999999"}),
-        (lossy, f"success_ratio below {100 * SUCCEEDING:g} %", {"color": style.COLOURS[1]}),
+        (lossy, f"over {omitted.percent(LOSSY)} of the {rule and rule.what}", {"color": style.COLOURS[1]}),
     ]
     return [Marks(np.asarray(on), look | {"label": f"{text} ({on.sum()})"}) for on, text, look in kinds]
 

@@ -36,6 +36,15 @@ def test_a_planted_box_is_recovered_with_round_bounds_and_no_others():
     assert box.density.value == box.coverage.value == 1 and 0.9 < box.density.low < 1
 
 
+def test_points_that_only_seem_to_be_in_a_box_are_faint():
+    region = dl.failure_region(planted(three_bounds, 256), "loss < 0.5")
+    outside, faint, failing = region.plot("arrival_rate", "deadline").axes.collections
+    assert faint.get_alpha() < 1 and outside.get_alpha() is failing.get_alpha() is None
+    for dots, seem_inside in ((outside, False), (faint, True)):
+        x, y = dots.get_offsets().T
+        assert (((x >= 40) & (y <= 100)) == seem_inside).all()
+
+
 def two_boxes(x):
     return (x["servers"] <= 4) | ((abs(x["scv_arrival"] - 0.5) <= 0.2) & (x["service_rate"] > 260))
 
@@ -105,7 +114,7 @@ def test_a_grid_has_its_own_values_as_bounds():
     axes = {"arrival_rate": np.arange(7, 98, 7), "servers": [1, 2, 3], "deadline": [0.1, 0.2, 0.4]}
     sweep = dl.sweep(EXACT, system="mmc", **axes)
     assert [box.text for box in dl.failure_region(sweep, "wait < 10ms").boxes] == [
-        "arrival_rate >= 56/s; servers <= 1"
+        "arrival_rate >= 56/s; servers = 1"
     ]
 
 
@@ -117,7 +126,8 @@ def test_no_success_fails_and_refused_points_are_set_apart():
     region = dl.failure_region(sweep, "latency_p99 < 1s")
     assert (region.points, region.refused, region.failing) == (64, 64, 32)
     assert [box.text for box in region.boxes] == ["timeout <= 10 ms"]
-    assert "therefore failing: 32 points" in " ".join(str(region).split()) and "Set apart" in str(region)
+    assert "at 32 points, which count as failing" in " ".join(str(region).split())
+    assert "Set apart" in str(region)
 
 
 def test_requests_that_fail_at_passing_points_are_named():

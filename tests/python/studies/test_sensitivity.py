@@ -13,6 +13,7 @@ import pytest
 import distlab as dl
 import known_shares as known
 from distlab._studies.sensitivity import design, length, scales
+from distlab._studies.space.space import Space
 from distlab.cli import main
 from known_shares import INPUTS, ishigami
 
@@ -104,7 +105,8 @@ def test_a_missing_value_ranks_worst_and_has_its_cause():
     result = ranked(points=256, missing_above=np.pi / 2)
     assert result.missing.share == pytest.approx(0.25, abs=0.01) and list(result.missing.causes) == ["x2"]
     assert result.scale == "ranks" and result.ranking[0] == "x2" and not result.refused.share
-    assert "At 25 % of the points y has no value; they count as the highest y" in " ".join(result.notes)
+    told = "At 25 % of the points y has no value. This depends on x2. These points count as the highest y."
+    assert told in result.notes
     assert "count as the nearest" in " ".join(result.of("y", scale="values").notes)
 
 
@@ -134,6 +136,20 @@ def test_a_missing_value_is_at_the_bad_end():
     values, finished = np.array([1, np.nan, 2]), np.ones(3, bool)
     assert scales.scaled(dl.services.graph, "latency_p99", values, finished, None).values.argmax() == 1
     assert scales.scaled(dl.services.graph, "goodput", values, finished, None).values.argmin() == 1
+
+
+def test_a_time_that_never_came_is_the_longest():
+    vary = {"arrival_rate": (50, 200), "memory_limit": (1e4, 1e6)}
+    goal = "time_to_out_of_memory > 2s"
+    result = dl.sensitivity("queueing.flow_control_pipeline", vary=vary, jobs=500, points=32, goals=goal)
+    assert result.missing.share > 0.2 and result["memory_limit"].direction == "raises"
+    assert "no request" not in str(result) and "count as failing" in str(result.region)
+
+
+def test_one_setting_has_no_interaction_and_its_range_is_shown():
+    result = ranked({"x2": (0, 3)}, points=32, noise=1)
+    assert result["x2"].main == result["x2"].total and result["x2"].interaction == (0, 0, 0)
+    assert all("0 to 3" in text for text in (str(result), result._repr_html_(), result.array["range"][0]))
 
 
 def test_a_constant_column_gets_a_sentence():
@@ -185,6 +201,21 @@ def test_short_runs_are_taken_only_if_they_agree_and_never_in_silence(monkeypatc
     assert narrow.jobs == 100_000 and "default length" in narrow.notes[-1]
     given = dl.sensitivity(STATION, vary={"service": ("1ms", "50ms")}, jobs=5000, **options)
     assert given.effects == wide.effects and given.runs == wide.runs - 32
+
+
+def test_short_runs_must_agree_on_the_goals(monkeypatch):
+    """In overload the wait grows with the length of a run, which its logarithm hardly shows."""
+    monkeypatch.setattr(length, "TRIED", 16)
+    monkeypatch.setattr(length, "TOLERATED", 0.3)
+    call = {"vary": {"service": ("0.1ms", "30ms")}, "arrival_rate": 100, "points": 16}
+    assert dl.sensitivity(STATION, column="latency_mean", **call).jobs == 5000
+    result = dl.sensitivity(STATION, goals="latency_mean < 60s", **call)
+    assert result.jobs == 100_000 and result.region.failing
+
+
+def test_an_autoscaler_keeps_the_default_length():
+    assert length.is_open(Space(GRAPH, "startup_time", {}))
+    assert not length.is_open(Space(GRAPH, "startup_time", {"autoscaler": "target"}))
 
 
 def test_threads_and_a_checkpoint_change_nothing(tmp_path, monkeypatch):

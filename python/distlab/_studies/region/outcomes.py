@@ -25,7 +25,7 @@ class Outcomes(NamedTuple):
 
     refused: Array  # every run ended with an error
     missed: Array  # (goals, points)
-    no_value: Array  # a column of a goal is NaN
+    no_value: Array  # (goals, points): its column is NaN
     group: Array  # equal where further axes repeat a point of a design
 
     @property
@@ -64,7 +64,7 @@ def of(sweeps: Sequence[Sweep], goals: Sequence[Goal]) -> Outcomes:
         group = np.arange(sweep.points)
         if varied.of_design(sweep):
             group = np.unravel_index(group, sweep.shape)[sweep.dims.index(varied.POINT)]
-        parts.append((refused, missed & ~refused, np.isnan(values).any(axis=0) & ~refused, first + group))
+        parts.append((refused, missed & ~refused, np.isnan(values) & ~refused, first + group))
         first += sweep.points
     return Outcomes(*(np.concatenate(column, axis=-1) for column in zip(*parts, strict=True)))
 
@@ -78,6 +78,19 @@ def omitted(sweeps: Sequence[Sweep], goals: Sequence[Goal], passing: Array) -> l
             example = failures.example_goal(model, column)
             return [f'At passing points {said}, which {column} leaves out; add a goal such as "{example}".']
     return []
+
+
+def without_value(sweep: Sweep, goals: Sequence[Goal], outcomes: Outcomes) -> list[str]:
+    """A sentence for each column that has no value at some points. For a few, that is the good case."""
+    found = []
+    counts = dict(zip((goal.column for goal in goals), outcomes.no_value.sum(axis=1).tolist(), strict=True))
+    for column, count in counts.items():
+        if count:
+            why = " (as when no request succeeds)" if failures.left_out(sweep.model, column) else ""
+            doc = "" if why else f" {column}: {sweep.column(column).doc}"
+            where = "1 point, which counts" if count == 1 else f"{count} points, which count"
+            found.append(f"{column} has no value{why} at {where} as failing.{doc}")
+    return found
 
 
 def held_out(outcomes: Outcomes, seed: int) -> Array:

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from distlab._base.style import Picture
 
 CONFIRMED = 0.05  # a box is shown if the held-out points favour it with a smaller p-value
-FEW = 12  # failing or passing points; with fewer, finding no box says little
+FEW = 24  # failing or passing points; with fewer, finding no box says little
 WIDTH = 100
 
 
@@ -108,7 +108,8 @@ class FailureRegion:
         self._error = next((str(one._failed[0][3]) for one in sweeps if one._failed), "")
         self._shared_noise = bool(first.crn and not first.model.exact)
         fails, usable = self._seen.fails, ~self._seen.refused
-        self._omitted = outcomes.omitted(sweeps, asked, usable & ~fails)
+        self._cautions = outcomes.without_value(first, asked, self._seen)
+        self._cautions += outcomes.omitted(sweeps, asked, usable & ~fails)
         if not usable.any():
             raise ValueError(f"every run of the sweep ended with an error; the first: {self._error}")
         self._held = held = outcomes.held_out(self._seen, first.seed)
@@ -165,18 +166,13 @@ class FailureRegion:
             yield f"Too few points {which} to find a region and confirm it; use more points or other ranges."
         elif fewer:
             yield (
-                "No region of a few bounds sets the failing points apart. The noise of the runs may decide, "
-                "or many settings together; try more repetitions or more points."
+                "No region of a few bounds could be confirmed. The noise of the runs may decide, or many "
+                "settings together; try more points, or longer runs."
             )
         if len(self.goals) > 1 and self.failing:
             counts = zip(self.goals, seen.missed.sum(axis=1).tolist(), strict=True)
             yield "Failing points by goal: " + ", ".join(f"{n} for {goal}" for goal, n in counts) + "."
-        if seen.no_value.any():
-            yield (
-                f"Without a value, as when no request succeeds, and therefore failing: "
-                f"{_points(seen.no_value.sum())}."
-            )
-        yield from self._omitted
+        yield from self._cautions
         if self.refused:
             yield f"Set apart, as every run ended with an error: {_points(self.refused)} ({self._error})."
 
@@ -220,9 +216,19 @@ class FailureRegion:
         if x is None and y is None:
             shown.sort(key=lambda one: bool(one.labels))  # labels have more room on the vertical axis
         seen = self._seen
-        kinds = np.select([seen.refused, seen.no_value, seen.fails], [3, 2, 1], 0)
+        kinds = np.select([seen.refused, seen.no_value.any(axis=0), seen.fails], [3, 2, 1], 0)
         boxes = [(box.text, box.bounds, f"{_percent(box.density.value)} fail") for box in self.boxes]
-        return region.draw(shown, kinds, boxes, f"{self.model} · {self._headline()[:-1]}", ax)
+        note = f"{self.model} · {self._headline()[:-1]}"
+        return region.draw(shown, kinds, self._behind([one.name for one in shown]), boxes, note, ax)
+
+    def _behind(self, shown: Sequence[str]) -> Array:
+        """The points that seem to be in a box on these axes, but that other settings keep out of all."""
+        seeming, within = np.zeros((2, len(self._held)), bool)
+        for limits in self._limits:
+            hidden = [face for face in limits if self._settings[face[0]].name not in shown]
+            seeming |= prim.inside(self._settings, limits, hidden)
+            within |= prim.inside(self._settings, limits)
+        return np.asarray(seeming & ~within)
 
     def _ranked(self) -> list[int]:
         """The settings by the passing points that their bounds exclude, then by their effect on failing."""
@@ -276,8 +282,9 @@ def _described(settings: Sequence[Setting], limits: prim.Limits) -> tuple[str, d
             continue
         low, high = limits.get((k, prim.LOW), -math.inf), limits.get((k, prim.HIGH), math.inf)
         bounds[one.name] = low, high
-        if low == high:
-            texts.append(f"{one.name} = {one.text(low)}")
+        least, most = np.nanmin(one.values), np.nanmax(one.values)
+        if max(low, least) == min(high, most):  # only one value is left
+            texts.append(f"{one.name} = {one.text(max(low, least))}")
         elif (k, prim.HIGH) not in limits:
             texts.append(f"{one.name} >= {one.text(low)}")
         else:

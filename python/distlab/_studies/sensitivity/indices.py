@@ -74,12 +74,15 @@ def indices(design: Design, values: Array, confidence: float) -> Indices | None:
     alike = np.array([_with_neighbours(design.points[..., k], y[:FROZEN]) for k in range(design.settings)])
     terms = (single * (single - 2 * noise) / 2, alike, mixed * (mixed + 4 * noise) / 4, noise[None] ** 2 / 2)
     shares = [_share(one, squares) for one in terms]
+    if design.settings == 1:  # it has nothing to interact with
+        shares[1] = shares[0]
     whole, own = shares[:2]
     shares.append(Share(whole.value - own.value, whole.errors - own.errors, whole.count))
     total, main, pairs, alone, interaction = (_interval(one, confidence) for one in shares)
     main, interaction = np.minimum(main, total), np.minimum(interaction, total)  # both are parts of it
     interaction[:, 0] = total[:, 0] - main[:, 0]
     interaction[:, 1], interaction[:, 2] = interaction[:, :2].min(axis=1), interaction[:, ::2].max(axis=1)
+    interaction *= design.settings > 1
     signed = single * np.abs(single) * np.sign(design.points[1] - design.points[0]).T
     rising, size = np.nansum(signed, axis=1), np.nansum(np.abs(signed), axis=1)
     direction = np.sign(rising) * (np.abs(rising) >= (2 * MOSTLY - 1) * size)

@@ -6,21 +6,29 @@ a study tries short runs beside full ones, takes them if they agree, and says wh
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
+from distlab._base.aliases import Array
 from distlab._engine.sweep import _limited
 from distlab._studies.sensitivity import scales
 from distlab._studies.sensitivity.design import matrices, read
+from distlab._studies.space import failures
+from distlab._studies.space.goals import Goal, met
 from distlab._studies.space.runner import Runner
 from distlab._studies.space.space import Space
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
 
 JOBS = 5000  # of a short run
 SAVING = 10  # short runs are tried if the default is at least this many times longer
 TRIED = 48  # points
-TOLERATED = 0.1  # for half of the mean squared difference in the variance, and for one-sided points
-TIMED = ("faults", "interventions", "profile", "crowd", "arrival_times")  # a short run may end before them
+TOLERATED = 0.1  # for each of the differences of a Trial
+# A short run may end before these act.
+TIMED = ("faults", "interventions", "profile", "crowd", "arrival_times", "autoscaler")
 STREAM = 100
 
 
@@ -30,13 +38,17 @@ class Trial(NamedTuple):
     column: str
     default: int
     points: int
-    difference: float  # as a share of the column's variance, at the other points than those of `one_sided`
+    difference: float  # half its mean square, as a share of the column's variance, without `one_sided`
     one_sided: int  # points at which only one length gave a value: a few rare successes decide that
+    failed: float  # the mean difference of the share of failed requests, as a share of its mean
+    overturned: int  # points at which only one length met the goals
+    rarer: int  # points that pass, or that fail if those are fewer, at the default length
 
     @property
     def passed(self) -> bool:
         """Whether the study takes short runs."""
-        return self.difference <= TOLERATED and self.one_sided <= TOLERATED * self.points
+        shares = (self.difference, self.one_sided / self.points, self.failed)
+        return max(shares) <= TOLERATED and self.overturned <= TOLERATED * self.rarer
 
 
 def jobs(space: Space) -> int | None:
@@ -48,25 +60,45 @@ def jobs(space: Space) -> int | None:
 
 def is_open(space: Space) -> bool:
     """Whether short runs may be tried."""
-    given = {name.partition(".")[0] for name in (*space.fixed, *space.names)}
+    given = {word for name in (*space.fixed, *space.names) for word in name.split(".")}
     long = (jobs(space) or 0) >= SAVING * JOBS
     return long and not given & {"jobs", *TIMED} and not space.model.field("jobs").applies
 
 
-def tried(runner: Runner, short: Space, column: str, scale: str | None) -> Trial:
+def tried(runner: Runner, short: Space, column: str, scale: str | None, goals: Sequence[Goal]) -> Trial:
     """Compare both lengths, and leave the runner with the one to use."""
     full = runner.space
     count = int(str(_limited("points", TRIED)))
     points = full.numbers(matrices(count, len(full), runner.rng(1))[0])
-    found = []
+    columns, sweeps = [column, *(goal.column for goal in goals)], []
     for space in (full, short):
         runner.switch(space)
-        found.append(read(runner.run(points, stream=STREAM, crn=False, columns=[column]), column))
-    values, refused = (np.stack(both) for both in zip(*found, strict=True))
+        sweeps.append(runner.run(points, stream=STREAM, crn=False, columns=columns))
+    values, refused = _both(sweeps, column)
     one_sided = np.not_equal(*np.isnan(values) | refused)
     y = scales.scaled(full.model, column, values, ~refused, scale).values[:, ~(one_sided | refused[0])]
     variance = y[0].var() if y.size else 0
     difference = np.mean((y[0] - y[1]) ** 2) / 2 / variance if variance else np.inf
-    trial = Trial(column, jobs(full) or 0, count, float(difference), int(one_sided.sum()))
+    passes = np.ones(values.shape, bool)
+    for goal in goals:
+        passes &= met(goal, _both(sweeps, goal.column)[0])
+    passes = passes[:, ~refused[0]]
+    trial = Trial(
+        column, jobs(full) or 0, count, float(difference), int(one_sided.sum()), _failed(sweeps, column),
+        int(np.not_equal(*passes).sum()), int(min(passes[0].sum(), (~passes[0]).sum())),
+    )  # fmt: skip
     runner.switch(short if trial.passed else full)
     return trial
+
+
+def _both(sweeps: Sequence[Sweep], column: str, failed: bool = False) -> tuple[Array, ...]:
+    """The values and the errors as `read` finds them, each with a line for each length."""
+    return tuple(np.stack(both) for both in zip(*(read(one, column, failed) for one in sweeps), strict=True))
+
+
+def _failed(sweeps: Sequence[Sweep], column: str) -> float:
+    """See `Trial.failed`. A mean that is not notable counts as one that just is."""
+    if failures.left_out(sweeps[0].model, column) is None:
+        return 0
+    full, short = np.nan_to_num(_both(sweeps, column, failed=True)[0])
+    return float(np.abs(full - short).mean() / max(full.mean(), failures.NOTABLE))

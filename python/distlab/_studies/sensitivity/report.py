@@ -18,15 +18,17 @@ from distlab._studies.space import failures
 if TYPE_CHECKING:
     from distlab._samples.scalability import Estimate
     from distlab._studies.sensitivity.result import Outcome, Sensitivity
+    from distlab._studies.space.factor import Factor
 
 WIDTH = 110
 NAMED = 4  # settings in a sentence
 DRAWN = 20  # settings in the picture
+RANGE_WIDTH = 32  # characters, beyond which choices are only counted
 NOISY = 0.2  # share of the noise from which longer runs are advised
 SCALE_WORDS = {"values": "values", "log": "logarithms", "ranks": "ranks"}
 LEGEND = (
-    "Total: what would vanish if the setting were fixed. Main: what it explains alone. Interaction: the "
-    "rest, which depends on other settings."
+    "Main: the variance that a setting explains alone. Interaction: what it explains only together with "
+    "others. Total: both, so totals can add up to more than 100 %. The shares hold for these ranges."
 )
 
 
@@ -62,14 +64,19 @@ def _caption(result: Sensitivity) -> str:
     return f"% of the variance, with {units.number(100 * result.confidence)} % intervals"
 
 
+def _range(one: Factor) -> str:
+    text = str(one).replace(", log scale", ", log")
+    return f"{one.levels} choices" if one.choices and len(text) > RANGE_WIDTH else text
+
+
 def _rows(result: Sensitivity) -> tuple[list[str], list[list[str]]]:
-    rows = []
+    rows, ranges = [], {one.name: _range(one) for one in result._study.factors}
     for name, one in result.effects.items():
         ranks = "-".join(map(str, dict.fromkeys(one.ranks)))
-        rows.append([ranks, name, *map(_cell, one[:3]), one.direction])
+        rows.append([ranks, name, *map(_cell, one[:3]), one.direction, ranges[name]])
     if result.noise is not None:
-        rows.append(["", "(noise)", _cell(result.noise), "", "", ""])
-    return ["rank", "setting", "total", "main", "interaction", "more of it"], rows
+        rows.append(["", "(noise)", _cell(result.noise), "", "", "", ""])
+    return ["rank", "setting", "total", "main", "interaction", "more of it", "range"], rows
 
 
 def findings(result: Sensitivity) -> list[str]:
@@ -95,6 +102,8 @@ def _order(result: Sensitivity) -> str:
     clear = list(_clear(result))
     if not clear:
         return "No setting has an effect that is clearly above 0. More points narrow the intervals."
+    if len(result.effects) == 1:
+        return ""
     rivals = [name for name, one in result.effects.items() if one.ranks[0] == 1]
     if len(rivals) > 1:
         first = f"{_listed(rivals)} cannot be told apart for the first rank."
@@ -118,7 +127,9 @@ def _idle(result: Sensitivity) -> str:
     idle = {name: one.points for name, one in result.effects.items() if not one.moved and one.points}
     if not idle:
         return ""
-    return f"{_listed(idle, 2 * NAMED)} changed nothing at any of {min(idle.values())} points."
+    trial = result._study.trial
+    short = " in these short runs" * (trial is not None and trial.passed)
+    return f"{_listed(idle, 2 * NAMED)} changed nothing at any of {min(idle.values())} points{short}."
 
 
 def _noise(result: Sensitivity) -> str:
@@ -148,12 +159,13 @@ def _causes(outcome: Outcome) -> str:
 def _missing(result: Sensitivity) -> str:
     if not 0 < result.missing.share < 1:
         return ""
+    model, column = result.sweep.model, result._source
     what = f"{result.column} has no value"
     if result.failed is not None and (result.failed._values[np.isnan(result._values)] == 1).all():
         what = "no request succeeded"
     return (
-        f"At {failures.percent(result.missing.share)} of the points {what}; they count as the "
-        f"{scales.worst(result.column)} {result.column}. {_causes(result.missing)}"
+        f"At {failures.percent(result.missing.share)} of the points {what}. {_causes(result.missing)} These "
+        f"points count as the {scales.missing_end(model, column)} {result.column}."
     )
 
 
@@ -174,20 +186,22 @@ def conditions(result: Sensitivity) -> list[str]:
         reason = result._reason and f", {result._reason}"
         found.append(f"The variance is that of the {SCALE_WORDS[result.scale]} of {result.column}{reason}.")
     found.append(f"{_size(result)}.")
-    trial = result._study.trial
-    if trial is not None and trial.passed:
-        only = f", and at {trial.one_sided} only one length gave a value" * bool(trial.one_sided)
-        found.append(
-            f"Runs are shorter than the default of {units.number(trial.default, 9)} jobs. In a trial at "
-            f"{trial.points} points that changed {trial.column} by {_percent(trial.difference)} % of its "
-            f"variance{only}. Give jobs to set the length."
-        )
-    elif trial is not None:
-        found.append(
-            f"Runs have their default length, because a trial did not show that {length.JOBS} jobs suffice. "
-            "Give jobs to set the length."
-        )
+    if result._study.trial is not None:
+        found.append(f"{_length(result, result._study.trial)} Give jobs to set the length.")
     return found
+
+
+def _length(result: Sensitivity, trial: length.Trial) -> str:
+    if not trial.passed:
+        return f"Runs have their default length: a trial did not show that {length.JOBS} jobs suffice."
+    found = [f"the length made {_percent(trial.difference)} % of the variance of {trial.column}"]
+    found += [f"only one length gave a value at {trial.one_sided}"] * bool(trial.one_sided)
+    found += [f"only one length met the goals at {trial.overturned}"] * bool(trial.overturned)
+    other = f" The trial did not look at {result.column}." * (result._source != trial.column)
+    return (
+        f"Runs are shorter than the default of {units.number(trial.default, 9)} jobs. In a trial of both "
+        f"lengths at {trial.points} points, {'; '.join(found)}.{other}"
+    )
 
 
 def _size(result: Sensitivity) -> str:
@@ -217,7 +231,10 @@ def html(result: Sensitivity) -> str:
 
     def build(shown: int) -> str:
         kept = rows[: min(shown, count)] + rows[count:]
-        cells = [[row[0], markup.code(row[1]), *map(_html_cell, row[2:5]), row[5]] for row in kept]
+        cells = [
+            [row[0], markup.code(row[1]), *map(_html_cell, row[2:5]), *map(markup.escape, row[5:])]
+            for row in kept
+        ]
         more = [f"{count - shown} more settings are in frame()."] * (count > shown)
         about = [*more, *[f"{_caption(result)}. {LEGEND}"] * bool(count), *conditions(result)]
         return markup.block(

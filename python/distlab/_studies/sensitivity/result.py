@@ -34,7 +34,7 @@ DIRECTIONS = {1: "raises", -1: "lowers", 0: "both"}
 DTYPE = [
     ("setting", object), ("rank_best", np.int64), ("rank_worst", np.int64),
     *((kind + end, float) for kind in KINDS for end in ("", "_low", "_high")),
-    ("direction", object), ("points", np.int64),
+    ("direction", object), ("points", np.int64), ("range", object),
 ]  # fmt: skip
 
 
@@ -84,14 +84,17 @@ class Sensitivity:
     effects : dict
         {setting: (total, main, interaction, ranks, direction, points, moved)}, the largest total first. The
         first three are (value, low, high). Empty if the column is constant.
+    ranges : dict
+        {setting: its range or choices, as text}. The shares hold for these.
     pairs : dict
         {(setting, setting): (value, low, high)} for the four leaders: the share of all interactions that
         involve both.
     noise : (value, low, high) or None
         The share that is due to the random numbers. None for an exact model or a constant column.
     missing, refused : (share, causes)
-        The points without a value, which rank worst, such as those where no request succeeds; and the points
-        whose runs ended with an error, which are left out. ``causes`` maps settings to their total effects.
+        The points without a value, such as those where no request succeeds, which count as the longest time
+        or otherwise as the worst value; and the points whose runs ended with an error, which are left out.
+        ``causes`` maps settings to their total effects.
     sweep : Sweep
         The independent points of the study, one run each.
     points, runs, jobs, seed, confidence
@@ -105,7 +108,9 @@ class Sensitivity:
         self.seed, self.confidence = study.seed, study.confidence
         self._about = FAILED if failed else self.sweep.column(column)
         self.column: str = self._about.name
+        self._source = column  # of the failed share: the latency that leaves it out
         self._names = [one.name for one in study.factors]
+        self.ranges = {one.name: str(one) for one in study.factors}
         table = design.table(column, failed)
         values, self.scale, self._reason = scales.scaled(
             self.sweep.model, column, table.values, table.finished, scale
@@ -188,8 +193,8 @@ class Sensitivity:
     def array(self) -> Array:
         """The ranking as a structured array with a row for each setting."""
         rows = [
-            (name, *one.ranks, *one.total, *one.main, *one.interaction, one.direction, one.points)
-            for name, one in self.effects.items()
+            (name, *e.ranks, *e.total, *e.main, *e.interaction, e.direction, e.points, self.ranges[name])
+            for name, e in self.effects.items()
         ]
         return np.array(rows, DTYPE)
 

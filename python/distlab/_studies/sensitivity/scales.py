@@ -30,12 +30,19 @@ class Scaled(NamedTuple):
     reason: str
 
 
-def worst(column: str) -> str:
-    """Whether a missing value counts as the "highest" or the "lowest"."""
+def missing_end(model: Model, column: str) -> str:
+    """Whether a missing value counts as the "highest" or the "lowest".
+
+    A time without a value did not end, whether that is bad (a latency) or good (the time until memory is
+    full). Any other column takes its bad end, if its name tells which that is.
+    """
     from distlab._stage.opening import worst_of
 
+    name = column.rpartition(".")[2]
+    if model.column(column).unit == "s":
+        return "highest"
     try:
-        return worst_of(column.rpartition(".")[2])
+        return "lowest" if name.startswith("spare_") else worst_of(name)
     except ValueError:
         return "highest"
 
@@ -43,7 +50,7 @@ def worst(column: str) -> str:
 def scaled(model: Model, column: str, values: Array, finished: Array, scale: str | None) -> Scaled:
     """The values of a column on a scale; None chooses one."""
     found = values[finished]
-    found[np.isnan(found)] = math.inf if worst(column) == "highest" else -math.inf
+    found[np.isnan(found)] = math.inf if missing_end(model, column) == "highest" else -math.inf
     scale, reason = (scale, "as you asked") if scale else _choice(found, _is_bounded(model, column))
     if scale == "ranks":
         found = need("scipy.stats", EXTRA).rankdata(found)

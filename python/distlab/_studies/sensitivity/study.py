@@ -59,9 +59,9 @@ def sensitivity(
     checkpoint : path, optional
         Directory for finished runs. The same call continues an interrupted study.
     **params
-        Parameters that stay as they are. If ``jobs`` is not among them, and no fault or load profile is, the
-        study compares runs of 5000 jobs with those of the default length. It takes the short ones if they
-        agree, and the result says so.
+        Parameters that stay as they are. If ``jobs`` is not among them, and no fault, load profile or
+        autoscaler is, the study compares runs of 5000 jobs with those of the default length. It takes the
+        short ones if they agree on the column, the failed requests and the goals, and the result says so.
 
     Returns
     -------
@@ -81,7 +81,8 @@ def sensitivity(
     ) as runner:  # fmt: skip
         trial = None
         if length.is_open(space):
-            trial = length.tried(runner, Space(model, vary, params | {"jobs": length.JOBS}), column, scale)
+            short = Space(model, vary, params | {"jobs": length.JOBS})
+            trial = length.tried(runner, short, column, scale, asked)
         rows = max(BLOCKS, int(str(_limited("points", points or _points(runner.space)))))
         design = _run(runner, rows, [column, *(goal.column for goal in asked)], scale)
     jobs = length.jobs(runner.space)
