@@ -53,10 +53,15 @@ from distlab._studies.avro.compatibility import SchemaReport as SchemaReport
 from distlab._studies.caches.miss_ratios import MissRatios as MissRatios
 from distlab._studies.enumerate import Enumeration as Enumeration
 from distlab._studies.explore.explorer import Explorer as Explorer
+from distlab._studies.fit.result import Fit as Fit
 from distlab._studies.kafka.report import KafkaWhatIf as KafkaWhatIf
+from distlab._studies.optimise.front import ParetoFront as ParetoFront
+from distlab._studies.optimise.result import Optimum as Optimum
 from distlab._studies.quorums.systems import QuorumStrategy as QuorumStrategy
 from distlab._studies.quorums.systems import Quorums as Quorums
+from distlab._studies.region.result import FailureRegion as FailureRegion
 from distlab._studies.search.result import ScheduleSearch as ScheduleSearch
+from distlab._studies.sensitivity.result import Sensitivity as Sensitivity
 from distlab._studies.solve.solution import Solution as Solution
 from distlab._studies.whatif.study import WhatIf as WhatIf
 from distlab._traces.trace import Trace as Trace
@@ -105,19 +110,20 @@ transactions: _Transactions
 __all__ = [
     "AnomalyMatrix", "Axis", "BrokenInvariantError", "BudgetError", "Cancelled", "Catalogue", "Choices",
     "Cluster", "ClusterRun", "Comparison", "DistlabWarning", "Distribution", "Drill", "DrillChecklist",
-    "DrillReport", "Enumeration", "Estimate", "Explorer", "History", "Hit", "Hits", "IsolationVerdict",
-    "KafkaWhatIf", "Measurement", "Measurements", "Message", "MissRatios", "Model", "Node", "NodeError",
-    "PolicyScore", "Preset", "Program", "ProgramError", "QuorumStrategy", "Quorums", "ReadinessGate",
-    "Recorder", "Run", "ScalabilityFit", "Scene", "ScheduleSearch", "SchemaReport", "SessionVerdict",
-    "Solution", "Sweep", "Table", "Token", "Trace", "UnknownNameError", "Verdict", "WhatIf", "__version__",
-    "anomaly_matrix", "arrivals", "axis", "bimodal", "changes", "check_isolation", "check_linearizable",
-    "check_schemas", "check_sequential", "check_session", "compare", "constant", "distribution",
-    "drill_checklist", "empirical", "enumerate", "erlang", "estimate", "explore", "exponential", "fault",
-    "faults", "find", "fit_scalability", "formulas", "gamma", "generate_history", "grow", "hyperexponential",
-    "join", "lesson", "load", "lognormal", "measurements", "miss_ratios", "mixture", "models", "normal",
-    "pareto", "plots", "preset", "quorums", "read_history", "read_requests", "readiness_gate", "register",
-    "run", "run_setup", "score_policy", "search_quorums", "search_schedules", "setup", "show", "solve",
-    "sweep", "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
+    "DrillReport", "Enumeration", "Estimate", "Explorer", "FailureRegion", "Fit", "History", "Hit", "Hits",
+    "IsolationVerdict", "KafkaWhatIf", "Measurement", "Measurements", "Message", "MissRatios", "Model",
+    "Node", "NodeError", "Optimum", "ParetoFront", "PolicyScore", "Preset", "Program", "ProgramError",
+    "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run", "ScalabilityFit", "Scene",
+    "ScheduleSearch", "SchemaReport", "Sensitivity", "SessionVerdict", "Solution", "Sweep", "Table", "Token",
+    "Trace", "UnknownNameError", "Verdict", "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis",
+    "bimodal", "changes", "check_isolation", "check_linearizable", "check_schemas", "check_sequential",
+    "check_session", "compare", "constant", "distribution", "drill_checklist", "empirical", "enumerate",
+    "erlang", "estimate", "explore", "exponential", "failure_region", "fault", "faults", "find", "fit",
+    "fit_scalability", "formulas", "gamma", "generate_history", "grow", "hyperexponential", "join", "lesson",
+    "load", "lognormal", "measurements", "miss_ratios", "mixture", "models", "normal", "optimise", "pareto",
+    "plots", "preset", "quorums", "read_history", "read_requests", "readiness_gate", "register", "run",
+    "run_setup", "sample", "score_policy", "search_quorums", "search_schedules", "sensitivity", "setup",
+    "show", "solve", "sweep", "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",
 ]
 
 def anomaly_matrix(levels: Any = None) -> Any: ...
@@ -262,6 +268,7 @@ def explore(
     **params: Any,
 ) -> Explorer: ...
 def exponential(mean: _Real, *, shift: _Real = 0, unit: str | None = None) -> Distribution: ...
+def failure_region(sweep: Sweep, goals: Any) -> Any: ...
 def fault(
     kind: str,
     /,
@@ -285,6 +292,26 @@ def find(
     kind: Literal["model", "parameter", "metric", "preset", "lesson", "term"] | None = None,
     limit: int | None = 3,
 ) -> Hits: ...
+def fit(
+    model: str | Model,
+    data: Any,
+    /,
+    *,
+    vary: str,
+    columns: Any = None,
+    unit: str | None = None,
+    hold_out: Any = True,
+    reps: int | None = 32,
+    seed: int | None = 1,
+    confidence: float = 0.95,
+    threads: int | None = None,
+    executor: Any = None,
+    checkpoint: str | PathLike[str] | None = None,
+    progress: _Progress = None,
+    token: Token | None = None,
+    budget: _Budget = None,
+    **params: Any,
+) -> Any: ...
 def fit_scalability(
     nodes: Any,
     throughput: Any = None,
@@ -384,6 +411,25 @@ def normal(
     shift: _Real = 0,
     unit: str | None = None,
 ) -> Distribution: ...
+def optimise(
+    model: str | Model,
+    /,
+    *,
+    vary: str,
+    cost: Any,
+    goals: Any = None,
+    against: Any = None,
+    runs_max: int | None = None,
+    seed: int | None = 1,
+    confidence: float = 0.95,
+    threads: int | None = None,
+    executor: Any = None,
+    checkpoint: str | PathLike[str] | None = None,
+    progress: _Progress = None,
+    token: Token | None = None,
+    budget: _Budget = None,
+    **params: Any,
+) -> Any: ...
 def pareto(
     alpha: _Real,
     low: _Real,
@@ -455,6 +501,30 @@ def run_setup(
     budget: _Budget = None,
     token: Token | None = None,
 ) -> Run: ...
+def sample(
+    model: str | Model,
+    /,
+    *axes: Axis,
+    vary: str,
+    points: int = 256,
+    sampler: Any = "sobol",
+    reps: int | None = None,
+    seed: int | None = 1,
+    crn: bool = False,
+    threads: int | None = None,
+    confidence: float = 0.95,
+    errors: Literal["raise", "mask"] = "mask",
+    keep: _Keep = None,
+    precision: _Precision = None,
+    reps_max: int = 1000,
+    keep_max: int | str = 1073741824,
+    progress: _Progress = None,
+    token: Token | None = None,
+    budget: _Budget = None,
+    executor: Any = None,
+    checkpoint: str | PathLike[str] | None = None,
+    **params: Any,
+) -> Any: ...
 def score_policy(
     policy: Any,
     playbook: Any = "unknown",
@@ -491,6 +561,25 @@ def search_schedules(
     token: Token | None = None,
     **settings: Any,
 ) -> Any: ...
+def sensitivity(
+    model: str | Model,
+    /,
+    *,
+    vary: str,
+    column: str | None = None,
+    goals: Any = None,
+    points: int | None = None,
+    scale: _Real | None = None,
+    seed: int | None = 1,
+    confidence: float = 0.95,
+    threads: int | None = None,
+    executor: Any = None,
+    checkpoint: str | PathLike[str] | None = None,
+    progress: _Progress = None,
+    token: Token | None = None,
+    budget: _Budget = None,
+    **params: Any,
+) -> Any: ...
 def setup(model: str | Model, /, *texts: Any, **values: Any) -> str: ...
 def show(
     model: str | Model | Preset,
@@ -508,10 +597,14 @@ def solve(
     between: tuple[_Real, _Real],
     column: str,
     target: _Real,
+    goals: Any = None,
     reps: int | None = None,
     seed: int | None = 1,
     threads: int | None = None,
     executor: Any = None,
+    checkpoint: str | PathLike[str] | None = None,
+    progress: _Progress = None,
+    token: Token | None = None,
     **params: Any,
 ) -> Solution: ...
 def sweep(

@@ -123,10 +123,6 @@ def _dispatch(argv: list[str]) -> int:
         from distlab.cli import solve
 
         return solve.command(rest)
-    if command in ("sensitivity", "optimise", "fit"):
-        from importlib import import_module
-
-        return import_module(f"distlab.cli.{command}").command(rest)
     if command == "whatif":
         from distlab.cli import whatif, whatif_kafka
 
@@ -178,10 +174,31 @@ def _plain_command(command: str) -> Callable[[list[str]], int]:
         "notebooks": _notebooks,
         "guesses": _guesses,
         "grade": _grade,
+        "sensitivity": _sensitivity,
+        "optimise": _optimise,
+        "fit": _fit,
         "maelstrom": _maelstrom,
         "new-model": _new_model,
         "playground": _playground,
     }[command]
+
+
+def _sensitivity(argv: list[str]) -> int:
+    from distlab.cli import sensitivity
+
+    return sensitivity.command(argv)
+
+
+def _optimise(argv: list[str]) -> int:
+    from distlab.cli import optimise
+
+    return optimise.command(argv)
+
+
+def _fit(argv: list[str]) -> int:
+    from distlab.cli import fit
+
+    return fit.command(argv)
 
 
 def _overview() -> None:
