@@ -41,6 +41,7 @@ class Cloud(NamedTuple):
     values: Array
     members: Array
     colour: Any
+    times: bool  # a time without a value did not end
 
 
 class Marks(NamedTuple):
@@ -120,7 +121,8 @@ def _clouds(sweep: SweepLike, columns: Sequence[Column], hue: str | None) -> lis
         for title, one in zip(titles, values, strict=True)
         for text, members in groups.items()
     ]
-    return [Cloud(*part, style.look(k, len(parts)).colour) for k, part in enumerate(parts)]
+    times = columns[0].unit == "s"
+    return [Cloud(*part, style.look(k, len(parts)).colour, times) for k, part in enumerate(parts)]
 
 
 def _strongest(settings: list[Setting], values: Array, most: int) -> list[Setting]:
@@ -190,12 +192,13 @@ def _draw(
 def _medians(ax: Axes, axis: SettingAxis, which: Array, cloud: Cloud, colour: Any) -> None:
     """The median of each bin in which most points have a value: a line, or a dash for each label."""
     x, y = np.full((2, which.max() + 1), np.nan)
+    values = np.where(np.isnan(cloud.values) & cloud.times, np.inf, cloud.values)
     for k in range(len(x)):
         here = cloud.members & (which == k)
-        known = here & ~np.isnan(cloud.values)
+        known = here & ~np.isnan(values)
         if 2 * known.sum() > here.sum():
             x[k] = np.median(axis.setting.values[here]) * axis.scale
-            y[k] = np.quantile(cloud.values[known], 0.5, method="lower")
+            y[k] = np.quantile(values[known], 0.5, method="lower")
     dashes = {"linestyle": "none", "marker": "_", "markersize": min(22, 70 / len(x)), "markeredgewidth": 2}
     look: dict[str, Any] = dashes if axis.setting.labels else {"linewidth": 1.6, "marker": "."}
     ax.plot(x, y, color=colour, zorder=3, label=verbatim.label(cloud.label or "median"), **look)

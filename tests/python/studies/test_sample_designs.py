@@ -143,6 +143,18 @@ def test_the_picture_has_a_panel_for_each_setting(mixed):
         mixed.plot(x="server")
 
 
+def test_the_picture_does_not_flatter_a_setting_that_loses_requests():
+    vary = {"timeout": ("2ms", "20ms"), "jitter": ["none", "full"]}
+    call = {"topology": "name=api, service=10ms, workers=64", "jobs": 50, "reps": 1}
+    sweep = dl.sample("services.graph", vary=vary, points=16, **call)
+    assert np.isnan(sweep["latency_p99"]).mean() > 0.5
+    (medians,) = sweep.plot(x="jitter", y="latency_p99").axes.lines
+    assert np.isinf(medians.get_ydata()).all()
+    lossy = dl.sample(EXACT, vary={"arrival_rate": (10, 200)}, system="mmck", capacity=3, points=16)
+    label = f"over 1 % of the jobs are lost or give up ({(lossy['loss'] > 0.01).sum()})"
+    assert label in lossy.plot(y="wait").axes.get_legend_handles_labels()[1]
+
+
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 @pytest.mark.parametrize("model", random.Random(1).sample(list(dl.models()), 5), ids=lambda model: model.name)
 def test_any_model(model):

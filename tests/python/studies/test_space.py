@@ -106,6 +106,26 @@ def test_refused_points_are_counted_in_one_warning():
         runner.run(spread(space, 16))
 
 
+class Slow(dl.Node):
+    def on_echo(self, message):
+        if self.params.mode == "answer" and self.params.patience > 0.5:
+            self.reply(message, "echo_ok", echo=message["echo"])
+
+
+def test_a_cluster_varies_its_own_parameters_and_the_mean_of_a_distribution():
+    delay = "lognormal(median=1ms, sigma=0.5)"
+    fixed = {"workload": "echo", "duration": 0.3, "heal_time": 0, "delay": delay}
+    cluster = dl.Cluster([Slow], patience=0.7, mode="answer", **fixed)
+    vary = {"patience": (0, 1), "mode": ["answer", "sulk"], "delay": ("2ms", "20ms"), "delay.sigma": (0.1, 1)}
+    sweep = dl.sample(cluster, vary=vary, points=8, reps=1, executor="threads")
+    x = {name: values for name, (_, values) in sweep.aux.items()}
+    assert list(x) == ["patience", "mode", "delay.mean", "delay.sigma"]
+    assert ((sweep["success_ratio"] > 0) == ((x["patience"] > 0.5) & (x["mode"] == "answer"))).all()
+    assert (sweep["success_ratio"] > 0).sum() == 2
+    ran = sweep.replay(3).params["delay"]
+    assert (ran.mean, ran.scv) == pytest.approx((x["delay.mean"][3], np.expm1(x["delay.sigma"][3] ** 2)))
+
+
 def test_a_missing_value_misses_a_goal():
     (goal,) = goals.parse(dl.services.graph, "latency_p99 < 200ms")
     assert goals.met(goal, np.array([0.1, 0.2, np.nan])).tolist() == [True, False, False]

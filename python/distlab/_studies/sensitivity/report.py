@@ -117,10 +117,10 @@ def _pairs(result: Sensitivity) -> str:
     if not result.pairs:
         return ""
     clear = {" with ".join(pair): one for pair, one in result.pairs.items() if one.low > 0}
-    tried = _listed(name for name in result.effects if any(name in pair for pair in result.pairs))
-    if not clear:
-        return f"Among {tried}, no pair clearly interacts."
-    return f"Pairs that interact, among {tried}: {_with_shares(clear)}."
+    tried = [name for name in result.effects if any(name in pair for pair in result.pairs)]
+    others = any(one.moved and name not in tried for name, one in result.effects.items())
+    only = f" Only the pairs of {_listed(tried)} were tried." * others
+    return (f"Pairs that interact: {_with_shares(clear)}." if clear else "No pair clearly interacts.") + only
 
 
 def _idle(result: Sensitivity) -> str:

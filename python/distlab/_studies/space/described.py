@@ -32,7 +32,7 @@ def describe(sweep: Sweep, space: Space, points: Array) -> None:
             values = one.amount(numbers).astype(np.int64 if one.field.type == "int" else float)
         aux[one.name] = (POINT, values)
         about[one.name] = entry if one.choices else entry | {"sampled_log": bool(one.log)}
-    others = {name: v for name, v in sweep.aux.items() if name not in aux and name not in space._texts}
+    others = {name: v for name, v in sweep.aux.items() if name not in aux and name not in space.rewritten}
     sweep.aux, sweep.about = aux | others, sweep.about | about
 
 

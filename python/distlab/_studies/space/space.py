@@ -18,7 +18,7 @@ from distlab._base.descriptors import Column
 from distlab._inputs import design, params
 from distlab._inputs.model import Model
 from distlab._outputs import named
-from distlab._studies.space import shapes
+from distlab._studies.space import clusters, shapes
 from distlab._studies.space.factor import Factor, factor
 
 FACTORS_MAX = 500
@@ -49,13 +49,17 @@ class Space:
         self.model, self.fixed = (model.model, dict(fixed)) if cluster else design.find_with(model, {**fixed})
         self._texts: dict[str, str] = {}  # of the distributions whose arguments vary
         self._owners: dict[str, str] = {}
+        self._own = clusters.own_parameters(cluster)
+        self._given = (cluster.settings if cluster else {}) | self.fixed
         self.factors = tuple(self._factor(name, one) for name, one in given.items())
+        means = [name for name in self.names if cluster and name.endswith(dotted.MEAN)]
+        self._scaled = {name: name.removesuffix(dotted.MEAN) for name in means}
         for name in self.names:
             if self.names.count(name) > 1:
                 raise ValueError(f"vary: {name} is given twice")
             if name in fixed:
                 raise ValueError(f"{name} is in vary, so it cannot be given a value too")
-        self.fixed = {name: v for name, v in self.fixed.items() if name not in (*self.names, *self._texts)}
+        self.fixed = {name: v for name, v in self.fixed.items() if name not in (*self.names, *self.rewritten)}
         several = [n for n, v in self.fixed.items() if params.is_axis(v) or isinstance(v, design.Axis)]
         if several and not axes:
             value = short(self.fixed[several[0]])
@@ -63,17 +67,20 @@ class Space:
         self.subject = cluster or self.model
         corners = self.design(self.numbers(np.linspace(0, 1, 3)[:, None].repeat(len(self), axis=1)))
         if cluster:
-            self.plan = design.plan(self.model, (), {}, corners, check=False)
+            known = [name for name in corners.dtype.names or () if name not in self._own]
+            self.plan = design.plan(self.model, (), {}, corners[known] if known else None, check=False)
         else:
             self.plan = design.plan(self.model, (), self.fixed, corners, check=False)
             self.model = self.plan.model.for_rows(self.plan.rows)
 
     def _factor(self, name: str, given: object) -> Factor:
+        if name in self._own:
+            return clusters.own_factor(self.model, name, self._own[name], given)
         of = shapes.owner(self.model, name)
         if of is None:
             return factor(self.model, self.model.field(name), given)
         self._owners[name] = of.name
-        self._texts[of.name] = shapes.template(of, self.fixed)
+        self._texts[of.name] = shapes.template(of, self._given)
         return factor(self.model, shapes.field(name, of, self._texts[of.name]), given)
 
     def __len__(self) -> int:
@@ -83,6 +90,11 @@ class Space:
     def names(self) -> list[str]:
         """The names of the factors."""
         return [one.name for one in self.factors]
+
+    @property
+    def rewritten(self) -> set[str]:
+        """The distributions that a design holds in the place of their factors."""
+        return {*self._texts, *self._scaled.values()}
 
     @property
     def size(self) -> float:
@@ -119,6 +131,10 @@ class Space:
                 columns[one.name] = one.amount(numbers).astype(np.int64 if one.field.type == "int" else float)
             else:
                 columns[one.name] = _objects(one.choices)[numbers.astype(np.intp)]
+        for name, of in self._scaled.items():
+            wholes = columns.get(of, [self._given.get(of, self.model.field(of).default)] * len(points))
+            pairs = zip(wholes, columns.pop(name).tolist(), strict=True)
+            columns[of] = _objects(clusters.with_mean(self.model, of, whole, mean) for whole, mean in pairs)
         for name, values in (also or {}).items():
             columns[name] = values if isinstance(values, np.ndarray) else _objects(values)
         out = np.empty(len(points), [(name, column.dtype) for name, column in columns.items()])
