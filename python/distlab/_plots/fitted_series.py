@@ -77,7 +77,7 @@ def _panel(ax: Axes, panel: Panel, runs: Mapping[int, str], labels: list[str], i
         dots = style.INK if len(labels) == 1 else colour
         own = panel.run == run
         steps = np.diff(panel.time[own])
-        gaps = 1 + np.flatnonzero(steps > 2.5 * np.median(steps)) if len(steps) else []  # lines end there
+        gaps = 1 + np.flatnonzero(steps > 2.5 * (np.median(steps) if len(steps) else 0))  # lines end there
         lines = np.vstack([panel.time, panel.band * scale, panel.held_out * scale])[:, own]
         time, value, low, high, held_out = np.insert(lines, gaps, np.nan, axis=1)
         ax.fill_between(time, low, high, color=colour, alpha=0.22, linewidth=0)

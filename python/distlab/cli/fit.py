@@ -72,7 +72,7 @@ def command(argv: list[str]) -> int:
     asked = {_name(name): pieces(text, ",") for name, text in _pairs("--predict", args.predict)}
     limits = _pairs("--load-at", args.load_at)
     _check_questions(call, asked, limits)
-    more = {} if args.reps is None else {"reps": _integer("reps", args.reps)}
+    more: dict[str, Any] = {} if args.reps is None else {"reps": _integer("reps", args.reps)}
     try:
         result = fit(
             call.model, sys.stdin.buffer if source == "-" else source, vary=call.vary, columns=columns,
