@@ -48,7 +48,7 @@ def draw(
     seen = np.concatenate([panel.seen for panel in panels])
     clock = {"unit": "s", "display": units.fitting_display({"unit": "s"}, float(times.max()))}
     scale, labels = units.field_factor(clock), list(dict.fromkeys(runs.values()))
-    in_turn = seen.all() and any(np.isfinite(panel.held_out).any() for panel in panels)
+    in_turn = bool(seen.all()) and any(np.isfinite(panel.held_out).any() for panel in panels)
     cut = times[seen].max()
     for ax, panel in zip(axes, panels, strict=True):
         _panel(ax, panel._replace(time=panel.time * scale), runs, labels, in_turn)
