@@ -65,24 +65,28 @@ BENCHMARKS = {
     "eviction": eviction.measure,
     "staleness": staleness.measure,
     "nodes": nodes.measure,
+    "samples": samples.measure,
+}
+# These count right answers over many seeds, which takes minutes each. They run only if they are named.
+WITNESSES = {
     "cheapest": cheapest.measure,
     "fit": fitting.measure,
     "fit_series": fitting_series.measure,
     "pareto": pareto.measure,
-    "samples": samples.measure,
 }
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(BENCHMARKS))
+    known = BENCHMARKS | WITNESSES
+    parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(known))
     names = parser.parse_args().names or list(BENCHMARKS)
-    unknown = [n for n in names if n not in BENCHMARKS]
+    unknown = [n for n in names if n not in known]
     if unknown:
-        parser.error(f"no benchmark is called {unknown[0]!r}; there are {', '.join(BENCHMARKS)}")
+        parser.error(f"no benchmark is called {unknown[0]!r}; there are {', '.join(known)}")
     for name in names:
         print(f"\n[{name}]", flush=True)
-        BENCHMARKS[name]()
+        known[name]()
     missed = [figure for figure, met in harness.verdicts if not met]
     if harness.verdicts:
         print(f"\n{len(harness.verdicts) - len(missed)} of {len(harness.verdicts)} goals met in this run")
