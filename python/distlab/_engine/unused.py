@@ -30,6 +30,7 @@ CELLS_SHOWN = 40
 BYTES_AT_ONCE = 1 << 18
 _collected: ContextVar[list[str] | None] = ContextVar("collected", default=None)
 _standing: ContextVar[Collection[str]] = ContextVar("standing", default=())
+_of_preset: ContextVar[Collection[str]] = ContextVar("of_preset", default=())
 
 
 @contextmanager
@@ -51,6 +52,16 @@ def standing(names: Collection[str]) -> Iterator[None]:
         yield
     finally:
         _standing.reset(token)
+
+
+@contextmanager
+def of_preset(names: Collection[str]) -> Iterator[None]:
+    """Treat these parameters as those of a preset: a study has taken it apart to vary some of the others."""
+    token = _of_preset.set(names)
+    try:
+        yield
+    finally:
+        _of_preset.reset(token)
 
 
 def warn(text: str) -> None:
@@ -76,7 +87,7 @@ def fixed_by_preset(model: object, params: Mapping[str, object]) -> Fixed:
         from distlab._inputs.presets import Preset, unpacked
 
         own = model._unchanged() - set(params) if isinstance(model, Preset) else unpacked(name, params)
-        return own - {"system"}
+        return own.union(_of_preset.get()) - {"system"}
 
     return find
 

@@ -157,6 +157,10 @@ def pareto_front(
         tuple(group[0] for group in groups), tuple(tuple(group[1:]) for group in groups),
         None if groups else checks[-1], others, tuple(notes), runner.runs,
     )  # fmt: skip
+    cautions = runner.cautions(np.array([group[0].point for group in groups]))
+    if warned := [k for k, text in enumerate(cautions) if text]:
+        more = f" and {len(warned) - 1} more" if len(warned) > 1 else ""
+        warn(f"{space.model.name}: {cautions[warned[0]]} (at point {warned[0]} of the front{more})")
     if alarm := front_report.alarm(front):
         warn(f"{space.model.name}: {alarm}")
     return front

@@ -7,14 +7,14 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, overload
 
 from distlab import _core
-from distlab._base.checks import integer, warn
+from distlab._base.checks import integer, need, warn
 from distlab._engine.sweep import _limited
 from distlab._studies.optimise import report
 from distlab._studies.optimise.cost import Cost, Formula
 from distlab._studies.optimise.decide import Decision
 from distlab._studies.optimise.result import Optimum, optimum
 from distlab._studies.space.goals import Goals, parse
-from distlab._studies.space.runner import Runner
+from distlab._studies.space.runner import EXTRA, Runner
 from distlab._studies.space.space import Space, Vary
 
 if TYPE_CHECKING:
@@ -80,7 +80,8 @@ def optimise(
     Warns
     -----
     DistlabWarning
-        A latency of the answer leaves out many failed requests, and no goal limits them.
+        A latency of the answer leaves out many failed requests, and no goal limits them; or the model
+        warns about the answer, as it does of overload.
 
     Examples
     --------
@@ -92,6 +93,7 @@ def optimise(
     for names, reason in NOT_HERE.items():
         for name in set(names.split()) & set(params):
             raise TypeError(f"optimise has no argument {name}: {reason}")
+    need("scipy.stats", EXTRA)
     space = Space(model, vary, params)
     price, wanted = Cost(space, cost), list({goal.text: goal for goal in parse(space, goals)}.values())
     other = None if against is None else Cost(space, against, "against")
@@ -106,7 +108,10 @@ def optimise(
             from distlab._studies.optimise.front import pareto_front
 
             return pareto_front(runner, price, other, wanted, runs)
-        result = optimum(Decision(runner, wanted, price, runs))
+        decision = Decision(runner, wanted, price, runs)
+        result = optimum(decision)
+    if decision.answer and (caution := runner.cautions(decision.answer.point[None])[0]):
+        warn(f"{space.model.name}: {caution} (at the answer)")
     if alarm := report.alarm(result):
         warn(f"{space.model.name}: {alarm}")
     return result

@@ -17,6 +17,7 @@ from distlab._studies.sensitivity import length, scales
 from distlab._studies.sensitivity.design import BLOCKS, PAIRED, Design
 from distlab._studies.sensitivity.indices import indices
 from distlab._studies.sensitivity.result import Sensitivity, Study
+from distlab._studies.space import cautions
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.runner import EXTRA, Runner
 from distlab._studies.space.space import Space, Vary
@@ -52,8 +53,8 @@ def sensitivity(
         of up to 10 000 jobs, and otherwise 128. A point costs up to 16 runs with 20 settings.
     scale : "values", "log" or "ranks", optional
         What the variance is taken of. By default: ranks if a value is missing or infinite; values for a
-        share; logarithms if positive values span more than a factor of 10; ranks if 1 % of the runs make
-        half of the variance; otherwise values.
+        share; logarithms if positive values span more than a factor of 10; ranks if times do so but some
+        are 0, or if 1 % of the runs make half of the variance; otherwise values.
     seed, confidence, threads, executor, progress, token, budget
         As in ``dl.sweep``.
     checkpoint : path, optional
@@ -85,6 +86,7 @@ def sensitivity(
             trial = length.tried(runner, short, column, scale, asked)
         rows = max(BLOCKS, int(str(_limited("points", points or _points(runner.space)))))
         design = _run(runner, rows, [column, *(goal.column for goal in asked)], scale)
+    cautions.warn_if_everywhere(design.base)
     jobs = length.jobs(runner.space)
     jobs = jobs and int(design.base.params["jobs"])  # fast mode may have cut it
     study = Study(design, space.factors, runner.confidence, runner.seed, runner.runs, jobs, trial, goals)

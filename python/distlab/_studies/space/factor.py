@@ -16,7 +16,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import dotted, units
 from distlab._base.aliases import Array
-from distlab._base.checks import one_of, short
+from distlab._base.checks import is_nan, one_of, short
 from distlab._base.descriptors import Field, accepted
 from distlab._inputs import axis_values, params
 from distlab._inputs.model import Model
@@ -147,7 +147,9 @@ def _range(model: Model, field: Field, given: tuple[Any, ...]) -> Factor:
     try:
         low, high = (params.convert(model, field, end) for end in given[:2])
     except (TypeError, ValueError) as error:
-        raise type(error)(f"vary: {error} (a tuple is a range; write choices as a list)") from None
+        texts = any(isinstance(end, str) and "(" in end for end in given)  # such as two distributions
+        hint = " (a tuple is a range; write choices as a list)" if texts else ""
+        raise type(error)(f"vary: {error}{hint}") from None
     if field.optional and field.off in (low, high) and any(end in (None, "off", "none") for end in given):
         raise ValueError(f"vary: a range of {field.name} cannot end at None; write choices as a list")
     if not (low < high and math.isfinite(high - low)):
@@ -170,7 +172,7 @@ def _choices(model: Model, field: Field, given: Any) -> Factor:
     stored = [params.convert(model, field, value) for value in values]
     amounts = [_amount(field, one) for one in stored]
     for value, amount in zip(values, amounts, strict=True):
-        if amount < field.min or amount > field.max:
+        if amount < field.min or amount > field.max or (is_nan(value) and not field.optional):
             raise ValueError(f"vary: {field.name} must be {accepted(field)}, not {short(value)}")
     labels = list(map(str, given)) if isinstance(given, dict) else _labels(field, values, stored, amounts)
     same: list[Any] = amounts if not np.isnan(amounts).any() else labels

@@ -25,10 +25,12 @@ from distlab._engine import unused
 from distlab._engine.checkpoint_file import check_path
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import sweep
+from distlab._inputs import design
 from distlab._inputs.provenance import params_hash
 from distlab._inputs.setup import names_own_model
 from distlab._outputs.job import check_token
 from distlab._outputs.results import Sweep
+from distlab._studies.space import cautions
 from distlab._studies.space.described import describe
 from distlab._studies.space.space import Space
 
@@ -79,12 +81,13 @@ class Runner:
 
     def __enter__(self) -> Self:
         self._stack.enter_context(self._bar)
-        if self._executor == "processes" and not hasattr(self.space.subject, "_swept"):
-            own = names_own_model(self.space.model, self.space.plan.pool)
-            self._executor = self._stack.enter_context(
-                executors.workers("processes", self._threads or 0, own)
-            )
-            self._threads = None
+        space = self.space
+        if space.is_cluster:  # it runs in processes by default, if its code can be sent to them
+            *_, self._executor = space.subject._swept((), space.corners, space.fixed, None, self._executor)
+        if self._executor == "processes":
+            own = names_own_model(space.model, space.plan.pool)
+            workers = executors.workers("processes", self._threads or 0, own, space.is_cluster)
+            self._executor, self._threads = self._stack.enter_context(workers), None
         return self
 
     def __exit__(
@@ -129,7 +132,7 @@ class Runner:
         kept = dict.fromkeys(dotted.outputs(space.model, columns)) | dict(keep or {})
         reps = 1 if space.model.exact else reps
         self.expect(max(self._bar.total, self.runs + len(points) * reps))
-        with unused.collected() as remarks:
+        with unused.collected() as remarks, unused.of_preset(space.of_preset):
             result: Sweep = sweep(
                 space.subject, design=space.design(points, also), reps=reps, seed=seed, crn=crn,
                 confidence=self.confidence, errors="mask", keep=kept or None, threads=self._threads,
@@ -146,8 +149,18 @@ class Runner:
                 raise ValueError(f"every run ended with an error; the first: {self._first_failure}")
             for remark in remarks:
                 unused.warn(remark)
+            cautions.warn_without_effect(result, space.plan.brought)
         self.runs, self._failed = self.runs + rows, self._failed + len(result._failed)
         return result
+
+    def cautions(self, points: Array, also: Mapping[str, Sequence[Any] | Array] | None = None) -> list[str]:
+        """The model's own warning, such as that of overload, or nothing, for each point that it accepts."""
+        space = self.space
+        if space.is_cluster or not len(points):
+            return [""] * len(points)
+        plan = design.plan(space.subject, (), space.fixed, space.design(points, also), check=False)
+        model = plan.model.for_rows(plan.rows, plan.pool)
+        return [cautions.of_row(model, row, plan.pool) for row in plan.rows.reshape(-1, 1)]
 
     def _file(self, points: Array, *more: object) -> str | None:
         """The checkpoint of one sweep."""

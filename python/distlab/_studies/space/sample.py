@@ -12,9 +12,11 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
 from distlab._base.varied import POINT, SAMPLERS
+from distlab._engine import unused
 from distlab._engine.sweep import REPS_MOST, _limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
 from distlab._outputs.results import Sweep
+from distlab._studies.space import cautions
 from distlab._studies.space.described import describe
 from distlab._studies.space.runner import EXTRA
 from distlab._studies.space.space import Space, Vary
@@ -86,15 +88,20 @@ def sample(
         )
     count = integer("points", _limited("points", count), 1, POINTS_MAX)
     drawn = space.numbers(positions(sampler, count, len(space), np.random.default_rng([seed, 0, 1])))
-    result: Sweep = sweep(
-        space.subject, *axes, design=space.design(drawn), seed=seed, crn=crn, threads=threads,
-        reps=REPS if reps is None and not space.model.exact else reps, confidence=confidence, errors=errors,
-        keep=keep, precision=precision, reps_max=reps_max, keep_max=keep_max, progress=progress, token=token,
-        budget=budget, executor=executor, checkpoint=checkpoint, **space.fixed,
-    )  # fmt: skip
+    with unused.of_preset(space.of_preset):
+        result: Sweep = sweep(
+            space.subject, *axes, design=space.design(drawn), seed=seed, crn=crn, threads=threads,
+            reps=REPS if reps is None and not space.model.exact else reps, confidence=confidence,
+            errors=errors, keep=keep, precision=precision, reps_max=reps_max, keep_max=keep_max,
+            progress=progress, token=token, budget=budget, executor=executor, checkpoint=checkpoint,
+            **space.fixed,
+        )  # fmt: skip
     describe(result, space, drawn)
     result.about[POINT] = result.about[POINT] | {"sampler": sampler}
     _tell_failures(result)
+    if errors == "mask":  # otherwise the sweep has given the model's warnings
+        cautions.warn_without_effect(result, space.plan.brought)
+        cautions.warn_if_everywhere(result)
     return result
 
 

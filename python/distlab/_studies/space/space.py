@@ -15,6 +15,7 @@ from distlab._base import codes, dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Column
+from distlab._engine.unused import fixed_by_preset
 from distlab._inputs import design, params
 from distlab._inputs.model import Model
 from distlab._outputs import named
@@ -37,8 +38,12 @@ class Space:
     factors : tuple of Factor
     fixed : dict
         The other parameters of the call, with those of a preset.
+    of_preset : set of str
+        Those that a preset brings along. They get no warning if they have no effect.
+    corners : array
+        The design of three points: the lowest, the middle and the highest.
     plan : Plan
-        Three points of the space, to look things up in; of a cluster, its built-in parameters.
+        Those points, to look things up in; of a cluster, its built-in parameters.
     """
 
     def __init__(self, model: Any, vary: Vary, fixed: Mapping[str, Any], *, axes: bool = False) -> None:
@@ -60,12 +65,15 @@ class Space:
             if name in fixed:
                 raise ValueError(f"{name} is in vary, so it cannot be given a value too")
         self.fixed = {name: v for name, v in self.fixed.items() if name not in (*self.names, *self.rewritten)}
+        own = dict.fromkeys([*self.names, *self._texts], "varied") | dict(fixed)
+        self.of_preset = fixed_by_preset(model, own)(self.model.name)
         several = [n for n, v in self.fixed.items() if params.is_axis(v) or isinstance(v, design.Axis)]
         if several and not axes:
             value = short(self.fixed[several[0]])
             raise TypeError(f"{several[0]} takes one value, not {value}; put it into vary to try several")
-        self.subject = cluster or self.model
-        corners = self.design(self.numbers(np.linspace(0, 1, 3)[:, None].repeat(len(self), axis=1)))
+        self.subject, self.is_cluster = cluster or self.model, cluster is not None
+        diagonal = np.linspace(0, 1, 3)[:, None].repeat(len(self), axis=1)
+        self.corners = corners = self.design(self.numbers(diagonal))
         if cluster:
             known = [name for name in corners.dtype.names or () if name not in self._own]
             self.plan = design.plan(self.model, (), {}, corners[known] if known else None, check=False)

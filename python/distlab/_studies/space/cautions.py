@@ -1,0 +1,57 @@
+"""The warnings of a model about its parameters, such as overload, which a sweep with errors="mask" omits.
+
+A study tries overloaded points on purpose. So it passes on the warnings about its answer, and those that hold
+at all of its points.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.aliases import Array
+from distlab._engine import unused
+from distlab._engine.components import without_effect
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+
+POINTS_MAX = 256  # of a sweep, that are looked at
+
+
+def of_row(model: Model, row: Array, pool: Sequence[Array]) -> str:
+    """The model's warning about one point, or nothing. Settings of components without effect do not count."""
+    row = np.ascontiguousarray(row).reshape(1)
+    if model.components:
+        said = without_effect([(model, row, pool)], ())[1]
+    else:
+        said = _core.warnings(model.name, row, pool)
+    return said[0][0].rstrip(".") if said else ""
+
+
+def _rows(sweep: Sweep) -> list[Array]:
+    """Points from all over a sweep that the model has accepted."""
+    ran = np.flatnonzero(~np.asarray(sweep._mask).all(axis=1))
+    if sweep.model.written or not ran.size:
+        return []
+    places = np.unique(np.linspace(0, ran.size - 1, POINTS_MAX).round().astype(int))
+    return [sweep._rows[k : k + 1] for k in ran[places]]
+
+
+def warn_without_effect(sweep: Sweep, quiet: Collection[str]) -> None:
+    """Name the settings of components that have no effect at any point, apart from the quiet ones."""
+    points = [(sweep.model, row, sweep._pool) for row in _rows(sweep)] if sweep.model.components else []
+    if found := without_effect(points, quiet)[0]:
+        unused.warn(f"{sweep.model.name}: {'; '.join(found)}")
+
+
+def warn_if_everywhere(sweep: Sweep) -> None:
+    """Pass on the model's warning about the first point, if it has one about every point."""
+    rows = _rows(sweep)
+    if rows and all(of_row(sweep.model, row, sweep._pool) for row in rows):
+        first = of_row(sweep.model, rows[0], sweep._pool)
+        unused.warn(f"{sweep.model.name}: {first} (at the first point; the others have warnings too)")
