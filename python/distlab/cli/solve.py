@@ -11,8 +11,18 @@ from distlab._inputs.recipe import value_of
 from distlab._studies.solve import report
 from distlab._studies.solve.solution import solve
 from distlab.cli import from_file
-from distlab.cli.run import SHORTHANDS, _check_files, _given, _integer, _model_options, _name, _with_pairs
+from distlab.cli.run import (
+    SHORTHANDS,
+    _check_files,
+    _given,
+    _integer,
+    _model_options,
+    _name,
+    _with_pairs,
+    preset_option,
+)
 from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, _near, write_json
+from distlab.cli.values import without_preset
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -40,7 +50,7 @@ def command(argv: list[str]) -> int:
     column, target = _target(args.target)
     model, given = _given(model, args)
     _check_files(args)
-    texts, values = from_file.taken(model, given)
+    texts, values = from_file.taken(model, without_preset(given, {vary: (low, high)}, args))
     values |= {name: value_of(model, name, text) for name, text in texts.items()}
     call: dict[str, Any] = {
         name: _integer(name, getattr(args, name))
@@ -82,6 +92,7 @@ def _parser(model: Model | None) -> Parser:
     call.add_argument("--vary", metavar="NAME=LOW:HIGH", help="parameter to find, and where to look")
     call.add_argument("--target", metavar="COLUMN=VALUE", help=TARGET_HELP)
     call.add_argument("--goal", action="append", metavar="GOAL", help=GOAL_HELP)
+    preset_option(call, model)
     call.add_argument("--reps", metavar="N", help="repetitions to begin with (default 10)")
     call.add_argument("--seed", metavar="N", help="root of all randomness (default 1)")
     call.add_argument("--threads", metavar="N", help="threads (default: every core)")

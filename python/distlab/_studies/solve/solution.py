@@ -173,7 +173,8 @@ def solve(
     """
     own = set(params)
     model, params = find_with(model, params)
-    params = {name: value for name, value in params.items() if name != vary or name in own}
+    if vary in params and vary not in own and model.field(vary).type != "distribution":
+        params = {name: value for name, value in params.items() if name != vary}  # a preset's; a shape stays
     model, plan, vary, name = _resolved(model, vary, column, params)
     field, wanted = model.field(vary), _goals.parse(model, goals)
     for goal in wanted:
