@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 GOOD, BAD, OTHER = style.COLOURS[0], style.COLOURS[1], "#b8b8b8"
 WIDTH, TRACK, PANEL, REST = 7.6, 0.42, 2.5, 1.3  # inches
 TRACKS_MAX, PANELS_MAX = 40, 6
+FREE = "not in the cost"
 CHOSEN: dict[str, Any] = {"marker": "o", "markersize": 9, "markeredgecolor": "white", "linestyle": "none"}
 STEP: dict[str, Any] = {
     "marker": "o", "markersize": 6.5, "color": BAD, "markerfacecolor": "white", "markeredgewidth": 1.5,
@@ -102,7 +103,7 @@ def _tracks(ax: Axes, data: Search) -> None:
 
     tracks, colour = data.tracks[:TRACKS_MAX], style.INK if data.found else BAD
     names = 0.0095 * max(len(_cut(track.name, 26)) for track in tracks)
-    begin, end = names + 0.11, 0.575 if any(track.effect for track in tracks) else 0.88
+    begin, end = names + 0.14, 0.575 if any(track.effect for track in tracks) else 0.88
     small: dict[str, Any] = {"fontsize": 8, "color": style.QUIET, "va": "center"}
     for row, track in enumerate(tracks):
         place, step, *ticks = begin + (end - begin) * np.array([track.place, track.step, *track.ticks])
@@ -125,7 +126,8 @@ def _tracks(ax: Axes, data: Search) -> None:
             color=colour,
             weight="bold",
         )
-        ax.text(0.69, row, _cut(track.effect, 36), va="center", fontsize=8.5, color=BAD)
+        ink = style.QUIET if track.effect == FREE else BAD
+        ax.text(0.69, row, _cut(track.effect, 36), va="center", fontsize=8.5, color=ink)
     ax.set(xlim=(0, 1), ylim=(len(tracks) - 0.5, -0.7))
     ax.set_axis_off()
     across = blended_transform_factory(ax.figure.transFigure, ax.transData)
