@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 WIDTH = 110
 NAMED = 4  # settings in a sentence
 DRAWN = 20  # settings in the picture
+PAIR_MIN = 0.01  # share of the variance from which a pair is in the picture
 RANGE_WIDTH = 32  # characters, beyond which choices are only counted
 NOISY = 0.2  # share of the noise from which longer runs are advised
 SCALE_WORDS = {"values": "values", "log": "logarithms", "ranks": "ranks"}
@@ -89,7 +90,10 @@ def findings(result: Sensitivity) -> list[str]:
 def _constant(result: Sensitivity) -> str:
     values = result._values
     if np.isnan(values).all():
-        return f"{result.column} has no value at any of the {values.size} points: there is nothing to rank."
+        return (
+            f"{result.column} has no value at any of the {values.size} points: there is nothing to rank. Try "
+            "other ranges or another column."
+        )
     value = units.value_text(float(values[~np.isnan(values)][0]), result._about)
     where = "wherever it has a value" if np.isnan(values).any() else f"at all {values.size} points"
     return (
@@ -261,7 +265,8 @@ def picture(result: Sensitivity, ax: Axes | None) -> Any:
         return found | ({} if of.noise is None else {ranking.NOISE: ranking.Bar(*of.noise, 0)})
 
     names = result.ranking[:DRAWN]
-    pairs = {" × ".join(pair): ranking.Bar(*one, 0) for pair, one in result.pairs.items() if one.low > 0}
+    clear = {pair: one for pair, one in result.pairs.items() if one.low > 0 and one.value >= PAIR_MIN}
+    pairs = {" × ".join(pair): ranking.Bar(*one, 0) for pair, one in clear.items()}
     title = units.column_title(result._about)
     scale = "" if result.scale == "values" else f" ({SCALE_WORDS[result.scale]})"
     panels = {title + scale: bars(result) | pairs}
