@@ -13,7 +13,7 @@ from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders import shop
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import JsonObject
+    from distlab._base.aliases import Array, JsonObject
     from distlab._outputs.results import Sweep
 
 Faults = Mapping[str, Mapping[str, object]]  # the changes of each fault, by its name
@@ -64,10 +64,15 @@ def lines(faults: Faults, bounds: Sequence[str]) -> dict[str, JsonObject]:
     }
 
 
+def waits(runs: Sweep) -> Array:
+    """The longest wait in each run; infinite if a payment is still waiting at its end."""
+    return np.where(runs.array["effects_pending"] > 0, np.inf, runs._singles("log.consumer_wait_max"))
+
+
 def worst(runs: Sweep) -> tuple[float, float, float]:
     """The most payments lost and booked twice, and the longest wait, in the runs of one point."""
-    wait = np.where(runs["effects_pending"] > 0, np.inf, runs["log.consumer_wait_max"])
-    return float(runs["effects_lost"].max()), float(runs["effects_duplicated"].max()), float(wait.max())
+    lost, twice = (runs.array[column].max() for column in ("effects_lost", "effects_duplicated"))
+    return float(lost), float(twice), float(waits(runs).max())
 
 
 def harms(runs: Sweep) -> list[str]:
