@@ -60,3 +60,28 @@ def claim_nine():
     lost = dl.faults(*(dl.fault("crash", node=n, at="1min", lasts="2min") for n in (6, 7, 8)))
     steady = dict(autoscaler="none", profile="steady", arrival_rate=480, service="10ms", duration="6min")
     assert dl.run("services.autoscaler", **steady, replicas=9, faults=lost).backlog_max == 0
+
+
+def claim_work_matters_most():
+    """With these ranges, the work for a request matters most"""
+    assert ranked.ranking[0] == "service_time"
+    usual = dl.run(PLAN, **shop, zones_lost=1).servers_needed
+    swings = {
+        name: np.ptp(dl.sweep(PLAN, **shop | {name: list(ends)}, zones_lost=1, reps=1)["servers_needed"])
+        for name, ends in doubts.items()
+    }
+    assert swings.pop("service_time") > max(2 * max(swings.values()), usual / 3)
+
+
+def claim_load_test():
+    """They were at most half busy.
+
+    far beyond the loads that the fit saw
+
+    The model misses the measured p99 by # %
+    """
+    assert max(load_test["arrival_rate"]) * 0.1 / server["servers"] <= 0.5
+    assert real.real > 1.5 * max(load_test["arrival_rate"])
+    assert real.interval[0] < doubling.value < real.interval[1]
+    assert np.isclose(fit.values["service.mean"], 0.1, rtol=0.1)
+    assert fit.errors["latency_p99"].fitted > 2 * fit.errors["latency_p50"].fitted
