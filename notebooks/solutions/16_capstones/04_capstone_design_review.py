@@ -27,6 +27,8 @@ def claim_strongest():
         assert review.harms(strong[fault]) == ["late"] and strong[fault]["success_ratio"].min() == 1
     cheap = {harm for fault in FAULTS for harm in review.harms(tested.sel(build="cheapest", fault=fault))}
     assert cheap >= set(review.HARMS)
+    crashes = tested.sel(build="cheapest", fault="writer crashes")
+    assert review.worst(crashes)[0] == crashes.array["effects_lost"].max() > crashes.mean("effects_lost")
 
 
 def claim_solution():
@@ -96,3 +98,16 @@ def claim_gate():
     best = dl.readiness_gate(system, lines=review.lines(FAULTS, BOUNDS), standard=False, reps=5, seed=3)
     assert not best.open_lines() and len(gate.open_lines()) == stalls
     assert gate.replay("log follower down")[WAIT] > review.WAIT_MAX
+
+
+def claim_tuned():
+    """The search spends the margin that its goals do not ask for.
+
+    If nearly every run must keep the bound, give the search a tighter one.
+    """
+    assert tuned.confirmed and all(tuned.values[timer] > TIMERS[timer] for timer in TIMERS)
+    assert overdue[0] == 0 and single.mean(WAIT)[0] < single.mean(WAIT)[1]
+    waits = dl.axis("timers", {"edge": 2.8, "margin": 2.2}, lambda wait: dict.fromkeys(TIMERS, wait))
+    runs = dl.sweep(GRAPH, waits, **rack, reps=40, seed=5)
+    edge, margin = review.waits(runs)
+    assert edge.max() > review.WAIT_MAX > margin.max()
