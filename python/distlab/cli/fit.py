@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import units
 from distlab._base.checks import pieces
 from distlab._inputs import design, recipe
 from distlab.cli import study
@@ -183,12 +182,8 @@ def _write_table(
     print(result)
     if prediction is not None:
         print(f"\n{prediction!r}")
-    print(end="\n" * bool(loads))
-    for question, estimate in loads.items():
-        field = result.observations.fields[result.load or ""]
-        value, low, high = (units.value_text(one, field, 3) for one in estimate)
-        told = re.sub(r"x$", " times its value at the lowest load", question.replace("=", " reaches "))
-        print(f"{told} at {result.load} {value} ({low} to {high}).")
+    if loads:
+        print("", *loads.values(), sep="\n")
     load = result.load or next((name for name in result.settings if name == "rate_curve"), None)
     print(f"\nThe fitted model{', without the load,' * bool(load)} for run, sweep, sensitivity and optimise:")
     print(f"  {PROG} run {shlex.join(words)}")

@@ -22,9 +22,9 @@ LOADS = np.array([10.0, 25, 40, 50, 60])
 SMALL = {"jobs": 1000, "reps": 16, "threads": 1}
 
 
-def load_test(loads, columns, model=STATION, jobs=1000, **system):
+def load_test(loads, columns, model=STATION, jobs=1000, seed=5, **system):
     rows = np.array([(load,) for load in loads], [("arrival_rate", float)])
-    runs = dl.sweep(model, design=rows, reps=1, crn=False, seed=5, jobs=jobs, **system)
+    runs = dl.sweep(model, design=rows, reps=1, crn=False, seed=seed, jobs=jobs, **system)
     return {"arrival_rate": loads} | {name: runs[name] for name in columns}
 
 
@@ -118,7 +118,7 @@ def test_two_tiers_that_can_be_exchanged_give_two_solutions():
 def test_no_influence_a_lower_limit_and_an_edge_are_told():
     data = load_test([20, 40, 60], [*LATENCIES, "success_ratio"])
     fit = dl.fit(STATION, data, vary=MEAN | {"deadline": ("2s", "10s")}, **SMALL)
-    assert fit.undetermined == ["deadline"] and "deadline has no measurable influence" in str(fit)
+    assert fit.undetermined == ["deadline"] and "do not determine deadline" in str(fit)
     fit = dl.fit(STATION, data, vary=MEAN | {"deadline": ("1ms", "10s")}, **SMALL)
     assert not fit.undetermined and "only tell that deadline is at least" in str(fit)
     assert fit.intervals["deadline"][0] > data["latency_p50"][-1] and fit.intervals["deadline"][1] == 10
@@ -145,6 +145,40 @@ def test_held_out_values_are_those_of_a_fit_without_them():
     assert np.isnan(dl.fit(ANALYTIC, data, vary=RATE, hold_out=False).held_out).all()
 
 
+def test_an_integer_that_only_the_highest_load_tells_is_forgotten_without_it():
+    data = load_test([20, 40, 60, 360], LATENCIES, jobs=500, servers=4)
+    small = {"vary": POOL, "jobs": 500, "reps": 8, "threads": 1}
+    in_turn, named = (dl.fit(STATION, data, hold_out=rows, **small) for rows in (True, [-1]))
+    assert in_turn.values["servers"] == 4 != named.values["servers"]
+    assert in_turn.held_out[-2:] == pytest.approx(named.held_out[-2:], rel=0.3)
+
+
+def test_a_disturbed_row_is_named():
+    data = load_test([10, 20, 30, 40, 50], LATENCIES)
+    data["latency_p99"] = data["latency_p99"] * [1, 8, 1, 1, 1]
+    fit = dl.fit(STATION, data, vary=MEAN, hold_out=False, **SMALL)
+    assert "Row 1 (arrival_rate 20/s) is further from the model" in " ".join(fit.notes)
+    assert not fit.fits and "does not fit" in str(fit.load_at("latency_p99", times=2))
+    fit = dl.fit(STATION, data, vary=MEAN, hold_out=[1], **SMALL)
+    assert fit.fits and "further from" not in " ".join(fit.notes)
+
+
+def test_a_timeout_is_found_amid_a_retry_storm():
+    graph = {"workers": 2, "service": "exponential(10ms)", "jobs": 600}
+    data = load_test(
+        [50, 120, 180, 260], [*LATENCIES, "success_ratio"], GRAPH, seed=77, timeout=0.08, **graph
+    )
+    fit = dl.fit(GRAPH, data, vary=MEAN | {"timeout": ("10ms", "2s")}, hold_out=False, threads=1, **graph)
+    assert 0.04 < fit.intervals["timeout"][0] < 0.08 < fit.intervals["timeout"][1] < 0.16
+    assert "% of the requests fail" in str(fit.load_at("latency_p50", times=3))
+
+
+def test_the_picture_reaches_the_knee():
+    data = {"arrival_rate": LOADS / 2, "latency_mean": 1 / (100 - LOADS / 2)}
+    end = dl.fit(ANALYTIC, data, vary=RATE).plot().axes.get_xlim()[1]
+    assert end == pytest.approx(100 - 95 / 4, rel=0.01)  # where the latency is four times that at 5/s
+
+
 def test_predictions_carry_the_interval_of_the_setting():
     fit = dl.fit(ANALYTIC, mm1(seed=2), vary=RATE)
     rates = np.array([fit.values["service_rate"], *fit.intervals["service_rate"]])
@@ -152,6 +186,11 @@ def test_predictions_carry_the_interval_of_the_setting():
     assert fit.load_at("latency_mean", "100ms") == pytest.approx(rates - 10, rel=2e-3)
     assert fit.load_at("latency_mean", times=2) == pytest.approx((rates + 10) / 2, rel=2e-3)
     assert fit.load_at("utilisation", 2).value > 90
+    told = str(pickle.loads(pickle.dumps(fit.load_at("latency_mean", "100ms"))))
+    assert told.startswith(
+        f"latency_mean reaches 100 ms at arrival_rate {rates[0] - 10:.3g}/s (95 % interval"
+    )
+    assert "does not cross 1 ms" in str(fit.load_at("latency_mean", "1ms"))
     assert fit.predict(arrival_rate=[10, 20], service_rate=30)["latency_mean"].high == pytest.approx(
         [0.05, 0.1]
     )

@@ -42,7 +42,7 @@ def read(data, space=SPACE, **options):
             "throughput",
             "RPS|Requests/s|Requests/sec|req/s|achieved qps|Throughput (ops/s)|requests_per_second",
         ),
-        ("latency_p50", "p50|median|50%|Median Response Time|P50 Latency|med|0.5|p50ms"),
+        ("latency_p50", "p50|latencies.50th|median|50%|Median Response Time|P50 Latency|med|0.5|p50ms"),
         ("latency_p99", "p99 (ms)|99%|p99_ms|99th percentile|99% Line|p(99)|http_req_duration p(99)|p99Ms"),
         ("latency_p999", "p99.9|99.9%|p999|p99_9|99,9 %"),
         ("latency_p75", "p75|75%|latency_p75|q0.75"),
@@ -136,6 +136,26 @@ def test_what_sets_the_load():
     assert list(read({"RPS": [50], "p50 ms": [7]}, given)[0]) == ["throughput", "latency_p50"]
     counted = read({"rate": [10, 20], "Failure Count": [0, 5], "Request Count": [100, 200]})[0]
     assert counted["success_ratio"] == [1, 0.975]
+
+
+def test_the_clients_of_locust_and_wrk():
+    graph = Space("services.graph", SERVICE, {})  # has a parameter `users`, which is not a load
+    table, _, implied = read({"Users": [1, 2], "Requests/s": [9, 17], "avg ms": [11, 21]}, graph)
+    assert (list(table), implied) == (["clients", "goodput", "latency_mean"], {"load": "closed"})
+    assert "users" in read({"users": [1, 2], "avg ms": [11, 21]}, graph, columns={"users": "users"})[0]
+    table, notes, _ = read({"threads": [2, 2], "connections": [10, 50], "avg ms": [11, 21]})
+    assert table["clients"] == [10, 50] and "'threads' (the connections are the clients)" in notes
+    assert "Nothing gives the load" in read({"servers": [1, 2], "avg ms": [21, 11]})[1]
+    assert "Nothing gives the load" not in notes + read(TABLE)[1]
+
+
+def test_a_count_of_requests_is_the_length_of_a_run():
+    data = {"rate": [10, 10, 10, 20], "requests": [1498, 1503, 900, 3000], "p99 ms": [5, 6, 5, 7]}
+    assert read(data)[0]["jobs"] == [1500, 1500, 900, 3000]
+    assert [fold.sum() for fold in reading.read(SPACE, data)[0].folds()] == [3, 1]
+    assert "jobs" not in read(data, Space(STATION, SERVICE, {"jobs": 500}))[0]
+    table, notes, _ = read(data | {"requests": [10**7] * 4})
+    assert "jobs" not in table and "give jobs" in notes
 
 
 def test_columns_overrides():

@@ -12,10 +12,9 @@ from distlab._base.checks import short
 from distlab._base.descriptors import Column
 from distlab._inputs import params
 from distlab._inputs.model import Model
-from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.observations import LENGTHS, Observations
 
 LOADS = ("arrival_rate", "clients")
-LENGTHS = ("jobs", "duration", "requests", "operations", "trials", "runs", "samples")  # of a run
 POINTS_MAX = 10_000
 
 
@@ -30,6 +29,15 @@ def load_of(data: Observations) -> str | None:
     varying = [name for name in numeric if varies(data.conditions[name]) and name not in LENGTHS]
     usual = [name for name in LOADS if name in numeric]
     return next(iter([name for name in usual if name in varying] + varying + usual), None)
+
+
+def highest(data: Observations) -> Array:
+    """Which values are those at the highest load; none if the load does not vary."""
+    load = load_of(data)
+    if load is None or not varies(data.conditions[load]):
+        return np.zeros(len(data), bool)
+    loads = data.conditions[load][data.row]
+    return np.asarray(loads == loads.max())
 
 
 def given_values(model: Model, given: Mapping[str, Any]) -> dict[str, Array]:

@@ -7,7 +7,7 @@ from typing import Any
 from distlab._base import units
 from distlab._samples import amounts
 from distlab._studies.fit.labelled import Labelled
-from distlab._studies.fit.titles import SETTING
+from distlab._studies.fit.titles import COLUMN, SETTING
 from distlab._studies.space.space import Space
 
 
@@ -48,6 +48,21 @@ def kind_of_load(space: Space, table: Labelled) -> dict[str, Any]:
             "Give think_time (0 for wrk or ab), or fit it."
         )
     return implied
+
+
+def tell_default_load(space: Space, table: Labelled, implied: dict[str, Any]) -> None:
+    """Say so if neither the table nor the call gives the load at which times or rates were measured."""
+    load = table.names.load
+    ways = (load, "load", "clients", "rate_curve", "arrival_times", "interarrival")
+    timed = any(table.column(table.meanings[k].name).unit in ("s", "1/s") for k in table.having(COLUMN))
+    if (
+        load
+        and timed
+        and not any(is_set(space, n) or n in implied or table.having(SETTING, name=n) for n in ways)
+    ):
+        field = table.field(load)
+        value = units.value_text(space.plan.rows.reshape(-1)[0][load], field)
+        table.notes.append(f"Nothing gives the load, so {load} is {value}. Give it, or fit it.")
 
 
 def drop_unset(table: Labelled) -> None:

@@ -5,30 +5,35 @@ from __future__ import annotations
 import numpy as np
 
 from distlab._base.aliases import Array
+from distlab._studies.fit import conditions
 from distlab._studies.fit.local import Local, descend, solve
 from distlab._studies.fit.noise import whitening
-from distlab._studies.fit.search import Search
+from distlab._studies.fit.problem import CENTRE, Problem, mean_of
+from distlab._studies.fit.search import Search, search
 
 FOLDS_MAX = 8
 STRAIGHT = 0.1  # a refit that changes no value by more than this is read from the slopes
 
 
-def merged(folds: list[Array], own: Array | None) -> list[Array]:
-    """At most FOLDS_MAX folds. One that has the values `own` stays as it is."""
-    if len(folds) <= FOLDS_MAX:
-        return folds
-    alone = [fold for fold in folds if own is not None and (fold & own).any()][:1]
-    rest, count = [fold for fold in folds if not alone or fold is not alone[0]], FOLDS_MAX - len(alone)
-    return [np.any(rest[k::count], axis=0) for k in range(count)] + alone
+def cross_validate(found: Search) -> Array:
+    """Each value as the fit without its fold predicts it; NaN if too few values would remain.
 
-
-def cross_validate(found: Search, folds: list[Array]) -> Array:
-    """Each value as the fit without its fold predicts it; NaN if too few values would remain."""
-    problem = found.problem
-    out = np.full(len(problem.measured), np.nan)
-    for fold in folds:
+    A refit keeps the weights of the whole fit and chooses among the levels that it has examined. Those are
+    near the answer, which the highest load often decides alone, so without that load the search starts anew.
+    """
+    assert found.walk is not None
+    problem, data = found.problem, found.problem.observations
+    top, out = conditions.highest(data), np.full(len(data), np.nan)
+    others = [fold & ~top for fold in data.folds() if (fold & ~top).any()]
+    count = min(len(others), FOLDS_MAX - int(top.any()))
+    for fold in (top, *(np.any(others[k::count], axis=0) for k in range(count))):
         seen = ~fold & np.isfinite(found.best.mean)
-        if seen.sum() >= len(problem.space):
+        if not fold.any() or seen.sum() < len(problem.space):
+            continue
+        if fold is top and found.walk.held:
+            point = search(Problem(problem.runner, data.only(seen), problem.reps)).best.point
+            out[fold] = mean_of(problem.runs(point[None], problem.reps, CENTRE)[0])[fold]
+        else:
             weights = whitening(found.noise.shape[np.ix_(seen, seen)]) @ np.eye(len(seen))[seen]
             out[fold] = _refit(found, weights)[fold]
     return problem.scale.back(out)

@@ -36,6 +36,7 @@ class Labelled:
         for k in self.having(SETTING, name="load"):  # its choices are words
             if amounts.has_numbers(sheet.columns[k]):
                 self.meanings[k] = titles.meaning(names, "rate")._replace(unit=self.meanings[k].unit)
+        self._find_clients()
         self.chosen: set[int] = set()
         self.notes: list[str] = []
         self._units: dict[int, str] = {}  # as the account names them
@@ -54,6 +55,16 @@ class Labelled:
                 self.leave(k, "it has no numbers")
             if role == COLUMN and self.column(name).choices:
                 self.leave(k, "it is a code, not a measurement")
+
+    def _find_clients(self) -> None:
+        """A load test's users are clients, also if the model has `users`; wrk's threads are not."""
+        if self.names.field("clients"):
+            for k in self.having(SETTING, name="users"):
+                self.meanings[k] = Meaning(SETTING, "clients")
+        places = {k: self.sheet.titles[k].lower() for k in self.having(SETTING, name="clients")}
+        if any("conn" in title for title in places.values()):
+            for k in (k for k, title in places.items() if "thread" in title):
+                self.leave(k, "the connections are the clients")
 
     def _needs_numbers(self, k: int) -> bool:
         role, name, *_ = self.meanings[k]
@@ -144,9 +155,8 @@ class Labelled:
         for row, unit in own.items():
             sizes[row] = unit.size * (1 if unit.si else sizes[row])
         used = [*([stated] if stated and bare.any() else []), *full.values()]
-        self._units.setdefault(
-            k, " and ".join(dict.fromkeys(unit.text for unit in used if unit.si and unit[1:] != ("1/s", 1)))
-        )
+        plain = all(unit[1:] == ("1/s", 1) for unit in used if unit.si)
+        self._units.setdefault(k, "" if plain else " and ".join(dict.fromkeys(u.text for u in used if u.si)))
         return np.asarray(numbers * sizes)
 
     def _unstated(self, k: int, about: Field | Column, numbers: Array) -> Unit | None:
@@ -273,6 +283,19 @@ class Labelled:
         self.leave(
             k, f"a count without the number of requests; if it is in per cent, pass {self.advice(k, '%')}"
         )
+        return None
+
+    def lengths(self) -> Array | None:
+        """The number of requests in each row as `jobs`, to two digits, so that repeated steps stay alike."""
+        field = self.names.field("jobs")
+        for k in self.having(REQUESTS)[:1] if field and self.names.load else ():
+            counts = self.numbers(k, Field(name="a count of requests"))
+            assert field is not None
+            if ((counts >= max(field.min, 1)) & (counts <= field.default)).all():  # longer runs take too long
+                self.notes.append(f"{self.title(k)} gives jobs, the length of a run, to two digits.")
+                return np.array([float(f"{count:.2g}") for count in counts]).astype(np.int64)
+            if not self.having(FAILED):
+                self.leave(k, f"runs take their length from it up to {field.default} requests; give jobs")
         return None
 
     def _check_order(self, measured: Mapping[str, tuple[Array, Array]]) -> None:

@@ -154,7 +154,7 @@ def principal(matrix: Array) -> tuple[Array, Array]:
 def _ends(at: Array, steps: Array) -> Array:
     """Both ends of each step, shape (steps, 2, factors): cut at the bounds, or shifted if little is left."""
     both = np.stack([-steps, steps], axis=1)
-    room = np.where(both > 0, 1 - at, at) / np.maximum(np.abs(both), 1e-12)
-    parts = np.minimum(np.where(np.abs(both) > 1e-12, room, 1).min(axis=2), 1)
+    reach = np.where(both > 0, 1 - at, at) / np.maximum(np.abs(both), 1e-12)
+    parts = np.minimum(np.where(np.abs(both) > 1e-12, reach, 1).min(axis=2), 1)
     shifted = np.clip(at, np.abs(steps), 1 - np.abs(steps))[:, None] + both
     return np.where((parts.sum(axis=1) >= 1)[:, None, None], at + both * parts[..., None], shifted)

@@ -7,7 +7,7 @@ their errors are correlated, and the model gives all of them in one run. Rows ar
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Self
 
@@ -21,6 +21,8 @@ from distlab._studies.space.runner import Runner
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
+
+LENGTHS = ("jobs", "duration", "request_count", "transaction_count", "commands", "events", "trials", "runs")
 
 
 def _singles(sweep: Sweep, name: str, about: Column) -> Array:
@@ -71,9 +73,10 @@ class Observations:
         """The number of rows, with those that have no value."""
         return max((len(values) for values in self.conditions.values()), default=int(self.row.max()) + 1)
 
-    def settings(self) -> tuple[Array, Array]:
+    def settings(self, ignored: Collection[str] = ()) -> tuple[Array, Array]:
         """The first row of each distinct set of conditions, and the number of that set for each row."""
-        keys = [tuple(repr(values[row]) for values in self.conditions.values()) for row in range(self.rows)]
+        compared = [values for name, values in self.conditions.items() if name not in ignored]
+        keys = [tuple(repr(values[row]) for values in compared) for row in range(self.rows)]
         numbers = {key: k for k, key in enumerate(dict.fromkeys(keys))}
         setting = np.array([numbers[key] for key in keys])
         return np.unique(setting, return_index=True)[1], setting
@@ -100,8 +103,11 @@ class Observations:
         return out
 
     def folds(self) -> list[Array]:
-        """What is held out by default, one mask over the values at a time: each set of conditions."""
-        setting = self.settings()[1][self.row]
+        """What is held out by default, one mask over the values at a time: each set of conditions.
+
+        Runs that differ only in their length are held out together, because one would tell the other.
+        """
+        setting = self.settings(LENGTHS)[1][self.row]
         return [setting == one for one in np.unique(setting)]
 
     def correlations(self) -> list[Array]:

@@ -12,38 +12,38 @@ from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
 from distlab._plots import fitted_load
 from distlab._studies.fit import conditions
-from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.observations import LENGTHS, Observations
+from distlab._studies.fit.report import FitLike, caption
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
-    from distlab._studies.fit.result import Fit
 
 BEYOND = 0.3  # the curves go on by this share of the highest load
+KNEE = 4  # or up to the load at which a time has grown by this factor,
+LADDER = np.geomspace(1, 6, 11)  # if it does at these multiples of the highest load
 LOADS = 14  # of a curve
 GROUPS_MAX = 7
 
 
-def draw(fit: Fit) -> Picture:
+def draw(fit: FitLike) -> Picture:
     """Curves along the load, one for each column and each set of the other conditions; else row by row."""
     data, load = fit.observations, fit.load
-    others = [n for n, v in data.conditions.items() if n not in (load, *conditions.LENGTHS)]
+    others = [n for n, v in data.conditions.items() if n not in (load, *LENGTHS)]
     others = [name for name in others if conditions.varies(data.conditions[name])]
     labels = [
         ", ".join(f"{n} {units.value_text(data.conditions[n][row], data.fields[n])}" for n in others)
         for row in range(data.rows)
     ]
-    found = zip(fit._factors, fit._point, strict=True)
-    parts = [f"{one.name} {'unknown' if one.name in fit._open() else one.text(n)}" for one, n in found]
-    note = " · ".join([fit.model.name, *parts, *["the model does not fit"] * (not fit.fits)])
+    note = caption(fit)
     if load is None or len(set(labels)) > GROUPS_MAX:
         rows = np.arange(data.rows)
         curves = _curves(fit, "", np.ones(len(data), bool), data.row, rows, data.conditions)
         return fitted_load.draw(curves, Field(name="row", type="int"), fit.confidence, note, joined=False)
     if fit._curves is None:
-        fit._curves = []
+        fit._curves, at = [], _loads(data, load, fit._seen, 0 if others else _knee(fit, load))
         for label in dict.fromkeys(labels):
             own = np.array(labels)[data.row] == label
-            at, row = _loads(data, load, fit._seen), labels.index(label)
+            row = labels.index(label)
             given = {load: at} | {name: np.repeat(data.conditions[name][[row]], len(at)) for name in others}
             x = data.conditions[load][data.row]
             fit._curves += _curves(fit, label, own, x, at, conditions.completed(data, given))
@@ -52,24 +52,40 @@ def draw(fit: Fit) -> Picture:
     )
 
 
-def _loads(data: Observations, load: str, seen: Array) -> Array:
+def _knee(fit: FitLike, load: str) -> float:
+    """About the load at which the first of the measured times has grown by `KNEE`; 0 if none does."""
+    data = fit.observations
+    times = {name: data.columns[name] for name in fit.errors if data.columns[name].unit == "s"}
+    measured, field = data.conditions[load], data.fields[load]
+    if not times or not (load in conditions.LOADS or field.unit == "1/s"):
+        return 0
+    at = np.minimum(np.append(measured.min(), measured.max() * LADDER), field.max).astype(measured.dtype)
+    asked = conditions.grid(fit.model, conditions.completed(data, {load: at}), times)
+    values = fit._predictor.band(asked, fit._predictor.reps // 8 + 1)[0].reshape(len(at), -1)
+    with np.errstate(all="ignore"):
+        shrunk = np.nan_to_num(values[0] / values).min(axis=1)  # falls about linearly towards saturation
+    k = int(np.argmax(shrunk <= 1 / KNEE))
+    return float(np.interp(1 / KNEE, shrunk[[k, k - 1]], at[[k, k - 1]])) if k else 0
+
+
+def _loads(data: Observations, load: str, seen: Array, knee: float) -> Array:
     """Where a curve is computed: closer together at high loads, where it bends."""
     measured, field = data.conditions[load], data.fields[load]
     low, high = measured.min(), measured.max()
     if low == high:
         low = max(low / 2, field.min)
     fitted, size = measured[data.row[seen]].max(), max(abs(high), high - low)
-    end = min(max(fitted + BEYOND * size, high + BEYOND / 4 * size), field.max)
+    end = min(max(fitted + BEYOND * size, high + BEYOND / 4 * size, knee), field.max)
     share = np.linspace(0, 1, LOADS)
     if fitted_load.is_wide(measured):
-        at = np.geomspace(low, min(2 * high, field.max), LOADS)
+        at = np.geomspace(low, min(max(2 * high, knee), field.max), LOADS)
     else:
-        at = low + (end - low) * (1.4 * share - 0.4 * share**2)
+        at = low + (end - low) * (1.7 * share - 0.7 * share**2)
     return np.unique(np.round(at).astype(np.int64) if field.type == "int" else np.minimum(at, field.max))
 
 
 def _curves(
-    fit: Fit, label: str, own: Array, x: Array, at: Array, given: Mapping[str, Array]
+    fit: FitLike, label: str, own: Array, x: Array, at: Array, given: Mapping[str, Array]
 ) -> list[fitted_load.Curve]:
     """The values `own` at their `x`, with the model at `at`, whose conditions are `given`."""
     data = fit.observations

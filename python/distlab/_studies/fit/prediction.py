@@ -30,6 +30,15 @@ DOUBLINGS = 6  # of the highest measured load, up to which a value is looked for
 NARROWINGS, BETWEEN = 2, 6  # how often the loads around a crossing are filled in, and with how many
 
 
+class Load(Estimate):
+    """An `Estimate` of a load that prints as sentences; made by ``Fit.load_at``."""
+
+    text: str
+
+    def __repr__(self) -> str:
+        return self.text
+
+
 class Predictor:
     """What a fit keeps of its search in order to predict. options: those of `Runner`."""
 
@@ -43,6 +52,7 @@ class Predictor:
         self.points = np.vstack(
             [own[: self.ends] for own in rows]
         )  # of a part: its best, then its axes' ends
+        self.notes: list[str] = []  # what holds for every prediction
         self._normal = float(need("scipy.stats", EXTRA).norm.ppf((1 + options["confidence"]) / 2))
 
     def _scale(self, columns: Mapping[str, Column], names: Array) -> scale.Scale:
@@ -131,7 +141,8 @@ def _crossings(
 
     def first(curves: Array) -> Array:
         gaps = curves - level(curves[:, :1])
-        gaps = np.nan_to_num(gaps * -np.sign(gaps[0, 0]), nan=1.0)  # below 0 until the level is reached
+        rising = -np.sign(gaps[0, 0])  # a column without a value has grown beyond all bounds
+        gaps = np.nan_to_num(gaps * rising, nan=-1.0 if rising < 0 else 1.0)  # below 0 before the level
         k = np.argmax(gaps >= 0, axis=1)
         before, after = gaps[np.arange(len(k)), k - 1], gaps[np.arange(len(k)), k]
         part = np.divide(after, after - before, out=np.zeros(len(k)), where=(k > 0) & (after > before))
@@ -171,7 +182,7 @@ class Prediction(Mapping[str, Estimate]):
         self._fields: dict[str, Field] = {name: model.field(name) for name in given}
         self._columns, self._single = dict(columns), single
         self._values = {name: every[name] for name in columns}
-        self.notes: list[str] = []
+        self.notes = list(predictor.notes)
         for name, rule in rules.items():
             total = np.sum([every[one][0] for one in rule.columns], axis=0)
             self.notes += filter(None, [failures.sentence(model, name, 1 - total if rule.good else total)])

@@ -16,7 +16,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._samples import amounts, sheet
 from distlab._studies.fit import recording, series, titles
-from distlab._studies.fit.given import drop_unset, is_set, kind_of_load, leave_given
+from distlab._studies.fit.given import drop_unset, is_set, kind_of_load, leave_given, tell_default_load
 from distlab._studies.fit.labelled import Chosen, Labelled
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.titles import COLUMN, FAILED, RATE, SETTING, TIME, UNUSED
@@ -95,11 +95,14 @@ def _load_test(space: Space, table: Labelled) -> tuple[Observations, dict[str, A
     if achieved is not None:
         _drop_saturated(table, achieved)
     given = {table.meanings[k].name: table.setting(k) for k in table.having(SETTING)}
+    if "jobs" not in given and not is_set(space, "jobs") and (lengths := table.lengths()) is not None:
+        given["jobs"] = lengths
     measured = table.measured()
     if not any(np.isfinite(values).any() for values, _ in measured.values()):
         raise table.nothing_measured(_main_columns(space))
     some = np.isfinite([values for values, _ in measured.values()]).any(axis=0)
     table.sheet.drop(np.flatnonzero(~some), "no measurement")
+    tell_default_load(space, table, implied)
     values, errors = (np.array([pair[k][some] for pair in measured.values()]).T for k in (0, 1))
     row, place = np.nonzero(np.isfinite(values))
     observations = Observations(

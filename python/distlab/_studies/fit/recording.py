@@ -18,7 +18,7 @@ from distlab._engine import unused
 from distlab._samples import amounts, timestamps
 from distlab._samples.load_test import REPEAT
 from distlab._studies.fit import scale, series
-from distlab._studies.fit.given import is_set, kind_of_load, leave_given
+from distlab._studies.fit.given import is_set, kind_of_load, leave_given, tell_default_load
 from distlab._studies.fit.labelled import Labelled
 from distlab._studies.fit.series import Series, Source
 from distlab._studies.fit.titles import COLUMN, FAILED, RATE, SETTING, TIME, UNUSED
@@ -86,6 +86,7 @@ def read(space: Space, table: Labelled, limits: Mapping[str, Any]) -> tuple[Seri
     trial = Trial(space, sources, {name: values[0] for name, values in given.items()}, limits)
     end = trial.lengthen(implied, float(clock.time.max() - clock.before + clock.step * trial.intervals))
     _tell(table, implied, trial)
+    tell_default_load(space, table, implied)
     kept = _rows_in_run(table, clock, trial, end)
     values = _values(table, clock.time[kept], row[kept])
     found = Series(

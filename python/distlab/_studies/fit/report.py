@@ -4,23 +4,72 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import one_of, text_table
 from distlab._pages import markup
-from distlab._studies.fit import conditions
+from distlab._studies.fit import conditions, verdict
 from distlab._studies.fit.noise import ASSUMED
+from distlab._studies.fit.observations import LENGTHS, Observations
 from distlab._studies.fit.search import LEVELS_MAX, Search
 from distlab._studies.space import failures
 
 if TYPE_CHECKING:
-    from distlab._studies.fit.result import Fit
+    from distlab._base.aliases import Array
+    from distlab._base.descriptors import Column
+    from distlab._inputs.model import Model
+    from distlab._samples.scalability import Estimate
+    from distlab._studies.fit.doubts import Confounded
+    from distlab._studies.fit.prediction import Prediction, Predictor
+    from distlab._studies.space.factor import Factor
 
 Table = tuple[list[str], list[list[str]]]  # head and rows
+UNRELIABLE = "The model does not fit the data, so the truth may lie far outside the interval."
 FEW = 3  # degrees of freedom below which the intervals are mostly ignorance of the noise
+
+
+class FitLike(Protocol):
+    """A `Fit`."""
+
+    model: Model
+    observations: Observations
+    confidence: float
+    load: str | None
+    values: dict[str, Any]
+    intervals: dict[str, Any]
+    confounded: list[Confounded]
+    undetermined: list[str]
+    at_edge: list[str]
+    fits: bool
+    errors: dict[str, verdict.ColumnError]
+    measured: Array
+    fitted: Array
+    held_out: Array
+    notes: list[str]
+    _factors: tuple[Factor, ...]
+    _point: Array
+    _ends: tuple[Array, Array]
+    _choices: Array
+    _seen: Array
+    _failed: dict[str, Array]
+    _predictor: Predictor
+    _curves: Any
+
+    def _open(self) -> set[str]:
+        """The settings for which the data give no value."""
+
+    def band(self, observations: Observations) -> Array:
+        """Value, low and high of the model for other observations."""
+
+
+def caption(fit: FitLike) -> str:
+    """The model and its fitted settings, for a picture."""
+    found = zip(fit._factors, fit._point, strict=True)
+    parts = [f"{one.name} {'unknown' if one.name in fit._open() else one.text(n)}" for one, n in found]
+    return " · ".join([fit.model.name, *parts, *["the model does not fit"] * (not fit.fits)])
 
 
 def listed(names: Sequence[str], word: str = "and") -> str:
@@ -39,9 +88,9 @@ def error_text(error: float, share: bool, signed: bool = False) -> str:
     )
 
 
-def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> list[str]:
+def notes(fit: FitLike, found: Search, wrong: list[str], against: str | None) -> list[str]:
     """What limits a fit, the most important first. wrong: columns that it misses, judged `against` this."""
-    out = _misfit(fit, wrong, against)
+    out = _misfit(fit, wrong, against) + _outlier(fit, found)
     for one in fit.confounded:
         known = f": only {one.combination} is determined (about {one.value})" if one.combination else ""
         known += f": they fit {' as well as '.join(one.solutions)}" if one.solutions else ""
@@ -52,8 +101,8 @@ def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> lis
         )
     tied = {name for one in fit.confounded for name in one.names}
     if idle := [name for name in fit.undetermined if name not in tied]:
-        verb, whose = ("has", "its") if len(idle) == 1 else ("have", "their")
-        out.append(f"{listed(idle)} {verb} no measurable influence on the data: {whose} whole range fits.")
+        whose = "its range" if len(idle) == 1 else "their ranges"
+        out.append(f"The data do not determine {listed(idle)}: they reject no value in {whose}.")
     for k, factor in enumerate(fit._factors):
         if side := _open_side(fit, k):
             word, limit = ("least", fit._ends[0][k]) if side == "lower" else ("most", fit._ends[1][k])
@@ -81,21 +130,21 @@ def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> lis
     return out + list(fit.observations.notes)
 
 
-def _misfit(fit: Fit, wrong: list[str], against: str | None) -> list[str]:
+def _misfit(fit: FitLike, wrong: list[str], against: str | None) -> list[str]:
     out = []
     if wrong:
         misses = listed(
             [f"{n} by {error_text(fit.errors[n].fitted, fit.errors[n].share)}" for n in wrong[:3]]
         )
         start = f"The model does not fit the data: it misses {misses} on average"
-        length = next((name for name in conditions.LENGTHS if name in fit.model.fields), None)
+        length = next((name for name in LENGTHS if name in fit.model.fields), None)
         if against:
             out.append(f"{start}, which is more than {against} can explain.")
         elif length and not fit.model.exact:
             out.append(f"{start}. If the tests were short, that may be noise: give their length as {length}.")
         else:
             out.append(f"{start}.")
-        out.append("Do not rely on the intervals; fit other settings, or change the model.")
+        out.append("Do not rely on the intervals; fit other settings, widen the ranges, or change the model.")
     missing = np.isnan(fit.fitted)
     if missing.any():
         names = listed(list(dict.fromkeys(fit.observations.column[missing].tolist())))
@@ -103,7 +152,22 @@ def _misfit(fit: Fit, wrong: list[str], against: str | None) -> list[str]:
     return out
 
 
-def heading(fit: Fit) -> str:
+def _outlier(fit: FitLike, found: Search) -> list[str]:
+    k, data = verdict.outlier(found), found.problem.observations
+    if k is None or fit.at_edge or conditions.highest(data)[k]:  # there the model is the likelier fault
+        return []
+    about, row = data.columns[data.column[k]], int(data.row[k])
+    measured, fitted = (units.value_text(v, about, 3) for v in (data.value[k], fit.fitted[fit._seen][k]))
+    name = fit.load
+    load = f" ({name} {units.value_text(data.conditions[name][row], data.fields[name])})" if name else ""
+    text = (
+        f"Row {row}{load} is further from the model than all others together: {about.name} is "
+        f"{measured}, and {fitted} in the model. If that run was disturbed, hold the row out."
+    )
+    return [text]
+
+
+def heading(fit: FitLike) -> str:
     """What was fitted to what."""
     data, seen = fit.observations, int(fit._seen.sum())
     text = f"{fit.model.name} fitted to {seen} value{'s' * (seen != 1)}"
@@ -114,7 +178,26 @@ def heading(fit: Fit) -> str:
     return text + (f"; {len(data) - seen} held out" if seen < len(data) else "")
 
 
-def _plausible(fit: Fit, k: int) -> str:
+def load_text(
+    fit: FitLike, about: Column, limit: float, factor: float, found: Estimate, there: Prediction
+) -> str:
+    """The answer of `load_at`. there: the column at that load, or at the lowest one if there is none."""
+    field, level = fit.model.field(fit.load or ""), units.value_text(limit, about, 3)
+    value, low, high = (units.value_text(one, field, 3) for one in found)
+    now = units.value_text(there[about.name].value, about, 3)
+    if factor:
+        level = f"{units.number(factor)} times its value at the lowest load"
+    if math.isinf(found.value):
+        text = f"{about.name} begins at {now} and does not cross {level} as {fit.load} rises."
+        text += f" With other plausible settings it does, from {low} on." * math.isfinite(found.low)
+    else:
+        ends = f"{low} to {high}" if math.isfinite(found.high) else f"{low} or more"
+        interval = f"{units.number(100 * fit.confidence)} % interval: {ends}"
+        text = f"{about.name} reaches {level} at {fit.load} {value} ({interval})."
+    return "\n".join([text, *there.notes])
+
+
+def _plausible(fit: FitLike, k: int) -> str:
     one, low, high = fit._factors[k], fit._ends[0][k], fit._ends[1][k]
     if not one.ordered:
         return ", ".join(one.text(number) for number in np.unique(fit._choices[:, k]))
@@ -123,7 +206,7 @@ def _plausible(fit: Fit, k: int) -> str:
     return f"{one.text(low)} to {one.text(high)}"
 
 
-def _open_side(fit: Fit, k: int) -> str:
+def _open_side(fit: FitLike, k: int) -> str:
     """The only limit that the data give a setting whose plausible values go far, to one end of its range."""
     one, low, high = fit._factors[k], fit._ends[0][k], fit._ends[1][k]
     if one.choices or one.name in fit._open() or high < 2 * low or low == high or not fit.fits:
@@ -131,17 +214,17 @@ def _open_side(fit: Fit, k: int) -> str:
     return "lower" if high == one.high < one.field.max else "upper" if low == one.low > one.field.min else ""
 
 
-def _remark(fit: Fit, k: int) -> str:
+def _remark(fit: FitLike, k: int) -> str:
     name = fit._factors[k].name
     partners = [n for one in fit.confounded if name in one.names for n in one.names if n != name]
     if partners:
         return f"depends on {listed(list(dict.fromkeys(partners)))}"
     if side := _open_side(fit, k):
         return f"only {'a lower' if side == 'lower' else 'an upper'} limit"
-    return "no influence" if name in fit.undetermined else "at the edge" if name in fit.at_edge else ""
+    return "not determined" if name in fit.undetermined else "at the edge" if name in fit.at_edge else ""
 
 
-def settings_table(fit: Fit) -> Table:
+def settings_table(fit: FitLike) -> Table:
     """The fitted settings."""
     unknown = fit._open()
     rows = [
@@ -155,7 +238,7 @@ def settings_table(fit: Fit) -> Table:
     return [*head, "remark"], [[*row, remark] for row, remark in zip(rows, remarks, strict=True)]
 
 
-def errors_table(fit: Fit) -> Table:
+def errors_table(fit: FitLike) -> Table:
     """The errors of each column; a kind of error that no column has is left out."""
     titles = {"fitted": "mean error", "held_out": "when held out", "highest": "at the highest load, held out"}
     kinds = [kind for kind in titles if any(not math.isnan(getattr(e, kind)) for e in fit.errors.values())]
@@ -166,7 +249,7 @@ def errors_table(fit: Fit) -> Table:
     return ["column", *(titles[kind] for kind in kinds)], rows
 
 
-def text(fit: Fit) -> str:
+def text(fit: FitLike) -> str:
     """A fit for a terminal."""
     import textwrap
 
@@ -175,7 +258,7 @@ def text(fit: Fit) -> str:
     return "\n\n".join(filter(None, [heading(fit), *tables, sentences]))
 
 
-def html(fit: Fit) -> str:
+def html(fit: FitLike) -> str:
     """A fit for a notebook."""
     tables = [
         markup.table(head, ([markup.code(row[0]), *map(markup.escape, row[1:])] for row in rows))
@@ -185,7 +268,7 @@ def html(fit: Fit) -> str:
     return markup.block(f"<p><b>{markup.escape(heading(fit))}</b></p>", *tables, *sentences)
 
 
-def records(fit: Fit, per: str) -> list[dict[str, Any]]:
+def records(fit: FitLike, per: str) -> list[dict[str, Any]]:
     """The rows of `Fit.frame`, in SI units."""
     data = fit.observations
     if one_of("per", per, ("setting", "column", "value")) == "column":

@@ -15,7 +15,7 @@ from distlab._inputs import params
 from distlab._samples.scalability import Estimate
 from distlab._studies.fit import conditions, doubts, report, scale, settings, verdict
 from distlab._studies.fit.observations import Observations
-from distlab._studies.fit.prediction import Prediction, Predictor
+from distlab._studies.fit.prediction import Load, Prediction, Predictor
 from distlab._studies.fit.problem import CENTRE, mean_of
 from distlab._studies.fit.region import Region
 from distlab._studies.fit.search import Search
@@ -82,7 +82,6 @@ class Fit:
         }
         self.confounded = doubts.confounded(space, region)
         self.undetermined = doubts.unbounded(space, region)
-        self.at_edge = [n for n in doubts.at_edge(problem, region) if n not in self._open()]
         self.measured, self.fitted, self.held_out = data.value, *np.full((2, len(data)), np.nan)
         self.fitted[seen], self.held_out[seen] = problem.scale.back(found.best.mean), held_out
         if not seen.all():
@@ -94,6 +93,8 @@ class Fit:
         against, chance = verdict.yardstick(found)
         wrong = verdict.misfits(self.errors, against, chance)
         self.fits = not wrong and bool(np.isfinite(self.fitted[seen]).all())
+        self.at_edge = [n for n in doubts.at_edge(problem, region) if not (self.fits and n in self._open())]
+        self._predictor.notes = [] if self.fits else [report.UNRELIABLE]
         self._failed = verdict.failed_shares(problem, self._point)
         self.runs = problem.runner.runs
         self.notes = report.notes(self, found, wrong, against)
@@ -103,21 +104,13 @@ class Fit:
         """The settings for which the data give no value."""
         return {*self.undetermined, *(name for one in self.confounded for name in one.names)}
 
-    def _highest(self) -> Array:
-        """Which values are those at the highest load."""
-        data = self.observations
-        if self.load is None or not conditions.varies(data.conditions[self.load]):
-            return np.zeros(len(data), bool)
-        loads = data.conditions[self.load][data.row]
-        return np.asarray(loads == loads.max())
-
     def _error(self, name: str) -> verdict.ColumnError:
         data = self.observations
         own, share = data.column == name, scale.is_share(self.model, data.columns[name])
         fitted, held_out = (
             verdict.relative(v[own], data.value[own], share) for v in (self.fitted, self.held_out)
         )
-        highest = verdict.mean(held_out[self._highest()[own]])
+        highest = verdict.mean(held_out[conditions.highest(data)[own]])
         return verdict.ColumnError(
             verdict.mean(np.abs(fitted[self._seen[own]])), verdict.mean(np.abs(held_out)), highest, share
         )
@@ -180,7 +173,8 @@ class Fit:
         Returns
         -------
         Estimate
-            (value, low, high) of the condition ``load``; infinite where the value is not reached.
+            (value, low, high) of the condition ``load``; infinite where the value is not reached. It prints
+            as a sentence.
         """
         about, load = self._column(column), self.load
         if load is None:
@@ -198,7 +192,15 @@ class Fit:
         else:
             factor, limit = real("times", times, 0, 1e9, closed=False), 0.0
         others = conditions.given_values(self.model, parameters)
-        return self._predictor.crossing(about, load, others, lambda lowest: factor * lowest + limit)
+        found = Load(*self._predictor.crossing(about, load, others, lambda lowest: factor * lowest + limit))
+        reached = found.value if np.isfinite(found.value) else self.observations.conditions[load].min()
+        at = round(reached) if self.model.field(load).type == "int" else reached
+        there = Prediction(
+            self._predictor, conditions.given_values(self.model, {**parameters, load: at}),
+            {about.name: about}, single=True,
+        )  # fmt: skip
+        found.text = report.load_text(self, about, limit, factor, found, there)
+        return found
 
     def band(self, observations: Observations) -> Array:
         """Return value, low and high of the model for other observations: shape (3, values)."""

@@ -197,11 +197,13 @@ class Search:
         """Add the minima near those of some points that fit about as well as the best, if they are new."""
         problem, axes = self.problem, self.problem.axes
         assert self.walk is not None
+        margin = self.walk.real[~best.free] / GRID  # an interval reaches to the next level of the grid
 
         def is_new(point: Array) -> bool:
             known = [one for one in self.examined() if self.plausible(one, best)]
-            held = np.array([one.point for one in known or [best]])[:, ~best.free]
-            if ((point[~best.free] < held.min(axis=0)) | (point[~best.free] > held.max(axis=0))).any():
+            held = axes.of(np.array([one.point for one in known or [best]]))[:, ~best.free]
+            at = axes.of(point)[~best.free]
+            if ((at < held.min(axis=0) - margin) | (at > held.max(axis=0) + margin)).any():
                 return True
             if np.ptp(held, axis=0).any():  # among the plausible levels, not all of which were examined
                 return False

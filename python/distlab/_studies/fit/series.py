@@ -25,6 +25,7 @@ from distlab._base.descriptors import Column, TableSchema
 from distlab._inputs import cells
 from distlab._outputs import block, named
 from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.report import FitLike, caption
 from distlab._studies.fit.scale import Scale
 from distlab._studies.fit.titles import Names
 from distlab._studies.space.space import Space
@@ -32,7 +33,6 @@ from distlab._studies.space.space import Space
 if TYPE_CHECKING:
     from distlab._base.style import Picture
     from distlab._outputs.results import Sweep
-    from distlab._studies.fit.result import Fit
 
 BEGINS = re.compile(r"(Start|Beginning) of the (interval|window|second)")  # the description of `time`
 NUMBERS = ("double", "int", "bool", "ratio", "histogram")
@@ -271,7 +271,7 @@ class Series(Observations):
             )
         return np.asarray(later)
 
-    def picture(self, fit: Fit) -> Picture:
+    def picture(self, fit: FitLike) -> Picture:
         """The measurements and the fitted series with its band, one panel for each column."""
         from distlab._plots import fitted_series
 
@@ -291,9 +291,7 @@ class Series(Observations):
             for k in first
         }
         blocks = [float(self.time[fold].min()) for fold in self.folds()[1:]]
-        found = zip(fit._factors, fit._point, strict=True)
-        note = " · ".join([fit.model.name, *(f"{one.name} {one.text(number)}" for one, number in found)])
-        return fitted_series.draw(panels, runs, blocks, fit.confidence, note)
+        return fitted_series.draw(panels, runs, blocks, fit.confidence, caption(fit))
 
     def correlations(self) -> list[Array]:
         """Errors whose correlation decays in time, of one relative or one absolute size in each column."""

@@ -9,7 +9,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import unknown
 from distlab._inputs import distribution, params
 from distlab._studies.fit import conditions
-from distlab._studies.fit.observations import Observations
+from distlab._studies.fit.observations import LENGTHS, Observations
 from distlab._studies.space.space import Space
 
 
@@ -29,7 +29,7 @@ def at(space: Space, point: Array, data: Observations) -> Settings:
 
     A mean becomes part of its distribution, so that a later study can vary it.
     """
-    own = (conditions.load_of(data), *conditions.LENGTHS)  # of the test, not of the system
+    own = (conditions.load_of(data), *LENGTHS)  # of the test, not of the system
     same = {n: v.tolist()[0] for n, v in data.conditions.items() if n not in own and not conditions.varies(v)}
     found = Settings(same | space.settings(point))
     for name in [name for name in found if name.endswith(dotted.MEAN)]:

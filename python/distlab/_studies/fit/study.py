@@ -12,7 +12,7 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import integer, short
 from distlab._engine.sweep import _limited
-from distlab._studies.fit import conditions, held_out, reading
+from distlab._studies.fit import held_out, reading
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.problem import Problem
 from distlab._studies.fit.result import Fit
@@ -43,10 +43,10 @@ def fit(
         Name of the model.
     data : path, DataFrame, dict of lists, list of dicts or structured array
         A load test has one row for each run of the real system. Columns named as parameters, such as
-        ``arrival_rate``, are its conditions; ``jobs`` or ``duration`` is its length. Columns named as
-        results, such as ``goodput``, ``latency_p99`` or ``db.utilisation``, are what was measured, and
-        ``latency_p99_se`` is a standard error. The usual titles are understood too: "rate", "users", "RPS",
-        "median", "p75 (ms)", "99%", "error %". Rows may repeat, and cells may be missing or have units.
+        ``arrival_rate``, are its conditions; ``jobs``, "requests" or ``duration`` is its length. Columns
+        named as results, such as ``goodput``, ``latency_p99`` or ``db.utilisation``, are what was measured,
+        and ``latency_p99_se`` is a standard error. The usual titles are understood too: "rate", "users",
+        "RPS", "median", "p75 (ms)", "99%", "error %". Rows may repeat, and cells may be blank or have units.
         A time series has a column of seconds or timestamps, and columns of the model's series, such as
         ``goodput`` or ``db.queue_length``. The notes of the result say what was read and what was not.
     vary : dict or list of names
@@ -92,7 +92,7 @@ def fit(
         progress=progress, token=token, budget=budget,
     ) as runner:  # fmt: skip
         found = search(Problem(runner, observations.only(seen), reps))
-        predicted = held_out.cross_validate(found, _folds(observations) if hold_out is True else [])
+        predicted = held_out.cross_validate(found) if hold_out is True else np.full(seen.sum(), np.nan)
         later = {"seed": runner.seed, "confidence": runner.confidence, "budget": budget, "threads": threads}
         return Fit(found, observations, seen, predicted, later)
 
@@ -145,9 +145,3 @@ def _seen(data: Observations, hold_out: Any) -> Array:
     if not seen.any():
         raise ValueError("hold_out leaves no measurement to fit")
     return seen
-
-
-def _folds(data: Observations) -> list[Array]:
-    load = conditions.load_of(data)
-    loads = None if load is None else data.conditions[load][data.row]
-    return held_out.merged(data.folds(), None if loads is None else loads == loads.max())

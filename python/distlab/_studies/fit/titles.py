@@ -42,7 +42,7 @@ FAILURES = re.compile(
     r"(http req |requests? )?(err|errors?|fail|fails|failed|failures?|ko)"
     rf"( (rate|count|requests|{'|'.join(vocabulary.SHARES)}))?"
 )
-COUNTS = re.compile(r"(total |num )?(requests|samples|reqs)|(request |sample )?count|total")
+COUNTS = re.compile(r"(total |num |http )?(requests|samples|reqs)|(request |sample )?count|total")
 PERCENTILE = re.compile(
     r"(?<![\w.])(?:(?:p|percentile|pct) ?(\d+(?:\.\d+)?)|(\d+(?:\.\d+)?) ?"
     r"(?:%(?: ?ile| line)?|(?:th|st|nd|rd)"
@@ -148,6 +148,7 @@ def exact(names: Names, name: str) -> Meaning | None:
 def _words(title: str) -> str:
     """A title in small letters, with spaces between its words: "p(99.9)" is "p 99.9"."""
     text = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", title).casefold()
+    text = re.sub(r"(?<=[a-z]{2})\.(?=\d)", " ", text)  # "latencies.99th"
     text = re.sub(r"(?<=p\d\d)_(?=9)|(?<=\d),(?=\d)", ".", text)
     return " ".join(re.findall(r"\d+(?:\.\d+)?[^\W_]*|[^\W_]+(?:\.\d+)?|%", text))
 

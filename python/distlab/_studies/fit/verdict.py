@@ -14,6 +14,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import need
 from distlab._inputs.model import Model
 from distlab._studies.fit import conditions
+from distlab._studies.fit.observations import LENGTHS
 from distlab._studies.fit.problem import CENTRE, Problem, mean_of
 from distlab._studies.fit.search import Search
 from distlab._studies.space.runner import EXTRA
@@ -21,6 +22,7 @@ from distlab._studies.space.runner import EXTRA
 UNLIKELY = 0.001  # residuals that noise makes less often than this are the model's fault
 MATTERS = 0.05  # a smaller mean error of a column is no reason to reject a model
 MATTERS_ANYWAY = 0.10  # the same if nothing tells the noise of the measurements
+APART = 5  # standard deviations of a run's noise, from which a value may be called an outlier
 
 
 class ColumnError(NamedTuple):
@@ -72,7 +74,7 @@ def yardstick(found: Search) -> tuple[str | None, float]:
         )
     if noise.silent:  # or a lesson's fast mode has left too few repetitions to tell
         return None, float(not problem.exact and problem.reps < 3)
-    has_length = any(name in conditions.LENGTHS for name in (*data.conditions, *problem.space.fixed))
+    has_length = any(name in LENGTHS for name in (*data.conditions, *problem.space.fixed))
     return "the noise of runs of this length" if has_length else None, noise.chance(found.best)
 
 
@@ -81,6 +83,18 @@ def misfits(errors: dict[str, ColumnError], against: str | None, chance: float) 
     limit = MATTERS if against else MATTERS_ANYWAY
     wrong = [name for name, error in errors.items() if error.fitted > limit and chance < UNLIKELY]
     return sorted(wrong, key=lambda name: -errors[name].fitted)
+
+
+def outlier(found: Search) -> int | None:
+    """The value furthest from the model, if it is far, and its row has most of the squared residuals."""
+    problem, noise, rows = found.problem, found.noise, found.problem.observations.row
+    if len(np.unique(rows)) < 4 or noise.silent or found.best.deviations is None:
+        return None
+    misses = np.nan_to_num(problem.measured - found.best.mean)
+    spread = np.sqrt(np.maximum(np.diag(noise.of_a_run(found.best.deviations)), (MATTERS / APART) ** 2))
+    squares = np.square(misses / spread)
+    k = int(squares.argmax())
+    return k if squares[k] > APART**2 and squares[rows == rows[k]].sum() > squares.sum() / 2 else None
 
 
 def left_out(model: Model, columns: Iterable[str]) -> dict[str, omitted.LeftOut]:
