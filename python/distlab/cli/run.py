@@ -141,7 +141,7 @@ def preset_option(call: argparse._ArgumentGroup, model: Model | None) -> None:
 
 
 def _sweep_options(call: argparse._ArgumentGroup) -> None:
-    call.add_argument("--vary", action="append", metavar="NAME[=VALUES]", help=f"sample {VARY_HELP}")
+    call.add_argument("--vary", action="append", metavar="NAME[=VALUES]", help=f"for a sample: {VARY_HELP}")
     call.add_argument("--points", metavar="N", help="points of the sample (default 256)")
     call.add_argument("--sampler", choices=("sobol", "lhs"), help="how they are drawn (default sobol)")
     call.add_argument("--reps", metavar="N", help="repetitions of each point (default 20; with --vary 4)")

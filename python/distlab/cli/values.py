@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from distlab._inputs.model import Model
 
 VARY_HELP = (
-    "a setting to vary; repeat it for each. NAME is its typical range, NAME=LOW:HIGH a range, "
-    "NAME=log:LOW:HIGH or NAME=linear:LOW:HIGH one with its scale, NAME=A,B,C choices"
+    "a setting to vary; repeat it for each. NAME or NAME,NAME takes typical ranges, NAME=LOW:HIGH is a "
+    "range, NAME=log:LOW:HIGH or NAME=linear:LOW:HIGH one with its scale, and NAME=A,B,C are choices"
 )
 
 

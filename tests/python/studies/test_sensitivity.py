@@ -101,6 +101,13 @@ def test_screening_gives_the_leaders_all_points():
     assert seen[-1] == (result.runs, result.runs)
 
 
+def test_parts_of_a_total_effect_do_not_exceed_it():
+    for seed in range(4):
+        result = ranked(points=16, noise=3, seed=seed)
+        for pair, one in result.pairs.items():
+            assert all((np.array(one) <= result[name].total).all() for name in pair)
+
+
 def test_a_missing_value_ranks_worst_and_has_its_cause():
     result = ranked(points=256, missing_above=np.pi / 2)
     assert result.missing.share == pytest.approx(0.25, abs=0.01) and list(result.missing.causes) == ["x2"]
@@ -124,6 +131,8 @@ def test_refused_points_are_left_out_and_have_their_cause():
         ("latency_p99", np.linspace(1, 9, 200), "values"),
         ("latency_p99", np.geomspace(1, 1e3, 200), "log"),
         ("latency_p99", np.r_[1:200, np.inf], "ranks"),
+        ("latency_p99", np.r_[0, np.geomspace(1, 1e3, 199)], "ranks"),
+        ("duplicates", np.arange(200.0), "values"),
         ("duplicates", np.r_[0:199, 1e5], "ranks"),
         ("success_ratio", np.geomspace(1e-3, 1, 200), "values"),
     ],

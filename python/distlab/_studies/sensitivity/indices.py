@@ -18,7 +18,8 @@ are close but not equal, which lowers the estimate by an amount that shrinks fas
 
 The intervals are Student's, over the independent blocks of rows. Terms are skewed, so the side of the longer
 tail is widened. An effect that is confined to a small region can be missed altogether, so the upper limit
-also allows for rows in which a change would have been as large as that between two random points.
+also allows for rows in which a change would have been as large as that between two random points. A total
+effect is at least its main effect, which has more points, so it takes that lower limit if it is higher.
 """
 
 from __future__ import annotations
@@ -69,7 +70,8 @@ def indices(design: Design, values: Array, confidence: float) -> Indices | None:
     changes, noise = y[CHANGED:] - y[FROZEN], y[RESEEDED] - y[FROZEN]
     changes[np.abs(changes) <= ROUNDING] = 0
     single, both = changes[: design.settings], changes[design.settings :]
-    mixed = both - single[np.array(design.pairs, np.intp).reshape(-1, 2)].sum(axis=1)
+    members = np.array(design.pairs, np.intp).reshape(-1, 2)
+    mixed = both - single[members].sum(axis=1)
     mixed[np.abs(mixed) <= 4 * ROUNDING] = 0
     alike = np.array([_with_neighbours(design.points[..., k], y[:FROZEN]) for k in range(design.settings)])
     terms = (single * (single - 2 * noise) / 2, alike, mixed * (mixed + 4 * noise) / 4, noise[None] ** 2 / 2)
@@ -79,12 +81,15 @@ def indices(design: Design, values: Array, confidence: float) -> Indices | None:
     whole, own = shares[:2]
     shares.append(Share(whole.value - own.value, whole.errors - own.errors, whole.count))
     total, main, pairs, alone, interaction = (_interval(one, confidence) for one in shares)
-    main, interaction = np.minimum(main, total), np.minimum(interaction, total)  # both are parts of it
+    signed = single * np.abs(single) * np.sign(design.points[1] - design.points[0]).T
+    rising, size = np.nansum(signed, axis=1), np.nansum(np.abs(signed), axis=1)
+    sure = _interval(own, 1 - (1 - confidence) / max(design.settings, BLOCKS))[:, 1]  # for all at once
+    total[:, 1] = np.maximum(total[:, 1], np.minimum(sure, total[:, 0]))
+    main, interaction = np.minimum(main, total), np.minimum(interaction, total)  # all these are parts of it
+    pairs = np.minimum(pairs, total[members].min(axis=1))
     interaction[:, 0] = total[:, 0] - main[:, 0]
     interaction[:, 1], interaction[:, 2] = interaction[:, :2].min(axis=1), interaction[:, ::2].max(axis=1)
     interaction *= design.settings > 1
-    signed = single * np.abs(single) * np.sign(design.points[1] - design.points[0]).T
-    rising, size = np.nansum(signed, axis=1), np.nansum(np.abs(signed), axis=1)
     direction = np.sign(rising) * (np.abs(rising) >= (2 * MOSTLY - 1) * size)
     rows = np.isfinite(single).sum(axis=1)
     return Indices(total, main, interaction, pairs, alone[0], rows, size > 0, direction)

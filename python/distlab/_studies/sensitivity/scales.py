@@ -51,7 +51,7 @@ def scaled(model: Model, column: str, values: Array, finished: Array, scale: str
     """The values of a column on a scale; None chooses one."""
     found = values[finished]
     found[np.isnan(found)] = math.inf if missing_end(model, column) == "highest" else -math.inf
-    scale, reason = (scale, "as you asked") if scale else _choice(found, _is_bounded(model, column))
+    scale, reason = (scale, "as you asked") if scale else _choice(model, column, found)
     if scale == "ranks":
         found = need("scipy.stats", EXTRA).rankdata(found)
     else:
@@ -79,13 +79,16 @@ def _is_bounded(model: Model, column: str) -> bool:
     return bool(about.min == 0 and about.max == 1)
 
 
-def _choice(values: Array, bounded: bool) -> tuple[str, str]:
+def _choice(model: Model, column: str, values: Array) -> tuple[str, str]:
     if not np.isfinite(values).all():
         return "ranks", "because some runs have no finite value"
-    if bounded or not values.size:
+    if _is_bounded(model, column) or not values.size:
         return "values", ""
     if values.min() > 0 and values.max() / SPAN > values.min():
         return "log", f"because the values span more than a factor of {SPAN}"
+    positive = values[values > 0]
+    if model.column(column).unit == "s" and positive.size and positive.max() / SPAN > positive.min():
+        return "ranks", f"because the times span more than a factor of {SPAN}, and some are not positive"
     values = _within_one(values)
     squares = np.sort((values - values.mean()) ** 2)
     if squares[-math.ceil(FEW * values.size) :].sum() > squares.sum() / 2:
