@@ -1,11 +1,11 @@
 """Does `dl.optimise` find the optimum of the full grid with a tenth of its runs?
 
 The grid has dl.sweep's 20 repetitions and a seed of its own. Its optimum is the cheapest point whose
-estimates meet the goals; several points can share that cost. The margins say in standard errors how clearly
-the grid decides: how far inside its limits the optimum is, and how far outside the best cheaper point.
-The problems are posed so that it does decide: with a margin near 0, two grids do not agree with each other.
+estimates meet the goals; several points can share that cost. The margins say how clearly the grid decides:
+how far inside its limits the optimum is, and how far outside the best cheaper point, as multiples of the 95 %
+interval on that side. With a margin below 1, another grid can have another optimum.
 
-As a program: `python benchmarks/cheapest.py [PROBLEM...]`. All problems take about five minutes of one core.
+As a program: `python benchmarks/cheapest.py [PROBLEM...]`. All problems take about ten minutes of one core.
 """
 
 import sys
@@ -13,13 +13,14 @@ import sys
 import numpy as np
 
 import distlab as dl
+from distlab._studies.optimise.confirm import intervals_of
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.optimise.search import all_points
 from distlab._studies.space import goals
 from distlab._studies.space.runner import Runner
 from distlab._studies.space.space import Space
 
-REPS, GRID_SEED, SEEDS = 20, 999, range(101, 121)
+REPS, GRID_SEED, SEEDS = 20, 999, range(201, 221)
 PROBLEMS = {
     "graph": {
         "model": "services.graph",
@@ -66,6 +67,14 @@ PROBLEMS = {
 }  # fmt: skip
 
 
+def margin(sweep, goal):
+    """How far each point is inside a limit, as a multiple of its interval on the side of the limit."""
+    value, low, high = intervals_of(sweep, goal.column, 0.95)
+    with np.errstate(divide="ignore", invalid="ignore"):
+        inside = (goal.limit - value) * (1 if "<" in goal.sign else -1)
+        return inside / np.where(value < goal.limit, high - value, value - low)
+
+
 class Grid:
     """All points of a problem. `margins` is negative where an estimate misses a goal."""
 
@@ -81,18 +90,16 @@ class Grid:
         self.optimum = self.costs[self.meets].min()
         self.optimal = self.meets & (self.costs == self.optimum)
         self.answers = [space.values(point) for point in self.points[self.optimal]]
-        with np.errstate(divide="ignore", invalid="ignore"):
-            margins = [
-                (goal.limit - sweep[goal.column])
-                / sweep.stats(goal.column)["se"]
-                * (1 if "<" in goal.sign else -1)
-                for goal in wanted
-            ]
+        margins = [margin(sweep, goal) for goal in wanted]
         self.margins = np.nan_to_num(np.min(margins, axis=0), nan=-np.inf, neginf=-np.inf, posinf=np.inf)
 
     def has(self, best):
         """Whether an answer is an optimum of the grid."""
         return best.found and best.values in self.answers
+
+    def is_named(self, best):
+        """Whether a result names an optimum of the grid as cheaper than its answer, but not confirmed."""
+        return best.unconfirmed is not None and best.unconfirmed.values in self.answers
 
 
 def search(problem, **options):
@@ -112,7 +119,7 @@ def measure(names=PROBLEMS):
         print(
             f"{name}: {size} points, {grid.runs} runs; {optima} optimal at a cost of {grid.optimum:g}, "
             f"{cheaper.sum()} cheaper; margins {grid.margins[grid.optimal].max():+.1f} and "
-            f"{grid.margins[cheaper].max(initial=-np.inf):+.1f} standard errors",
+            f"{grid.margins[cheaper].max(initial=-np.inf):+.1f}",
             flush=True,
         )
         found = [search(PROBLEMS[name], seed=seed, runs_max=grid.runs // 10) for seed in SEEDS]
@@ -122,6 +129,8 @@ def measure(names=PROBLEMS):
             f"  dl.optimise finds one with {hits} of {len(found)} seeds in {min(runs)} to {max(runs)} runs, "
             f"{judged(name, hits, '>= 19')}" + f"; other costs: {', '.join(others)}" * bool(others)
         )
+        named = sum(grid.is_named(best) for best in found if not grid.has(best))
+        print(f"  {named} of the others name one as cheaper but not confirmed")
         chance = hypergeom.sf(0, size, optima, size // 10)
         print(
             f"  a random tenth of the grid has one with {len(found) * chance:.1f} of {len(found)}", flush=True

@@ -75,7 +75,7 @@ def draw(ax: Axes | None, data: Search, title: str, note: str, *, alarmed: bool)
     grid = lower.subgridspec(rows, columns)
     for k, panel in enumerate(panels):
         axes = _axes(figure, grid[k])
-        _panel(axes, data, panel)
+        _panel(axes, data, panel, columns)
     _tracks(figure.add_subplot(upper), data)
     _legend(figure.axes[-1], data)
     heading = "\n".join(textwrap.wrap(title, 80))
@@ -150,7 +150,7 @@ def _legend(ax: Axes, data: Search) -> None:
     )  # fmt: skip
 
 
-def _panel(ax: Axes, data: Search, panel: Panel | None) -> None:
+def _panel(ax: Axes, data: Search, panel: Panel | None, columns: int = 1) -> None:
     """A goal against the cost; without a goal, the cost in the order of the search."""
     x, y = (data.costs, panel.tried) if panel else (np.arange(len(data.costs)) + 1.0, data.costs)
     for meets, colour in ((False, OTHER), (True, GOOD)):
@@ -171,10 +171,14 @@ def _panel(ax: Axes, data: Search, panel: Panel | None) -> None:
     ax.axhline(panel.limit, color=style.INK, linewidth=0.9, linestyle=style.LINES[1])
     _scale(ax, "x", x)
     _scale(ax, "y", np.concatenate([y, value, [panel.limit]]))
+    if (np.r_[y, value] == panel.limit).all():
+        ax.set_yticks([panel.limit])
     bottom, top = ax.get_ylim()
     ax.axhspan(panel.limit, bottom if panel.upper else top, color=GOOD, alpha=0.07, linewidth=0, zorder=0)
     ax.set(xlabel=data.label, ylabel=_cut(panel.label, 34), ylim=(bottom, top))
-    ax.set_title("\n".join(textwrap.wrap(panel.verdict, 32)), loc="left", fontsize=9.5, color=style.INK)
+    ax.set_title(
+        "\n".join(textwrap.wrap(panel.verdict, 66 // columns)), loc="left", fontsize=9.5, color=style.INK
+    )
 
 
 def _scale(ax: Axes, which: str, values: Array) -> None:

@@ -14,7 +14,7 @@ BEATEN = "#a9a9a9"
 ROW = 0.21  # inches of a row of the table
 ROWS_MAX = 14
 COLUMNS = (4, 10)  # least and most
-CHARACTERS = 80  # of a row of the table
+CHARACTERS = 86  # of a row of the table
 NAME_MAX = 26  # characters
 WIDE = 8  # an axis is logarithmic if the front spans a larger factor
 
@@ -144,6 +144,7 @@ def _table(
     look: dict[str, Any] = {"fontsize": 8.5, "va": "center", "in_layout": False, "parse_math": False}
     for x, number in zip(places, listed, strict=True):
         ax.text(x, 0, str(number), ha="right", color=style.COLOURS[0], weight="bold", **look)
+    ax.text(0, 0, "index", color=style.QUIET, **look)
     ax.hlines(0.5, 0, places[-1], color=style.QUIET, linewidth=0.6)
     for y, (name, texts) in enumerate(rows.items(), 1):
         ax.text(0, y + 0.1, _cut(name, NAME_MAX), color=style.INK, **look)

@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._studies.optimise.confirm import Confirmation, intervals_of
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.optimise.surrogate import Surrogate
 from distlab._studies.space.runner import Runner
@@ -92,6 +93,45 @@ def test_the_nearest_point_is_not_an_answer():
     assert "no setting meets the goals" in str(best) and "misses wait < 1us" in str(best)
     with pytest.raises(ValueError, match="came nearest"):
         dl.run(ANALYTIC, **best.settings)
+
+
+def test_the_nearest_point_is_not_the_one_with_the_fewest_runs():
+    asked = {"cost": "servers", "goals": "utilisation < 0.1", "arrival_rate": 50, "jobs": 200, "runs_max": 20}
+    assert dl.optimise(STATION, vary={"servers": [1, 2]}, **asked).nearest.values == {"servers": 2}
+
+
+def test_the_interval_of_a_quantile_allows_for_bursts():
+    """In M/M/1 the latency is exponential, so its p99 is log(100) / (mu - lambda)."""
+    space, truth = Space(STATION, {"servers": [1]}, {"arrival_rate": 70, "jobs": 400}), np.log(100) / 30
+    with Runner(space, threads=1) as runner:
+        sweep = runner.run(np.zeros((60, 1)), reps=60, crn=False)
+    _, low, high = intervals_of(sweep, "latency_p99", 0.95)
+    assert ((low < truth) & (truth < high)).sum() >= 52  # of 60; fewer have a probability of 0.3 %
+
+
+def test_the_risks_of_all_attempts_add_up_to_less_than_that_of_the_study():
+    space = Space(ANALYTIC, {"servers": (5, 6)}, MMC)
+    with Runner(space) as runner:
+        confirmation = Confirmation(runner, [], [Cost(space, "servers")])
+        levels = [confirmation.attempt(np.array([5.0]), 20, left).confidence for left in range(200, 0, -20)]
+    assert min(levels) >= 0.95 and 0.04 < sum((1 - level) / 2 for level in levels) < 0.05 + 1e-9
+
+
+def test_a_free_setting_is_round_and_short_runs_are_named():
+    best = dl.optimise(
+        "services.graph", vary={"workers": (1, 4), "timeout": ("1s", "9s")}, cost="workers", arrival_rate=50,
+        goals=["latency_p99 < 900ms", "violations <= 0"], jobs=200, runs_max=60,
+    )  # fmt: skip
+    assert best.free == ("timeout",) and best.values["timeout"] == round(best.values["timeout"], 1)
+    for words in ("timeout is not in the cost", "Runs of 200 jobs", "No run moved violations"):
+        assert any(note.startswith(words) for note in best.notes)
+
+
+def test_a_narrow_range_keeps_the_digits_that_decide():
+    """The latency of M/M/1 is 1 / (mu - lambda), which is below 7 s from mu = lambda + 0.1429 on."""
+    asked = {"cost": "service_rate", "goals": "latency_mean < 7s", "arrival_rate": 400, "runs_max": 60}
+    best = dl.optimise(ANALYTIC, vary={"service_rate": (400.001, 400.9)}, **asked)
+    assert best.values == {"service_rate": 400.143} and "400.143/s" in str(best)
 
 
 def test_a_latency_that_is_due_to_dropped_load_is_in_the_first_line():

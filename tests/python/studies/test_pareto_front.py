@@ -15,7 +15,7 @@ import pytest
 
 import distlab as dl
 from distlab import cli
-from distlab._studies.optimise.confirm import Value
+from distlab._studies.optimise.confirm import Check, Confirmation, Value
 from distlab._studies.optimise.front import _groups
 
 pytest.importorskip("scipy")
@@ -41,7 +41,7 @@ def test_an_exact_front_is_that_of_the_full_grid() -> None:
     assert front.runs <= every.points // 3 and front.confirmed and front.plot().clashes() == []
 
 
-@pytest.mark.filterwarnings("ignore:.*(overloaded|unstable|utilisation)")
+@pytest.mark.filterwarnings("ignore:.*(overloaded|no steady state|utilisation)")
 def test_a_random_front_ends_where_noise_hides_the_gain() -> None:
     """By Erlang C the mean latency falls with every server, but beyond 14 by less than 0.1 microseconds."""
     front = dl.optimise(STATION, **POOL, goals="utilisation < 0.9", jobs=1000, runs_max=400, threads=1)
@@ -74,12 +74,28 @@ def test_a_gain_that_the_paired_interval_does_not_show_is_a_tie() -> None:
     assert "\n~1 " in str(tied) and tied.frame()["tie"].tolist() == [False, False, True, False]
 
 
+def test_a_point_that_misses_a_goal_on_new_seeds_is_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The smallest capacity has the lowest latency; it is made to miss the goal after the search."""
+    check, seeds = Confirmation.check, []
+
+    def unlucky(self: Confirmation, *given: Any, **options: Any) -> list[Check]:
+        found = check(self, *given, **options)
+        seeds.append(self.sweep.seed)
+        return [dataclasses.replace(c, missed=("loss",) * (c.values["capacity"] == 20)) for c in found]
+
+    monkeypatch.setattr(Confirmation, "check", unlucky)
+    asked = POOL | {"vary": {"servers": (5, 7), "capacity": [20, 30, 40]}, "system": "mmck"}
+    front = dl.optimise(ANALYTIC, **asked, goals="loss < 5%")
+    assert [tuple(point.values.values()) for point in front] == [(5, 30), (6, 30), (7, 30)]
+    assert len(seeds) == 2 and seeds[0] == seeds[1]
+
+
 def test_a_minus_maximises_and_real_numbers_reach_their_ends() -> None:
     """M/M/1 with mu = 100: every rate is on the front, where the latency is 1 / (100 - rate)."""
     asked = {"vary": {"arrival_rate": (10, 120)}, "cost": "latency_mean", "against": "-throughput"}
     front = dl.optimise(ANALYTIC, **asked, goals="latency_mean < 100ms", runs_max=200, threads=1)
     rates = np.array([point.values["arrival_rate"] for point in front])
-    assert rates[0] == pytest.approx(10) and 89.5 < rates[-1] < 90 and np.diff(rates).max() < 15
+    assert rates[0] == pytest.approx(10) and 89.5 < rates[-1] <= 90 and np.diff(rates).max() < 15
     assert [point.cost for point in front] == pytest.approx(1 / (100 - rates))
     assert "more throughput" in str(front) and front.plot().axes[0].get_ylabel() == "Throughput (1/s)"
 
@@ -93,7 +109,7 @@ def test_a_front_that_is_fast_because_jobs_are_lost_warns() -> None:
     assert "It misses loss < 1e-9" in str(none) and none.plot().clashes() == []
 
 
-@pytest.mark.filterwarnings("ignore:.*(overloaded|unstable|utilisation)")
+@pytest.mark.filterwarnings("ignore:.*(overloaded|no steady state|utilisation)")
 def test_threads_and_a_checkpoint_change_nothing(tmp_path: Path) -> None:
     asked: dict[str, Any] = POOL | {"jobs": 200, "runs_max": 40}
     first = dl.optimise(STATION, **asked, threads=2, checkpoint=tmp_path)

@@ -1,8 +1,9 @@
 """Checks of points on seeds that no search has seen.
 
-Whoever tries candidates until one passes will find one that passes by luck. So attempt k has the confidence
-1 - 2a / (k (k + 1)), where 1 - a is that of the study. A goal can be wrong on one side of its interval only,
-and these one-sided errors add up to less than a, however many attempts there are.
+Whoever tries candidates until one passes will find one that passes by luck. So the attempts share one risk,
+1 - confidence: each takes the same share of the remaining risk as of the remaining runs. A goal can be wrong
+on one side of its interval only, so an interval can leave out twice that risk. Short attempts, whose
+intervals are the least reliable, are thus the strictest.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab._base.aliases import Array
+from distlab._studies.optimise import tail
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.optimise.trials import errors_of
 from distlab._studies.space import failures
@@ -99,21 +101,29 @@ class Confirmation:
         self.columns = list(dict.fromkeys(names))
         model = runner.space.model
         self.latency = next((name for name in self.columns if failures.left_out(model, name)), None)
-        self.attempts, self._calls = 0, 0
+        self._risk, self._calls = 1 - runner.confidence, 0
 
-    def attempt(self, point: Array, reps: int) -> Check:
-        """Check a candidate for the answer. Each attempt is stricter than the one before."""
-        self.attempts += 1
-        risk = 2 * (1 - self.runner.confidence) / (self.attempts * (self.attempts + 1))
-        return self.check(point[None], reps, 1 - risk)[0]
+    def attempt(self, point: Array, reps: int, runs_left: int) -> Check:
+        """Check a candidate for the answer, at no less than the confidence of the study."""
+        outside = 2 * self._risk * reps / runs_left
+        digit = 10.0 ** math.floor(math.log10(outside))
+        confidence = max(1 - math.floor(outside / digit) * digit, self.runner.confidence)
+        self._risk -= (1 - confidence) / 2
+        return self.check(point[None], reps, confidence)[0]
 
-    def check(self, points: Array, reps: int, confidence: float | None = None) -> list[Check]:
-        """Check points with `reps` runs each, by default at the confidence of the study."""
+    def check(
+        self, points: Array, reps: int, confidence: float | None = None, *, same_seeds: bool = False
+    ) -> list[Check]:
+        """Check points with `reps` runs each, by default at the confidence of the study.
+
+        same_seeds: those of the last call, so that the points can be compared with its points.
+        """
+        self._calls -= same_seeds
         confidence = confidence or self.runner.confidence
         sweep = self.runner.run(points, reps=reps, stream=FIRST_STREAM + self._calls, columns=self.columns)
         self._calls, self.sweep = self._calls + 1, sweep
         space = self.runner.space
-        found = {name: _intervals(sweep, name, confidence) for name in self.columns}
+        found = {name: intervals_of(sweep, name, confidence) for name in self.columns}
         costs = [_cost_intervals(cost, points, found) for cost in self.costs]
         failed = failures.failed_share(sweep, self.latency) if self.latency else None
         errors = errors_of(sweep)
@@ -131,11 +141,13 @@ class Confirmation:
         return checks
 
 
-def _intervals(sweep: Sweep, column: str, confidence: float) -> Array:
+def intervals_of(sweep: Sweep, column: str, confidence: float) -> Array:
     """Value, low and high of each point, shape (3, points)."""
     stats = sweep.stats(column, confidence)
-    parts = ("mean",) * 3 if sweep.model.exact else ("mean", "low", "high")
-    return np.array([stats[part].reshape(-1) for part in parts])
+    if sweep.model.exact:
+        return np.array([stats["mean"].reshape(-1)] * 3)
+    found = np.array([stats[part].reshape(-1) for part in ("mean", "low", "high")])
+    return tail.widened(sweep, column, found, confidence)
 
 
 def _cost_intervals(cost: Cost, points: Array, found: dict[str, Array]) -> Array:

@@ -84,6 +84,17 @@ class Cost:
         """The description of the result if the cost is nothing else; it then has a unit."""
         return self.space.model.column(self.text) if self.columns == [self.text] else None
 
+    @functools.cached_property
+    def ignored(self) -> Array:
+        """For each factor, whether the cost needs no run and stays the same when the factor changes."""
+        if self.columns:
+            return np.zeros(len(self.space), bool)
+        ends = np.repeat([[0.0], [1.0]], len(self.space), axis=1)
+        points = self.space.numbers(np.r_[ends, np.random.default_rng(0).random((PROBES, len(self.space)))])
+        costs, others = self(points), np.roll(points, 1, axis=0)
+        changed = (np.where(alone, others, points) for alone in np.eye(len(self.space), dtype=bool))
+        return np.array([np.array_equal(self(one), costs, equal_nan=True) for one in changed])
+
     def __call__(self, points: Array, results: Results | None = None) -> Array:
         with np.errstate(all="ignore"):
             return np.array(np.broadcast_to(self._term(points, results or {}), len(points)), float)

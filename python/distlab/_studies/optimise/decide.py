@@ -23,7 +23,7 @@ from distlab._studies.space.runner import Runner
 
 CHANCES = (0.5, 0.7, 0.85, 0.95)  # that the search must give its first, second ... candidate
 ATTEMPTS_MAX = 12
-REPS_MAX = 400  # of one attempt
+REPS_MAX, REPS_AGAIN_MAX = 400, 4000  # of the first check of a candidate, and of the second
 LEVELS_MAX = 200  # up to which a step is one level
 STEP = 0.05  # of any other range
 
@@ -54,8 +54,10 @@ class Decision:
         self._least = 1 if self._exact else min(REPS, runs_max // 5)  # repetitions of an attempt
         self._most = 1 if self._exact else min(max(runs_max // 10, self._least), REPS_MAX)
         self._spare = min(len(self.space) * self._least, runs_max // 10)  # for the neighbours
+        self._reserve = self._spare + min(5 * self._most // 2, runs_max * 3 // 10)
+        self._last = self._spare + max(self._most * 2 // 3, 3 * self._least)  # kept for a safer candidate
         self.search = Search(self.trials, goals, cost, 2.5 / math.sqrt(self._most))
-        self.search.run(runs_max - self._spare - min(5 * self._most // 2, runs_max * 3 // 10))
+        self.search.run(runs_max - self._reserve)
         self._confirm()
         self._step_down()
 
@@ -71,20 +73,28 @@ class Decision:
     def _left(self) -> int:
         return self.runs_max - self.runner.runs
 
+    @property
+    def _surplus(self) -> int:
+        """The runs that the search was allowed and did not need."""
+        return self._left - self._reserve
+
     def _attempt(self, point: Array, wanted: float) -> Check:
-        """Check a candidate; a second time, with more runs, if it is undecided but looks good."""
+        """Check a candidate. If it is undecided but looks good, check it again with all runs to spare."""
         most = min(self._most, max((self._left - self._spare) * 2 // 3, self._least))
-        check = self.confirmation.attempt(point, math.ceil(min(max(wanted, self._least), most)))
-        more = min(self._most, (self._left - self._spare) * 2 // 3)
+        least = max(self._least, self._most // 2 if self._surplus > 0 else 0)
+        check = self.confirmation.attempt(point, math.ceil(min(max(wanted, least), most)), self._left)
+        more = max(min(self._most, (self._left - self._spare) * 2 // 3), self._left - self._last)
         if check.meets and not check.holds and more >= 2 * check.reps:
-            check = self.confirmation.attempt(point, more)
+            check = self.confirmation.attempt(point, min(more, REPS_AGAIN_MAX), self._left)
         self.attempts.append(check)
         return check
 
     def _confirm(self) -> None:
-        search, optimism = self.search, []
+        """While there is a surplus, a rejection counts against one point only. Then caution grows."""
+        search = self.search
+        optimism: list[float] = []
         while self._left >= self._least and len(self.attempts) < ATTEMPTS_MAX:
-            chances = CHANCES[: len(self.attempts) + 1]
+            chances = CHANCES[: len(optimism) + 1]
             if self._left - self._spare < 3 * self._least:  # this may be the last attempt
                 chances = CHANCES
             row = next((row for row in map(search.best, reversed(chances)) if row is not None), None)
@@ -96,22 +106,28 @@ class Decision:
             check = self._attempt(self.trials.points[row], wanted)
             if check.holds:
                 return
-            optimism.append(self._optimism(check, row))
             search.rejected.append(row)
+            if self._surplus > 0 and len(self.attempts) < ATTEMPTS_MAX // 2:
+                search.update()
+                other = search.best()
+                if other is None or search.costs[other] > search.costs[row]:
+                    search.run(self._surplus // 2)
+                continue
+            optimism.append(self._optimism(check, row))
             reps = min(self._most, max((self._left - self._spare) // 2, self._least))
-            search.margin = (2.5 + len(self.attempts)) / math.sqrt(reps) + float(np.mean(optimism))
+            search.margin = (2.5 + len(optimism)) / math.sqrt(reps) + float(np.mean(optimism))
             runs = max(self._left - self._spare - 2 * self._most, self._left // 10)
             search.run(min(runs, self._left - self._least))
 
     def _optimism(self, check: Check, row: int) -> float:
-        """By how many standard deviations of one run the search was too hopeful about a goal that fails.
+        """By how many standard deviations of one run the search was too hopeful about a missed goal.
 
         It is so systematically if runs are short, because a quantile of few values is too small.
         """
         found = [0.0]
         for goal in self.search.goals:
             deviation = self.trials.deviation(goal.column)[row]
-            if check.verdicts[goal.text] == "fails" and deviation > 0:
+            if goal.text in check.missed and deviation > 0:
                 found.append(
                     abs(check.results[goal.column].value - self.trials.mean(goal.column)[row]) / deviation
                 )
@@ -145,6 +161,7 @@ class Decision:
             for number in _steps(one, point[k]):
                 owners.append(one.name)
                 points.append(np.where(np.arange(len(point)) == k, number, point))
+        points = list(self.trials.rounded(np.array(points)))
         here, *costs = self.search.expected_costs(np.array(points))
         found = {}
         for k in np.argsort(costs if self.cost.columns else np.negative(costs), kind="stable"):

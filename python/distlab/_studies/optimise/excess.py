@@ -40,8 +40,8 @@ def of_goal(trials: Trials, goal: Goal) -> Excess:
     values, about = trials.mean(goal.column), trials.space.model.column(goal.column)
     metric = trials.space.model.metrics.get(about.metric)
     is_share = not about.unit and 0.5 < goal.limit <= 1 and (metric is None or metric.max == 1)
-    room = 1 - goal.limit if is_share else abs(goal.limit)
-    scale = room / 4 or _spread(values - goal.limit)
+    allowed = 1 - goal.limit if is_share else abs(goal.limit)
+    scale = allowed / 4 or _spread(values - goal.limit)
     found = _excess(trials, goal.column, goal.limit, scale if "<" in goal.sign else -scale)
     on_limit = values == goal.limit  # as every point is that meets "violations <= 0"
     mean = np.where(on_limit, np.where(met(goal, values), -NEAR, NEAR), found.mean)

@@ -1,8 +1,9 @@
 """The trade-off between two costs: the settings that no others beat in both.
 
 The front that the search ends with has the luck of its seeds in it. So its points run again, all on the same
-new seeds. From the cheapest onwards, a point then stays on the front only if the interval of the paired
-difference shows that it is better than the last one that stayed. Otherwise it is a tie with that one.
+new seeds, and others replace those that miss a goal there. From the cheapest onwards, a point then stays on
+the front only if the interval of the paired difference shows that it is better than the last one that stayed.
+Otherwise it is a tie with that one.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ from distlab._studies.optimise.confirm import REPS, Check, Confirmation
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.optimise.front_report import Measure
 from distlab._studies.optimise.front_search import DOUBT, FrontSearch, non_dominated, thinned
+from distlab._studies.optimise.report import short_runs
 from distlab._studies.optimise.trials import Trials
 
 if TYPE_CHECKING:
@@ -146,16 +148,17 @@ def pareto_front(
     rows = rows[np.lexsort(estimates[rows].T[::-1])]
     capacity = min(most, left if exact else max(2, left // REPS_LEAST))
     chosen = _chosen(rows, estimates, capacity) if len(rows) else search.nearest()[:1]
-    confirmation = Confirmation(runner, goals, costs)
-    checks = confirmation.check(search.trials.points[chosen], min(left // len(chosen), REPS_MOST))
-    groups = _groups(checks, _singles(confirmation.sweep, costs, checks), runner.confidence)
-    notes = _notes(search, checks, len(rows) - len(chosen), capacity < most)
-    shown = [row for row, check in zip(chosen, checks, strict=True) if any(check in one for one in groups)]
+    checked, singles = _checked(search, chosen, runs_max)
+    checks = list(checked.values())
+    groups = _groups(checks, singles, runner.confidence)
+    notes = list(_notes(search, checks, len(set(rows.tolist()) - set(checked)), capacity < most))
+    notes += filter(None, [short_runs(space.model, checks[0])] * bool(groups))
+    shown = [row for row, check in checked.items() if any(check in one for one in groups)]
     others = np.delete(np.c_[estimates, search.feasible()], shown, axis=0)
     front = ParetoFront(
         space.model, space.factors, tuple(map(_measure, costs)), tuple(goals),
         tuple(group[0] for group in groups), tuple(tuple(group[1:]) for group in groups),
-        None if groups else checks[-1], others, tuple(notes), runner.runs,
+        None if groups else checks[len(chosen) - 1], others, tuple(notes), runner.runs,
     )  # fmt: skip
     cautions = runner.cautions(np.array([group[0].point for group in groups]))
     if warned := [k for k, text in enumerate(cautions) if text]:
@@ -164,6 +167,26 @@ def pareto_front(
     if alarm := front_report.alarm(front):
         warn(f"{space.model.name}: {alarm}")
     return front
+
+
+def _checked(search: FrontSearch, chosen: Array, runs_max: int) -> tuple[dict[int, Check], Array]:
+    """The check of each row, and `_singles`. While runs last, a safer point replaces one that misses."""
+    runner, points = search.trials.runner, search.trials.points
+    confirmation = Confirmation(runner, search.goals, search.costs)
+    each = (runs_max - runner.runs) // len(chosen)
+    reps = min(each, max(each // 3, REPS), REPS_MOST)
+    checked: dict[int, Check] = {}
+    singles: list[Array] = []
+    while len(chosen):
+        checks = confirmation.check(points[chosen], reps, same_seeds=bool(checked))
+        checked |= zip(chosen.tolist(), checks, strict=True)
+        singles.append(_singles(confirmation.sweep, search.costs, checks))
+        if all(check.meets for check in checks):
+            break
+        missed = [row for row, check in checked.items() if not check.meets]
+        safer = search.front(DOUBT * (len(singles) + 1), missed)
+        chosen = safer[~np.isin(safer, list(checked))][: (runs_max - runner.runs) // checks[0].reps]
+    return checked, np.concatenate(singles)
 
 
 def _chosen(rows: Array, estimates: Array, capacity: int) -> Array:
@@ -215,7 +238,7 @@ def _notes(search: FrontSearch, checks: Sequence[Check], left_out: int, scarce: 
         yield f"{left_out} further points of the search lie between these and are left out{more}."
     missed = sum(not check.meets for check in checks)
     if 0 < missed < len(checks):
-        yield f"Left out because of a missed goal or an error on the new seeds: {missed} of {len(checks)} points."
+        yield f"Left out for a missed goal or an error on the new seeds: {missed} of {len(checks)} points."
 
 
 def _measure(cost: Cost) -> Measure:

@@ -111,7 +111,7 @@ def _table(front: FrontLike) -> tuple[list[str], list[list[str]]]:
     """Heading and rows; the nearest setting if there are no points."""
     numbered = list(_numbered(front)) or [(0, False, check) for check in filter(None, [front.nearest])]
     checks, names = [check for *_, check in numbered], [one.name for one in front.factors]
-    columns = [["", *(f"{TIE * tie}{k}" if front.found else "" for k, tie, _ in numbered)]]
+    columns = [["index" * front.found, *(f"{TIE * tie}{k}" if front.found else "" for k, tie, _ in numbered)]]
     columns += [[one.name, *(one.text(c.point[k]) for c in checks)] for k, one in enumerate(front.factors)]
     for k, (_, about, sign) in enumerate(front.measures):
         if about["name"] not in names or "metric" in about:
@@ -182,7 +182,7 @@ def _remarks(front: FrontLike) -> list[str]:
     if any(front.ties):
         equal = "is as good as" if front.model.exact else "cannot be told apart from"
         said.append(
-            f"{TIE} marks a tie: it costs no less than the point with that number, and its "
+            f"{TIE} marks a tie: it costs no less than the point with that index, and its "
             f"{front.measures[1].about['name']} {equal} that point's."
         )
     if any(check.meets and not check.holds for *_, check in _numbered(front)):
@@ -211,7 +211,7 @@ def html(front: FrontLike) -> str:
             *(markup.quiet(markup.escape(line, 300)) for line in _question(front)),
             f'<div style="overflow-x:auto">{table}</div>',
             *(markup.quiet(markup.escape(line)) for line in (_how(front), *_remarks(front))),
-            markup.quiet(f"{more}<code>.frame()</code> <code>.plot()</code>"),
+            markup.quiet(f"{more}<code>[0].settings</code> <code>.frame()</code> <code>.plot()</code>"),
         )
 
     return markup.fit(build, [len(rows), 24, 16, 10, 5, 2])

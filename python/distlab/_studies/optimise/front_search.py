@@ -9,7 +9,6 @@ Results are compared by their places among all results, so units and infinite va
 
 from __future__ import annotations
 
-import itertools
 import warnings
 from collections.abc import Sequence
 
@@ -18,6 +17,7 @@ import numpy as np
 from distlab._base.aliases import Array
 from distlab._base.checks import need
 from distlab._studies.optimise.cost import Cost
+from distlab._studies.optimise.search import all_points
 from distlab._studies.optimise.trials import Trials
 from distlab._studies.space.goals import Goal, met
 from distlab._studies.space.runner import EXTRA
@@ -61,7 +61,7 @@ class FrontSearch:
     def run(self, runs: int) -> None:
         """Make at most so many runs."""
         trials, end = self.trials, self.trials.runner.runs + runs
-        trials.run(self._sample(runs), runs)
+        trials.run(trials.rounded(self._sample(runs)), runs)
         size = max(4, -(-(end - trials.runner.runs) // ROUNDS))
         for _ in range(2 * ROUNDS):
             allowed = min(size, end - trials.runner.runs)
@@ -76,8 +76,7 @@ class FrontSearch:
         """The whole grid if it is small; otherwise two opposite corners and a Sobol sample."""
         space = self.space
         if space.size <= (runs if space.model.exact else runs / 3):
-            levels = [np.arange(one.levels or 0) + (0 if one.choices else one.low) for one in space.factors]
-            return np.array(list(itertools.product(*levels)), float)
+            return all_points(space)
         sobol = need("scipy.stats", EXTRA).qmc.Sobol(len(space), rng=self.rng)
         count = max(4, int(SAMPLE * runs))
         corners = np.outer([0, 1], np.ones(len(space)))
@@ -106,9 +105,9 @@ class FrontSearch:
         valued = [~np.isnan(self.trials.mean(key)) for key in self._keys]
         return np.asarray(np.all([*(found[:, :2] < np.inf).T, *meets, *valued], axis=0))
 
-    def front(self, doubt: float = 0) -> Array:
+    def front(self, doubt: float = 0, without: Sequence[int] = ()) -> Array:
         """The rows of the front, among the points that meet the goals by `doubt` standard errors."""
-        rows = np.flatnonzero(self.feasible(doubt))
+        rows = np.setdiff1d(np.flatnonzero(self.feasible(doubt)), np.array(without, int))
         return rows[non_dominated(self.outcomes()[rows, :2])]
 
     def _ranks(self, values: Array, first: int = 0) -> Array:
@@ -185,7 +184,7 @@ class FrontSearch:
         across = np.clip(start + space.positions(one) - space.positions(other), 0, 1)
         found = [np.where(changes, moved, parents), space.numbers(across[: CANDIDATES // 4])]
         found.append(space.numbers(rng.random((CANDIDATES // 8, len(space)))))
-        points = np.unique(np.concatenate(found), axis=0)
+        points = np.unique(self.trials.rounded(np.concatenate(found)), axis=0)
         return points[self.trials.find(points) < 0]
 
     def _features(self, points: Array) -> Array:

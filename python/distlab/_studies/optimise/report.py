@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
+import numbers
 import textwrap
 from collections.abc import Collection, Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 import numpy as np
 
@@ -16,15 +17,61 @@ from distlab._pages import markup
 from distlab._studies.space import failures
 
 if TYPE_CHECKING:
+    from distlab._base.descriptors import Column
     from distlab._base.style import Picture
+    from distlab._inputs.model import Model
     from distlab._studies.optimise.confirm import Check, Value
-    from distlab._studies.optimise.result import Optimum
+    from distlab._studies.space.factor import Factor
+    from distlab._studies.space.goals import Goal
 
 WIDTH = 110  # of a sentence in text
 Table = tuple[list[str], list[list[str]]]
 
 
-def _shown(best: Optimum) -> Check:
+class OptimumLike(Protocol):
+    """An `Optimum`."""
+
+    @property
+    def model(self) -> Model: ...
+    @property
+    def factors(self) -> tuple[Factor, ...]: ...
+    @property
+    def goals(self) -> tuple[Goal, ...]: ...
+    @property
+    def formula(self) -> str: ...
+    @property
+    def cost_column(self) -> Column | None: ...
+    @property
+    def cost_needs_runs(self) -> bool: ...
+    @property
+    def answer(self) -> Check | None: ...
+    @property
+    def nearest(self) -> Check | None: ...
+    @property
+    def attempts(self) -> tuple[Check, ...]: ...
+    @property
+    def neighbours(self) -> dict[str, Check | None]: ...
+    @property
+    def edges(self) -> dict[str, str]: ...
+    @property
+    def free(self) -> tuple[str, ...]: ...
+    @property
+    def untried(self) -> int | None: ...
+    @property
+    def runs(self) -> int: ...
+    @property
+    def runs_max(self) -> int: ...
+    @property
+    def found(self) -> bool: ...
+    @property
+    def confirmed(self) -> bool: ...
+    @property
+    def _points(self) -> Array: ...
+    @property
+    def _tried(self) -> dict[str, Array]: ...
+
+
+def _shown(best: OptimumLike) -> Check:
     check = best.answer or best.nearest
     assert check is not None
     return check
@@ -40,7 +87,7 @@ def _value(value: Value, about: Mapping[str, Any] | None) -> str:
     return units.joined(text, units.field_unit(about or {}))
 
 
-def _cost(best: Optimum, check: Check) -> str:
+def _cost(best: OptimumLike, check: Check) -> str:
     return _value(check.costs[0], best.cost_column)
 
 
@@ -49,7 +96,7 @@ def _listed(words: Iterable[str]) -> str:
     return f"{', '.join(others)} and {last}" if others else last
 
 
-def title(best: Optimum) -> str:
+def title(best: OptimumLike) -> str:
     """The answer in one line."""
     if best.answer is None:
         wanted = "meets the goals" if best.goals else "has a cost"
@@ -66,17 +113,17 @@ def title(best: Optimum) -> str:
     return f"{best.model.name}: {line}"
 
 
-def _latency(best: Optimum) -> str:
+def _latency(best: OptimumLike) -> str:
     """The column to which the share of failed requests belongs; empty if there is none."""
     return next((name for name in _shown(best).results if failures.left_out(best.model, name)), "")
 
 
-def _failed(best: Optimum) -> str:
+def _failed(best: OptimumLike) -> str:
     latency = _latency(best)
     return latency and failures.sentence(best.model, latency, _shown(best).failed)
 
 
-def alarm(best: Optimum) -> str:
+def alarm(best: OptimumLike) -> str:
     """The warning for an answer that may owe its latency to failed requests; otherwise empty."""
     if best.answer is None or not (best.answer.failed or 0) >= failures.NOTABLE:
         return ""
@@ -85,7 +132,7 @@ def alarm(best: Optimum) -> str:
     return f'{_failed(best)} Add a goal such as "{failures.example_goal(best.model, _latency(best))}".'
 
 
-def _how(best: Optimum) -> str:
+def _how(best: OptimumLike) -> str:
     check, runs = _shown(best), f"{best.runs} of at most {best.runs_max} runs"
     if best.model.exact:
         return f"exact; {runs}"
@@ -93,17 +140,50 @@ def _how(best: Optimum) -> str:
     return f"{level} % intervals from {check.reps} seeds that the search has not seen; {runs}"
 
 
-def _differences(best: Optimum, check: Check) -> str:
+def _differences(best: OptimumLike, check: Check) -> str:
     pairs = zip(best.factors, check.point, _shown(best).point, strict=True)
     found = [f"{one.name} = {one.text(number)}" for one, number, own in pairs if number != own]
     return ", ".join(found) if len(found) <= 4 else f"{len(found)} other values"
 
 
-def _cheaper(best: Optimum, check: Check) -> bool:
+def _cheaper(best: OptimumLike, check: Check) -> bool:
     return check.meets and check.costs[0].high < _shown(best).costs[0].low
 
 
-def notes(best: Optimum) -> list[str]:
+def unconfirmed(best: OptimumLike) -> Check | None:
+    """The cheapest check that costs less than the answer and whose estimates meet the goals."""
+    others = [one for one in (*best.attempts, *best.neighbours.values()) if one and _cheaper(best, one)]
+    return min(others, key=lambda one: one.cost) if best.found and others else None
+
+
+def _never_seen(best: OptimumLike) -> str:
+    """The caution for goals whose result is at the limit in every run, such as "violations <= 0"."""
+    check = _shown(best)
+    names = [goal.column for goal in best.goals if set(check.results[goal.column]) == {goal.limit}]
+    if best.model.exact or not (best.found and names):
+        return ""
+    risk = 1 - (1 - check.confidence) ** (1 / check.reps)
+    return (
+        f"No run moved {_listed(names)} off the limit, but {check.reps} runs cannot rule out what happens in "
+        f"up to {math.ceil(100 * risk)} % of all runs."
+    )
+
+
+def short_runs(model: Model, check: Check) -> str:
+    """The caution for a latency from fewer jobs than the model takes by default; otherwise empty."""
+    jobs = check.settings.get("jobs")
+    timed = any(model.column(name).unit == "s" for name in check.results)
+    if model.exact or not timed or not isinstance(jobs, numbers.Real):
+        return ""
+    if not any(one.name == "jobs" and float(jobs) < one.default for one in model.fields):
+        return ""
+    return (
+        f"Runs of {jobs:g} jobs begin with empty queues, which flatters settings that are close to their "
+        "capacity: repeat those with more jobs."
+    )
+
+
+def notes(best: OptimumLike) -> list[str]:
     """What limits the answer."""
     check, said = _shown(best), [alarm(best) or _failed(best)]
     if check.errors:
@@ -113,13 +193,17 @@ def notes(best: Optimum) -> list[str]:
             "The estimates meet the goals, but the intervals do not prove it: raise runs_max, or make the "
             "runs longer."
         )
-    others = [one for one in (*best.attempts, *best.neighbours.values()) if one and _cheaper(best, one)]
-    if best.found and others:
-        other = min(others, key=lambda one: one.cost)
+    if not best.found and check.missed and "fails" not in check.verdicts.values() and not check.errors:
+        said.append("A limit lies inside its interval, so with more runs (runs_max) it may meet the goals.")
+    if other := unconfirmed(best):
         said.append(
             f"With {_differences(best, other)} the cost is {_cost(best, other)} and the estimates meet the "
-            "goals too, but that is not confirmed: raise runs_max to decide."
+            "goals too, but that is not confirmed: more runs (runs_max) or longer ones can decide."
         )
+    if best.found and best.free:
+        these = "is not in the cost: its value" if len(best.free) == 1 else "are not in the cost: each value"
+        said.append(f"{_listed(best.free)} {these} is one that was tried, and others may do as well.")
+    said += [_never_seen(best), short_runs(best.model, check) if best.found else ""]
     for side in ("low", "high"):
         if names := [name for name in best.edges if best.edges[name] == side]:
             where = (
@@ -133,11 +217,11 @@ def notes(best: Optimum) -> list[str]:
     elif best.untried:
         said.append(f"{best.untried} of the {points} had no run; the search can miss a better one.")
     elif best.found:
-        said.append(f"None of the {points} was left without a run.")
+        said.append(f"All {points} had at least one run.")
     return list(filter(None, said))
 
 
-def _effect(best: Optimum, check: Check | None, *, brief: bool = False) -> str:
+def _effect(best: OptimumLike, check: Check | None, *, brief: bool = False) -> str:
     """What happens at a neighbour of the answer."""
     if check is None:
         return "not checked: no runs were left"
@@ -157,7 +241,7 @@ def _effect(best: Optimum, check: Check | None, *, brief: bool = False) -> str:
     return "costs more" if check.costs[0].low > _shown(best).costs[0].high else "costs about the same"
 
 
-def _settings(best: Optimum) -> Table:
+def _settings(best: OptimumLike) -> Table:
     head = ["setting", "answer" if best.found else "nearest"]
     step = "one step away" if best.cost_needs_runs else "one step cheaper"
     head += [step, "cost", "effect"] if best.neighbours else []
@@ -172,7 +256,7 @@ def _settings(best: Optimum) -> Table:
     return head, rows
 
 
-def _results(best: Optimum) -> Table:
+def _results(best: OptimumLike) -> Table:
     check, column = _shown(best), best.model.column
     rows = [
         [g.text, _value(check.results[g.column], column(g.column)), check.verdicts[g.text]]
@@ -183,14 +267,14 @@ def _results(best: Optimum) -> Table:
     return ["goal" if best.goals else "column", "result", "verdict" if best.goals else ""], rows
 
 
-def _question(best: Optimum) -> str:
+def _question(best: OptimumLike) -> str:
     if best.nearest is None:
         return f"cost = {best.formula}"
     missed = f" misses {_listed(best.nearest.missed)} and" if best.nearest.missed else ""
     return f"The nearest{missed} costs {_cost(best, best.nearest)}; cost = {best.formula}"
 
 
-def text(best: Optimum) -> str:
+def text(best: OptimumLike) -> str:
     """Two tables and a few sentences."""
     tables = [text_table(rows, head, 10**6) for head, rows in (_settings(best), _results(best)) if rows]
     ending = [line for one in (*notes(best), _how(best)) for line in textwrap.wrap(one, WIDTH)]
@@ -199,7 +283,7 @@ def text(best: Optimum) -> str:
     )
 
 
-def html(best: Optimum) -> str:
+def html(best: OptimumLike) -> str:
     """The same as a block for a notebook."""
 
     def build(count: int) -> str:
@@ -219,7 +303,7 @@ def html(best: Optimum) -> str:
     return markup.fit(build, [500, 30, 20, 10, 5])
 
 
-def settings_record(best: Optimum, point: Array) -> dict[str, Any]:
+def settings_record(best: OptimumLike, point: Array) -> dict[str, Any]:
     """The settings of a point: numbers in SI units, and the labels of other choices."""
     pairs = zip(best.factors, point, strict=True)
     return {one.name: one.value(number) if one.ordered else one.text(number) for one, number in pairs}
@@ -230,7 +314,7 @@ def free_name(name: str, taken: Collection[str]) -> str:
     return f"{name}_result" if name in taken else name
 
 
-def records(best: Optimum) -> list[dict[str, Any]]:
+def records(best: OptimumLike) -> list[dict[str, Any]]:
     """One for each check."""
     shown = _shown(best)
     roles = [("answer" if best.found else "nearest", shown)]
@@ -247,7 +331,7 @@ def records(best: Optimum) -> list[dict[str, Any]]:
     return rows
 
 
-def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
+def picture(best: OptimumLike, ax: Axes | None) -> Picture | Axes:
     """The plot of an optimum."""
     from distlab._plots import optimum
 
@@ -257,10 +341,12 @@ def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
         first, last = one.positions(ends)
         check = best.neighbours.get(one.name)
         levels = np.arange(ends[0], ends[1] + 1) if (one.levels or math.inf) <= 24 else np.empty(0)
-        numbers = np.array([shown.point[k], check.point[k] if check else math.nan, *levels])
-        here, step, *ticks = (one.positions(numbers) - first) / ((last - first) or 1)
+        marked = np.array([shown.point[k], check.point[k] if check else math.nan, *levels])
+        here, step, *ticks = (one.positions(marked) - first) / ((last - first) or 1)
         effect = f"{one.text(check.point[k])}: {_effect(best, check, brief=True)}" if check else ""
-        labels = (one.text(ends[0]), one.text(shown.point[k]), one.text(ends[1]))
+        effect = effect or (optimum.FREE if best.found and one.name in best.free else "")
+        low, high = ("" if end == shown.point[k] and not one.ordered else one.text(end) for end in ends)
+        labels = (low, one.text(shown.point[k]), high)
         tracks.append(optimum.Track(one.name, labels, here, step, ticks, one.ordered, effect))
     scale = units.field_factor(best.cost_column or {})
     steps = [check for check in best.neighbours.values() if check]

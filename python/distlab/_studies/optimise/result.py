@@ -47,6 +47,8 @@ class Optimum:
         For each setting that can be one step cheaper, the check of that step; None if no runs were left.
     edges : dict
         "low" or "high" for each setting at an end of its range, unless the model allows nothing beyond it.
+    free : tuple of str
+        The settings that a cost without results does not depend on. Other values of them may do as well.
     untried : int or None
         The number of cheaper points that were not run; None if the points are too many to count.
     runs, runs_max : int
@@ -64,6 +66,7 @@ class Optimum:
     attempts: tuple[Check, ...]
     neighbours: dict[str, Check | None]
     edges: dict[str, str]
+    free: tuple[str, ...]
     untried: int | None
     runs: int
     runs_max: int
@@ -80,6 +83,11 @@ class Optimum:
     def confirmed(self) -> bool:
         """Whether there is an answer and the whole interval of every goal is on the right side."""
         return self.answer is not None and self.answer.holds
+
+    @property
+    def unconfirmed(self) -> Check | None:
+        """A check that is cheaper than the answer and whose estimates meet the goals, without proof."""
+        return report.unconfirmed(self)
 
     def _answer(self) -> Check:
         if self.answer is None:
@@ -115,8 +123,8 @@ class Optimum:
         return {
             "model": self.model.name, "cost": self.formula, "goals": [goal.text for goal in self.goals],
             "found": self.found, "confirmed": self.confirmed, "checks": self.records(), "edges": self.edges,
-            "untried": self.untried, "runs": self.runs, "runs_max": self.runs_max, "seed": self.seed,
-            "notes": self.notes,
+            "free": list(self.free), "untried": self.untried, "runs": self.runs, "runs_max": self.runs_max,
+            "seed": self.seed, "notes": self.notes,
         }  # fmt: skip
 
     def frame(self, *, tried: bool = False) -> DataFrame:
@@ -168,6 +176,7 @@ def optimum(decision: Decision) -> Optimum:
         space.model, space.factors, tuple(goals), cost.text, cost.column, bool(cost.columns), answer, nearest,
         tuple(decision.attempts), {name: decision.neighbours.get(name) for name in decision.steps},
         {name: side for name, side in sides.items() if side},
+        tuple(one.name for k, one in enumerate(space.factors) if cost.ignored[k] and one.levels != 1),
         None if grid is None else int((trials.find(grid) < 0).sum()), decision.runner.runs, decision.runs_max,
         decision.runner.seed, trials.points, tried,
     )  # fmt: skip

@@ -28,7 +28,7 @@ from distlab._studies.space.space import Space
 
 ROUNDS = 30
 GRID_MAX = 50_000  # points of a grid that is listed
-POOL = 1024  # candidates that the surrogates judge at once
+POOL = 1024  # candidates that the surrogates score at once
 PROVEN, PROVEN_RUNS = 0.97, 4  # the probability and the runs with which a point bounds the search
 OPEN = 0.01  # a point with a smaller probability is not repeated
 TAILS = 4  # degrees of freedom of a surrogate's error: it is often more wrong than it expects
@@ -71,14 +71,14 @@ class Search:
         end = runner.runs + runs
         if not len(self.trials):
             self.trials.run(self._design(min(8 * len(self.space) + 8, max(runs // 3, 1))), runs)
-        self.judge()
+        self.update()
         while (left := end - runner.runs) > 0:
             size = min(max(runs // ROUNDS, 8), left)
             repeats = self._open()
             prices = np.cumsum(self.trials.price(repeats))
             made = self.trials.run(repeats, min(max(size // 2, *prices[:1], 0), left))
             if made:
-                self.judge()
+                self.update()
             count = min(max(size - made, size // 2), left - made)
             new = self.trials.run(self._promising(count), count) if count else 0
             if (
@@ -87,7 +87,7 @@ class Search:
                 and not self.trials.run(repeats[self.trials.price(repeats) <= left], left)
             ):
                 return
-            self.judge()
+            self.update()
 
     def best(self, chance: float = 0.5) -> int | None:
         """The row of the cheapest point that meets the goals with this probability."""
@@ -98,7 +98,8 @@ class Search:
 
     def nearest(self) -> int:
         """The row of the point that is most likely to meet the goals, or that misses them least."""
-        return int(np.lexsort((self.costs, self.miss, -self.chance.round(2), self._unusable))[0])
+        chance = np.where(self.chance < 0.05, 0, self.chance.round(2))  # a small one only shows few runs
+        return int(np.lexsort((self.costs, self.miss, -chance, self._unusable))[0])
 
     def reps_for(self, row: int) -> float:
         """The repetitions with which the goals are five standard errors away from the estimates."""
@@ -112,7 +113,7 @@ class Search:
         self._learn()
         return self._surrogates["cost"].predict(self.space.positions(points))[0]
 
-    def judge(self) -> None:
+    def update(self) -> None:
         """Bring the attributes up to date with the trials."""
         trials = self.trials
         self._excesses = [excess.of_goal(trials, goal) for goal in self.goals]
@@ -162,6 +163,7 @@ class Search:
         """The first points, which span the space."""
         sobol = need("scipy.stats.qmc", EXTRA).Sobol(len(self.space), rng=self._rng)
         points = self.space.numbers(sobol.random_base2(max(count, POOL).bit_length()))
+        points = self.trials.rounded(points)
         points = points[self._known(points) < math.inf]
         points = points if self.grid is None else np.concatenate([points, self.grid[:count]])
         if not len(points):
@@ -230,7 +232,7 @@ class Search:
         return _distinct(points[np.argsort(-scores - self._rng.gumbel(0, 0.2, len(points)))])[:count]
 
     def _new(self, points: Array) -> Array:
-        points = _distinct(points)
+        points = _distinct(self.trials.rounded(points))
         bound = math.inf if self.cost.columns else self._bound
         return np.asarray(points[(self.trials.find(points) < 0) & (self._known(points) < bound)])
 

@@ -52,6 +52,20 @@ class Trials:
     def __len__(self) -> int:
         return len(self.points)
 
+    def rounded(self, points: Array) -> Array:
+        """Real numbers get three digits, or two if they cost nothing; more if their range is narrow."""
+        known = [cost.ignored for cost in self.costs if not cost.columns]
+        points = points.copy()
+        for k, one in enumerate(self.space.factors):
+            if one.levels is None:
+                numbers, digits = points[:, k], 2 if known and all(free[k] for free in known) else 3
+                sizes = np.abs(numbers).clip(1e-200, one.high - one.low)
+                places = digits - 1 - np.floor(np.log10(sizes))
+                up, down = 10.0 ** np.maximum(places, 0), 10.0 ** np.maximum(-places, 0)
+                short = (np.round(numbers * up / down) * down / up).clip(one.low, one.high)
+                points[:, k] = np.where((numbers == one.low) | (numbers == one.high), numbers, short)
+        return points
+
     def find(self, points: Array) -> Array:
         """The row of each point; -1 if it has not been run."""
         return np.array([self._rows.get(point.tobytes(), -1) for point in points + 0.0], int)

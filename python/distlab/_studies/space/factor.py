@@ -88,8 +88,12 @@ class Factor:
         return int(number) if self.field.type == "int" else float(number)
 
     def text(self, number: float) -> str:
-        """A number for people: "12 ms", "fifo"."""
-        return self.labels[int(number)] if self.choices else units.value_text(self.value(number), self.field)
+        """A number for people: "12 ms", "fifo". In a narrow range it has more digits."""
+        if self.choices:
+            return self.labels[int(number)]
+        narrow = max(abs(self.low), abs(self.high)) / (self.high - self.low)
+        digits = 5 + int(math.log10(narrow)) if self.levels is None and narrow >= 10 else 4
+        return units.value_text(self.value(number), self.field, digits)
 
     def __str__(self) -> str:
         if self.choices:
