@@ -7,6 +7,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._base.descriptors import Field
+from distlab._base.varied import Setting
 from distlab._studies.region import prim
 
 EXACT = "queueing.analytic"
@@ -58,6 +60,18 @@ def test_two_boxes():
     assert "0.3 &lt;= scv_arrival" in region._repr_html_()
     picture = region.plot()
     assert len(picture.axes.patches) == 2 and not picture.clashes()
+
+
+def test_settings_without_effect_are_rarely_bounded_however_many_there_are():
+    """Of 20 settings, two decide with noise. Five others have twelve labels, and so thousands of subsets."""
+    rng, bounded = np.random.default_rng(1), []
+    for _ in range(8):
+        x = rng.random((20, 170))
+        settings = [Setting(Field(name=f"x{k}"), x[k]) for k in range(15)]
+        settings += [Setting(Field(name="c"), np.floor(12 * row), tuple("abcdefghijkl")) for row in x[15:]]
+        fails = rng.random(170) < np.where((x[0] > 0.5) & (x[1] > 0.4), 0.85, 0.12)
+        bounded.append({k for box in prim.boxes(settings, fails, False) for k, _ in box})
+    assert sum(found == {0, 1} for found in bounded) >= 6
 
 
 def test_the_search_does_not_see_the_points_that_measure(monkeypatch):

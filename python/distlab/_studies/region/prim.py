@@ -7,7 +7,8 @@ best place. The points of the box are removed, and the search starts again.
 The method leaves it to a person to choose among the peeled boxes. Here a box scores the sum of (fails - t)
 over its points, so a slice belongs to it if more than the share t of the slice fails. t lies halfway
 between the density of all points and the highest one that peeling reaches. A bound that chance would explain
-is dropped.
+is dropped. Among many settings some would fit by chance, so the search for a box uses only the few that are
+most clearly associated with failing.
 
 A box is {(setting, side): limit}. The limit of LOW and HIGH is a number, that of AMONG a tuple of indices.
 """
@@ -33,6 +34,7 @@ Limits = dict[Face, Any]
 PEEL = 0.05  # share of a box's points in a slice
 BOXES_MAX = 4
 SETTINGS_MAX = 4  # that one box restricts
+CANDIDATES = 6  # settings that the search for one box may use
 POINTS_MIN = 3  # of a box
 COVERAGE_MIN = 0.04  # share of the failing points that a box must add
 GAIN_MIN = 0.02  # the least rise in density that is worth a bound; see _gain
@@ -86,12 +88,29 @@ def boxes(settings: Sequence[Setting], fails: Array, grid: bool) -> Iterator[Lim
         left &= ~new
 
 
+def _association(setting: Setting, fails: Array) -> float:
+    """The logarithm of a p-value for a trend of failing, or for differences between labels or quarters."""
+    stats = need("scipy.stats", EXTRA)
+    ranks = stats.rankdata(np.nan_to_num(setting.values, nan=math.inf))
+    groups = setting.values if setting.labels else np.floor(4 * ranks / (len(ranks) + 1))
+    _, which, counts = np.unique(groups, return_inverse=True, return_counts=True)
+    if len(counts) < 2:
+        return 0
+    z = (fails - fails.mean()) / fails.std()
+    between = stats.chi2.logsf((np.bincount(which, z) ** 2 / counts).sum(), len(counts) - 1)
+    if setting.labels:
+        return float(between)
+    return float(min(between, stats.chi2.logsf(len(z) * np.corrcoef(ranks, z)[0, 1] ** 2, 1)))
+
+
 class _Search:
     """The search for one box."""
 
     def __init__(self, settings: Sequence[Setting], fails: Array, grid: bool) -> None:
-        self.settings, self.fails = settings, fails
+        self.settings, self.fails, self.grid = settings, fails, grid
         self.doubt = CHANCE if grid else CHANCE / sum(len(_sides(one)) for one in settings)
+        order = np.argsort([_association(one, fails) for one in settings], kind="stable")
+        self.candidates = {k: settings[k] for k in sorted(order[:CANDIDATES].tolist())}
         self.peeled = list(self._peel())
         counts, failing = np.array([sizes for _, *sizes in self.peeled], float).T
         peak = np.max((failing + 1) / (counts + 2) - 1 / np.sqrt(counts + 2) / 2)  # small boxes are lucky
@@ -102,7 +121,7 @@ class _Search:
     def found(self) -> Limits:
         """The best peeled box, pasted, with only the bounds that matter."""
         box = max(self.peeled, key=lambda one: one[2] - self.threshold * one[1])[0]
-        every = [(k, side) for k, one in enumerate(self.settings) for side in _sides(one)]
+        every = [(k, side) for k, one in self.candidates.items() for side in _sides(one)]
         return self._pruned(self._pasted(self._pruned(self._pasted(box, list(box))), every))
 
     def _peel(self) -> Iterator[tuple[Limits, int, int]]:
@@ -124,7 +143,7 @@ class _Search:
 
     def _slices(self, here: Array) -> Iterator[tuple[Face, Any, Array]]:
         """Each way to peel: the face, its new limit, and the points that stay. Equal values go together."""
-        for k, one in enumerate(self.settings):
+        for k, one in self.candidates.items():
             x = one.values[here]
             if one.labels:
                 levels = np.unique(x).tolist()
@@ -171,6 +190,8 @@ class _Search:
                 wider = inside(self.settings, box, [face])
                 chance = by_chance(self.fails[wider], within[wider])
                 slight = chance < 1 and self._gain(within, wider) < GAIN_MIN
+                if face[1] == AMONG and not self.grid:
+                    chance *= _ways(min(len(self.settings[face[0]].labels), LEVELS_MAX), len(box[face]))
                 doubts[face] = (slight or chance > self.doubt, chance, self.scores[wider].sum())
             weakest = max(doubts, key=doubts.__getitem__)
             if not doubts[weakest][0] and len({k for k, _ in box}) <= SETTINGS_MAX:
@@ -211,6 +232,11 @@ class _Search:
                 if scores[x >= value].sum() >= least:
                     return sign * value
         return float(box[face])
+
+
+def _ways(labels: int, chosen: int) -> float:
+    """How much likelier a fit by chance is for the best set of labels. All sizes weigh the same."""
+    return max(1, math.comb(labels, min(chosen, labels)) * (labels - 1) / 2)
 
 
 def _sides(setting: Setting) -> tuple[str, ...]:
