@@ -252,7 +252,7 @@ class Cost:
         try:
             field = model.field(name)
         except (KeyError, ValueError):
-            known = [*space.names, *space.fixed, *(one.name for one in (*model.columns, *model.fields))]
+            known = [*space.names, *space.fixed, *model.columns.names, *(one.name for one in model.fields)]
             raise self._error(f"{name} is neither a setting nor a result{suggestion(name, known)}") from None
         if name not in space.fixed and dotted.is_dotted(name):
             raise self._error(

@@ -1,8 +1,8 @@
 """From the proposals of a search to an answer: the runs are shared between search and confirmation.
 
-The cheapest likely point is checked on unseen seeds. If a goal does not hold there, the search goes on
-without that point and proposes another. Last, the neighbours that are one step cheaper are checked; one that
-meets the goals is a candidate in turn.
+The cheapest likely point is checked on unseen seeds, and again with the runs to spare if that is undecided.
+If a goal does not hold, the search goes on without that point and proposes another. Last, the neighbours that
+are one step cheaper are checked; one that meets the goals is a candidate in turn.
 """
 
 from __future__ import annotations
@@ -163,7 +163,7 @@ class Decision:
                 points.append(np.where(np.arange(len(point)) == k, number, point))
         points = list(self.trials.rounded(np.array(points)))
         here, *costs = self.search.expected_costs(np.array(points))
-        found = {}
+        found: dict[str, Array] = {}
         for k in np.argsort(costs if self.cost.columns else np.negative(costs), kind="stable"):
             if self.cost.columns or costs[k] < here:
                 found.setdefault(owners[k], points[k + 1])

@@ -213,7 +213,7 @@ def notes(best: OptimumLike) -> list[str]:
             said.append(f"{_listed(names)} {where.format(side)}: a wider range may {hope}.")
     points = "cheaper points" if best.found and not best.cost_needs_runs else "points"
     if best.untried is None:
-        said.append(f"The search ran {len(best._points)} points; it can miss a better one.")
+        said.append(f"The search ran {len(best._points)} points; another seed can find a better one.")
     elif best.untried:
         said.append(f"{best.untried} of the {points} had no run; the search can miss a better one.")
     elif best.found:
