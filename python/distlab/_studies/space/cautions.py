@@ -29,7 +29,10 @@ def of_row(model: Model, row: Array, pool: Sequence[Array]) -> str:
     if model.components:
         said = without_effect([(model, row, pool)], ())[1]
     else:
-        said = _core.warnings(model.name, row, pool)
+        try:
+            said = _core.warnings(model.name, row, pool)
+        except (TypeError, ValueError, KeyError):  # a refused point, which its runs report
+            return ""
     return said[0][0].rstrip(".") if said else ""
 
 
