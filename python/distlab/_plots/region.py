@@ -50,7 +50,8 @@ def draw(
     for kind, look in enumerate(KINDS):
         for among, more in ((~faint, {}), (faint, {"alpha": FAINT, "label": "_faint"})):
             if (here := (among & (kinds == kind))[points]).any():
-                ax.scatter(across[here], up[here], s=size, zorder=3, **look | more)
+                marks: dict[str, Any] = {**look, **more}
+                ax.scatter(across[here], up[here], s=size, zorder=3, **marks)
     x.dress(ax.xaxis, 70)
     y.dress(ax.yaxis, 48)
     if figure is not None:

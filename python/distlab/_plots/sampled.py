@@ -77,11 +77,11 @@ def plot(
     settings.sort(key=lambda one: bool(one.labels))  # turned labels make a row tall
     figure, panels, across = _panels(ax, len(settings))
     points, marks = drawn(sweep.points), _marks(sweep, columns[0], clouds)
-    room = 84 // across
+    width = 84 // across
     for panel, setting in zip(panels, settings, strict=True):
         axis = SettingAxis(setting, logx, own_unit=ax is not None)
         _draw(panel, axis, clouds, marks, points, 40 if len(settings) == 1 else 12)
-        axis.dress(panel.xaxis, room)
+        axis.dress(panel.xaxis, width)
     if figure is not None:
         rows = (panels[k : k + across] for k in range(0, len(panels), across))
         figure.set_figheight(figure.get_figheight() + sum(max(map(upright_inches, row)) for row in rows))

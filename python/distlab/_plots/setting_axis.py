@@ -80,43 +80,43 @@ class SettingAxis:
         end = self._moved(high, half) if high < last else self._moved(last, margin)
         return float(begin), float(end)
 
-    def dress(self, axis: Any, room: int) -> None:
-        """Give a matplotlib axis its scale, limits, ticks and label. room: its length in characters."""
+    def dress(self, axis: Any, width: int) -> None:
+        """Give a matplotlib axis its scale, limits, ticks and label. width: its length in characters."""
         from matplotlib import ticker
 
         if self.log:
             getattr(axis.axes, f"set_{axis.axis_name}scale")("log")
         getattr(axis.axes, f"set_{axis.axis_name}lim")(*self.span())
         label = units.with_unit(self.setting.name, units.field_unit(self.field))
-        axis.set_label_text(textwrap.fill(label, room))
+        axis.set_label_text(textwrap.fill(label, width))
         at, whole = self.levels * self.scale, self.field.get("type") == "int"
         if self.setting.labels:
-            self._name_levels(axis, room)
-        elif self.stepped and self._fit(texts := [units.number(value, 3) for value in at], room):
+            self._name_levels(axis, width)
+        elif self.stepped and self._fit(texts := [units.number(value, 3) for value in at], width):
             axis.set_ticks(at, texts)
         elif self.log and at[-1] > 4 * at[0]:
             style.plain_log(axis, at)
             decades = float(np.log10(at[-1] / at[0]))
-            fitting = room / (max(len(units.number(end, 1)) for end in at[[0, -1]]) + 2.5)  # ticks
+            fitting = width / (max(len(units.number(end, 1)) for end in at[[0, -1]]) + 2.5)  # ticks
             inner = (1, 2, 5) if 4 * decades <= fitting else (1, 3) if 2.5 * decades <= fitting else (1,)
             most = 12 if len(inner) > 1 else int(fitting) + 2
             axis.set_major_locator(ticker.LogLocator(10, inner, numticks=most))
         else:
             style.plain_ticks(axis)
-            axis.set_major_locator(ticker.MaxNLocator(min(8, room // 7), steps=[1, 2, 5, 10], integer=whole))
+            axis.set_major_locator(ticker.MaxNLocator(min(8, width // 7), steps=[1, 2, 5, 10], integer=whole))
         axis.set_minor_locator(ticker.NullLocator())
 
-    def _fit(self, texts: list[str], room: int) -> bool:
+    def _fit(self, texts: list[str], width: int) -> bool:
         """Whether a tick at each value leaves room for its text."""
         steps = float(np.ptp(self._even(self.levels))) / self._step + 1
-        return room >= (max(map(len, texts)) + 1) * steps
+        return width >= (max(map(len, texts)) + 1) * steps
 
-    def _name_levels(self, axis: Any, room: int) -> None:
-        every = -(-len(self.levels) * 2 // room)
+    def _name_levels(self, axis: Any, width: int) -> None:
+        every = -(-len(self.levels) * 2 // width)
         levels = self.levels[::every]
         texts = [self.setting.text(level) for level in levels]
         texts = [text if len(text) <= 24 else f"{text[:12]}…{text[-11:]}" for text in texts]
-        upright = axis.axis_name == "x" and not self._fit(texts, room)
+        upright = axis.axis_name == "x" and not self._fit(texts, width)
         axis.set_ticks(levels, texts, rotation=90 * upright)
         axis.grid(False)
 

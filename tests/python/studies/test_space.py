@@ -75,7 +75,7 @@ def test_points_are_the_runs_of_their_settings():
     points = spread(space, 4)
     with Runner(space, seed=7) as runner:
         swept = runner.run(points, columns=["db.utilisation"])
-    alone = [dl.run(space.subject, seed=7, **space.settings(point))["latency_p99"] for point in points]
+    alone = [dl.run(space.runnable, seed=7, **space.settings(point))["latency_p99"] for point in points]
     assert swept["latency_p99"].tolist() == alone
 
 

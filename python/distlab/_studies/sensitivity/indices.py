@@ -57,7 +57,7 @@ class Share(NamedTuple):
 
     value: Array
     errors: Array
-    count: Array
+    rows: Array
 
 
 def indices(design: Design, values: Array, confidence: float) -> Indices | None:
@@ -79,7 +79,7 @@ def indices(design: Design, values: Array, confidence: float) -> Indices | None:
     if design.settings == 1:  # it has nothing to interact with
         shares[1] = shares[0]
     whole, own = shares[:2]
-    shares.append(Share(whole.value - own.value, whole.errors - own.errors, whole.count))
+    shares.append(Share(whole.value - own.value, whole.errors - own.errors, whole.rows))
     total, main, pairs, alone, interaction = (_interval(one, confidence) for one in shares)
     signed = single * np.abs(single) * np.sign(design.points[1] - design.points[0]).T
     rising, size = np.nansum(signed, axis=1), np.nansum(np.abs(signed), axis=1)

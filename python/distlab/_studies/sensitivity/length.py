@@ -53,7 +53,7 @@ class Trial(NamedTuple):
 
 def jobs(space: Space) -> int | None:
     """The number of jobs of every run; None if the model has no such parameter, or if it varies."""
-    if "jobs" not in space.model.fields or "jobs" in space.names or space.subject is not space.model:
+    if "jobs" not in space.model.fields or "jobs" in space.names or space.is_cluster:
         return None
     return None if space.model.exact else int(space.plan.rows["jobs"].reshape(-1)[0])
 

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -15,11 +14,10 @@ from distlab._base.descriptors import Column
 from distlab._base.late import public
 from distlab._samples.scalability import Estimate
 from distlab._studies.sensitivity import report, scales
-from distlab._studies.sensitivity.design import FROZEN, Design
+from distlab._studies.sensitivity.design import FROZEN
+from distlab._studies.sensitivity.effects import Effect, Outcome, Study
 from distlab._studies.sensitivity.indices import Indices, indices, rank_ranges
-from distlab._studies.sensitivity.length import Trial
 from distlab._studies.space import failures
-from distlab._studies.space.factor import Factor
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -36,38 +34,6 @@ DTYPE = [
     *((kind + end, float) for kind in KINDS for end in ("", "_low", "_high")),
     ("direction", object), ("points", np.int64), ("range", object),
 ]  # fmt: skip
-
-
-class Study(NamedTuple):
-    """What does not depend on the column."""
-
-    design: Design
-    factors: tuple[Factor, ...]
-    confidence: float
-    seed: int
-    runs: int
-    jobs: int | None
-    trial: Trial | None
-    goals: str | Sequence[str] | None
-
-
-class Effect(NamedTuple):
-    """What one setting does. The first three are shares of the variance, each (value, low, high)."""
-
-    total: Estimate
-    main: Estimate
-    interaction: Estimate
-    ranks: tuple[int, int]  # the best and the worst that the intervals allow
-    direction: str  # of a larger value: "raises", "lowers" or "both"; empty if unknown, and for choices
-    points: int
-    moved: bool  # whether the setting changed the result at any of them
-
-
-class Outcome(NamedTuple):
-    """The share of the points with an outcome, and the settings that clearly decide it (total effects)."""
-
-    share: float
-    causes: dict[str, Estimate]
 
 
 class Sensitivity:

@@ -15,8 +15,9 @@ from distlab._engine.sweep import _limited
 from distlab._studies.sensitivity import design as designs
 from distlab._studies.sensitivity import length, scales
 from distlab._studies.sensitivity.design import BLOCKS, PAIRED, Design
+from distlab._studies.sensitivity.effects import Study
 from distlab._studies.sensitivity.indices import indices
-from distlab._studies.sensitivity.result import Sensitivity, Study
+from distlab._studies.sensitivity.result import Sensitivity
 from distlab._studies.space import cautions
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.runner import EXTRA, Runner

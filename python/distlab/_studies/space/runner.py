@@ -83,7 +83,7 @@ class Runner:
         self._stack.enter_context(self._bar)
         space = self.space
         if space.is_cluster:  # it runs in processes by default, if its code can be sent to them
-            *_, self._executor = space.subject._swept((), space.corners, space.fixed, None, self._executor)
+            *_, self._executor = space.runnable._swept((), space.corners, space.fixed, None, self._executor)
         if self._executor == "processes":
             own = names_own_model(space.model, space.plan.pool)
             workers = executors.workers("processes", self._threads or 0, own, space.is_cluster)
@@ -134,7 +134,7 @@ class Runner:
         self.expect(max(self._bar.total, self.runs + len(points) * reps))
         with unused.collected() as remarks, unused.of_preset(space.of_preset):
             result: Sweep = sweep(
-                space.subject, design=space.design(points, also), reps=reps, seed=seed, crn=crn,
+                space.runnable, design=space.design(points, also), reps=reps, seed=seed, crn=crn,
                 confidence=self.confidence, errors="mask", keep=kept or None, threads=self._threads,
                 executor=self._executor, progress=self._bar.block() or False, token=self._token,
                 budget=self._budget, checkpoint=self._file(points, seed, crn, also, kept), **space.fixed,
@@ -158,7 +158,7 @@ class Runner:
         space = self.space
         if space.is_cluster or not len(points):
             return [""] * len(points)
-        plan = design.plan(space.subject, (), space.fixed, space.design(points, also), check=False)
+        plan = design.plan(space.runnable, (), space.fixed, space.design(points, also), check=False)
         model = plan.model.for_rows(plan.rows, plan.pool)
         return [cautions.of_row(model, row, plan.pool) for row in plan.rows.reshape(-1, 1)]
 

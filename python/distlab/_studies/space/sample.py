@@ -90,7 +90,7 @@ def sample(
     drawn = space.numbers(positions(sampler, count, len(space), np.random.default_rng([seed, 0, 1])))
     with unused.of_preset(space.of_preset):
         result: Sweep = sweep(
-            space.subject, *axes, design=space.design(drawn), seed=seed, crn=crn, threads=threads,
+            space.runnable, *axes, design=space.design(drawn), seed=seed, crn=crn, threads=threads,
             reps=REPS if reps is None and not space.model.exact else reps, confidence=confidence,
             errors=errors, keep=keep, precision=precision, reps_max=reps_max, keep_max=keep_max,
             progress=progress, token=token, budget=budget, executor=executor, checkpoint=checkpoint,

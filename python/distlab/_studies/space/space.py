@@ -31,7 +31,7 @@ class Space:
 
     Attributes
     ----------
-    subject : Model or Cluster
+    runnable : Model or Cluster
         What ``dl.sweep`` gets.
     model : Model
         Its description, with the components that the settings give it.
@@ -71,7 +71,8 @@ class Space:
         if several and not axes:
             value = short(self.fixed[several[0]])
             raise TypeError(f"{several[0]} takes one value, not {value}; put it into vary to try several")
-        self.subject, self.is_cluster = cluster or self.model, cluster is not None
+        self.runnable: Any = cluster or self.model
+        self.is_cluster = cluster is not None
         diagonal = np.linspace(0, 1, 3)[:, None].repeat(len(self), axis=1)
         self.corners = corners = self.design(self.numbers(diagonal))
         if cluster:
@@ -122,7 +123,7 @@ class Space:
         return {one.name: one.value(number) for one, number in zip(self.factors, point, strict=True)}
 
     def settings(self, point: Array) -> dict[str, Any]:
-        """All keywords with which ``dl.run(subject, ...)`` runs one point."""
+        """All keywords with which ``dl.run(runnable, ...)`` runs one point."""
         row = self.design(np.asarray(point)[None])
         return self.fixed | {name: row[name].tolist()[0] for name in row.dtype.names or ()}
 

@@ -1,0 +1,80 @@
+"""What a sensitivity study finds, as plain data."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple, Protocol
+
+from distlab._samples.scalability import Estimate
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import Array
+    from distlab._base.descriptors import Column
+    from distlab._outputs.results import Sweep
+    from distlab._studies.region.result import FailureRegion
+    from distlab._studies.sensitivity.design import Design
+    from distlab._studies.sensitivity.length import Trial
+    from distlab._studies.space.factor import Factor
+
+
+class Study(NamedTuple):
+    """What does not depend on the column."""
+
+    design: Design
+    factors: tuple[Factor, ...]
+    confidence: float
+    seed: int
+    runs: int
+    jobs: int | None
+    trial: Trial | None
+    goals: str | Sequence[str] | None
+
+
+class Effect(NamedTuple):
+    """What one setting does. The first three are shares of the variance, each (value, low, high)."""
+
+    total: Estimate
+    main: Estimate
+    interaction: Estimate
+    ranks: tuple[int, int]  # the best and the worst that the intervals allow
+    direction: str  # of a larger value: "raises", "lowers" or "both"; empty if unknown, and for choices
+    points: int
+    moved: bool  # whether the setting changed the result at any of them
+
+
+class Outcome(NamedTuple):
+    """The share of the points with an outcome, and the settings that clearly decide it (total effects)."""
+
+    share: float
+    causes: dict[str, Estimate]
+
+
+class SensitivityLike(Protocol):
+    """A `Sensitivity`."""
+
+    column: str
+    scale: str
+    effects: dict[str, Effect]
+    ranges: dict[str, str]
+    pairs: dict[tuple[str, ...], Estimate]
+    noise: Estimate | None
+    missing: Outcome
+    refused: Outcome
+    sweep: Sweep
+    points: int
+    runs: int
+    jobs: int | None
+    seed: int
+    confidence: float
+    _study: Study
+    _about: Column
+    _source: str
+    _reason: str
+    _values: Array
+
+    @property
+    def ranking(self) -> list[str]: ...
+    @property
+    def failed(self) -> SensitivityLike | None: ...
+    @property
+    def region(self) -> FailureRegion | None: ...
