@@ -74,6 +74,13 @@ def test_overload_of_the_answer_or_of_every_point_is_named(name: str) -> None:
         STUDIES[name](jobs=100, arrival_rate=5000, threads=1)
 
 
+def test_a_prediction_names_overload() -> None:
+    fit = STUDIES["fit"](jobs=200, threads=1)
+    assert "1 of the 2 rows" in str(fit.predict(arrival_rate=[50, 500]))
+    assert "no steady state" in str(fit.predict(arrival_rate=500))
+    assert "warns" not in str(fit.predict(arrival_rate=50))
+
+
 def test_overload_on_the_way_to_the_answer_is_not_named() -> None:
     with warnings.catch_warnings():
         warnings.simplefilter("error")

@@ -22,6 +22,7 @@ from distlab._studies.fit.problem import PREDICTION, Problem, deviations, mean_o
 from distlab._studies.fit.region import Part
 from distlab._studies.space import failures
 from distlab._studies.space.runner import EXTRA, Runner
+from distlab._studies.space.space import Space
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -59,13 +60,24 @@ class Predictor:
         shares = {name: scale.SHARE for name, one in columns.items() if scale.is_share(self.space.model, one)}
         return scale.Scale(shares | self.knees, names)
 
+    def _space(self, wanted: Observations) -> Space:
+        space = copy.copy(self.space)
+        space.fixed = {name: value for name, value in space.fixed.items() if name not in wanted.conditions}
+        return space
+
+    def cautions(self, wanted: Observations) -> list[str]:
+        """The first of the model's own warnings about these conditions, such as that of overload."""
+        points = self.points[:1].repeat(wanted.rows, axis=0)
+        found = list(filter(None, Runner(self._space(wanted)).cautions(points, wanted.conditions)))
+        where = f" about {len(found)} of the {wanted.rows} rows, first" if wanted.rows > 1 else ""
+        return [f"The model warns{where}: {text}." for text in found[:1]]
+
     def runs(self, wanted: Observations, reps: int) -> tuple[Array, Array]:
         """The means at `points`, and the repetitions at the first, on the scale of the comparison.
 
         The other points have fewer repetitions, which give their differences from the first.
         """
-        space, on = copy.copy(self.space), self._scale(wanted.columns, wanted.column)
-        space.fixed = {name: value for name, value in space.fixed.items() if name not in wanted.conditions}
+        space, on = self._space(wanted), self._scale(wanted.columns, wanted.column)
         with Runner(space, **self.options) as runner, unused.collected() as remarks:
             best = on.of(wanted.simulate(runner, self.points[:1], reps=reps, stream=PREDICTION))[0]
             means = mean_of(best)[None]
@@ -182,7 +194,7 @@ class Prediction(Mapping[str, Estimate]):
         self._fields: dict[str, Field] = {name: model.field(name) for name in given}
         self._columns, self._single = dict(columns), single
         self._values = {name: every[name] for name in columns}
-        self.notes = list(predictor.notes)
+        self.notes = [*predictor.notes, *predictor.cautions(asked)]
         for name, rule in rules.items():
             total = np.sum([every[one][0] for one in rule.columns], axis=0)
             self.notes += filter(None, [failures.sentence(model, name, 1 - total if rule.good else total)])
