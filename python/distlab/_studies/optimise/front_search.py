@@ -49,7 +49,7 @@ def thinned(costs: Array, count: int) -> Array:
 
 
 class FrontSearch:
-    """Adds points to `trials`. An outcome is a cost or the column of a goal, signed so that less is better."""
+    """Adds points to `trials`. An outcome is a cost or a goal's column, signed so that less is better."""
 
     def __init__(self, trials: Trials, costs: Sequence[Cost], goals: Sequence[Goal]) -> None:
         self.trials, self.space, self.costs, self.goals = trials, trials.space, costs, goals

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, overload
+from typing import Any, overload
 
 from distlab import _core
 from distlab._base.checks import integer, need, warn
@@ -12,13 +12,11 @@ from distlab._engine.sweep import _limited
 from distlab._studies.optimise import report
 from distlab._studies.optimise.cost import Cost, Formula
 from distlab._studies.optimise.decide import Decision
+from distlab._studies.optimise.front import ParetoFront, pareto_front
 from distlab._studies.optimise.result import Optimum, optimum
 from distlab._studies.space.goals import Goals, parse
 from distlab._studies.space.runner import EXTRA, Runner
 from distlab._studies.space.space import Space, Vary
-
-if TYPE_CHECKING:
-    from distlab._studies.optimise.front import ParetoFront
 
 RUNS_EACH = 250  # the default of runs_max, for each setting that varies
 RUNS_MIN, RUNS_MAX = 20, 1_000_000
@@ -90,28 +88,38 @@ def optimise(
     >>> best.values
     {'servers': 6}
     """
-    for names, reason in NOT_HERE.items():
-        for name in set(names.split()) & set(params):
-            raise TypeError(f"optimise has no argument {name}: {reason}")
+    _refuse(params)
     need("scipy.stats", EXTRA)
     space = Space(model, vary, params)
     price, wanted = Cost(space, cost), list({goal.text: goal for goal in parse(space, goals)}.values())
     other = None if against is None else Cost(space, against, "against")
-    runs = RUNS_EACH * len(space) if runs_max is None else integer("runs_max", runs_max, RUNS_MIN, RUNS_MAX)
-    runs = integer("runs_max", _limited("runs_max", runs), RUNS_MIN, RUNS_MAX)
+    runs = _runs(space, runs_max)
     with Runner(
         space, seed=seed, confidence=confidence, threads=threads, executor=executor, checkpoint=checkpoint,
         progress=progress, token=token, budget=budget,
     ) as runner:  # fmt: skip
         runner.expect(runs)
         if other is not None:
-            from distlab._studies.optimise.front import pareto_front
-
             return pareto_front(runner, price, other, wanted, runs)
         decision = Decision(runner, wanted, price, runs)
         result = optimum(decision)
-    if decision.answer and (caution := runner.cautions(decision.answer.point[None])[0]):
-        warn(f"{space.model.name}: {caution} (at the answer)")
-    if alarm := report.alarm(result):
-        warn(f"{space.model.name}: {alarm}")
+    _warn(decision, result)
     return result
+
+
+def _refuse(params: dict[str, Any]) -> None:
+    for names, reason in NOT_HERE.items():
+        for name in set(names.split()) & set(params):
+            raise TypeError(f"optimise has no argument {name}: {reason}")
+
+
+def _runs(space: Space, runs_max: int | None) -> int:
+    runs = RUNS_EACH * len(space) if runs_max is None else integer("runs_max", runs_max, RUNS_MIN, RUNS_MAX)
+    return integer("runs_max", _limited("runs_max", runs), RUNS_MIN, RUNS_MAX)
+
+
+def _warn(decision: Decision, result: Optimum) -> None:
+    if decision.answer and (caution := decision.runner.cautions(decision.answer.point[None])[0]):
+        warn(f"{result.model.name}: {caution} (at the answer)")
+    if alarm := report.alarm(result):
+        warn(f"{result.model.name}: {alarm}")
