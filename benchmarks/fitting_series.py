@@ -16,6 +16,7 @@ from scipy import signal, stats
 import distlab as dl
 
 CONFIDENCE = 0.95
+FIRST_SEED = 1001
 
 
 class Case(NamedTuple):
@@ -28,8 +29,9 @@ class Case(NamedTuple):
     errors: dict[str, float]  # the columns, each with the relative error that is added
     rows: slice
     correlation: float = 0.0  # of the errors in neighbouring rows
+    shared: float = 0.0  # the correlation of the errors of two columns
     length: dict[str, Any] | None = None  # of the recorded run; the fit has to find its own
-    tests: int = 100
+    tests: int = 40
 
 
 OVERLOAD = Case(
@@ -42,10 +44,16 @@ PAUSE = {"workers": 1, "queue": 1000, "timeout": 60, "faults": "time=5, kind=pau
 CASES = {
     "overload": OVERLOAD,
     "overload_drifting": OVERLOAD._replace(correlation=0.8),
+    "overload_shared": OVERLOAD._replace(correlation=0.8, shared=0.8),
+    "cliff": Case(
+        "services.overload_fluid", {"peak_factor": 5.0, "retry_delay": 2.0},
+        {"peak_factor": (1.1, 8), "retry_delay": (0.3, 5)}, {"offered": 0.35, "overload_law": "cliff"},
+        {"goodput": 0.02}, np.s_[::4],
+    ),
     "recovery": Case(
         "services.graph", {"service.mean": 0.011, "arrival_rate": 60},
         {"service.mean": ("4ms", "15ms"), "arrival_rate": (30, 80)}, PAUSE,
-        {"goodput": 0, "in_system": 0, "latency_p99": 0}, np.s_[:25], length={"jobs": 2000},
+        {"goodput": 0, "in_system": 0, "latency_p99": 0}, np.s_[:25], length={"jobs": 2000}, tests=100,
     ),
 }  # fmt: skip
 
@@ -55,6 +63,7 @@ def recording(case: Case, seed: int) -> dict[str, Any]:
     run = dl.run(case.model, seed=seed, keep="series", **case.fixed, **case.truth, **(case.length or {}))
     rows = run.table("series")[case.rows]
     shocks = np.random.default_rng(seed).normal(size=(len(case.errors), 100 + len(rows)))
+    shocks[1:] = case.shared * shocks[0] + np.sqrt(1 - case.shared**2) * shocks[1:]
     errors = signal.lfilter([np.sqrt(1 - case.correlation**2)], [1, -case.correlation], shocks)[:, 100:]
     measured = {c: rows[c] * np.exp(size * errors[k]) for k, (c, size) in enumerate(case.errors.items())}
     return {"time": rows["time"], **measured}
@@ -74,7 +83,7 @@ def measure(names: list[str] | None = None) -> None:
     """Print how often each statement of a fit is right."""
     for name in names or CASES:
         case, right, start = CASES[name], collections.Counter[str](), time.process_time()
-        for seed in range(1, case.tests + 1):
+        for seed in range(FIRST_SEED, FIRST_SEED + case.tests):
             right.update({claim: int(holds) for claim, holds in outcomes(case, seed).items()})
         print(f"{name}: {case.model}, {(time.process_time() - start) / case.tests:.2f} s for each recording")
         for claim, count in right.items():

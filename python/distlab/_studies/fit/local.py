@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import need
-from distlab._studies.fit.problem import CENTRE, Problem, deviations, mean_of
+from distlab._studies.fit.problem import AGAIN, CENTRE, Problem, deviations, mean_of
 from distlab._studies.space.runner import EXTRA
 
 STEP = 0.02  # of a difference quotient, relative; a bucket of a histogram is up to 0.008 wide
@@ -92,12 +92,18 @@ def descend(
 def polish(problem: Problem, local: Local, weights: Array, size: float) -> Local:
     """Linear steps from all repetitions, until they are short. size: of the weighted errors."""
     axes, free, point, slopes = problem.axes, local.free, local.point, local.slopes
-    for _ in range(ROUNDS):
+    for last in np.arange(1, ROUNDS + 1) == ROUNDS:
         runs = problem.runs(point[None], problem.reps, CENTRE)[0]
         mean, here = mean_of(runs), axes.of(point)[free]
         if free.any():
             slopes = _secants(problem, Local(point, free, mean, slopes), weights, size)
-        x = solve(weights @ slopes, weights @ np.nan_to_num(problem.measured - mean), here)
+        misses = weights @ np.nan_to_num(problem.measured - mean)
+        x = solve(weights @ slopes, misses, here)
+        near = np.linalg.norm(weights @ slopes @ (x - here)) <= 2 * size
+        noisy = len(runs) > 2 and np.abs(deviations(runs)).max() > 1e-9
+        if problem.in_time and noisy and slopes.any() and (near or last):
+            slopes = _rescaled(problem, Local(point, free, mean, slopes, deviations(runs)), weights, size)
+            x = solve(weights @ slopes, misses, here)
         change = slopes @ (x - here)
         moved = axes.moved(point, free, x)
         if np.linalg.norm(weights @ change) <= 2 * size and np.abs(x - here).max(initial=0) < STRIDE_MAX / 2:
@@ -142,6 +148,34 @@ def _secants(problem: Problem, local: Local, weights: Array, size: float) -> Arr
     noise = np.square(along - along.mean(axis=0)).sum(axis=(0, 1)) / reps
     kept = directions[signal > SIGNAL_MIN * noise + 1e-12 * signal.max()]
     return np.asarray((slopes / unit) @ kept.T @ kept * unit)
+
+
+def _rescaled(problem: Problem, local: Local, weights: Array, size: float) -> Array:
+    """The slopes of a series, scaled to how far the model moves along them within the intervals.
+
+    Among many noisy values, a secant stands out only if it is several times as long as the interval. It shows
+    in which pattern the values move, but overstates how fast: its noise counts as slope, and so does the bend
+    towards saturation. The size of a known pattern is one number, which a short secant of other runs tells.
+    """
+    assert local.deviations is not None
+    axes, free, slopes = problem.axes, local.free, local.slopes
+    unit = np.where(axes.log, np.maximum(axes.width, 1), 1)[free]
+    for _ in range(2):
+        patterns, gains, directions = np.linalg.svd(weights @ slopes / unit, full_matrices=False)
+        kept = gains > 1e-9 * gains[0]
+        patterns, gains, directions = patterns[:, kept], gains[kept], directions[kept]
+        spread = np.maximum((local.deviations @ weights.T @ patterns).std(axis=0, ddof=1), size)
+        steps = directions * np.clip(2 * spread / gains, STEP / 2, STRIDE_MAX)[:, None]
+        ends = _ends(axes.of(local.point)[free], steps / unit)
+        points = axes.moved(local.point, free, ends.reshape(-1, len(unit)))
+        runs = problem.runs(points, problem.reps, AGAIN)
+        spans = (axes.of(points[1::2]) - axes.of(points[::2]))[:, free] * unit
+        moves = np.nan_to_num(mean_of(runs[1::2] - runs[::2])) @ weights.T @ patterns
+        found = (np.linalg.pinv(spans @ directions.T) @ moves).T / gains[:, None]  # ideally the identity
+        slopes = (slopes / unit) @ directions.T @ found @ directions * unit
+        if np.abs(np.diag(found) - 1).max() < 1 / 3:
+            break
+    return np.asarray(slopes)
 
 
 def principal(matrix: Array) -> tuple[Array, Array]:

@@ -101,7 +101,6 @@ class Noise:
         trust = len(found) / (len(found) + self.same_row.sum(axis=1).max())  # in the correlations
         self._own = trust * (own - np.diag(np.diag(own))) + np.diag(variance)
         self.extra: Array | None = None
-        self._in_time = not np.isnan(data.time).all()
         self._likely: tuple[float, Array] | None = (
             None  # of a series: the multiple of `_own`, and what is added
         )
@@ -137,7 +136,7 @@ class Noise:
         spare, inside = len(misses) - slopes.shape[1], np.ix_(used, used)
         if spare < 2 or np.abs(misses).max() < 1e-9:
             return False
-        if self._in_time and not self.silent and self.chance(local) > RARE:
+        if self.problem.in_time and not self.silent and self.chance(local) > RARE:
             return False
 
         def deviance(extra: Array | float) -> tuple[float, float]:
@@ -155,7 +154,7 @@ class Noise:
         if found.min() < deviance(0.0)[0] - CHI2_95:
             form, size = np.unravel_index(found.argmin(), found.shape)
             self.extra = sizes[size] * forms[form]
-        if self._in_time:
+        if self.problem.in_time:
             likely = np.exp((found.min() - found) / 2)
             likely *= multiples / likely.sum()
             self._likely = float(likely.sum()), np.tensordot(likely @ sizes, forms, 1)
@@ -197,7 +196,7 @@ class Noise:
         found, mean, spare = self.squares(local, covariance)
         as_given = not spare or (self.stated and self.extra is None and self.chance(local) > RARE)
         multiple, added = self._likely or (1 if as_given else found / mean, 0)
-        if self._in_time and (self._likely or not self.silent):
+        if self.problem.in_time and (self._likely or not self.silent):
             covariance = self.of_a_run(local.deviations)
             multiple = multiple if self.silent else max(multiple, 1)
             spare = spare if self.silent else min(spare, max(len(local.deviations) - 1, 1))

@@ -12,7 +12,7 @@ from distlab._studies.space.space import Space
 
 FAR = 10.0  # how far from a measurement a model without a value counts
 # Streams of random numbers. None is 0, with which the user may have simulated the measurements.
-SEARCH, WEIGHTS, CENTRE, PREDICTION = 1, 2, 3, 4
+SEARCH, WEIGHTS, CENTRE, PREDICTION, AGAIN = 1, 2, 3, 4, 5
 
 
 def mean_of(runs: Array) -> Array:
@@ -77,17 +77,19 @@ class Problem:
         self.scale = scale.Scale(self.knees, observations.column)
         self.measured = self.scale.of(observations.value)
         self.exact = bool(self.space.model.exact)
+        self.in_time = not np.isnan(observations.time).all()
         self.search_reps = max(1, reps // 8)
         self._known: dict[tuple[bytes, int, int], Array] = {}
 
     def runs(self, points: Array, reps: int, stream: int = SEARCH) -> Array:
-        """Shape (points, reps, values). Only the search has the same random numbers at all conditions."""
+        """Shape (points, reps, values). Only SEARCH and AGAIN have common random numbers."""
         reps, stream = (1, SEARCH) if self.exact else (reps, stream)
         keys = [(point.tobytes(), reps, stream) for point in points]
         new = {key: point for key, point in zip(keys, points, strict=True) if key not in self._known}
         if new:
+            crn = stream in (SEARCH, AGAIN)
             found = self.observations.simulate(
-                self.runner, np.array(list(new.values())), reps=reps, stream=stream, crn=stream == SEARCH
+                self.runner, np.array(list(new.values())), reps=reps, stream=stream, crn=crn
             )
             self._known.update(zip(new, self.scale.of(found), strict=True))
         return np.array([self._known[key] for key in keys])

@@ -1,7 +1,7 @@
 """The settings that the measurements do not reject: an ellipsoid within the bounds for each plausible level.
 
 An interval is the extent of this region (a profile interval), and a prediction is made at the ends of the
-axes of its ellipsoids.
+axes of its ellipsoids. A time series can add single points that runs have shown to be plausible.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from distlab._base.aliases import Array
+from distlab._studies.fit.ends import beyond
 from distlab._studies.fit.local import Local, optimize, principal, solve
 from distlab._studies.fit.search import Search, information
 
@@ -85,7 +86,9 @@ class Region:
             _part(found, one) for one in (found.best, *sorted(others, key=lambda one: found.cost(one.mean)))
         ]
         self.rivals = [_part(found, one) for one in rivals]
-        self.free, self.every = walk.free, self.parts + self.rivals
+        none, single = np.empty((0, 2, len(walk.free))), found.scattered() + beyond(found)
+        self._single = [Part(one.point, one.point, one.point, none, one.mean) for one in single]
+        self.free, self.every = walk.free, self.parts + self.rivals + self._single
         lows, highs = [part.low for part in self.every], [part.high for part in self.every]
         for k in (
             np.flatnonzero(walk.real & ~walk.free) if good else ()
@@ -101,4 +104,4 @@ class Region:
         points = np.array([part.point for part in self.parts])[:, ~self.free]
         order = [0, *np.stack([points.argmin(axis=0), points.argmax(axis=0)], axis=1).reshape(-1).tolist()]
         order += range(min(len(self.parts), 3))
-        return [self.parts[k] for k in list(dict.fromkeys(order))[:PARTS_MAX]] + self.rivals
+        return [self.parts[k] for k in list(dict.fromkeys(order))[:PARTS_MAX]] + self.rivals + self._single

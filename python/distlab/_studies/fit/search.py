@@ -17,6 +17,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import need
+from distlab._studies.fit import jumps
 from distlab._studies.fit.local import ROBUST, Local, descend, polish
 from distlab._studies.fit.noise import Errors, Noise, basis, whitening
 from distlab._studies.fit.problem import Problem
@@ -138,6 +139,7 @@ class Search:
     offset: Array  # of the mean of all repetitions from that of the search
     walk: Walk | None = None
     rivals: list[Local] = field(default_factory=list)  # plausible minima that the walk has not found
+    scan: jumps.Scan | None = None  # of a series without noise that does not follow its slopes
 
     @property
     def radius(self) -> float:
@@ -222,6 +224,32 @@ class Search:
                 if self.plausible(found, best) and is_new(found.point):
                     self.rivals.append(found)
 
+    def lowest(self, best: Local) -> Local:
+        """The better of a point and the best of the scan."""
+        return min([best, *(self.scan.tried if self.scan else ())], key=lambda one: self.cost(one.mean))
+
+    def look_without_slopes(self, best: Local, free: Array) -> None:
+        """Scan these factors if the model's series has no noise and does not follow its slopes."""
+        problem = self.problem
+        silent = problem.exact or (self.noise.silent and problem.reps >= 3)
+        if self.scan is None and silent and problem.in_time and free.any():
+            matrix = information(best, self.noise, self.errors)[0] / self.radius
+            if not jumps.is_straight(problem, best, matrix, self.noise.weights):
+                self.scan = jumps.Scan(problem, best.point, free, self.cost)
+
+    def scattered(self) -> list[Local]:
+        """The outermost plausible points of the scan."""
+        if self.scan is None:
+            return []
+        self.scan.widen(functools.partial(self._share, best=self.lowest(self.best)))
+        lowest = self.lowest(self.best)
+        good = [self.best, *(one for one in self.scan.tried if self._share(one, lowest) <= 1)]
+        points = np.array([one.point for one in good])
+        return [good[k] for k in np.unique([points.argmin(axis=0), points.argmax(axis=0)]) if k]
+
+    def _share(self, local: Local, best: Local) -> float:
+        return self.excess(local, best) / self.radius**2
+
     def determined(self) -> Array:
         """The free factors without those about which the data say little."""
         axes, free = self.problem.axes, self.best.free.copy()
@@ -296,13 +324,18 @@ def _settle(problem: Problem, local: Local) -> Search:
 def search(problem: Problem) -> Search:
     """The best point and the plausible ones."""
     local, *others = _starts(problem)
-    free = local.free
+    free, scan = local.free, None
     for last in (False, False, True):
         found = _settle(problem, local)
+        found.scan = scan
         best = found.explore(found.determined())
         found.look_at([one.point for one in others] + _swapped(problem, best.point, free), best, free)
         best = next((one for one in found.rivals if not found.plausible(best, one)), best)
-        if last or found.excess(found.best, best) <= found.radius**2:
+        found.look_without_slopes(best, free)
+        scan, lowest = found.scan, found.lowest(best)
+        if not last and found.excess(best, lowest) > 1:
+            best = lowest
+        elif last or found.excess(found.best, best) <= found.radius**2:
             found.best = best
             break
         slopes = np.zeros((len(best.mean), int(free.sum())))  # the errors were those of a rejected point

@@ -20,7 +20,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import dotted, units
 from distlab._base.aliases import Array
-from distlab._base.checks import naming, real, short
+from distlab._base.checks import naming, need, real, short
 from distlab._base.descriptors import Column, TableSchema
 from distlab._inputs import cells
 from distlab._outputs import block, named
@@ -28,6 +28,7 @@ from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.report import FitLike, caption
 from distlab._studies.fit.scale import Scale
 from distlab._studies.fit.titles import Names
+from distlab._studies.space.runner import EXTRA
 from distlab._studies.space.space import Space
 
 if TYPE_CHECKING:
@@ -295,10 +296,33 @@ class Series(Observations):
 
     def correlations(self) -> list[Array]:
         """Errors whose correlation decays in time, of one relative or one absolute size in each column."""
-        same = (self.column[:, None] == self.column) & (self.row[:, None] == self.row)
         apart = np.abs(self.time[:, None] - self.time) / (self.step * self.members.shape[1])
-        decays = [same * np.exp(-apart / memory) if memory else np.eye(len(self)) for memory in MEMORIES]
-        return [decay * np.outer(sizes, sizes) for sizes in self._error_sizes() for decay in decays]
+        decays = [np.exp(-apart / memory) if memory else apart == 0 for memory in MEMORIES]
+        links = [link * (self.row[:, None] == self.row) for link in self._links()]
+        return [
+            decay * link * np.outer(sizes, sizes)
+            for sizes, link, decay in itertools.product(self._error_sizes(), links, decays)
+        ]
+
+    def _links(self) -> list[Array]:
+        """How the errors of the columns are correlated: not at all, or as their second differences are.
+
+        Ranks keep the jumps of the series from deciding.
+        """
+        column = np.unique(self.column, return_inverse=True)[1]
+        moment = np.unique([self.row, self.time], axis=1, return_inverse=True)[1].reshape(-1)
+        table = np.full((moment.max() + 1, column.max() + 1), np.nan)
+        table[moment, column] = Scale(self.knees, self.column).of(self.value)
+        bends = np.diff(table[~np.isnan(table).any(axis=1)], 2, axis=0)
+        links = [np.eye(table.shape[1])]
+        if len(bends):
+            stats = need("scipy.stats", EXTRA)
+            scores = stats.norm.ppf(stats.rankdata(bends, axis=0) / (len(bends) + 1))
+            scores /= np.maximum(np.linalg.norm(scores, axis=0), 1e-9)
+            between = scores.T @ scores * (1 - links[0])
+            if np.abs(between).max() > 3 / np.sqrt(len(bends)):  # about twice what chance gives
+                links.append(links[0] + between)
+        return [link[np.ix_(column, column)] for link in links]
 
     def _error_sizes(self) -> list[Array]:
         """On the scale of the comparison, with a median of 1. How rough a column is tells its errors."""

@@ -73,9 +73,17 @@ def yardstick(found: Search) -> tuple[str | None, float]:
             need("scipy.stats", EXTRA).f.sf(ratio, spare - pure, pure)
         )
     if noise.silent:  # or a lesson's fast mode has left too few repetitions to tell
-        return None, float(not problem.exact and problem.reps < 3)
+        return None, float((not problem.exact and problem.reps < 3) or _is_scatter(found))
     has_length = any(name in LENGTHS for name in (*data.conditions, *problem.space.fixed))
     return "the noise of runs of this length" if has_length else None, noise.chance(found.best)
+
+
+def _is_scatter(found: Search) -> bool:
+    """Whether the residuals of a series are mostly new at each time, which those of a wrong curve are not."""
+    problem, data = found.problem, found.problem.observations
+    misses = np.nan_to_num(problem.measured - found.best.mean)
+    neighbours = (data.column[1:] == data.column[:-1]) & (data.row[1:] == data.row[:-1])
+    return problem.in_time and bool(misses[1:] @ (misses[:-1] * neighbours) < misses @ misses / 2)
 
 
 def misfits(errors: dict[str, ColumnError], against: str | None, chance: float) -> list[str]:

@@ -1,0 +1,65 @@
+"""A search without slopes, for a series that has no noise and jumps.
+
+When a recovery moves from one sample to the next, the misfit changes in a step. Least squares can stop on any
+step, and the slopes there say little about how far the plausible values reach.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._studies.fit.local import Local, optimize, principal
+from distlab._studies.fit.problem import Problem
+
+GENERATIONS, MEMBERS = 20, 12  # of the differential evolution; members for each setting
+CLOUDS, POINTS = 3, 32  # that look for the ends of the plausible values; points for each setting
+BEYOND = 3  # half-widths of the intervals at which the model is compared with its slopes
+
+
+def is_straight(problem: Problem, best: Local, information: Array, weights: Array) -> bool:
+    """Whether the model follows its slopes well beyond the intervals, whose ends `information` maps to 1."""
+    axes, free = problem.axes, best.free
+    if not free.any():
+        return False
+    gains, directions = principal(information)
+    steps = directions * np.minimum(BEYOND / np.maximum(gains, 1e-300), 0.25)[:, None]
+    here = axes.of(best.point)[free]
+    ends = np.clip(here + np.vstack([steps, -steps]), 0, 1)
+    moves = np.nan_to_num(problem.means(axes.moved(best.point, free, ends), 1) - best.mean) @ weights.T
+    expected = (ends - here) @ (weights @ best.slopes).T
+    off, length = np.linalg.norm([moves - expected, expected], axis=2)
+    return bool((off <= length / 2 + 1e-9).all())
+
+
+class Scan:
+    """Points that were tried by moving the `free` factors of one point."""
+
+    def __init__(self, problem: Problem, point: Array, free: Array, cost: Callable[[Array], float]) -> None:
+        """Look for the lowest cost in the whole ranges."""
+        self.problem, self._point, self._free, self._rng = problem, point, free, problem.runner.rng(1)
+        self.tried: list[Local] = []
+        optimize().differential_evolution(
+            lambda x: [cost(mean) for mean in self._means(x.T)], [(0, 1)] * int(free.sum()),
+            strategy="rand1bin", maxiter=GENERATIONS, popsize=MEMBERS, recombination=0.9, tol=0, polish=False,
+            x0=problem.axes.of(point)[free], rng=self._rng, vectorized=True, updating="deferred",
+        )  # fmt: skip
+
+    def _means(self, coordinates: Array) -> Array:
+        points = self.problem.axes.moved(self._point, self._free, coordinates)
+        means = self.problem.means(points, 1)
+        slopes = np.zeros((means.shape[1], int(self._free.sum())))
+        self.tried += [Local(at, self._free, mean, slopes) for at, mean in zip(points, means, strict=True)]
+        return means
+
+    def widen(self, excess: Callable[[Local], float]) -> None:
+        """Try more points around the best ones. excess: of a point; at most 1 if it is plausible."""
+        count = int(self._free.sum())
+        for _ in range(CLOUDS):
+            excesses = np.array([excess(one) for one in self.tried])
+            chosen = np.argsort(excesses, kind="stable")[: max(4 * count, int((excesses <= 1).sum()))]
+            near = self.problem.axes.of(np.array([self.tried[k].point for k in chosen]))[:, self._free]
+            first, second, third = self._rng.choice(near, (3, POINTS * count))
+            self._means(np.clip(first + second - third, 0, 1))
