@@ -8,6 +8,8 @@ import numpy as np
 
 from distlab._base.checks import is_nan, naming, short, unknown
 
+POINT_DOC = "Point of the design."  # tells the dimension of a design from an axis of the same name
+
 
 def find_point(
     dims: Sequence[str], coords: dict[str, np.ndarray], shape: tuple[int, ...], point: object

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
 ROUNDING = 1e-9  # a smaller share is none
 NOTABLE = 0.05  # a study names any share; a warning, or a remark below a table or plot, needs this one
+POINTS_MAX, POINTS_PICKED = 4096, 100  # of a larger sweep, a remark looks at some points only
 
 
 class LeftOut(NamedTuple):
@@ -178,5 +179,10 @@ def remarks(result: Any, shown: Sequence[str]) -> list[str]:
     column = unwatched(result.model, shown)
     if column is None or getattr(result, "unrecorded", None):  # an older file can lack the share
         return []
+    where = ""
+    if hasattr(result, "dims") and result.points > POINTS_MAX and not dotted.is_dotted(column):
+        spots = np.linspace(0, result.points - 1, POINTS_PICKED).round().astype(int)
+        result, where = result._at(spots), f" This is from {POINTS_PICKED} of the points."
     share = failed_share(result, column)
-    return [sentence(result.model, column, share)] if share is not None and (share >= NOTABLE).any() else []
+    notable = share is not None and (share >= NOTABLE).any()
+    return [sentence(result.model, column, share) + where] if notable else []

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import units
+from distlab._base import grid, units
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
 
@@ -19,7 +19,6 @@ if TYPE_CHECKING:
     from distlab._base.protocols import SweepLike
 
 POINT = "point"  # the dimension of a design
-POINT_DOC = "Point of the design."
 SAMPLERS = {"sobol": "Sobol sample", "lhs": "Latin hypercube sample"}
 LEVELS_MAX = 32  # of a setting whose values are taken one by one
 
@@ -50,7 +49,7 @@ def sample_text(sweep: SweepLike) -> str:
 def of_design(sweep: SweepLike) -> list[str]:
     """The names of the settings of a design; none if the sweep has no design."""
     names = [name for name, (dim, _) in sweep.aux.items() if dim == POINT]
-    return names if names and sweep.field(POINT).get("doc") == POINT_DOC else []
+    return names if names and sweep.field(POINT).get("doc") == grid.POINT_DOC else []
 
 
 def of_aux(sweep: SweepLike, name: str) -> Array:

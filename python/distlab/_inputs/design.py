@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted, varied
+from distlab._base import dotted, grid
 from distlab._base.checks import RESERVED, naming, short
 from distlab._inputs import axis_values, params
 from distlab._inputs.model import Model, find
@@ -299,7 +299,7 @@ def _points(model: Model, count: int, values: Mapping[str, Any], pool: params.Po
         field = model.field(name)
         exact = axis_values.without_noise(field, values[name])
         columns[name], labels[name] = axis_values.repeating(model, field, exact, pool)
-    return Dim("point", np.arange(count), columns, doc=varied.POINT_DOC, labels=labels)
+    return Dim("point", np.arange(count), columns, doc=grid.POINT_DOC, labels=labels)
 
 
 class Plan:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import numpy as np
 import pytest
 
 import distlab as dl
@@ -121,3 +122,11 @@ def test_tables_and_plots_name_the_failures_unless_they_show_them(capsys: pytest
         for columns, expected in (("latency_p99", True), ("latency_p99,loss", False)):
             assert cli.main([command, *words, columns]) == 0
             assert (said in "".join(capsys.readouterr())) == expected
+
+
+def test_a_large_sweep_says_how_many_points_its_remark_is_from() -> None:
+    rates = np.linspace(50, 400, 5000)
+    swept = dl.sweep("queueing.analytic", system="mmck", capacity=3, servers=1, arrival_rate=rates)
+    (remark,) = omitted.remarks(swept, ["latency_mean"])
+    assert remark.startswith(f"Up to {omitted.percent(swept['loss'].max())} of the jobs")
+    assert remark.endswith("This is from 100 of the points.")
