@@ -40,6 +40,16 @@ class Progress:
         if self._bar is not None:
             self._bar.total = self.total
 
+    def ahead(self, rows):
+        """Keep the total above the next rows, for a search that does not know how many it needs."""
+        if (needed := self.done + rows) > self.total:
+            self.more(needed + needed // 2 - self.total)
+
+    def finish(self):
+        """Tell a function that the rows so far were all."""
+        if callable(self.wanted) and self.total > self.done:
+            self.wanted(self.done, self.done)
+
     def block(self):
         """The callback of the next block, or None if progress is switched off."""
         self.base = self.done

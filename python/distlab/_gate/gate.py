@@ -119,9 +119,7 @@ def readiness_gate(
     every = [case for *_, cases in planned for case in cases]
     experiments = list(dict.fromkeys(one for case in every for one in (case.experiment, *case.beside)))
     found = _run(experiments, runs=reps, seed=root, threads=threads, progress=progress)
-    evidence_of = cache(
-        lambda case: _with_failed(_evidence(case, *found[case.experiment], level), case, found)
-    )
+    evidence_of = cache(lambda case: _with_failed(case, found, level))
     results = [
         GateResult(
             label, part, line.name, line.severity, line.claim, line.injection, line.settings,
@@ -264,8 +262,9 @@ def _run(experiments: list[Experiment], **call: Any) -> Findings:
     }
 
 
-def _with_failed(evidence: Evidence, case: Case, found: Findings) -> Evidence:
-    """Say how many requests fail where a line bounds a latency and nothing about them."""
+def _with_failed(case: Case, found: Findings, level: float) -> Evidence:
+    """The evidence, which says how many requests fail if a line bounds a latency and nothing about them."""
+    evidence = _evidence(case, *found[case.experiment], level)
     if not case.beside or evidence.reason:
         return evidence
     model, every = _system.model_in(case.system), (found[one][1] for one in case.beside)

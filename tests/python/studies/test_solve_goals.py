@@ -55,8 +55,8 @@ def test_a_random_model_agrees_with_a_sweep_of_every_value() -> None:
 @pytest.mark.parametrize(
     ("more", "said"),
     [
-        ({"goals": "throughput > 90"}, r"no arrival_rate .* 80/s to 1/s, .* throughput > 90 fails \(it is 80/s at"),
-        ({"goals": ["throughput > 50", "utilisation < 0.4"]}, "where utilisation < 0.4 holds, throughput > 50 f"),
+        ({"goals": "throughput > 90"}, r"no arrival_rate .* 80/s to 1/s, .* > 90 fails \(it is 80/s at"),
+        ({"goals": ["throughput > 50", "utilisation < 0.4"]}, "< 0.4 holds, throughput > 50 fails"),
         ({"goals": "wait < 1s", "target": "1ms"}, "latency_mean <= 1 ms holds nowhere between them"),
         ({"goals": "wait < 1s", "between": (1, 9)}, "holds everywhere between them"),
         ({"goals": "wait < 1s", "column": "utilisation", "target": 0.5}, 'on which side .* "<= 0.5"'),
@@ -90,7 +90,7 @@ def test_a_cancelled_search_goes_on_from_its_checkpoint(tmp_path: Path) -> None:
     first = set((tmp_path / "kept").glob("*.sqlite"))
     found = dl.solve("queueing.station", **asked, progress=lambda *step: steps.append(step))
     assert first and first < set((tmp_path / "kept").glob("*.sqlite"))
-    assert steps == sorted(steps) and steps[-1][0] == steps[-1][1]
+    assert steps == sorted(steps, key=lambda step: step[0]) and steps[-1][0] == steps[-1][1]
     assert str(found) == str(dl.solve("queueing.station", **asked | {"checkpoint": None}))
     other = dl.solve("queueing.station", **asked | {"arrival_rate": 2000})
     assert other.value > found.value

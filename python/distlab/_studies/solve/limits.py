@@ -70,7 +70,7 @@ class Walk:
         return self._settle(*self._first(start, end), (low, high), end)
 
     def _first(self, start: float, end: float) -> tuple[float, float]:
-        """The first value after start, which misses a goal, at which all hold; and its neighbour before it."""
+        """The first value after start (which misses a goal) at which all hold, and the one before it."""
         here, passed = start, list[Goal]()
         for _ in range(ROUNDS):
             missed = self.missed(here)

@@ -69,12 +69,13 @@ class Line:
                 own, threads = names_own_model(self.model, plan.pool), self.call.pop("threads")
                 self.call["executor"] = stack.enter_context(executors.workers("processes", threads or 0, own))
             yield
+        self._bar.finish()
 
     def sweep(self, values: Sequence[float] | Array) -> Sweep:
         """The model at these values. That one end is overloaded is known here, and not worth a warning."""
         values = np.asarray(values)
         if isinstance(self.reps, int):
-            self._bar.more(len(values) * self.reps)
+            self._bar.ahead(len(values) * self.reps)
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
             result: Sweep = sweep(

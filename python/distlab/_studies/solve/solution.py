@@ -115,23 +115,11 @@ class Solution:
 
 
 def solve(
-    model: str | Model,
-    /,
-    *,
-    vary: str,
-    between: tuple[Quantity, Quantity],
-    column: str,
-    target: Quantity,
-    goals: str | Sequence[str] | None = None,
-    reps: int | None = None,
-    seed: int | None = 1,
-    threads: int | None = None,
-    executor: object = None,
-    checkpoint: str | os.PathLike[str] | None = None,
-    progress: bool | Callable[[int, int], object] | None = None,
-    token: object = None,
-    **params: Any,
-) -> Solution:
+    model: str | Model, /, *, vary: str, between: tuple[Quantity, Quantity], column: str, target: Quantity,
+    goals: str | Sequence[str] | None = None, reps: int | None = None, seed: int | None = 1,
+    threads: int | None = None, executor: object = None, checkpoint: str | os.PathLike[str] | None = None,
+    progress: bool | Callable[[int, int], object] | None = None, token: object = None, **params: Any,
+) -> Solution:  # fmt: skip
     """The value of one parameter at which a column of a model reaches a target.
 
     Parameters
@@ -171,10 +159,7 @@ def solve(
     >>> dl.solve("queueing.station", vary="servers", between=(1, 100), column="latency_p99", target="80ms",
     ...          arrival_rate=900, service="lognormal(median=5ms, sigma=1)")
     """
-    own = set(params)
-    model, params = find_with(model, params)
-    if vary in params and vary not in own and model.field(vary).type != "distribution":
-        params = {name: value for name, value in params.items() if name != vary}  # a preset's; a shape stays
+    model, params = _fixed(model, vary, params)
     model, plan, vary, name = _resolved(model, vary, column, params)
     field, wanted = model.field(vary), _goals.parse(model, goals)
     for goal in wanted:
@@ -182,9 +167,6 @@ def solve(
             named.locate(model, goal.column, plan.rows, plan.pool)
     sign, level = _target(model, name, target, bool(wanted))
     low, high = _bounds(model, field, between)
-    for word, value in params.items():
-        if _params.is_axis(value) or isinstance(value, design.Axis):
-            raise TypeError(f"solve: {word} takes one value, not {short(value)}")
     call = {"reps": reps, "seed": seed, "threads": threads, "executor": executor, "token": token}
     call |= {"checkpoint": checkpoint, "progress": progress}
     line = Line(model, field, [name, *(goal.column for goal in wanted)], params, call)
@@ -200,6 +182,14 @@ def solve(
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
     _mention_failures(found, line.latency)
     return found
+
+
+def _fixed(model: str | Model, vary: str, own: dict[str, Any]) -> tuple[Model, dict[str, Any]]:
+    """The model and its parameters. Of a preset's value for `vary`, only a distribution's shape is kept."""
+    found, params = find_with(model, own)
+    if vary in params and vary not in own and found.field(vary).type != "distribution":
+        del params[vary]
+    return found, params
 
 
 def _target(model: Model, column: str, target: Quantity, needs_sign: bool) -> tuple[str | None, float]:
@@ -254,6 +244,9 @@ def _resolved(
         raise ValueError(f"solve can vary numbers only, and {vary} is a {field.type}")
     if vary in params:
         raise ValueError(f"{vary} is what solve varies; it cannot be given too")
+    for word, value in params.items():
+        if _params.is_axis(value) or isinstance(value, design.Axis):
+            raise TypeError(f"solve: {word} takes one value, not {short(value)}")
     return model, plan, vary, name
 
 

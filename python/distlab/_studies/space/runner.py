@@ -35,12 +35,6 @@ from distlab._studies.space.described import describe
 from distlab._studies.space.space import Space
 
 EXTRA = "studies"  # the extra that installs SciPy
-OPTIONS = ("seed", "confidence", "threads", "executor", "checkpoint", "progress", "token", "budget")
-
-
-def options_of(keywords: dict[str, Any]) -> dict[str, Any]:
-    """Take the arguments of `Runner` out of the keywords of a call; the parameters remain."""
-    return {name: keywords.pop(name) for name in OPTIONS if name in keywords}
 
 
 class Runner:
@@ -96,8 +90,7 @@ class Runner:
         self._stack.__exit__(kind, error, trace)
         if kind is not None:
             return
-        if callable(self._bar.wanted) and self._bar.total > self.runs:
-            self._bar.wanted(self.runs, self.runs)
+        self._bar.finish()
         if self._failed:
             warn(
                 f"{self.space.model.name}: {self._failed} of {self.runs} runs ended with an error and have "
@@ -131,7 +124,7 @@ class Runner:
         space, seed = self.space, self.seed_of(stream)
         kept = dict.fromkeys(dotted.outputs(space.model, columns)) | dict(keep or {})
         reps = 1 if space.model.exact else reps
-        self.expect(max(self._bar.total, self.runs + len(points) * reps))
+        self._bar.ahead(len(points) * reps)
         with unused.collected() as remarks, unused.of_preset(space.of_preset):
             result: Sweep = sweep(
                 space.runnable, design=space.design(points, also), reps=reps, seed=seed, crn=crn,

@@ -68,25 +68,14 @@ def sample(
     Sweep
         With the dimension ``point``. ``aux`` and ``frame()`` have the settings, and ``plot()`` draws a column
         against each of them.
-
-    Examples
-    --------
-    >>> dl.sample("queueing.station", vary={"arrival_rate": (10, 90), "servers": [1, 2, 4]}).plot()
     """
     if "design" in params:
         raise TypeError("sample makes its own design from vary; dl.sweep takes design=")
     if checkpoint is not None and seed is None:
         raise ValueError("checkpoint needs a fixed seed, because seed=None uses another seed in each call")
     sampler, seed = one_of("sampler", sampler, SAMPLERS), check_seed(seed)
-    count = integer("points", points, 1, POINTS_MAX)
     space = Space(model, vary, params, axes=True)
-    if sampler == "sobol" and count & (count - 1):
-        below = 1 << count.bit_length() - 1
-        warn(
-            f"{count} points of a Sobol sequence are spread less evenly than a power of two; use {below} or "
-            f'{2 * below} points, or the sampler "lhs"'
-        )
-    count = integer("points", _limited("points", count), 1, POINTS_MAX)
+    count = _count(points, sampler)
     drawn = space.numbers(positions(sampler, count, len(space), np.random.default_rng([seed, 0, 1])))
     with unused.of_preset(space.of_preset):
         result: Sweep = sweep(
@@ -103,6 +92,17 @@ def sample(
         cautions.warn_without_effect(result, space.plan.brought)
         cautions.warn_if_everywhere(result)
     return result
+
+
+def _count(points: object, sampler: str) -> int:
+    count = integer("points", points, 1, POINTS_MAX)
+    if sampler == "sobol" and count & (count - 1):
+        below = 1 << count.bit_length() - 1
+        warn(
+            f"{count} points of a Sobol sequence are spread less evenly than a power of two; use {below} or "
+            f'{2 * below} points, or the sampler "lhs"'
+        )
+    return integer("points", _limited("points", count), 1, POINTS_MAX)
 
 
 def positions(sampler: str, count: int, dimensions: int, rng: np.random.Generator) -> Array:
