@@ -120,7 +120,8 @@ SYSTEM = System(
         the work is not: the server sleeps for {Proxy.sleep_least} s plus an exponential time,
         {Proxy.sleep_mean} s in all on average.""",
         """With several workers, p99 doubles close to saturation, so this mostly tests the fitted mean. The
-        lognormal's tail is longer than the real one, and the fit reports that it misses p99.""",
+        lognormal's tail is longer than the real one, and the fit reports that it misses p99. The steps of
+        the high loads were chosen after the prediction, before they were measured.""",
     )
     | experiments(
         "postgresql",
