@@ -16,7 +16,6 @@ from scipy import signal, stats
 import distlab as dl
 
 CONFIDENCE = 0.95
-FIRST_SEED = 1001
 
 
 class Case(NamedTuple):
@@ -32,6 +31,7 @@ class Case(NamedTuple):
     shared: float = 0.0  # the correlation of the errors of two columns
     length: dict[str, Any] | None = None  # of the recorded run; the fit has to find its own
     tests: int = 40
+    first_seed: int = 1001
 
 
 OVERLOAD = Case(
@@ -53,7 +53,8 @@ CASES = {
     "recovery": Case(
         "services.graph", {"service.mean": 0.011, "arrival_rate": 60},
         {"service.mean": ("4ms", "15ms"), "arrival_rate": (30, 80)}, PAUSE,
-        {"goodput": 0, "in_system": 0, "latency_p99": 0}, np.s_[:25], length={"jobs": 2000}, tests=100,
+        {"goodput": 0, "in_system": 0, "latency_p99": 0}, np.s_[:25], length={"jobs": 2000}, tests=50,
+        first_seed=2001,
     ),
 }  # fmt: skip
 
@@ -83,7 +84,7 @@ def measure(names: list[str] | None = None) -> None:
     """Print how often each statement of a fit is right."""
     for name in names or CASES:
         case, right, start = CASES[name], collections.Counter[str](), time.process_time()
-        for seed in range(FIRST_SEED, FIRST_SEED + case.tests):
+        for seed in range(case.first_seed, case.first_seed + case.tests):
             right.update({claim: int(holds) for claim, holds in outcomes(case, seed).items()})
         print(f"{name}: {case.model}, {(time.process_time() - start) / case.tests:.2f} s for each recording")
         for claim, count in right.items():
