@@ -127,11 +127,16 @@ def measure(names: list[str] | None = None) -> None:
         for seed in range(1, case.tests + 1):
             right.update({claim: int(holds) for claim, holds in outcomes(case, seed, answers).items()})
         print(f"{name}: {case.model}, {(time.process_time() - start) / case.tests:.2f} s for each load test")
-        for claim, count in right.items():
-            low, high = stats.binomtest(count, case.tests).proportion_ci()
-            verdict = harness.judged(f"{name} {claim}", high, f">= {CONFIDENCE}")
-            share = f"{count} of {case.tests} ({100 * low:.1f} to {100 * high:.1f} %)"
-            print(f"  {claim:<34} {share:<32} {verdict}", flush=True)
+        print_counts(name, right, case.tests)
+
+
+def print_counts(name: str, right: dict[str, int], tests: int) -> None:
+    """How often each claim was right. The goal is met if the binomial interval reaches the stated level."""
+    for claim, count in right.items():
+        low, high = stats.binomtest(count, tests).proportion_ci()
+        verdict = harness.judged(f"{name} {claim}", high, f">= {CONFIDENCE}")
+        share = f"{count} of {tests} ({100 * low:.1f} to {100 * high:.1f} %)"
+        print(f"  {claim:<34} {share:<32} {verdict}", flush=True)
 
 
 if __name__ == "__main__":

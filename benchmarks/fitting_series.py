@@ -9,13 +9,11 @@ import sys
 import time
 from typing import Any, NamedTuple
 
-import harness
 import numpy as np
-from scipy import signal, stats
+from fitting import print_counts
+from scipy import signal
 
 import distlab as dl
-
-CONFIDENCE = 0.95
 
 
 class Case(NamedTuple):
@@ -87,11 +85,7 @@ def measure(names: list[str] | None = None) -> None:
         for seed in range(case.first_seed, case.first_seed + case.tests):
             right.update({claim: int(holds) for claim, holds in outcomes(case, seed).items()})
         print(f"{name}: {case.model}, {(time.process_time() - start) / case.tests:.2f} s for each recording")
-        for claim, count in right.items():
-            low, high = stats.binomtest(count, case.tests).proportion_ci()
-            verdict = harness.judged(f"{name} {claim}", high, f">= {CONFIDENCE}")
-            share = f"{count} of {case.tests} ({100 * low:.1f} to {100 * high:.1f} %)"
-            print(f"  {claim:<34} {share:<32} {verdict}", flush=True)
+        print_counts(name, right, case.tests)
 
 
 if __name__ == "__main__":

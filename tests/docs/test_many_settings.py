@@ -40,7 +40,8 @@ def test_the_way_from_a_load_test_to_a_design():
     assert scope["ranking"].ranking[0] == "workers"
     best, work = scope["best"], 200 * scope["fit"].values["service.mean"]
     assert best.confirmed and work < best.values["replicas"] * best.values["workers"] < 1.5 * work
-    assert scope["long"].ci("latency_p99")[1] < 0.6 and scope["long"].ci("success_ratio")[0] > 0.999
+    assert scope["long"].params["jobs"] == 100_000
+    assert scope["long"]["goodput"] == pytest.approx(200, rel=0.02)
 
 
 @pytest.mark.parametrize("line", blocks("sh")[0].splitlines(), ids=lambda line: line.split()[3])

@@ -21,6 +21,7 @@ PACKAGE = Path(__file__).resolve().parent.parent
 LINK = "-lm -pthread"
 EXTRAS = {
     "sweep": ("xarray", "pandas", "h5netcdf", "tqdm", "cloudpickle"),
+    "studies": ("scipy",),
     "files": ("openpyxl", "pyarrow"),
     "notebooks": ("matplotlib", "ipywidgets", "ipykernel", "nbclient", "jupyterlab"),
 }
