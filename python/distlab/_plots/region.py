@@ -39,25 +39,9 @@ def draw(
     texts = [textwrap.fill(f"{text.replace('; ', ' and ')}: {more}", 84) for text, _, more in boxes]
     height = (4.6 if len(settings) > 1 else 2.4) + LINE * sum(text.count("\n") + 1 for text in texts)
     figure, ax = style.canvas(ax, (style.SIZE[0], height))
-    x = SettingAxis(settings[0])
-    y = SettingAxis(settings[1] if len(settings) > 1 else Setting(Field(name=""), 0 * kinds, ("",)))
-    points = drawn(len(kinds))
-    cells = np.unique([x.setting.values[points], y.setting.values[points]], axis=1).shape[1]
-    grid = x.stepped and y.stepped
-    across = x.places(points, spread=not grid or cells < len(points))
-    up = y.places(points, 1, spread=not grid or 4 * cells < len(points))
-    size = float(np.clip(9000 / len(points), 9, 36))
-    for kind, look in enumerate(KINDS):
-        for among, more in ((~faint, {}), (faint, {"alpha": FAINT, "label": "_faint"})):
-            if (here := (among & (kinds == kind))[points]).any():
-                marks: dict[str, Any] = {**look, **more}
-                ax.scatter(across[here], up[here], s=size, zorder=3, **marks)
-    x.dress(ax.xaxis, 70)
-    y.dress(ax.yaxis, 48)
+    x, y = _scatter(ax, settings, kinds, faint)
     if figure is not None:
         figure.set_figheight(height + upright_inches(ax))
-    ax.grid(False)
-    ax.tick_params(left=len(settings) > 1)
     outlines = [_outline(ax, x, y, bounds, k) for k, (_, bounds, _) in enumerate(boxes)]
     if outlines:
         place: dict[str, Any] = {"loc": "lower left", "bbox_to_anchor": (-0.01, 1.0), "borderaxespad": 0.2}
@@ -67,9 +51,64 @@ def draw(
     _legend(ax)
     hidden = sorted({name for _, bounds, _ in boxes for name in bounds} - {one.name for one in settings})
     note += f" · faint points are outside the bounds on {', '.join(hidden)}" if hidden else ""
-    note += f" · {len(points)} of the points are drawn" if len(points) < len(kinds) else ""
     caption = f"Passing and failing points over {' and '.join(one.name for one in settings)}"
-    return style.finish(figure, ax, note, caption)
+    return style.finish(figure, ax, note + _left_out(kinds), caption)
+
+
+def draw_each(
+    panels: Sequence[tuple[Sequence[Setting], Array, tuple[str, Bounds, str]]], kinds: Array, note: str
+) -> Picture | Axes:
+    """A panel for each box, with its own two settings and faint points."""
+    rows = (len(panels) + 1) // 2
+    figure, first = style.canvas(None, (style.SIZE[0] + 0.6, 1.0 + 2.9 * rows))
+    assert figure is not None
+    grid = figure.add_gridspec(rows, 2)
+    first.set_subplotspec(grid[0])
+    axes = [first, *(style.dressed(figure.add_subplot(grid[k])) for k in range(1, len(panels)))]
+    for ax, (settings, faint, (text, bounds, more)) in zip(axes, panels, strict=True):
+        _outline(ax, *_scatter(ax, settings, kinds, faint, 0.55), bounds, 0)
+        ax.set_title(f"{textwrap.fill(text.replace('; ', ' and '), 40)}\n{more}", loc="left", fontsize=9.5)
+    figure.set_figheight(figure.get_figheight() + rows * max(map(upright_inches, axes)))
+    marks = {dots.get_label(): dots for ax in axes for dots in ax.collections if dots.get_label() != "_faint"}
+    figure.legend(
+        marks.values(), marks, loc="outside upper left", ncols=len(KINDS), frameon=False, fontsize=9,
+        handletextpad=0.1, markerscale=1.6,
+    )  # fmt: skip
+    if any(faint.any() for _, faint, _ in panels):
+        note += " · faint points are outside a bound that their panel does not show"
+    done = style.finish(figure, first, note + _left_out(kinds), "Passing and failing points around each box")
+    for axis in (axis for ax in axes for axis in (ax.xaxis, ax.yaxis)):
+        axis.label.set(fontsize=10, color=style.INK)
+    return done
+
+
+def _scatter(
+    ax: Axes, settings: Sequence[Setting], kinds: Array, faint: Array, scale: float = 1.0
+) -> tuple[SettingAxis, SettingAxis]:
+    """Draw the points and the axes. scale: the size of the panel beside that of a whole picture."""
+    x = SettingAxis(settings[0])
+    y = SettingAxis(settings[1] if len(settings) > 1 else Setting(Field(name=""), 0 * kinds, ("",)))
+    points = drawn(len(kinds))
+    cells = np.unique([x.setting.values[points], y.setting.values[points]], axis=1).shape[1]
+    grid = x.stepped and y.stepped
+    across = x.places(points, spread=not grid or cells < len(points))
+    up = y.places(points, 1, spread=not grid or 4 * cells < len(points))
+    size = scale * float(np.clip(9000 / len(points), 9, 36))
+    for kind, look in enumerate(KINDS):
+        for among, more in ((~faint, {}), (faint, {"alpha": FAINT, "label": "_faint"})):
+            if (here := (among & (kinds == kind))[points]).any():
+                marks: dict[str, Any] = {**look, **more}
+                ax.scatter(across[here], up[here], s=size, zorder=3, **marks)
+    x.dress(ax.xaxis, int(70 * scale))
+    y.dress(ax.yaxis, int(48 * scale))
+    ax.grid(False)
+    ax.tick_params(left=len(settings) > 1)
+    return x, y
+
+
+def _left_out(kinds: Array) -> str:
+    count = len(drawn(len(kinds)))
+    return f" · {count} of the points are drawn" if count < len(kinds) else ""
 
 
 def _legend(ax: Axes) -> None:

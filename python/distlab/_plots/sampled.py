@@ -19,7 +19,7 @@ from distlab._base.descriptors import Column
 from distlab._base.varied import Setting
 from distlab._pages.results import shown_columns
 from distlab._plots import captions
-from distlab._plots.plan import _columns, _typical, dim_field
+from distlab._plots.plan import _columns, dim_field
 from distlab._plots.setting_axis import SettingAxis, bins, drawn, strength, upright_inches
 
 if TYPE_CHECKING:
@@ -68,7 +68,9 @@ def plot(
             raise unknown("setting", name, names)
     columns = _columns(sweep, _default_column(sweep) if y is None else y)
     if ax is None:
-        size = _typical(np.concatenate([sweep.mean(column.name) for column in columns], axis=None))
+        sizes = np.abs(np.concatenate([sweep.mean(column.name) for column in columns], axis=None))
+        sizes = sizes[np.isfinite(sizes) & (sizes > 0)]
+        size = float(np.median(sizes)) if sizes.size else 0.0  # a sample has extreme points
         columns = [column | {"display": units.fitting_display(columns[0], size)} for column in columns]
     clouds = _clouds(sweep, columns, hue)
     wanted = [x] if x else [name for name in names if name != hue] or names

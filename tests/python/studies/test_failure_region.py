@@ -58,8 +58,9 @@ def test_two_boxes():
     assert region.frame()["box"].tolist() == ["1", "2", "all"] and region.coverage.value == 1
     assert str(pickle.loads(pickle.dumps(region))) == str(region)
     assert "0.3 &lt;= scv_arrival" in region._repr_html_()
-    picture = region.plot()
-    assert len(picture.axes.patches) == 2 and not picture.clashes()
+    together, apart = region.plot("servers", "service_rate"), region.plot()
+    assert len(together.axes.patches) == 2 and not together.clashes()
+    assert [len(panel.patches) for panel in apart.figure.axes] == [1, 1] and not apart.clashes()
 
 
 def test_settings_without_effect_are_rarely_bounded_however_many_there_are():

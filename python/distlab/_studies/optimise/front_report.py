@@ -112,10 +112,10 @@ def _table(front: FrontLike) -> tuple[list[str], list[list[str]]]:
     numbered = list(_numbered(front)) or [(0, False, check) for check in filter(None, [front.nearest])]
     checks, names = [check for *_, check in numbered], [one.name for one in front.factors]
     columns = [["index" * front.found, *(f"{TIE * tie}{k}" if front.found else "" for k, tie, _ in numbered)]]
-    columns += [[one.name, *(one.text(c.point[k]) for c in checks)] for k, one in enumerate(front.factors)]
     for k, (_, about, sign) in enumerate(front.measures):
         if about["name"] not in names or "metric" in about:
             columns.append([_head(about), *(_cell(check.costs[k], about, sign) for check in checks)])
+    columns += [[one.name, *(one.text(c.point[k]) for c in checks)] for k, one in enumerate(front.factors)]
     shown = [measure.about["name"] for measure in front.measures]
     for name in (name for name in checks[0].results if name not in shown):
         about = front.model.column(name)

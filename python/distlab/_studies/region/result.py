@@ -200,7 +200,8 @@ class FailureRegion:
     def plot(self, x: str | None = None, y: str | None = None, ax: Axes | None = None) -> Picture | Axes:
         """Plot the passing and failing points and the boxes over two settings, by default the most important.
 
-        Returns a Picture, or the axes if ``ax`` is given (needs the notebooks extra).
+        Without arguments, boxes that together bound more than two settings get a panel each. Returns a
+        Picture, or the axes if ``ax`` is given (needs the notebooks extra).
         """
         from distlab._plots import region
 
@@ -210,21 +211,36 @@ class FailureRegion:
                 raise unknown("setting", name, names)
         if x is not None and x == y:
             raise ValueError(f"x and y must be different settings, not both {x!r}")
-        ranked = iter([names[k] for k in self._ranked() if names[k] not in (x, y)])
-        chosen = [name or next(ranked, None) for name in (x, y)]
-        shown = [self._settings[names.index(name)] for name in chosen if name]
-        if x is None and y is None:
-            shown.sort(key=lambda one: bool(one.labels))  # labels have more room on the vertical axis
         seen = self._seen
         kinds = np.select([seen.refused, seen.no_value.any(axis=0), seen.fails], [3, 2, 1], 0)
         boxes = [(box.text, box.bounds, f"{_percent(box.density.value)} fail") for box in self.boxes]
         note = f"{self.model} · {self._headline()[:-1]}"
-        return region.draw(shown, kinds, self._behind([one.name for one in shown]), boxes, note, ax)
+        ranked = [names[k] for k in self._ranked()]
+        bounded = {name for box in self.boxes for name in box.bounds}
+        if x is None and y is None and ax is None and len(boxes) > 1 and len(bounded) > 2:
+            panels = []
+            for box, limits in zip(boxes, self._limits, strict=True):
+                own = [name for name in ranked if name in box[1]]
+                shown = self._shown(list(dict.fromkeys(own + ranked)))
+                panels.append((shown, self._behind(shown, [limits]), box))
+            return region.draw_each(panels, kinds, note)
+        shown = self._shown(ranked, x, y)
+        return region.draw(shown, kinds, self._behind(shown, self._limits), boxes, note, ax)
 
-    def _behind(self, shown: Sequence[str]) -> Array:
+    def _shown(self, ranked: Sequence[str], x: str | None = None, y: str | None = None) -> list[Setting]:
+        """The settings of the two axes: those that are given, and otherwise the first of `ranked`."""
+        rest = (name for name in ranked if name not in (x, y))
+        chosen = [name or next(rest, None) for name in (x, y)]
+        shown = [one for name in chosen for one in self._settings if one.name == name]
+        if x is None and y is None:
+            shown.sort(key=lambda one: bool(one.labels))  # labels have more room on the vertical axis
+        return shown
+
+    def _behind(self, settings: Sequence[Setting], boxes: Sequence[prim.Limits]) -> Array:
         """The points that seem to be in a box on these axes, but that other settings keep out of all."""
         seeming, within = np.zeros((2, len(self._held)), bool)
-        for limits in self._limits:
+        shown = [one.name for one in settings]
+        for limits in boxes:
             hidden = [face for face in limits if self._settings[face[0]].name not in shown]
             seeming |= prim.inside(self._settings, limits, hidden)
             within |= prim.inside(self._settings, limits)
