@@ -69,7 +69,8 @@ def draw_each(
         _outline(ax, *_scatter(ax, settings, kinds, faint, 0.55), bounds, 0)
         ax.set_title(f"{textwrap.fill(text.replace('; ', ' and '), 40)}\n{more}", loc="left", fontsize=9.5)
     figure.set_figheight(figure.get_figheight() + rows * max(map(upright_inches, axes)))
-    marks = {dots.get_label(): dots for ax in axes for dots in ax.collections if dots.get_label() != "_faint"}
+    marks = {str(dots.get_label()): dots for ax in axes for dots in ax.collections}
+    marks.pop("_faint", None)
     figure.legend(
         marks.values(), marks, loc="outside upper left", ncols=len(KINDS), frameon=False, fontsize=9,
         handletextpad=0.1, markerscale=1.6,
