@@ -20,7 +20,7 @@ from distlab._studies.space import goals
 from distlab._studies.space.runner import Runner
 from distlab._studies.space.space import Space
 
-REPS, GRID_SEED, SEEDS = 20, 999, range(201, 221)
+REPS, GRID_SEED, SEEDS = 20, 999, range(301, 321)
 PROBLEMS = {
     "graph": {
         "model": "services.graph",
@@ -56,7 +56,7 @@ PROBLEMS = {
         "replication_factor": 2, "arrival_rate": 1000, "producers": 10, "request_cost": "5ms",
         "service": "exponential(4ms)", "initial_rebalance_delay": 0, "duration": 2,
     },
-    "quorums": {  # the search was not developed on this one
+    "quorums": {
         "model": "replication.leaderless_quorum_kv",
         "vary": {"n": (3, 6), "r": (1, 3), "w": (1, 3), "read_repair": ["none", "async", "blocking"],
                  "read_from_all": [False, True], "write_to_all": [False, True]},

@@ -1,8 +1,10 @@
 """From the proposals of a search to an answer: the runs are shared between search and confirmation.
 
-The cheapest likely point is checked on unseen seeds, and again with the runs to spare if that is undecided.
-If a goal does not hold, the search goes on without that point and proposes another. Last, the neighbours that
-are one step cheaper are checked; one that meets the goals is a candidate in turn.
+If the search ends early, its runs go to points that are cheaper than the proven one and may meet the goals
+narrowly: a short check on unseen seeds, then a long one. Failing that, the cheapest likely point is checked,
+and again with the runs to spare if that is undecided. If a goal does not hold, the search goes on without
+that point and proposes another. What is left goes to the unlikely points. Last, the neighbours that are one
+step cheaper are checked; one that meets the goals is a candidate in turn.
 """
 
 from __future__ import annotations
@@ -15,15 +17,17 @@ import numpy as np
 from distlab._base.aliases import Array
 from distlab._studies.optimise.confirm import REPS, Check, Confirmation
 from distlab._studies.optimise.cost import Cost
-from distlab._studies.optimise.search import Search
+from distlab._studies.optimise.search import BATCH, PROVEN, Search
 from distlab._studies.optimise.trials import Trials
 from distlab._studies.space.factor import Factor
 from distlab._studies.space.goals import Goal
 from distlab._studies.space.runner import Runner
 
 CHANCES = (0.5, 0.7, 0.85, 0.95)  # that the search must give its first, second ... candidate
-ATTEMPTS_MAX = 12
+ATTEMPTS_MAX, STEPS_MAX = 12, 60  # of a confirmation; batches and checks of a challenge
+HOPES = (0.25, 0.1)  # that a cheaper point needs for a check: before the thorough search, and after it
 REPS_MAX, REPS_AGAIN_MAX = 400, 4000  # of the first check of a candidate, and of the second
+FRESH = 3  # while runs are plenty, the rivals of a point get their short check before its long one
 LEVELS_MAX = 200  # up to which a step is one level
 STEP = 0.05  # of any other range
 
@@ -58,7 +62,15 @@ class Decision:
         self._last = self._spare + max(self._most * 2 // 3, 3 * self._least)  # kept for a safer candidate
         self.search = Search(self.trials, goals, cost, 2.5 / math.sqrt(self._most))
         self.search.run(runs_max - self._reserve)
-        self._confirm()
+        if self._surplus > 0:
+            self._challenge(HOPES[0])
+        if self._held is None:
+            self.search.update()
+            self._confirm()
+        self._challenge(HOPES[0])
+        self.search.thorough = True
+        self.search.run(self._surplus)
+        self._challenge(HOPES[1])
         self._step_down()
 
     @property
@@ -68,6 +80,12 @@ class Decision:
         if held:
             return min(held, key=lambda check: check.cost)
         return next((check for check in reversed(self.attempts) if check.meets), None)
+
+    @property
+    def _held(self) -> int | None:
+        """The row of the answer, if its goals hold."""
+        answer = self.answer
+        return int(self.trials.find(answer.point[None])[0]) if answer and answer.holds else None
 
     @property
     def _left(self) -> int:
@@ -82,20 +100,52 @@ class Decision:
         """Check a candidate. If it is undecided but looks good, check it again with all runs to spare."""
         most = min(self._most, max((self._left - self._spare) * 2 // 3, self._least))
         least = max(self._least, self._most // 2 if self._surplus > 0 else 0)
-        check = self.confirmation.attempt(point, math.ceil(min(max(wanted, least), most)), self._left)
+        check = self._check(point, math.ceil(min(max(wanted, least), most)))
         more = max(min(self._most, (self._left - self._spare) * 2 // 3), self._left - self._last)
-        if check.meets and not check.holds and more >= 2 * check.reps:
-            check = self.confirmation.attempt(point, min(more, REPS_AGAIN_MAX), self._left)
-        self.attempts.append(check)
+        if check.meets and not check.holds and more >= 2 * check.reps and self._surplus <= 0:
+            check = self._check(point, more)
         return check
+
+    def _check(self, point: Array, reps: int) -> Check:
+        """Its runs also improve the estimates that pick the next candidate, but no later check has them."""
+        check = self.confirmation.attempt(point, min(reps, REPS_AGAIN_MAX), self._left)
+        self.attempts = [*(one for one in self.attempts if (one.point != point).any()), check]
+        if (rows := self.trials.find(point[None]))[0] >= 0:
+            self.trials.record(rows, self.confirmation.sweep)
+        return check
+
+    def _challenge(self, hope: float) -> None:
+        """Spend the spare runs on points that may meet the goals for less than the answer or a proven one.
+
+        A short check only chooses among them: near a limit it would too often hold for lack of a burst.
+        """
+        search, trials, short = self.search, self.trials, max(self._most // 2, self._least)
+        for _ in range(STEPS_MAX):
+            search.update()
+            held, checked = self._held, trials.reps[:, -1]
+            spare = min(self._left - (self._last if held is None else self._spare), REPS_AGAIN_MAX)
+            affordable = 2 * np.maximum(checked, short) + short * (checked == 0) <= spare
+            worth = search.worth(search.best(PROVEN) if held is None else held, hope, affordable)
+            worth[(checked == 0) & (2 * spare > self.runs_max)] *= FRESH
+            if not worth[row := int(worth.argmax())] > 0:
+                return
+            if checked[row]:
+                reps = math.ceil(max(4 * checked[row], 4 * short, search.reps_for(row)))
+                if not self._check(trials.points[row], spare if 2 * reps > spare else reps).holds:
+                    search.rejected.append(row)
+            elif not trials.run(trials.points[[row]], min(BATCH, spare)):
+                self.confirmation.check(trials.points[[row]], short)
+                trials.record(np.array([row]), self.confirmation.sweep)
 
     def _confirm(self) -> None:
         """While there is a surplus, a rejection counts against one point only. Then caution grows."""
         search = self.search
         optimism: list[float] = []
-        while self._left >= self._least and len(self.attempts) < ATTEMPTS_MAX:
+        for tries in range(1, ATTEMPTS_MAX + 1):
+            if self._left < self._least:
+                return
             chances = CHANCES[: len(optimism) + 1]
-            if self._left - self._spare < 3 * self._least:  # this may be the last attempt
+            if self._left - self._spare < 3 * self._least:
                 chances = CHANCES
             row = next((row for row in map(search.best, reversed(chances)) if row is not None), None)
             if row is None:
@@ -103,34 +153,36 @@ class Decision:
                 if row in search.rejected or (self.attempts and search.miss[row] > 0):
                     return
             wanted = search.reps_for(row) if search.miss[row] == 0 else 0
+            hoped = [(self.trials.mean(c)[row], self.trials.deviation(c)[row]) for c in self.trials.columns]
             check = self._attempt(self.trials.points[row], wanted)
             if check.holds:
                 return
             search.rejected.append(row)
-            if self._surplus > 0 and len(self.attempts) < ATTEMPTS_MAX // 2:
+            if self._surplus > 0 and tries < ATTEMPTS_MAX // 2:
+                self._challenge(HOPES[0])
+                if self._held is not None:
+                    return
                 search.update()
                 other = search.best()
                 if other is None or search.costs[other] > search.costs[row]:
                     search.run(self._surplus // 2)
                 continue
-            optimism.append(self._optimism(check, row))
+            optimism.append(self._optimism(check, dict(zip(self.trials.columns, hoped, strict=True))))
             reps = min(self._most, max((self._left - self._spare) // 2, self._least))
             search.margin = (2.5 + len(optimism)) / math.sqrt(reps) + float(np.mean(optimism))
             runs = max(self._left - self._spare - 2 * self._most, self._left // 10)
             search.run(min(runs, self._left - self._least))
 
-    def _optimism(self, check: Check, row: int) -> float:
+    def _optimism(self, check: Check, hoped: dict[str, tuple[float, float]]) -> float:
         """By how many standard deviations of one run the search was too hopeful about a missed goal.
 
         It is so systematically if runs are short, because a quantile of few values is too small.
         """
         found = [0.0]
         for goal in self.search.goals:
-            deviation = self.trials.deviation(goal.column)[row]
+            mean, deviation = hoped[goal.column]
             if goal.text in check.missed and deviation > 0:
-                found.append(
-                    abs(check.results[goal.column].value - self.trials.mean(goal.column)[row]) / deviation
-                )
+                found.append(abs(check.results[goal.column].value - mean) / deviation)
         return min(float(np.nanmax(found)), 1.0)
 
     def _step_down(self) -> None:

@@ -22,7 +22,7 @@ from distlab._studies.optimise import excess
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.optimise.surrogate import POINTS_MAX, Surrogate
 from distlab._studies.optimise.trials import Trials
-from distlab._studies.space.goals import Goal
+from distlab._studies.space.goals import Goal, met
 from distlab._studies.space.runner import EXTRA
 from distlab._studies.space.space import Space
 
@@ -31,6 +31,8 @@ GRID_MAX = 50_000  # points of a grid that is listed
 POOL = 1024  # candidates that the surrogates score at once
 PROVEN, PROVEN_RUNS = 0.97, 4  # the probability and the runs with which a point bounds the search
 OPEN = 0.01  # a point with a smaller probability is not repeated
+UNLIKELY = 0.01  # a new point with a smaller probability waits for the thorough search
+BATCH = 8  # the largest batch when no new point is likely: a check on other seeds then tells more
 TAILS = 4  # degrees of freedom of a surrogate's error: it is often more wrong than it expects
 TINY, HUGE = 1e-300, 1e150
 
@@ -44,6 +46,8 @@ class Search:
         By how many standard deviations of one run a point must meet each goal, so that it can be confirmed.
     rejected : list of int
         Rows of `trials` that count as missing the goals.
+    thorough : bool
+        Whether unlikely points of a small grid are run although a point is proven.
     grid : array or None
         All points with a finite cost, if they are few enough to be listed.
     chance, miss, costs : array
@@ -55,6 +59,7 @@ class Search:
         self.trials, self.space, self.goals, self.cost = trials, trials.space, goals, cost
         self.margin = margin
         self.rejected: list[int] = []
+        self.thorough = self.space.model.exact
         self._special, self._rng = need("scipy.special", EXTRA), trials.runner.rng(len(trials))
         self._ordered = np.array([one.ordered for one in self.space.factors])
         self._surrogates: dict[int | str, Surrogate] = {}
@@ -72,15 +77,18 @@ class Search:
         if not len(self.trials):
             self.trials.run(self._design(min(8 * len(self.space) + 8, max(runs // 3, 1))), runs)
         self.update()
+        dearest = math.inf
         while (left := end - runner.runs) > 0:
             size = min(max(runs // ROUNDS, 8), left)
             repeats = self._open()
+            repeats = repeats[self.trials.price(repeats) <= dearest]
             prices = np.cumsum(self.trials.price(repeats))
             made = self.trials.run(repeats, min(max(size // 2, *prices[:1], 0), left))
             if made:
                 self.update()
             count = min(max(size - made, size // 2), left - made)
             new = self.trials.run(self._promising(count), count) if count else 0
+            dearest = BATCH if count and not new and self._picky else math.inf
             if (
                 not new
                 and not made
@@ -95,6 +103,22 @@ class Search:
         if not rows.size:
             return None
         return int(rows[np.lexsort((self._worst[rows], (self.costs + self._cost_errors)[rows]))[0]])
+
+    def worth(self, row: int | None, least: float, able: Array) -> Array:
+        """What each row saves against this one, times the hope that it meets the goals; 0 with less hope.
+
+        Unlike `chance`, the hope has no margin, and doubles the errors: one seed can spoil many points.
+        Only rows that are `able` count, and none that is dearer than a likely one of them.
+        """
+        trials, hopes = self.trials, 1.0 - self._unusable
+        for goal in self.goals:
+            values, runs = trials.mean(goal.column), np.maximum(trials.count(goal.column), 1)
+            beyond = np.where(met(goal, values), -1, 1) * np.abs(values - goal.limit).clip(1e-50, HUGE)
+            error = 2 * trials.deviation(goal.column) / np.sqrt(runs)
+            hopes *= np.nan_to_num(self._below(beyond, error, TAILS))
+        saving = 1 if row is None else np.maximum(self.costs[row] - self.costs - self._cost_errors, 0)
+        likely = self.costs[(hopes > 0.5) & (saving > 0) & able].min(initial=math.inf)
+        return np.where(able & (hopes > least) & (self.costs <= likely), hopes * saving, 0)
 
     def nearest(self) -> int:
         """The row of the point that is most likely to meet the goals, or that misses them least."""
@@ -137,6 +161,7 @@ class Search:
         proven = (self.chance >= PROVEN) & (repeated | (trials.price(trials.points) == 0))
         upper = self.costs + self._cost_errors
         self._bound = float(upper[proven].min(initial=math.inf))
+        self._picky = not self.thorough and self._bound < math.inf
         self._likely = float(upper[self.chance >= 0.5].min(initial=math.inf))
 
     def _below(self, mean: Array, error: Array, freedom: Array | int) -> Array:
@@ -222,14 +247,15 @@ class Search:
             others = self._rng.permutation(others[self.trials.find(others) < 0])
         listed = self.grid is not None and len(others) <= 2 * size
         points = others if listed else self._new(np.concatenate([others[:size], self._around(parents, size)]))
-        if len(points) <= count:
+        if len(points) <= (0 if self._picky else count):
             return points
         self._learn()
         scores = self._scores(points)
         for _ in range(0 if listed else 2):
             more = self._new(self._around(points[np.argsort(-scores)[: max(16, count)]], size // 2))
             points, scores = np.concatenate([points, more]), np.append(scores, self._scores(more))
-        return _distinct(points[np.argsort(-scores - self._rng.gumbel(0, 0.2, len(points)))])[:count]
+        points = _distinct(points[np.argsort(-scores - self._rng.gumbel(0, 0.2, len(points)))])
+        return (points[self._chances(points) > UNLIKELY] if self._picky and listed else points)[:count]
 
     def _new(self, points: Array) -> Array:
         points = _distinct(self.trials.rounded(points))
@@ -246,19 +272,23 @@ class Search:
         changed = rng.random(shape) < rng.uniform(1, max(4, shape[1] / 2), (count, 1)) / shape[1]
         return np.where(changed, self.space.numbers(moved), start)
 
+    def _chances(self, points: Array) -> Array:
+        """The probability that new points meet the goals, by the surrogates."""
+        positions, chances = self.space.positions(points), np.ones(len(points))
+        for key, surrogate in self._surrogates.items():
+            if key != "cost":
+                chances *= self._below(*surrogate.predict(positions), TAILS)
+        return chances
+
     def _scores(self, points: Array) -> Array:
         """The logarithm of the expected saving."""
-        positions, scores = self.space.positions(points), np.zeros(len(points))
         costs, errors = self._known(points), np.zeros(len(points))
-        for key, surrogate in self._surrogates.items():
-            if key == "cost":
-                costs, errors = surrogate.predict(positions)
-            else:
-                scores += np.log(self._below(*surrogate.predict(positions), TAILS) + TINY)
+        if self.cost.columns:
+            costs, errors = self._surrogates["cost"].predict(self.space.positions(points))
         saving = self._saving(costs, errors, self._likely)
         if self._bound < math.inf:  # the likely point may turn out to miss the goals
             saving = saving + 0.1 * self._saving(costs, errors, self._bound)
-        return np.asarray(scores + np.log(saving + TINY))
+        return np.asarray(np.log(self._chances(points) + TINY) + np.log(saving + TINY))
 
 
 def all_points(space: Space) -> Array:

@@ -33,7 +33,7 @@ class Trials:
     ----------
     points : array of shape (n, factors)
     reps : array of shape (n, batches)
-        The repetitions in each batch; 0 if the point has not had it.
+        The repetitions in each batch; 0 if the point has not had it. One more column is for `record`.
     errors : array of shape (n,)
         The runs that ended with an error.
     """
@@ -43,10 +43,10 @@ class Trials:
         self.columns = list(dict.fromkeys([*columns, *(name for cost in costs for name in cost.columns)]))
         self.batches = BATCHES[:1] if self.space.model.exact else BATCHES
         self.points = np.empty((0, len(self.space)))
-        self.reps = np.zeros((0, len(self.batches)), int)
+        self.reps = np.zeros((0, len(self.batches) + 1), int)
         self.errors = np.zeros(0, int)
         keys: list[str | Cost] = [*self.columns, *costs]
-        self._stats = {key: np.empty((0, len(self.batches), 2)) for key in keys}  # mean and standard error
+        self._stats = {key: np.empty((*self.reps.shape, 2)) for key in keys}  # mean and standard error
         self._rows: dict[bytes, int] = {}
 
     def __len__(self) -> int:
@@ -72,7 +72,7 @@ class Trials:
 
     def price(self, points: Array) -> Array:
         """The number of runs in the next batch of each point; 0 if it has had them all."""
-        done = np.append((self.reps > 0).sum(axis=1), 0)[self.find(points)]
+        done = np.append((self.reps[:, :-1] > 0).sum(axis=1), 0)[self.find(points)]
         return np.array([*self.batches, 0])[done]
 
     def run(self, points: Array, runs: int) -> int:
@@ -82,22 +82,24 @@ class Trials:
         points = points[(price > 0) & (np.cumsum(price) <= runs)]
         self._add(points[self.find(points) < 0])
         rows, before = self.find(points), self.runner.runs
-        done = (self.reps[rows] > 0).sum(axis=1)
+        done = (self.reps[rows, :-1] > 0).sum(axis=1)
         for batch in np.unique(done).tolist():
-            self._run(rows[done == batch], batch)
+            chosen, reps = rows[done == batch], self.batches[batch]
+            sweep = self.runner.run(self.points[chosen], reps=reps, stream=batch, columns=self.columns)
+            self.record(chosen, sweep, batch)
         return self.runner.runs - before
 
     def _add(self, points: Array) -> None:
         self._rows |= {point.tobytes(): k for k, point in enumerate(points, len(self))}
         self.points = np.concatenate([self.points, points])
-        self.reps = np.concatenate([self.reps, np.zeros((len(points), len(self.batches)), int)])
+        self.reps = np.concatenate([self.reps, np.zeros((len(points), self.reps.shape[1]), int)])
         self.errors = np.append(self.errors, np.zeros(len(points), int))
-        empty = np.full((len(points), len(self.batches), 2), np.nan)
+        empty = np.full((len(points), self.reps.shape[1], 2), np.nan)
         self._stats = {key: np.concatenate([stats, empty]) for key, stats in self._stats.items()}
 
-    def _run(self, rows: Array, batch: int) -> None:
+    def record(self, rows: Array, sweep: Sweep, batch: int = -1) -> None:
+        """Enter a sweep of these rows; by default as their last check, which had seeds of its own."""
         points = self.points[rows]
-        sweep = self.runner.run(points, reps=self.batches[batch], stream=batch, columns=self.columns)
         self.reps[rows, batch] = sweep.reps
         self.errors[rows] += errors_of(sweep)
         means, moved = {}, {}
