@@ -187,7 +187,8 @@ def solve(
 def _fixed(model: str | Model, vary: str, own: dict[str, Any]) -> tuple[Model, dict[str, Any]]:
     """The model and its parameters. Of a preset's value for `vary`, only a distribution's shape is kept."""
     found, params = find_with(model, own)
-    if vary in params and vary not in own and found.field(vary).type != "distribution":
+    of_preset = isinstance(vary, str) and vary in params and vary not in own
+    if of_preset and found.field(vary).type != "distribution":
         del params[vary]
     return found, params
 
