@@ -129,6 +129,9 @@ typedef struct dlab_check_options {
      * optional. */
     bool (*poll)(void *arg, uint64_t states);
     void *poll_arg;
+    /* The caller reads nothing but the verdict. A register with a stale read may then be checked first, and
+     * the rest of the history not at all. */
+    bool verdict_only;
 } dlab_check_options;
 
 enum { DLAB_PENDING_MAX = 16 };

@@ -89,6 +89,9 @@ typedef struct dlab_session_options {
      * optional. */
     bool (*poll)(void *arg, uint64_t operations);
     void *poll_arg;
+    /* The caller reads no witnesses, so they may be missing. With many sessions, the witness against
+     * causality can take more time and memory than all the rest. */
+    bool verdicts_only;
 } dlab_session_options;
 
 /* What contradicts a guarantee, as operations with a part to play. */
