@@ -1,7 +1,9 @@
 """M/M/1 by the exact recursion, alone and in sweeps, against the plain-C Lindley loop."""
 
 import itertools
+import platform
 import time
+from pathlib import Path
 
 import numpy as np
 from harness import (
@@ -10,6 +12,7 @@ from harness import (
     disagreement,
     interleaved,
     limit,
+    named_times,
     output,
     paired,
     show,
@@ -19,23 +22,58 @@ from harness import (
 import distlab as dl
 
 LOADS = 64  # of the rows of a sweep, from 0.50 to 0.95
-WAYS = {0: "portable code", 4: "AVX2, four lanes", 8: "AVX-512, eight lanes"}
+CUSTOMERS = 1_000_000
+#: The paths of the library by their lanes: the name, and the goal against the Lindley loop.
+PATHS = {8: ("AVX-512", "<= 0.8"), 4: ("AVX2", "<= 1.0"), 0: ("portable", "<= 1.0")}
+
+
+def processor_name() -> str:
+    """The name that the processor gives itself, or else its architecture."""
+    info = Path("/proc/cpuinfo")
+    for line in info.read_text().splitlines() if info.exists() else []:
+        if line.startswith("model name"):
+            return line.partition(":")[2].strip()
+    return platform.processor() or platform.machine()
 
 
 def recursion():
     """M/M/1 at load 0.9, 1e6 customers, one Python call that keeps the latency histogram."""
-    print(f"this processor takes: {WAYS[int(output(built('lanes')))]}")
+    widest = int(output(built("lanes")))
+    path, goal = PATHS[widest]
+    print(f"processor: {processor_name()}, which takes the {path} path")
     seeds = itertools.count(1)
 
     def run():
-        dl.run("queueing.station", arrival_rate=90, jobs=1_000_000, seed=next(seeds))
+        dl.run("queueing.station", arrival_rate=90, jobs=CUSTOMERS, seed=next(seeds))
 
     ours = paired(
         lambda: timed(run, time.process_time),
-        lambda: limit("lindley", 1_000_000, next(seeds), processor=True),
+        lambda: limit("lindley", CUSTOMERS, next(seeds), processor=True),
     )
-    show("exact recursion, 1e6 customers / plain-C Lindley", ours, "<= 0.8", "ns a customer", 1e3)
+    show("exact recursion, 1e6 customers / plain-C Lindley", ours, goal, "ns a customer", 1e3)
+    for lanes in PATHS:
+        if lanes <= widest:
+            one_path(lanes)
     side_by_side()
+
+
+def one_path(lanes: int) -> None:
+    """The same run called from C, with the wider paths switched off (lanes.c)."""
+    (path, goal), seeds = PATHS[lanes], itertools.count(1)
+    means: list[float] = []
+    plain_means: list[float] = []
+
+    def ours() -> float:
+        printed = named_times(built("lanes"), lanes, CUSTOMERS, next(seeds))
+        means.append(100 * printed["latency_mean"])
+        return printed["seconds"]
+
+    figures = paired(
+        ours, lambda: limit("lindley", CUSTOMERS, next(seeds), means=plain_means, processor=True)
+    )
+    if reason := disagreement(means, plain_means):
+        raise SystemExit(f"{path} path: {reason}")
+    show(f"  recursion on the {path} path / plain-C Lindley", figures, goal, "ns a customer", 1e3)
 
 
 def sweep_rows(threads, reps, seed, method, means, clock=time.perf_counter):

@@ -14,7 +14,7 @@
 #include <distlab/statistics.h>
 
 #include "engine/base/filled.h"
-#include "engine/base/lanes.h"
+#include "engine/base/lanes_four.h"
 
 enum {
     BLOCK_MAX = 1024, /* values below 2^52: their sum stays below 2^62, that of their squares below 2^114 */
@@ -25,6 +25,8 @@ enum {
 /* The exponent and leading mantissa bits of a value from 128 on, read as an integer, exceed its bucket by
  * this. */
 #define BUCKET_OFFSET ((uint64_t)(BIAS + DLAB_HISTOGRAM_BITS - 1) << DLAB_HISTOGRAM_BITS)
+#define MOVED_OFFSET (BUCKET_OFFSET + DLAB_HISTOGRAM_SUB) /* the same after moved_bucket */
+#define BITS_OF_2_52 ((uint64_t)(BIAS + MANTISSA) << MANTISSA)
 
 int64_t dlab_histogram_edge(uint32_t index)
 {
@@ -54,19 +56,19 @@ void dlab_histogram_clear(dlab_histogram *h)
     *h = (dlab_histogram){ .min = INT64_MAX, .max = INT64_MIN, .cells = { .counts = counts } };
 }
 
-/* The bucket of 0 <= value < 2^52, using only operations that every vector unit has. The value is converted
- * to a double as the mantissa of 2^52 + value. Adding 128 moves small values into the octave that has a
- * bucket for each integer, and doubling moves all others to the octaves above it. */
-DLAB_LOOP uint64_t bucket(uint64_t value)
+/* MOVED_OFFSET plus the bucket of 0 <= value < 2^52, using only operations that every vector unit has. The
+ * value is converted to a double as the mantissa of 2^52 + value. Adding 128 moves small values into the
+ * octave that has a bucket for each integer, and doubling moves all others to the octaves above it. */
+DLAB_LOOP uint64_t moved_bucket(uint64_t value)
 {
-    uint64_t bits = value | (uint64_t)(BIAS + MANTISSA) << MANTISSA;
+    uint64_t bits = value | BITS_OF_2_52;
     double x;
     memcpy(&x, &bits, sizeof x);
     x -= 0x1p52;
     const double moved = x + (double)DLAB_HISTOGRAM_SUB, doubled = x + x;
     x = doubled > moved ? doubled : moved;
     memcpy(&bits, &x, sizeof bits);
-    return (bits >> (MANTISSA - DLAB_HISTOGRAM_BITS)) - BUCKET_OFFSET - DLAB_HISTOGRAM_SUB;
+    return bits >> (MANTISSA - DLAB_HISTOGRAM_BITS);
 }
 
 #if DLAB_LANES
@@ -97,6 +99,43 @@ DLAB_LANE_CODE static bool record_in_lanes(dlab_histogram *h, const int64_t *val
     dlab_histogram_add(h, dlab_lanes_sum(sum), ((dlab_u128)dlab_lanes_sum(high) << 52) + dlab_lanes_sum(low));
     return true;
 }
+
+/* The same for a multiple of four values. A value is squared as two halves of 26 bits. */
+DLAB_AVX2_CODE static bool record_in_fours(dlab_histogram *h, const int64_t *values, size_t n)
+{
+    _Alignas(32) uint64_t buckets[BLOCK_MAX];
+    const dlab_four sub = (dlab_four)((dlab_four_reals){ 0 } + DLAB_HISTOGRAM_SUB);
+    dlab_four min = dlab_four_load(values) | BITS_OF_2_52, max = min;
+    dlab_four any = { 0 }, sum = { 0 }, lows = { 0 }, mixed = { 0 }, highs = { 0 };
+#pragma GCC unroll 4
+    for (size_t i = 0; i < n; i += DLAB_FOUR) {
+        const dlab_four v = dlab_four_load(values + i), bits = v | BITS_OF_2_52;
+        const dlab_four low = v & ((1u << MANTISSA / 2) - 1), high = v >> MANTISSA / 2;
+        const dlab_four_reals x = (dlab_four_reals)bits - 0x1p52;
+        const dlab_four moved = (dlab_four)(x + (dlab_four_reals)dlab_four_max((dlab_four)x, sub));
+        dlab_four_store(buckets + i, moved >> (MANTISSA - DLAB_HISTOGRAM_BITS));
+        min = dlab_four_min(min, bits);
+        max = dlab_four_max(max, bits);
+        any |= v;
+        sum += v;
+        lows += dlab_four_product(low, low);
+        mixed += dlab_four_product(low, high);
+        highs += dlab_four_product(high, high);
+    }
+    if (dlab_four_any(any) >> MANTISSA != 0) return false;
+    uint64_t *const counts = h->cells.counts;
+#pragma GCC unroll 16
+    for (size_t i = 0; i < n; i++) counts[buckets[i] - MOVED_OFFSET]++;
+    for (int i = 0; i < DLAB_FOUR; i++) {
+        const int64_t least = (int64_t)(min[i] - BITS_OF_2_52), greatest = (int64_t)(max[i] - BITS_OF_2_52);
+        h->min = least < h->min ? least : h->min;
+        h->max = greatest > h->max ? greatest : h->max;
+    }
+    h->count += (int64_t)n;
+    const dlab_u128 upper = ((dlab_u128)dlab_four_sum(highs) << MANTISSA / 2) + 2 * dlab_four_sum(mixed);
+    dlab_histogram_add(h, dlab_four_sum(sum), (upper << MANTISSA / 2) + dlab_four_sum(lows));
+    return true;
+}
 #endif
 
 /* Record values below 2^32 (four seconds in ns) on a 32-bit platform: WebAssembly calls a function for a
@@ -106,7 +145,6 @@ static void record_narrow(dlab_histogram *h, const int64_t *values, size_t n, ui
 {
     uint32_t buckets[BLOCK_MAX], min = UINT32_MAX, max = 0;
     uint64_t all = 0, high = 0; /* the sums of the squares modulo 2^64, and of their upper halves */
-    if (n == 0) return;
     for (size_t i = 0; i < n; i++) {
         const uint32_t v = (uint32_t)values[i];
         const float x = (float)(int32_t)((v >> 1) & ~(v >> 17)); /* cannot round up into the next bucket */
@@ -131,53 +169,52 @@ static void record_narrow(dlab_histogram *h, const int64_t *values, size_t n, ui
 
 /* The portable way to record a block. The first loop, which does not touch the counts, is vectorised. The
  * minimum and maximum are recomputed only if a value lies beyond them, which is rare. */
-DLAB_LOOP void record_plainly_loop(dlab_histogram *h, const int64_t *values, size_t n)
+static void record_plainly(dlab_histogram *h, const int64_t *values, size_t n)
 {
-    uint64_t buckets[BLOCK_MAX], any = 0, sum = 0, beyond = 0;
-    const uint64_t least = (uint64_t)h->min, greatest = (uint64_t)h->max;
+    uint64_t buckets[BLOCK_MAX], sum = 0, beyond = 0;
+    int64_t min = h->min, max = h->max;
+    const uint64_t least = (uint64_t)min, greatest = (uint64_t)max;
+    DLAB_UNROLL_VECTORS
     for (size_t i = 0; i < n; i++) {
         const uint64_t v = (uint64_t)values[i];
-        buckets[i] = bucket(v);
-        any |= v;
+        buckets[i] = moved_bucket(v);
         sum += v;
         beyond |= (v - least) | (greatest - v);
     }
-    if (any >> MANTISSA != 0) { /* too large, or negative */
-        for (size_t i = 0; i < n; i++) dlab_histogram_record(h, values[i]);
-        return;
-    }
-    if (beyond >> 63 != 0) {
-        int64_t min = h->min, max = h->max;
+    if (beyond >> 63 != 0 || h->count == 0)
         for (size_t i = 0; i < n; i++) {
             min = values[i] < min ? values[i] : min;
             max = values[i] > max ? values[i] : max;
         }
-        h->min = min;
-        h->max = max;
+    if ((uint64_t)(min | max) >> MANTISSA != 0) { /* too large, or negative */
+        for (size_t i = 0; i < n; i++) dlab_histogram_record(h, values[i]);
+        return;
     }
     uint64_t *const counts = h->cells.counts;
     dlab_u128 squares = 0;
-#pragma GCC unroll 4
+#pragma GCC unroll 8
     for (size_t i = 0; i < n; i++) {
         const uint64_t v = (uint64_t)values[i];
-        counts[buckets[i]]++;
+        counts[buckets[i] - MOVED_OFFSET]++;
         squares += (dlab_u128)v * v;
     }
+    h->min = min;
+    h->max = max;
     h->count += (int64_t)n;
     dlab_histogram_add(h, sum, squares);
 }
 
-DLAB_LOOP_FOR_AVX2(record_plainly, (dlab_histogram * h, const int64_t *values, size_t n), (h, values, n))
-
 static void record_block(dlab_histogram *h, const int64_t *values, size_t n)
 {
 #if DLAB_LANES
-    const size_t whole = n - n % DLAB_LANES;
-    if (n >= 4 * DLAB_LANES && dlab_has_lanes() && record_in_lanes(h, values, whole)) {
+    const int lanes = n >= 4 * DLAB_LANES ? dlab_lane_count() : 0;
+    const size_t whole = n - n % (lanes == DLAB_LANES ? DLAB_LANES : DLAB_FOUR);
+    if (lanes > 0 && (lanes == DLAB_LANES ? record_in_lanes : record_in_fours)(h, values, whole)) {
         values += whole;
         n -= whole;
     }
 #endif
+    if (n == 0) return;
     if (sizeof(size_t) < 8) {
         uint64_t any = 0, sum = 0;
         for (size_t i = 0; i < n; i++) {

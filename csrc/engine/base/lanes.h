@@ -1,9 +1,9 @@
-/* Eight 64-bit lanes at once, on processors that have them. Only this file and lanes_narrow.h name
- * instructions.
+/* Eight 64-bit lanes at once, on processors that have them. Only this file, lanes_narrow.h and
+ * lanes_four.h name instructions.
  *
  * The library is built for every x86-64 processor. Functions marked DLAB_LANE_CODE may use AVX-512, stand
  * inside `#if DLAB_LANES`, and are called only if dlab_has_lanes(). Each has a portable loop beside it that
- * gives the same bits, and DLAB_LOOP_FOR_AVX2 compiles such a loop once more for processors with four lanes.
+ * gives the same bits. DLAB_LOOP_IN_LANES compiles such a loop once more for each vector width.
  * test_lanes.c compares all versions that the machine can run. -DDLAB_LANES=0 builds without lanes.
  *
  * Requiring VBMI2 and IFMA excludes the older processors that lower their clock for wide instructions. Lanes
@@ -25,6 +25,14 @@
 
 /* A portable loop that is inlined into each caller, and so compiled with that caller's instruction set. */
 #define DLAB_LOOP static inline __attribute__((always_inline))
+
+/* Before a short loop that the compiler vectorises. clang unrolls such loops by itself, and would take the
+ * pragma as a reason not to vectorise. */
+#ifdef __clang__
+#define DLAB_UNROLL_VECTORS
+#else
+#define DLAB_UNROLL_VECTORS _Pragma("GCC unroll 4")
+#endif
 
 /* 8 with AVX-512, 4 with AVX2, otherwise 0. The check includes whether the operating system supports these
  * registers. */
@@ -164,17 +172,8 @@ DLAB_LANE_STEP unsigned dlab_lanes_places(uint16_t *places, uint32_t bits, unsig
     return (unsigned)__builtin_popcount(bits);
 }
 
-/* Define the function `name`, which runs the DLAB_LOOP name_loop over n values, with AVX2 if the processor
- * has it. */
-#define DLAB_LOOP_FOR_AVX2(name, parameters, arguments)                          \
-    DLAB_AVX2_CODE static void name##_avx2 parameters { name##_loop arguments; } \
-    static void name parameters                                                  \
-    {                                                                            \
-        if (n >= 2 * DLAB_LANES && dlab_lane_count() > 0) name##_avx2 arguments; \
-        else name##_loop arguments;                                              \
-    }
-
-/* The same, with a third version for AVX-512. */
+/* Define the function `name`, which runs the DLAB_LOOP name_loop over n values, with the widest vectors that
+ * the processor has. */
 #define DLAB_LOOP_IN_LANES(name, parameters, arguments)                           \
     DLAB_LANE_CODE static void name##_lanes parameters { name##_loop arguments; } \
     DLAB_AVX2_CODE static void name##_avx2 parameters { name##_loop arguments; }  \
@@ -186,9 +185,8 @@ DLAB_LANE_STEP unsigned dlab_lanes_places(uint16_t *places, uint32_t bits, unsig
         else name##_loop arguments;                                               \
     }
 #else
-#define DLAB_LOOP_FOR_AVX2(name, parameters, arguments) \
+#define DLAB_LOOP_IN_LANES(name, parameters, arguments) \
     static void name parameters { name##_loop arguments; }
-#define DLAB_LOOP_IN_LANES DLAB_LOOP_FOR_AVX2
 #endif
 
 #endif

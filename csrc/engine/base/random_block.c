@@ -146,7 +146,7 @@ DLAB_LANE_CODE static size_t draw_in_lanes(dlab_rng *rng, double *x, size_t n, b
 }
 #endif
 
-enum { RUN = 4 }; /* words between two checks for the end of the block */
+enum { RUN = 8 }; /* words between two checks for the end of the block */
 
 static inline double candidate(uint64_t bits)
 {
@@ -181,28 +181,78 @@ static inline size_t begin_in_lanes(dlab_rng *rng, double *x, size_t n, bool nor
     return 0;
 }
 
+/* Hide how a value was computed. Otherwise compilers merge the steps of an unrolled generator, run out of
+ * registers, and need a third more instructions. */
+#ifdef __x86_64__
+#define OPAQUE(value) __asm__("" : "+r"(value))
+#else
+#define OPAQUE(value) (void)(value)
+#endif
+
+/* Draw up to RUN values. Returns their number; if it is below RUN, *bits is a word whose candidate is outside
+ * its rectangle. This is dlab_rng_u64 with one update of the counter for all words. `shift` is 11. */
+DLAB_LOOP size_t draw_run(dlab_rng *rng, double *x, uint64_t *bits, unsigned shift)
+{
+    uint64_t *const s = rng->s;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < RUN; i++) {
+        uint64_t word = s[0] + s[3] + i;
+        OPAQUE(word);
+        word += s[1];
+        s[0] = s[1] ^ (s[1] >> shift);
+        s[1] = s[2] * 9;
+        s[2] = (s[2] << 24 | s[2] >> 40) + word;
+        OPAQUE(s[0]);
+        OPAQUE(s[1]);
+        OPAQUE(s[2]);
+        if (__builtin_expect(word >= dlab_zig_exp_limit[word & 255u], 0)) {
+            s[3] += i + 1;
+            *bits = word;
+            return i;
+        }
+        x[i] = candidate(word);
+    }
+    s[3] += RUN;
+    return RUN;
+}
+
 /* The scalar loop tests the word itself, so a mispredicted branch is detected early, and it adds the result
  * of the wedge test instead of branching on it. The generator saturates the integer units: two streams in one
  * loop are no faster, and rounds without vector lanes are slower. */
-void dlab_rng_exponentials(dlab_rng *rng, double *x, size_t n)
+DLAB_LOOP void draw_plainly(dlab_rng *rng, double *x, size_t n, unsigned shift)
 {
     const double *const end = x + n;
-    x += begin_in_lanes(rng, x, n, false);
     dlab_rng local = *rng;
-    while (end - x >= RUN) {
+    for (const double *const last = n >= RUN ? end - RUN + 1 : x; x < last;) {
         uint64_t bits = 0;
-        size_t i = 0;
-#pragma GCC unroll 4
-        for (; i < RUN; i++) {
-            bits = dlab_rng_u64(&local);
-            if (__builtin_expect(bits >= dlab_zig_exp_limit[bits & 255u], 0)) break;
-            x[i] = candidate(bits);
-        }
-        x += i;
-        if (i < RUN) x += settle(&local, bits, x);
+        const size_t count = draw_run(&local, x, &bits, shift);
+        x += count;
+        if (count < RUN) x += settle(&local, bits, x);
     }
     while (x < end) *x++ = dlab_rng_exponential(&local);
     *rng = local;
+}
+
+#if DLAB_LANES
+/* These processors convert without clearing a register first, and shift by a variable without a copy. */
+DLAB_AVX2_CODE static void draw_with_avx2(dlab_rng *rng, double *x, size_t n)
+{
+    unsigned shift = 11;
+    OPAQUE(shift);
+    draw_plainly(rng, x, n, shift);
+}
+#endif
+
+void dlab_rng_exponentials(dlab_rng *rng, double *x, size_t n)
+{
+    const size_t done = begin_in_lanes(rng, x, n, false);
+#if DLAB_LANES
+    if (n - done >= GROUP && dlab_lane_count() > 0) {
+        draw_with_avx2(rng, x + done, n - done);
+        return;
+    }
+#endif
+    draw_plainly(rng, x + done, n - done, 11);
 }
 
 void dlab_rng_normals(dlab_rng *rng, double *x, size_t n)

@@ -183,18 +183,29 @@ int64_t dlab_sample_ns(const dlab_sampler *s, dlab_rng *rng)
     return dlab_to_ns(dlab_sample(s, rng) * s->ns);
 }
 
-/* Convert a block of draws factor * x + shift to nanoseconds without branches. If any value was too large for
- * that, the block is converted again one by one. */
+/* Convert a block of draws factor * x + shift to nanoseconds without branches. Returns the bitwise or of the
+ * results, which is below 2^51 only if they are valid and none is negative. */
+DLAB_LOOP uint64_t round_block(const double *restrict x, double factor, double shift, double ns,
+                               int64_t *restrict out, size_t n)
+{
+    uint64_t any = 0;
+    DLAB_UNROLL_VECTORS
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t whole = dlab_rounded_bits((factor * x[i] + shift) * ns) - DLAB_ROUNDER_BITS;
+        any |= whole;
+        out[i] = (int64_t)whole;
+    }
+    return any;
+}
+
+/* If a value is out of that range, the block is converted again one by one. Adding -0.0 changes no number, so
+ * the compiler omits it. */
 DLAB_LOOP void block_to_ns_loop(const double *x, double factor, double shift, double ns, int64_t *out,
                                 size_t n)
 {
-    uint64_t differ = 0;
-    for (size_t i = 0; i < n; i++) {
-        const uint64_t bits = dlab_rounded_bits((factor * x[i] + shift) * ns);
-        differ |= bits ^ DLAB_ROUNDER_BITS;
-        out[i] = (int64_t)(bits - DLAB_ROUNDER_BITS);
-    }
-    if (differ >> 52 == 0) return;
+    const uint64_t any =
+        shift == 0 ? round_block(x, factor, -0.0, ns, out, n) : round_block(x, factor, shift, ns, out, n);
+    if (any >> 51 == 0) return;
     for (size_t i = 0; i < n; i++) out[i] = dlab_to_ns((factor * x[i] + shift) * ns);
 }
 

@@ -7,12 +7,12 @@
  * the lanes by itself, and a row of a sweep needs no neighbours. Of the 4 ns that an M/M/1 job takes on
  * Zen 4, the two draws take 2.5, this file 0.6 and the histogram 0.5. All three keep the units of the core
  * busy, so on a loaded host a job takes up to 6 ns, while the plain Lindley loop slows by a tenth.
- * With AVX2 a job takes 1.3 times as long and with portable code 1.5 times, of which the draws are 60 %.
+ * With AVX2 a job takes 54 instructions and with portable code 75, of which the draws are 38 and 45.
  *
  * Sums are unsigned: they wrap where draws are too large, and the caller then discards them. */
 #include "models/queueing/station/lindley.h"
 
-#include "engine/base/lanes.h"
+#include "engine/base/lanes_four.h"
 
 #if DLAB_LANES
 typedef struct walk {
@@ -64,12 +64,12 @@ DLAB_LANE_CODE static dlab_block_sums lindley_in_lanes(const int64_t *gap, const
 #endif
 
 /* The same recursion without lanes. The sums have a loop of their own, which the compiler vectorises. */
-DLAB_LOOP void walk_plainly_loop(const int64_t *gap, const int64_t *work, int64_t backlog, int64_t *latency,
-                                 int n, dlab_block_sums *out)
+static dlab_block_sums walk_plainly(const int64_t *gap, const int64_t *work, int64_t backlog,
+                                    int64_t *latency, int n)
 {
     uint64_t sum = (uint64_t)backlog;
     int64_t lowest = 0;
-#pragma GCC unroll 4
+#pragma GCC unroll 8
     for (int i = 0; i < n; i++) {
         sum -= (uint64_t)gap[i];
         lowest = (int64_t)sum < lowest ? (int64_t)sum : lowest;
@@ -77,29 +77,60 @@ DLAB_LOOP void walk_plainly_loop(const int64_t *gap, const int64_t *work, int64_
         latency[i] = (int64_t)(sum - (uint64_t)lowest);
     }
     dlab_block_sums s = { 0 };
+    uint64_t latencies = 0;
+    DLAB_UNROLL_VECTORS
     for (int i = 0; i < n; i++) {
-        const uint64_t minus_wait = (uint64_t)work[i] - (uint64_t)latency[i];
-        s.works += (uint64_t)work[i];
-        s.waits -= minus_wait;
-        s.waited += minus_wait >> 63;
         s.draws |= (uint64_t)(gap[i] | work[i]);
+        s.works += (uint64_t)work[i];
+        latencies += (uint64_t)latency[i];
+        s.waited += ((uint64_t)work[i] - (uint64_t)latency[i]) >> 63;
     }
+    s.waits = latencies - s.works;
     s.gaps = (uint64_t)backlog + s.works - sum;
-    *out = s;
+    return s;
 }
 
-DLAB_LOOP_FOR_AVX2(walk_plainly,
-                   (const int64_t *gap, const int64_t *work, int64_t backlog, int64_t *latency, int n,
-                    dlab_block_sums *out),
-                   (gap, work, backlog, latency, n, out))
+#if DLAB_LANES
+/* Four jobs side by side, and the last n % 4 one by one. S starts at 2^62, so its bits are those of a
+ * positive double. */
+DLAB_AVX2_CODE static dlab_block_sums lindley_in_fours(const int64_t *gap, const int64_t *work,
+                                                       int64_t backlog, int64_t *latency, int n)
+{
+    const uint64_t origin = UINT64_C(1) << 62, first = origin + (uint64_t)backlog;
+    const int whole = n - n % DLAB_FOUR;
+    dlab_four sum = dlab_four_of(first), lowest = dlab_four_of(origin);
+    dlab_four works = { 0 }, waits = { 0 }, at_once = { 0 }, draws = { 0 };
+#pragma GCC unroll 4
+    for (int i = 0; i < whole; i += DLAB_FOUR) {
+        const dlab_four g = dlab_four_load(gap + i), w = dlab_four_load(work + i);
+        const dlab_four after = sum + dlab_four_running_sum(w - g), before = after - w;
+        const dlab_four low = dlab_four_min(dlab_four_running_min(before), lowest), wait = before - low;
+        dlab_four_store(latency + i, after - low);
+        sum = dlab_four_last(after);
+        lowest = dlab_four_last(low);
+        works += w;
+        waits += wait;
+        at_once -= (dlab_four)(wait == 0);
+        draws |= g | w;
+    }
+    dlab_block_sums s =
+        walk_plainly(gap + whole, work + whole, latency[whole - 1], latency + whole, n - whole);
+    s.gaps += first + dlab_four_sum(works) - sum[0];
+    s.works += dlab_four_sum(works);
+    s.waits += dlab_four_sum(waits);
+    s.waited += (uint64_t)whole - dlab_four_sum(at_once);
+    s.draws |= dlab_four_any(draws);
+    return s;
+}
+#endif
 
 dlab_block_sums dlab_lindley(const int64_t *gap, const int64_t *work, int64_t backlog, int64_t *latency,
                              int n)
 {
 #if DLAB_LANES
-    if (n >= 2 * DLAB_LANES && dlab_has_lanes()) return lindley_in_lanes(gap, work, backlog, latency, n);
+    const int lanes = n >= 2 * DLAB_LANES ? dlab_lane_count() : 0;
+    if (lanes == DLAB_LANES) return lindley_in_lanes(gap, work, backlog, latency, n);
+    if (lanes > 0) return lindley_in_fours(gap, work, backlog, latency, n);
 #endif
-    dlab_block_sums s;
-    walk_plainly(gap, work, backlog, latency, n, &s);
-    return s;
+    return walk_plainly(gap, work, backlog, latency, n);
 }
