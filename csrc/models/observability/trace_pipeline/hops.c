@@ -24,6 +24,14 @@ static bool incoming(const tracing *t, dlab_traceparent *out)
                                    text_of(t, header), header.count - 1, out);
 }
 
+static bool follows_root(const tracing *t)
+{
+    const dlab_trace_pipeline_params *p = t->p;
+    return (p->sampling == TRACE_PIPELINE_HEAD || p->sampling == TRACE_PIPELINE_ADAPTIVE) &&
+           p->old_services == 0 && !(p->async_share > 0 && isfinite(p->async_propagate)) &&
+           !t->bugs.new_id_per_hop && !t->bugs.zero_id_accepted;
+}
+
 void dlab_trace_pipeline_open(tracing *t)
 {
     const dlab_phrase state = t->p->tracestate;
@@ -34,6 +42,7 @@ void dlab_trace_pipeline_open(tracing *t)
     dlab_stream(t->ctx, &t->sample_rng, dlab_purpose_of("observability.tracing.sampler"), 0);
     t->rate = t->p->sample_rate;
     t->window_end = t->p->adapt_interval;
+    t->follows_root = follows_root(t);
     if (t->p->traceparent.count == 0) return;
     const bool valid = incoming(t, &context), has_state = valid && state.count > 0;
     dlab_ratio_add(&t->m->header_accepted, valid, 1);
@@ -54,7 +63,7 @@ static void adapt(tracing *t, double now)
     t->window_count++;
 }
 
-static void new_id(tracing *t, trace_pipeline_call *c)
+static inline void new_id(tracing *t, trace_pipeline_call *c)
 {
     const int64_t bits = t->p->id_bits;
     do c->context.low = dlab_rng_u64(&t->id_rng) >> (bits < 64 ? 64 - bits : 0);
@@ -122,8 +131,9 @@ static bool carry(tracing *t, const trace_pipeline_call *caller, trace_pipeline_
     return true;
 }
 
-static void begin_request(tracing *t, trace_pipeline_call *root)
+void dlab_trace_pipeline_begin(tracing *t, trace_pipeline_call *root)
 {
+    if (t->past != NULL) dlab_trace_pipeline_inherit_streams(t, root);
     const bool follow = root->truth.trace == 1 && incoming(t, &root->context);
     double share;
     if (t->p->sampling == TRACE_PIPELINE_ADAPTIVE) adapt(t, root->truth.start);
@@ -133,9 +143,9 @@ static void begin_request(tracing *t, trace_pipeline_call *root)
     dlab_ratio_add(&t->m->estimated_requests, !root->sampled ? 0 : share > 0 ? 1 / share : 1, 1);
 }
 
-static void record(dlab_histogram *h, double seconds)
+static inline void record(dlab_histogram_block *block, dlab_histogram *h, double seconds)
 {
-    dlab_histogram_record(h, dlab_ns(seconds < 1e9 ? seconds : 1e9));
+    dlab_histogram_block_add(block, h, dlab_ns(seconds < 1e9 ? seconds : 1e9));
 }
 
 static void count_in_series(trace_pipeline_interval *row, const dlab_graph_span *root, bool intact)
@@ -147,44 +157,76 @@ static void count_in_series(trace_pipeline_interval *row, const dlab_graph_span 
     if (success) dlab_ratio_add(&row->latency_mean, root->end - root->start, 1);
 }
 
-/* Count the true properties of a request. score.c later adds what was stored of it to the same ratios. */
-static void count_request(tracing *t, const trace_pipeline_call *calls, size_t count)
+/* The true properties of a request. */
+typedef struct request_facts {
+    double last;                     /* when its last service finished */
+    int64_t hops, recorded, reached; /* calls that arrived; recorded spans; services that got the baggage */
+    bool intact, failed;
+} request_facts;
+
+static request_facts facts_of(tracing *t, const trace_pipeline_call *calls, size_t count)
+{
+    request_facts f = { .last = calls[0].truth.end, .intact = true };
+    for (const trace_pipeline_call *c = calls; c < calls + count; c++) {
+        f.failed |= trace_pipeline_failed(c, TRACE_PIPELINE_CLIENT) ||
+                    trace_pipeline_failed(c, TRACE_PIPELINE_SERVER);
+        f.recorded += c->kept[TRACE_PIPELINE_CLIENT] + c->kept[TRACE_PIPELINE_SERVER];
+        if (c->truth.finished > f.last) f.last = c->truth.finished;
+        if (!trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER)) continue;
+        if ((c->context.high | c->context.low) == 0) dlab_break(&t->m->invariants, TRACE_PIPELINE_VALID_IDS);
+        if (c == calls) continue;
+        f.hops++;
+        f.intact &= !c->new_trace;
+        f.reached += c->has_baggage;
+    }
+    return f;
+}
+
+/* score.c later adds what was stored of the request to the same ratios. */
+static inline void count_request(tracing *t, const dlab_graph_span *root, const request_facts *f)
 {
     dlab_trace_pipeline_metrics *m = t->m;
-    double last = calls[0].truth.end;
-    int64_t hops = 0, recorded = 0, reached = 0;
-    bool intact = true, failed = false;
-    for (const trace_pipeline_call *c = calls; c < calls + count; c++) {
-        failed |= trace_pipeline_failed(c, TRACE_PIPELINE_CLIENT) ||
-                  trace_pipeline_failed(c, TRACE_PIPELINE_SERVER);
-        recorded += c->kept[TRACE_PIPELINE_CLIENT] + c->kept[TRACE_PIPELINE_SERVER];
-        if (c->truth.finished > last) last = c->truth.finished;
-        if (!trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER)) continue;
-        if ((c->context.high | c->context.low) == 0) dlab_break(&m->invariants, TRACE_PIPELINE_VALID_IDS);
-        if (c == calls) continue;
-        hops++;
-        intact &= !c->new_trace;
-        reached += c->has_baggage;
-    }
     if (t->p->baggage > 0) {
-        m->baggage_reach.num += (double)reached;
-        m->baggage_reach.den += (double)hops;
+        m->baggage_reach.num += (double)f->reached;
+        m->baggage_reach.den += (double)f->hops;
     }
-    dlab_ratio_add(&m->intact_ratio, intact, 1);
-    dlab_ratio_add(&m->hops, (double)hops, 1);
-    dlab_ratio_add(&m->tracing_overhead, (double)recorded * t->p->span_cost, 1);
-    m->errors_kept.den += failed;
-    trace_pipeline_interval *row = trace_pipeline_row_at(t, calls[0].truth.start);
-    if (row != NULL) count_in_series(row, &calls[0].truth, intact);
-    record(&m->completion_time, last - calls[0].truth.start);
-    if (t->system->topology.count == 0 && calls[0].truth.status == DLAB_CALL_OK)
-        record(&m->latency, calls[0].truth.end - calls[0].truth.start);
+    dlab_ratio_add(&m->intact_ratio, f->intact, 1);
+    dlab_ratio_add(&m->hops, (double)f->hops, 1);
+    dlab_ratio_add(&m->tracing_overhead, (double)f->recorded * t->p->span_cost, 1);
+    m->errors_kept.den += f->failed;
+    trace_pipeline_interval *row = trace_pipeline_row_at(t, root->start);
+    if (row != NULL) count_in_series(row, root, f->intact);
+    record(&t->completion_times, &m->completion_time, f->last - root->start);
+    if (t->system->topology.count == 0 && root->status == DLAB_CALL_OK)
+        record(&t->latencies, &m->latency, root->end - root->start);
+}
+
+bool dlab_trace_pipeline_passes_unseen(tracing *t, const trace_pipeline_call *root, size_t count, double last)
+{
+    const dlab_trace_pipeline_params *p = t->p;
+    const bool baggage = p->baggage <= p->baggage_limit;
+    const double each = baggage ? p->baggage : 0;
+    double baggage_bytes = t->m->baggage_bytes.num, header_bytes = t->m->header_bytes.num;
+    dlab_rng rng = t->hop_rng;
+    for (size_t k = 1; k < count; k++) {
+        if (!chance(&rng, p->propagate)) return false;
+        (void)chance(&rng, p->flag_loss); /* the flag is not set anyway */
+        baggage_bytes += each;
+        header_bytes += DLAB_TRACEPARENT_BYTES + each;
+    }
+    t->hop_rng = rng;
+    t->m->baggage_bytes.num = baggage_bytes;
+    t->m->header_bytes.num = header_bytes;
+    const int64_t hops = (int64_t)count - 1;
+    count_request(
+        t, &root->truth,
+        &(request_facts){ .last = last, .hops = hops, .reached = baggage ? hops : 0, .intact = true });
+    (void)dlab_step(t->ctx, count);
+    return true;
 }
 
 int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t count)
 {
-    if (t->past != NULL) dlab_trace_pipeline_inherit_streams(t, calls);
-    begin_request(t, calls);
     bool any = calls[0].sampled;
     for (trace_pipeline_call *c = calls + 1; c < calls + count; c++) {
         const trace_pipeline_call *caller = &calls[c->up];
@@ -203,7 +245,8 @@ int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t
         return t->ctx->err.code;
     if (t->past != NULL && t->past->rehearsal) return dlab_step(t->ctx, count);
     if (dlab_recording(t->ctx)) dlab_trace_pipeline_show_request(t, calls, count);
-    count_request(t, calls, count);
+    const request_facts facts = facts_of(t, calls, count);
+    count_request(t, &calls[0].truth, &facts);
     if (dlab_step(t->ctx, count) || !any) return t->ctx->err.code;
     for (trace_pipeline_call *c = calls; c < calls + count; c++) {
         /* A span is exported when it ends, unless its host crashes first. */

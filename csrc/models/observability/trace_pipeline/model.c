@@ -2,13 +2,7 @@
  * can be lost on the way, samplers keep a part of the spans, queues and buffers overflow, and clocks
  * disagree. The model knows the true trees, and scores the stored traces against them.
  *
- * trace_pipeline.h describes the stages.
- *
- * A default run takes about 5 times as long as a loop written for it (benchmarks/loops): half of the time
- * grows the trees, and half carries the context. The loop keeps a time and two bits of each call in a
- * chain, and draws two numbers. Here a call is a whole span, in a tree of any shape or from a graph of
- * services, for any sampler and library. It draws four numbers, two of them for events of probability 0, so
- * that runs which differ in these probabilities share all other draws. */
+ * trace_pipeline.h describes the stages. */
 #include <distlab/real.h>
 
 #include "components/call_graph/system.h"

@@ -265,6 +265,8 @@ int dlab_trace_pipeline_finish(tracing *t)
 {
     dlab_trace_pipeline_metrics *m = t->m;
     if (dlab_trace_pipeline_collect(t, INFINITY) || dlab_trace_pipeline_score(t)) return t->ctx->err.code;
+    dlab_histogram_block_flush(&t->latencies, &m->latency);
+    dlab_histogram_block_flush(&t->completion_times, &m->completion_time);
     m->complete_ratio.den = m->kept_ratio.den = m->stored_bytes.den = m->exported_bytes.den =
         m->header_bytes.den = m->baggage_bytes.den = m->hops.den;
     dlab_ratio_add(&m->any_error_kept, m->errors_kept.num > 0, 1);

@@ -7,6 +7,9 @@
  *   series.c   the course over time, to which each stage adds
  *   past.c     a fault by hand leaves the draws of earlier calls as they were
  *
+ * Most requests are not sampled and keep their context, so they leave no span. Such a synthetic request makes
+ * the same draws as any other, but is only counted.
+ *
  * A long run of synthetic trees passes these stages in batches, so that it holds only the requests that are
  * under way. Tail sampling and the recording of a scene need all spans at once.
  *
@@ -19,6 +22,7 @@
 #define DISTLAB_OBSERVABILITY_TRACE_PIPELINE_TRACE_PIPELINE_H
 #include "models/observability/trace_pipeline/trace_context.h"
 #include "components/call_graph/call_graph.h"
+#include "engine/base/histogram_block.h"
 #include "engine/containers/rows.h"
 #include "engine/scene/scene.h"
 
@@ -176,13 +180,21 @@ typedef struct tracing {
     DLAB_TYPED_ROWS(trace_pipeline_interval) series;
     trace_pipeline_past *past; /* NULL without faults by hand */
     DLAB_TYPED_ROWS(trace_pipeline_note) notes;
-    bool shown; /* the latest request that the scene has recorded began within its window */
+    bool follows_root; /* all hops are alike, and a service that gets the context obeys its flag */
+    bool shown;        /* the latest request that the scene has recorded began within its window */
+    dlab_histogram_block latencies, completion_times;
 } tracing;
 
 /* The number by which outputs and collectors know a trace. */
 static inline uint32_t trace_pipeline_label(const tracing *t, uint32_t trace)
 {
     return t->past != NULL ? t->past->labels.rows[trace - 1] : trace;
+}
+
+/* Will this request leave no span if its context reaches every service? The first may have a tracestate. */
+static inline bool trace_pipeline_may_stay_unseen(const tracing *t, const trace_pipeline_call *root)
+{
+    return t->follows_root && !root->sampled && root->truth.trace != 1 && !dlab_recording(t->ctx);
 }
 
 static inline bool trace_pipeline_is_error(int32_t status)
@@ -209,7 +221,16 @@ int dlab_trace_pipeline_trees(tracing *t, trace_pipeline_past *past);
 /* Read the headers that come with the first request. */
 void dlab_trace_pipeline_open(tracing *t);
 
-/* Send the context through one request, and remember the request if any of its spans is recorded. */
+/* Give a request its context, and decide whether its own span is recorded. */
+void dlab_trace_pipeline_begin(tracing *t, trace_pipeline_call *root);
+
+/* For a synthetic request without an error that may stay unseen: if its context reaches every service, count
+ * it and return true; otherwise change nothing. Only its root is read. `last` is the time at which its last
+ * service finished. */
+bool dlab_trace_pipeline_passes_unseen(tracing *t, const trace_pipeline_call *root, size_t count,
+                                       double last);
+
+/* Send the context on from the root, and remember the request if any of its spans is recorded. */
 int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t count);
 
 /* Make space for the calls of `requests` more requests of this size, or refuse the setting as too large. */

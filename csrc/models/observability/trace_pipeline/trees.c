@@ -29,63 +29,77 @@ static int open_hosts(tracing *t, size_t count)
     return dlab_step(t->ctx, count);
 }
 
+/* The times of a call. They become a span only if somebody looks at the request. */
 typedef struct visit {
-    double there;  /* when the call reached the service or its broker */
-    double worked; /* when the service had done its own work */
+    double start, there;     /* when the call was made; when it reached the service or its broker */
+    double arrived, worked;  /* when the service got it; when it had done its own work */
+    double finished, end;    /* when the service's own calls had ended too; when the caller had the reply */
+    struct visit *up, *next; /* its caller; the next call in the order of a walk, depth first */
+    bool asynchronous;
 } visit;
 
 typedef struct tree_builder {
     tracing *t;
     trace_pipeline_call *calls;
-    visit *visits;
+    visit *visits; /* like the calls, level by level */
     size_t count;
     dlab_sampler service, delay, queue;
     dlab_rng rng;
+    bool serial; /* a request is always at work in exactly one service */
 } tree_builder;
 
-static inline double transit(tree_builder *g)
+/* A call works on a copy of the generator, so that the caller can keep its own in registers. */
+static inline double draw(const dlab_sampler *s, dlab_rng *rng)
 {
-    return g->t->system->delay.kind < 0 ? 0 : dlab_sample_inline(&g->delay, &g->rng);
+    if (__builtin_expect(s->kind == DLAB_DIST_EXPONENTIAL, 1)) return dlab_sample_inline(s, rng);
+    dlab_rng copy = *rng;
+    const double x = dlab_sample(s, &copy);
+    *rng = copy;
+    return x;
 }
 
-/* Call k arrives, and its service works. */
-static inline void arrive(tree_builder *g, size_t k, double time)
+/* Walk through the tree, depth first. A service is finished when its work and all its calls are. Returns the
+ * time at which the last one is. */
+static double grow(tree_builder *g, double start)
 {
-    dlab_graph_span *truth = &g->calls[k].truth;
-    truth->arrived = truth->began = time;
-    truth->finished = g->visits[k].worked = time + (k == 0 ? 0 : dlab_sample_inline(&g->service, &g->rng));
-}
-
-/* Walk through the tree, depth first. A service is finished when its work and all its calls are. */
-static void grow(tree_builder *g, double start)
-{
-    const dlab_traced_system *o = g->t->system;
-    const size_t fanout = (size_t)o->fanout;
+    const bool parallel = g->t->system->call_order == DLAB_CALL_GRAPH_PARALLEL;
+    const bool delays = g->t->system->delay.kind >= 0;
     const double async_share = g->t->p->async_share;
-    trace_pipeline_call *const calls = g->calls;
-    calls[0].truth.start = start;
-    arrive(g, 0, start);
-    for (size_t k = 0, next = 1;;) {
-        trace_pipeline_call *c = &calls[k];
-        if (next <= (k + 1) * fanout && next < g->count) { /* k makes its next call */
-            const bool asynchronous = dlab_rng_unit(&g->rng) < async_share;
-            calls[next].asynchronous = asynchronous;
-            calls[next].truth.start =
-                o->call_order == DLAB_CALL_GRAPH_PARALLEL ? g->visits[k].worked : c->truth.finished;
-            const double there = g->visits[next].there = calls[next].truth.start + transit(g);
-            arrive(g, next, there + (asynchronous ? dlab_sample_inline(&g->queue, &g->rng) : 0));
-            k = next;
-            next = k * fanout + 1;
-        } else if (k > 0) { /* k replies; a broker acknowledges at once */
-            c->truth.end = (c->asynchronous ? g->visits[k].there : c->truth.finished) + transit(g);
-            if (c->truth.end > calls[c->up].truth.finished) calls[c->up].truth.finished = c->truth.end;
-            next = k + 1;
-            k = c->up;
-        } else {
-            c->truth.end = c->truth.finished;
-            return;
+    visit *const root = g->visits;
+    dlab_rng rng = g->rng;
+    double last = start;
+    root->start = root->arrived = root->worked = root->finished = start;
+    for (visit *v = root->next; v != root + g->count; v = v->next) {
+        const bool asynchronous = dlab_rng_unit(&rng) < async_share;
+        double time = v->start = parallel ? v->up->worked : v->up->finished;
+        if (delays) time += draw(&g->delay, &rng);
+        v->asynchronous = asynchronous;
+        v->there = time;
+        if (asynchronous) time += draw(&g->queue, &rng);
+        v->arrived = time;
+        v->finished = v->worked = time + draw(&g->service, &rng);
+        /* Services reply, up to the one that makes the next call. A broker acknowledges at once. */
+        for (visit *u = v, *const caller = v->next->up; u != caller; u = u->up) {
+            double end = u->asynchronous ? u->there : u->finished;
+            if (delays) end += draw(&g->delay, &rng);
+            u->end = end;
+            u->up->finished = end > u->up->finished ? end : u->up->finished;
+            last = u->finished > last ? u->finished : last;
         }
     }
+    g->rng = rng;
+    root->end = root->finished;
+    return root->end > last ? root->end : last;
+}
+
+/* What grow returns for a serial tree, with the same draws. */
+static inline double add_up_work(const tree_builder *g, dlab_rng *rng, double time)
+{
+    for (size_t k = 1; k < g->count; k++) {
+        (void)dlab_rng_u64(rng); /* whether the call is asynchronous */
+        time += draw(&g->service, rng);
+    }
+    return time;
 }
 
 /* The callers see an error too, up to the first asynchronous hop. */
@@ -99,29 +113,90 @@ static void fail(trace_pipeline_call *calls, size_t k)
     }
 }
 
-/* Build the shape of the tree, which is the same for all requests. */
+/* Build the shape of the tree, which is the same for all requests. The walk ends at one more visit, which the
+ * client seems to make. */
 static void shape(tree_builder *g)
 {
+    const dlab_traced_system *s = g->t->system;
+    const size_t fanout = (size_t)s->fanout;
+    g->serial = s->delay.kind < 0 && g->t->p->async_share == 0 &&
+                (fanout == 1 || s->call_order != DLAB_CALL_GRAPH_PARALLEL);
     g->calls[0].truth.replica = -1;
-    for (uint32_t k = 1; k < g->count; k++)
+    for (uint32_t k = 1; k < g->count; k++) {
         g->calls[k] = (trace_pipeline_call){ .truth = { .service = k - 1, .attempt = 1 },
-                                             .up = (uint32_t)((k - 1) / g->t->system->fanout),
+                                             .up = (uint32_t)((k - 1) / fanout),
                                              .host = k };
+        g->visits[k].up = &g->visits[g->calls[k].up];
+    }
+    g->visits[g->count].up = g->visits;
+    for (size_t k = 0; k < g->count; k++) {
+        size_t next = k * fanout + 1;
+        if (next >= g->count) { /* a leaf: on to the next sibling, of its own or of a caller */
+            for (next = k; next > 0 && next % fanout == 0;) next = g->calls[next].up;
+            next = next > 0 ? next + 1 : g->count;
+        }
+        g->visits[k].next = &g->visits[next];
+    }
 }
 
-/* Number the calls for the next request, and reset what the previous one left in them. */
-static void renew(tree_builder *g, int64_t request)
+/* Number call k for a request, and reset what an earlier one left in it. */
+static inline void renew(tree_builder *g, int64_t request, size_t k)
 {
     const int64_t first = (request - 1) * (int64_t)g->count + 1;
-    for (trace_pipeline_call *c = g->calls, *end = c + g->count; c < end; c++) {
-        c->truth.trace = request;
-        c->truth.span = first + c->host;
-        c->truth.parent = c->host > 0 ? first + c->up : 0;
-        c->truth.status = c->truth.outcome = DLAB_CALL_OK;
-        c->context = (dlab_traceparent){ 0 };
-        c->trace[TRACE_PIPELINE_SERVER] = 0;
-        c->has_baggage = c->new_trace = false;
+    trace_pipeline_call *c = &g->calls[k];
+    c->truth.trace = request;
+    c->truth.span = first + (int64_t)k;
+    c->truth.parent = k > 0 ? first + c->up : 0;
+    c->truth.status = c->truth.outcome = DLAB_CALL_OK;
+    c->context = (dlab_traceparent){ 0 };
+    c->trace[TRACE_PIPELINE_SERVER] = 0;
+    c->has_baggage = c->new_trace = false;
+}
+
+static void make_spans(tree_builder *g, int64_t request)
+{
+    for (size_t k = 0; k < g->count; k++) {
+        trace_pipeline_call *c = &g->calls[k];
+        const visit *v = &g->visits[k];
+        if (k > 0) renew(g, request, k);
+        c->truth.start = v->start;
+        c->truth.end = v->end;
+        c->truth.arrived = c->truth.began = v->arrived;
+        c->truth.finished = v->finished;
+        c->asynchronous = v->asynchronous;
     }
+}
+
+/* Try a serial request that may stay unseen without a walk. False if nothing has changed. */
+static bool passes_serially(tree_builder *g)
+{
+    dlab_graph_span *root = &g->calls[0].truth;
+    dlab_rng rng = g->rng;
+    root->end = add_up_work(g, &rng, root->start);
+    if (dlab_rng_unit(&rng) < g->t->p->error_share ||
+        !dlab_trace_pipeline_passes_unseen(g->t, g->calls, g->count, root->end))
+        return false;
+    g->rng = rng;
+    return true;
+}
+
+static int trace_request(tree_builder *g, int64_t request, double start)
+{
+    tracing *t = g->t;
+    trace_pipeline_call *root = g->calls;
+    renew(g, request, 0);
+    root->truth.start = start;
+    dlab_trace_pipeline_begin(t, root);
+    const bool unseen = trace_pipeline_may_stay_unseen(t, root);
+    if (unseen && g->serial && passes_serially(g)) return t->ctx->err.code;
+    const double last = grow(g, start);
+    const bool fails = dlab_rng_unit(&g->rng) < t->p->error_share;
+    root->truth.end = g->visits[0].end;
+    if (unseen && !g->serial && !fails && dlab_trace_pipeline_passes_unseen(t, root, g->count, last))
+        return t->ctx->err.code;
+    make_spans(g, request);
+    if (fails) fail(g->calls, 1 + dlab_rng_below(&g->rng, g->count - 1));
+    return dlab_trace_pipeline_propagate(t, g->calls, g->count);
 }
 
 static int synthetic(tracing *t)
@@ -132,7 +207,7 @@ static int synthetic(tracing *t)
     dlab_arrivals arrivals;
     dlab_stream(ctx, &g.rng, dlab_purpose_of("observability.tracing.trees"), 0);
     if ((g.calls = dlab_alloc(ctx, g.count, sizeof *g.calls)) == NULL ||
-        (g.visits = dlab_alloc(ctx, g.count, sizeof *g.visits)) == NULL || open_hosts(t, g.count) ||
+        (g.visits = dlab_alloc(ctx, g.count + 1, sizeof *g.visits)) == NULL || open_hosts(t, g.count) ||
         dlab_arrivals_open(&arrivals, &s->workload, ctx) ||
         dlab_sampler_init(&g.service, &s->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_sampler_init(&g.queue, &t->p->async_delay, ctx->pool, 0, &ctx->arena, &ctx->err) ||
@@ -159,10 +234,7 @@ static int synthetic(tracing *t)
             if (dlab_trace_pipeline_collect(t, dlab_seconds(now)) || dlab_trace_pipeline_score(t)) break;
             batch = t->calls.count + (t->calls.count / 4 > BATCH_CALLS ? t->calls.count / 4 : BATCH_CALLS);
         }
-        renew(&g, r + 1);
-        grow(&g, dlab_seconds(now));
-        if (dlab_rng_unit(&g.rng) < t->p->error_share) fail(g.calls, 1 + dlab_rng_below(&g.rng, g.count - 1));
-        if (dlab_trace_pipeline_propagate(t, g.calls, g.count)) break;
+        if (trace_request(&g, r + 1, dlab_seconds(now))) break;
     }
     return ctx->err.code;
 }
@@ -224,6 +296,7 @@ static int replay(tracing *t, dlab_graph_span *spans, size_t count, dlab_buffer 
                                        .crashed = ended != NULL && ended[i],
                                        .asynchronous = dlab_rng_unit(&rng) < t->p->async_share };
         for (size_t k = 1; t->past != NULL && k < n; k++) dlab_trace_pipeline_inherit_queue(t, &calls[k]);
+        dlab_trace_pipeline_begin(t, calls);
         (void)dlab_trace_pipeline_propagate(t, calls, n);
     }
     return ctx->err.code;

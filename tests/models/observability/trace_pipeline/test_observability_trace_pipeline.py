@@ -310,3 +310,22 @@ def test_spans_wait_for_the_timer_or_for_a_full_batch():
     alone = run(depth=1, delay="1ms", export_batch=1, export_time="1us", **ALL)
     # The two spans of the client end together, so that one of the three spans waits for another export.
     assert alone.full_batches == 1 and alone.export_delay == pytest.approx(4e-6 / 3, rel=0.01)
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        {},
+        {"fanout": 3, "depth": 2, "call_order": "sequential", "baggage": 33.3, "error_share": 0.1},
+        {"fanout": 2, "depth": 3, "call_order": "parallel", "flag_loss": 0.2, "sample_rate": 0.3},
+        {"delay": "uniform(1ms, 2ms)", "async_share": 0.3, "service": "lognormal(10ms, 1)", "id_bits": 12},
+        {"sampling": "adaptive", "baggage": 9000, "traceparent": HEADER[:-1] + "0", "tracestate": "a=1"},
+    ],
+)
+def test_requests_that_are_only_counted_give_the_results_of_whole_trees(given):
+    """With this bug every request takes the long way, and without old services it changes nothing."""
+    counted, whole = (run(keep=["spans", "series"], bug=bug, **given) for bug in ("none", "zero_id_accepted"))
+    np.testing.assert_equal(dict(counted.metrics), dict(whole.metrics))
+    for name in ("spans", "series"):
+        for column in counted.table(name).dtype.names:
+            np.testing.assert_array_equal(counted.table(name)[column], whole.table(name)[column])
