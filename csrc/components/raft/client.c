@@ -8,6 +8,7 @@ void dlab_raft_client_send(const void *protocol, uint32_t node, const dlab_clien
     const raft_command_body body = { .client = (uint16_t)node,
                                      .key = (uint16_t)s->key,
                                      .kind = (uint16_t)s->kind,
+                                     .key_high = (uint8_t)(s->key >> 16),
                                      .via = c->endpoint == DLAB_RAFT_ENDPOINT_LEADER ? 0 : s->server + 1 };
     dlab_send(out, s->server, DLAB_RAFT_COMMAND, s->sequence, s->value, &body, sizeof body)->wire =
         (uint32_t)c->p.command_bytes + 64;

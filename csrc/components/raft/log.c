@@ -5,7 +5,7 @@
 
 static uint64_t link_chain(uint64_t chain, const dlab_raft_entry *e)
 {
-    const uint64_t words[] = { chain, e->value, (uint64_t)e->term << 32 | e->index,
+    const uint64_t words[] = { chain ^ e->key_high, e->value, (uint64_t)e->term << 32 | e->index,
                                (uint64_t)e->client << 48 | (uint64_t)e->kind << 40 | (uint64_t)e->key << 32 |
                                    e->sequence };
     uint64_t hash = UINT64_C(0x9e3779b97f4a7c15);
@@ -20,10 +20,11 @@ static uint64_t link_chain(uint64_t chain, const dlab_raft_entry *e)
  * faster than a CRC. */
 static uint32_t entry_sum(const dlab_raft_entry *e)
 {
-    const uint64_t words[] = {
-        e->value, (uint64_t)e->term << 32 | e->index, (uint64_t)e->version << 32 | e->sequence,
-        (uint64_t)e->client << 48 | (uint64_t)e->key << 32 | (uint64_t)e->kind << 16 | e->via, e->wire
-    };
+    const uint64_t words[] = { e->value, (uint64_t)e->term << 32 | e->index,
+                               (uint64_t)e->version << 32 | e->sequence,
+                               (uint64_t)e->client << 48 | (uint64_t)e->key << 32 | (uint64_t)e->kind << 16 |
+                                   e->via,
+                               (uint64_t)e->key_high << 32 | e->wire };
     uint64_t sum = UINT64_C(0x632be59bd9b4e019);
     for (int i = 0; i < 5; i++) {
         sum = (sum ^ words[i]) * UINT64_C(0x9e3779b97f4a7c15);

@@ -169,9 +169,13 @@ typedef struct dlab_raft_members {
     uint32_t leaves;                     /* 1: the leader ends the joint configuration by itself */
 } dlab_raft_members;
 
+/* A command, an entry and a read hold the lower 16 bits of their key in `key`, and the rest in `key_high`. */
+#define DLAB_RAFT_KEY(holder) ((uint32_t)(holder)->key_high << 16 | (holder)->key)
+
 /* The body of a command or of its result. The sequence number and the value are the message's payloads. */
 typedef struct dlab_raft_command {
-    uint16_t client, key, kind, status; /* status: of a result */
+    uint16_t client, key, kind;
+    uint8_t status, key_high; /* status: of a result */
     union {
         uint32_t leader; /* of a result: node + 1, whom to ask instead */
         uint32_t via;    /* of a command: node + 1 of the server that is to answer; 0: the leader */
@@ -234,9 +238,10 @@ typedef struct dlab_raft_entry {
     uint64_t value; /* the value written; for a cas, expected << 32 | new; or a packed configuration */
     uint32_t term, index, version, sequence;
     uint16_t client, key; /* client: node, or DLAB_NO_NODE */
-    uint16_t kind, via;   /* via: as in the command */
-    uint32_t wire;        /* bytes in a message */
-    uint32_t sum;         /* checksum of the members above */
+    uint16_t kind;
+    uint8_t via, key_high; /* via: as in the command */
+    uint32_t wire;         /* bytes in a message */
+    uint32_t sum;          /* checksum of the members above */
 } dlab_raft_entry;
 
 /* A snapshot slot: this head, then the machine's bytes. */
@@ -260,7 +265,8 @@ typedef struct dlab_raft_peer {
 
 typedef struct dlab_raft_read {
     uint32_t sequence, index, round;
-    uint16_t client, key, from, state; /* from: the server that asked, or this one */
+    uint16_t client, key, from; /* from: the server that asked, or this one */
+    uint8_t state, key_high;
 } dlab_raft_read;
 
 /* Volatile state of a server. */

@@ -9,7 +9,7 @@ enum { WAITS_FOR_ROUND = 1, WAITS_FOR_INDEX, WAITS_TO_APPLY, QUEUED }; /* states
 void dlab_raft_answer(raft *r, uint32_t client, uint32_t sequence, uint32_t status, uint64_t value)
 {
     const raft_command_body body = { .client = (uint16_t)client,
-                                     .status = (uint16_t)status,
+                                     .status = (uint8_t)status,
                                      .leader = r->live->leader };
     if (r->c->service != NULL) {
         r->c->service->answer(r->c, r->me, r->state, &body, sequence, value, r->out);
@@ -53,7 +53,7 @@ static bool knows_commit(const raft *r)
 static void answer_read(raft *r, const dlab_raft_read *read)
 {
     dlab_raft_answer(r, read->client, read->sequence, DLAB_RAFT_RESULT_OK,
-                     dlab_raft_read_register(r, read->key));
+                     dlab_raft_read_register(r, DLAB_RAFT_KEY(read)));
 }
 
 /* Finish a read whose index is confirmed: send the index to the follower that asked, or answer here. Returns
@@ -159,6 +159,7 @@ static void read_at_follower(raft *r, const dlab_message *m, const raft_command_
     v->reads[v->read_count++] = (dlab_raft_read){ .sequence = dlab_raft_command_sequence(m),
                                                   .client = body->client,
                                                   .key = body->key,
+                                                  .key_high = body->key_high,
                                                   .from = (uint16_t)r->me,
                                                   .state = WAITS_FOR_INDEX };
     dlab_send(r->out, v->leader - 1, DLAB_RAFT_READ_FORWARD, r->hard->term, dlab_raft_command_sequence(m),
@@ -169,7 +170,7 @@ static void take_read(raft *r, const dlab_message *m, const raft_command_body *b
 {
     if (r->p->read_mode == DLAB_RAFT_READ_LOCAL_MODE) {
         dlab_raft_answer(r, body->client, dlab_raft_command_sequence(m), DLAB_RAFT_RESULT_OK,
-                         dlab_raft_read_register(r, body->key));
+                         dlab_raft_read_register(r, DLAB_RAFT_KEY(body)));
         return;
     }
     if (!raft_leads(r)) {
@@ -179,6 +180,7 @@ static void take_read(raft *r, const dlab_message *m, const raft_command_body *b
     dlab_raft_read read = { .sequence = dlab_raft_command_sequence(m),
                             .client = body->client,
                             .key = body->key,
+                            .key_high = body->key_high,
                             .from = (uint16_t)r->me };
     if (!begin_read(r, &read))
         dlab_raft_answer(r, body->client, dlab_raft_command_sequence(m), DLAB_RAFT_RESULT_BUSY, 0);
@@ -217,8 +219,9 @@ void dlab_raft_take_command(raft *r, const dlab_message *m)
                                 .sequence = dlab_raft_command_sequence(m),
                                 .client = body->client,
                                 .key = body->key,
+                                .key_high = body->key_high,
                                 .kind = body->kind,
-                                .via = (uint16_t)body->via,
+                                .via = (uint8_t)body->via,
                                 .wire = (uint32_t)r->p->command_bytes };
     if (r->live->transfer != 0 || !dlab_raft_propose(r, &e))
         dlab_raft_answer(r, body->client, dlab_raft_command_sequence(m), DLAB_RAFT_RESULT_BUSY, 0);
@@ -228,9 +231,11 @@ void dlab_raft_take_command(raft *r, const dlab_message *m)
 void dlab_raft_take_read_forward(raft *r, const dlab_message *m)
 {
     const raft_command_body *body = m->body;
-    dlab_raft_read read = {
-        .sequence = dlab_raft_forwarded_sequence(m), .client = body->client, .key = body->key, .from = m->from
-    };
+    dlab_raft_read read = { .sequence = dlab_raft_forwarded_sequence(m),
+                            .client = body->client,
+                            .key = body->key,
+                            .key_high = body->key_high,
+                            .from = m->from };
     if (raft_leads(r)) (void)begin_read(r, &read);
 }
 

@@ -8,10 +8,7 @@
 enum { ENTRIES_SHOWN = 24 };
 
 /* A number that gives a value its tone. */
-static uint32_t shade_of(uint32_t value)
-{
-    return 3 * dlab_value_writer(value) + (value & DLAB_CLIENT_NUMBER_MASK);
-}
+static uint32_t shade_of(uint32_t value) { return 3 * dlab_value_writer(value) + dlab_value_number(value); }
 
 void dlab_raft_show(const dlab_core *core, const dlab_shown *node)
 {

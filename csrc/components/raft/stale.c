@@ -13,7 +13,7 @@ int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *config, dlab
     v->current = dlab_alloc(ctx, config->clients.keys, sizeof *v->current);
     v->known = dlab_alloc(ctx, config->clients.keys, sizeof *v->known);
     v->least = dlab_alloc(ctx, clients, sizeof *v->least);
-    v->writers = ctx->port != NULL ? DLAB_TRIAL_WRITERS : config->clients.clients;
+    v->writers = ctx->port != NULL ? dlab_trial_writers(config->clients.clients) : config->clients.clients;
     v->written = dlab_alloc(ctx, v->writers + 1u, sizeof *v->written);
     return ctx->err.code;
 }
@@ -22,7 +22,7 @@ int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *config, dlab
  * `create` is set. */
 static uint32_t *version_slot(dlab_raft_versions *v, uint32_t value, bool create)
 {
-    const uint32_t client = (value >> DLAB_CLIENT_NUMBER_BITS) - 1, number = value & DLAB_CLIENT_NUMBER_MASK;
+    const uint32_t client = dlab_value_writer(value) - 1, number = dlab_value_number(value);
     if (value == 0 || client >= v->writers) return NULL;
     dlab_raft_write_versions *written = &v->written[client];
     if (number >= written->count && !create) return NULL;
@@ -51,7 +51,7 @@ void dlab_raft_versions_apply(dlab_raft_versions *v, const void *server, const d
     const bool refused =
         s->sequence == dlab_raft_applied_sequence(applied) && s->result != DLAB_RAFT_RESULT_OK;
     uint32_t *at = refused ? NULL : version_slot(v, (uint32_t)e->value, true);
-    if (at != NULL) *at = ++v->current[e->key];
+    if (at != NULL) *at = ++v->current[DLAB_RAFT_KEY(e)];
 }
 
 void dlab_raft_versions_invoke(dlab_raft_versions *v, uint32_t client, const dlab_client *s)

@@ -18,7 +18,7 @@ uint64_t dlab_raft_read_register(const raft *r, uint32_t key) { return registers
 /* Execute one command on the registers and return its status. */
 static uint32_t execute(raft *r, const dlab_raft_entry *e, uint64_t *value)
 {
-    uint64_t *reg = &registers(r)[e->key];
+    uint64_t *reg = &registers(r)[DLAB_RAFT_KEY(e)];
     *value = *reg;
     if (e->kind > DLAB_RAFT_OP_CONFIG && r->c->service != NULL)
         return r->c->service->execute(r->c, r->me, r->state, e, value, r->out);
@@ -50,7 +50,7 @@ static void apply_command(raft *r, const dlab_raft_entry *e)
 /* The bounds matter when a planted bug skips checksums: a torn entry may then name any client or key. */
 static bool is_command(const raft *r, const dlab_raft_entry *e)
 {
-    return e->client - r->c->servers < r->c->clients.clients && e->key < r->c->clients.keys;
+    return e->client - r->c->servers < r->c->clients.clients && DLAB_RAFT_KEY(e) < r->c->clients.keys;
 }
 
 /* "Once a follower learns that a log entry is committed, it applies the entry to its local state machine (in

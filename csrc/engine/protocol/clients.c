@@ -12,7 +12,10 @@ enum { THINK = DLAB_CLIENT_THINK, RETRY = DLAB_CLIENT_RETRY, GIVE_UP = DLAB_CLIE
 
 /* The payload of a DLAB_ON_REQUEST input, which tells a client what to ask. */
 static inline uint32_t request_server(const dlab_message *m) { return m->a; }
-static inline uint32_t request_key(const dlab_message *m) { return (uint32_t)(m->b >> 48); }
+static inline uint32_t request_key(const dlab_message *m)
+{
+    return (uint32_t)(m->b >> 48 | (m->b >> 16 & 0xffff0000));
+}
 static inline uint64_t request_value(const dlab_message *m) { return m->b & UINT32_MAX; }
 
 /* A client's note carries the sequence number of its operation and the value that is sent or received. */
@@ -96,9 +99,45 @@ dlab_client_rules dlab_retrying_client_rules_of(const dlab_retrying_clients *p, 
     return r;
 }
 
+/* A client has a value for each key as long as that takes little memory. Otherwise it has slots of a key and
+ * its value, which the keys share. */
+enum { SEEN_SLOTS = 256, SEEN_KEYS_MAX = 10000, SEEN_CLIENTS_MAX = 1000 };
+
+static inline bool sees_every_key(const dlab_client_rules *r)
+{
+    return r->keys <= 2 * SEEN_SLOTS ||
+           (r->cas_fraction > 0 && r->keys <= SEEN_KEYS_MAX && r->clients <= SEEN_CLIENTS_MAX);
+}
+
+static inline uint32_t seen_slots(const dlab_client_rules *r) { return r->cas_fraction > 0 ? SEEN_SLOTS : 1; }
+
+static inline uint32_t *seen_slot(const dlab_client_rules *r, dlab_client *s)
+{
+    return &s->seen[2 * (s->key & (seen_slots(r) - 1))];
+}
+
+/* The value that the client saw last under the key of its operation. */
+static uint64_t last_seen(const dlab_client_rules *r, dlab_client *s)
+{
+    if (sees_every_key(r)) return s->seen[s->key];
+    const uint32_t *slot = seen_slot(r, s);
+    return slot[0] == s->key ? slot[1] : 0;
+}
+
+static inline void remember(const dlab_client_rules *r, dlab_client *s, uint32_t value)
+{
+    if (sees_every_key(r)) {
+        s->seen[s->key] = value;
+        return;
+    }
+    uint32_t *slot = seen_slot(r, s);
+    slot[0] = s->key;
+    slot[1] = value;
+}
+
 size_t dlab_client_bytes(const dlab_client_rules *r)
 {
-    return sizeof(dlab_client) + r->keys * sizeof(uint32_t);
+    return sizeof(dlab_client) + (sees_every_key(r) ? r->keys : 2 * seen_slots(r)) * sizeof(uint32_t);
 }
 
 /* Send the operation to the client's server, and set the timer for a retry. */
@@ -140,15 +179,15 @@ static uint32_t draw_kind(const dlab_client_rules *r, const dlab_input *in)
 static void invoke(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
                    const dlab_input *in, dlab_outputs *out)
 {
-    const uint32_t kind = draw_kind(r, in), number = ++s->written & DLAB_CLIENT_NUMBER_MASK;
+    const uint32_t kind = draw_kind(r, in), number = ++s->written;
     const bool deletes = kind == DLAB_CLIENT_DELETE;
-    const uint32_t fresh = deletes ? 0 : (node - r->servers + 1) << DLAB_CLIENT_NUMBER_BITS | number;
+    const uint32_t fresh = deletes ? 0 : dlab_value_written(node - r->servers + 1, number);
     s->kind = deletes ? DLAB_CLIENT_WRITE : kind;
     s->key = (uint32_t)(r->popularity != NULL ? (uint64_t)dlab_zipf_draw(r->popularity, in->rng)
                                               : dlab_rng_below(in->rng, r->keys));
     if (r->key_of != NULL) s->key = r->key_of(protocol, node, s->key, in->rng);
     s->value = s->kind == DLAB_CLIENT_READ  ? 0
-               : s->kind == DLAB_CLIENT_CAS ? (uint64_t)s->seen[s->key] << 32 | fresh
+               : s->kind == DLAB_CLIENT_CAS ? last_seen(r, s) << 32 | fresh
                                             : fresh;
     if (s->kind == DLAB_CLIENT_READ ? r->reads_anywhere : r->writes_anywhere)
         s->server = (uint32_t)dlab_rng_below(in->rng, r->servers);
@@ -163,7 +202,7 @@ static void take_request(const dlab_client_rules *r, const void *protocol, uint3
     s->kind = m->kind - r->requests + DLAB_CLIENT_READ;
     s->server = request_server(m) % r->servers;
     s->key = request_key(m) % r->keys;
-    s->value = s->kind == DLAB_CLIENT_CAS ? (uint64_t)s->seen[s->key] << 32 | value : value;
+    s->value = s->kind == DLAB_CLIENT_CAS ? last_seen(r, s) << 32 | value : value;
     if (s->kind == DLAB_CLIENT_DELETE) {
         s->kind = DLAB_CLIENT_WRITE;
         s->value = 0;
@@ -209,7 +248,7 @@ void dlab_client_reply(const dlab_client_rules *r, dlab_client *s, const dlab_cl
     s->answer = result->value;
     s->version = result->version;
     s->server = result->from;
-    s->seen[s->key] = (uint32_t)result->value;
+    remember(r, s, (uint32_t)result->value);
     note_operation(r, DLAB_CLIENT_ANSWERED, s->sequence, result->value, out);
     think(r, s, out);
 }

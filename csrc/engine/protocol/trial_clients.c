@@ -42,10 +42,10 @@ static uint32_t fresh_value(dlab_trial *t, uint32_t k)
 {
     dlab_trial_pool *x = t->pool;
     dlab_trial_connection *c = &x->connections[k];
-    const uint32_t number = ++client_of(t, k)->written & DLAB_CLIENT_NUMBER_MASK;
-    if (number == 0) c->writer = x->next_writer++;
-    if (c->writer < DLAB_TRIAL_WRITERS) return c->writer << DLAB_CLIENT_NUMBER_BITS | number;
-    (void)dlab_fail(&t->world.ctx->err, DLAB_ELIMIT, "more than 1e9 writes in one run");
+    const uint32_t number = ++client_of(t, k)->written;
+    if (dlab_value_number(dlab_value_written(c->writer, number)) == 0) c->writer = x->next_writer++;
+    if (c->writer < dlab_trial_writers(x->count)) return dlab_value_written(c->writer, number);
+    (void)dlab_fail(&t->world.ctx->err, DLAB_ELIMIT, "too many writes in one run: shorten it");
     return 0;
 }
 

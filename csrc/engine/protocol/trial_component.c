@@ -167,7 +167,7 @@ static int open_pool(dlab_trial *t, dlab_ctx *ctx)
     for (x->busy_capacity = 2; x->busy_capacity < 2 * (size_t)count;) x->busy_capacity *= 2;
     x->busy = dlab_alloc(ctx, x->busy_capacity, sizeof *x->busy);
     x->connections = dlab_alloc(ctx, count, sizeof *x->connections);
-    x->writers = dlab_alloc(ctx, DLAB_TRIAL_WRITERS, sizeof *x->writers);
+    x->writers = dlab_alloc(ctx, dlab_trial_writers(count), sizeof *x->writers);
     for (uint32_t k = 0; k < count && ctx->err.code == DLAB_OK; k++)
         if (dlab_ring_reserve(&x->idle, WAITING_FIRST, &ctx->arena, &ctx->err) == DLAB_OK)
             *dlab_ring_push(&x->idle) = k;

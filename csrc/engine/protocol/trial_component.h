@@ -4,8 +4,11 @@
 #include "engine/containers/ring.h"
 #include "engine/protocol/trial_series.h"
 
-/* Values stay below 2^31, and the upper bits of one are its writer (distlab/clients.h). */
-enum { DLAB_TRIAL_WRITERS = 1 << (31 - DLAB_CLIENT_NUMBER_BITS) };
+/* How many writers (distlab/clients.h) a pool of connections may come to have, counting the unused writer 0. */
+static inline uint32_t dlab_trial_writers(uint32_t connections)
+{
+    return connections < DLAB_LATE_WRITER ? 2 * DLAB_LATE_WRITER : DLAB_WRITERS_MAX;
+}
 
 /* A write inside the protocol. */
 typedef struct dlab_trial_write {

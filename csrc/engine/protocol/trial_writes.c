@@ -8,10 +8,10 @@ enum { WRITES_FIRST = 64 };
 int dlab_trial_record_write(dlab_trial *t, uint32_t value, uint32_t request)
 {
     dlab_ctx *ctx = t->world.ctx;
-    const uint32_t number = value & DLAB_CLIENT_NUMBER_MASK;
-    if (DLAB_CHECK(&ctx->err, value != 0 && value >> DLAB_CLIENT_NUMBER_BITS < DLAB_TRIAL_WRITERS))
+    const uint32_t number = dlab_value_number(value);
+    if (DLAB_CHECK(&ctx->err, value != 0 && dlab_value_writer(value) < dlab_trial_writers(t->pool->count)))
         return ctx->err.code;
-    dlab_trial_writer *writer = &t->pool->writers[value >> DLAB_CLIENT_NUMBER_BITS];
+    dlab_trial_writer *writer = &t->pool->writers[dlab_value_writer(value)];
     while (writer->count <= number) {
         if (dlab_ring_reserve(writer, WRITES_FIRST, &ctx->arena, &ctx->err)) return ctx->err.code;
         *dlab_ring_push(writer) = (dlab_trial_write){ .request = 0 };
@@ -23,9 +23,9 @@ int dlab_trial_record_write(dlab_trial *t, uint32_t value, uint32_t request)
 /* NULL if no access wrote this value, or the trial is no component. */
 static dlab_trial_write *write_of(const dlab_trial *t, uint64_t value)
 {
-    const uint64_t writer = value >> DLAB_CLIENT_NUMBER_BITS;
-    const size_t number = value & DLAB_CLIENT_NUMBER_MASK;
-    if (t->pool == NULL || writer >= DLAB_TRIAL_WRITERS || number >= t->pool->writers[writer].count)
+    const uint32_t writer = dlab_value_writer((uint32_t)value), number = dlab_value_number((uint32_t)value);
+    if (t->pool == NULL || value > UINT32_MAX || writer >= dlab_trial_writers(t->pool->count) ||
+        number >= t->pool->writers[writer].count)
         return NULL;
     dlab_trial_write *write = dlab_ring_at(&t->pool->writers[writer], number);
     return write->request != 0 ? write : NULL;

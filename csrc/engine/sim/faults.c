@@ -143,30 +143,30 @@ int dlab_faults_open(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, 
     return DLAB_OK;
 }
 
-/* The node as a set that holds only it; an empty set for a blank cell. */
-static dlab_blow set_of(int64_t node)
-{
-    dlab_blow set = { .nodes = 0 };
-    if (node >= 0) dlab_side_add(&set, (uint32_t)node);
-    return set;
-}
-
-/* Draw a node that is up, does not lead and is no member of `spared`; DLAB_NO_NODE if there is none. */
-static uint32_t draw_follower(const dlab_faults *f, dlab_blow spared, dlab_rng *rng)
+/* Draw a node that is up, does not lead, is not `spared` and is no member of `side`, which may be NULL;
+ * DLAB_NO_NODE if there is none. */
+static uint32_t draw_follower(const dlab_faults *f, int64_t spared, const dlab_blow *side, dlab_rng *rng)
 {
     const dlab_fault_host *host = &f->host;
-    const uint32_t leader = host->leader(host->self);
-    uint16_t eligible[DLAB_NODES_MAX];
+    const uint32_t leader = host->leader(host->self), nodes = host->nodes;
+    uint64_t bits[DLAB_NODES_MAX / 64] = { 0 };
+    dlab_blow excluded = { .wide_side = bits };
     uint32_t count = 0;
+    if (DLAB_CHECK(&host->ctx->err, nodes <= DLAB_NODES_MAX)) return DLAB_NO_NODE;
     for (const dlab_fault *q = f->processes; host->follows == NULL && q < f->processes + f->count; q++)
         if (q->active && (q->blow.kind == DLAB_FAULT_CRASH || q->blow.kind == DLAB_FAULT_PAUSE))
-            dlab_side_add(&spared, q->blow.victim);
-    for (uint32_t node = 0; node < host->nodes && node < DLAB_NODES_MAX; node++)
-        if (node != leader && !dlab_side_has(&spared, node) &&
-            (host->follows == NULL || host->follows(host->self, node)))
-            eligible[count++] = (uint16_t)node;
-    (void)dlab_step(host->ctx, (f->count + host->nodes) / 64);
-    return count > 0 ? eligible[dlab_rng_below(rng, count)] : DLAB_NO_NODE;
+            dlab_side_add(&excluded, q->blow.victim);
+    for (uint32_t node = 0; node < nodes; node++) {
+        if (node == leader || node == spared || (side != NULL && dlab_side_has(side, node)) ||
+            (host->follows != NULL && !host->follows(host->self, node)))
+            dlab_side_add(&excluded, node);
+        count += !dlab_side_has(&excluded, node);
+    }
+    (void)dlab_step(host->ctx, (f->count + nodes) / 64);
+    if (count == 0) return DLAB_NO_NODE;
+    uint64_t skipped = dlab_rng_below(rng, count);
+    for (uint32_t node = 0;; node++)
+        if (!dlab_side_has(&excluded, node) && skipped-- == 0) return node;
 }
 
 /* Choose the victim of a fault that begins now; false if no node is eligible. */
@@ -181,7 +181,7 @@ static bool find_victim(const dlab_faults *f, const dlab_fault *p, const dlab_fa
     } else if (row->target == DLAB_TARGET_LEADER) {
         *victim = f->host.leader(f->host.self);
     } else if (row->target == DLAB_TARGET_FOLLOWER) {
-        *victim = draw_follower(f, set_of(row->peer), rng);
+        *victim = draw_follower(f, row->peer, NULL, rng);
     }
     if (row->target >= DLAB_TARGET_LEADER && *victim == DLAB_NO_NODE) return false;
     return *victim != (uint64_t)row->peer;
@@ -191,7 +191,7 @@ static bool find_victim(const dlab_faults *f, const dlab_fault *p, const dlab_fa
 static bool add_roles(const dlab_faults *f, const dlab_fault_roles *roles, dlab_blow *b, dlab_rng *rng)
 {
     for (uint32_t k = roles->leader_is_member ? 0 : 1; k <= roles->followers; k++) {
-        const uint32_t node = k == 0 ? f->host.leader(f->host.self) : draw_follower(f, *b, rng);
+        const uint32_t node = k == 0 ? f->host.leader(f->host.self) : draw_follower(f, -1, b, rng);
         if (node == DLAB_NO_NODE) return false;
         dlab_side_add(b, node);
     }
@@ -207,10 +207,14 @@ static bool aim(const dlab_faults *f, dlab_fault *p, dlab_rng *rng)
     uint32_t victim;
     if (roles->peer == DLAB_TARGET_LEADER) row.peer = f->host.leader(f->host.self);
     if (row.peer == DLAB_NO_NODE || !find_victim(f, p, &row, rng, &victim)) return false;
-    if (roles->peer == DLAB_TARGET_FOLLOWER) row.peer = draw_follower(f, set_of(victim), rng);
+    if (roles->peer == DLAB_TARGET_FOLLOWER) row.peer = draw_follower(f, victim, NULL, rng);
     if (row.peer == DLAB_NO_NODE) return false;
     if (row.member_names.count > 0) row.members = (int64_t)roles->members;
-    dlab_fault_aim(&p->blow, &row, f->host.nodes, victim, rng);
+    const bool wide = f->host.nodes > DLAB_SIDE_NODES &&
+                      (row.kind == DLAB_FAULT_PARTITION || row.kind == DLAB_FAULT_BRIDGE);
+    uint64_t *side = wide ? dlab_alloc(f->host.ctx, f->host.nodes / 64 + 1, sizeof *side) : NULL;
+    if (wide && (side == NULL || dlab_step(f->host.ctx, f->host.nodes / 64))) return false;
+    dlab_fault_aim(&p->blow, &row, f->host.nodes, victim, side, rng);
     return add_roles(f, roles, &p->blow, rng);
 }
 
@@ -299,7 +303,7 @@ int dlab_faults_begin(dlab_faults *f, size_t k)
     dlab_rng whom = stream_of(p, WHOM), how_long = stream_of(p, HOW_LONG);
     if (f->healed || p->active) return DLAB_OK;
     p->order = ++f->begun;
-    if (!aim(f, p, &whom)) return plan_next(f, k);
+    if (!aim(f, p, &whom)) return err->code ? err->code : plan_next(f, k);
     if (row->kind == DLAB_FAULT_REPAIR) return repair(f, &p->blow) ? err->code : plan_next(f, k);
     p->active = true;
     p->ends_at = INT64_MAX;

@@ -37,9 +37,10 @@ static node_range nodes_called(const dlab_fault_host *host, const char *text, si
 
 static int unknown_node(const dlab_fault_host *host, const char *column, const char *wanted, dlab_error *err)
 {
-    const char *known[DLAB_NODES_MAX + 2];
+    enum { KNOWN_MAX = 1024 };
+    const char *known[KNOWN_MAX + 2];
     int count = 0;
-    for (uint32_t node = 0; node < host->nodes && node < DLAB_NODES_MAX; node++) {
+    for (uint32_t node = 0; node < host->nodes && count < KNOWN_MAX; node++) {
         const char *name = name_of(host, node);
         if (*name != '\0' && (count == 0 || strcmp(known[count - 1], name) != 0)) known[count++] = name;
     }

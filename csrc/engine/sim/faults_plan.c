@@ -231,12 +231,26 @@ bool dlab_faults_lose_disks(dlab_ref plan, const dlab_pool *pool)
 
 /* Which nodes and links a fault affects. */
 
+/* Among many nodes, draw again until the node is a new one. Fewer than half of the draws are repeated. */
+static void draw_wide_side(dlab_blow *b, uint32_t size, dlab_rng *rng)
+{
+    for (uint32_t i = 0; i < size; i++) {
+        uint32_t node = i == 0 ? b->victim : DLAB_NO_NODE;
+        while (node == DLAB_NO_NODE || dlab_side_has(b, node)) node = (uint32_t)dlab_rng_below(rng, b->nodes);
+        dlab_side_add(b, node);
+    }
+}
+
 /* Draw a minority of 1 .. (n - 1) / 2 nodes that includes the victim. Every size is equally likely. */
 static void draw_minority(dlab_blow *b, dlab_rng *rng)
 {
-    uint16_t ids[DLAB_NODES_MAX];
+    uint16_t ids[DLAB_SIDE_NODES];
     const uint32_t n = b->nodes, most = n > 2 ? (n - 1) / 2 : 1;
     const uint32_t size = 1 + (uint32_t)dlab_rng_below(rng, most);
+    if (b->wide_side != NULL) {
+        draw_wide_side(b, size, rng);
+        return;
+    }
     for (uint32_t i = 0; i < n; i++) ids[i] = (uint16_t)i;
     for (uint32_t i = 0; i < size; i++) {
         uint32_t pick = i + (uint32_t)dlab_rng_below(rng, n - i);
@@ -248,11 +262,14 @@ static void draw_minority(dlab_blow *b, dlab_rng *rng)
     }
 }
 
-void dlab_fault_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uint32_t victim, dlab_rng *rng)
+void dlab_fault_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uint32_t victim,
+                    uint64_t *wide_side, dlab_rng *rng)
 {
-    *b = (dlab_blow){ .kind = row->kind, .nodes = nodes, .victim = victim, .peer = DLAB_NO_NODE };
+    *b = (dlab_blow){
+        .kind = row->kind, .nodes = nodes, .victim = victim, .peer = DLAB_NO_NODE, .wide_side = wide_side
+    };
     if (row->peer >= 0) b->peer = (uint32_t)row->peer;
-    if (row->members >= 0) b->side[0] = (uint64_t)row->members;
+    if (row->members >= 0) (wide_side != NULL ? wide_side : b->side)[0] = (uint64_t)row->members;
     else if (row->kind == DLAB_FAULT_PARTITION) draw_minority(b, rng);
     else if (row->kind == DLAB_FAULT_BRIDGE)
         for (uint32_t i = 0, joined = 0; joined < nodes / 2; i++)

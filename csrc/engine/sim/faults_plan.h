@@ -20,12 +20,12 @@ int dlab_faults_resolve_names(dlab_faults *f);
 
 static inline void dlab_side_add(dlab_blow *b, uint32_t node)
 {
-    b->side[node / 64] |= UINT64_C(1) << node % 64;
+    (b->wide_side != NULL ? b->wide_side : b->side)[node / 64] |= UINT64_C(1) << node % 64;
 }
 
 static inline bool dlab_side_has(const dlab_blow *b, uint32_t node)
 {
-    return (b->side[node / 64] >> node % 64 & 1) != 0;
+    return ((b->wide_side != NULL ? b->wide_side : b->side)[node / 64] >> node % 64 & 1) != 0;
 }
 
 static inline bool dlab_fault_is_instant(int32_t kind)
@@ -34,8 +34,10 @@ static inline bool dlab_fault_is_instant(int32_t kind)
 }
 
 /* Decide what a fault of this row affects, given its victim (or DLAB_NO_NODE). Values that the row leaves
- * blank are drawn from rng. */
-void dlab_fault_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uint32_t victim, dlab_rng *rng);
+ * blank are drawn from rng. A partition or bridge of more than DLAB_SIDE_NODES nodes needs `wide_side`, with
+ * a zero bit for each node; otherwise that is NULL. */
+void dlab_fault_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uint32_t victim,
+                    uint64_t *wide_side, dlab_rng *rng);
 
 /* Does the fault affect this directed link? It never affects a node's link to itself. */
 bool dlab_fault_affects(const dlab_blow *b, uint32_t from, uint32_t to);

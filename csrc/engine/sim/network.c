@@ -5,6 +5,8 @@
 
 #include <distlab/network.h>
 
+#include "engine/containers/rows.h"
+#include "engine/sim/network_links.h"
 #include "engine/sim/reach.h"
 
 _Static_assert(sizeof(dlab_link) == 64, "a link is one cache line");
@@ -146,18 +148,7 @@ static int link_kind_of(dlab_link_law *link_kind, const dlab_link_row *row, dlab
     return DLAB_OK;
 }
 
-/* Give the links that match row k the link kind of that row. */
-static int assign_link_kind(dlab_net *net, const dlab_link_row *row, uint32_t k)
-{
-    const uint32_t n = net->nodes;
-    const uint32_t from = row->from < 0 ? 0 : (uint32_t)row->from, to = row->to < 0 ? 0 : (uint32_t)row->to;
-    const uint32_t from_end = row->from < 0 ? n : from + 1, to_end = row->to < 0 ? n : to + 1;
-    for (uint32_t i = from; i < from_end; i++) {
-        if (dlab_step(net->ctx, 1 + (to_end - to) / 256)) return net->ctx->err.code;
-        for (uint32_t j = to; j < to_end; j++) dlab_net_link(net, i, j)->law = k + 1;
-    }
-    return DLAB_OK;
-}
+static uint32_t node_or_all(int64_t cell) { return cell < 0 ? DLAB_NO_NODE : (uint32_t)cell; }
 
 int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx *ctx)
 {
@@ -178,13 +169,13 @@ int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx
                          DLAB_NODES_MAX);
     const dlab_link_row *rows = dlab_table_rows(ctx, &dlab_links_table, p->links, &count);
     if (ctx->err.code || check_rows(rows, count, nodes, &ctx->err)) return ctx->err.code;
-    net->links = dlab_alloc(ctx, (size_t)nodes * nodes, sizeof *net->links);
+    if (dlab_net_open_links(net)) return ctx->err.code;
     net->laws = dlab_alloc(ctx, count + 1, sizeof *net->laws);
-    net->law_count = (uint32_t)count + 1;
-    if (net->links == NULL || net->laws == NULL || link_kind_of(&net->laws[0], &all, ctx))
-        return ctx->err.code;
+    net->law_count = net->law_capacity = (uint32_t)count + 1;
+    if (net->laws == NULL || link_kind_of(&net->laws[0], &all, ctx)) return ctx->err.code;
     for (size_t k = 0; k < count; k++)
-        if (link_kind_of(&net->laws[k + 1], &rows[k], ctx) || assign_link_kind(net, &rows[k], (uint32_t)k))
+        if (link_kind_of(&net->laws[k + 1], &rows[k], ctx) ||
+            dlab_net_give_law(net, node_or_all(rows[k].from), node_or_all(rows[k].to), (uint32_t)k + 1))
             return ctx->err.code;
     return DLAB_OK;
 }
@@ -193,13 +184,18 @@ int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx
 static dlab_link_law *add_link_kind(dlab_net *net, const dlab_link *like)
 {
     const uint32_t n = net->law_count;
-    dlab_link_law *link_kinds = dlab_alloc(net->ctx, (size_t)n + 1, sizeof *link_kinds);
-    if (link_kinds == NULL || DLAB_CHECK(&net->ctx->err, like->sent == 0)) return NULL;
-    memcpy(link_kinds, net->laws, n * sizeof *link_kinds);
-    link_kinds[n] = link_kinds[like->law];
-    net->laws = link_kinds;
+    dlab_ctx *ctx = net->ctx;
+    if (DLAB_CHECK(&ctx->err, like->sent == 0)) return NULL;
+    if (n == net->law_capacity) {
+        dlab_link_law *more =
+            dlab_rows_enlarge(net->laws, n, 2 * (size_t)n, sizeof *more, &ctx->arena, &ctx->err);
+        if (more == NULL) return NULL;
+        net->laws = more;
+        net->law_capacity = 2 * n;
+    }
+    net->laws[n] = net->laws[like->law];
     net->law_count = n + 1;
-    return &link_kinds[n];
+    return &net->laws[n];
 }
 
 int dlab_net_set_loss(dlab_net *net, uint32_t from, uint32_t to, double loss)
@@ -213,13 +209,20 @@ int dlab_net_set_loss(dlab_net *net, uint32_t from, uint32_t to, double loss)
     return DLAB_OK;
 }
 
+/* Nodes that get the same delay one after the other, as clients do, share a law. */
 int dlab_net_set_delay(dlab_net *net, uint32_t node, const dlab_distribution *delay)
 {
-    dlab_link_law *link_kind = add_link_kind(net, dlab_net_link(net, node, node));
-    if (link_kind == NULL || delay_of(link_kind, delay, net->ctx)) return net->ctx->err.code;
-    for (uint32_t i = 0; i < net->nodes; i++)
-        dlab_net_link(net, node, i)->law = dlab_net_link(net, i, node)->law = net->law_count - 1;
-    return DLAB_OK;
+    const dlab_link *like = dlab_net_link(net, node, node);
+    if (net->delay_law == 0 || net->delay_law != net->law_count - 1 || net->delay_like != like->law ||
+        memcmp(&net->delay_set, delay, sizeof *delay) != 0) {
+        dlab_link_law *link_kind = add_link_kind(net, like);
+        if (link_kind == NULL || delay_of(link_kind, delay, net->ctx)) return net->ctx->err.code;
+        net->delay_law = net->law_count - 1;
+        net->delay_like = like->law;
+        memcpy(&net->delay_set, delay, sizeof *delay);
+    }
+    if (dlab_net_give_law(net, node, DLAB_NO_NODE, net->delay_law)) return net->ctx->err.code;
+    return dlab_net_give_law(net, DLAB_NO_NODE, node, net->delay_law);
 }
 
 int dlab_net_add_delay(dlab_net *net, const dlab_distribution *delay, uint32_t *number)
@@ -247,15 +250,10 @@ int dlab_net_make_ideal(dlab_net *net)
         link_kind->ns_per_byte = 0;
     link_kind->queue_ns = INT64_MAX;
     classify(link_kind);
-    for (uint32_t from = 0; from < net->nodes; from++) {
-        if (dlab_step(net->ctx, 1 + net->nodes / 256)) return net->ctx->err.code;
-        for (uint32_t to = 0; to < net->nodes; to++) {
-            dlab_link *link = dlab_net_link(net, from, to);
-            link->law = net->law_count - 1;
-            link->free_at = link->last_at = 0;
-            link->left = 0;
-            link->plain = false;
-        }
+    for (dlab_link *link = net->links; link < net->links + net->link_capacity; link++) {
+        link->free_at = link->last_at = 0;
+        link->left = 0;
+        link->plain = false;
     }
-    return DLAB_OK;
+    return dlab_net_give_law(net, DLAB_NO_NODE, DLAB_NO_NODE, net->law_count - 1);
 }

@@ -7,6 +7,7 @@
 #include <distlab/network.h>
 
 #include "engine/containers/rows.h"
+#include "engine/sim/network_links.h"
 #include "engine/sim/spare.h"
 
 /* A link is busy from its BUSY_FROM-th message on; the first BUSY_MAX busy links of a run draw ahead. */
@@ -21,17 +22,16 @@ static bool is_gray(const dlab_net *net, uint32_t node)
     return false;
 }
 
-static const dlab_link_trouble *trouble_of(const dlab_net *net, uint32_t from, uint32_t to)
+static const dlab_link_trouble *trouble_of(const dlab_net *net, const dlab_link *link)
 {
     static const dlab_link_trouble none = { 0 };
-    return net->troubles == NULL ? &none : &net->troubles[(size_t)from * net->nodes + to];
+    return net->troubles == NULL ? &none : &net->troubles[link - net->links];
 }
 
 /* Has the link's random stream been started, and is the link free of faults? */
-static bool is_fault_free(const dlab_net *net, uint32_t from, uint32_t to)
+static bool is_fault_free(const dlab_net *net, const dlab_link *link, uint32_t from)
 {
-    const dlab_link *link = dlab_net_link(net, from, to);
-    const dlab_link_trouble *t = trouble_of(net, from, to);
+    const dlab_link_trouble *t = trouble_of(net, link);
     return link->rng.s[3] != 0 && link->cut == 0 && t->slow == 0 && t->loss == 0 && !is_gray(net, from);
 }
 
@@ -88,7 +88,7 @@ static bool may_draw_ahead(const dlab_net *net, const dlab_message *m, const dla
          net->chances[link - net->links].drawn != link->sent ||
          link_kind->loss + link_kind->duplicate + link_kind->reorder + link_kind->corrupt > 0.15))
         return false;
-    return link->plain || (link_kind->queue_ns == INT64_MAX && is_fault_free(net, m->from, m->to));
+    return link->plain || (link_kind->queue_ns == INT64_MAX && is_fault_free(net, link, m->from));
 }
 
 /* Draw the delays up to the link's next disturbed message, but at most half as many as the link has carried
@@ -135,24 +135,24 @@ static void refresh(dlab_net *net, uint32_t from, uint32_t to)
 {
     dlab_link *link = dlab_net_link(net, from, to);
     rewind_streams(net, link);
-    link->plain = net->laws[link->law].plain && is_fault_free(net, from, to);
+    link->plain = net->laws[link->law].plain && is_fault_free(net, link, from);
 }
 
 /* The fate of one message. */
 
 /* Draw the two random words that decide the fate of the link's latest message. Each message has two words in
  * the stream, so those of earlier messages that drew none are skipped first. */
-static int draw_chances(dlab_net *net, const dlab_message *m, uint64_t words[2])
+static int draw_chances(dlab_net *net, const dlab_link *link, const dlab_message *m, uint64_t words[2])
 {
-    const size_t at = (size_t)m->from * net->nodes + m->to;
+    const size_t at = (size_t)(link - net->links);
     if (net->chances == NULL) {
-        net->chances = dlab_alloc(net->ctx, (size_t)net->nodes * net->nodes, sizeof *net->chances);
+        net->chances = dlab_alloc(net->ctx, net->link_capacity, sizeof *net->chances);
         if (net->chances == NULL) return net->ctx->err.code;
     }
     dlab_link_chances *c = &net->chances[at];
     if (c->rng.s[3] == 0)
         dlab_stream(net->ctx, &c->rng, DLAB_PURPOSE_CHANCE, (uint64_t)m->from << 32 | m->to);
-    while (c->drawn + 1 != net->links[at].sent) {
+    while (c->drawn + 1 != link->sent) {
         (void)dlab_rng_u64(&c->rng);
         (void)dlab_rng_u64(&c->rng);
         c->drawn++;
@@ -258,11 +258,11 @@ static int fate_of(dlab_net *net, int64_t now, const dlab_message *m, uint64_t n
 {
     dlab_link *link = dlab_net_link(net, m->from, m->to);
     const dlab_link_law *link_kind = &net->laws[link->law];
-    const dlab_link_trouble *t = trouble_of(net, m->from, m->to);
+    const dlab_link_trouble *t = trouble_of(net, link);
     const double gray = gray_share(net, m), loss = 1 - (1 - link_kind->loss) * (1 - t->loss);
     const int64_t delay = one_delay(link_kind, t, &link->rng);
     uint64_t words[2] = { 0, 0 };
-    if ((link_kind->chances || loss > 0 || gray > 0) && draw_chances(net, m, words))
+    if ((link_kind->chances || loss > 0 || gray > 0) && draw_chances(net, link, m, words))
         return net->ctx->err.code;
 
     const bool sends = !happens(net, words, NO_QUARTER, DLAB_COIN_GRAY, name, gray);
@@ -335,9 +335,10 @@ void dlab_net_clog(dlab_net *net, uint32_t from, uint32_t to, int by)
 
 static dlab_link_trouble *own_trouble(dlab_net *net, uint32_t from, uint32_t to)
 {
+    const dlab_link *link = dlab_net_link(net, from, to);
     if (net->troubles == NULL)
-        net->troubles = dlab_alloc(net->ctx, (size_t)net->nodes * net->nodes, sizeof *net->troubles);
-    return net->troubles == NULL ? NULL : &net->troubles[(size_t)from * net->nodes + to];
+        net->troubles = dlab_alloc(net->ctx, net->link_capacity, sizeof *net->troubles);
+    return net->troubles == NULL ? NULL : &net->troubles[link - net->links];
 }
 
 int dlab_net_slow(dlab_net *net, uint32_t from, uint32_t to, double factor)
@@ -376,6 +377,6 @@ int dlab_net_gray(dlab_net *net, uint32_t node, dlab_gray fault, int by)
         return dlab_fail(&net->ctx->err, DLAB_ELIMIT, "node %u: more than %d gray faults at once", node,
                          DLAB_GRAYS_MAX);
     g[at] = by > 0 ? fault : (dlab_gray){ 0 };
-    for (uint32_t to = 0; to < net->nodes; to++) refresh(net, node, to);
+    for (uint32_t cursor = 0, to; dlab_net_next_peer(net, node, &cursor, &to);) refresh(net, node, to);
     return DLAB_OK;
 }

@@ -195,6 +195,18 @@ static const char *node_name(void *self, uint32_t node)
     return w->core->node_name(w->core, node);
 }
 
+/* A fault that splits the nodes cuts each link between its sides, so its cost is their square. */
+static int check_splits(const dlab_world *w)
+{
+    const dlab_faults *f = &w->faults;
+    for (size_t k = 0; w->fault_nodes > DLAB_SIDE_NODES && k < f->row_count; k++)
+        if (!dlab_fault_is_local(&(dlab_blow){ .kind = f->rows[k].kind }))
+            return dlab_fail(&w->ctx->err, DLAB_ERANGE,
+                             "faults: a %s can split at most %d nodes, but there are %u",
+                             dlab_fault_names[f->rows[k].kind], DLAB_SIDE_NODES, w->fault_nodes);
+    return DLAB_OK;
+}
+
 int dlab_world_open_faults(dlab_world *w)
 {
     const dlab_world_setup *setup = w->setup;
@@ -209,5 +221,7 @@ int dlab_world_open_faults(dlab_world *w)
                                    .leader = w->core->leader != NULL ? leader : NULL,
                                    .follows = is_up,
                                    .node_name = w->core->node_name != NULL ? node_name : NULL };
-    return dlab_faults_open(&w->faults, setup->faults, setup->more_faults, setup->more_fault_count, &host);
+    if (dlab_faults_open(&w->faults, setup->faults, setup->more_faults, setup->more_fault_count, &host))
+        return w->ctx->err.code;
+    return check_splits(w);
 }

@@ -13,7 +13,7 @@
 #include <distlab/keys.h>
 #include <distlab/model.h>
 
-enum { DLAB_CLIENTS_MAX = 1000, DLAB_KEYS_MAX = 10000 };
+enum { DLAB_CLIENTS_MAX = 10000, DLAB_KEYS_MAX = 1000000 };
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, clients, dlab_client_fields). */
 typedef struct dlab_clients {
@@ -50,7 +50,7 @@ bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, ch
     X(PREFIX##_THINKING, "thinking")  \
     X(PREFIX##_READING, "reading")    \
     X(PREFIX##_WRITING, "writing", "value")
-/* Requests that make a client ask at once: a the server, b the value with the key in its upper 16 bits. */
+/* Requests that make a client ask at once: a the server, b the key and the value. */
 #define DLAB_CLIENT_REQUESTS(X, PREFIX)           \
     X(PREFIX##_READ, "read", "server")            \
     X(PREFIX##_WRITE, "write", "server", "value") \
@@ -59,10 +59,10 @@ bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, ch
 enum { DLAB_CLIENT_THINK, DLAB_CLIENT_RETRY, DLAB_CLIENT_GIVE_UP };      /* the timers, from their first on */
 enum { DLAB_CLIENT_INVOKED, DLAB_CLIENT_ANSWERED, DLAB_CLIENT_GAVE_UP }; /* the notes, from their first on */
 
-/* The payload b of such a request. */
+/* The payload b of such a request: the lower 16 bits of the key, its upper 16 bits, and the value. */
 static inline uint64_t dlab_client_request_payload(uint32_t key, uint32_t value)
 {
-    return (uint64_t)key << 48 | value;
+    return (uint64_t)key << 48 | (uint64_t)(key >> 16) << 32 | value;
 }
 
 /* Operations. A delete is a write of 0, which is what a register holds before its first write. */
@@ -76,7 +76,7 @@ typedef struct dlab_client {
     uint64_t value;           /* written; of a compare-and-set expected << 32 | new */
     uint32_t failed, pooled;  /* pooled: it asks only on request, as a connection of a component */
     uint64_t answer, version; /* value that came back, and what the protocol says of it: a time, an index */
-    uint32_t seen[];          /* by key: the value it saw last, where there are compare-and-sets */
+    uint32_t seen[];          /* the values it saw last, which its compare-and-sets expect */
 } dlab_client;
 
 /* How the clients of one run behave; read-only. */
@@ -98,7 +98,8 @@ typedef struct dlab_client_rules {
 dlab_client_rules dlab_client_rules_of(const dlab_clients *p, uint32_t servers);
 dlab_client_rules dlab_retrying_client_rules_of(const dlab_retrying_clients *p, uint32_t servers);
 
-/* Bytes of a client's state. */
+/* Bytes of a client's state. With many keys or clients, a client remembers at most 256 of the values that it
+ * saw, and a compare-and-set of any other key expects 0. */
 size_t dlab_client_bytes(const dlab_client_rules *rules);
 
 /* A start, a timer or a request. `protocol` is handed on to send. */
@@ -122,8 +123,36 @@ void dlab_client_redirect(const dlab_client_rules *rules, const void *protocol, 
 /* The lane of a client, 0 .. 2; *value: what it writes. */
 uint32_t dlab_client_lane(const dlab_client *client, uint32_t *value);
 
-/* A value says who wrote it and which of their writes that was: (client + 1) << bits | number. Numbers begin
- * again when they are used up, so no client writes what another has written. */
+/* A value says who wrote it (the writer: client + 1) and which of their writes that was (the number). Numbers
+ * begin again when they are used up, so no client writes what another has written. The first writers write
+ * writer << DLAB_CLIENT_NUMBER_BITS | number. Later ones have shorter numbers, so that values stay below 2^31. */
 enum { DLAB_CLIENT_NUMBER_BITS = 20, DLAB_CLIENT_NUMBER_MASK = (1 << DLAB_CLIENT_NUMBER_BITS) - 1 };
+enum {
+    DLAB_LATE_WRITER = 1024,
+    DLAB_LATE_NUMBER_BITS = 16,
+    DLAB_LATE_VALUE = DLAB_LATE_WRITER << DLAB_CLIENT_NUMBER_BITS
+};
+enum { DLAB_WRITERS_MAX = DLAB_LATE_WRITER + (DLAB_LATE_VALUE >> DLAB_LATE_NUMBER_BITS) };
+
+/* The value of a writer's write with this number, which may have any size. */
+static inline uint32_t dlab_value_written(uint32_t writer, uint32_t number)
+{
+    if (writer < DLAB_LATE_WRITER)
+        return writer << DLAB_CLIENT_NUMBER_BITS | (number & DLAB_CLIENT_NUMBER_MASK);
+    return DLAB_LATE_VALUE + ((writer - DLAB_LATE_WRITER) << DLAB_LATE_NUMBER_BITS | (uint16_t)number);
+}
+
+/* The client that wrote a value, counted from 1; 0 if there is no value. */
+static inline uint32_t dlab_value_writer(uint32_t value)
+{
+    if (value < DLAB_LATE_VALUE) return value >> DLAB_CLIENT_NUMBER_BITS;
+    return DLAB_LATE_WRITER + ((value - DLAB_LATE_VALUE) >> DLAB_LATE_NUMBER_BITS);
+}
+
+/* Which of its writer's writes a value is. */
+static inline uint32_t dlab_value_number(uint32_t value)
+{
+    return value < DLAB_LATE_VALUE ? value & DLAB_CLIENT_NUMBER_MASK : (uint16_t)value;
+}
 
 #endif

@@ -11,7 +11,7 @@
 #include <distlab/chooser.h>
 #include <distlab/trace.h>
 
-enum { DLAB_NODES_MAX = 1024, DLAB_TIMERS_MAX = 16, DLAB_BODY_MAX = 1 << 16 };
+enum { DLAB_NODES_MAX = 16384, DLAB_TIMERS_MAX = 16, DLAB_BODY_MAX = 1 << 16 };
 enum { DLAB_LONG_BODY_MAX = 1 << 20 }; /* where a message carries all that a node has; each takes that much */
 
 /* A message between nodes, or an operation asked of a node. Small protocols say all in a and b (the trace

@@ -117,11 +117,14 @@ extern const dlab_field dlab_fault_rate_fields[];
 enum { DLAB_FAULT_RATES = 3 };
 size_t dlab_fault_rate_rows(const dlab_fault_rates *rates, dlab_fault_row *rows);
 
+enum { DLAB_SIDE_NODES = 1024 };
+
 /* What a fault strikes: decided once, when it begins. */
 typedef struct dlab_blow {
     int32_t kind;
-    uint32_t nodes, victim, peer; /* DLAB_NO_NODE: none, all others */
-    uint64_t side[DLAB_NODES_MAX / 64];
+    uint32_t nodes, victim, peer;        /* DLAB_NO_NODE: none, all others */
+    uint64_t side[DLAB_SIDE_NODES / 64]; /* of a partition or bridge: a bit for each member */
+    uint64_t *wide_side; /* stands for `side` if there are more than DLAB_SIDE_NODES nodes; NULL otherwise */
 } dlab_blow;
 
 /* One process: a row of the plan, for one node when its target is each. */

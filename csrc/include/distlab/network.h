@@ -32,6 +32,9 @@ enum {
 
 enum { DLAB_LINK_ROWS_MAX = 1 << 20, DLAB_GRAYS_MAX = 16 };
 
+/* Up to this many nodes, all links are in a table. A larger network has only the links that were asked for. */
+enum { DLAB_LINK_TABLE_NODES_MAX = 256 };
+
 /* One row of the table `links`: what is different on some links. Blank cells take the parameter. */
 typedef struct dlab_link_row {
     int64_t from, to; /* -1 (blank): any */
@@ -114,7 +117,7 @@ typedef struct dlab_net {
     dlab_ctx *ctx;
     dlab_chooser *chooser;
     uint32_t nodes;
-    dlab_link *links;            /* nodes * nodes, [from][to] */
+    dlab_link *links;            /* link_capacity of them; dlab_net_link finds one */
     dlab_link_chances *chances;  /* alike; NULL: none was ever asked for */
     dlab_link_trouble *troubles; /* alike; NULL: there never were any */
     dlab_gray *grays;            /* DLAB_GRAYS_MAX for each node; NULL: there never were any */
@@ -124,7 +127,12 @@ typedef struct dlab_net {
     uint64_t sent, delivered, bytes, lost, in_flight, duplicated;
     dlab_link_ahead *ahead; /* one for each busy link */
     uint32_t ahead_count, ahead_capacity;
-    uint64_t blocks; /* cuts and clogs under way, of all links */
+    uint64_t blocks;               /* cuts and clogs under way, of all links */
+    struct dlab_link_pairs *pairs; /* finds the links of a large network; NULL: they are a table [from][to] */
+    size_t link_capacity;
+    uint32_t law_capacity;
+    uint32_t delay_law, delay_like; /* the last law of dlab_net_set_delay (0: none), and the one it copied */
+    dlab_distribution delay_set;    /* its delay */
 } dlab_net;
 
 /* What becomes of one message: it arrives at `arrive`, or is lost for a reason; a copy may arrive too. */
@@ -137,7 +145,7 @@ typedef struct dlab_fate {
 /* Do the rows of `links` name nodes that exist? For the check() of a model. */
 int dlab_network_check(const dlab_network *p, uint32_t nodes, const dlab_pool *pool, dlab_error *err);
 
-/* Open the links between `nodes` nodes; memory comes from the run's arena. */
+/* Open the links between `nodes` nodes; memory comes from the run's arena. The network must not move. */
 int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx *ctx);
 
 /* A link takes a loss of its own, whatever the parameters say: for models that name losses by what they hit
@@ -154,9 +162,14 @@ int dlab_net_add_delay(dlab_net *net, const dlab_distribution *delay, uint32_t *
 /* Decide what becomes of a message sent now; `name` names it to the chooser. */
 int dlab_net_send_slow(dlab_net *net, int64_t now, const dlab_message *m, uint64_t name, dlab_fate *fate);
 
-/* The directed link between two nodes. */
+/* The rest of dlab_net_link, for a large network. */
+dlab_link *dlab_net_paired_link(struct dlab_link_pairs *pairs, uint32_t from, uint32_t to);
+
+/* The directed link between two nodes. A large network makes it and its reverse at the first call, which may
+ * move all other links. If memory runs out, the run's error is set and the result is a spare link. */
 static inline dlab_link *dlab_net_link(const dlab_net *net, uint32_t from, uint32_t to)
 {
+    if (__builtin_expect(net->pairs != NULL, 0)) return dlab_net_paired_link(net->pairs, from, to);
     return &net->links[(size_t)from * net->nodes + to];
 }
 

@@ -274,7 +274,7 @@ static void plans_that_do_not_fit_are_refused(void **state)
     prepare(&l, 1);
     l.rows[0] = row_of(DLAB_FAULT_PARTITION, -1, 5, 5);
     l.plan.nodes = DLAB_NODES_MAX + 1;
-    expect_refusal(&l, "split at most 1024 nodes");
+    expect_refusal(&l, "split at most 16384 nodes");
     l.plan.nodes = 65536;
     expect_refusal(&l, "at most 65535 nodes");
     l.rows[0].disk = DLAB_KEEP_NOTHING;

@@ -52,8 +52,8 @@ def test_a_plan_strikes_thousands_of_nodes():
     how = {"nodes": 3000, "duration": 2, "warmup": 0, "crashes": 0, "keep": "views", "seed": 1}
     run = dl.run("links.gossip_membership", **how, faults="kind=crash, node_name=2999, at=0.5s")
     assert run.table("views")["running"][-1] == 2999
-    with pytest.raises(ValueError, match="split at most 1024 nodes"):
-        dl.run("links.gossip_membership", **how, faults="kind=partition, at=1s")
+    split = dl.run("links.gossip_membership", **how, faults="kind=partition, at=0s")
+    assert split.message_rate < dl.run("links.gossip_membership", **how).message_rate  # lost probes get no reply
 
 
 @pytest.mark.parametrize(

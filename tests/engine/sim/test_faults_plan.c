@@ -44,7 +44,7 @@ static dlab_blow aim(const dlab_fault_row *row, uint32_t nodes, uint32_t victim,
     dlab_rng rng;
     dlab_blow b;
     dlab_rng_open(&rng, seed, DLAB_PURPOSE_FAULT, 0);
-    dlab_fault_aim(&b, row, nodes, victim, &rng);
+    dlab_fault_aim(&b, row, nodes, victim, NULL, &rng);
     return b;
 }
 
@@ -87,6 +87,32 @@ static void a_blank_partition_is_a_minority(void **state)
         assert_int_equal(sizes, (2u << most) - 2);
         assert_int_equal(seen, (1u << n) - 1);
     }
+}
+
+/* Among many nodes the sizes are uniform too, and members come from all nodes. */
+static void a_partition_of_many_nodes_is_a_minority(void **state)
+{
+    enum { MANY = 10000, DRAWS = 200, VICTIM = MANY - 1 };
+    const dlab_fault_row row = row_of(DLAB_FAULT_PARTITION, -1);
+    double members = 0, upper = 0;
+    dlab_rng rng;
+    (void)state;
+    dlab_rng_open(&rng, 1, DLAB_PURPOSE_SAMPLE, 0);
+    for (int k = 0; k < DRAWS; k++) {
+        uint64_t side[MANY / 64 + 1] = { 0 };
+        uint32_t size = 0;
+        dlab_blow b;
+        dlab_fault_aim(&b, &row, MANY, VICTIM, side, &rng);
+        for (uint32_t node = 0; node < MANY; node++) {
+            const bool member = !dlab_fault_affects(&b, node, VICTIM);
+            size += member;
+            upper += member && node >= MANY / 2;
+        }
+        assert_in_range(size, 1, MANY / 2 - 1);
+        members += size;
+    }
+    assert_true(fabs(members / DRAWS - MANY / 4) < 4 * (MANY / 2) / sqrt(12 * DRAWS));
+    assert_true(fabs(upper / members - 0.5) < 0.005);
 }
 
 static void links_of_one_node(void **state)
@@ -302,6 +328,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_partition_has_two_whole_sides),
         cmocka_unit_test(a_blank_partition_is_a_minority),
+        cmocka_unit_test(a_partition_of_many_nodes_is_a_minority),
         cmocka_unit_test(links_of_one_node),
         cmocka_unit_test(a_blank_peer_of_a_partial_partition_is_drawn),
         cmocka_unit_test(a_bridge_is_heard_by_two_halves),

@@ -247,7 +247,7 @@ def test_names_are_those_of_the_core():
         ("crash", {"every": 0, "node": 0}, ValueError, "every = 0 is outside 1e-06 to 1e+12"),
         ("crash", {"at": 1}, ValueError, "crash needs a node, or a target: random, each, leader"),
         ("crash", {"at": 1, "node": 0, "peer": 1}, ValueError, "crash takes no peer"),
-        ("crash", {"at": 1, "node": 1024}, ValueError, "node = 1024 is outside 0 to 1023"),
+        ("crash", {"at": 1, "node": 16384}, ValueError, "node = 16384 is outside 0 to 16383"),
         ("gray", {"at": 1, "node": 0}, ValueError, "gray needs an amount (a share)"),
         ("degrade", {"at": 1, "node": 0, "amount": 1.5}, ValueError, "amount = 1.5 is outside [0, 1]"),
         (

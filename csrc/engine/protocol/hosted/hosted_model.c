@@ -1,7 +1,7 @@
 /* See hosted.h. The descriptor: parameters, metrics and tables of a simulation of hosted nodes. */
 #include "engine/protocol/hosted/hosted_internal.h"
 
-enum { SERVERS_MAX = 250, HOSTED_CLIENTS_MAX = DLAB_NODES_MAX - SERVERS_MAX - 24 };
+enum { SERVERS_MAX = 250, HOSTED_CLIENTS_MAX = 750 };
 
 /* The fields of every trial, but without a warm-up by default, because a list of requests ends almost at
  * once. */

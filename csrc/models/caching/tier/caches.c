@@ -29,7 +29,10 @@ uint32_t dlab_tier_cache_of(tier *t, int level, uint32_t site, uint32_t key, uin
     return t->first[level] + site * width + (shard + copy) % t->placement->nodes;
 }
 
-static uint64_t slot_key(uint32_t node, uint32_t item) { return (uint64_t)item * DLAB_NODES_MAX + node; }
+static uint64_t slot_key(uint32_t node, uint32_t item)
+{
+    return (uint64_t)item * (TIER_CACHES_MAX + 1) + node;
+}
 
 /* Fibonacci hashing: the top bits of the product spread consecutive keys evenly over the index. */
 static uint64_t hash_of_key(const tier *t, uint64_t key)

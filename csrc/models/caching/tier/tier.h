@@ -38,7 +38,7 @@ enum { DLAB_TIER_INVALIDATIONS(DLAB_CODE) };
 enum { DLAB_TIER_STARTS(DLAB_CODE) };
 enum { TIER_UNBROKEN, DLAB_TIER_INVARIANTS(DLAB_CODE) };
 enum { TIER_LOAD_TABLE, TIER_CACHES_TABLE, TIER_HISTORY_TABLE, TIER_TRACE_TABLE };
-enum { TIER_LEVELS_MAX = 4, TIER_CACHES_MAX = DLAB_NODES_MAX - 1, TIER_REPLICAS_MAX = 16 };
+enum { TIER_LEVELS_MAX = 4, TIER_CACHES_MAX = 1023, TIER_REPLICAS_MAX = 16 };
 #define TIER_ALL_CACHES "caches" /* as the node of a fault */
 #define TIER_FAULTS                                                                                       \
     (1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_SLOW | 1u << DLAB_FAULT_ISOLATE | \

@@ -90,8 +90,7 @@ static void read_value(client_context *x, bool watches)
 /* A value that no client has written before. */
 static uint32_t new_value(client_context *x)
 {
-    const uint32_t number = ++x->s->writes & DLAB_CLIENT_NUMBER_MASK;
-    return (x->me - x->k->raft.servers + 1) << DLAB_CLIENT_NUMBER_BITS | number;
+    return dlab_value_written(x->me - x->k->raft.servers + 1, ++x->s->writes);
 }
 
 /* --- Rounds */

@@ -173,7 +173,7 @@ static void take_ask(server_context *x, const dlab_message *m)
     }
     const dlab_raft_session *s = dlab_raft_session_of(&x->k->raft, x->state, client);
     if (s->sequence == message_sequence(m)) { /* a retry of an executed command */
-        const dlab_raft_command result = { .client = m->from, .status = (uint16_t)s->result };
+        const dlab_raft_command result = { .client = m->from, .status = (uint8_t)s->result };
         dlab_coordination_service_answer(&x->k->raft, x->me, x->state, &result, message_sequence(m), s->value,
                                          x->out);
         return;

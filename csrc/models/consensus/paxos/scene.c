@@ -66,8 +66,8 @@ static void show_registers(const dlab_paxos_group *c, const dlab_shown *n)
         if (cell->promised > promised) promised = cell->promised;
         if (key < CELLS_SHOWN && cell->voted != 0)
             dlab_scene_put(n->scene, n->time, registers, key, "register writer=%u write=%u",
-                           (unsigned)(cell->value >> DLAB_CLIENT_NUMBER_BITS),
-                           (unsigned)(cell->value & DLAB_CLIENT_NUMBER_MASK));
+                           dlab_value_writer((uint32_t)cell->value),
+                           dlab_value_number((uint32_t)cell->value));
     }
     dlab_scene_state(n->scene, n->time, n->node, "promised=%u", promised);
     dlab_scene_prune(n->scene, n->time, registers, DLAB_ITEM_LOST);

@@ -17,9 +17,8 @@ static const char *cell_fields(const dlab_leaderless_quorum_kv *c, const leaderl
     dlab_appender to = dlab_appender_of(text, FIELDS_MAX);
     const uint32_t shown = leaderless_visible(cell->value);
     const uint32_t count = cell->count, named = count > SIBLINGS_SHOWN ? SIBLINGS_SHOWN - 1 : count;
-    dlab_append(&to, "shade=%u siblings=%u label=%s",
-                3 * dlab_value_writer(shown) + (shown & DLAB_CLIENT_NUMBER_MASK), count,
-                name_of(count > 0 ? leaderless_sibling_at(c, cell, 0)->value : cell->value).text);
+    dlab_append(&to, "shade=%u siblings=%u label=%s", 3 * dlab_value_writer(shown) + dlab_value_number(shown),
+                count, name_of(count > 0 ? leaderless_sibling_at(c, cell, 0)->value : cell->value).text);
     for (uint32_t i = 1; i < named; i++)
         dlab_append(&to, "|%s", name_of(leaderless_sibling_at(c, cell, i)->value).text);
     if (named < count) dlab_append(&to, "|+%u", count - named);

@@ -144,8 +144,8 @@ def test_keeping_its_tables_changes_no_result() -> None:
         ({"heal_time": 1}, {}, "leave out heal_time"),
         ({"leader_crash": 1}, {}, "node=db.leader"),
         ({"divergence": 10}, {}, "set cold_start"),
-        ({}, {"workers": 1001}, "workers = 1001.*at most 1000"),
-        ({}, {"keys": 10001}, "keys = 10001.*at most 10000"),
+        ({}, {"workers": 10001}, "workers = 10001.*10000"),
+        ({}, {"keys": 1000001}, "keys = 1000001.*at most 1000000"),
     ],
 )
 def test_refusals(own: dict[str, Any], graph: dict[str, Any], message: str) -> None:

@@ -341,8 +341,8 @@ def test_a_power_cut_takes_what_is_on_no_disk(conflict: str) -> None:
 
 
 def test_too_many_clients_are_named() -> None:
-    with pytest.raises(ValueError, match="64 servers and 1000 clients are more than 1024 together"):
-        sweep(nodes=64, clients=1000)
+    with pytest.raises(ValueError, match="clients = 10001"):
+        sweep(nodes=64, clients=10_001)
 
 
 def test_siblings_are_not_exact_where_servers_forget_them() -> None:

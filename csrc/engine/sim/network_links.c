@@ -1,0 +1,145 @@
+/* See network_links.h. A link's streams depend only on its two nodes, so results do not depend on when or
+ * where it is made.
+ *
+ * Laws are numbered in the order in which they are given, and a later one replaces an earlier one. So a new
+ * link takes the highest of the laws that were given to all links, to its sender and to its receiver. */
+#include "engine/sim/network_links.h"
+
+#include "engine/containers/index.h"
+#include "engine/containers/rows.h"
+
+/* Pair k has the links 2k, from its lower node to its higher one, and 2k + 1, back. Pair 0 belongs to no
+ * nodes: it ends the lists, and stands in for a pair that could not be allocated. */
+typedef struct pair {
+    uint32_t nodes;   /* lower << 16 | higher */
+    uint32_t next[2]; /* in the list of the lower node, and of the higher one */
+} pair;
+
+typedef struct pair_slot {
+    uint32_t nodes, pair;
+} pair_slot;
+
+typedef struct node_links {
+    uint32_t first_pair;
+    uint32_t law_from, law_to;
+} node_links;
+
+struct dlab_link_pairs {
+    dlab_net *net;
+    pair *pairs;
+    pair_slot *slots; /* twice the capacity */
+    node_links *nodes;
+    uint32_t count, capacity;
+    uint32_t law; /* of all links */
+};
+
+enum { PAIRS_FIRST = 512 };
+
+#define IS_USED(slot) ((slot)->pair != 0)
+#define HAS_NODES(owner, slot, key) ((slot)->nodes == (key))
+#define HASH_OF(owner, slot) dlab_hash_mix((slot)->nodes)
+DLAB_DEFINE_INDEX(pair_index, pair_slot, const void *, uint32_t, IS_USED, HAS_NODES, HASH_OF);
+
+/* Double an array that has an element for each link, if it exists. */
+static void *doubled(const dlab_net *net, void *array, size_t size)
+{
+    const size_t count = net->link_capacity;
+    if (array == NULL) return NULL;
+    return dlab_rows_enlarge(array, count, 2 * count, size, &net->ctx->arena, &net->ctx->err);
+}
+
+static int grow(struct dlab_link_pairs *x)
+{
+    dlab_net *net = x->net;
+    dlab_ctx *ctx = net->ctx;
+    const size_t capacity = 2 * (size_t)x->capacity;
+    dlab_link *links = doubled(net, net->links, sizeof *links);
+    dlab_link_chances *chances = doubled(net, net->chances, sizeof *chances);
+    dlab_link_trouble *troubles = doubled(net, net->troubles, sizeof *troubles);
+    pair *pairs = dlab_rows_enlarge(x->pairs, x->count, capacity, sizeof *pairs, &ctx->arena, &ctx->err);
+    pair_slot *slots = dlab_alloc(ctx, 2 * capacity, sizeof *slots);
+    if (ctx->err.code) return ctx->err.code;
+    pair_index_rehash(NULL, x->slots, capacity, slots, 2 * capacity);
+    net->links = links;
+    net->chances = chances;
+    net->troubles = troubles;
+    net->link_capacity = 2 * capacity;
+    x->pairs = pairs;
+    x->slots = slots;
+    x->capacity = (uint32_t)capacity;
+    return DLAB_OK;
+}
+
+static uint32_t law_of(const struct dlab_link_pairs *x, uint32_t from, uint32_t to)
+{
+    const uint32_t out = x->nodes[from].law_from, in = x->nodes[to].law_to, own = out > in ? out : in;
+    return own > x->law ? own : x->law;
+}
+
+static __attribute__((noinline)) uint32_t add_pair(struct dlab_link_pairs *x, uint32_t nodes)
+{
+    const uint32_t lower = nodes >> 16, higher = nodes & UINT16_MAX;
+    if (x->count == x->capacity && grow(x)) return 0;
+    const uint32_t k = x->count++;
+    *pair_index_vacancy(x->slots, 2 * (size_t)x->capacity, dlab_hash_mix(nodes)) = (pair_slot){ nodes, k };
+    x->pairs[k] = (pair){ nodes, { x->nodes[lower].first_pair, x->nodes[higher].first_pair } };
+    x->nodes[lower].first_pair = x->nodes[higher].first_pair = k;
+    x->net->links[2 * (size_t)k].law = law_of(x, lower, higher);
+    x->net->links[2 * (size_t)k + 1].law = law_of(x, higher, lower);
+    return k;
+}
+
+dlab_link *dlab_net_paired_link(struct dlab_link_pairs *x, uint32_t from, uint32_t to)
+{
+    const uint32_t nodes = from < to ? from << 16 | to : to << 16 | from;
+    uint32_t k = pair_index_find(NULL, x->slots, 2 * (size_t)x->capacity, dlab_hash_mix(nodes), nodes)->pair;
+    if (k == 0) k = add_pair(x, nodes);
+    return &x->net->links[2 * (size_t)k + (from > to)];
+}
+
+int dlab_net_open_links(dlab_net *net)
+{
+    dlab_ctx *ctx = net->ctx;
+    const bool small = net->nodes <= DLAB_LINK_TABLE_NODES_MAX;
+    net->link_capacity = small ? (size_t)net->nodes * net->nodes : 2 * PAIRS_FIRST;
+    net->links = dlab_alloc(ctx, net->link_capacity, sizeof *net->links);
+    if (small || (net->pairs = dlab_alloc(ctx, 1, sizeof *net->pairs)) == NULL) return ctx->err.code;
+    *net->pairs = (struct dlab_link_pairs){ .net = net, .count = 1, .capacity = PAIRS_FIRST };
+    net->pairs->pairs = dlab_alloc(ctx, PAIRS_FIRST, sizeof(pair));
+    net->pairs->slots = dlab_alloc(ctx, 2 * PAIRS_FIRST, sizeof(pair_slot));
+    net->pairs->nodes = dlab_alloc(ctx, net->nodes, sizeof(node_links));
+    return ctx->err.code;
+}
+
+bool dlab_net_next_peer(const dlab_net *net, uint32_t node, uint32_t *cursor, uint32_t *peer)
+{
+    const struct dlab_link_pairs *x = net->pairs;
+    if (x == NULL) {
+        *peer = (*cursor)++;
+        return *peer < net->nodes;
+    }
+    const pair *last = &x->pairs[*cursor];
+    *cursor = *cursor == 0 ? x->nodes[node].first_pair : last->next[last->nodes >> 16 != node];
+    const uint32_t nodes = x->pairs[*cursor].nodes;
+    *peer = nodes >> 16 == node ? nodes & UINT16_MAX : nodes >> 16;
+    return *cursor != 0;
+}
+
+int dlab_net_give_law(dlab_net *net, uint32_t from, uint32_t to, uint32_t law)
+{
+    struct dlab_link_pairs *x = net->pairs;
+    const bool inwards = from == DLAB_NO_NODE;
+    size_t changed = 0;
+    if (from != DLAB_NO_NODE && to != DLAB_NO_NODE) {
+        dlab_net_link(net, from, to)->law = law;
+    } else if (from == to) {
+        for (; changed < net->link_capacity; changed++) net->links[changed].law = law;
+        if (x != NULL) x->law = law;
+    } else {
+        for (uint32_t cursor = 0, peer; dlab_net_next_peer(net, inwards ? to : from, &cursor, &peer);
+             changed++)
+            dlab_net_link(net, inwards ? peer : from, inwards ? to : peer)->law = law;
+        if (x != NULL) *(inwards ? &x->nodes[to].law_to : &x->nodes[from].law_from) = law;
+    }
+    return net->ctx->err.code ? net->ctx->err.code : dlab_step(net->ctx, 1 + changed / 256);
+}
