@@ -38,41 +38,30 @@ void dlab_multi_leader_store_put(const dlab_multi_leader_store *c, multi_leader_
     if (is_newer(&fresh, cell)) take_winner(cell, &fresh);
 }
 
-/* Merge the version vector, values and live set of `other` into the cell, and return the number of new
- * writes. Sets *ahead if the cell knows a write that `other` lacks, and *live if a new write has not been
- * replaced. */
-static uint32_t merge_vectors(const dlab_multi_leader_store *c, multi_leader_cell *cell,
-                              const multi_leader_cell *other, bool *ahead, bool *live)
-{
-    uint32_t *values = multi_leader_values(c, cell), fresh = 0;
-    const uint32_t *theirs = multi_leader_values(c, other);
-    for (uint32_t s = 0; s < c->sites; s++) {
-        const uint32_t bit = UINT32_C(1) << s;
-        if (other->known[s] > cell->known[s]) {
-            fresh += other->known[s] - cell->known[s];
-            cell->known[s] = other->known[s];
-            values[s] = theirs[s];
-            cell->live = (cell->live & ~bit) | (other->live & bit);
-            *live = *live || (other->live & bit) != 0;
-        } else if (other->known[s] == cell->known[s]) {
-            cell->live &= other->live | ~bit; /* a write is replaced if either side knows so */
-        } else {
-            *ahead = true;
-        }
-    }
-    return fresh;
-}
-
 uint32_t dlab_multi_leader_store_join(const dlab_multi_leader_store *c, multi_leader_cell *cell,
                                       const multi_leader_cell *other, bool *conflict)
 {
-    bool ahead = false, live = false;
-    const uint32_t fresh = merge_vectors(c, cell, other, &ahead, &live);
+    uint32_t *values = multi_leader_values(c, cell), fresh = 0;
+    const uint32_t *theirs = multi_leader_values(c, other);
+    uint32_t behind = 0, ahead = 0; /* the sites of which the cell knows fewer writes than `other`, or more */
+    for (uint32_t s = 0, sites = c->sites; s < sites; s++) {
+        if (other->known[s] == cell->known[s]) continue;
+        if (other->known[s] < cell->known[s]) {
+            ahead |= UINT32_C(1) << s;
+            continue;
+        }
+        behind |= UINT32_C(1) << s;
+        fresh += other->known[s] - cell->known[s];
+        cell->known[s] = other->known[s];
+        values[s] = theirs[s];
+    }
+    /* A write is replaced if a side that has it knows so. */
+    cell->live = (cell->live | behind) & (other->live | ahead);
     const bool ties = c->bugs.keeps_arrival && fresh > 0 && other->time == cell->time;
     if (ties || is_newer(other, cell)) take_winner(cell, other);
-    if (fresh > 0) cell->writer = ahead ? MULTI_LEADER_NOBODY : other->writer;
-    *conflict =
-        live && (cell->live & (cell->live - 1)) != 0 && c->p.resolution != DLAB_MULTI_LEADER_STORE_COUNTER;
+    if (fresh > 0) cell->writer = ahead != 0 ? MULTI_LEADER_NOBODY : other->writer;
+    *conflict = (behind & other->live) != 0 && (cell->live & (cell->live - 1)) != 0 &&
+                c->p.resolution != DLAB_MULTI_LEADER_STORE_COUNTER;
     return fresh;
 }
 
@@ -80,10 +69,12 @@ uint32_t dlab_multi_leader_store_combined(const dlab_multi_leader_store *c, cons
 {
     const uint32_t *values = multi_leader_values(c, cell);
     uint32_t visible = 0;
-    for (uint32_t s = 0; s < c->sites; s++) {
-        if (c->p.resolution == DLAB_MULTI_LEADER_STORE_COUNTER) visible += cell->known[s];
-        else if ((cell->live >> s & 1) != 0 && values[s] > visible) visible = values[s];
+    if (c->p.resolution == DLAB_MULTI_LEADER_STORE_COUNTER) {
+        for (uint32_t s = 0; s < c->sites; s++) visible += cell->known[s];
+        return visible;
     }
+    for (uint32_t left = cell->live; left != 0; left &= left - 1)
+        if (values[__builtin_ctz(left)] > visible) visible = values[__builtin_ctz(left)];
     return visible;
 }
 
@@ -93,20 +84,10 @@ uint32_t dlab_multi_leader_store_distinct_values(const dlab_multi_leader_store *
 {
     const uint32_t *values = multi_leader_values(c, cell);
     uint32_t count = 0;
-    if ((cell->live & (cell->live - 1)) == 0) return cell->live != 0;
-    for (uint32_t s = 0; s < c->sites; s++) {
-        bool repeated = false;
-        for (uint32_t k = 0; k < s; k++)
-            repeated = repeated || ((cell->live >> k & 1) != 0 && values[k] == values[s]);
-        count += (cell->live >> s & 1) != 0 && !repeated;
+    for (uint32_t left = cell->live; left != 0; left &= left - 1) {
+        uint32_t later = left & (left - 1);
+        while (later != 0 && values[__builtin_ctz(later)] != values[__builtin_ctz(left)]) later &= later - 1;
+        count += later == 0;
     }
     return count;
-}
-
-bool dlab_multi_leader_store_same_writes(const dlab_multi_leader_store *c, const multi_leader_cell *a,
-                                         const multi_leader_cell *b)
-{
-    for (uint32_t s = 0; s < c->sites; s++)
-        if (a->known[s] != b->known[s]) return false;
-    return true;
 }

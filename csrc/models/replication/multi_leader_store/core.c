@@ -84,18 +84,15 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
                        : DLAB_MULTI_LEADER_STORE_HOLDS;
 }
 
-/* Strong eventual consistency (Shapiro et al., SSS 2011): whoever has the same updates has the same state. */
+/* Does the key that changed last at this site agree with the other sites? */
 static bool agrees(const dlab_multi_leader_store *c, const dlab_view *view, uint32_t site)
 {
     const multi_leader_site *head = dlab_view_node(view, site);
     if (head->touched == 0) return true;
     const multi_leader_cell *own = multi_leader_cell_at(c, head, head->touched - 1);
-    const uint32_t value = dlab_multi_leader_store_visible(c, own);
     for (uint32_t i = 0; i < c->sites; i++) {
         const multi_leader_cell *other = multi_leader_cell_at(c, dlab_view_node(view, i), head->touched - 1);
-        if (dlab_multi_leader_store_visible(c, other) != value &&
-            dlab_multi_leader_store_same_writes(c, own, other))
-            return false;
+        if (dlab_multi_leader_store_disagree(c, own, other)) return false;
     }
     return true;
 }
@@ -115,15 +112,23 @@ static int check_invariants(const dlab_core *core, const dlab_view *view)
 
 static size_t in_words(size_t bytes) { return (bytes + 7) & ~(size_t)7; }
 
+/* Up to this many keys, a cell for each costs less than an index. */
+enum { DENSE_KEYS_MAX = 1 << 14 };
+
 static void lay_out(dlab_multi_leader_store *c)
 {
     const size_t keys = c->clients.keys;
     c->sites = (uint32_t)c->p.sites;
     c->cell = sizeof(multi_leader_cell) + 2 * c->sites * sizeof(uint32_t);
-    c->cells = in_words(sizeof(multi_leader_site) + c->clients.clients * sizeof(uint32_t));
-    c->durable = c->cells + keys * c->cell;
+    c->sparse = keys > DENSE_KEYS_MAX && c->written_max > 0 && c->written_max < keys - keys / 4;
+    c->slots = c->sparse ? c->written_max + 1 : (uint32_t)keys;
+    c->head = sizeof(multi_leader_site) + c->clients.clients * sizeof(uint32_t);
+    c->index = in_words(c->head);
+    c->cells = c->index + (c->sparse ? in_words(keys * sizeof(uint32_t)) : 0);
+    c->durable = c->cells + c->slots * c->cell;
     c->links = c->durable;
-    c->peers = in_words(c->links + (keys + 1) * sizeof(multi_leader_link));
+    c->slot_keys = c->links + (c->slots + 1) * sizeof(multi_leader_link);
+    c->peers = in_words(c->slot_keys + (c->sparse ? c->slots * sizeof(uint32_t) : 0));
     c->site_bytes = c->peers + c->sites * sizeof(multi_leader_peer);
     c->batch = keys < MULTI_LEADER_BATCH_MAX ? (uint32_t)keys : MULTI_LEADER_BATCH_MAX;
     c->step_ns = dlab_ns(c->p.timestamp_step);
@@ -146,8 +151,8 @@ dlab_core dlab_multi_leader_store_core(dlab_multi_leader_store *c)
                         .nodes = c->sites + c->clients.clients,
                         .timers = DLAB_MULTI_LEADER_STORE_TIMER_COUNT,
                         .state_bytes = c->site_bytes > client ? c->site_bytes : client,
-                        .durable = c->durable,
-                        .outputs_max = 6 * c->batch + messages + 8,
+                        .durable = c->persists ? c->durable : 0,
+                        .outputs_max = 7 * c->batch + messages + 8,
                         .bytes_max = (uint32_t)(messages * body),
                         .body_max = (uint32_t)body,
                         .schema = &dlab_multi_leader_store_schema,

@@ -2,7 +2,10 @@
  *
  * A site's state begins with the durable part: multi_leader_site, the last write of each client, and a cell
  * for each key. The volatile part has the list of keys in the order of their changes, and a record for each
- * other site. */
+ * other site.
+ *
+ * Cells and the nodes of that list are numbered by slot. Usually a key's slot is the key itself. A sparse
+ * store has a durable index from keys to slots instead, in which slot 0 stands for all unwritten keys. */
 #ifndef DISTLAB_REPLICATION_MULTI_LEADER_STORE_INTERNAL_H
 #define DISTLAB_REPLICATION_MULTI_LEADER_STORE_INTERNAL_H
 #include "engine/scene/scene.h"
@@ -11,6 +14,9 @@
 /* Limits: keys in a message, and messages to one site in a step. */
 #define MULTI_LEADER_NOBODY UINT32_MAX
 enum { MULTI_LEADER_BATCH_MAX = 64, MULTI_LEADER_MESSAGES_AT_ONCE = 8 };
+
+/* A site writes its multi_leader_site to disk in one piece up to this size, and later entries one by one. */
+enum { MULTI_LEADER_HEAD_MAX = 4096 };
 
 /* A site's copy of a key; all zero if it has none. `known` is its version vector, which is followed by the
  * value of the last write of each site. */
@@ -30,11 +36,11 @@ typedef struct multi_leader_site {
      * says that `changes` is never higher. */
     uint32_t allowed_changes;
     uint32_t touched; /* the key that changed last, + 1 */
-    uint32_t unused;
-    uint32_t last[]; /* by client: the last write that this site executed or forwarded */
+    uint32_t held;    /* slots in use, in a sparse store */
+    uint32_t last[];  /* by client: the last write that this site executed or forwarded */
 } multi_leader_site;
 
-/* A node of the list of keys in the order of their last change. Key k has index k + 1, and index 0 holds the
+/* A node of the list of keys in the order of their last change. Slot k has index k + 1, and index 0 holds the
  * ends of the list. */
 typedef struct multi_leader_link {
     uint32_t before, after, change;
@@ -47,7 +53,8 @@ typedef struct multi_leader_peer {
     /* Since when a confirmation, and the result of a forwarded operation, have been outstanding; and when an
      * operation was last forwarded in spite of that. */
     int64_t waits, asks, tried;
-    uint32_t resends, unused; /* in the site's own record: 1 while the resend timer is set */
+    uint32_t resends; /* in the site's own record: 1 while the resend timer is set */
+    uint32_t resume;  /* the link at which the last message stopped because it was full; else 0 */
 } multi_leader_peer;
 
 /* The body of every message about a client's operation. */
@@ -73,10 +80,23 @@ static inline multi_leader_site *multi_leader_head(const step_context *t)
 {
     return (multi_leader_site *)(void *)t->state;
 }
+static inline uint32_t *multi_leader_index(const dlab_multi_leader_store *c, const void *state)
+{
+    return (uint32_t *)((uintptr_t)state + c->index);
+}
+static inline uint32_t multi_leader_slot_of(const dlab_multi_leader_store *c, const void *state, uint32_t key)
+{
+    return c->sparse ? multi_leader_index(c, state)[key] : key;
+}
+static inline multi_leader_cell *multi_leader_cell_in(const dlab_multi_leader_store *c, const void *state,
+                                                      uint32_t slot)
+{
+    return (multi_leader_cell *)((uintptr_t)state + c->cells + slot * c->cell);
+}
 static inline multi_leader_cell *multi_leader_cell_at(const dlab_multi_leader_store *c, const void *state,
                                                       uint32_t key)
 {
-    return (multi_leader_cell *)(void *)((unsigned char *)(uintptr_t)state + c->cells + key * c->cell);
+    return multi_leader_cell_in(c, state, multi_leader_slot_of(c, state, key));
 }
 static inline multi_leader_link *multi_leader_links(const step_context *t)
 {
@@ -126,9 +146,16 @@ static inline uint32_t dlab_multi_leader_store_value_count(const dlab_multi_lead
     return one ? cell->number != 0 : dlab_multi_leader_store_distinct_values(c, cell);
 }
 
-/* Do the two cells have the same version vector? */
-bool dlab_multi_leader_store_same_writes(const dlab_multi_leader_store *c, const multi_leader_cell *a,
-                                         const multi_leader_cell *b);
+/* Do the two cells have the same version vector but show different values? That violates strong eventual
+ * consistency (Shapiro et al., SSS 2011). */
+static inline bool dlab_multi_leader_store_disagree(const dlab_multi_leader_store *c,
+                                                    const multi_leader_cell *a, const multi_leader_cell *b)
+{
+    if (dlab_multi_leader_store_visible(c, a) == dlab_multi_leader_store_visible(c, b)) return false;
+    for (uint32_t s = 0; s < c->sites; s++)
+        if (a->known[s] != b->known[s]) return false;
+    return true;
+}
 
 /* --- Sites (site.c) */
 

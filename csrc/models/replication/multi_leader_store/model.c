@@ -3,18 +3,15 @@
  * The protocol and its sources are in multi_leader_store.h. The run is a trial (distlab/trial.h): a
  * partition cuts some sites off, further faults follow a plan, clocks are off, and a checker examines
  * the history that clients saw. When `duration` is over, clients only read and faults end: then all sites
- * must become equal. Sites and clients talk over connections that keep messages in order, as TCP does.
- *
- * A default run takes 5 to 6 times as long as a loop written for it (benchmarks/loops), in which all delays
- * are constant and two queues are the network. Here almost half of the time goes into the scheduler, links,
- * timers and disks, which allow any delay and any fault, and a sixth into the clients. The protocol, its
- * monitor and the invariants, which are checked after every event, take about a third. */
+ * must become equal. Sites and clients talk over connections that keep messages in order, as TCP does. */
 #include <math.h>
 #include <stdio.h>
 
 #include <distlab/session.h>
 #include <distlab/trial.h>
 
+#include "engine/frame/too_large.h"
+#include "engine/scene/scene.h"
 #include "models/replication/multi_leader_store/theory.h"
 #include "models/replication/multi_leader_store/monitor.h"
 
@@ -32,6 +29,8 @@ DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MULTI_LEADER_STORE_INVARIANTS);
 
 #define CUTS(X) X(CUT_SITES, "sites") X(CUT_LINK, "link")
 enum { CUTS(DLAB_CODE) };
+
+enum { TRACE_TABLE };
 
 typedef struct params {
     dlab_multi_leader_store_params store;
@@ -232,6 +231,7 @@ static bool later_wins(const params *p, const dlab_pool *pool)
 typedef struct run_state { /* the trial's `arg`; the monitor's hooks rely on the monitor being first */
     dlab_multi_leader_store_monitor monitor;
     const params *p;
+    dlab_trial *trial;
 } run_state;
 
 static int begin(void *arg, dlab_world *w)
@@ -243,18 +243,42 @@ static int begin(void *arg, dlab_world *w)
     return dlab_multi_leader_store_monitor_begin(&x->monitor, w);
 }
 
+static int heal(void *arg, dlab_world *w)
+{
+    (void)w;
+    ((run_state *)arg)->trial->after = dlab_multi_leader_store_monitor_after;
+    return DLAB_OK;
+}
+
+/* A bound on the keys that a run writes: the writes of clients that never wait, plus more than 30 standard
+ * deviations. */
+static uint32_t written_max(const params *p, const dlab_client_rules *r)
+{
+    const double rounds = 2 * p->duration / dlab_seconds(r->think_ns > 1 ? r->think_ns : 1) + 1;
+    return (uint32_t)fmin(1.25 * (1 - r->read_fraction) * r->clients * rounds + 1024, r->keys);
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
     const dlab_trial_params trial_params = trial_params_of(p);
     const dlab_fault_row cut = cut_of(p);
-    uint16_t beside[DLAB_CLIENTS_MAX];
+    const bool crashes = dlab_trial_has_crashes(&trial_params, ctx->pool);
     dlab_zipf popularity;
     dlab_multi_leader_store store = store_of(p, ctx->pool);
-    if (dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err)) return ctx->err.code;
+    uint16_t *beside = dlab_alloc(ctx, store.clients.clients, sizeof *beside);
+    if (beside == NULL || dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err)) return ctx->err.code;
     store.clients.popularity = &popularity;
-    const dlab_core core = dlab_multi_leader_store_core(&store);
+    store.persists = crashes || dlab_wants(ctx, TRACE_TABLE) || dlab_recording(ctx);
+    store.written_max = written_max(p, &store.clients);
+    dlab_core core = dlab_multi_leader_store_core(&store);
+    const double bytes = (double)store.sites * (double)(core.state_bytes + core.durable);
+    if (dlab_refuse_too_large(ctx, bytes, (double)store.slots * store.sites, "copies of keys",
+                              "lower keys or sites"))
+        return ctx->err.code;
+    /* Without crashes and planted bugs, each change of a cell is an output, which the monitor checks. */
+    if (!crashes && p->bug == BUG_NONE) core.check = NULL;
     for (uint32_t k = 0; k < store.clients.clients; k++) beside[k] = (uint16_t)(k % store.sites);
     dlab_staleness stale = { .lost = 0 };
     run_state x = { .p = p,
@@ -263,7 +287,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                  .sample_interval = p->sample_interval,
                                  .from = dlab_ns(p->warmup),
                                  .until = dlab_ns(p->duration),
-                                 .samples_all_keys = p->faults.count > 0 || p->bug != BUG_NONE } };
+                                 .samples_all_keys = p->bug != BUG_NONE,
+                                 .checks_changes = core.check == NULL } };
     if (dlab_multi_leader_store_monitor_open(&x.monitor, ctx)) return ctx->err.code;
     dlab_trial trial = { .params = &trial_params,
                          .core = &core,
@@ -287,11 +312,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .begin = begin,
                          .on_output = dlab_multi_leader_store_monitor_output,
                          .on_event = dlab_multi_leader_store_monitor_event,
-                         .after = dlab_multi_leader_store_monitor_after,
+                         .heal = heal,
                          .parks_timers = true,
                          .measured = dlab_multi_leader_store_monitor_measured };
+    x.trial = &trial;
     int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) code = dlab_multi_leader_store_monitor_end(&x.monitor, &trial.world);
+    if (code == DLAB_OK) code = dlab_multi_leader_store_monitor_end(&x.monitor);
     dlab_multi_leader_store_monitor_close(&x.monitor);
     m->seen.stale_fraction = stale.stale_fraction;
     return dlab_trial_close(&trial, code);
@@ -336,8 +362,7 @@ static double steps(const void *params_, const dlab_pool *pool)
     const params *p = params_;
     const double sites = (double)p->store.sites;
     (void)pool;
-    return p->duration * (rate_of(p) * 3 + p->write_rate * sites * (sites - 1) * 2 +
-                          (double)p->keys / p->sample_interval / 16);
+    return p->duration * (rate_of(p) * 3 + p->write_rate * sites * (sites - 1) * 2 + 2 / p->sample_interval);
 }
 
 /* --- Theory */

@@ -7,6 +7,8 @@
 
 enum { EVENT_SAMPLE = DLAB_EVENT_MODEL };
 
+typedef dlab_multi_leader_store_written written_key;
+
 #define METRIC(m, ...) DLAB_FIELD(dlab_multi_leader_store_metrics, m, __VA_ARGS__)
 const dlab_field dlab_multi_leader_store_metric_fields[] = {
     METRIC(conflicts, DLAB_COUNTED,
@@ -72,15 +74,10 @@ const dlab_table dlab_multi_leader_store_tables[] = {
 
 int dlab_multi_leader_store_monitor_open(dlab_multi_leader_store_monitor *x, dlab_ctx *ctx)
 {
-    const size_t keys = x->store->clients.keys, sites = (size_t)x->store->p.sites;
+    const size_t sites = x->store->sites;
     x->ctx = ctx;
-    x->latest = dlab_alloc(ctx, keys * sites, sizeof *x->latest);
-    x->missing = dlab_alloc(ctx, keys * sites * sites, sizeof *x->missing);
-    x->met = dlab_alloc(ctx, keys * sites, sizeof *x->met);
-    x->accepted = dlab_alloc(ctx, keys, sizeof *x->accepted);
-    x->disputed = dlab_alloc(ctx, keys, sizeof *x->disputed);
-    x->changed = dlab_alloc(ctx, keys / 64 + 1, sizeof *x->changed);
-    x->apart = dlab_alloc(ctx, keys, sizeof *x->apart);
+    x->row_of = dlab_alloc(ctx, x->store->clients.keys, sizeof *x->row_of);
+    x->written.row_size = (sizeof(written_key) + sites * (2 + sites) * sizeof(uint32_t) + 7) & ~(size_t)7;
     x->m->convergence_time = NAN;
     return ctx->err.code ? ctx->err.code : dlab_rows_extend(&x->writes, 1, ctx->arena.memory, &ctx->err);
 }
@@ -88,11 +85,13 @@ int dlab_multi_leader_store_monitor_open(dlab_multi_leader_store_monitor *x, dla
 void dlab_multi_leader_store_monitor_close(dlab_multi_leader_store_monitor *x)
 {
     dlab_rows_free(&x->writes, x->ctx->arena.memory);
+    dlab_buffer_free(&x->written, x->ctx->arena.memory);
 }
 
 int dlab_multi_leader_store_monitor_begin(void *monitor, dlab_world *w)
 {
-    const dlab_multi_leader_store_monitor *x = monitor;
+    dlab_multi_leader_store_monitor *x = monitor;
+    for (uint32_t site = 0; site < x->store->sites; site++) x->states[site] = dlab_world_state(w, site);
     return isfinite(x->sample_interval) ? dlab_world_at(w, 0, EVENT_SAMPLE, 0, 0, 0) : DLAB_OK;
 }
 
@@ -105,80 +104,119 @@ void dlab_multi_leader_store_monitor_measured(void *monitor, dlab_world *w, int6
 
 /* --- Propagation of writes */
 
-static const multi_leader_cell *cell_of(const dlab_multi_leader_store_monitor *x, const dlab_world *w,
-                                        uint32_t site, uint32_t key)
+static const multi_leader_cell *cell_of(const dlab_multi_leader_store_monitor *x, uint32_t site, uint32_t key)
 {
-    return multi_leader_cell_at(x->store, dlab_world_state(w, site), key);
+    return multi_leader_cell_at(x->store, x->states[site], key);
 }
 
-static void note_change(dlab_multi_leader_store_monitor *x, uint32_t key)
+static written_key *written_at(const dlab_multi_leader_store_monitor *x, size_t row)
 {
-    x->changed[key / 64] |= UINT64_C(1) << key % 64;
+    return (written_key *)(void *)(x->written.rows + (row - 1) * x->written.row_size);
 }
 
-/* Release a write that every site has. `at` is the index of its key and site. */
-static void release_write(dlab_multi_leader_store_monitor *x, uint32_t at, uint32_t write)
+/* By other site: its first write of the key that this site does not have. */
+static uint32_t *missing_at(written_key *k, uint32_t sites, uint32_t site)
 {
-    if (x->latest[at] == write) x->latest[at] = 0;
+    return (uint32_t *)(void *)(k->of + sites) + site * sites;
+}
+
+/* The record of a key that has been written. The next sample looks at that key. */
+static written_key *note_change(dlab_multi_leader_store_monitor *x, uint32_t key)
+{
+    written_key *k = written_at(x, x->row_of[key]);
+    if (k->changed) return k;
+    k->changed = true;
+    k->next_changed = x->first_changed;
+    x->first_changed = x->row_of[key];
+    return k;
+}
+
+/* Check the invariants after a site has changed a key. */
+static inline void check_change(const dlab_multi_leader_store_monitor *x, dlab_world *w, uint32_t site,
+                                uint32_t key, const multi_leader_cell *cell)
+{
+    const multi_leader_site *head = x->states[site];
+    if (head->changes > head->allowed_changes) dlab_world_break(w, DLAB_MULTI_LEADER_STORE_ONCE);
+    for (uint32_t other = 0; other < x->store->sites; other++) {
+        if (!dlab_multi_leader_store_disagree(x->store, cell, cell_of(x, other, key))) continue;
+        dlab_world_break(w, DLAB_MULTI_LEADER_STORE_AGREE);
+        return;
+    }
+}
+
+/* Release a write that every site has. */
+static void release_write(dlab_multi_leader_store_monitor *x, written_key *k, uint32_t site, uint32_t write)
+{
+    if (k->of[site].latest == write) k->of[site].latest = 0;
     dlab_pool_give(&x->writes, next, write);
+    x->travelling--;
 }
 
-static int accept_write(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site, uint32_t key)
+static __attribute__((noinline)) int accept_write(dlab_multi_leader_store_monitor *x, dlab_world *w,
+                                                  uint32_t site, uint32_t key)
 {
-    const uint32_t sites = x->store->sites, at = key * sites + site;
-    const uint32_t own = dlab_pool_take(&x->writes, next, x->ctx->arena.memory, &x->ctx->err);
-    if (own == DLAB_NO_ROW) return x->ctx->err.code;
-    x->next = 0;
-    note_change(x, key);
+    dlab_ctx *ctx = x->ctx;
+    const uint32_t sites = x->store->sites,
+                   own = dlab_pool_take(&x->writes, next, ctx->arena.memory, &ctx->err);
+    if (own == DLAB_NO_ROW) return ctx->err.code;
+    if (x->row_of[key] == 0) {
+        if (dlab_buffer_push(&x->written, ctx->arena.memory, NULL, 1, &ctx->err)) return ctx->err.code;
+        x->row_of[key] = (uint32_t)x->written.count;
+        written_at(x, x->written.count)->key = key;
+    }
+    const multi_leader_cell *cell = cell_of(x, site, key);
+    written_key *k = note_change(x, key);
     x->writes.rows[own] = (dlab_multi_leader_store_write){ .time = dlab_world_now(w),
-                                                           .number = cell_of(x, w, site, key)->known[site],
+                                                           .number = cell->known[site],
                                                            .lacking = sites - 1 };
-    x->writes.rows[x->latest[at]].next = own;
-    x->latest[at] = own;
-    x->accepted[key]++;
-    for (uint32_t other = 0; other < sites; other++)
-        if (other != site && x->missing[at * sites + other] == 0) x->missing[at * sites + other] = own;
-    if (sites == 1) release_write(x, at, own);
+    x->writes.rows[k->of[site].latest].next = own;
+    x->travelling++;
+    k->of[site].latest = own;
+    k->accepted++;
+    for (uint32_t other = 0; other < sites; other++) {
+        uint32_t *missing = &missing_at(k, sites, other)[site];
+        if (other != site && *missing == 0) *missing = own;
+    }
+    if (sites == 1) release_write(x, k, site, own);
+    if (x->checks_changes) check_change(x, w, site, key, cell);
     return DLAB_OK;
 }
 
-static void record_arrival(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site,
-                           uint32_t key)
+static __attribute__((noinline)) int record_arrival(dlab_multi_leader_store_monitor *x, dlab_world *w,
+                                                    uint32_t site, uint32_t key)
 {
     const uint32_t sites = x->store->sites;
-    const multi_leader_cell *cell = cell_of(x, w, site, key);
-    const int64_t now = dlab_world_now(w);
-    note_change(x, key);
-    for (uint32_t from = 0; from < sites; from++) {
-        const uint32_t at = key * sites + from;
-        uint32_t *missing = &x->missing[at * sites + site];
-        while (*missing != 0 && x->writes.rows[*missing].number <= cell->known[from]) {
-            const uint32_t write = *missing;
+    const multi_leader_cell *cell = cell_of(x, site, key);
+    written_key *k = note_change(x, key);
+    uint32_t *missing = missing_at(k, sites, site);
+    for (uint32_t from = 0; from < sites; from++)
+        while (missing[from] != 0 && x->writes.rows[missing[from]].number <= cell->known[from]) {
+            const uint32_t write = missing[from];
             dlab_multi_leader_store_write *known = &x->writes.rows[write];
-            if (known->time >= x->from) dlab_histogram_record(&x->m->lag, now - known->time);
-            *missing = known->next;
-            if (--known->lacking == 0) release_write(x, at, write);
+            if (known->time >= x->from) dlab_histogram_record(&x->m->lag, dlab_world_now(w) - known->time);
+            missing[from] = known->next;
+            if (--known->lacking == 0) release_write(x, k, from, write);
         }
-    }
+    if (x->checks_changes) check_change(x, w, site, key, cell);
+    return DLAB_OK;
 }
 
 /* Count the writes in a conflict that `site` has found. Every site finds it, but each write counts once.
  * `live` is the set of sites whose last writes are concurrent. */
-static void count_conflict(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site,
-                           uint32_t key, uint64_t live)
+static void count_conflict(dlab_multi_leader_store_monitor *x, uint32_t site, uint32_t key, uint64_t live)
 {
-    const uint32_t sites = x->store->sites;
-    const multi_leader_cell *cell = cell_of(x, w, site, key);
+    const multi_leader_cell *cell = cell_of(x, site, key);
     const bool combined = x->store->p.resolution == DLAB_MULTI_LEADER_STORE_MERGE && cell->writer == site;
-    for (uint32_t from = 0; from < sites; from++) {
-        uint32_t *met = &x->met[key * sites + from];
+    written_key *k = written_at(x, x->row_of[key]);
+    for (; live != 0; live &= live - 1) {
+        const uint32_t from = (uint32_t)__builtin_ctzll(live);
         const uint32_t number = cell->known[from] - (combined && from == site);
-        if ((live >> from & 1) == 0 || number <= *met) continue;
-        *met = number;
+        if (number <= k->of[from].met) continue;
+        k->of[from].met = number;
         x->m->conflicts++;
     }
-    if (!x->disputed[key]) x->m->conflict_keys++;
-    x->disputed[key] = true;
+    if (!k->disputed) x->m->conflict_keys++;
+    k->disputed = true;
 }
 
 static void count_reply(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t node, uint32_t note)
@@ -199,9 +237,9 @@ int dlab_multi_leader_store_monitor_output(void *monitor, dlab_world *w, uint32_
     if (o->kind != DLAB_APPLY) return DLAB_OK;
     switch (m->kind) {
     case DLAB_MULTI_LEADER_STORE_ACCEPTS: return accept_write(x, w, node, message_key(m));
-    case DLAB_MULTI_LEADER_STORE_LEARNS: record_arrival(x, w, node, message_key(m)); break;
+    case DLAB_MULTI_LEADER_STORE_LEARNS: return record_arrival(x, w, node, message_key(m));
     case DLAB_MULTI_LEADER_STORE_CONFLICTS:
-        count_conflict(x, w, node, message_key(m), conflicting_sites(m));
+        count_conflict(x, node, message_key(m), conflicting_sites(m));
         break;
     default:
         if (dlab_world_now(w) >= x->from && !x->over && shown_values(m) > 0)
@@ -212,47 +250,45 @@ int dlab_multi_leader_store_monitor_output(void *monitor, dlab_world *w, uint32_
 
 /* --- The sites */
 
-static dlab_multi_leader_store_divergence divergence_of(const dlab_multi_leader_store_monitor *x,
-                                                        const dlab_world *w, uint32_t key)
+/* Bring the divergence of all keys up to date with that of this one. */
+static void sample_key(dlab_multi_leader_store_monitor *x, written_key *k)
 {
     const dlab_multi_leader_store *c = x->store;
-    const uint32_t value = dlab_multi_leader_store_visible(c, cell_of(x, w, 0, key));
-    dlab_multi_leader_store_divergence apart = { 0 };
+    const uint32_t value = dlab_multi_leader_store_visible(c, cell_of(x, 0, k->key));
+    bool divergent = false, siblings = false;
+    int64_t waiting = 0;
     for (uint32_t site = 0; site < c->sites; site++) {
-        const multi_leader_cell *cell = cell_of(x, w, site, key);
-        int64_t newest = 0, sum = 0; /* over the numbers of this site's writes that each site knows */
-        for (uint32_t other = 0; other < c->sites; other++) {
-            const int64_t known = cell_of(x, w, other, key)->known[site];
-            newest = known > newest ? known : newest;
-            sum += known;
-        }
-        apart.divergent |= dlab_multi_leader_store_visible(c, cell) != value;
-        apart.waiting += newest * c->sites - sum;
-        apart.siblings |= dlab_multi_leader_store_value_count(c, cell) > 1;
+        const multi_leader_cell *cell = cell_of(x, site, k->key);
+        divergent |= dlab_multi_leader_store_visible(c, cell) != value;
+        siblings |= dlab_multi_leader_store_value_count(c, cell) > 1;
+        /* A site knows all its own writes, and every site should. */
+        waiting += (int64_t)cell->known[site] * c->sites;
+        for (uint32_t from = 0; from < c->sites; from++) waiting -= cell->known[from];
     }
-    return apart;
-}
-
-static void sample_key(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t key)
-{
-    const dlab_multi_leader_store_divergence now = divergence_of(x, w, key), before = x->apart[key];
-    x->total_divergence.divergent += now.divergent - before.divergent;
-    x->total_divergence.waiting += now.waiting - before.waiting;
-    x->total_divergence.siblings += now.siblings - before.siblings;
-    x->apart[key] = now;
+    x->divergence.divergent += divergent - k->divergent;
+    x->divergence.waiting += waiting - k->waiting;
+    x->divergence.siblings += siblings - k->siblings;
+    k->divergent = divergent;
+    k->waiting = waiting;
+    k->siblings = siblings;
+    k->changed = false;
 }
 
 int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *w, const dlab_event *e)
 {
     dlab_multi_leader_store_monitor *x = monitor;
     const uint32_t keys = x->store->clients.keys;
-    for (uint32_t key = 0; x->samples_all_keys && key < keys; key++) note_change(x, key);
-    for (uint32_t word = 0; word <= keys / 64; word++)
-        for (uint64_t *bits = &x->changed[word]; *bits != 0; *bits &= *bits - 1)
-            sample_key(x, w, 64 * word + (uint32_t)__builtin_ctzll(*bits));
-    const dlab_multi_leader_store_divergence all = x->total_divergence;
+    uint64_t sampled = 0;
+    for (size_t row = 1; x->samples_all_keys && row <= x->written.count; row++)
+        (void)note_change(x, written_at(x, row)->key);
+    for (; x->first_changed != 0; sampled++) {
+        written_key *k = written_at(x, x->first_changed);
+        x->first_changed = k->next_changed;
+        sample_key(x, k);
+    }
+    const dlab_multi_leader_store_divergence all = x->divergence;
     const sites_row row = { dlab_seconds(e->time), all.divergent, all.waiting, all.siblings };
-    if (dlab_emit(x->ctx, DLAB_MULTI_LEADER_STORE_SITES_TABLE, &row) || dlab_step(x->ctx, keys / 16 + 1))
+    if (dlab_emit(x->ctx, DLAB_MULTI_LEADER_STORE_SITES_TABLE, &row) || dlab_step(x->ctx, sampled / 16 + 1))
         return x->ctx->err.code;
     if (dlab_recording(x->ctx))
         dlab_scene_state(x->ctx->scene, e->time, DLAB_NOBODY, "divergent=%lld lacking=%lld",
@@ -268,23 +304,20 @@ int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *w, const dl
 static void compare_all(const dlab_multi_leader_store_monitor *x, dlab_world *w)
 {
     const dlab_multi_leader_store *c = x->store;
-    for (uint32_t key = 0; key < c->clients.keys; key++)
+    for (size_t row = 1; row <= x->written.count; row++) {
+        const uint32_t key = written_at(x, row)->key,
+                       value = dlab_multi_leader_store_visible(c, cell_of(x, 0, key));
         for (uint32_t site = 1; site < c->sites; site++)
-            if (dlab_multi_leader_store_visible(c, cell_of(x, w, site, key)) !=
-                dlab_multi_leader_store_visible(c, cell_of(x, w, 0, key)))
+            if (dlab_multi_leader_store_visible(c, cell_of(x, site, key)) != value)
                 dlab_world_break(w, DLAB_MULTI_LEADER_STORE_AGREE);
+    }
 }
 
-/* Once clients have stopped writing, end the run as soon as every site has every write. */
 bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *w)
 {
     dlab_multi_leader_store_monitor *x = monitor;
     const int64_t now = dlab_world_now(w);
-    if (now <= x->until) return false;
-    const uint32_t sites = x->store->sites;
-    const size_t count = (size_t)x->store->clients.keys * sites * sites;
-    for (; x->next < count; x->next++)
-        if (x->missing[x->next] != 0) return false;
+    if (now <= x->until || x->travelling > 0) return false;
     x->m->convergence_time = dlab_seconds(now - x->until);
     compare_all(x, w);
     return true;
@@ -294,31 +327,32 @@ bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *w)
 
 /* Count the accepted writes that the converged values do not build on. The join of all sites gives those
  * values. */
-static int count_lost(dlab_multi_leader_store_monitor *x, const dlab_world *w)
+static int count_lost(dlab_multi_leader_store_monitor *x)
 {
     const dlab_multi_leader_store *c = x->store;
     multi_leader_cell *all = dlab_alloc(x->ctx, 1, c->cell);
     if (all == NULL) return x->ctx->err.code;
-    for (uint32_t key = 0; key < c->clients.keys; key++) {
+    for (size_t row = 1; row <= x->written.count; row++) {
+        const written_key *k = written_at(x, row);
         bool conflict;
         uint32_t kept = 0;
-        memcpy(all, cell_of(x, w, 0, key), c->cell);
+        memcpy(all, cell_of(x, 0, k->key), c->cell);
         for (uint32_t site = 1; site < c->sites; site++)
-            (void)dlab_multi_leader_store_join(c, all, cell_of(x, w, site, key), &conflict);
+            (void)dlab_multi_leader_store_join(c, all, cell_of(x, site, k->key), &conflict);
         for (uint32_t site = 0; site < c->sites; site++) kept += all->known[site];
         if (c->p.resolution == DLAB_MULTI_LEADER_STORE_LAST_WRITER) kept = all->updates;
-        x->m->writes += x->accepted[key];
-        x->m->lost += x->accepted[key] - kept;
+        x->m->writes += k->accepted;
+        x->m->lost += k->accepted - kept;
     }
     return DLAB_OK;
 }
 
-int dlab_multi_leader_store_monitor_end(dlab_multi_leader_store_monitor *x, dlab_world *w)
+int dlab_multi_leader_store_monitor_end(dlab_multi_leader_store_monitor *x)
 {
     for (uint32_t site = 0; site < x->store->sites; site++) {
         x->by_site[site].site = site;
         if (dlab_emit(x->ctx, DLAB_MULTI_LEADER_STORE_AVAILABILITY_TABLE, &x->by_site[site]))
             return x->ctx->err.code;
     }
-    return count_lost(x, w);
+    return count_lost(x);
 }

@@ -31,30 +31,40 @@ typedef struct dlab_multi_leader_store_availability {
     int64_t site, completed, failed;
 } dlab_multi_leader_store_availability;
 
-/* How far the sites differ, in one key or in all: the columns of the table `sites`. */
+/* How far the sites differ: the columns of the table `sites`. */
 typedef struct dlab_multi_leader_store_divergence {
     int64_t divergent, waiting, siblings;
 } dlab_multi_leader_store_divergence;
+
+/* What the monitor knows of a key that has been written. Keys are linked by their row number plus one. */
+typedef struct dlab_multi_leader_store_written {
+    int64_t waiting; /* this and the next two: its divergence at the last sample */
+    bool divergent, siblings;
+    bool disputed, changed; /* there was a conflict; it has changed since the last sample */
+    uint32_t key, accepted, next_changed;
+    struct {
+        uint32_t latest; /* the site's last write, unless all sites have it */
+        uint32_t met;    /* number of its last write that was counted as a conflict */
+    } of[];
+    /* Then, by site and other site: the first write of the other one that the site does not have. */
+} dlab_multi_leader_store_written;
 
 typedef struct dlab_multi_leader_store_monitor {
     const dlab_multi_leader_store *store;
     dlab_multi_leader_store_metrics *m;
     double sample_interval;
     int64_t from, until;   /* ns: when measurement begins; when clients stop writing */
-    bool samples_all_keys; /* cells can change without an output, as in a crash */
+    bool samples_all_keys; /* cells can change without an output, as with a planted bug */
+    bool checks_changes;   /* check the invariants at each change, for a core that has no `check` */
     bool over;             /* replies are not measured any more */
     dlab_ctx *ctx;
+    const void *states[DLAB_MULTI_LEADER_STORE_SITES_MAX];
     DLAB_POOL(dlab_multi_leader_store_write) writes; /* row 0 is unused, so that 0 can mean no write */
-    uint32_t *latest;   /* by key and site: its last write, unless all sites have it */
-    uint32_t *missing;  /* by key, site and other site: the first write that the other one does not have */
-    uint32_t *met;      /* by key and site: number of its last write that was counted as a conflict */
-    uint32_t *accepted; /* by key: writes */
-    bool *disputed;     /* by key: there was a conflict */
-    uint64_t *changed;  /* a bit for each key that has changed since the last sample */
-    dlab_multi_leader_store_divergence *apart,
-        total_divergence; /* by key, and their sum, at the last sample */
+    uint32_t travelling;                             /* writes that some site lacks */
+    dlab_buffer written;                             /* of dlab_multi_leader_store_written */
+    uint32_t *row_of, first_changed;                 /* row_of: by key */
+    dlab_multi_leader_store_divergence divergence;   /* of all keys at the last sample */
     dlab_multi_leader_store_availability by_site[DLAB_MULTI_LEADER_STORE_SITES_MAX];
-    size_t next; /* while waiting for convergence: all entries of `missing` before this one are 0 */
 } dlab_multi_leader_store_monitor;
 
 int dlab_multi_leader_store_monitor_open(dlab_multi_leader_store_monitor *x, dlab_ctx *ctx);
@@ -65,9 +75,11 @@ void dlab_multi_leader_store_monitor_measured(void *monitor, dlab_world *w, int6
 int dlab_multi_leader_store_monitor_begin(void *monitor, dlab_world *w);
 int dlab_multi_leader_store_monitor_output(void *monitor, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *w, const dlab_event *e);
+
+/* The hook `after` for heal_time: it ends the run as soon as every site has every write. */
 bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *w);
 
 /* At the end of the run, emit the table `availability` and count the lost writes. */
-int dlab_multi_leader_store_monitor_end(dlab_multi_leader_store_monitor *x, dlab_world *w);
+int dlab_multi_leader_store_monitor_end(dlab_multi_leader_store_monitor *x);
 
 #endif

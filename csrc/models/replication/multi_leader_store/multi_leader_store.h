@@ -136,10 +136,14 @@ typedef struct dlab_multi_leader_store {
     dlab_multi_leader_store_params p;
     dlab_client_rules clients;
     dlab_multi_leader_store_bugs bugs;
+    bool persists;        /* false: sites skip their writes to disk, because nothing crashes or shows them */
+    uint32_t written_max; /* the most keys that are ever written; 0: all */
     /* Derived from the members above by dlab_multi_leader_store_core. */
     uint32_t sites;
+    uint32_t slots; /* cells of a site */
+    bool sparse;    /* there are fewer cells than keys, and a key gets one when it is first written */
     /* Bytes of a cell; offsets and sizes of the parts of a state. */
-    size_t cell, cells, durable, links, peers, site_bytes;
+    size_t cell, head, index, cells, durable, links, slot_keys, peers, site_bytes;
     uint32_t batch; /* keys in a message */
     int64_t step_ns, timeout_ns;
 } dlab_multi_leader_store;

@@ -30,6 +30,7 @@ void dlab_multi_leader_store_search_target_open(dlab_multi_leader_store_search_t
     s->store = *like;
     s->store.clients.popularity = NULL;
     s->store.clients.write_until_ns = 0;
+    s->store.persists = true;
     s->core = dlab_multi_leader_store_core(&s->store);
     const dlab_multi_leader_store *c = &s->store;
     s->target =

@@ -5,26 +5,31 @@
 
 /* --- The order of changes */
 
+/* By slot: its key, in a sparse store. */
+static uint32_t *slot_keys(const step_context *t) { return (uint32_t *)(void *)(t->state + t->c->slot_keys); }
+
 /* Move a key that has changed to the end of the list, and give it the next change number. */
-static void put_last(const step_context *t, uint32_t key)
+static inline void put_last(const step_context *t, uint32_t key, uint32_t slot)
 {
-    multi_leader_link *links = multi_leader_links(t), *own = &links[key + 1];
+    multi_leader_link *links = multi_leader_links(t), *own = &links[slot + 1];
     if (own->change != 0) {
         links[own->before].after = own->after;
         links[own->after].before = own->before;
+    } else if (t->c->sparse) {
+        slot_keys(t)[slot] = key;
     }
     const uint32_t last = links[0].before;
     *own = (multi_leader_link){ .before = last, .after = 0, .change = ++multi_leader_head(t)->changes };
-    links[last].after = key + 1;
-    links[0].before = key + 1;
+    links[last].after = slot + 1;
+    links[0].before = slot + 1;
 }
 
-/* The first key whose change number is above `change`, plus one; 0 if there is none. */
-static uint32_t first_after(const step_context *t, uint32_t change)
+/* The first link whose change number is above `change`; 0 if there is none. The search begins at the link
+ * `at`, which for 0 is the end of the list, so a long backlog is not walked again for each message. */
+static uint32_t first_after(const multi_leader_link *links, uint32_t at, uint32_t change)
 {
-    const multi_leader_link *links = multi_leader_links(t);
-    uint32_t at = 0;
-    while (links[at].before != 0 && links[links[at].before].change > change) at = links[at].before;
+    while (at != 0 && links[at].change <= change) at = links[at].after;
+    while (links[links[at].before].change > change) at = links[at].before;
     return at;
 }
 
@@ -35,11 +40,13 @@ static bool is_hub(const step_context *t)
     return t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_STAR && t->node == 0;
 }
 
-static bool feeds(const step_context *t, uint32_t site)
+/* The set of sites to which this one sends its changes. */
+static uint32_t fed_sites(const step_context *t)
 {
-    if (site == t->node) return false;
-    if (t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING) return site == (t->node + 1) % t->c->sites;
-    return t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_ALL || is_hub(t) || site == 0;
+    const uint32_t others = ((UINT32_C(1) << t->c->sites) - 1) & ~(UINT32_C(1) << t->node);
+    if (t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_ALL || is_hub(t)) return others;
+    const bool next = t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING && t->node + 1 < t->c->sites;
+    return others & UINT32_C(1) << (next ? t->node + 1 : 0);
 }
 
 /* Has the site timeout passed since this time? 0 means that nothing is outstanding. */
@@ -57,68 +64,71 @@ static void resend_later(const step_context *t)
 }
 
 /* Send a site one message with the next changes. Returns false if there are none that it might lack. */
-static bool send_changes(const step_context *t, uint32_t site)
+static bool send_changes(const step_context *t, uint32_t site, multi_leader_peer *peer)
 {
     const dlab_multi_leader_store *c = t->c;
     const multi_leader_link *links = multi_leader_links(t);
-    multi_leader_peer *peer = multi_leader_peer_of(t, site);
-    multi_leader_changes header = { .after = peer->sent };
-    uint32_t at = first_after(t, peer->sent), upto = peer->sent;
-    dlab_message *m = NULL;
-    for (; at != 0 && header.count < c->batch; at = links[at].after) {
-        const multi_leader_cell *cell = multi_leader_cell_at(c, t->state, at - 1);
+    const size_t entry = sizeof(uint64_t) + c->cell;
+    dlab_outputs *out = t->out;
+    if (sizeof(multi_leader_changes) + c->batch * entry > out->bytes_max - out->bytes_used) {
+        out->overflow = true;
+        return false;
+    }
+    /* The changes are written in place, behind the header that dlab_send copies afterwards. */
+    unsigned char *const first = out->bytes + out->bytes_used + sizeof(multi_leader_changes);
+    uint32_t at = first_after(links, peer->resume, peer->sent), upto = 0, count = 0;
+    for (; at != 0 && count < c->batch; at = links[at].after) {
+        const multi_leader_cell *cell = multi_leader_cell_in(c, t->state, at - 1);
         upto = links[at].change;
         /* Skip a key whose current state came from that site. */
         if (cell->writer == site && !c->bugs.echoes) continue;
-        const uint64_t key = at - 1;
-        const uint32_t length = (uint32_t)(sizeof key + c->cell);
-        if (m == NULL)
-            m = dlab_send(t->out, site, DLAB_MULTI_LEADER_STORE_CHANGES, 0, 0, &header, sizeof header);
-        if (length > t->out->bytes_max - t->out->bytes_used) {
-            t->out->overflow = true;
-            return false;
-        }
-        memcpy(t->out->bytes + t->out->bytes_used, &key, sizeof key);
-        memcpy(t->out->bytes + t->out->bytes_used + sizeof key, cell, c->cell);
-        t->out->bytes_used += length;
-        m->length += length;
-        m->wire += length;
-        header.count++;
+        const uint64_t key = c->sparse ? slot_keys(t)[at - 1] : at - 1;
+        unsigned char *to = first + count++ * entry;
+        memcpy(to, &key, sizeof key);
+        memcpy(to + sizeof key, cell, entry - sizeof key);
     }
-    if (m == NULL) return false;
-    memcpy((void *)(uintptr_t)m->body, &header, sizeof header);
-    set_changes_payload(m, header.count, upto);
+    peer->resume = at;
+    if (count == 0) return false;
+    const multi_leader_changes header = { .after = peer->sent, .count = count };
+    const uint32_t length = (uint32_t)(count * entry);
+    dlab_message *m = dlab_send(out, site, DLAB_MULTI_LEADER_STORE_CHANGES, 0, 0, &header, sizeof header);
+    set_changes_payload(m, count, upto);
+    m->length += length;
+    m->wire += length;
+    out->bytes_used += length;
     peer->sent = upto;
     if (peer->waits == 0) peer->waits = t->in->now;
     resend_later(t);
     return true;
 }
 
-static inline void push(const step_context *t, uint32_t site)
+static inline void push(const step_context *t, uint32_t site, multi_leader_peer *peer, uint32_t changes)
 {
-    const multi_leader_peer *peer = multi_leader_peer_of(t, site);
-    if (is_silent(t, peer->waits)) return; /* resend() retries until it answers */
-    for (int i = 0; i < MULTI_LEADER_MESSAGES_AT_ONCE && peer->sent < multi_leader_head(t)->changes; i++)
-        if (!send_changes(t, site)) return;
+    if (peer->sent >= changes || is_silent(t, peer->waits)) return; /* resend() retries until it answers */
+    for (int i = 0; i < MULTI_LEADER_MESSAGES_AT_ONCE && peer->sent < changes; i++)
+        if (!send_changes(t, site, peer)) return;
 }
 
 static void push_all(const step_context *t)
 {
-    for (uint32_t site = 0; site < t->c->sites; site++)
-        if (feeds(t, site)) push(t, site);
+    multi_leader_peer *peers = multi_leader_peer_of(t, 0);
+    const uint32_t changes = multi_leader_head(t)->changes;
+    for (uint32_t left = fed_sites(t); left != 0; left &= left - 1)
+        push(t, (uint32_t)__builtin_ctz(left), &peers[__builtin_ctz(left)], changes);
 }
 
 static void resend(const step_context *t)
 {
     bool waits = false;
     multi_leader_peer_of(t, t->node)->resends = 0;
-    for (uint32_t site = 0; site < t->c->sites; site++) {
+    for (uint32_t left = fed_sites(t); left != 0; left &= left - 1) {
+        const uint32_t site = (uint32_t)__builtin_ctz(left);
         multi_leader_peer *peer = multi_leader_peer_of(t, site);
-        if (!feeds(t, site) || peer->confirmed >= peer->sent) continue;
+        if (peer->confirmed >= peer->sent) continue;
         waits = true;
         if (!is_silent(t, peer->waits)) continue;
         peer->sent = peer->confirmed;
-        if (!send_changes(t, site)) peer->waits = 0; /* it has overwritten all those keys itself */
+        if (!send_changes(t, site, peer)) peer->waits = 0; /* it has overwritten all those keys itself */
     }
     if (waits) resend_later(t);
 }
@@ -135,51 +145,73 @@ static void take_confirm(const step_context *t, const dlab_message *m)
     }
     peer->waits = peer->sent > peer->confirmed ? t->in->now : 0;
     if (peer->waits != 0) resend_later(t); /* this may be an old confirmation that no other follows */
-    push(t, m->from);
+    push(t, m->from, peer, multi_leader_head(t)->changes);
 }
 
 /* --- Storage */
 
 static void persist_head(const step_context *t)
 {
-    dlab_persist(t->out, 0, sizeof(multi_leader_site) + t->c->clients.clients * sizeof(uint32_t), false, 0);
+    dlab_persist(t->out, 0, t->c->head < MULTI_LEADER_HEAD_MAX ? t->c->head : MULTI_LEADER_HEAD_MAX, false,
+                 0);
 }
 
-static void persist(const step_context *t, uint32_t key)
+static void persist(const step_context *t, uint32_t slot)
 {
     persist_head(t);
-    dlab_persist(t->out, t->c->cells + key * t->c->cell, t->c->cell, false, 0);
+    dlab_persist(t->out, t->c->cells + slot * t->c->cell, t->c->cell, false, 0);
 }
 
-static void write_value(const step_context *t, uint32_t key, uint32_t value)
+/* The slot of a key that is about to change. */
+static inline uint32_t take_slot(const step_context *t, uint32_t key)
+{
+    const dlab_multi_leader_store *c = t->c;
+    if (!c->sparse) return key;
+    uint32_t *slot = &multi_leader_index(c, t->state)[key];
+    if (*slot != 0) return *slot;
+    if (multi_leader_head(t)->held < c->written_max) *slot = ++multi_leader_head(t)->held;
+    else t->out->overflow = true;
+    if (c->persists) dlab_persist(t->out, c->index + key * sizeof *slot, sizeof *slot, false, 0);
+    return *slot;
+}
+
+static void write_value(const step_context *t, uint32_t key, uint32_t slot, uint32_t value)
 {
     multi_leader_site *head = multi_leader_head(t);
-    dlab_multi_leader_store_put(t->c, multi_leader_cell_at(t->c, t->state, key), t->node, value, t->in->wall);
+    dlab_multi_leader_store_put(t->c, multi_leader_cell_in(t->c, t->state, slot), t->node, value,
+                                t->in->wall);
     head->allowed_changes++;
     head->touched = key + 1;
-    put_last(t, key);
+    put_last(t, key, slot);
     dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_ACCEPTS, key, value);
+}
+
+static void take_conflict(const step_context *t, uint32_t key, uint32_t slot)
+{
+    const dlab_multi_leader_store *c = t->c;
+    const multi_leader_cell *cell = multi_leader_cell_in(c, t->state, slot);
+    dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_CONFLICTS, key, cell->live);
+    if (t->out->scene != NULL) dlab_multi_leader_store_show_conflict(t, key);
+    if (c->p.resolution == DLAB_MULTI_LEADER_STORE_MERGE && dlab_multi_leader_store_value_count(c, cell) > 1)
+        write_value(t, key, slot, dlab_multi_leader_store_visible(c, cell));
 }
 
 static void take_change(const step_context *t, uint32_t key, const multi_leader_cell *other)
 {
     const dlab_multi_leader_store *c = t->c;
-    multi_leader_cell *cell = multi_leader_cell_at(c, t->state, key);
+    const uint32_t slot = take_slot(t, key);
     multi_leader_site *head = multi_leader_head(t);
     bool conflict = false;
-    const uint32_t fresh = dlab_multi_leader_store_join(c, cell, other, &conflict);
-    const bool passes_on = c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING || is_hub(t) || c->bugs.echoes;
+    const uint32_t fresh =
+        dlab_multi_leader_store_join(c, multi_leader_cell_in(c, t->state, slot), other, &conflict);
     if (fresh == 0 && !c->bugs.echoes) return;
     head->allowed_changes += fresh > 0;
     head->touched = key + 1;
-    if (passes_on) put_last(t, key);
+    if (c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING || is_hub(t) || c->bugs.echoes)
+        put_last(t, key, slot);
     dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_LEARNS, key, 0);
-    if (conflict) dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_CONFLICTS, key, cell->live);
-    if (conflict && t->out->scene != NULL) dlab_multi_leader_store_show_conflict(t, key);
-    if (conflict && c->p.resolution == DLAB_MULTI_LEADER_STORE_MERGE &&
-        dlab_multi_leader_store_value_count(c, cell) > 1)
-        write_value(t, key, dlab_multi_leader_store_visible(c, cell));
-    persist(t, key);
+    if (conflict) take_conflict(t, key, slot);
+    if (c->persists) persist(t, slot);
 }
 
 static void take_changes(const step_context *t, const dlab_message *m)
@@ -200,7 +232,7 @@ static void take_changes(const step_context *t, const dlab_message *m)
 
 /* --- Operations */
 
-static void reply(const step_context *t, uint32_t to, const multi_leader_header *header, bool refused)
+static inline void reply(const step_context *t, uint32_t to, const multi_leader_header *header, bool refused)
 {
     const multi_leader_cell *cell = multi_leader_cell_at(t->c, t->state, header->key);
     multi_leader_header back = *header;
@@ -218,6 +250,9 @@ static bool is_duplicate(const step_context *t, const dlab_message *m, const mul
     if (m->kind == DLAB_MULTI_LEADER_STORE_READ) return false;
     if (header->sequence <= *last) return true;
     *last = header->sequence;
+    const size_t offset = (size_t)((unsigned char *)last - t->state);
+    if (t->c->persists && offset >= MULTI_LEADER_HEAD_MAX)
+        dlab_persist(t->out, offset, sizeof *last, false, 0);
     return false;
 }
 
@@ -228,8 +263,9 @@ static void execute(const step_context *t, const dlab_message *m, const multi_le
             t->out, DLAB_MULTI_LEADER_STORE_SHOWS, header->key,
             dlab_multi_leader_store_value_count(t->c, multi_leader_cell_at(t->c, t->state, header->key)));
     } else {
-        write_value(t, header->key, written_value(m));
-        persist(t, header->key);
+        const uint32_t slot = take_slot(t, header->key);
+        write_value(t, header->key, slot, written_value(m));
+        if (t->c->persists) persist(t, slot);
     }
     reply(t, m->from, header, false);
     if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE) push_all(t);
@@ -250,14 +286,15 @@ static void forward(const step_context *t, const dlab_message *m, const multi_le
     }
     if (peer->asks == 0) peer->asks = peer->tried = t->in->now;
     /* Persist the sequence number. A duplicate must not be refused, because the home may apply the write. */
-    if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE) persist_head(t);
+    if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE && t->c->persists) persist_head(t);
     dlab_send(t->out, home, m->kind, message_key(m), written_value(m), header, sizeof *header);
 }
 
 static void take_operation(const step_context *t, const dlab_message *m)
 {
     const multi_leader_header *header = m->body;
-    const uint32_t home = dlab_multi_leader_store_home(t->c, header->key);
+    const uint32_t home =
+        t->c->p.home_fraction > 0 ? dlab_multi_leader_store_home(t->c, header->key) : t->node;
     const bool there =
         m->kind == DLAB_MULTI_LEADER_STORE_WRITE || t->c->p.read_from == DLAB_MULTI_LEADER_STORE_READ_HOME;
     if (is_duplicate(t, m, header)) return;
@@ -282,8 +319,9 @@ static void restart(const step_context *t)
     const dlab_multi_leader_store *c = t->c;
     multi_leader_site *head = multi_leader_head(t);
     for (uint32_t key = 0; key < c->clients.keys; key++) {
-        if (multi_leader_cell_at(c, t->state, key)->number == 0) continue;
-        put_last(t, key);
+        const uint32_t slot = multi_leader_slot_of(c, t->state, key);
+        if (multi_leader_cell_in(c, t->state, slot)->number == 0) continue;
+        put_last(t, key, slot);
         head->allowed_changes++;
     }
     dlab_persist(t->out, 0, sizeof *head, false, 0);

@@ -29,7 +29,7 @@ static void grant(const step_context *t, uint32_t region, uint64_t round)
 static void publish(const step_context *t, bool routes, uint32_t but)
 {
     const dlab_multi_region *c = t->c;
-    dlab_persist(t->out, 0, sizeof(multi_region_control), false, 0);
+    multi_region_persist(t, 0, sizeof(multi_region_control));
     for (uint32_t i = 0; i < c->regions; i++)
         if (i != but) grant(t, i, 0);
     for (uint32_t i = 0; routes && i < c->clients.clients; i++)
@@ -150,7 +150,7 @@ static void handle_operator(const step_context *t, const dlab_message *m)
     } else {
         own->given_up &= ~(1u << request_region(m));
     }
-    dlab_persist(t->out, 0, sizeof *own, false, 0);
+    multi_region_persist(t, 0, sizeof *own);
 }
 
 static void start(const step_context *t)
@@ -164,7 +164,7 @@ static void start(const step_context *t)
             dlab_set_timer_for(t->out, DLAB_MULTI_REGION_TIMER_FAILBACK, i + 1, t->c->failback_ns,
                                t->c->failback_ns);
     }
-    dlab_persist(t->out, 0, sizeof *own, false, 0);
+    multi_region_persist(t, 0, sizeof *own);
     dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_MONITOR, t->c->beat_ns, t->c->beat_ns);
 }
 

@@ -188,11 +188,12 @@ static bool is_returning(const step_context *t)
     return returns;
 }
 
-static void take_copy(const step_context *t, bool is_authoritative, uint32_t key,
-                      const multi_region_cell *other)
+/* A copy replaces an older cell, or any cell if its sender serves the key's home. */
+static void take_copy(const step_context *t, uint32_t served, uint32_t key, const multi_region_cell *other)
 {
     multi_region_cell *cell = multi_region_cell_at(t->state, key);
-    if (other->version == cell->version || (!is_authoritative && other->version < cell->version)) return;
+    if (other->version == cell->version) return;
+    if (other->version < cell->version && (served >> dlab_multi_region_home(t->c, key) & 1) == 0) return;
     cell->version = other->version;
     cell->value = other->value;
     cell->updates = other->updates;
@@ -205,13 +206,11 @@ void dlab_multi_region_take_copies(const step_context *t, const dlab_message *m)
     const multi_region_cell *cells = m->body;
     if (!own->collecting || message_round(m) != own->round || message_first_key(m) != own->next[m->from])
         return;
-    for (uint32_t i = 0; i < count; i++) {
-        const uint32_t key = message_first_key(m) + i;
-        if (!is_returning(t))
-            take_copy(t, copies_served_homes(m) >> dlab_multi_region_home(t->c, key) & 1, key, &cells[i]);
-    }
-    dlab_persist(t->out, message_first_key(m) * sizeof(multi_region_cell), count * sizeof(multi_region_cell),
-                 false, 0);
+    if (!is_returning(t))
+        for (uint32_t i = 0; i < count; i++)
+            take_copy(t, copies_served_homes(m), message_first_key(m) + i, &cells[i]);
+    multi_region_persist(t, message_first_key(m) * sizeof(multi_region_cell),
+                         count * sizeof(multi_region_cell));
     own->next[m->from] += count;
     if (own->next[m->from] < t->c->clients.keys) return;
     own->answered |= 1u << m->from;

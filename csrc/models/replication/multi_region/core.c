@@ -44,9 +44,16 @@ static void send_operation(const void *protocol, uint32_t node, const dlab_clien
 static uint32_t own_key(const void *protocol, uint32_t node, uint32_t key, dlab_rng *rng)
 {
     const dlab_multi_region *c = protocol;
-    const uint32_t place = c->place[node - c->first_client], base = key - key % c->regions + place;
     if (c->p.locality == 0 || dlab_rng_unit(rng) >= c->p.locality) return key;
+    const uint32_t base = key - key % c->regions + dlab_multi_region_place_of(c, node - c->first_client);
     return base < c->clients.keys ? base : base >= c->regions ? base - c->regions : key;
+}
+
+/* Does this user ignore the TTL? Those who do are evenly spaced among the users of each region. */
+static bool keeps_address(const dlab_multi_region *c, uint32_t client)
+{
+    const uint32_t k = client - c->first_user[dlab_multi_region_place_of(c, client)];
+    return floor((k + 1) * c->p.ttl_ignored + 0.5) > floor(k * c->p.ttl_ignored + 0.5);
 }
 
 /* The regions that are up have changed. The user notices when their cached DNS answer expires. */
@@ -54,7 +61,7 @@ static void handle_routes(const dlab_multi_region *c, uint32_t client, multi_reg
                           dlab_outputs *out)
 {
     user->up = up;
-    if (c->keeps_address[client] || user->asks) return;
+    if (user->asks || keeps_address(c, client)) return;
     user->asks = 1;
     dlab_set_timer(out, DLAB_MULTI_REGION_TIMER_DNS, 0, c->ttl_ns);
 }
@@ -63,7 +70,7 @@ static void handle_routes(const dlab_multi_region *c, uint32_t client, multi_reg
  * distributes them evenly. */
 static uint32_t entry_of(const dlab_multi_region *c, uint32_t client, uint32_t up)
 {
-    const uint32_t place = c->place[client];
+    const uint32_t place = dlab_multi_region_place_of(c, client);
     uint32_t left = 0;
     if (c->p.reroute == DLAB_MULTI_REGION_REROUTE_NEAREST || (up >> place & 1) != 0)
         return multi_region_nearest_up(c, place, up);
@@ -73,32 +80,47 @@ static uint32_t entry_of(const dlab_multi_region *c, uint32_t client, uint32_t u
     return MULTI_REGION_NOBODY;
 }
 
-static void step_user(const dlab_multi_region *c, uint32_t node, dlab_client *s, const dlab_input *in,
-                      dlab_outputs *out)
+/* A user's start, new routes, or the end of their cached DNS answer. */
+static __attribute__((noinline)) void route_user(const dlab_multi_region *c, uint32_t node, dlab_client *s,
+                                                 const dlab_input *in, dlab_outputs *out)
 {
     const uint32_t client = node - c->first_client;
     multi_region_user *user = multi_region_user_of(c, s);
-    if (in->kind == DLAB_ON_START) user->entry = c->place[client];
-    if (in->kind == DLAB_ON_MESSAGE && in->message->kind == DLAB_MULTI_REGION_ROUTES) {
-        handle_routes(c, client, user, regions_up(in->message), out);
+    if (in->kind == DLAB_ON_START) {
+        user->entry = dlab_multi_region_place_of(c, client);
+        dlab_client_step(&c->clients, c, node, s, in, out);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        const multi_region_operation *operation = in->message->body;
-        if (operation->refused && c->clients.retry_ns > 0) return; /* the user retries later */
-        const dlab_client_result result = { .sequence = operation->sequence,
-                                            .from = in->message->from,
-                                            .failed = operation->refused != 0,
-                                            .value = result_value(in->message),
-                                            .version = message_version(in->message) };
-        dlab_client_reply(&c->clients, s, &result, out);
-    } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_MULTI_REGION_TIMER_DNS) {
+        handle_routes(c, client, user, regions_up(in->message), out);
+    } else {
         const uint32_t entry = entry_of(c, client, user->up);
         user->asks = 0;
         if (out->scene != NULL && entry != MULTI_REGION_NOBODY && entry != user->entry)
             dlab_scene_event(out->scene, out->scene_time, node, entry, "reroutes");
         if (entry != MULTI_REGION_NOBODY) user->entry = entry;
-    } else {
-        dlab_client_step(&c->clients, c, node, s, in, out);
     }
+}
+
+static void take_result(const dlab_multi_region *c, dlab_client *s, const dlab_message *m, dlab_outputs *out)
+{
+    const multi_region_operation *operation = m->body;
+    if (operation->refused && c->clients.retry_ns > 0) return; /* the user retries later */
+    const dlab_client_result result = { .sequence = operation->sequence,
+                                        .from = m->from,
+                                        .failed = operation->refused != 0,
+                                        .value = result_value(m),
+                                        .version = message_version(m) };
+    dlab_client_reply(&c->clients, s, &result, out);
+}
+
+static void step_user(const dlab_multi_region *c, uint32_t node, dlab_client *s, const dlab_input *in,
+                      dlab_outputs *out)
+{
+    if (in->kind == DLAB_ON_MESSAGE && in->message->kind != DLAB_MULTI_REGION_ROUTES)
+        take_result(c, s, in->message, out);
+    else if (in->kind == DLAB_ON_REQUEST ||
+             (in->kind == DLAB_ON_TIMER && in->timer != DLAB_MULTI_REGION_TIMER_DNS))
+        dlab_client_step(&c->clients, c, node, s, in, out);
+    else route_user(c, node, s, in, out);
 }
 
 /* --- The core */
@@ -111,13 +133,15 @@ static uint32_t role(const dlab_core *core, uint32_t node)
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    const step_context t = { .c = core->config, .node = node, .state = state, .in = in, .out = out };
+    const dlab_multi_region *c = core->config;
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return; /* every message carries a checksum */
-    switch (role(core, node)) {
-    case REGION: dlab_multi_region_region_step(&t); break;
-    case CONTROLLER: dlab_multi_region_control_step(&t); break;
-    default: step_user(t.c, node, state, in, out);
+    if (node >= c->first_client) {
+        step_user(c, node, state, in, out);
+        return;
     }
+    const step_context t = { .c = c, .node = node, .state = state, .in = in, .out = out };
+    if (node < c->regions) dlab_multi_region_region_step(&t);
+    else dlab_multi_region_control_step(&t);
 }
 
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
@@ -181,7 +205,8 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
 }
 
 /* After a takeover, compare the new home's writes with those accepted and acknowledged before. */
-static void check_takeover(const dlab_multi_region *c, const dlab_view *view, ghost *g)
+static __attribute__((noinline)) void check_takeover(const dlab_multi_region *c, const dlab_view *view,
+                                                     ghost *g)
 {
     for (uint32_t key = 0; key < c->clients.keys; key++) {
         const uint32_t home = dlab_multi_region_home(c, key),
@@ -197,7 +222,8 @@ static void check_takeover(const dlab_multi_region *c, const dlab_view *view, gh
 
 /* Check that a majority has the write that was just acknowledged. A crashed region counts, because its disk
  * may have it. */
-static void check_majority(const dlab_multi_region *c, const dlab_view *view, ghost *g)
+static __attribute__((noinline)) void check_majority(const dlab_multi_region *c, const dlab_view *view,
+                                                     ghost *g)
 {
     uint32_t copies = 0;
     for (uint32_t i = 0; i < c->regions; i++)
@@ -257,7 +283,7 @@ dlab_core dlab_multi_region_core(dlab_multi_region *c)
         .nodes = c->first_client + c->clients.clients,
         .timers = DLAB_MULTI_REGION_TIMER_COUNT,
         .state_bytes = c->region_bytes > user ? c->region_bytes : user,
-        .durable = c->durable,
+        .durable = c->skips_disk ? 0 : c->durable,
         .ghost_bytes = sizeof(ghost) + c->clients.keys * sizeof(uint32_t[3]),
         .outputs_max = 160 + per_client * c->clients.clients + chunks + 4 * c->regions,
         .bytes_max = (uint32_t)(c->clients.keys * sizeof(multi_region_cell) + 32 * 1024),

@@ -139,11 +139,8 @@ static int place_clients(dlab_multi_region *c, const dlab_multi_region_place *ro
         before += (count == 0 ? 1 : rows[i].users) / all;
         const uint32_t end = i + 1 == c->regions ? clients : (uint32_t)(before * clients + 0.5);
         c->users[i] = end > client ? end - client : 0;
-        for (uint32_t k = 0; client < end; client++, k++) {
-            const double share = c->p.ttl_ignored;
-            c->place[client] = (uint8_t)i;
-            c->keeps_address[client] = floor((k + 1) * share + 0.5) > floor(k * share + 0.5);
-        }
+        c->first_user[i] = client;
+        client += c->users[i];
     }
     return DLAB_OK;
 }
@@ -167,8 +164,9 @@ int dlab_multi_region_lay_links(const dlab_multi_region *c, dlab_net *net)
     for (uint32_t i = 0; i < c->regions; i++) {
         for (uint32_t k = 0; k < c->regions; k++) set_link_kind(net, i, k, link_kinds[i][k]);
         for (uint32_t k = 0; k < c->clients.clients; k++) {
-            set_link_kind(net, i, c->first_client + k, link_kinds[i][c->place[k]]);
-            set_link_kind(net, c->first_client + k, i, link_kinds[c->place[k]][i]);
+            const uint32_t place = dlab_multi_region_place_of(c, k);
+            set_link_kind(net, i, c->first_client + k, link_kinds[i][place]);
+            set_link_kind(net, c->first_client + k, i, link_kinds[place][i]);
         }
     }
     return DLAB_OK;

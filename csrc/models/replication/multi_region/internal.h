@@ -35,9 +35,13 @@ static inline uint32_t multi_region_nearest_up(const dlab_multi_region *c, uint3
     return MULTI_REGION_NOBODY;
 }
 
+static inline void multi_region_persist(const step_context *t, size_t offset, size_t length)
+{
+    if (!t->c->skips_disk) dlab_persist(t->out, offset, length, false, 0);
+}
 static inline void multi_region_persist_cell(const step_context *t, uint32_t key)
 {
-    dlab_persist(t->out, key * sizeof(multi_region_cell), sizeof(multi_region_cell), false, 0);
+    multi_region_persist(t, key * sizeof(multi_region_cell), sizeof(multi_region_cell));
 }
 
 /* The map as it is at the start. */

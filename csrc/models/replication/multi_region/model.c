@@ -5,17 +5,13 @@
  * region is lost for a while: it crashes, it is cut off from the others but not from its own users, or it is
  * gray and loses some messages while it looks alive. Further faults follow a plan. Regions talk over
  * connections that keep messages in order, as TCP does. A message takes `delay` within a region, and half the
- * round trip on top between two of them.
- *
- * A default run takes about 3 times as long as a loop written for it (benchmarks/loops). More than half of
- * the time goes into the scheduler, links and timers, which allow any delay and any fault, a fifth into the
- * users, and a fifth into the protocol and its monitor. Every pair of nodes has a link, 6 MB in all, so a run
- * does not fit into the processor's cache as that loop does. */
+ * round trip on top between two of them. */
 #include <math.h>
 #include <stdio.h>
 
 #include <distlab/trial.h>
 
+#include "engine/frame/too_large.h"
 #include "engine/scene/scene.h"
 #include "models/replication/multi_region/monitor.h"
 
@@ -36,7 +32,7 @@ DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MULTI_REGION_INVARIANTS);
 #define OUTAGES(X) X(OUTAGE_CRASH, "crash") X(OUTAGE_ISOLATED, "isolated") X(OUTAGE_GRAY, "gray")
 enum { OUTAGES(DLAB_CODE) };
 
-enum { KEYS_MAX = 2000 };
+enum { TRACE_TABLE };
 
 typedef struct params {
     dlab_multi_region_params store;
@@ -73,7 +69,7 @@ static const dlab_field param_fields[] = {
                .doc = "Operations per second of all users together while nothing fails."),
     DLAB_FIELD(params, write_fraction, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 1,
                .doc = "Fraction of operations that are writes."),
-    DLAB_FIELD(params, keys, .dflt = 500, .min = 1, .max = KEYS_MAX, .low = 10, .high = KEYS_MAX,
+    DLAB_FIELD(params, keys, .dflt = 500, .min = 1, .max = DLAB_KEYS_MAX, .low = 10, .high = 2000,
                .log_scale = true, .doc = "Number of keys. They belong to the regions in turn."),
     DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0,
                .doc = "Skew of the popularity of keys: the k-th most popular one has a share proportional to "
@@ -255,6 +251,15 @@ static bool is_linearizable(const params *p, const dlab_pool *pool)
            dlab_trial_knows_time(&trial_params, pool) && !dlab_faults_lose_disks(p->faults, pool);
 }
 
+/* Writes to disk matter only after a crash, and in a trace or a scene. */
+static bool uses_disks(const params *p, const dlab_ctx *ctx)
+{
+    const dlab_trial_params trial_params = trial_params_of(p);
+    return (is_lost(p) && p->outage_kind == OUTAGE_CRASH) ||
+           dlab_trial_has_crashes(&trial_params, ctx->pool) || dlab_wants(ctx, TRACE_TABLE) ||
+           dlab_recording(ctx);
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -262,16 +267,22 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_trial_params trial_params = trial_params_of(p);
     dlab_multi_region *store = dlab_alloc(ctx, 1, sizeof *store);
     run_state *x = dlab_alloc(ctx, 1, sizeof *x);
-    uint16_t beside[DLAB_CLIENTS_MAX];
+    uint16_t *beside = dlab_alloc(ctx, (size_t)p->clients, sizeof *beside);
     dlab_zipf popularity;
     dlab_rng rng;
-    if (store == NULL || x == NULL || open_store(p, ctx->pool, store, &ctx->err) ||
+    if (store == NULL || x == NULL || beside == NULL || open_store(p, ctx->pool, store, &ctx->err) ||
         dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err))
         return ctx->err.code;
     store->clients.popularity = &popularity;
     (void)set_pace(p, ctx->pool, store);
+    store->skips_disk = !uses_disks(p, ctx);
     const dlab_core core = dlab_multi_region_core(store);
-    for (uint32_t k = 0; k < store->clients.clients; k++) beside[k] = store->place[k];
+    const double bytes = (double)store->first_client * (double)(core.state_bytes + core.durable);
+    if (dlab_refuse_too_large(ctx, bytes, (double)p->keys * store->regions, "copies of keys",
+                              "lower keys or regions"))
+        return ctx->err.code;
+    for (uint32_t k = 0; k < store->clients.clients; k++)
+        beside[k] = (uint16_t)dlab_multi_region_place_of(store, k);
     dlab_stream(ctx, &rng, dlab_purpose_of("replication.multi_region.lost"), 0);
     const uint32_t any = (uint32_t)dlab_rng_below(&rng, store->regions);
     const uint32_t lost = p->lost_region < 0 ? any : (uint32_t)p->lost_region;
@@ -308,9 +319,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     };
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_multi_region_monitor_end(&x->monitor, &trial.world);
+    dlab_refuse_if_exhausted(ctx, (double)p->keys * store->regions, "copies of keys",
+                             "lower keys or regions");
     m->seen.stale_fraction = stale.stale_fraction;
     m->failed_failovers = x->monitor.failed_failovers;
-    return dlab_trial_close(&trial, code);
+    return dlab_trial_close(&trial, code ? ctx->err.code : DLAB_OK);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

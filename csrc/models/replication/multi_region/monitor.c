@@ -79,6 +79,7 @@ int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx)
 {
     const uint32_t regions = x->store->regions;
     x->ctx = ctx;
+    x->records = ctx->wanted != 0 || ctx->scene != NULL;
     x->users = dlab_alloc(ctx, x->store->clients.clients + 1, sizeof *x->users);
     if (x->users == NULL || dlab_open_rows(ctx, DLAB_MULTI_REGION_USERS_TABLE, x->rows, regions))
         return ctx->err.code;
@@ -130,12 +131,21 @@ static void end_operation(dlab_multi_region_monitor *x, dlab_multi_region_user_s
     }
 }
 
-static void record(dlab_multi_region_monitor *x, uint32_t client, const dlab_client *s, int64_t now,
-                   bool failed)
+static bool has_failed(const dlab_client *s, uint32_t note)
 {
-    const uint32_t region = x->store->place[client];
+    return note == DLAB_MULTI_REGION_NOTE_GAVE_UP || s->failed;
+}
+
+/* Add an operation to the output tables and the scene. */
+static void record(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t node, bool failed)
+{
+    const uint32_t client = node - x->store->first_client;
+    const dlab_client *s = dlab_world_state(w, node);
+    const int64_t now = dlab_world_now(w);
+    const uint32_t region = dlab_multi_region_place_of(x->store, client);
     const int64_t latency = now - x->users[client].begun;
     const bool reads = s->kind == DLAB_CLIENT_READ;
+    if (dlab_recording(x->ctx)) dlab_multi_region_show_operation(w, node, latency, failed);
     if (dlab_wants(x->ctx, DLAB_MULTI_REGION_TIMELINE_TABLE)) {
         dlab_ratio_add(&x->now[region].success_ratio, !failed, 1);
         x->now[region].served.num += !failed;
@@ -148,34 +158,45 @@ static void record(dlab_multi_region_monitor *x, uint32_t client, const dlab_cli
                               latency);
 }
 
-static int take_note(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t node, uint32_t note)
+static inline void follow_user(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t node,
+                               uint32_t note)
 {
-    const uint32_t client = node - x->store->first_client;
-    const dlab_client *s = dlab_world_state(w, node);
+    dlab_multi_region_user_state *user = &x->users[node - x->store->first_client];
     const int64_t now = dlab_world_now(w);
-    while (now >= x->intervals.end)
-        if (dlab_intervals_next(&x->intervals)) return x->ctx->err.code;
     if (note == DLAB_MULTI_REGION_NOTE_INVOKE) {
-        begin_operation(x, &x->users[client], now);
-        x->users[client].waits = true;
+        begin_operation(x, user, now);
+        user->waits = true;
         x->m->overload.den += now >= x->from;
-    } else {
-        const bool failed = note == DLAB_MULTI_REGION_NOTE_GAVE_UP || s->failed;
-        const int64_t retry = x->store->clients.retry_ns;
-        dlab_multi_region_user_state *user = &x->users[client];
-        user->waits = false;
-        record(x, client, s, now, failed);
-        if (dlab_recording(x->ctx)) dlab_multi_region_show_operation(w, node, now - user->begun, failed);
-        if (!failed && retry > 0 && now - user->begun > retry) count_long_wait(x, user, now, true);
-        end_operation(x, user, s->kind, failed);
+        return;
     }
+    const dlab_client *s = dlab_world_state(w, node);
+    const bool failed = has_failed(s, note);
+    const int64_t retry = x->store->clients.retry_ns;
+    user->waits = false;
+    if (retry > 0 && !failed && now - user->begun > retry) count_long_wait(x, user, now, true);
+    end_operation(x, user, s->kind, failed);
+}
+
+/* The same in a run with tables or a scene. */
+static __attribute__((noinline)) int record_user(dlab_multi_region_monitor *x, const dlab_world *w,
+                                                 uint32_t node, uint32_t note)
+{
+    while (dlab_world_now(w) >= x->intervals.end)
+        if (dlab_intervals_next(&x->intervals)) return x->ctx->err.code;
+    if (note != DLAB_MULTI_REGION_NOTE_INVOKE)
+        record(x, w, node, has_failed(dlab_world_state(w, node), note));
+    follow_user(x, w, node, note);
     return DLAB_OK;
 }
 
 int dlab_multi_region_monitor_output(void *monitor, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_multi_region_monitor *x = monitor;
-    if (o->kind == DLAB_NOTE && node >= x->store->first_client) return take_note(x, w, node, o->message.kind);
+    if (o->kind == DLAB_NOTE && node >= x->store->first_client) {
+        if (x->records) return record_user(x, w, node, o->message.kind);
+        follow_user(x, w, node, o->message.kind);
+        return DLAB_OK;
+    }
     x->failed_failovers += o->kind == DLAB_NOTE && o->message.kind == DLAB_MULTI_REGION_NOTE_STUCK;
     if (o->kind != DLAB_APPLY) return DLAB_OK;
     if (o->message.kind == DLAB_MULTI_REGION_CONFLICTS) x->m->conflicts += conflicting_writes(&o->message);
@@ -217,7 +238,7 @@ int dlab_multi_region_monitor_end(dlab_multi_region_monitor *x, dlab_world *w)
         if (user->waits) count_long_wait(x, user, now, false);
         begin_operation(x, user, now);
         down += dlab_seconds(user->down);
-        by_region[x->store->place[k]] += dlab_seconds(user->down);
+        by_region[dlab_multi_region_place_of(x->store, k)] += dlab_seconds(user->down);
         const int64_t again = user->again != 0 ? user->again : now;
         if (user->hit) dlab_histogram_record(&x->m->recovery_time, again - x->lost_at);
     }

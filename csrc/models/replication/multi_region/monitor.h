@@ -50,6 +50,7 @@ typedef struct dlab_multi_region_monitor {
     double between;        /* s between losses of regions */
     double interval;
     dlab_ctx *ctx;
+    bool records; /* the run keeps a table or a scene */
     dlab_multi_region_user_state *users;
     dlab_multi_region_users_row rows[DLAB_MULTI_REGION_REGIONS_MAX];
     dlab_multi_region_timeline_row now[DLAB_MULTI_REGION_REGIONS_MAX];

@@ -197,16 +197,16 @@ typedef struct dlab_multi_region {
     dlab_multi_region_params p;
     dlab_client_rules clients;
     dlab_multi_region_bugs bugs;
+    bool skips_disk; /* nodes leave out their writes to disk, because nothing crashes or shows them */
     /* Derived from the members above by dlab_multi_region_open and dlab_multi_region_core. */
     const dlab_multi_region_place *geography; /* NULL: the built-in one */
     uint32_t regions, control, first_client;  /* nodes: regions, the controller, clients */
     double rtt[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX]; /* s */
     /* By region: all regions in order of round trip, itself first. */
     uint8_t nearest[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX];
-    uint32_t users[DLAB_MULTI_REGION_REGIONS_MAX];  /* clients in each region */
-    double capacity[DLAB_MULTI_REGION_REGIONS_MAX]; /* requests per second */
-    uint8_t place[DLAB_CLIENTS_MAX];                /* by client: its region */
-    bool keeps_address[DLAB_CLIENTS_MAX];           /* by client: it ignores the TTL */
+    uint32_t users[DLAB_MULTI_REGION_REGIONS_MAX];      /* clients in each region */
+    double capacity[DLAB_MULTI_REGION_REGIONS_MAX];     /* requests per second */
+    uint32_t first_user[DLAB_MULTI_REGION_REGIONS_MAX]; /* clients of a region have consecutive numbers */
     int64_t lag_ns, detect_ns, lease_ns, beat_ns, ttl_ns, manual_ns, failback_ns;
     size_t durable, region, last, pending, ring, region_bytes, user; /* where the parts of a state begin */
     uint32_t ring_size, chunk; /* capacity of the queue of unsent changes; keys in a COPIES message */
@@ -227,6 +227,14 @@ int dlab_multi_region_lay_links(const dlab_multi_region *store, dlab_net *net);
 
 /* The home of a key while no region has failed. */
 uint32_t dlab_multi_region_home(const dlab_multi_region *store, uint32_t key);
+
+/* The region in which a client lives. */
+static inline uint32_t dlab_multi_region_place_of(const dlab_multi_region *store, uint32_t client)
+{
+    uint32_t place = 0;
+    for (uint32_t i = 1; i < store->regions; i++) place += client >= store->first_user[i];
+    return place;
+}
 
 /* Do keys have a home region in this pattern? */
 static inline bool dlab_multi_region_has_homes(const dlab_multi_region *store)

@@ -56,8 +56,8 @@ static bool leads(const step_context *t, uint32_t home)
 
 /* --- Answers */
 
-static void answer(const step_context *t, const multi_region_operation *operation, uint32_t value,
-                   uint64_t version, bool refused)
+static inline void answer(const step_context *t, const multi_region_operation *operation, uint32_t value,
+                          uint64_t version, bool refused)
 {
     multi_region_operation back = *operation;
     back.refused = refused;
@@ -278,9 +278,10 @@ static void execute(const step_context *t, const dlab_message *m, const multi_re
 static bool has_capacity(const step_context *t)
 {
     multi_region_region *own = multi_region_own(t);
-    const double capacity = t->c->capacity[t->node], most = fmax(capacity, 1);
+    const double capacity = t->c->capacity[t->node], most = capacity > 1 ? capacity : 1;
     if (isinf(capacity)) return true;
-    own->tokens = fmin(most, own->tokens + capacity * dlab_seconds(t->in->now - own->filled_at));
+    const double tokens = own->tokens + capacity * dlab_seconds(t->in->now - own->filled_at);
+    own->tokens = tokens < most ? tokens : most;
     own->filled_at = t->in->now;
     if (own->tokens < 1) return false;
     own->tokens--;

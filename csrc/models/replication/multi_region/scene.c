@@ -17,7 +17,7 @@ static const char *region_name(const dlab_multi_region *c, uint32_t region)
 static uint32_t origin_of(const dlab_multi_region *c, uint32_t value)
 {
     const uint32_t client = dlab_value_writer(value) - 1;
-    return client < DLAB_CLIENTS_MAX ? c->place[client] + 1u : 0;
+    return client < c->clients.clients ? dlab_multi_region_place_of(c, client) + 1u : 0;
 }
 
 /* What a region does, as far as it knows, and for how many homes it acts. */
@@ -64,7 +64,8 @@ void dlab_multi_region_show(const dlab_core *core, const dlab_shown *node)
     const dlab_multi_region *c = core->config;
     if (node->node == c->control) return;
     const bool is_region = node->node < c->regions;
-    const uint32_t region = is_region ? node->node : c->place[node->node - c->first_client];
+    const uint32_t region =
+        is_region ? node->node : dlab_multi_region_place_of(c, node->node - c->first_client);
     const char *name = region_name(c, region);
     if (*name != '\0') dlab_scene_state(node->scene, node->time, node->node, "name=%s", name);
     else dlab_scene_state(node->scene, node->time, node->node, "name=Region %u", region);

@@ -47,5 +47,5 @@ void dlab_multi_region_search_target_open(dlab_multi_region_search_target *s, co
         for (uint32_t kind = DLAB_MULTI_REGION_ASK_READ; kind <= DLAB_MULTI_REGION_ASK_WRITE; kind++)
             if (s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX)
                 s->requests[s->target.request_count++] =
-                    client_request(c->first_client + client, kind, c->place[client]);
+                    client_request(c->first_client + client, kind, dlab_multi_region_place_of(c, client));
 }

@@ -77,7 +77,7 @@ static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output 
         write_log(r, dlab_seconds(dlab_world_now(w)), &o->message);
     } else if (o->message.kind != DLAB_MULTI_REGION_NOTE_INVOKE) {
         const dlab_client *s = dlab_world_state(w, node);
-        tally *t = &r->tallies[c->place[node - c->first_client]];
+        tally *t = &r->tallies[dlab_multi_region_place_of(c, node - c->first_client)];
         t->done++;
         t->failed += o->message.kind == DLAB_MULTI_REGION_NOTE_GAVE_UP || s->failed;
     }
@@ -175,9 +175,7 @@ static int carry_out(run *r, dlab_world *w, const dlab_drill_move *move)
     case OUTAGE_ADD_CAPACITY:
         for (uint32_t i = 0; i < c->regions; i++) c->capacity[i] *= more_capacity;
         break;
-    case OUTAGE_RESTART_CLIENTS:
-        memset(c->keeps_address, 0, sizeof c->keeps_address);
-        return order(r, w, DLAB_MULTI_REGION_ANNOUNCE, 0);
+    case OUTAGE_RESTART_CLIENTS: c->p.ttl_ignored = 0; return order(r, w, DLAB_MULTI_REGION_ANNOUNCE, 0);
     default: break;
     }
     return DLAB_OK;
