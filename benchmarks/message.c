@@ -34,7 +34,9 @@ static double message_ns(uint64_t messages, double loss, bool trace)
                              .schema = &schema,
                              .step = pass_on };
     dlab_network network = { .loss = loss, .checksum = true, .bandwidth = INFINITY, .link_queue = INFINITY };
-    const dlab_world_setup setup = { .core = &core, .network = &network, .trace_table = trace ? 0 : -1 };
+    const dlab_world_setup setup = {
+        .core = &core, .network = &network, .trace_table = trace ? 0 : -1, .parks_timers = true
+    };
     dlab_memory memory = { 0 };
     dlab_pool pool = { 0 };
     dlab_ctx ctx = { .key = 1,

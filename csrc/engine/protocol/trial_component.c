@@ -136,12 +136,7 @@ static bool must_yield(void *self, dlab_world *w)
 
 /* --- Time */
 
-static int64_t next_event_time(void *self)
-{
-    dlab_world *w = &((dlab_trial *)self)->world;
-    const int64_t pending = dlab_peek_inline(&w->scheduler);
-    return w->unparked_until < pending ? w->unparked_until + 1 : pending;
-}
+static int64_t next_event_time(void *self) { return dlab_world_next_time(&((dlab_trial *)self)->world); }
 
 static int advance(void *self, int64_t until)
 {

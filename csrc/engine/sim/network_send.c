@@ -226,15 +226,6 @@ static int64_t serialize(dlab_link *link, const dlab_link_law *link_kind, int64_
     return link->free_at;
 }
 
-/* The arrival time that the link's ordering permits: on a FIFO link, not before that of an earlier
- * message. */
-static int64_t ordered_arrival(dlab_link *link, const dlab_link_law *link_kind, int64_t arrive)
-{
-    if (!link_kind->fifo) return arrive;
-    if (link->last_at < arrive) link->last_at = arrive;
-    return link->last_at;
-}
-
 bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int64_t *arrive)
 {
     dlab_link *link = dlab_net_link(net, m->from, m->to);
@@ -243,9 +234,10 @@ bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int
     if (link->left == 0 && may_draw_ahead(net, m, link)) draw_ahead(net, link);
     if (link->left > 0) {
         const int64_t delay = net->ahead[link->ahead - 1u].delays[DLAB_AHEAD_MAX - link->left--];
-        *arrive = link->plain ? now + delay
-                              : ordered_arrival(link, link_kind,
-                                                dlab_later(serialize(link, link_kind, now, m->wire), delay));
+        *arrive = link->plain
+                      ? now + delay
+                      : dlab_link_in_order(link, link_kind,
+                                           dlab_later(serialize(link, link_kind, now, m->wire), delay));
     } else {
         if (!link->plain || (link_kind->chances && !dlab_net_is_spared(net, link, link_kind))) return false;
         *arrive = now + dlab_link_delay(link_kind, &link->rng);
@@ -278,10 +270,10 @@ static int fate_of(dlab_net *net, int64_t now, const dlab_message *m, uint64_t n
     fate->arrive = dlab_later(left, delay);
     if (happens(net, words, REORDER, DLAB_COIN_REORDER, name, link_kind->reorder))
         fate->arrive = dlab_later(fate->arrive, extra_delay(link_kind, t, words, OF_REORDER));
-    fate->arrive = ordered_arrival(link, link_kind, fate->arrive);
+    fate->arrive = dlab_link_in_order(link, link_kind, fate->arrive);
     if (happens(net, words, AGAIN, DLAB_COIN_AGAIN, name, link_kind->duplicate)) {
         fate->copy =
-            ordered_arrival(link, link_kind, dlab_later(left, extra_delay(link_kind, t, words, OF_COPY)));
+            dlab_link_in_order(link, link_kind, dlab_later(left, extra_delay(link_kind, t, words, OF_COPY)));
         if (fate->copy == 0) fate->copy = 1;
     }
     return DLAB_OK;

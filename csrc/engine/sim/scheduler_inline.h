@@ -133,6 +133,13 @@ static inline int64_t dlab_peek_inline(dlab_scheduler *s)
     return dlab_settle(s) ? dlab_time_of(s->entries[s->head]) : INT64_MAX;
 }
 
+/* No pending event is earlier than this. Unlike a peek, it sorts and skips nothing. */
+static inline int64_t dlab_not_before(const dlab_scheduler *s)
+{
+    if (s->head != dlab_run_end(s)) return dlab_time_of(s->entries[s->head]);
+    return s->levels > 0 ? 0 : s->far.near_end;
+}
+
 /* Take the entry at the head, which is live. */
 static inline bool dlab_take_head(dlab_scheduler *s, int64_t until, dlab_event *event)
 {

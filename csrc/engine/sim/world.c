@@ -2,7 +2,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "engine/sim/world_internal.h"
+#include "engine/sim/world_deliveries.h"
 
 void *dlab_world_grow(dlab_world *w, void *old, uint32_t *capacity, size_t size, uint32_t most,
                       const char *what)
@@ -115,6 +115,7 @@ int dlab_world_open(dlab_world *w, const dlab_world_setup *setup, dlab_ctx *ctx)
                        .names = ctx->chooser != NULL };
     w->flight_size = (sizeof(dlab_flight) + core->body_max + 15u) & ~(size_t)15u;
     dlab_world_open_timers(w);
+    dlab_world_open_deliveries(w);
     if (dlab_scheduler_open(&w->scheduler, ctx->arena.memory, &ctx->err)) return ctx->err.code;
     if (core->nodes < 1 || core->nodes > DLAB_NODES_MAX)
         return dlab_fail(&ctx->err, DLAB_ERANGE, "nodes = %u is outside [1, %d]", core->nodes,
@@ -127,7 +128,9 @@ int dlab_world_open(dlab_world *w, const dlab_world_setup *setup, dlab_ctx *ctx)
     if (w->processes &&
         dlab_sampler_init(&w->processing, setup->processing, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
+    dlab_world_open_view(w);
     w->net.chooser = w->chooser;
+    w->regular_delays = w->net.laws[0].delay.kind == DLAB_DIST_CONSTANT;
     if (w->chooser != NULL) {
         w->chooser->describe = dlab_world_describe;
         w->chooser->describe_arg = w;
@@ -155,23 +158,30 @@ void dlab_world_close(dlab_world *w)
     dlab_world_close_alarms(w);
 }
 
-DLAB_ALWAYS_INLINE void view_of(dlab_world *w, uint32_t actor, dlab_view *view)
+void dlab_world_open_view(dlab_world *w)
 {
-    const bool clocks = w->core->check_reads_clocks;
-    for (uint32_t i = 0; clocks && i < w->core->nodes; i++)
-        w->local[i] = dlab_clock_mono(&w->nodes[i].clock, w->scheduler.now);
-    *view = (dlab_view){ .states = w->states,
-                         .stride = w->stride,
-                         .ghost = w->ghost,
-                         .now = clocks ? w->local : NULL,
-                         .running = w->running,
-                         .nodes = w->core->nodes,
-                         .actor = actor,
-                         .first_small = w->first_small,
-                         .spared = w->spared };
+    w->view = (dlab_view){ .states = w->states,
+                           .stride = w->stride,
+                           .ghost = w->ghost,
+                           .now = w->core->check_reads_clocks ? w->local : NULL,
+                           .running = w->running,
+                           .nodes = w->core->nodes,
+                           .first_small = w->first_small,
+                           .spared = w->spared };
 }
 
-void dlab_world_view(dlab_world *w, dlab_view *view) { view_of(w, DLAB_NO_NODE, view); }
+void dlab_world_read_clocks(dlab_world *w)
+{
+    for (uint32_t i = 0; i < w->core->nodes; i++)
+        w->local[i] = dlab_clock_mono(&w->nodes[i].clock, w->scheduler.now);
+}
+
+void dlab_world_view(dlab_world *w, dlab_view *view)
+{
+    if (w->view.now != NULL) dlab_world_read_clocks(w);
+    *view = w->view;
+    view->actor = DLAB_NO_NODE;
+}
 
 void dlab_world_break(dlab_world *w, unsigned invariant)
 {
@@ -182,14 +192,6 @@ void dlab_world_break(dlab_world *w, unsigned invariant)
     }
     if (first || (int)invariant != w->broken)
         dlab_world_tell(w, DLAB_TRACE_BROKEN, invariant, DLAB_NO_NODE, DLAB_NO_NODE, 0, 0, 0);
-}
-
-void dlab_world_check(dlab_world *w)
-{
-    dlab_view view;
-    view_of(w, w->actor, &view);
-    const int broken = w->core->check(w->core, &view);
-    if (broken >= 0) dlab_world_break(w, (unsigned)broken);
 }
 
 /* Synchronise a node's wall clock and schedule its next synchronisation. */
@@ -210,12 +212,10 @@ int dlab_world_dispatch(dlab_world *w, const dlab_event *event)
         w->actor = DLAB_NO_NODE;
     switch (event->kind) {
     case DLAB_EVENT_TIMER:
-        w->nodes[event->node].timers[dlab_event_timer(event)].word = 0;
-        return dlab_world_input(w, event);
-    case DLAB_EVENT_ALARM: dlab_world_alarm_due(w, event); return dlab_world_input(w, event);
+    case DLAB_EVENT_ALARM:
+    case DLAB_EVENT_REQUEST: return dlab_world_input(w, event);
     case DLAB_EVENT_PERSISTED: return dlab_world_persisted(w, event);
     case DLAB_EVENT_READY: return dlab_world_ready(w, event);
-    case DLAB_EVENT_REQUEST: return dlab_world_input(w, event);
     case DLAB_EVENT_RESTART: return dlab_world_restart(w, event->node);
     case DLAB_EVENT_FAULT: return dlab_faults_begin(&w->faults, dlab_event_fault_process(event));
     case DLAB_EVENT_HEAL: return dlab_faults_end(&w->faults, dlab_event_fault_process(event));
@@ -246,7 +246,9 @@ int dlab_world_request(dlab_world *w, uint32_t node, int64_t at, uint64_t ticket
     const dlab_message m = {
         .from = DLAB_NO_NODE, .to = (uint16_t)node, .kind = (uint16_t)kind, .a = a, .b = b
     };
-    const uint32_t slot = dlab_world_new_flight(w, &m, 0);
+    const uint32_t slot = dlab_world_new_flight(w, &m, ticket);
     if (slot == DLAB_NONE) return w->ctx->err.code;
-    return dlab_world_at(w, at, DLAB_EVENT_REQUEST, node, slot, ticket);
+    /* A request that is planned ahead would be in the way of all messages until it is due. */
+    if (at != w->scheduler.now) return dlab_world_at(w, at, DLAB_EVENT_REQUEST, node, slot, ticket);
+    return dlab_world_plan_delivery(w, at, DLAB_EVENT_REQUEST, node, slot, true);
 }

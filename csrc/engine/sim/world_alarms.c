@@ -60,13 +60,24 @@ static int grow(dlab_world *w)
     return DLAB_OK;
 }
 
+static void unplan(dlab_world *w, const dlab_alarm *a)
+{
+    dlab_world_unplan(w, &w->nodes[a->node], a->timer, a->handle);
+}
+
+static int plan(dlab_world *w, dlab_alarm *a, int64_t at)
+{
+    const dlab_event event = { at, DLAB_EVENT_ALARM, a->node, (uint64_t)(a - w->alarms), a->uses };
+    return dlab_world_plan_timer(w, a->timer, &event, &a->handle);
+}
+
 static void release(dlab_world *w, dlab_alarm *a)
 {
     const uint32_t slot = (uint32_t)(a - w->alarms);
     uint32_t *link = chain_of(w, a->node, a->timer, a->ticket);
     while (*link != slot) link = &w->alarms[*link].next;
     *link = a->next;
-    if (a->handle.word != 0) dlab_world_unplan(w, a->handle);
+    if (a->handle.word != 0) unplan(w, a);
     *a = (dlab_alarm){ .uses = a->uses, .next = w->free_alarm, .head = a->head };
     w->free_alarm = slot;
 }
@@ -89,13 +100,12 @@ int dlab_world_set_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t 
         a->used = true;
         put_into_chain(w, slot);
     } else if (a->handle.word != 0) {
-        dlab_world_unplan(w, a->handle);
+        unplan(w, a);
     }
     a->uses++;
     a->local = dlab_clock_mono(clock, now) + local;
-    a->handle = dlab_world_plan_timer(w, at, DLAB_EVENT_ALARM, node, (uint64_t)(a - w->alarms), a->uses);
     dlab_world_tell(w, DLAB_TRACE_SET, timer, node, DLAB_NO_NODE, (uint32_t)ticket, 0, (uint64_t)at);
-    return a->handle.word != 0 ? DLAB_OK : w->ctx->err.code;
+    return plan(w, a, at);
 }
 
 void dlab_world_cancel_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket)
@@ -112,17 +122,19 @@ dlab_handle *dlab_world_alarm_handle(dlab_world *w, const dlab_event *event)
     return &w->alarms[dlab_event_timer(event)].handle;
 }
 
-void dlab_world_alarm_due(dlab_world *w, const dlab_event *event)
+void dlab_world_alarm_due(dlab_world *w, uint32_t slot)
 {
-    w->alarms[dlab_event_timer(event)].handle.word = 0;
+    dlab_alarm *a = &w->alarms[slot];
+    a->handle.word = 0;
+    dlab_timer_fired(&w->nodes[a->node], a->timer);
 }
 
-bool dlab_world_take_alarm(dlab_world *w, const dlab_event *event, uint32_t *timer, uint64_t *ticket)
+bool dlab_world_take_alarm(dlab_world *w, uint32_t slot, uint64_t generation, dlab_input *in)
 {
-    dlab_alarm *a = &w->alarms[dlab_event_timer(event)];
-    if (!a->used || a->uses != dlab_event_generation(event)) return false;
-    *timer = a->timer;
-    *ticket = a->ticket;
+    dlab_alarm *a = &w->alarms[slot];
+    if (!a->used || a->uses != generation) return false;
+    in->timer = a->timer;
+    in->ticket = a->ticket;
     release(w, a);
     return true;
 }
@@ -148,9 +160,8 @@ int dlab_world_drift_alarms(dlab_world *w, uint32_t node)
         if (!a->used || a->node != node || a->handle.word == 0) continue;
         const int64_t left = a->local - dlab_clock_mono(clock, now);
         const int64_t at = dlab_clock_after(clock, now, left > 0 ? left : 0);
-        dlab_world_unplan(w, a->handle);
-        a->handle = dlab_world_plan_timer(w, at, DLAB_EVENT_ALARM, node, k, a->uses);
-        if (a->handle.word == 0) return w->ctx->err.code;
+        unplan(w, a);
+        if (plan(w, a, at)) return w->ctx->err.code;
     }
     return DLAB_OK;
 }

@@ -48,7 +48,7 @@ dlab_choice dlab_world_name(const dlab_world *w, const dlab_event *e)
     case DLAB_EVENT_ALARM: return dlab_choice_at(DLAB_CHOICE_TIMER, e->node, dlab_world_alarm_name(w, e));
     case DLAB_EVENT_PERSISTED: return dlab_choice_at(DLAB_CHOICE_PERSISTED, e->node, dlab_event_ticket(e));
     case DLAB_EVENT_READY: return dlab_choice_at(DLAB_CHOICE_READY, e->node, 0);
-    case DLAB_EVENT_REQUEST: return dlab_choice_at(DLAB_CHOICE_REQUEST, e->node, dlab_event_ticket(e));
+    case DLAB_EVENT_REQUEST: return dlab_choice_at(DLAB_CHOICE_REQUEST, e->node, dlab_world_ticket(w, e));
     case DLAB_EVENT_RESTART: return dlab_choice_at(DLAB_CHOICE_RESTART, e->node, 0);
     case DLAB_EVENT_FAULT: return dlab_choice_of(DLAB_CHOICE_FAULT, dlab_event_fault_process(e));
     case DLAB_EVENT_HEAL: return dlab_choice_of(DLAB_CHOICE_HEAL, dlab_event_fault_process(e));
@@ -153,7 +153,7 @@ static void describe_message(const dlab_world *w, uint64_t name, char *text, siz
 {
     for (uint32_t slot = 0; slot < w->flight_count; slot++) {
         const dlab_flight *f = dlab_world_flight(w, slot);
-        if (!f->used || f->name != name) continue;
+        if (!f->used || f->name != name || f->message.from == DLAB_NO_NODE) continue;
         const dlab_record r = { .time = w->scheduler.now,
                                 .type = DLAB_TRACE_DELIVER,
                                 .label = f->message.kind,

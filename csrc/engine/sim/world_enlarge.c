@@ -20,6 +20,7 @@ static int enlarge_states(dlab_world *w, size_t durable_before)
         w->nodes[i].state = memcpy(state, old, i < w->first_small ? durable_before : small);
         if (i < w->first_small) memcpy(state + core->durable, old + durable_before, had < has ? had : has);
     }
+    dlab_world_open_view(w);
     return DLAB_OK;
 }
 

@@ -26,7 +26,7 @@ int dlab_world_crash(dlab_world *w, uint32_t i, int32_t keep)
     node->down_since = w->scheduler.now;
     for (uint32_t t = 0; t < w->core->timers; t++) {
         node->generation[t]++;
-        if (node->timers[t].word != 0) dlab_world_unplan(w, node->timers[t]);
+        if (node->timers[t].word != 0) dlab_world_unplan(w, node, t, node->timers[t]);
         node->timers[t].word = 0;
     }
     dlab_world_drop_alarms(w, i);
@@ -88,9 +88,9 @@ int dlab_world_drift(dlab_world *w, uint32_t i, double ppm)
         if (node->timers[t].word == 0) continue;
         const int64_t left = node->timer_local[t] - dlab_clock_mono(&node->clock, now);
         const int64_t at = dlab_clock_after(&node->clock, now, left > 0 ? left : 0);
-        dlab_world_unplan(w, node->timers[t]);
-        node->timers[t] = dlab_world_plan_timer(w, at, DLAB_EVENT_TIMER, i, t, node->generation[t]);
-        if (node->timers[t].word == 0) return w->ctx->err.code;
+        dlab_world_unplan(w, node, t, node->timers[t]);
+        const dlab_event event = { at, DLAB_EVENT_TIMER, i, t, node->generation[t] };
+        if (dlab_world_plan_timer(w, t, &event, &node->timers[t])) return w->ctx->err.code;
     }
     return dlab_world_drift_alarms(w, i);
 }

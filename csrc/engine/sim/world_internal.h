@@ -1,7 +1,7 @@
 /* What the files of the world share: world.c (open, run), world_node.c (the step, inputs), world_outputs.h
  * and .c (the outputs of a step), world_timers.c (timers that are not due soon), world_alarms.c (timers with
- * tickets), world_flight.c (messages in flight), world_inject.c (crashes, pauses), world_choose.c (a chooser
- * picks the next event). */
+ * tickets), world_flight.c (messages in flight), world_deliveries.h and .c (the order in which they arrive),
+ * world_inject.c (crashes, pauses), world_choose.c (a chooser picks the next event). */
 #ifndef DISTLAB_SIM_WORLD_INTERNAL_H
 #define DISTLAB_SIM_WORLD_INTERNAL_H
 #include <distlab/world.h>
@@ -68,7 +68,7 @@ static inline int dlab_persisted_status(const dlab_event *e) { return (int)e->a;
 /* The payloads of the world's events. DELIVER and REQUEST: the slot of the message. */
 static inline uint32_t dlab_event_flight(const dlab_event *e) { return (uint32_t)e->a; }
 
-/* REQUEST and PERSISTED: the ticket of the request or the write. */
+/* PERSISTED: the ticket of the write. */
 static inline uint64_t dlab_event_ticket(const dlab_event *e) { return e->b; }
 
 /* TIMER: the timer's id. ALARM: the alarm's slot. */
@@ -88,6 +88,20 @@ static inline uint64_t dlab_event_sync_number(const dlab_event *e) { return e->a
 static inline bool dlab_world_picks(const dlab_world *w)
 {
     return w->chooser != NULL && w->chooser->names_events;
+}
+
+/* May timers and messages wait outside the scheduler? */
+static inline bool dlab_world_parks(const dlab_world *w)
+{
+    return w->setup->parks_timers && !dlab_world_picks(w);
+}
+
+/* The time of the next event, or an earlier one; INT64_MAX: nothing is pending. */
+static inline int64_t dlab_world_next_time(dlab_world *w)
+{
+    const int64_t scheduled = dlab_peek_inline(&w->scheduler), arrival = (int64_t)w->deliveries.head->time;
+    const int64_t first = arrival < scheduled ? arrival : scheduled;
+    return w->unparked_until < first ? w->unparked_until + 1 : first;
 }
 
 /* Schedule an event in the list from which a chooser picks. At a limit it returns handle 0 and sets the
@@ -111,22 +125,37 @@ typedef struct dlab_parked {
     uint64_t sequence; /* orders it among events of the same time */
 } dlab_parked;
 
-/* The same as dlab_world_plan for the event of a timer or an alarm. */
-dlab_handle dlab_world_plan_timer(dlab_world *w, int64_t time, uint32_t kind, uint32_t node, uint64_t a,
-                                  uint64_t b);
-void dlab_world_unplan_soon(dlab_world *w, dlab_handle handle);
-
-/* Cancel the pending event of a timer or an alarm. */
-static inline void dlab_world_unplan(dlab_world *w, dlab_handle handle)
+/* Is a timer with this id expected to fire, because the node's last one did? It is then not parked. */
+static inline bool dlab_timer_fires(const dlab_node *node, uint32_t timer)
 {
-    if ((handle.word & DLAB_PARKED) == 0) {
-        dlab_world_unplan_soon(w, handle);
-        return;
-    }
-    dlab_event *event = &w->parked[(uint32_t)handle.word].event;
+    return node->fired >> timer & 1u;
+}
+static inline void dlab_timer_fired(dlab_node *node, uint32_t timer) { node->fired |= 1u << timer; }
+
+/* Should a timer that is due at `time` be parked? */
+static inline bool dlab_world_would_park(const dlab_world *w, const dlab_node *node, uint32_t timer,
+                                         int64_t time)
+{
+    return !dlab_timer_fires(node, timer) && time - w->scheduler.now >= w->soon;
+}
+
+/* Schedule or park the event of a timer or an alarm, and store its handle. */
+int dlab_world_plan_timer(dlab_world *w, uint32_t timer, const dlab_event *event, dlab_handle *handle);
+
+static inline void dlab_world_free_parked(dlab_world *w, uint32_t slot)
+{
+    dlab_event *event = &w->parked[slot].event;
     event->time = INT64_MAX;
     event->a = w->free_parked;
-    w->free_parked = (uint32_t)handle.word;
+    w->free_parked = slot;
+}
+
+/* Cancel the pending event of a timer or an alarm. */
+void dlab_world_unplan_soon(dlab_world *w, dlab_node *node, uint32_t timer, dlab_handle handle);
+static inline void dlab_world_unplan(dlab_world *w, dlab_node *node, uint32_t timer, dlab_handle handle)
+{
+    if ((handle.word & DLAB_PARKED) != 0) dlab_world_free_parked(w, (uint32_t)handle.word);
+    else dlab_world_unplan_soon(w, node, timer, handle);
 }
 
 /* Move the next parked timers to the scheduler. Call it when the scheduler has no event up to
@@ -172,6 +201,21 @@ static inline dlab_flight *dlab_world_flight(const dlab_world *w, uint32_t slot)
 /* Append a slot for a message in flight and return its number; DLAB_NONE with the error set. */
 uint32_t dlab_world_more_flights(dlab_world *w);
 
+/* Copy all but the pointer to the body. A step has just written the members one by one, and a wider load would
+ * have to wait until they have reached the cache; `volatile` keeps the compiler from combining the loads. */
+static inline void dlab_copy_message(dlab_message *to, const volatile dlab_message *from)
+{
+    to->from = from->from;
+    to->to = from->to;
+    to->kind = from->kind;
+    to->corrupt = from->corrupt;
+    to->length = from->length;
+    to->wire = from->wire;
+    to->id = from->id;
+    to->a = from->a;
+    to->b = from->b;
+}
+
 /* Copy a message to a free slot and return the slot's number; DLAB_NONE with the error set. */
 static inline uint32_t dlab_world_new_flight(dlab_world *w, const dlab_message *message, uint64_t name)
 {
@@ -180,13 +224,20 @@ static inline uint32_t dlab_world_new_flight(dlab_world *w, const dlab_message *
     if (__builtin_expect(slot != DLAB_NONE, 1)) w->free_flight = dlab_world_flight(w, slot)->next;
     else if ((slot = dlab_world_more_flights(w)) == DLAB_NONE) return DLAB_NONE;
     dlab_flight *f = dlab_world_flight(w, slot);
-    f->message = *message;
+    dlab_copy_message(&f->message, message);
     f->name = name;
     f->used = true;
     f->clogged = false;
     if (message->length > 0) memcpy(f + 1, message->body, message->length);
     return slot;
 }
+
+/* The ticket of a REQUEST event. It takes the place of the name, which a request does not have. */
+static inline uint64_t dlab_world_ticket(const dlab_world *w, const dlab_event *e)
+{
+    return dlab_world_flight(w, dlab_event_flight(e))->name;
+}
+
 static inline void dlab_world_free_flight(dlab_world *w, uint32_t slot)
 {
     dlab_flight *f = dlab_world_flight(w, slot);
@@ -195,17 +246,24 @@ static inline void dlab_world_free_flight(dlab_world *w, uint32_t slot)
     w->free_flight = slot;
 }
 void dlab_world_drop(dlab_world *w, uint32_t slot, int reason);
-void dlab_world_check(dlab_world *w);
+
+/* Point `view` to the states. Call it again when they have moved. */
+void dlab_world_open_view(dlab_world *w);
+
+/* Read all monotonic clocks into `local`, for the view. */
+void dlab_world_read_clocks(dlab_world *w);
+
+/* Handle an event that is no input for a node, or that the node cannot take at once. */
 int dlab_world_dispatch(dlab_world *w, const dlab_event *event);
 
 /* Set an alarm, which is a timer with a ticket. `local` is its delay in ns on the node's clock. */
 int dlab_world_set_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket, int64_t local);
 void dlab_world_cancel_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket);
 dlab_handle *dlab_world_alarm_handle(dlab_world *w, const dlab_event *event);
-void dlab_world_alarm_due(dlab_world *w, const dlab_event *event);
+void dlab_world_alarm_due(dlab_world *w, uint32_t slot);
 
-/* Release the alarm of an event and give its timer and ticket; false if it was cancelled or set again. */
-bool dlab_world_take_alarm(dlab_world *w, const dlab_event *event, uint32_t *timer, uint64_t *ticket);
+/* Release an alarm and put its timer and ticket into `in`; false if it was cancelled or set again. */
+bool dlab_world_take_alarm(dlab_world *w, uint32_t slot, uint64_t generation, dlab_input *in);
 
 /* The number that identifies an alarm in a list of choices. */
 uint64_t dlab_world_alarm_name(const dlab_world *w, const dlab_event *event);

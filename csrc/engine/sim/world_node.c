@@ -72,60 +72,66 @@ DLAB_ALWAYS_INLINE int step_node(dlab_world *w, bool instrumented, uint32_t i, d
 
 /* Inputs. */
 
-/* Step a node with a message or a client's request. Its slot is freed before the outputs are carried out. */
-DLAB_ALWAYS_INLINE int step_with_message(dlab_world *w, bool instrumented, const dlab_event *event)
+/* Fill the input for a message or a client's request. */
+DLAB_ALWAYS_INLINE void read_message(dlab_world *w, bool instrumented, const dlab_event *event,
+                                     dlab_input *in)
 {
-    const uint32_t i = event->node, slot = dlab_event_flight(event);
-    dlab_flight *f = dlab_world_flight(w, slot);
+    dlab_flight *f = dlab_world_flight(w, dlab_event_flight(event));
     dlab_message *m = &f->message;
-    dlab_input in = { .kind = DLAB_ON_MESSAGE, .message = m };
     m->body = f + 1;
+    in->message = m;
     if (event->kind == DLAB_EVENT_REQUEST) {
-        in.kind = DLAB_ON_REQUEST;
-        in.ticket = dlab_event_ticket(event);
-        dlab_world_record(w, instrumented, DLAB_TRACE_REQUEST, m->kind, i, DLAB_NO_NODE,
-                          (uint32_t)dlab_event_ticket(event), m->a, m->b);
+        in->kind = DLAB_ON_REQUEST;
+        in->ticket = dlab_world_ticket(w, event);
+        dlab_world_record(w, instrumented, DLAB_TRACE_REQUEST, m->kind, event->node, DLAB_NO_NODE,
+                          (uint32_t)in->ticket, m->a, m->b);
     } else {
-        dlab_world_record(w, instrumented, DLAB_TRACE_DELIVER, m->kind, i, m->from, m->id, m->a, m->b);
+        in->kind = DLAB_ON_MESSAGE;
+        dlab_world_record(w, instrumented, DLAB_TRACE_DELIVER, m->kind, event->node, m->from, m->id, m->a,
+                          m->b);
         dlab_net_delivered(&w->net);
     }
-    const int code = step_node(w, instrumented, i, &in);
-    dlab_world_free_flight(w, slot);
-    return code;
 }
 
-/* Step a node with a timer or a disk's reply. */
-static int step_with_event(dlab_world *w, const dlab_event *event)
+/* Fill the input for a timer or an alarm. False if it was set anew or cancelled since it became due. */
+DLAB_ALWAYS_INLINE bool read_timer(dlab_world *w, bool instrumented, const dlab_event *event, dlab_input *in)
 {
-    const uint32_t i = event->node;
-    dlab_input in = { .kind = DLAB_ON_TIMER };
-    if (event->kind != DLAB_EVENT_PERSISTED) {
-        in.timer = (uint32_t)dlab_event_timer(event);
-        if (event->kind == DLAB_EVENT_ALARM && !dlab_world_take_alarm(w, event, &in.timer, &in.ticket)) {
-            w->outputs.count = 0;
-            return DLAB_OK;
-        }
-        dlab_world_tell(w, DLAB_TRACE_FIRE, in.timer, i, DLAB_NO_NODE, (uint32_t)in.ticket, 0,
-                        (uint64_t)w->scheduler.now);
-    } else {
+    const uint64_t timer = dlab_event_timer(event), generation = dlab_event_generation(event);
+    in->kind = DLAB_ON_TIMER;
+    in->timer = (uint32_t)timer;
+    if (event->kind == DLAB_EVENT_TIMER ? generation != w->nodes[event->node].generation[timer]
+                                        : !dlab_world_take_alarm(w, (uint32_t)timer, generation, in))
+        return false;
+    dlab_world_record(w, instrumented, DLAB_TRACE_FIRE, in->timer, event->node, DLAB_NO_NODE,
+                      (uint32_t)in->ticket, 0, (uint64_t)w->scheduler.now);
+    return true;
+}
+
+/* Step a node with the input of an event. The slot of a message is free before the outputs are carried
+ * out. */
+DLAB_ALWAYS_INLINE int step_with(dlab_world *w, bool instrumented, const dlab_event *event)
+{
+    dlab_input in = { 0 };
+    const bool message = event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST;
+    if (message) {
+        read_message(w, instrumented, event, &in);
+    } else if (event->kind == DLAB_EVENT_PERSISTED) {
         in.kind = DLAB_ON_PERSISTED;
         in.status = dlab_persisted_status(event);
         in.ticket = dlab_event_ticket(event);
+    } else if (!read_timer(w, instrumented, event, &in)) {
+        w->outputs.count = 0;
+        return DLAB_OK;
     }
-    return step_node(w, true, i, &in);
+    const int code = step_node(w, instrumented, event->node, &in);
+    if (message) dlab_world_free_flight(w, dlab_event_flight(event));
+    return code;
 }
 
 /* The node takes an input: a step, then its outputs. */
 static int handle_input(dlab_world *w, const dlab_event *event)
 {
-    const uint32_t i = event->node;
-    const bool message = event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST;
-    /* A timer that was due may have been set anew or cancelled since. */
-    if (event->kind == DLAB_EVENT_TIMER &&
-        dlab_event_generation(event) != w->nodes[i].generation[dlab_event_timer(event)])
-        return DLAB_OK;
-    const int code = message ? step_with_message(w, true, event) : step_with_event(w, event);
-    return code ? code : dlab_world_carry(w, i, &w->outputs, 0);
+    return step_with(w, true, event) ? w->ctx->err.code : dlab_world_carry(w, event->node, &w->outputs, 0);
 }
 
 /* Requests and timers vanish; a message counts as dropped. */
@@ -288,14 +294,23 @@ static int arrive(dlab_world *w, const dlab_event *event)
     return DLAB_OK;
 }
 
-/* Is the event an undisturbed message for a node that can handle it at once? */
-DLAB_ALWAYS_INLINE bool is_plain_delivery(const dlab_world *w, const dlab_event *event)
+/* Is the event an undisturbed input for a node that can handle it at once? A timer is no longer pending from
+ * here on, even if it has to wait for its node. */
+DLAB_ALWAYS_INLINE bool becomes_due(dlab_world *w, const dlab_event *event)
 {
-    if (event->kind != DLAB_EVENT_DELIVER) return false;
-    const dlab_message *m = &dlab_world_flight(w, dlab_event_flight(event))->message;
-    if (__builtin_expect((w->net.blocks | m->corrupt) != 0, 0)) {
-        const dlab_link *link = dlab_net_link(&w->net, m->from, m->to);
-        if ((link->clogged | link->cut | m->corrupt) != 0) return false;
+    if (__builtin_expect(event->kind == DLAB_EVENT_DELIVER, 1)) {
+        const dlab_message *m = &dlab_world_flight(w, dlab_event_flight(event))->message;
+        if (__builtin_expect((w->net.blocks | m->corrupt) != 0, 0)) {
+            const dlab_link *link = dlab_net_link(&w->net, m->from, m->to);
+            if ((link->clogged | link->cut | m->corrupt) != 0) return false;
+        }
+    } else if (event->kind == DLAB_EVENT_TIMER) {
+        w->nodes[event->node].timers[dlab_event_timer(event)].word = 0;
+        dlab_timer_fired(&w->nodes[event->node], (uint32_t)dlab_event_timer(event));
+    } else if (event->kind == DLAB_EVENT_ALARM) {
+        dlab_world_alarm_due(w, (uint32_t)dlab_event_timer(event));
+    } else if (event->kind != DLAB_EVENT_REQUEST) {
+        return false;
     }
     return is_free(w, &w->nodes[event->node]);
 }
@@ -309,6 +324,24 @@ static __attribute__((noinline)) int handle_other(dlab_world *w, int64_t time, u
     return kind == DLAB_EVENT_DELIVER ? arrive(w, &event) : dlab_world_dispatch(w, &event);
 }
 
+/* Take the earliest event of the queue of deliveries and the scheduler, unless it is later than `until`. */
+DLAB_ALWAYS_INLINE bool take_earliest(dlab_world *w, int64_t until, dlab_event *event)
+{
+    dlab_scheduler *s = &w->scheduler;
+    const int64_t time = (int64_t)w->deliveries.head->time;
+    if (time >= dlab_not_before(s)) {
+        if (dlab_settle(s) && dlab_world_precedes_deliveries(w, s->entries[s->head])) {
+            if (!dlab_take_head(s, until, event)) return false;
+            dlab_bury(s);
+            return true;
+        }
+        if (time == INT64_MAX || w->ctx->err.code != DLAB_OK) return false;
+    }
+    if (time > until) return false;
+    *event = dlab_world_take_delivery(w);
+    return true;
+}
+
 /* Get the next event. Returns 1, or 0 if none is left, or < 0 after an error. */
 DLAB_ALWAYS_INLINE int next_event(dlab_world *w, bool instrumented, int64_t until, dlab_event *event)
 {
@@ -318,8 +351,8 @@ DLAB_ALWAYS_INLINE int next_event(dlab_world *w, bool instrumented, int64_t unti
         if (picked > 0) *event = copy;
         return picked;
     }
-    while (__builtin_expect(
-        !dlab_next_inline(&w->scheduler, until < w->unparked_until ? until : w->unparked_until, event), 0)) {
+    while (__builtin_expect(!take_earliest(w, until < w->unparked_until ? until : w->unparked_until, event),
+                            0)) {
         if (w->ctx->err.code != DLAB_OK) return -1;
         if (until <= w->unparked_until) return 0;
         if (dlab_world_unpark(w)) return -1;
@@ -331,7 +364,18 @@ DLAB_ALWAYS_INLINE int next_event(dlab_world *w, bool instrumented, int64_t unti
     return 1;
 }
 
-DLAB_ALWAYS_INLINE int step(dlab_world *w, bool instrumented, int64_t until)
+DLAB_ALWAYS_INLINE void check_invariants(dlab_world *w)
+{
+    if (w->view.now != NULL) dlab_world_read_clocks(w);
+    w->view.actor = w->actor;
+    const int broken = w->core->check(w->core, &w->view);
+    if (__builtin_expect(broken >= 0, 0)) dlab_world_break(w, (unsigned)broken);
+}
+
+enum { GO_ON = 2 };
+
+/* Handle one event. Returns GO_ON, or what dlab_world_steps returns. */
+DLAB_ALWAYS_INLINE int step(dlab_world *w, bool instrumented, int64_t until, const dlab_world_stop *stop)
 {
     dlab_event event;
     const int taken = next_event(w, instrumented, until, &event);
@@ -339,39 +383,15 @@ DLAB_ALWAYS_INLINE int step(dlab_world *w, bool instrumented, int64_t until)
     w->events++;
     w->actor = event.node;
     if (dlab_step(w->ctx, 1)) return -1;
-    if (__builtin_expect(is_plain_delivery(w, &event), 1)) {
-        if (step_with_message(w, instrumented, &event) ||
+    if (__builtin_expect(becomes_due(w, &event), 1)) {
+        if (step_with(w, instrumented, &event) ||
             dlab_world_carry_inline(w, instrumented, event.node, &w->outputs, 0))
             return -1;
     } else if (handle_other(w, event.time, event.kind, event.node, event.a, event.b)) {
         return -1;
     }
     if (w->ctx->err.code != DLAB_OK) return -1;
-    if (w->setup->check && w->core->check != NULL) dlab_world_check(w);
-    return 1;
-}
-
-static __attribute__((noinline)) int step_instrumented(dlab_world *w, int64_t until)
-{
-    return step(w, true, until);
-}
-static __attribute__((noinline)) int step_plain(dlab_world *w, int64_t until)
-{
-    return step(w, false, until);
-}
-
-int dlab_world_step(dlab_world *w, int64_t until)
-{
-    return dlab_world_is_instrumented(w) ? step_instrumented(w, until) : step_plain(w, until);
-}
-
-enum { GO_ON = 2 };
-
-DLAB_ALWAYS_INLINE int step_and_test_stop(dlab_world *w, bool instrumented, int64_t until,
-                                          const dlab_world_stop *stop)
-{
-    const int taken = step(w, instrumented, until);
-    if (taken <= 0) return taken;
+    if (w->setup->check && w->core->check != NULL) check_invariants(w);
     return (stop->after != NULL && stop->after(stop->arg, w)) || (stop->broken && w->broken >= 0) ? 1 : GO_ON;
 }
 
@@ -380,7 +400,19 @@ DLAB_ALWAYS_INLINE int step_and_test_stop(dlab_world *w, bool instrumented, int6
 int dlab_world_steps(dlab_world *w, int64_t until, dlab_world_stop stop)
 {
     int end = GO_ON;
-    while (end == GO_ON && !dlab_world_is_instrumented(w)) end = step_and_test_stop(w, false, until, &stop);
-    while (end == GO_ON) end = step_and_test_stop(w, true, until, &stop);
+    while (end == GO_ON && !dlab_world_is_instrumented(w)) end = step(w, false, until, &stop);
+    while (end == GO_ON) end = step(w, true, until, &stop);
     return end;
+}
+
+static bool at_once(void *arg, dlab_world *w)
+{
+    (void)arg;
+    (void)w;
+    return true;
+}
+
+int dlab_world_step(dlab_world *w, int64_t until)
+{
+    return dlab_world_steps(w, until, (dlab_world_stop){ .after = at_once });
 }

@@ -20,7 +20,7 @@ static void flip_bit(dlab_world *w, dlab_flight *f)
 
 static uint32_t launch(dlab_world *w, const dlab_message *m, uint64_t name, int64_t arrive)
 {
-    return dlab_world_launch(w, true, m, name, arrive);
+    return dlab_world_launch(w, m, name, arrive, false);
 }
 
 int dlab_world_transmit_slow(dlab_world *w, const dlab_message *m, uint64_t name)

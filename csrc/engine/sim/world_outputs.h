@@ -2,7 +2,7 @@
  * be inlined; the rest is in world_outputs.c and world_timers.c. */
 #ifndef DISTLAB_SIM_WORLD_OUTPUTS_H
 #define DISTLAB_SIM_WORLD_OUTPUTS_H
-#include "engine/sim/world_internal.h"
+#include "engine/sim/world_deliveries.h"
 
 /* Send a message that may be lost, delayed, duplicated or corrupted. */
 int dlab_world_transmit_slow(dlab_world *w, const dlab_message *m, uint64_t name);
@@ -19,16 +19,12 @@ int dlab_world_die(dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_world_carry(dlab_world *w, uint32_t node, const dlab_outputs *out, uint32_t next);
 
 /* Schedule the delivery of a message and return its slot; DLAB_NONE with the error set at a limit. */
-DLAB_ALWAYS_INLINE uint32_t dlab_world_launch(dlab_world *w, bool instrumented, const dlab_message *m,
-                                              uint64_t name, int64_t arrive)
+DLAB_ALWAYS_INLINE uint32_t dlab_world_launch(dlab_world *w, const dlab_message *m, uint64_t name,
+                                              int64_t arrive, bool regular)
 {
     const uint32_t slot = dlab_world_new_flight(w, m, name);
     if (slot == DLAB_NONE) return DLAB_NONE;
-    const dlab_handle handle =
-        instrumented && dlab_world_picks(w)
-            ? dlab_world_plan_listed(w, arrive, DLAB_EVENT_DELIVER, m->to, slot, 0)
-            : dlab_schedule_inline(&w->scheduler, arrive, DLAB_EVENT_DELIVER, m->to, slot, 0, 0);
-    return handle.word != 0 ? slot : DLAB_NONE;
+    return dlab_world_plan_delivery(w, arrive, DLAB_EVENT_DELIVER, m->to, slot, regular) ? DLAB_NONE : slot;
 }
 
 DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool instrumented, uint32_t node, dlab_message *m)
@@ -45,7 +41,7 @@ DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool instrumented, uin
     if (__builtin_expect(!dlab_net_send_plain(&w->net, w->scheduler.now, m, &arrive), 0))
         return dlab_world_transmit_slow(w, m, name);
     dlab_world_record(w, instrumented, DLAB_TRACE_SEND, m->kind, node, m->to, m->id, m->a, m->b);
-    return dlab_world_launch(w, instrumented, m, name, arrive) != DLAB_NONE ? DLAB_OK : w->ctx->err.code;
+    return dlab_world_launch(w, m, name, arrive, w->regular_delays) != DLAB_NONE ? DLAB_OK : w->ctx->err.code;
 }
 
 /* Pass an APPLY, REPLY or NOTE output to the trace, the invariants' observer and the model's hook. */

@@ -2,7 +2,8 @@
  * the scheduler each would be sorted in, lengthen the way of every message and be swept out again. So, if the
  * setup allows it, a timer that is not due soon is parked in a slab, where setting and cancelling it are a
  * few stores. It keeps the sequence number it would have had, and moves to the scheduler before anything of
- * its time is taken: events happen in the same order as without parking.
+ * its time is taken: events happen in the same order as without parking. For a timer that does fire, such as
+ * a think time, the slab would be a detour. So a timer is not parked if the last one with its id has fired.
  *
  * The threshold `soon` adapts to the run. It doubles if the slab is scanned again after fewer events than it
  * has slots, and halves after that many timers were cancelled in the scheduler. So scanning costs constant
@@ -17,7 +18,7 @@ enum { SCAN_COST = 32 };       /* the fixed cost of a scan, in slots */
 void dlab_world_open_timers(dlab_world *w)
 {
     w->free_parked = DLAB_NONE;
-    w->soon = w->setup->parks_timers ? SOON_FIRST : INT64_MAX;
+    w->soon = dlab_world_parks(w) ? SOON_FIRST : INT64_MAX;
     w->unparked_until = INT64_MAX;
 }
 
@@ -38,49 +39,49 @@ static __attribute__((noinline)) bool add_parked_slot(dlab_world *w)
         if (more == NULL) return false;
         w->parked = more;
     }
-    dlab_world_unplan(w, (dlab_handle){ DLAB_PARKED | w->parked_count++ });
+    dlab_world_free_parked(w, w->parked_count++);
     return true;
 }
 
-static __attribute__((noinline)) dlab_handle plan_soon(dlab_world *w, int64_t time, uint32_t kind,
-                                                       uint32_t node, uint64_t a, uint64_t b)
+/* Park an event in a slot that is taken already. */
+static inline dlab_handle park_in(dlab_world *w, uint32_t slot, dlab_event event)
 {
-    return dlab_world_plan(w, time, kind, node, a, b);
-}
-
-static inline void park(dlab_world *w, dlab_parked *parked, int64_t time)
-{
-    parked->event.time = time;
-    parked->sequence = ++w->scheduler.sequence;
-    w->unparked_until = time <= w->unparked_until ? time - 1 : w->unparked_until;
-}
-
-dlab_handle dlab_world_plan_timer(dlab_world *w, int64_t time, uint32_t kind, uint32_t node, uint64_t a,
-                                  uint64_t b)
-{
-    dlab_scheduler *s = &w->scheduler;
-    if (time - s->now < w->soon || dlab_world_picks(w)) return plan_soon(w, time, kind, node, a, b);
-    if (!dlab_may_schedule(s, time)) return (dlab_handle){ 0 };
-    if (w->free_parked == DLAB_NONE && !add_parked_slot(w))
-        return w->ctx->err.code == DLAB_OK ? plan_soon(w, time, kind, node, a, b) : (dlab_handle){ 0 };
-    /* Not a free list of pool.h: a free slot has no link of its own, and keeps it in its event's payload. */
-    const uint32_t slot = w->free_parked;
-    w->free_parked = (uint32_t)w->parked[slot].event.a;
-    w->parked[slot].event = (dlab_event){ time, kind, node, a, b };
-    park(w, &w->parked[slot], time);
+    w->parked[slot] = (dlab_parked){ event, ++w->scheduler.sequence };
+    w->unparked_until = event.time <= w->unparked_until ? event.time - 1 : w->unparked_until;
     return (dlab_handle){ DLAB_PARKED | slot };
 }
 
-void dlab_world_unplan_soon(dlab_world *w, dlab_handle handle)
+/* Not a free list of pool.h: a free slot has no link of its own, and keeps it in its event's payload. */
+static inline uint32_t take_parked_slot(dlab_world *w)
+{
+    const uint32_t slot = w->free_parked;
+    w->free_parked = (uint32_t)w->parked[slot].event.a;
+    return slot;
+}
+
+int dlab_world_plan_timer(dlab_world *w, uint32_t timer, const dlab_event *e, dlab_handle *handle)
+{
+    const bool parks = dlab_world_would_park(w, &w->nodes[e->node], timer, e->time) &&
+                       w->scheduler.sequence < DLAB_SEQUENCE_MAX &&
+                       (w->free_parked != DLAB_NONE || add_parked_slot(w));
+    *handle = parks ? park_in(w, take_parked_slot(w), *e)
+                    : dlab_world_plan(w, e->time, e->kind, e->node, e->a, e->b);
+    return w->ctx->err.code;
+}
+
+void dlab_world_unplan_soon(dlab_world *w, dlab_node *node, uint32_t timer, dlab_handle handle)
 {
     if (dlab_world_picks(w)) {
         (void)dlab_world_unplan_listed(w, handle);
         return;
     }
     (void)dlab_cancel_inline(&w->scheduler, handle);
-    if (w->soon == INT64_MAX || ++w->wasted < w->parked_count + SCAN_COST) return;
-    w->wasted = 0;
-    w->soon -= w->soon / 2;
+    if (dlab_timer_fires(node, timer)) {
+        node->fired &= ~(1u << timer);
+    } else if (w->soon != INT64_MAX && ++w->wasted >= w->parked_count + SCAN_COST) {
+        w->wasted = 0;
+        w->soon -= w->soon / 2;
+    }
 }
 
 /* Move a parked timer to the scheduler, with the sequence number that was reserved for it. */
@@ -94,7 +95,7 @@ static int schedule_parked(dlab_world *w, uint32_t slot)
     s->sequence = w->parked[slot].sequence - 1;
     *handle = dlab_schedule(s, e, 0);
     s->sequence = last;
-    dlab_world_unplan(w, (dlab_handle){ DLAB_PARKED | slot });
+    dlab_world_free_parked(w, slot);
     return handle->word != 0 ? DLAB_OK : w->ctx->err.code;
 }
 
@@ -116,31 +117,44 @@ int dlab_world_unpark(dlab_world *w)
     return DLAB_OK;
 }
 
-int dlab_world_set_timer(dlab_world *w, uint32_t i, const dlab_output *o)
+/* Set a timer to fire in `local` ns of its node's clock. */
+static __attribute__((noinline)) int arm(dlab_world *w, uint32_t i, uint32_t timer, int64_t local)
 {
     dlab_node *node = &w->nodes[i];
-    const uint32_t timer = o->timer;
+    const int64_t now = w->scheduler.now, at = dlab_clock_after(&node->clock, now, local);
+    node->timer_local[timer] = dlab_clock_mono(&node->clock, now) + local;
+    dlab_world_tell(w, DLAB_TRACE_SET, timer, i, DLAB_NO_NODE, 0, 0, (uint64_t)at);
+    if (node->timers[timer].word != 0) dlab_world_unplan(w, node, timer, node->timers[timer]);
+    const dlab_event event = { at, DLAB_EVENT_TIMER, i, timer, ++node->generation[timer] };
+    return dlab_world_plan_timer(w, timer, &event, &node->timers[timer]);
+}
+
+/* The same for the usual time-out, which is parked, without a call. False: nothing has been done. */
+static inline bool arm_parked(dlab_world *w, uint32_t i, uint32_t timer, int64_t local)
+{
+    dlab_node *node = &w->nodes[i];
     const int64_t now = w->scheduler.now;
+    const uint64_t before = node->timers[timer].word;
+    if (!dlab_clock_is_even(&node->clock) || local > DLAB_TIME_MAX - now ||
+        !dlab_world_would_park(w, node, timer, now + local) || dlab_tracing(&w->trace) ||
+        w->scheduler.sequence >= DLAB_SEQUENCE_MAX ||
+        (before == 0 ? w->free_parked == DLAB_NONE : (before & DLAB_PARKED) == 0))
+        return false;
+    node->timer_local[timer] = dlab_clock_mono(&node->clock, now) + local;
+    const dlab_event event = { now + local, DLAB_EVENT_TIMER, i, timer, ++node->generation[timer] };
+    node->timers[timer] = park_in(w, before == 0 ? take_parked_slot(w) : (uint32_t)before, event);
+    return true;
+}
+
+int dlab_world_set_timer(dlab_world *w, uint32_t i, const dlab_output *o)
+{
     int64_t local = o->least;
     if (DLAB_CHECK(&w->ctx->err, o->timer < w->core->timers && o->least >= 0 && o->most >= o->least))
         return w->ctx->err.code;
-    if (o->most > local) local += (int64_t)(dlab_rng_unit(&node->timer_rng) * (double)(o->most - local));
-    if (o->ticket != 0) return dlab_world_set_alarm(w, i, timer, o->ticket, local);
-    const int64_t at = dlab_clock_after(&node->clock, now, local);
-    node->timer_local[timer] = dlab_clock_mono(&node->clock, now) + local;
-    dlab_world_tell(w, DLAB_TRACE_SET, timer, i, DLAB_NO_NODE, 0, 0, (uint64_t)at);
-    const uint32_t generation = ++node->generation[timer];
-    dlab_handle *handle = &node->timers[timer];
-    if ((handle->word & DLAB_PARKED) != 0 && at - now >= w->soon) { /* it stays parked */
-        if (!dlab_may_schedule(&w->scheduler, at)) return w->ctx->err.code;
-        dlab_parked *parked = &w->parked[(uint32_t)handle->word];
-        dlab_event_set_generation(&parked->event, generation);
-        park(w, parked, at);
-        return DLAB_OK;
-    }
-    if (handle->word != 0) dlab_world_unplan(w, *handle);
-    *handle = dlab_world_plan_timer(w, at, DLAB_EVENT_TIMER, i, timer, generation);
-    return handle->word != 0 ? DLAB_OK : w->ctx->err.code;
+    if (o->most > local)
+        local += (int64_t)(dlab_rng_unit(&w->nodes[i].timer_rng) * (double)(o->most - local));
+    if (o->ticket != 0) return dlab_world_set_alarm(w, i, o->timer, o->ticket, local);
+    return arm_parked(w, i, o->timer, local) ? DLAB_OK : arm(w, i, o->timer, local);
 }
 
 void dlab_world_cancel_timer(dlab_world *w, uint32_t i, const dlab_output *o)
@@ -153,7 +167,7 @@ void dlab_world_cancel_timer(dlab_world *w, uint32_t i, const dlab_output *o)
     }
     node->generation[timer]++; /* invalidates an event that is already in the inbox */
     if (node->timers[timer].word == 0) return;
-    dlab_world_unplan(w, node->timers[timer]);
+    dlab_world_unplan(w, node, timer, node->timers[timer]);
     node->timers[timer].word = 0;
     dlab_world_tell(w, DLAB_TRACE_CANCEL, timer, i, DLAB_NO_NODE, 0, 0, 0);
 }

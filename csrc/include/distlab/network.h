@@ -210,7 +210,14 @@ static inline void dlab_net_count(dlab_net *net, dlab_link *link, const dlab_mes
     net->bytes += m->wire;
 }
 
-/* The rest of dlab_net_send_plain: the link has nothing drawn ahead, keeps order or has a bandwidth. */
+/* The arrival time that the link's ordering permits: with fifo, not before that of an earlier message. */
+static inline int64_t dlab_link_in_order(dlab_link *link, const dlab_link_law *law, int64_t arrive)
+{
+    if (!law->fifo) return arrive;
+    return link->last_at = link->last_at < arrive ? arrive : link->last_at;
+}
+
+/* The rest of dlab_net_send_plain: the link has nothing drawn ahead, or has a bandwidth. */
 bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int64_t *arrive);
 
 /* The short way of a message sent now (before DLAB_TIME_MAX), which nearly all take: it arrives at *arrive,
@@ -218,10 +225,12 @@ bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int
 static inline bool dlab_net_send_plain(dlab_net *net, int64_t now, const dlab_message *m, int64_t *arrive)
 {
     dlab_link *link = dlab_net_link(net, m->from, m->to);
-    if (__builtin_expect(link->left > 0 && link->plain, 1)) {
+    if (__builtin_expect(link->left > 0, 1)) {
         const dlab_link_ahead *ahead = &net->ahead[link->ahead - 1u];
-        if (__builtin_expect(ahead->law == link->law, 1)) {
-            *arrive = now + ahead->delays[DLAB_AHEAD_MAX - (size_t)link->left--];
+        const dlab_link_law *law = &net->laws[link->law];
+        if (__builtin_expect(ahead->law == link->law && (link->plain || law->ns_per_byte == 0), 1)) {
+            const int64_t delay = ahead->delays[DLAB_AHEAD_MAX - (size_t)link->left--];
+            *arrive = link->plain ? now + delay : dlab_link_in_order(link, law, dlab_later(now, delay));
             dlab_net_count(net, link, m);
             return true;
         }

@@ -55,6 +55,7 @@ typedef struct dlab_node {
     dlab_outputs held;
     uint32_t held_next; /* of those outputs, the first to be carried out */
     unsigned char *state;
+    uint32_t fired; /* bit k: timer k has fired since it was last cancelled or replaced */
 } dlab_node;
 
 /* A message on its way, or an operation for a node; slots are reused and the body lies behind them. */
@@ -63,7 +64,19 @@ typedef struct dlab_flight {
     uint64_t name;      /* fingerprint of the content, when somebody chooses or records */
     uint32_t next;      /* free list */
     bool used, clogged; /* clogged: held on its link */
+    uint64_t sequence;  /* among the deliveries: orders it with events of the same time in the scheduler */
 } dlab_flight;
+
+/* Messages that wait outside the scheduler, in order of arrival: `head` up to `tail`, which stops at `end`. */
+enum { DLAB_DELIVERIES_MAX = 256 };
+typedef struct dlab_delivery {
+    uint64_t time;
+    uint64_t what; /* slot of the message << 32 | kind of event << 16 | node */
+} dlab_delivery;
+typedef struct dlab_deliveries {
+    dlab_delivery *head, *end, *tail;
+    dlab_delivery at[DLAB_DELIVERIES_MAX];
+} dlab_deliveries;
 
 /* An event that waits to be picked by a chooser that names events. */
 typedef struct dlab_planned {
@@ -100,8 +113,8 @@ typedef struct dlab_world_setup {
     int (*on_output)(void *arg, struct dlab_world *world, uint32_t node, const dlab_output *output);
     /* An event of the model's own (dlab_world_at); optional. */
     int (*on_event)(void *arg, struct dlab_world *world, const dlab_event *event);
-    /* Timers that are not due soon wait outside the scheduler: the same run, and faster where time-outs are
-     * mostly cancelled or set anew. Not for a model that asks the scheduler what is pending. */
+    /* Messages, and timers that are not due soon, may wait outside the scheduler: the same run, but faster.
+     * Not for a model that asks the scheduler what is pending. */
     bool parks_timers;
     dlab_lease_roles leases;
 } dlab_world_setup;
@@ -155,6 +168,9 @@ typedef struct dlab_world {
     uint32_t first_small;   /* nodes from here on have nothing durable, and `spared` bytes less of state */
     size_t spared;
     const dlab_message *sending; /* the message of the next SEND record, for a scene */
+    dlab_view view;              /* what the invariants see after each event */
+    bool regular_delays;         /* the usual delay of a message is constant */
+    dlab_deliveries deliveries;
 } dlab_world;
 
 /* Events of the world's own; a model's own kinds begin at DLAB_EVENT_MODEL. */

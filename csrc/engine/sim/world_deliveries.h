@@ -1,0 +1,58 @@
+/* The queue of deliveries: messages that wait outside the scheduler, if the setup allows it (see world.h).
+ *
+ * A message is never cancelled, and its slot in `flights` says all about it. So an entry of 16 bytes is the
+ * whole event, and it needs no slot of the scheduler. Messages also tend to arrive in the order in which they
+ * were sent, so a sorted array serves well: most are appended. A message whose place is far from both ends
+ * goes to the scheduler instead. Both use the same sequence numbers, and the world takes the earlier of the
+ * two first events, so the order is the same as with the scheduler alone.
+ *
+ * Entries before `head` have the time 0 and the entry at `tail` has INT64_MAX, so a search needs no bounds. */
+#ifndef DISTLAB_SIM_WORLD_DELIVERIES_H
+#define DISTLAB_SIM_WORLD_DELIVERIES_H
+#include "engine/sim/world_internal.h"
+
+void dlab_world_open_deliveries(dlab_world *w);
+
+/* The general case of dlab_world_plan_delivery. */
+int dlab_world_insert_delivery(dlab_world *w, dlab_delivery delivery);
+
+static inline dlab_event dlab_event_of_delivery(dlab_delivery d)
+{
+    return (dlab_event){ (int64_t)d.time, (uint32_t)d.what >> 16, (uint16_t)d.what, d.what >> 32, 0 };
+}
+
+/* Schedule a DELIVER or REQUEST event for the message in this slot. `regular` says that messages usually arrive
+ * in order. If they do not, testing for it would only cost a mispredicted branch. */
+DLAB_ALWAYS_INLINE int dlab_world_plan_delivery(dlab_world *w, int64_t time, uint32_t kind, uint32_t node,
+                                                uint32_t slot, bool regular)
+{
+    const dlab_delivery d = { (uint64_t)time, (uint64_t)slot << 32 | kind << 16 | node };
+    dlab_delivery *tail = w->deliveries.tail;
+    dlab_world_flight(w, slot)->sequence = ++w->scheduler.sequence;
+    if (!regular || d.time < tail[-1].time || tail == w->deliveries.end || time < w->scheduler.now)
+        return dlab_world_insert_delivery(w, d);
+    tail[0] = d;
+    tail[1].time = INT64_MAX;
+    w->deliveries.tail = tail + 1;
+    return DLAB_OK;
+}
+
+/* Does this entry of the scheduler come before the first delivery? */
+static inline bool dlab_world_precedes_deliveries(const dlab_world *w, dlab_entry entry)
+{
+    const dlab_event first = dlab_event_of_delivery(*w->deliveries.head);
+    if (dlab_time_of(entry) != first.time) return dlab_time_of(entry) < first.time;
+    return (uint64_t)entry >> DLAB_SLOT_BITS < dlab_world_flight(w, dlab_event_flight(&first))->sequence;
+}
+
+/* Remove the first delivery, which must exist, and advance the time to it. */
+DLAB_ALWAYS_INLINE dlab_event dlab_world_take_delivery(dlab_world *w)
+{
+    dlab_delivery *first = w->deliveries.head++;
+    const dlab_event event = dlab_event_of_delivery(*first);
+    first->time = 0;
+    dlab_advance(&w->scheduler, event.time, event.kind, event.node);
+    return event;
+}
+
+#endif
