@@ -8,6 +8,7 @@ enum { EFFECTS_AHEAD = 256 }; /* counters that are added at once, if there is sp
 typedef struct ways {
     double all, through_component;
     bool certain, coalesced, known;
+    bool passes_on; /* the service waits for all its calls */
 } ways;
 
 static bool waits_for_all(const service *s)
@@ -23,15 +24,15 @@ static ways ways_to(const graph *g, const service *s, ways *of)
     ways *w = &of[s->number];
     if (w->known) return *w;
     *w = (ways){ .all = s->number == 0, .certain = s->number == 0, .known = true };
-    for (const service *caller = g->services; caller < g->services + g->what.count; caller++)
-        for (int k = 0; k < caller->link_count; k++) {
-            if (caller->links[k]->callee != s) continue;
-            const ways before = ways_to(g, caller, of);
-            w->all += before.all;
-            w->through_component += before.through_component;
-            w->certain |= before.certain && waits_for_all(caller);
-            w->coalesced |= before.coalesced;
-        }
+    w->passes_on = waits_for_all(s);
+    for (const edge *e = s->callers; e != NULL; e = e->other_caller) {
+        if (e->caller == OUTSIDE) continue;
+        const ways before = ways_to(g, &g->services[e->caller], of);
+        w->all += before.all * e->link_count;
+        w->through_component += before.through_component * e->link_count;
+        w->certain |= before.certain && before.passes_on;
+        w->coalesced |= before.coalesced;
+    }
     const double calls = s->skipped_by & WRITES || o->call_probability == 0 ? 0 : (double)o->fanout;
     w->all *= calls;
     w->through_component = s->component != NULL ? w->all : w->through_component * calls;
@@ -122,14 +123,15 @@ static void add_backlog(const service *s, int64_t backlog, bool *seen)
 static void sum_backlogs(const graph *g)
 {
     const composition *y = g->system;
-    int64_t own[DLAB_SERVICES_MAX];
-    for (size_t i = 0; i < g->what.count; i++) {
-        own[i] = g->services[i].total->effects_pending;
-        g->services[i].total->effects_pending = 0;
+    int64_t own[DLAB_COMPONENTS_MAX];
+    for (int k = 0; k < y->count; k++) {
+        dlab_service_total *total = g->services[y->components[k].row].total;
+        own[k] = total->effects_pending;
+        total->effects_pending = 0;
     }
-    for (const component *c = y->components; c < y->components + y->count; c++) {
+    for (int k = 0; k < y->count; k++) {
         bool seen[DLAB_SERVICES_MAX] = { false };
-        add_backlog(&g->services[c->row], own[c->row], seen);
+        add_backlog(&g->services[y->components[k].row], own[k], seen);
     }
 }
 

@@ -6,6 +6,7 @@
  *   gray: a share `amount` of its calls end in errors, while shallow probes pass.
  *   degrade, isolate, slow_link: a share `amount` of its messages is lost, all are, or they take longer. */
 #include "components/call_graph/composition.h"
+#include "engine/containers/bisect.h"
 
 enum {
     LINK_FAULTS = 1u << DLAB_FAULT_DEGRADE | 1u << DLAB_FAULT_ISOLATE | 1u << DLAB_FAULT_SLOW_LINK,
@@ -65,6 +66,9 @@ static void apply(victims v, fault_effect d)
     }
 }
 
+/* Every job at a blocking service waits or has a worker, so an idle one needs no search for its jobs. */
+static bool may_have_jobs(const service *s) { return !s->blocking || s->busy.value + s->waiting.value > 0; }
+
 static int for_each_job(graph *g, victims v, int (*act)(graph *, job *))
 {
     for (job_block *b = g->blocks; b != NULL; b = b->earlier) {
@@ -88,6 +92,7 @@ static int lose(graph *g, job *j)
 
 static int crash(graph *g, victims v)
 {
+    const bool loses_jobs = may_have_jobs(v.service);
     for (replica *r = v.service->replicas + v.first; r < v.service->replicas + v.end; r++) {
         dlab_call_graph_occupy(g, v.service, r, -r->busy, -r->waiting);
         list_open(&r->queued);
@@ -96,7 +101,7 @@ static int crash(graph *g, victims v)
         (void)dlab_shedder_pay(&r->shedder);
     }
     dlab_call_graph_lose_copies(g, v.service);
-    return for_each_job(g, v, lose);
+    return loses_jobs ? for_each_job(g, v, lose) : error_of(g);
 }
 
 static int freeze(graph *g, job *j)
@@ -117,9 +122,7 @@ static int thaw(graph *g, job *j)
 
 static service *service_of_node(graph *g, uint32_t node)
 {
-    service *s = &g->services[g->what.count - 1];
-    while (s->first_node > node) s--;
-    return s;
+    return &g->services[DLAB_FIRST_WHERE(size_t, i, 1, g->what.count, g->services[i].first_node > node) - 1];
 }
 
 static const char *node_name(void *self, uint32_t node)
@@ -144,7 +147,7 @@ static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool
                          OUTSIDE, fault->row);
     if (!begins) dlab_call_graph_disturbed(g, now_of(g));
     if (d.crashed && !crashed) return crash(g, v);
-    return d.paused == paused ? DLAB_OK : for_each_job(g, v, d.paused ? freeze : thaw);
+    return d.paused == paused || !may_have_jobs(s) ? DLAB_OK : for_each_job(g, v, d.paused ? freeze : thaw);
 }
 
 static int64_t now(void *self) { return now_of(self); }

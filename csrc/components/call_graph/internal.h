@@ -178,7 +178,9 @@ typedef struct job_block {
 /* The state that one caller keeps for one callee. */
 typedef struct edge {
     struct service *callee;
+    struct edge *other_caller; /* the next edge to the same callee */
     int caller;
+    int32_t link_count;    /* entries of the caller's `calls` that name this callee */
     int32_t circuit_count; /* none, one, or one for each replica */
     dlab_circuit *circuits;
     dlab_retrier retrier;
@@ -215,6 +217,7 @@ typedef struct service {
     int number;
     uint16_t link_count;
     edge **links;    /* one for each entry of `calls` */
+    edge *callers;   /* the first edge to this service */
     double parts[2]; /* mean number of leaf calls in a full reply, by priority */
     int64_t workers, wait_for;
     int64_t timeout, stated_timeout, deadline, hedge_after; /* ns, or NEVER */
@@ -225,6 +228,7 @@ typedef struct service {
     bool routed;    /* has guards, a rate limit or a balancer */
     bool remote;    /* messages can take time or get lost */
     bool detailed;  /* work is more than a service time, or single replicas are tracked */
+    bool watched;   /* it is in the heap of timeouts, or has no timeout */
 
     list_link timers; /* awaited attempts; all have the same timeout, so the oldest expires first */
     replica *replicas;
@@ -243,6 +247,7 @@ typedef struct service {
     dlab_limiter limiter;
     dlab_scaling scaling;
     uint32_t first_node; /* in the plan of faults */
+    uint64_t probed_by;  /* the latest deep probe that has reached it */
 
     dlab_service_row *settings; /* with interventions: the copy that `is` and `has` point into */
     double operator_rejects;    /* share of new calls that an intervention rejects */
@@ -263,6 +268,13 @@ typedef struct recovery {
     int64_t calm_since; /* end of the last disturbance; -1: none so far */
 } recovery;
 
+/* No awaited attempt at this service times out before the one that had this time and serial. */
+typedef struct first_timeout {
+    int64_t due;
+    uint64_t serial;
+    service *service;
+} first_timeout;
+
 typedef struct graph {
     dlab_scheduler scheduler;
     dlab_call_graph what;
@@ -276,8 +288,10 @@ typedef struct graph {
     job_block *blocks;
     job *free_jobs;
     list_link *free_calls;
-    uint64_t serial;
-    int64_t next_timeout; /* no timeout is earlier */
+    uint64_t serial, deep_probes;
+    int64_t next_timeout;    /* no timeout is earlier */
+    first_timeout *timeouts; /* a heap of the watched services */
+    size_t timeout_count;
 
     dlab_arrivals arrivals;
     int64_t gaps[BLOCK], next_arrival;
@@ -361,6 +375,8 @@ int dlab_call_graph_after(graph *g, int64_t wait, uint32_t kind, void *target, u
                           dlab_handle *handle);
 /* Fail the run because simulated time would overflow. */
 int dlab_call_graph_fail_time(graph *g);
+/* Watch the timeouts of a service, which begin with this attempt. */
+void dlab_call_graph_watch(graph *g, const job *j);
 int dlab_call_graph_request_ended(graph *g, job *j, int status);
 /* The time of the next event, and handling it. A time after `exact_until` may be too early. */
 int64_t dlab_call_graph_next_time(graph *g, int64_t exact_until);

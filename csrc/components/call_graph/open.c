@@ -29,6 +29,8 @@ static int open_edge(graph *g, edge *e, int caller, service *s)
     dlab_ctx *ctx = g->ctx;
     e->caller = caller;
     e->callee = s;
+    e->other_caller = s->callers;
+    s->callers = e;
     dlab_stream(ctx, &e->rng, dlab_purpose_of("services.graph.backoff"),
                 (uint64_t)(caller + 1) << 16 | (uint64_t)s->number);
     if (dlab_call_graph_open_copies(g, e) || dlab_retrier_open(&e->retrier, &s->is->retry, ctx) ||
@@ -50,18 +52,16 @@ static int open_edge(graph *g, edge *e, int caller, service *s)
 /* All calls of a caller to one callee share an edge. */
 static int open_links(graph *g, service *s, const uint32_t *callees, uint32_t count)
 {
-    edge *to[DLAB_SERVICES_MAX] = { NULL };
     s->parallel = s->has->call_order == DLAB_CALL_GRAPH_PARALLEL;
     s->wait_for = s->has->wait_for > 0 ? s->has->wait_for : INT64_MAX;
     s->link_count = (uint16_t)count;
     s->links = dlab_alloc(g->ctx, count, sizeof *s->links);
     for (uint32_t k = 0; k < count && error_of(g) == DLAB_OK; k++) {
-        edge **e = &to[callees[k]];
-        if (*e == NULL) {
-            *e = &g->edges[g->edge_count++];
-            (void)open_edge(g, *e, s->number, &g->services[callees[k]]);
-        }
-        s->links[k] = *e;
+        service *callee = &g->services[callees[k]];
+        if (callee->callers == NULL || callee->callers->caller != s->number)
+            (void)open_edge(g, &g->edges[g->edge_count++], s->number, callee);
+        s->links[k] = callee->callers;
+        s->links[k]->link_count++;
     }
     return error_of(g);
 }
@@ -141,6 +141,7 @@ static int open_service(graph *g, size_t i)
     s->stated_timeout = limit_ns(s->is->timeout);
     s->timeout = limit_ns(w->services[w->bugs.timeouts_inverted ? w->count - 1 - i : i].is.timeout);
     if (s->timeout == NEVER) s->timeout = s->stated_timeout; /* requests must end even with the bug */
+    s->watched = s->timeout == NEVER;
     s->deadline = limit_ns(s->has->deadline);
     s->hedge_after = s->has->idempotent ? limit_ns(s->has->hedge_after) : NEVER;
     s->work_next = BLOCK;
@@ -176,6 +177,7 @@ int dlab_call_graph_open(graph *g)
                   w->spans != NULL || dlab_recording(ctx);
     g->services = dlab_alloc(ctx, w->count, sizeof *g->services);
     g->edges = dlab_alloc(ctx, edges, sizeof *g->edges);
+    g->timeouts = dlab_alloc(ctx, w->count, sizeof *g->timeouts);
     g->clients.replicas = dlab_alloc(ctx, 1, sizeof(replica));
     g->clients.number = OUTSIDE;
     g->clients.has = w->clients;

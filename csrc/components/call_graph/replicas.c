@@ -17,20 +17,20 @@ static bool is_lost(const replica *r, dlab_rng *rng) { return chance(rng, r->los
 
 static bool is_silent(const replica *r, dlab_rng *rng) { return r->paused || is_lost(r, rng); }
 
-/* Whether a deep probe of this replica and of the services behind it succeeds. `seen` has a bit for each
- * service that the probe has reached. */
-static bool passes_deep_probe(graph *g, const service *s, const replica *r, uint64_t *seen, dlab_rng *rng)
+/* Whether the latest deep probe succeeds at this replica and at the services behind it. It visits each service
+ * once. */
+static bool passes_deep_probe(graph *g, const service *s, const replica *r, dlab_rng *rng)
 {
     if (chance(rng, r->errors)) return false;
     g->ctx->steps += 1 + s->link_count / 64u;
     for (int k = 0; k < s->link_count; k++) {
-        const service *callee = s->links[k]->callee;
+        service *callee = s->links[k]->callee;
         const dlab_balancer *b = &callee->balancer;
-        if (*seen >> callee->number & 1) continue;
-        *seen |= UINT64_C(1) << callee->number;
+        if (callee->probed_by == g->deep_probes) continue;
+        callee->probed_by = g->deep_probes;
         if (b->count == 0) return false;
         const replica *other = &callee->replicas[b->usable[dlab_rng_below(rng, (uint64_t)b->count)]];
-        if (other->crashed || is_silent(other, rng) || !passes_deep_probe(g, callee, other, seen, rng))
+        if (other->crashed || is_silent(other, rng) || !passes_deep_probe(g, callee, other, rng))
             return false;
     }
     return true;
@@ -52,7 +52,6 @@ static int probe(graph *g, service *s, int32_t number)
     const replica *r = &s->replicas[number];
     const bool deep = rule->health_check == DLAB_HEALTH_DEEP;
     const bool connects = rule->health_check == DLAB_HEALTH_CONNECT, absent = number >= s->ready;
-    uint64_t seen = 0;
     if (absent || rule->health_schedule == DLAB_HEALTH_FIXED_RATE)
         (void)dlab_call_graph_after(g, dlab_ns(rule->health_interval), EVENT_PROBE, s, (uint64_t)number,
                                     NULL);
@@ -64,8 +63,10 @@ static int probe(graph *g, service *s, int32_t number)
         return dlab_call_graph_after(g, dlab_ns(rule->health_timeout), EVENT_PROBE_FAILS, s, (uint64_t)number,
                                      NULL);
     bool passed = !r->crashed;
-    if (passed && (deep || (!connects && g->what.bugs.deep_health_check)))
-        passed = passes_deep_probe(g, s, r, &seen, &s->probe_rng);
+    if (passed && (deep || (!connects && g->what.bugs.deep_health_check))) {
+        g->deep_probes++;
+        passed = passes_deep_probe(g, s, r, &s->probe_rng);
+    }
     check_invariant(g, passed || deep || r->crashed, DLAB_GRAPH_HEALTHY_REPLICA_USED);
     return probed(g, s, number, passed, fmax(round_trip, 0));
 }

@@ -2,6 +2,7 @@
  * back-offs, faults and requests, in this order. Timeouts and open arrivals are already sorted by time, and
  * most timeouts never fire, so both stay outside the scheduler. */
 #include "components/call_graph/composition.h"
+#include "engine/containers/heap.h"
 #include "engine/sim/think.h"
 
 int dlab_call_graph_fail_time(graph *g)
@@ -160,21 +161,48 @@ static __attribute__((noinline)) int handle(graph *g, uint32_t kind, void *targe
     }
 }
 
+static inline bool times_out_before(const first_timeout *a, const first_timeout *b)
+{
+    return a->due != b->due ? a->due < b->due : a->serial < b->serial;
+}
+
+DLAB_DEFINE_HEAP(timeouts, first_timeout, times_out_before);
+
+static first_timeout timeout_of(const job *j)
+{
+    return (first_timeout){ j->sent + j->service->timeout, j->serial, j->service };
+}
+
+void dlab_call_graph_watch(graph *g, const job *j)
+{
+    j->service->watched = true;
+    timeouts_push(g->timeouts, g->timeout_count++, timeout_of(j));
+    g->next_timeout = g->timeouts->due;
+}
+
+/* The awaited attempt that times out first, or NULL. Replies do not update the heap, so this does. */
+static job *first_to_time_out(graph *g)
+{
+    while (g->timeout_count > 0) {
+        service *s = g->timeouts->service;
+        if (list_is_empty(&s->timers)) {
+            s->watched = false;
+            (void)timeouts_pop(g->timeouts, g->timeout_count--);
+            continue;
+        }
+        job *j = OWNER(job, timer, s->timers.next);
+        if (j->serial == g->timeouts->serial) return j;
+        timeouts_sink(g->timeouts, g->timeout_count, 0, timeout_of(j));
+    }
+    return NULL;
+}
+
 /* The attempt that times out before the next other event, which is at `time`; or NULL. */
 static __attribute__((noinline)) job *due_timeout(graph *g, int64_t time)
 {
     dlab_scheduler *scheduler = &g->scheduler;
-    job *first = NULL;
-    g->next_timeout = NEVER;
-    for (service *s = g->services; s < g->services + g->what.count; s++) {
-        if (s->timeout == NEVER || list_is_empty(&s->timers)) continue;
-        job *j = OWNER(job, timer, s->timers.next);
-        const int64_t due = j->sent + s->timeout;
-        if (first != NULL && (due > g->next_timeout || (due == g->next_timeout && j->serial > first->serial)))
-            continue;
-        first = j;
-        g->next_timeout = due;
-    }
+    job *first = first_to_time_out(g);
+    g->next_timeout = first != NULL ? g->timeouts->due : NEVER;
     if (first == NULL || g->next_timeout > time) return NULL;
     if (g->next_timeout < dlab_peek_inline(scheduler)) return first;
     const uint64_t priority = (uint64_t)scheduler->entries[scheduler->head] >> (64 - DLAB_PRIORITY_BITS);

@@ -162,11 +162,11 @@ static void show_waiting(graph *g, const job *caller, const service *callee)
 
 /* A breaker's window is listed at its callee, if it is short and that replica has no other breaker
  * and does not share this one. */
-static bool lists_outcomes(const graph *g, const service *s)
+static bool lists_outcomes(const service *s)
 {
     int breakers = 0;
-    for (const edge *e = g->edges; e < g->edges + g->edge_count; e++) {
-        if (e->callee != s || e->circuit_count == 0) continue;
+    for (const edge *e = s->callers; e != NULL && breakers < 2; e = e->other_caller) {
+        if (e->circuit_count == 0) continue;
         const dlab_breaker *rule = e->circuits->rule;
         if (rule->breaker != DLAB_BREAKER_CALLS || rule->breaker_window > OUTCOMES_LISTED) return false;
         if (e->circuit_count < s->capacity) return false;
@@ -178,7 +178,7 @@ static bool lists_outcomes(const graph *g, const service *s)
 void dlab_call_graph_show_outcome(graph *g, const job *j, int32_t k, bool success)
 {
     const dlab_circuit *c = &j->call->edge->circuits[k];
-    if (c->state == DLAB_CIRCUIT_OPEN || !lists_outcomes(g, j->service)) return;
+    if (c->state == DLAB_CIRCUIT_OPEN || !lists_outcomes(j->service)) return;
     const dlab_place window = DLAB_PLACE("window", actor_at(j->service->number, k));
     const bool trial = c->state == DLAB_CIRCUIT_HALF_OPEN;
     const int64_t key = trial ? c->recent.count : c->next;
@@ -300,7 +300,7 @@ void dlab_call_graph_show_change(graph *g, const dlab_graph_change *change)
     if (change->event == DLAB_GRAPH_BREAKER_HALF_OPENS)
         dlab_scene_event(g->ctx->scene, now_of(g), actor_at(caller, 0), actor, "breaker tries");
     if ((change->event == DLAB_GRAPH_BREAKER_HALF_OPENS || change->event == DLAB_GRAPH_BREAKER_CLOSES) &&
-        lists_outcomes(g, s))
+        lists_outcomes(s))
         dlab_scene_clear(g->ctx->scene, now_of(g), DLAB_PLACE("window", actor), DLAB_ITEM_LEFT);
     if (change->event == DLAB_GRAPH_EJECTED || change->event == DLAB_GRAPH_RESTORED)
         dlab_scene_state(g->ctx->scene, now_of(g), actor, "ejected=%d", change->event == DLAB_GRAPH_EJECTED);

@@ -16,9 +16,30 @@ static bool takes_reads(const dlab_service_row *row, const dlab_pool *pool)
     return adapter == NULL || adapter->takes_reads;
 }
 
-/* The mean number of calls to a row for each read or each write. Those not known yet are negative. */
+/* What is known of the calls to each row. All its callers are among the rows first .. end - 1. */
+typedef struct calls_known {
+    double mean[DLAB_SERVICES_MAX]; /* negative: not known yet */
+    uint16_t first[DLAB_SERVICES_MAX], end[DLAB_SERVICES_MAX];
+} calls_known;
+
+static void find_callers(const dlab_call_graph *w, const dlab_pool *pool, calls_known *known)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        known->mean[i] = -1;
+        known->first[i] = known->end[i] = 0;
+    }
+    for (size_t i = 0; i < w->count; i++) {
+        const uint32_t *callees = dlab_list_rows(pool, w->services[i].calls);
+        for (uint32_t k = 0; k < w->services[i].calls.count; k++) {
+            if (known->end[callees[k]] == 0) known->first[callees[k]] = (uint16_t)i;
+            known->end[callees[k]] = (uint16_t)(i + 1);
+        }
+    }
+}
+
+/* The mean number of calls to a row for each read or each write. */
 static double calls_to(const dlab_call_graph *w, size_t row, bool writes, const dlab_pool *pool,
-                       double *known)
+                       calls_known *known)
 {
     const dlab_service_options *o = &w->services[row].has;
     const double low = w->options.low_priority_share;
@@ -27,23 +48,24 @@ static double calls_to(const dlab_call_graph *w, size_t row, bool writes, const 
                               [DLAB_FOR_LOW] = low,
                               [DLAB_FOR_READS] = !writes,
                               [DLAB_FOR_WRITES] = writes };
-    if (known[row] >= 0) return known[row];
+    if (known->mean[row] >= 0) return known->mean[row];
     double callers = row == 0;
-    for (size_t i = 0; i < w->count; i++) {
+    for (size_t i = known->first[row]; i < known->end[row]; i++) {
         const uint32_t *callees = dlab_list_rows(pool, w->services[i].calls);
         for (uint32_t k = 0; k < w->services[i].calls.count; k++)
             if (callees[k] == row) callers += calls_to(w, i, writes, pool, known);
     }
     if (!writes && !takes_reads(&w->services[row], pool)) callers = 0;
-    return known[row] = fmin(callers * (double)o->fanout * o->call_probability * shares[o->called_for], 1e9);
+    return known->mean[row] =
+               fmin(callers * (double)o->fanout * o->call_probability * shares[o->called_for], 1e9);
 }
 
 static bool reads_reach_component(const dlab_call_graph *w, const dlab_pool *pool)
 {
-    double known[DLAB_SERVICES_MAX];
-    for (size_t i = 0; i < w->count; i++) known[i] = -1;
+    calls_known known;
+    find_callers(w, pool, &known);
     for (size_t i = 0; i < w->count; i++)
-        if (w->services[i].model.count > 0 && calls_to(w, i, false, pool, known) > 0) return true;
+        if (w->services[i].model.count > 0 && calls_to(w, i, false, pool, &known) > 0) return true;
     return false;
 }
 
@@ -61,10 +83,10 @@ double dlab_graph_read_fraction(const dlab_call_graph *w, const dlab_pool *pool)
 
 static double calls_per_request(const dlab_call_graph *w, size_t row, bool writes, const dlab_pool *pool)
 {
-    double known[DLAB_SERVICES_MAX];
+    calls_known known;
     const double reads = dlab_graph_read_fraction(w, pool);
-    for (size_t i = 0; i < w->count; i++) known[i] = -1;
-    return calls_to(w, row, writes, pool, known) * (writes ? 1 - reads : reads);
+    find_callers(w, pool, &known);
+    return calls_to(w, row, writes, pool, &known) * (writes ? 1 - reads : reads);
 }
 
 /* A client of a closed load thinks, and waits at least for the work of the first service. */
@@ -200,6 +222,11 @@ int dlab_graph_check_components(const dlab_call_graph *w, const dlab_pool *pool,
             return dlab_fail(err, DLAB_EINVAL,
                              "called_for = reads or writes needs a service that is a model");
     if (w->system == NULL) return DLAB_OK;
+    int components = 0;
+    for (size_t i = 0; i < w->count; i++) components += w->services[i].model.count > 0;
+    if (components > DLAB_COMPONENTS_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "topology has %d rows with a model; at most %d", components,
+                         DLAB_COMPONENTS_MAX);
     for (size_t i = 0; i < w->count; i++)
         if (w->services[i].model.count > 0 && w->services[i].name.text[0] == '\0')
             return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'topology' has a model, so it needs a name",
@@ -292,13 +319,14 @@ static bool warn_of_stores(const dlab_call_graph *w, const dlab_pool *pool, char
 /* Warn of a plain service that is never called, and of a history without reads. */
 static bool warn_of_ways(const dlab_call_graph *w, const dlab_pool *pool, char *text, size_t size)
 {
-    double reads[DLAB_SERVICES_MAX], writes[DLAB_SERVICES_MAX];
+    calls_known reads, writes;
     const double fraction = dlab_graph_read_fraction(w, pool);
     dlab_appender to = dlab_appender_of(text, size);
-    for (size_t i = 0; i < w->count; i++) reads[i] = writes[i] = -1;
+    find_callers(w, pool, &reads);
+    find_callers(w, pool, &writes);
     for (size_t i = 0; i < w->count; i++) {
-        const double calls = fraction * calls_to(w, i, false, pool, reads) +
-                             (1 - fraction) * calls_to(w, i, true, pool, writes);
+        const double calls = fraction * calls_to(w, i, false, pool, &reads) +
+                             (1 - fraction) * calls_to(w, i, true, pool, &writes);
         if (calls > 0 || w->services[i].name.text[0] == '\0') continue;
         dlab_append(&to, "%s: no request reaches it", w->services[i].name.text);
         return true;
