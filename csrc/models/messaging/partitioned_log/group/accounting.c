@@ -30,6 +30,15 @@ static void add_lag(group_run *w, int64_t change)
     dlab_log_tally(w->log, DLAB_LOG_CONSUMER_LAG, change);
 }
 
+static void truncate_cursor(group_run *w, uint32_t c, uint32_t at)
+{
+    dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[at];
+    const int64_t end = w->log->views[k->partition].end;
+    *k = (dlab_group_cursor){ least(k->begin, end),   least(k->position, end),
+                              least(k->fetched, end), least(k->saved, end),
+                              k->partition,           0 };
+}
+
 /* KIP-320: a consumer detects from the leader epoch that the log was truncated, and continues at its new
  * end. */
 static void follow_truncation(group_run *w, uint32_t p, int64_t end)
@@ -38,17 +47,7 @@ static void follow_truncation(group_run *w, uint32_t p, int64_t end)
     add_lag(w, g->committed[p] - least(g->committed[p], end));
     g->committed[p] = least(g->committed[p], end);
     w->progress[p].reached = least(w->progress[p].reached, end);
-    for (uint32_t c = 0; c < g->rules.consumers; c++)
-        for (uint32_t i = 0; i < g->members[c].owned; i++) {
-            dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
-            if (k->partition != p) continue;
-            *k = (dlab_group_cursor){ least(k->begin, end),
-                                      least(k->position, end),
-                                      least(k->fetched, end),
-                                      least(k->saved, end),
-                                      p,
-                                      0 };
-        }
+    dlab_consumers_each_cursor(w, p, truncate_cursor);
 }
 
 void dlab_consumers_moved(void *self, uint32_t p, int64_t before)
@@ -150,6 +149,7 @@ static void begin_ownership(group_run *w, uint32_t c, uint32_t p, int64_t now)
     w->drain_ns = now;
     w->behind = w->log->partitions;
     for (uint32_t q = 0; q < w->log->partitions; q++) w->progress[q].behind = true;
+    for (uint32_t other = 0; other < w->group.rules.consumers; other++) dlab_group_mark_all(&w->group, other);
 }
 
 void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, uint32_t p, int64_t value)
@@ -188,7 +188,7 @@ void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, 
         break;
     case DLAB_GROUP_GATHERING: after(w, dlab_ns(w->p->initial_rebalance_delay), GATHERED, 0, 0); break;
     case DLAB_GROUP_ADMITTED: w->ids[value] = dlab_rng_unit(&w->id_rng); break;
-    case DLAB_GROUP_CHANGED: w->changed = true; break;
+    case DLAB_GROUP_CHANGED: concern(w, c); break;
     }
     if (recording(w) && update <= DLAB_GROUP_ADVANCED) dlab_consumers_show_partition(w, p);
 }

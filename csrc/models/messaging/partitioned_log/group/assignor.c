@@ -9,11 +9,13 @@ static void by_range(const uint16_t *members, uint32_t count, uint16_t *owners, 
 
 static void sticky(const uint16_t *members, uint32_t count, uint16_t *owners, uint32_t partitions)
 {
-    uint32_t had[DLAB_UNASSIGNED + 1] = { 0 }, capacity[DLAB_UNASSIGNED + 1] = { 0 };
+    uint16_t had[DLAB_UNASSIGNED + 1], capacity[DLAB_UNASSIGNED + 1]; /* set only for owners and members */
     const uint32_t share = partitions / count;
     uint32_t extra = partitions % count;
+    for (uint32_t p = 0; p < partitions; p++) had[owners[p]] = capacity[owners[p]] = 0;
+    for (uint32_t i = 0; i < count; i++) had[members[i]] = 0;
     for (uint32_t p = 0; p < partitions; p++) had[owners[p]]++;
-    for (uint32_t i = 0; i < count; i++) capacity[members[i]] = share;
+    for (uint32_t i = 0; i < count; i++) capacity[members[i]] = (uint16_t)share;
 
     /* Give the extra partitions first to members that had more than their share, because that saves a
      * move. */

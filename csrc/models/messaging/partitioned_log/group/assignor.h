@@ -13,7 +13,7 @@
     X(DLAB_ASSIGN_STICKY, "sticky")           \
     X(DLAB_ASSIGN_COOPERATIVE, "cooperative_sticky")
 enum { DLAB_ASSIGNORS(DLAB_CODE) };
-enum { DLAB_ASSIGN_MEMBERS_MAX = 512, DLAB_UNASSIGNED = DLAB_ASSIGN_MEMBERS_MAX };
+enum { DLAB_ASSIGN_MEMBERS_MAX = 2048, DLAB_UNASSIGNED = DLAB_ASSIGN_MEMBERS_MAX };
 
 /* Replace the previous owner of each partition by its next one. Members are different numbers below
  * DLAB_ASSIGN_MEMBERS_MAX; without any, all partitions become DLAB_UNASSIGNED. */

@@ -2,6 +2,9 @@
  * so a stable group costs nothing while it is idle. */
 #include "models/messaging/partitioned_log/group/internal.h"
 
+/* In a group that is no larger, all consumers react to every change. */
+enum { FEW_CONSUMERS = 255, FEW_PARTITIONS = 1024 };
+
 static int64_t since_heartbeat(const group_run *w, uint32_t c)
 {
     return (dlab_log_now(w->log) + w->consumers[c].phase_ns) % w->heartbeat_ns;
@@ -20,19 +23,26 @@ static void update_session_timeout(group_run *w, uint32_t session)
     }
 }
 
-/* After the group has changed, let every consumer react, and schedule the heartbeats that now matter. */
+static void react(group_run *w, uint32_t c)
+{
+    if (w->log->ctx->err.code || dlab_step(w->log->ctx, 1 + w->group.members[c].owned / 32u)) return;
+    for (uint32_t i = 0; i < DLAB_GROUP_SESSIONS; i++) update_session_timeout(w, DLAB_GROUP_SESSIONS * c + i);
+    dlab_consumers_loop(w, c);
+    if (w->consumers[c].heartbeat_scheduled || !dlab_group_has_update(&w->group, c)) return;
+    w->consumers[c].heartbeat_scheduled = true;
+    after(w, w->heartbeat_ns - since_heartbeat(w, c), HEARTBEAT, c, 0);
+}
+
+/* After the group has changed, let the consumers react, and schedule the heartbeats that now matter. */
 static void spread_updates(group_run *w)
 {
-    while (w->changed) {
-        w->changed = false;
-        for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
-            if (w->log->ctx->err.code || dlab_step(w->log->ctx, 1 + w->log->partitions / 128)) return;
-            for (uint32_t i = 0; i < DLAB_GROUP_SESSIONS; i++)
-                update_session_timeout(w, DLAB_GROUP_SESSIONS * c + i);
-            dlab_consumers_loop(w, c);
-            if (w->consumers[c].heartbeat_scheduled || !dlab_group_has_update(&w->group, c)) continue;
-            w->consumers[c].heartbeat_scheduled = true;
-            after(w, w->heartbeat_ns - since_heartbeat(w, c), HEARTBEAT, c, 0);
+    const uint32_t count = w->group.rules.consumers;
+    while (w->changed || w->some_concerned) {
+        const bool all = w->changed;
+        w->changed = w->some_concerned = false;
+        for (uint32_t c = 0; (c = all ? c : dlab_marks_next(w->concerned, c, count)) < count; c++) {
+            dlab_marks_remove(w->concerned, c);
+            react(w, c);
         }
     }
 }
@@ -137,7 +147,7 @@ static void on_event(void *self, const dlab_event *e)
     case HEARTBEAT:
         me->heartbeat_scheduled = false;
         if (since_heartbeat(w, c) == 0) dlab_group_heartbeat(&w->group, c);
-        else w->changed = true; /* its timer has restarted meanwhile */
+        else concern(w, c); /* its timer has restarted meanwhile */
         break;
     case DEADLINE: deadline(w, c); break;
     case CRASH: dlab_consumers_crash(w, c); break;
@@ -162,10 +172,36 @@ static void on_event(void *self, const dlab_event *e)
     spread_updates(w);
 }
 
+void dlab_consumers_each_cursor(group_run *w, uint32_t p,
+                                void (*visit)(group_run *w, uint32_t c, uint32_t at))
+{
+    const dlab_group *g = &w->group;
+    const partition_progress *r = &w->progress[p];
+    uint32_t others = g->index->readers[p] - (uint32_t)r->owned;
+    if (r->owned) visit(w, r->owner, dlab_group_find(g, r->owner, p));
+    for (uint32_t c = 0; others > 0 && c < g->rules.consumers; c++) {
+        const uint32_t at = dlab_group_find(g, c, p);
+        if (at == g->members[c].owned || (r->owned && c == r->owner)) continue;
+        visit(w, c, at);
+        others--;
+    }
+}
+
+static void mark_unread(group_run *w, uint32_t c, uint32_t at)
+{
+    dlab_group_mark(&w->group, c, DLAB_CURSOR_UNREAD, at);
+}
+
+void dlab_consumers_mark_unread(group_run *w, uint32_t p)
+{
+    if (w->log->partitions > DLAB_GROUP_FEW_CURSORS) dlab_consumers_each_cursor(w, p, mark_unread);
+}
+
 static void on_readable(void *self, uint32_t partition)
 {
     group_run *w = self;
     const partition_progress *r = &w->progress[partition];
+    dlab_consumers_mark_unread(w, partition);
     if (!r->owned || w->consumers[r->owner].busy) return;
     w->consumers[r->owner].busy = true;
     after(w, 0, RESUME, r->owner, 0);
@@ -250,6 +286,7 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, bool un
                       .settings = *p,
                       .m = m,
                       .group = { .rules = rules, .report = dlab_consumers_on_update, .listener = w },
+                      .selective = rules.consumers > FEW_CONSUMERS || rules.partitions > FEW_PARTITIONS,
                       .heartbeat_ns = dlab_ns(dlab_consumers_heartbeat(p)),
                       .ownership = dlab_log_table(log, "ownership"),
                       .has_callees = dlab_log_has_callees(log),
@@ -257,7 +294,9 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, bool un
                       .redrive_left = -1,
                       .scaler = scaler };
     if (w->has_callees) w->settings.dependency_outage = 0;
-    void *state = dlab_alloc(ctx, 1, dlab_group_bytes(&rules));
+    if (dlab_group_open_index(&w->group, ctx)) return ctx->err.code;
+    void *state = dlab_alloc(ctx, 1, dlab_group_bytes(&w->group));
+    w->concerned = dlab_alloc(ctx, dlab_marks_words(rules.consumers), sizeof *w->concerned);
     w->consumers = dlab_alloc(ctx, rules.consumers, sizeof *w->consumers);
     w->progress = dlab_alloc(ctx, rules.partitions, sizeof *w->progress);
     w->expiry_ns = dlab_alloc(ctx, DLAB_GROUP_SESSIONS * rules.consumers, sizeof *w->expiry_ns);

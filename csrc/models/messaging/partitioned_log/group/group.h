@@ -24,7 +24,8 @@ enum { DLAB_GROUP_COMMITS(DLAB_CODE) };
  * sessions 2c and 2c + 1, and waits if both are in use. */
 enum {
     DLAB_GROUP_SESSIONS = 2,
-    DLAB_GROUP_CONSUMERS_MAX = DLAB_ASSIGN_MEMBERS_MAX / DLAB_GROUP_SESSIONS - 1
+    DLAB_GROUP_CONSUMERS_MAX = DLAB_ASSIGN_MEMBERS_MAX / DLAB_GROUP_SESSIONS - 1,
+    DLAB_GROUP_EVERYBODY = DLAB_GROUP_CONSUMERS_MAX + 1 /* in place of a consumer */
 };
 
 /* The steps of the poll loop. */
@@ -51,7 +52,7 @@ typedef enum dlab_group_update {
     DLAB_GROUP_ASSIGNED,  /* there is a new target for `value` members */
     DLAB_GROUP_GATHERING, /* an empty group has its first member: call dlab_group_gathered later */
     DLAB_GROUP_ADMITTED,  /* the session `value` is new, and needs an id */
-    DLAB_GROUP_CHANGED    /* the next heartbeats may change something */
+    DLAB_GROUP_CHANGED    /* the consumer may have a step to take, or its next heartbeat may matter */
 } dlab_group_update;
 
 typedef struct dlab_group_rules {
@@ -91,15 +92,16 @@ typedef struct dlab_group {
     void *listener;
     const double *ids; /* by session: assignors sort members by these; NULL: by their numbers */
     int64_t *committed;
-    dlab_group_cursor *cursors;
-    uint16_t *target, *holder; /* of each partition: the session that should have it, and that may have it */
+    dlab_group_cursor *cursors; /* unless they are in the index */
+    uint16_t *target, *holder;  /* of each partition: the session that should have it, and that may have it */
     dlab_group_member *members;
     dlab_group_session *sessions;
     dlab_group_barrier *barrier;
+    struct dlab_group_index *index; /* see index.h; NULL in the explorer */
 } dlab_group;
 
-/* The size of a state. */
-size_t dlab_group_bytes(const dlab_group_rules *rules);
+/* The size of a state, for which `g` needs only its rules and its index. */
+size_t dlab_group_bytes(const dlab_group *g);
 
 /* Point the members of `g` at the parts of a state. */
 void dlab_group_bind(dlab_group *g, void *state);
@@ -142,12 +144,6 @@ void dlab_group_gathered(dlab_group *g);
 
 /* Is this an open session for which nobody sends heartbeats? */
 bool dlab_group_abandoned(const dlab_group *g, uint32_t session);
-
-/* The cursors of a consumer. */
-static inline dlab_group_cursor *dlab_group_cursors(const dlab_group *g, uint32_t c)
-{
-    return g->cursors + (size_t)c * g->rules.partitions;
-}
 
 /* Is a member between two polls? */
 static inline bool dlab_group_in_batch(const dlab_group_member *m)

@@ -7,6 +7,7 @@
 #include "engine/containers/rows.h"
 #include "engine/scene/scene.h"
 #include "models/messaging/partitioned_log/group/consumers.h"
+#include "models/messaging/partitioned_log/group/index.h"
 
 /* Events. Those before EXPIRY are ignored if their consumer has restarted since they were scheduled. */
 enum {
@@ -92,7 +93,11 @@ typedef struct group_run {
     int64_t *expiry_ns;           /* by session; 0: its heartbeats are arriving */
     double *ids;                  /* by session: the random part of its member id */
     uint32_t part, first_node, behind, running;
-    bool begun, changed, outage;
+    bool begun, outage;
+    bool selective;      /* a change makes only the consumers react that it concerns, not all */
+    bool changed;        /* all consumers have to react */
+    uint64_t *concerned; /* the set of single consumers that have to */
+    bool some_concerned;
     bool disturbed; /* something has happened that may repeat records */
     int64_t heartbeat_ns, counted_ns, drain_ns, lag;
     dlab_sampler service;
@@ -115,6 +120,24 @@ void dlab_consumers_count(group_run *w, int64_t now);
 
 /* The listener of the protocol: account for what a step reports. */
 void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, uint32_t p, int64_t value);
+
+/* Let a consumer, or DLAB_GROUP_EVERYBODY, react to a change at the end of the current event. */
+static inline void concern(group_run *w, uint32_t c)
+{
+    if (!w->selective || c == DLAB_GROUP_EVERYBODY) {
+        w->changed = true;
+        return;
+    }
+    dlab_marks_add(w->concerned, c);
+    w->some_concerned = true;
+}
+
+/* Call `visit` for each cursor of a partition. Only a consumer that was expelled has one beside the owner. */
+void dlab_consumers_each_cursor(group_run *w, uint32_t p,
+                                void (*visit)(group_run *w, uint32_t c, uint32_t at));
+
+/* Call when a poll may find something new in a partition. */
+void dlab_consumers_mark_unread(group_run *w, uint32_t p);
 
 /* The hooks `moved`, `measure`, `backlog` and `finish` of the log. */
 void dlab_consumers_moved(void *self, uint32_t p, int64_t before);

@@ -101,6 +101,7 @@ static void change_partition(group_run *w, int32_t change, uint32_t p)
         return;
     }
     r->skip_to = dlab_log_limit(&w->log->views[p]);
+    dlab_consumers_mark_unread(w, p);
     if (r->owned) after(w, 0, WAKE, r->owner, 0);
 }
 

@@ -18,36 +18,80 @@ static void reset_offset(group_run *w, uint32_t c, dlab_group_cursor *k, int64_t
     note(w, DLAB_LOG_OFFSET_RESET, c, k->partition, to);
 }
 
+static bool is_served(const dlab_log_view *v) { return v->leader != DLAB_LOG_NONE && !v->misled; }
+
+static bool is_out_of_range(const group_run *w, const dlab_group_cursor *k)
+{
+    return k->position < w->log->views[k->partition].start && w->p->offset_reset == DLAB_RESET_NONE;
+}
+
+static bool may_poll(const group_run *w, uint32_t p)
+{
+    return is_served(&w->log->views[p]) && w->progress[p].ready_ns <= dlab_log_now(w->log);
+}
+
+/* Fetch at most *capacity records at one cursor, and return the number of offsets. */
+static int64_t fetch_at(group_run *w, uint32_t c, uint32_t at, int64_t *capacity)
+{
+    const dlab_group *g = &w->group;
+    dlab_group_cursor *k = &dlab_group_cursors(g, c)[at];
+    const dlab_log_view *v = &w->log->views[k->partition];
+    const int64_t limit = dlab_log_limit(v), wanted = w->progress[k->partition].skip_to;
+    if (!is_served(v) || (k->position >= limit && k->position >= v->start)) {
+        dlab_group_unmark(g, c, DLAB_CURSOR_UNREAD, at);
+        return 0;
+    }
+    if (!may_poll(w, k->partition)) return 0;
+    const int64_t skip_to = wanted < limit ? wanted : limit;
+    const bool latest = w->p->offset_reset == DLAB_RESET_LATEST && limit > v->start;
+    dlab_group_mark(g, c, DLAB_CURSOR_UNCOMMITTED, at);
+    if (k->position < skip_to) reset_offset(w, c, k, skip_to);
+    if (is_out_of_range(w, k)) {
+        dlab_group_unmark(g, c, DLAB_CURSOR_UNREAD, at);
+        return 0;
+    }
+    if (k->position < v->start) reset_offset(w, c, k, latest ? limit : v->start);
+    while (k->fetched<limit && * capacity> 0) *capacity -= !v->slots[k->fetched++].hidden;
+    dlab_group_mark(g, c, DLAB_CURSOR_IN_BATCH, at);
+    if (recording(w) && k->fetched > k->position)
+        dlab_scene_message(w->log->ctx->scene,
+                           (dlab_hop){ v->leader, w->first_node + c, dlab_log_now(w->log),
+                                       dlab_log_now(w->log), DLAB_ARRIVED },
+                           "poll");
+    return k->fetched - k->position;
+}
+
+/* A poll that is not full has read all partitions that it may read. Find the last of them. */
+static void end_round(group_run *w, uint32_t c, uint32_t first)
+{
+    const uint32_t owned = w->group.members[c].owned;
+    for (uint32_t i = 0, at = first; i < owned; i++) {
+        at = (at > 0 ? at : owned) - 1;
+        const dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[at];
+        if (!may_poll(w, k->partition) || is_out_of_range(w, k)) continue;
+        w->consumers[c].next_cursor = at + 1;
+        return;
+    }
+}
+
 /* Fetch a batch, and return whether it has any offset. A poll empties one partition before it reads the next,
  * and the following poll starts after the last partition that was read. */
 static bool fetch(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
-    const uint32_t owned = w->group.members[c].owned, first = me->next_cursor;
-    int64_t capacity = w->p->poll_records, offsets = 0;
-    for (uint32_t i = 0; i < owned && capacity > 0; i++) {
-        const uint32_t at = (first + i) % owned;
-        dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[at];
-        const dlab_log_view *v = &w->log->views[k->partition];
-        if (v->leader == DLAB_LOG_NONE || v->misled ||
-            w->progress[k->partition].ready_ns > dlab_log_now(w->log))
-            continue;
-        const int64_t limit = dlab_log_limit(v), wanted = w->progress[k->partition].skip_to;
-        const int64_t skip_to = wanted < limit ? wanted : limit;
-        const bool latest = w->p->offset_reset == DLAB_RESET_LATEST && limit > v->start;
-        if (k->position < skip_to) reset_offset(w, c, k, skip_to);
-        if (k->position < v->start && w->p->offset_reset == DLAB_RESET_NONE) continue;
-        if (k->position < v->start) reset_offset(w, c, k, latest ? limit : v->start);
-        while (k->fetched < dlab_log_limit(v) && capacity > 0) capacity -= !v->slots[k->fetched++].hidden;
-        offsets += k->fetched - k->position;
-        if (recording(w) && k->fetched > k->position)
-            dlab_scene_message(w->log->ctx->scene,
-                               (dlab_hop){ v->leader, w->first_node + c, dlab_log_now(w->log),
-                                           dlab_log_now(w->log), DLAB_ARRIVED },
-                               "poll");
-        me->next_cursor = at + 1;
-    }
-    dlab_step(w->log->ctx, (uint64_t)(owned + offsets) / 64);
+    const uint32_t owned = w->group.members[c].owned;
+    if (owned == 0) return false;
+    const uint32_t first = me->next_cursor % owned;
+    int64_t capacity = w->p->poll_records, offsets = 0, visited = 0;
+    for (uint32_t lap = 0; lap < 2; lap++)
+        for (uint32_t at = lap == 0 ? first : 0, end = lap == 0 ? owned : first;
+             capacity > 0 && (at = dlab_group_marked(&w->group, c, DLAB_CURSOR_UNREAD, at)) < end; at++) {
+            offsets += fetch_at(w, c, at, &capacity);
+            visited++;
+            if (capacity == 0) me->next_cursor = at + 1;
+        }
+    if (capacity > 0) end_round(w, c, first);
+    dlab_step(w->log->ctx, (uint64_t)(visited + offsets) / 64);
     if (offsets > 0) note(w, DLAB_LOG_POLLED, c, (uint32_t)(w->p->poll_records - capacity), 0);
     return offsets > 0;
 }
@@ -76,9 +120,11 @@ static void rest(group_run *w, uint32_t c)
         me->wake_ns = me->commit_ns;
         after(w, me->commit_ns - now, WAKE, c, 0);
     }
-    for (uint32_t i = 0; w->behind > 0 && i < w->group.members[c].owned; i++) {
+    if (w->behind == 0) return;
+    for (uint32_t i = 0; dlab_group_seek(&w->group, c, DLAB_CURSOR_BEHIND, &i); i++) {
         const dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[i];
         partition_progress *r = &w->progress[k->partition];
+        if (!r->behind) dlab_group_unmark(&w->group, c, DLAB_CURSOR_BEHIND, i);
         if (!r->behind || k->position < dlab_log_limit(&w->log->views[k->partition])) continue;
         r->behind = false;
         if (--w->behind == 0) w->m->drain_time = dlab_seconds(now - w->drain_ns);
@@ -262,7 +308,7 @@ void dlab_consumers_requested(group_run *w, uint32_t c, dlab_group_step step)
     if (step == DLAB_GROUP_SYNC)
         w->consumers[c].phase_ns = w->heartbeat_ns - dlab_log_now(w->log) % w->heartbeat_ns;
     if (step == DLAB_GROUP_COMMIT) work(w, travel(w, c, DLAB_LOG_OFFSETS_REPLY, false), RESUME, c, 0);
-    else w->changed = true;
+    else concern(w, c);
 }
 
 static void trace_state(group_run *w, uint32_t c)

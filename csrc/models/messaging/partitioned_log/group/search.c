@@ -5,8 +5,10 @@
 #include <stdio.h>
 
 #include "models/messaging/partitioned_log/group/consumers.h"
+#include "models/messaging/partitioned_log/group/index.h"
 
 enum { CONSUMERS_MAX = 4, PARTITIONS_MAX = 6, RECORDS_MAX = 8 };
+_Static_assert((int)PARTITIONS_MAX <= DLAB_GROUP_FEW_CURSORS, "marks need an index");
 
 /* The steps of the loop come first, in the order of dlab_group_step. Faults come last. */
 #define ACTIONS(X)                                                        \
@@ -229,7 +231,7 @@ int dlab_group_machine(const dlab_consumers_params *p, int32_t bug, dlab_target 
     *out =
         (dlab_machine){ .name = "consumer group",
                         .config = s,
-                        .size = sizeof(accounts) + dlab_group_bytes(&s->rules),
+                        .size = sizeof(accounts) + dlab_group_bytes(&(dlab_group){ .rules = s->rules }),
                         .actions_max = CONSUMERS_MAX * ACTION_KINDS,
                         .processes = s->rules.consumers + 1,
                         .init = init,

@@ -19,14 +19,13 @@ static const replica *best_replica(cluster *c, const partition *p)
 static void read_partition(cluster *c, const partition *p)
 {
     const replica *r = best_replica(c, p);
-    /* The newest batch of each producer so far. Batches are numbered in the order of their creation. */
-    uint32_t highest[DLAB_LOG_PRODUCERS_MAX] = { 0 };
     for (uint32_t i = 0; i < r->state.length && !dlab_step(c->log.ctx, 1); i++) {
         const dlab_log_entry *e = &entries(r)[i];
         batch *b = batch_at(c, e->batch);
         if (is_coordinator(c, b->producer)) continue;
-        const bool again = b->copies++ > 0, overtaken = e->batch < highest[b->producer];
-        if (!overtaken) highest[b->producer] = e->batch;
+        /* Batches are numbered in the order of their creation. */
+        const bool again = b->copies++ > 0, overtaken = e->batch < b->queue->highest;
+        if (!overtaken) b->queue->highest = e->batch;
         if ((again || overtaken) && e->identity != 0 && !b->resent && p->guaranteed_from == 0)
             dlab_log_break(&c->log, DLAB_LOG_IN_SEQUENCE);
         *(again ? &c->m->records_duplicated : &c->m->records_stored) += b->count;

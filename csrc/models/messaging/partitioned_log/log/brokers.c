@@ -9,6 +9,19 @@
 
 static const double SLOWEST = 1e12; /* overlapping faults multiply */
 
+/* Up to this many brokers, a change of one makes all partitions and connections look again. */
+enum { FEW_BROKERS = 32 };
+
+/* Move *n to the first partition from there on that has a replica on a broker, or on any for NONE. Returns
+ * whether there is one. */
+static bool seek_partition(const cluster *c, uint32_t number, uint32_t *n)
+{
+    const uint32_t place =
+        number == NONE ? 0 : (number + c->broker_count - *n % c->broker_count) % c->broker_count;
+    if (place >= c->rules.replicas) *n += place - (c->rules.replicas - 1);
+    return *n < c->log.partitions;
+}
+
 static void learn(cluster *c, partition *p, replica *r)
 {
     const bool update = r->state.epoch != p->control.epoch;
@@ -33,37 +46,68 @@ static void learn(cluster *c, partition *p, replica *r)
     dlab_log_monitor_replica(c, p, r);
 }
 
-/* After any change of a broker, update all replicas, and let fetches, requests and producers continue. */
-static void propagate(cluster *c)
+static void resume_all(cluster *c)
 {
-    charge(c, c->log.partitions + c->producer_count);
-    dlab_log_spread_metadata(c);
-    for (partition *p = c->partitions; p < c->partitions + c->log.partitions; p++) {
-        for (replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++)
-            if (is_reachable(&c->brokers[r->broker])) learn(c, p, r);
-        dlab_log_refetch(c, p);
-        dlab_log_monitor_control(c, p);
-    }
     for (uint32_t n = 0; n < c->broker_count; n++) {
         dlab_log_serve(c, n);
         for (uint32_t i = 0; i < c->producer_count; i++) dlab_log_ready_at(c, connection_at(c, i, n), now(c));
     }
 }
 
+static void resume_if_active(cluster *c, connection *k)
+{
+    if (k->queues != NULL) dlab_log_ready_at(c, k, now(c));
+}
+
+/* A change of a broker concerns its own connections, the requests that wait for its partitions, and the
+ * coordinator, which knows of new leaders at once. */
+static void resume_affected(cluster *c, uint32_t number)
+{
+    dlab_log_serve(c, number);
+    for (uint32_t n = 0; seek_partition(c, number, &n); n++)
+        for (uint32_t i = 0; i < c->rules.replicas; i++)
+            dlab_log_serve_waiting(c, &c->partitions[n].replicas[i]);
+    for (uint32_t i = 0; i < c->producer_count; i++) resume_if_active(c, connection_at(c, i, number));
+    for (uint32_t n = 0; n < c->broker_count; n++)
+        resume_if_active(c, connection_at(c, c->producer_count - 1, n));
+}
+
+/* After any change of a broker, update the replicas, and let fetches, requests and producers continue. At the
+ * start, the broker is NONE. */
+static void propagate(cluster *c, uint32_t number)
+{
+    const bool few = c->broker_count <= FEW_BROKERS;
+    charge(c, c->producer_count);
+    dlab_log_spread_metadata(c);
+    for (uint32_t n = 0; seek_partition(c, few ? NONE : number, &n); n++) {
+        partition *p = &c->partitions[n];
+        charge(c, 1);
+        for (replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++)
+            if (is_reachable(&c->brokers[r->broker])) learn(c, p, r);
+        dlab_log_refetch(c, p);
+        dlab_log_monitor_control(c, p);
+    }
+    if (few) resume_all(c);
+    else if (number != NONE) resume_affected(c, number);
+}
+
 static void set_fenced(cluster *c, uint32_t number, bool fenced)
 {
     broker *b = &c->brokers[number];
     b->fenced = fenced;
-    c->version = (version){ c->version.number + 1,
-                            (c->version.fenced & ~(1u << number)) | (uint32_t)fenced << number };
+    c->version.number++;
+    c->version.fenced[number / 64] &= ~(UINT64_C(1) << number % 64);
+    c->version.fenced[number / 64] |= (uint64_t)fenced << number % 64;
     if (fenced) note(c, DLAB_LOG_BROKER_FENCED, c->broker_count, number, 0);
-    for (partition *p = c->partitions; p < c->partitions + c->log.partitions; p++) {
+    for (uint32_t n = 0; seek_partition(c, number, &n); n++) {
+        partition *p = &c->partitions[n];
         const replica *r = replica_on(c, p, number);
         const uint32_t epoch = p->control.epoch;
-        if (r == NULL) continue;
         if (fenced) dlab_log_fence(&c->rules, &p->control, r->state.self);
         else dlab_log_unfence(&c->rules, &p->control, r->state.self, b->crashed);
-        if (p->control.epoch == epoch || p->control.leader == NOBODY) continue;
+        if (p->control.epoch == epoch) continue;
+        dlab_log_elected(c, p);
+        if (p->control.leader == NOBODY) continue;
         c->m->leader_changes++;
         c->m->unclean_elections += p->control.unclean;
         if (p->control.unclean) p->replicas[p->control.leader].damaged = true;
@@ -89,14 +133,14 @@ static void update_session(cluster *c, uint32_t number)
         dlab_cancel(&c->log.scheduler, b->session);
         b->session.word = 0;
     }
-    propagate(c);
+    propagate(c, number);
 }
 
 void dlab_log_on_session_end(cluster *c, const dlab_event *e)
 {
     c->brokers[e->node].session.word = 0;
     set_fenced(c, e->node, true);
-    propagate(c);
+    propagate(c, e->node);
     update_session(c, e->node);
 }
 
@@ -121,11 +165,12 @@ static void stop(cluster *c, uint32_t number, int32_t keep, bool planned)
     if (dlab_node_faults_count(&b->faults, DLAB_FAULT_CRASH, true))
         dlab_log_trace(&c->log, DLAB_TRACE_CRASH, 0, number, (uint32_t)keep, 0);
     if (planned && is_reachable(b)) set_fenced(c, number, true);
-    for (partition *p = c->partitions; p < c->partitions + c->log.partitions; p++) {
+    for (uint32_t n = 0; seek_partition(c, number, &n); n++) {
+        partition *p = &c->partitions[n];
         replica *r = replica_on(c, p, number);
-        if (r != NULL && planned) dlab_log_write_back(r, NEVER);
-        if (r != NULL) lose_memory(c, r, keep);
-        if (r != NULL && recording(c)) dlab_log_show_replica(c, p, r, "crash");
+        if (planned) dlab_log_write_back(r, NEVER);
+        lose_memory(c, r, keep);
+        if (recording(c)) dlab_log_show_replica(c, p, r, "crash");
     }
     for (uint32_t i = 0; !b->restarting && i < c->producer_count; i++) {
         if (keep == DLAB_KEEP_WRITTEN) dlab_log_hang_up(c, connection_at(c, i, number));
@@ -248,7 +293,7 @@ int dlab_log_brokers_open(cluster *c)
         if (c->p.power_loss_at < c->p.duration && dlab_rng_unit(&c->crash_rng) < c->p.power_loss_share)
             dlab_log_schedule(c, dlab_ns(c->p.power_loss_at), ON_POWER, n, 0, 0);
     }
-    propagate(c);
+    propagate(c, NONE);
     if (c->p.heal_time > 0) dlab_log_schedule(c, c->log.stop_ns, ON_STOP, 0, 0, 0);
     if (failed(c)) return c->log.ctx->err.code;
     if (dlab_faults_open(&c->faults, c->p.faults, rows, dlab_fault_rate_rows(&rates, rows), &host))

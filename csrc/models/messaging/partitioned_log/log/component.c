@@ -57,7 +57,7 @@ static int take_write(void *self, int64_t time, dlab_access *access)
     dlab_log_produce(c, access->key);
     if (failed(c)) return ctx->err.code;
     const dlab_log_record *r = &c->log.records[record];
-    x->payloads.rows[record].batch = queue_at(c, r->producer, r->partition)->newest;
+    x->payloads.rows[record].batch = dlab_log_find_queue(c, r->producer, r->partition)->newest;
     return DLAB_OK;
 }
 

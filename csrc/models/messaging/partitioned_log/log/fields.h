@@ -20,7 +20,7 @@ enum { DLAB_LOG_ACKS(DLAB_CODE) };
 enum { DLAB_LOG_FLUSHES(DLAB_CODE) };
 enum { DLAB_LOG_CRASHES(DLAB_CODE) };
 enum { DLAB_LOG_PARTITIONERS(DLAB_CODE) };
-enum { DLAB_LOG_BROKERS_MAX = 32, DLAB_LOG_PARTITIONS_MAX = 1024, DLAB_LOG_PRODUCERS_MAX = 64 };
+enum { DLAB_LOG_BROKERS_MAX = 128, DLAB_LOG_PARTITIONS_MAX = 16384, DLAB_LOG_PRODUCERS_MAX = 1024 };
 
 typedef struct dlab_log_params {
     int64_t brokers, partitions, replication_factor, min_insync;

@@ -10,6 +10,7 @@
 #include "engine/scene/scene.h"
 #include "engine/sim/node_faults.h"
 #include "models/messaging/partitioned_log/log/log.h"
+#include "models/messaging/partitioned_log/log/queues.h"
 #include "models/messaging/partitioned_log/log/rules.h"
 
 #define NONE DLAB_LOG_NONE
@@ -71,18 +72,26 @@ static inline uint32_t arrow_id(const dlab_event *e) { return (uint32_t)(e->a >>
 static inline uint32_t arrow_first(const dlab_event *e) { return (uint32_t)e->a; }
 static inline uint64_t arrow_second(const dlab_event *e) { return e->b; }
 
-/* The leader of a partition as somebody knows it. `broker` is NONE if there is no leader. */
-typedef struct leadership {
-    uint32_t broker, epoch;
-} leadership;
-
 /* A state of the controller: how often it has fenced or unfenced a broker, and the set of fenced brokers. */
 typedef struct version {
     uint64_t number;
-    uint32_t fenced;
+    uint64_t fenced[DLAB_LOG_BROKERS_MAX / 64];
 } version;
 
-/* How a producer renews its metadata. The leaders that it knows are in its queues. */
+/* The leader that a partition has from a version on. The first rows are those of version 0. */
+typedef struct election {
+    uint64_t version;
+    leadership leader;
+    uint32_t partition, previous; /* previous: the row of this partition's election before, or NONE */
+} election;
+
+typedef struct producer_state {
+    list_place *queues; /* the active ones */
+    uint32_t restarts;
+    uint32_t turns, stuck_to; /* of the partitioner */
+} producer_state;
+
+/* How a producer renews its metadata. It knows the leaders of a version; its queues may know later ones. */
 typedef struct metadata {
     version known;
     uint32_t asked, ahead; /* the broker whose reply it awaits, or NONE; the replies that come first */
@@ -93,7 +102,8 @@ typedef struct metadata {
 
 enum { BATCH_FRESH, BATCH_IN_FLIGHT, BATCH_RETRYING, BATCH_SETTLED };
 typedef struct batch {
-    int64_t created, due;        /* due: end of the linger or the backoff; later, when it was settled */
+    int64_t created, due; /* due: end of the linger or the backoff; later, when it was settled */
+    batch_queue *queue;
     uint32_t first, last, count; /* records */
     uint32_t later, below;       /* the next batch in its queue, and in the queue's stack of retries */
     uint32_t sequence, attempts, acknowledged_epoch;
@@ -104,14 +114,6 @@ typedef struct batch {
     bool in_doubt, resent, survives;
     bool abandoned; /* nobody waits for any of its records, so it is not sent again */
 } batch;
-
-/* The batches of one producer for one partition, oldest first. */
-typedef struct batch_queue {
-    uint32_t oldest, fresh, newest, retry; /* first unsettled, first unsent, last, top of the stack */
-    uint32_t in_flight, retrying, identity, sequence;
-    leadership leader;
-    bool timed;
-} batch_queue;
 
 /* One attempt to send one batch. A request is a series of consecutive parts; `request_end` is set in the
  * first. */
@@ -129,6 +131,8 @@ typedef struct connection {
     DLAB_TYPED_ROWS(request_part) request_parts;
     uint32_t answered, served, decided, arrived; /* indexes into `request_parts`, in ascending order */
     uint32_t producer, broker, in_flight, generation, serving;
+    list_place *queues; /* the active ones that send here */
+    list_place waiting; /* at the replica whose watermark its current request waits for */
     int64_t ready_at, wire_free_at, request_at, reply_at, closed_at;
     bool open, broken, timed; /* broken: it has failed, but the producer does not know yet */
 } connection;
@@ -140,7 +144,8 @@ typedef struct replica {
     uint32_t broker, checked;                /* checked: entries that were compared with what consumers see */
     uint32_t recorded;                       /* entries that a scene knows of */
     int64_t flush_at;
-    bool damaged; /* it may lack committed entries through no fault of the protocol */
+    list_place *waiting; /* connections */
+    bool damaged;        /* it may lack committed entries through no fault of the protocol */
     /* The state of its current fetch, and what its leader remembers of the previous one. */
     uint32_t fetch, generation, leader_length;
     int64_t fetched_at, caught_up_at;
@@ -154,6 +159,7 @@ typedef struct partition {
     DLAB_TYPED_ROWS(dlab_log_entry) shown; /* the entries that consumers see */
     DLAB_TYPED_ROWS(dlab_log_slot) slots;  /* their records */
     uint32_t number;
+    uint32_t elected;         /* the row of its latest election */
     uint32_t guaranteed_from; /* the invariants hold from this epoch on: that of the last damaged leader */
     int64_t measured_at;
     uint32_t isr_size;
@@ -195,17 +201,21 @@ typedef struct cluster {
     uint32_t batch_size, last_message;
     broker brokers[DLAB_LOG_BROKERS_MAX];
     partition *partitions;
-    batch_queue *queues;
+    batch_queue **queues; /* a hash index by producer and partition */
+    size_t queue_slots;
+    uint32_t queue_count;
+    producer_state *producers;
+    uint64_t *selected, *spare; /* space to sort a number for each partition or producer; no hook uses it */
     connection *connections;
     version version;
-    leadership *caches; /* by broker and partition: what the broker last heard from the controller */
-    metadata *metadata; /* by producer */
+    DLAB_TYPED_ROWS(election) elections;
+    metadata *metadata;                       /* by producer */
     DLAB_TYPED_ROWS(dlab_log_record) records; /* `count` stays 0: the number is log.record_count */
     DLAB_TYPED_ROWS(batch) batches;
     DLAB_TYPED_ROWS(uint8_t) roles; /* of the nodes in the trace */
     dlab_arrivals arrivals;
     int64_t gaps[GAPS];
-    uint32_t gaps_used, turns[DLAB_LOG_PRODUCERS_MAX], stuck_to[DLAB_LOG_PRODUCERS_MAX];
+    uint32_t gaps_used;
     dlab_zipf keys;
     dlab_sampler delay, replica_delay, restart, fsync;
     dlab_rng key_rng, client_rng, replica_rng, error_rng, crash_rng, disk_rng, metadata_rng;
@@ -263,7 +273,7 @@ void dlab_log_withdraw(cluster *c, uint32_t id, uint32_t record);
 void dlab_log_abandon(cluster *c, uint32_t id);
 
 /* Let a producer send the next batch of a partition when it is due, or look for the leader. */
-void dlab_log_wake_queue(cluster *c, uint32_t producer, uint32_t number);
+void dlab_log_wake_queue(cluster *c, batch_queue *l);
 /* The producer closes a connection, and treats all requests on it as failed. */
 void dlab_log_reconnect(cluster *c, connection *k);
 /* Draw the wait in seconds after this many failures in a row, at least one. */
@@ -273,12 +283,16 @@ double dlab_log_backoff(const cluster *c, uint32_t failures, dlab_rng *rng);
 
 /* Let brokers and clients know the first leaders. */
 int dlab_log_metadata_open(cluster *c);
+/* Call when the controller has changed the leader of a partition. */
+void dlab_log_elected(cluster *c, partition *p);
+/* The leader of a partition in this version of the controller's state. */
+leadership dlab_log_leader_in(const cluster *c, uint32_t number, uint64_t known);
 /* Call after any change of a broker: those that reach the controller learn its state. */
 void dlab_log_spread_metadata(cluster *c);
 /* Let a producer ask for metadata as soon as its backoff allows. */
 void dlab_log_want_metadata(cluster *c, uint32_t producer);
 /* A broker has refused a batch. If it does not lead the partition, its reply names the leader (KIP-951). */
-void dlab_log_take_hint(cluster *c, const connection *k, uint32_t number);
+void dlab_log_take_hint(cluster *c, const connection *k, batch_queue *l);
 /* Call when a reply arrives on a connection, and before a connection is closed. */
 void dlab_log_count_reply(cluster *c, const connection *k);
 void dlab_log_count_disconnect(cluster *c, const connection *k);
@@ -289,6 +303,8 @@ bool dlab_log_misleads_readers(cluster *c, partition *p, uint32_t leader);
 
 /* Let a broker continue with the requests of all its connections. */
 void dlab_log_serve(cluster *c, uint32_t number);
+/* Let it continue with the requests that wait for the watermark of one of its replicas. */
+void dlab_log_serve_waiting(cluster *c, const replica *r);
 /* The broker closes a connection. The producer notices after a delay. */
 void dlab_log_hang_up(cluster *c, connection *k);
 
@@ -362,10 +378,6 @@ static inline request_part *request_part_at(const connection *k, uint32_t i)
 {
     return &k->request_parts.rows[i];
 }
-static inline batch_queue *queue_at(const cluster *c, uint32_t producer, uint32_t number)
-{
-    return &c->queues[producer * c->log.partitions + number];
-}
 static inline connection *connection_at(const cluster *c, uint32_t producer, uint32_t number)
 {
     return &c->connections[producer * c->broker_count + number];
@@ -408,6 +420,13 @@ static inline leadership leadership_of(const partition *p)
 {
     return (leadership){ p->control.leader == NOBODY ? NONE : p->replicas[p->control.leader].broker,
                          p->control.epoch };
+}
+
+/* Where a queue sends. The coordinator is part of the cluster, so it knows what the controller knows. */
+static inline uint32_t destination(const cluster *c, const batch_queue *l)
+{
+    return is_coordinator(c, l->producer) ? leadership_of(&c->partitions[l->partition]).broker
+                                          : l->leader.broker;
 }
 
 /* Call a hook of every part that has it. */

@@ -123,6 +123,13 @@ void dlab_log_send(dlab_topic *log, uint32_t record);
 /* Let a producer send its open batches without waiting for the linger time. This calls no hook. */
 void dlab_log_end_linger(dlab_topic *log, uint32_t producer);
 
+/* A number for a producer and a partition. Pairs are numbered from 0 as they come into use. DLAB_LOG_NONE
+ * after an error. */
+uint32_t dlab_log_pair(dlab_topic *log, uint32_t producer, uint32_t partition);
+
+/* Sort at most as many numbers as there are partitions or producers. */
+void dlab_log_sort(dlab_topic *log, uint64_t *numbers, size_t count);
+
 /* Call the hooks `readable`, after a change of `stable` or `start`. */
 void dlab_log_wake(dlab_topic *log, uint32_t partition);
 

@@ -5,11 +5,30 @@
  * its metadata is metadata_max_age old. A broker answers with what it last heard from the controller, so a
  * leader that is cut off gives its clients no reason to leave. Requests that are due to age alone are
  * simulated only while there is something to learn. */
+#include "engine/containers/bisect.h"
 #include "models/messaging/partitioned_log/log/internal.h"
 
-static leadership *cache_of(const cluster *c, uint32_t number)
+void dlab_log_elected(cluster *c, partition *p)
 {
-    return &c->caches[number * c->log.partitions];
+    dlab_ctx *ctx = c->log.ctx;
+    const election row = { c->version.number, leadership_of(p), p->number, p->elected };
+    if (dlab_rows_push(&c->elections, ctx->arena.memory, &ctx->err, row)) return;
+    p->elected = (uint32_t)c->elections.count - 1;
+    batch_queue *markers = dlab_log_find_queue(c, c->producer_count - 1, p->number);
+    if (markers != NULL) dlab_log_redirect(c, markers);
+}
+
+leadership dlab_log_leader_in(const cluster *c, uint32_t number, uint64_t known)
+{
+    const election *row = &c->elections.rows[c->partitions[number].elected];
+    while (row->version > known) row = &c->elections.rows[row->previous];
+    return row->leader;
+}
+
+/* What a broker last heard from the controller about a partition. */
+static leadership leader_heard(const cluster *c, const broker *b, uint32_t number)
+{
+    return dlab_log_leader_in(c, number, b->known.number);
 }
 
 static void remind(cluster *c, uint32_t producer, int64_t time)
@@ -29,35 +48,33 @@ void dlab_log_want_metadata(cluster *c, uint32_t producer)
 
 void dlab_log_spread_metadata(cluster *c)
 {
-    for (uint32_t n = 0; n < c->broker_count; n++) {
-        broker *b = &c->brokers[n];
-        if (!is_reachable(b) || b->known.number == c->version.number) continue;
-        charge(c, c->log.partitions / 16);
-        b->known = c->version;
-        for (uint32_t i = 0; i < c->log.partitions; i++) cache_of(c, n)[i] = leadership_of(&c->partitions[i]);
-    }
+    for (broker *b = c->brokers; b < c->brokers + c->broker_count; b++)
+        if (is_reachable(b)) b->known = c->version;
     for (uint32_t i = 0; i < c->p.producers; i++)
         if (c->metadata[i].known.number != c->version.number || c->metadata[i].asked != NONE)
             remind(c, i, now(c));
 }
 
-/* A producer takes a broker's word for a partition, unless it knows a later epoch (KIP-320). */
-static bool adopt_leader(cluster *c, const connection *k, uint32_t number)
+/* A producer takes a broker's word for a partition, unless it knows a later epoch (KIP-320). Without a queue
+ * for the partition, it knows an earlier one. */
+static bool adopt_leader(cluster *c, const connection *k, uint32_t number, batch_queue *l)
 {
-    const leadership told = cache_of(c, k->broker)[number];
-    leadership *own = &queue_at(c, k->producer, number)->leader;
-    if (told.epoch <= own->epoch) return false;
-    *own = told;
+    const leadership told = leader_heard(c, &c->brokers[k->broker], number);
+    if (l != NULL) {
+        if (told.epoch <= l->leader.epoch) return false;
+        l->leader = told;
+        dlab_log_redirect(c, l);
+    }
     if (told.broker != NONE)
         note(c, DLAB_LOG_LEADER_FOUND, dlab_log_producer_node(&c->log, k->producer), number, told.broker);
     return true;
 }
 
-void dlab_log_take_hint(cluster *c, const connection *k, uint32_t number)
+void dlab_log_take_hint(cluster *c, const connection *k, batch_queue *l)
 {
-    const uint32_t named = cache_of(c, k->broker)[number].broker;
+    const uint32_t named = leader_heard(c, &c->brokers[k->broker], l->partition).broker;
     if (is_coordinator(c, k->producer) || named == k->broker) return;
-    if (named != NONE && adopt_leader(c, k, number)) dlab_log_wake_queue(c, k->producer, number);
+    if (named != NONE && adopt_leader(c, k, l->partition, l)) dlab_log_wake_queue(c, l);
     dlab_log_want_metadata(c, k->producer);
 }
 
@@ -90,13 +107,14 @@ void dlab_log_count_disconnect(cluster *c, const connection *k)
 static connection *least_loaded(cluster *c, uint32_t producer)
 {
     const uint32_t first = (uint32_t)dlab_rng_below(&c->metadata_rng, c->broker_count);
+    const uint64_t *fenced = c->metadata[producer].known.fenced;
     connection *best = NULL;
     int best_class = 0;
     int64_t best_load = 0;
     for (uint32_t i = 0; i < c->broker_count; i++) {
         connection *k = connection_at(c, producer, (first + i) % c->broker_count);
         if (k->open ? k->in_flight >= c->p.max_in_flight : !is_running(&c->brokers[k->broker])) continue;
-        const int class = 2 * (int)(c->metadata[producer].known.fenced >> k->broker & 1) + !k->open;
+        const int class = 2 * (int)(fenced[k->broker / 64] >> k->broker % 64 & 1) + !k->open;
         const int64_t load = k->open ? k->in_flight : k->closed_at;
         if (best != NULL && (class > best_class || (class == best_class && load >= best_load))) continue;
         best = k;
@@ -126,18 +144,34 @@ static void ask(cluster *c, uint32_t producer)
     remind(c, producer, m->reply_at < m->timeout_at ? m->reply_at : m->timeout_at);
 }
 
+/* Fill `selected` with the partitions that have had an election after one version and up to another. */
+static uint32_t select_elected(cluster *c, uint64_t known, uint64_t heard)
+{
+    const election *rows = c->elections.rows;
+    uint32_t count = 0;
+    for (size_t i = DLAB_FIRST_WHERE(size_t, k, 0, c->elections.count, rows[k].version > known);
+         i < c->elections.count && rows[i].version <= heard; i++)
+        if (rows[rows[i].previous].version <= known) c->selected[count++] = rows[i].partition;
+    dlab_log_sort(&c->log, c->selected, count);
+    charge(c, count / 8);
+    return count;
+}
+
 static void take_metadata(cluster *c, const connection *k)
 {
     metadata *m = &c->metadata[k->producer];
     const broker *b = &c->brokers[k->broker];
     bool progress = false;
-    charge(c, c->log.partitions / 16);
-    for (uint32_t n = 0; n < c->log.partitions; n++) progress |= adopt_leader(c, k, n);
+    for (uint32_t i = 0, count = select_elected(c, m->known.number, b->known.number); i < count; i++) {
+        const uint32_t number = (uint32_t)c->selected[i];
+        progress |= adopt_leader(c, k, number, dlab_log_find_queue(c, k->producer, number));
+    }
     if (b->known.number > m->known.number) m->known = b->known;
     back_off(c, m, progress);
     m->renewed_at = now(c);
     m->wanted = false;
-    for (uint32_t n = 0; n < c->log.partitions; n++) dlab_log_wake_queue(c, k->producer, n);
+    for (uint32_t i = 0, count = dlab_log_select_active(c, k->producer); i < count; i++)
+        dlab_log_wake_queue(c, dlab_log_find_queue(c, k->producer, (uint32_t)c->selected[i]));
 }
 
 /* The reply needs a running broker, and waits behind the replies to earlier requests on its connection. */
@@ -177,7 +211,7 @@ static int64_t readers_leave_at(const cluster *c, const partition *p)
 {
     const broker *b = &c->brokers[p->read_from];
     if (b->silent_at == NEVER && (b->restarting || is_reachable(b))) return now(c);
-    if (b->silent_at == NEVER && cache_of(c, p->read_from)[p->number].broker != p->read_from) return now(c);
+    if (b->silent_at == NEVER && leader_heard(c, b, p->number).broker != p->read_from) return now(c);
     const int64_t expiry = next_expiry(c, 0);
     if (b->silent_at == NEVER) return expiry;
     const int64_t timeout = b->silent_at + dlab_ns(c->p.request_timeout);
@@ -202,19 +236,14 @@ void dlab_log_on_readers(cluster *c, const dlab_event *e)
 int dlab_log_metadata_open(cluster *c)
 {
     dlab_ctx *ctx = c->log.ctx;
-    c->caches = dlab_alloc(ctx, c->broker_count * c->log.partitions, sizeof *c->caches);
     c->metadata = dlab_alloc(ctx, c->producer_count, sizeof *c->metadata);
     if (failed(c)) return ctx->err.code;
     for (uint32_t i = 0; i < c->producer_count; i++)
         c->metadata[i] = (metadata){ .asked = NONE, .timer_at = NEVER };
-    for (uint32_t n = 0; n < c->log.partitions; n++) {
-        const leadership first = leadership_of(&c->partitions[n]);
-        c->partitions[n].read_from = first.broker;
-        for (uint32_t i = 0; i < c->broker_count; i++) cache_of(c, i)[n] = first;
-        for (uint32_t i = 0; i < c->producer_count; i++) {
-            queue_at(c, i, n)->leader = first;
-            connection_at(c, i, first.broker)->open = true;
-        }
+    for (partition *p = c->partitions; p < c->partitions + c->log.partitions && !failed(c); p++) {
+        p->read_from = leadership_of(p).broker;
+        p->elected = NONE;
+        dlab_log_elected(c, p);
     }
-    return DLAB_OK;
+    return ctx->err.code;
 }

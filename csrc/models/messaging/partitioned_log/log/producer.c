@@ -10,18 +10,6 @@
 
 static const double JITTER = 0.2; /* KIP-580 */
 
-static batch_queue *queue_of(const cluster *c, const batch *b)
-{
-    return queue_at(c, b->producer, b->partition);
-}
-
-/* The coordinator is part of the cluster, so it knows what the controller knows. */
-static uint32_t destination(const cluster *c, uint32_t producer, uint32_t number)
-{
-    return is_coordinator(c, producer) ? leadership_of(&c->partitions[number]).broker
-                                       : queue_at(c, producer, number)->leader.broker;
-}
-
 /* KIP-951: a retry does not back off if it goes to a new leader. */
 static int64_t due_at(const batch_queue *l, const batch *b)
 {
@@ -53,13 +41,12 @@ static uint32_t next_batch(const cluster *c, batch_queue *l)
     return l->fresh;
 }
 
-void dlab_log_wake_queue(cluster *c, uint32_t producer, uint32_t number)
+void dlab_log_wake_queue(cluster *c, batch_queue *l)
 {
-    batch_queue *l = queue_at(c, producer, number);
-    const uint32_t to = destination(c, producer, number), next = next_batch(c, l);
+    const uint32_t to = destination(c, l), next = next_batch(c, l);
     if (next == NONE) return;
-    if (to == NONE) dlab_log_want_metadata(c, producer);
-    else dlab_log_ready_at(c, connection_at(c, producer, to), due_at(l, batch_at(c, next)));
+    if (to == NONE) dlab_log_want_metadata(c, l->producer);
+    else dlab_log_ready_at(c, connection_at(c, l->producer, to), due_at(l, batch_at(c, next)));
 }
 
 static void schedule_expiry(cluster *c, batch_queue *l)
@@ -68,8 +55,8 @@ static void schedule_expiry(cluster *c, batch_queue *l)
     const batch *b = batch_at(c, l->oldest);
     if (is_coordinator(c, b->producer)) return;
     l->timed = true;
-    dlab_log_schedule(c, b->created + dlab_ns(c->p.delivery_timeout), ON_EXPIRY, b->producer, b->partition,
-                      0);
+    const int64_t time = b->created + dlab_ns(c->p.delivery_timeout);
+    if (time <= c->log.end_ns) dlab_log_schedule(c, time, ON_EXPIRY, b->producer, b->partition, 0);
 }
 
 static bool is_open(const batch *b) { return b->state == BATCH_FRESH && b->attempts == 0; }
@@ -81,6 +68,7 @@ static void begin_batch(cluster *c, batch_queue *l, uint32_t record)
     const uint32_t id = (uint32_t)c->batches.count++;
     *batch_at(c, id) = (batch){ .created = now(c),
                                 .due = after(c, r->control || c->batch_size == 1 ? 0 : c->p.linger),
+                                .queue = l,
                                 .first = record,
                                 .last = record,
                                 .count = 1,
@@ -93,7 +81,10 @@ static void begin_batch(cluster *c, batch_queue *l, uint32_t record)
         if (is_open(before)) before->due = now(c);
     }
     l->newest = id;
-    if (l->oldest == NONE) l->oldest = id;
+    if (l->oldest == NONE) {
+        l->oldest = id;
+        dlab_log_activate(c, l);
+    }
     if (l->fresh == NONE) l->fresh = id;
     schedule_expiry(c, l);
 }
@@ -103,7 +94,8 @@ void dlab_log_send(dlab_topic *log, uint32_t record)
     cluster *c = cluster_of(log);
     if (record == NONE) return;
     const dlab_log_record *r = &log->records[record];
-    batch_queue *l = queue_at(c, r->producer, r->partition);
+    batch_queue *l = dlab_log_queue(c, r->producer, r->partition);
+    if (l == NULL) return;
     batch *b = l->newest == NONE ? NULL : batch_at(c, l->newest);
     c->m->records_sent += !r->control;
     if (b != NULL && is_open(b) && b->count < c->batch_size && log->records[b->last].tag == r->tag) {
@@ -114,18 +106,17 @@ void dlab_log_send(dlab_topic *log, uint32_t record)
     } else {
         begin_batch(c, l, record);
     }
-    dlab_log_wake_queue(c, r->producer, r->partition);
+    dlab_log_wake_queue(c, l);
 }
 
 void dlab_log_end_linger(dlab_topic *log, uint32_t producer)
 {
     cluster *c = cluster_of(log);
-    charge(c, log->partitions / 16);
-    for (uint32_t n = 0; n < log->partitions; n++) {
-        const uint32_t newest = queue_at(c, producer, n)->newest;
-        if (newest == NONE || !is_open(batch_at(c, newest))) continue;
-        batch_at(c, newest)->due = now(c);
-        dlab_log_wake_queue(c, producer, n);
+    for (uint32_t i = 0, count = dlab_log_select_active(c, producer); i < count; i++) {
+        batch_queue *l = dlab_log_find_queue(c, producer, (uint32_t)c->selected[i]);
+        if (!is_open(batch_at(c, l->newest))) continue;
+        batch_at(c, l->newest)->due = now(c);
+        dlab_log_wake_queue(c, l);
     }
 }
 
@@ -161,7 +152,7 @@ static void count_outcome(cluster *c, const batch *b, uint8_t outcome)
 static void settle(cluster *c, uint32_t id, bool written)
 {
     batch *b = batch_at(c, id);
-    batch_queue *l = queue_of(c, b);
+    batch_queue *l = b->queue;
     const uint8_t outcome = written       ? DLAB_LOG_ACKNOWLEDGED
                             : b->in_doubt ? DLAB_LOG_UNKNOWN
                                           : DLAB_LOG_REFUSED;
@@ -169,6 +160,7 @@ static void settle(cluster *c, uint32_t id, bool written)
     b->due = now(c);
     while (l->oldest != NONE && batch_at(c, l->oldest)->state == BATCH_SETTLED)
         l->oldest = batch_at(c, l->oldest)->later;
+    if (l->oldest == NONE) deactivate(l);
     if (!is_coordinator(c, b->producer)) count_outcome(c, b, outcome);
     if (recording(c) && !is_coordinator(c, b->producer)) dlab_log_show_outcome(c, id, outcome);
     if (!written) note(c, DLAB_LOG_GAVE_UP, dlab_log_producer_node(&c->log, b->producer), b->partition, id);
@@ -180,7 +172,7 @@ static void settle(cluster *c, uint32_t id, bool written)
 
 void dlab_log_on_expiry(cluster *c, const dlab_event *e)
 {
-    batch_queue *l = queue_at(c, e->node, expiry_partition(e));
+    batch_queue *l = dlab_log_find_queue(c, e->node, expiry_partition(e));
     while (l->oldest != NONE) {
         batch *b = batch_at(c, l->oldest);
         if (b->created + dlab_ns(c->p.delivery_timeout) > now(c)) break;
@@ -189,17 +181,17 @@ void dlab_log_on_expiry(cluster *c, const dlab_event *e)
     }
     l->timed = false;
     schedule_expiry(c, l);
-    dlab_log_wake_queue(c, e->node, expiry_partition(e));
+    dlab_log_wake_queue(c, l);
 }
 
 void dlab_log_abandon(cluster *c, uint32_t id)
 {
     batch *b = batch_at(c, id);
-    const uint32_t producer = b->producer, number = b->partition;
+    batch_queue *l = b->queue;
     b->abandoned = true;
     if (b->state == BATCH_IN_FLIGHT) return;
     settle(c, id, false);
-    dlab_log_wake_queue(c, producer, number);
+    dlab_log_wake_queue(c, l);
 }
 
 /* The accounting goes by batches, so the record gets one of its own, which is in no queue. */
@@ -227,9 +219,10 @@ void dlab_log_withdraw(cluster *c, uint32_t id, uint32_t record)
     settle(c, (uint32_t)c->batches.count - 1, false);
 }
 
-static void pack(cluster *c, connection *k, batch_queue *l, uint32_t id)
+static void pack(cluster *c, connection *k, uint32_t id)
 {
     batch *b = batch_at(c, id);
+    batch_queue *l = b->queue;
     if (b->state == BATCH_FRESH) b->sequence = l->sequence++;
     else if (l->identity == 0) l->retry = b->below;
     set_state(l, b, BATCH_IN_FLIGHT);
@@ -252,21 +245,33 @@ static void schedule_timeout(cluster *c, connection *k)
 {
     if (k->timed || k->answered == k->request_parts.count) return;
     k->timed = true;
-    schedule_for(c, k, request_part_at(k, k->answered)->sent + dlab_ns(c->p.request_timeout),
-                 ON_REQUEST_TIMEOUT);
+    const int64_t time = request_part_at(k, k->answered)->sent + dlab_ns(c->p.request_timeout);
+    if (time <= c->log.end_ns) schedule_for(c, k, time, ON_REQUEST_TIMEOUT);
 }
 
-static void send_request(cluster *c, connection *k, const uint32_t *ids, uint32_t count)
+/* Most connections of a large cluster never carry much, so they begin with less than the usual capacity. */
+static bool reserve_parts(cluster *c, connection *k, size_t total)
+{
+    dlab_ctx *ctx = c->log.ctx;
+    if (k->request_parts.capacity > 0) return RESERVE(c, &k->request_parts, total);
+    k->request_parts.rows =
+        dlab_memory_zeroed(ctx->arena.memory, (total + 1) * sizeof(request_part), &ctx->err);
+    if (k->request_parts.rows != NULL) k->request_parts.capacity = total + 1;
+    return k->request_parts.rows != NULL;
+}
+
+/* Send the batches in the lower halves of the first words of `selected`. */
+static void send_request(cluster *c, connection *k, uint32_t count)
 {
     /* If all earlier requests are answered, use the array from its start again. */
     if (k->answered == k->request_parts.count)
         k->request_parts.count = k->answered = k->served = k->decided = k->arrived = 0;
     const uint32_t first = (uint32_t)k->request_parts.count;
-    if (!RESERVE(c, &k->request_parts, first + count)) return;
+    if (!reserve_parts(c, k, first + count)) return;
     double bytes = 0;
     for (uint32_t i = 0; i < count; i++) {
-        pack(c, k, queue_of(c, batch_at(c, ids[i])), ids[i]);
-        bytes += batch_at(c, ids[i])->count * c->p.record_size;
+        pack(c, k, (uint32_t)c->selected[i]);
+        bytes += batch_at(c, (uint32_t)c->selected[i])->count * c->p.record_size;
     }
     request_part_at(k, first)->request_end = first + count;
     k->open = true;
@@ -278,7 +283,7 @@ static void send_request(cluster *c, connection *k, const uint32_t *ids, uint32_
     schedule_timeout(c, k);
     if (acks_of(c, k->producer) != DLAB_LOG_ACKS_NONE) k->in_flight++;
     else
-        for (uint32_t i = 0; i < count; i++) settle(c, ids[i], true);
+        for (uint32_t i = 0; i < count; i++) settle(c, (uint32_t)c->selected[i], true);
 }
 
 static void send_what_is_due(cluster *c, connection *k)
@@ -286,19 +291,19 @@ static void send_what_is_due(cluster *c, connection *k)
     /* A broker that is down or paused accepts no new connection. */
     const bool refuses =
         !is_running(&c->brokers[k->broker]) && !k->broken && (!k->open || c->brokers[k->broker].restarting);
-    while (k->in_flight < c->p.max_in_flight && !failed(c) &&
-           !dlab_step(c->log.ctx, c->log.partitions / 32)) {
-        uint32_t ids[DLAB_LOG_PARTITIONS_MAX], count = 0;
+    while (k->in_flight < c->p.max_in_flight && k->queues != NULL && !failed(c)) {
+        uint32_t count = 0, searched = 0;
         int64_t due = NEVER;
-        for (uint32_t n = 0; n < c->log.partitions; n++) {
-            batch_queue *l = queue_at(c, k->producer, n);
-            const uint32_t id =
-                l->oldest != NONE && destination(c, k->producer, n) == k->broker ? next_batch(c, l) : NONE;
+        for (list_place *at = k->queues; at != NULL; at = at->next, searched++) {
+            batch_queue *l = OWNER(batch_queue, at_connection, at);
+            const uint32_t id = next_batch(c, l);
             if (id == NONE) continue;
             const batch *b = batch_at(c, id);
             if (due_at(l, b) < due) due = due_at(l, b);
-            if (due_at(l, b) <= now(c) || is_open(b)) ids[count++] = id;
+            if (due_at(l, b) <= now(c) || is_open(b))
+                c->selected[count++] = (uint64_t)l->partition << 32 | id;
         }
+        if (dlab_step(c->log.ctx, searched / 16)) return;
         if (refuses) {
             if (due != NEVER) dlab_log_want_metadata(c, k->producer);
             return;
@@ -308,7 +313,8 @@ static void send_what_is_due(cluster *c, connection *k)
             dlab_log_ready_at(c, k, due);
             return;
         }
-        send_request(c, k, ids, count);
+        dlab_log_sort(&c->log, c->selected, count);
+        send_request(c, k, count);
     }
 }
 
@@ -350,7 +356,7 @@ double dlab_log_backoff(const cluster *c, uint32_t failures, dlab_rng *rng)
 static void retry(cluster *c, uint32_t id)
 {
     batch *b = batch_at(c, id);
-    batch_queue *l = queue_of(c, b);
+    batch_queue *l = b->queue;
     b->due = after(c, dlab_log_backoff(c, b->attempts, &c->error_rng));
     b->below = l->retry;
     l->retry = id;
@@ -362,8 +368,8 @@ static void take_answer(cluster *c, const request_part *x, dlab_log_answer answe
     const uint32_t id = x->entry.batch;
     batch *b = batch_at(c, id);
     if (b->state != BATCH_IN_FLIGHT || b->attempts != x->attempt) return;
-    const uint32_t producer = b->producer, number = b->partition;
-    const bool exhausted = b->attempts > c->p.producer_retries && !is_coordinator(c, producer);
+    batch_queue *l = b->queue;
+    const bool exhausted = b->attempts > c->p.producer_retries && !is_coordinator(c, b->producer);
     b->in_doubt |= answer == DLAB_LOG_IS_IN_DOUBT;
     b->acknowledged_epoch = x->epoch;
     if (answer == DLAB_LOG_IS_WRITTEN || answer == DLAB_LOG_NOT_ADMITTED || exhausted || b->abandoned) {
@@ -371,9 +377,9 @@ static void take_answer(cluster *c, const request_part *x, dlab_log_answer answe
     } else {
         retry(c, id);
         /* KIP-360: the missing predecessor was given up or lost, so nothing will close the gap. */
-        if (answer == DLAB_LOG_OUT_OF_SEQUENCE && x->was_oldest) renumber(c, queue_of(c, b), false);
+        if (answer == DLAB_LOG_OUT_OF_SEQUENCE && x->was_oldest) renumber(c, l, false);
     }
-    dlab_log_wake_queue(c, producer, number);
+    dlab_log_wake_queue(c, l);
 }
 
 void dlab_log_on_reply(cluster *c, const dlab_event *e)
@@ -388,7 +394,7 @@ void dlab_log_on_reply(cluster *c, const dlab_event *e)
                          dlab_log_producer_node(&c->log, k->producer), k->broker, x->message,
                          batch_at(c, x->entry.batch)->partition, x->entry.batch);
         if (x->answer == DLAB_LOG_NOT_LEADER || x->answer == DLAB_LOG_IS_IN_DOUBT)
-            dlab_log_take_hint(c, k, batch_at(c, x->entry.batch)->partition);
+            dlab_log_take_hint(c, k, batch_at(c, x->entry.batch)->queue);
         take_answer(c, x, x->answer);
     }
     k->in_flight--;
@@ -406,7 +412,9 @@ static void close_connection(cluster *c, connection *k)
     for (uint32_t i = k->answered; i < k->request_parts.count; i++)
         take_answer(c, request_part_at(k, i), DLAB_LOG_IS_IN_DOUBT);
     k->request_parts.count = 0;
+    list_leave(&k->waiting);
     *k = (connection){ .request_parts = k->request_parts,
+                       .queues = k->queues,
                        .producer = k->producer,
                        .broker = k->broker,
                        .generation = k->generation + 1,
@@ -445,7 +453,11 @@ void dlab_log_on_request_timeout(cluster *c, const dlab_event *e)
 
 void dlab_log_restart_producer(cluster *c, uint32_t producer)
 {
-    charge(c, c->log.partitions / 16);
-    for (uint32_t n = 0; n < c->log.partitions; n++) renumber(c, queue_at(c, producer, n), true);
+    c->producers[producer].restarts++; /* the other queues catch up when they become active */
+    for (uint32_t i = 0, count = dlab_log_select_active(c, producer); i < count; i++) {
+        batch_queue *l = dlab_log_find_queue(c, producer, (uint32_t)c->selected[i]);
+        l->restarts++;
+        renumber(c, l, true);
+    }
     for (uint32_t n = 0; n < c->broker_count; n++) close_connection(c, connection_at(c, producer, n));
 }

@@ -163,10 +163,11 @@ static void note_progress(cluster *c, partition *p, replica *r, replica *leader)
     }
 }
 
-static void after_advance(cluster *c, partition *p, replica *leader)
+/* Call when the watermark may have moved from `before`. */
+static void after_advance(cluster *c, partition *p, replica *leader, uint32_t before)
 {
     dlab_log_monitor_replica(c, p, leader);
-    dlab_log_serve(c, leader->broker);
+    if (leader->state.watermark != before) dlab_log_serve_waiting(c, leader);
     schedule_waits(c, p, leader);
 }
 
@@ -179,12 +180,13 @@ void dlab_log_on_fetch(cluster *c, const dlab_event *e)
     replica *leader = &p->replicas[r->state.leader];
     dlab_log_message(c, DLAB_TRACE_DELIVER, DLAB_LOG_FOLLOW, leader->broker, r->broker, fetch_message_id(e),
                      p->number, end_of(r));
+    const uint32_t watermark = leader->state.watermark;
     r->copy = dlab_log_serve_fetch(&c->rules, &leader->state, entries(leader), r->state.self, r->state.length,
                                    dlab_log_epoch(entries(r), r->state.length));
     if (!r->copy.diverged) note_progress(c, p, r, leader);
     if (r->copy.diverged || r->copy.length > r->state.length) send_copy(c, p, r, leader);
     else r->fetch = FETCH_PARKED;
-    after_advance(c, p, leader);
+    after_advance(c, p, leader, watermark);
 }
 
 void dlab_log_on_copy(cluster *c, const dlab_event *e)
@@ -216,6 +218,7 @@ void dlab_log_on_lag_check(cluster *c, const dlab_event *e)
     replica *leader = leader_of(p);
     p->timed = false;
     if (leader == NULL || !is_reachable(&c->brokers[leader->broker])) return;
+    const uint32_t watermark = leader->state.watermark;
     uint32_t late = 0;
     for (uint32_t i = 0; i < c->rules.replicas; i++) {
         if (i == leader->state.self || !dlab_log_set_has(leader->state.isr | leader->state.joining, i) ||
@@ -228,7 +231,7 @@ void dlab_log_on_lag_check(cluster *c, const dlab_event *e)
     if (late == 0 || !dlab_log_alter(&c->rules, &leader->state, &p->control, leader->state.isr & ~late))
         return;
     dlab_log_monitor_control(c, p);
-    after_advance(c, p, leader);
+    after_advance(c, p, leader, watermark);
 }
 
 void dlab_log_refetch(cluster *c, partition *p)

@@ -37,9 +37,10 @@ static dlab_log_answer store(cluster *c, const connection *k, request_part *x)
 {
     partition *p = partition_of(c, x);
     replica *r = replica_on(c, p, k->broker);
+    batch_queue *l = batch_at(c, x->entry.batch)->queue;
     if (happens(c, c->p.produce_errors)) return DLAB_LOG_TRY_AGAIN;
     const dlab_log_answer answer = dlab_log_check_batch(&c->rules, &r->state, entries(r), &x->entry,
-                                                        acks_of(c, k->producer), &x->position);
+                                                        acks_of(c, k->producer), l->appended, &x->position);
     x->epoch = r->state.epoch;
     c->m->isr_refusals += answer == DLAB_LOG_TOO_FEW_REPLICAS;
     if (answer != DLAB_LOG_IS_NEW && answer != DLAB_LOG_OUT_OF_SEQUENCE) return answer;
@@ -47,6 +48,7 @@ static dlab_log_answer store(cluster *c, const connection *k, request_part *x)
      * succeed. */
     if (!admitted(c, batch_at(c, x->entry.batch)->first)) return DLAB_LOG_NOT_ADMITTED;
     if (answer != DLAB_LOG_IS_NEW) return answer;
+    if (x->position > l->appended) l->appended = x->position;
     dlab_log_write(c, p, r, &x->entry);
     return DLAB_LOG_IS_WAITING;
 }
@@ -83,12 +85,15 @@ static bool answer_request(cluster *c, connection *k)
 {
     const uint32_t end = request_part_at(k, k->served)->request_end;
     const int32_t acks = acks_of(c, k->producer);
+    list_leave(&k->waiting);
     for (; k->decided < end; k->decided++) {
         request_part *x = request_part_at(k, k->decided);
         if (x->answer != DLAB_LOG_IS_WAITING) continue;
-        x->answer = dlab_log_verdict(&c->rules, &replica_on(c, partition_of(c, x), k->broker)->state, acks,
-                                     x->epoch, x->position);
-        if (x->answer == DLAB_LOG_IS_WAITING) return false;
+        replica *r = replica_on(c, partition_of(c, x), k->broker);
+        x->answer = dlab_log_verdict(&c->rules, &r->state, acks, x->epoch, x->position);
+        if (x->answer != DLAB_LOG_IS_WAITING) continue;
+        list_enter(&r->waiting, &k->waiting);
+        return false;
     }
     for (uint32_t i = k->served; tracing(c) && acks != DLAB_LOG_ACKS_NONE && i < end; i++) {
         request_part *x = request_part_at(k, i);
@@ -119,6 +124,15 @@ static void serve(cluster *c, connection *k)
 void dlab_log_serve(cluster *c, uint32_t number)
 {
     for (uint32_t i = 0; i < c->producer_count; i++) serve(c, connection_at(c, i, number));
+}
+
+void dlab_log_serve_waiting(cluster *c, const replica *r)
+{
+    uint32_t count = 0;
+    for (list_place *at = r->waiting; at != NULL; at = at->next)
+        c->selected[count++] = OWNER(connection, waiting, at)->producer;
+    dlab_log_sort(&c->log, c->selected, count);
+    for (uint32_t i = 0; i < count; i++) serve(c, connection_at(c, (uint32_t)c->selected[i], r->broker));
 }
 
 void dlab_log_on_request(cluster *c, const dlab_event *e)

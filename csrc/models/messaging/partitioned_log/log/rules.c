@@ -143,12 +143,13 @@ static dlab_log_answer in_sequence(const dlab_log_rules *rules, const dlab_log_e
 
 dlab_log_answer dlab_log_check_batch(const dlab_log_rules *rules, const dlab_log_replica *r,
                                      const dlab_log_entry *log, const dlab_log_entry *offered, int32_t acks,
-                                     uint32_t *position)
+                                     uint32_t searched, uint32_t *position)
 {
     *position = r->length + 1;
     if (!dlab_log_leads(r)) return DLAB_LOG_NOT_LEADER;
     if (acks == DLAB_LOG_ACKS_ALL && !enough(rules, r->isr)) return DLAB_LOG_TOO_FEW_REPLICAS;
-    return offered->identity == 0 ? DLAB_LOG_IS_NEW : in_sequence(rules, log, r->length, offered, position);
+    if (offered->identity == 0) return DLAB_LOG_IS_NEW;
+    return in_sequence(rules, log, least(searched, r->length), offered, position);
 }
 
 static void put(dlab_log_replica *r, dlab_log_entry *log, dlab_log_entry entry)

@@ -104,10 +104,10 @@ void dlab_log_forget(dlab_log_replica *r, uint32_t kept);
 bool dlab_log_alter(const dlab_log_rules *rules, dlab_log_replica *r, dlab_log_control *c, uint32_t isr);
 
 /* Leader: decide whether a batch is new, already in the log (IS_WAITING), or refused. *position is set to the
- * length of the log up to and including the batch. */
+ * length of the log up to and including the batch. Its producer has no entry beyond the first `searched`. */
 dlab_log_answer dlab_log_check_batch(const dlab_log_rules *rules, const dlab_log_replica *r,
                                      const dlab_log_entry *log, const dlab_log_entry *batch, int32_t acks,
-                                     uint32_t *position);
+                                     uint32_t searched, uint32_t *position);
 
 /* Leader: append a new batch. */
 void dlab_log_append(const dlab_log_rules *rules, dlab_log_replica *r, dlab_log_entry *log,

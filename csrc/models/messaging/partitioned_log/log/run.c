@@ -146,20 +146,16 @@ static int open_partitions(cluster *c, dlab_ctx *ctx)
 
 static int open_producers(cluster *c, dlab_ctx *ctx)
 {
-    c->queues = dlab_alloc(ctx, c->producer_count * c->log.partitions, sizeof *c->queues);
+    const size_t most = c->log.partitions > c->producer_count ? c->log.partitions : c->producer_count;
+    c->selected = dlab_alloc(ctx, most, sizeof *c->selected);
+    c->spare = dlab_alloc(ctx, most / 2, sizeof *c->spare);
+    c->producers = dlab_alloc(ctx, c->producer_count, sizeof *c->producers);
     c->connections = dlab_alloc(ctx, c->producer_count * c->broker_count, sizeof *c->connections);
     if (failed(c)) return ctx->err.code;
-    for (uint32_t i = 0; i < c->producer_count; i++) {
-        for (uint32_t n = 0; n < c->log.partitions; n++)
-            *queue_at(c, i, n) =
-                (batch_queue){ .oldest = NONE,
-                               .fresh = NONE,
-                               .newest = NONE,
-                               .retry = NONE,
-                               .identity = is_coordinator(c, i) || dlab_log_idempotent(&c->p) };
+    for (uint32_t i = 0; i < c->producer_count; i++)
         for (uint32_t n = 0; n < c->broker_count; n++)
-            *connection_at(c, i, n) = (connection){ .producer = i, .broker = n, .ready_at = NEVER };
-    }
+            *connection_at(c, i, n) =
+                (connection){ .producer = i, .broker = n, .ready_at = NEVER, .open = n < c->log.partitions };
     return DLAB_OK;
 }
 
@@ -316,6 +312,8 @@ void dlab_log_close(dlab_topic *log)
     }
     for (uint32_t i = 0; c->connections != NULL && i < c->producer_count * c->broker_count; i++)
         dlab_rows_free(&c->connections[i].request_parts, memory);
+    dlab_memory_free(memory, c->queues, c->queue_slots * sizeof *c->queues);
+    dlab_rows_free(&c->elections, memory);
     dlab_rows_free(&c->records, memory);
     dlab_rows_free(&c->batches, memory);
     dlab_rows_free(&c->roles, memory);

@@ -89,7 +89,7 @@ static bool produce(const config *c, const world *w, node_state *n, uint32_t off
     };
     uint32_t position;
     const dlab_log_answer answer =
-        dlab_log_check_batch(&c->rules, &n->state, n->log, &entry, c->acks, &position);
+        dlab_log_check_batch(&c->rules, &n->state, n->log, &entry, c->acks, n->state.length, &position);
     if (dlab_log_set_has(w->acknowledged, offered) || answer > DLAB_LOG_IS_WAITING ||
         position > c->scope.operations + 1)
         return false;

@@ -30,15 +30,15 @@ static uint32_t choose_partition(cluster *c, uint32_t producer, uint32_t key)
     const uint32_t at_first = c->log.partitions - (uint32_t)c->p.partitions_added;
     const bool grown = c->p.partitions_added > 0 && now(c) >= dlab_ns(c->p.partitions_added_at);
     const uint32_t n = grown ? c->log.partitions : at_first;
+    producer_state *x = &c->producers[producer];
     if (c->log.hot_share > 0 && dlab_rng_unit(&c->key_rng) < c->log.hot_share) return c->log.hot_partition;
     switch (c->p.partitioner) {
     case DLAB_LOG_AT_RANDOM: return (uint32_t)dlab_rng_below(&c->key_rng, n);
-    case DLAB_LOG_IN_TURN: return c->turns[producer]++ % n;
+    case DLAB_LOG_IN_TURN: return x->turns++ % n;
     case DLAB_LOG_STICKY_BATCH:
         /* KIP-794: another partition after as many bytes as a batch holds. */
-        if (c->turns[producer]++ % c->batch_size == 0)
-            c->stuck_to[producer] = (uint32_t)dlab_rng_below(&c->key_rng, n);
-        return c->stuck_to[producer];
+        if (x->turns++ % c->batch_size == 0) x->stuck_to = (uint32_t)dlab_rng_below(&c->key_rng, n);
+        return x->stuck_to;
     default:
         if (grown) dlab_ratio_add(&c->m->keys_remapped, hash(key) % n != hash(key) % at_first, 1);
         return hash(key) % n;

@@ -3,6 +3,7 @@
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_RETENTION_INTERNAL_H
 #include "engine/containers/rows.h"
 #include "engine/scene/scene.h"
+#include "models/messaging/partitioned_log/log/marks.h"
 #include "models/messaging/partitioned_log/retention/retention.h"
 #include "models/messaging/partitioned_log/transaction/transaction.h"
 
@@ -40,6 +41,7 @@ typedef struct dlab_retention {
     dlab_log_storage *storage; /* one for each partition */
     uint32_t number, next_partition;
     uint64_t pass;
+    uint64_t *unread;       /* the set of partitions that the replay may not have read to their ends */
     uint64_t *seen;         /* for each key, the last pass over the log that saw it */
     uint32_t *table;        /* for each key, 1 + the record that the replay has for it; 0: none */
     bool damaged;           /* records below a watermark were lost */

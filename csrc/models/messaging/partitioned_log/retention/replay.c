@@ -75,19 +75,30 @@ static bool read_one(dlab_retention *r, dlab_log_storage *s, const dlab_log_view
     return false;
 }
 
+/* Read a record of the first partition among from .. end - 1 that has one. */
+static bool read_among(dlab_retention *r, uint32_t from, uint32_t end)
+{
+    for (uint32_t k = from; (k = dlab_marks_next(r->unread, k, end)) < end; k++) {
+        const dlab_log_view *v = &r->log->views[k];
+        if (v->leader == DLAB_LOG_NONE) continue;
+        if (read_one(r, &r->storage[k], v)) {
+            r->next_partition = (k + 1) % r->log->partitions;
+            return true;
+        }
+        if (r->storage[k].position >= v->end) dlab_marks_remove(r->unread, k);
+    }
+    return false;
+}
+
 int64_t dlab_retention_replay(dlab_retention *r)
 {
     const dlab_topic *log = r->log;
     const double leader_wait = 0.1; /* s between requests for a partition without a leader */
-    bool offline = false;
+    if (read_among(r, r->next_partition, log->partitions) || read_among(r, 0, r->next_partition))
+        return dlab_ns(1 / r->p->replay_rate);
     (void)dlab_step(log->ctx, log->partitions / 128);
-    for (uint32_t tried = 0; tried < log->partitions; tried++) {
-        const uint32_t k = r->next_partition;
-        r->next_partition = (k + 1) % log->partitions;
-        if (log->views[k].leader == DLAB_LOG_NONE) offline = true;
-        else if (read_one(r, &r->storage[k], &log->views[k])) return dlab_ns(1 / r->p->replay_rate);
-    }
-    if (offline) return dlab_ns(leader_wait);
+    for (uint32_t k = 0; k < log->partitions; k++)
+        if (log->views[k].leader == DLAB_LOG_NONE) return dlab_ns(leader_wait);
     r->m->replay_time = dlab_seconds(dlab_log_now(log) - dlab_ns(r->p->replay_at));
     for (uint32_t k = 0; k < log->partitions; k++)
         compare(r, &log->views[k], 0, r->storage[k].position, &r->m->replay_missing, &r->m->replay_undeleted);

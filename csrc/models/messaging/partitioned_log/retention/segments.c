@@ -116,6 +116,7 @@ static void moved(void *self, uint32_t partition, int64_t before)
     dlab_log_storage *s = &r->storage[partition];
     dlab_log_view *v = &r->log->views[partition];
     if (dlab_recording(r->log->ctx)) dlab_retention_show_end(r, partition, before);
+    dlab_marks_add(r->unread, partition);
     if (v->end >= before) return;
     r->damaged = true;
     if (v->start > v->end) v->start = v->end;
@@ -152,6 +153,7 @@ int dlab_retention_open(dlab_topic *log, const dlab_retention_params *p, dlab_re
     if (r == NULL) return ctx->err.code;
     *r = (dlab_retention){ .log = log, .p = p, .m = m };
     r->storage = dlab_alloc(ctx, log->partitions, sizeof(dlab_log_storage));
+    r->unread = dlab_alloc(ctx, dlab_marks_words(log->partitions), sizeof(uint64_t));
     if (p->cleanup != DLAB_RETENTION_DELETE || isfinite(p->replay_at)) {
         r->seen = dlab_alloc(ctx, (size_t)log->p->keys, sizeof(uint64_t));
         r->table = dlab_alloc(ctx, (size_t)log->p->keys, sizeof(uint32_t));

@@ -13,8 +13,8 @@ typedef struct dlab_txn_producer {
     uint32_t id, state, tag, last_record;
     int64_t records, unsettled, markers; /* of this transaction */
     bool failed, hangs;
-    bool *touched;                  /* for each partition */
-    DLAB_TYPED_ROWS(uint32_t) held; /* numbers of records; those from `next` on wait for a transaction */
+    DLAB_TYPED_ROWS(uint64_t) touched; /* the partitions of this transaction */
+    DLAB_TYPED_ROWS(uint32_t) held;    /* numbers of records; those from `next` on wait for a transaction */
     size_t next;
     int64_t phase_ns;
     dlab_handle due, expiry;
@@ -83,12 +83,21 @@ static void send_tagged(dlab_topic *log, uint32_t record, uint32_t tag)
     dlab_log_send(log, record);
 }
 
+static int touch(dlab_txn_part *t, producer *x, uint32_t partition)
+{
+    dlab_ctx *ctx = t->log->ctx;
+    dlab_txn_pair *pair = dlab_txn_pair_of(t, x->id, partition);
+    if (pair == NULL || pair->touched) return ctx->err.code;
+    pair->touched = true;
+    return dlab_rows_push(&x->touched, ctx->arena.memory, &ctx->err, partition);
+}
+
 static void send_held(dlab_txn_part *t, producer *x)
 {
     while (x->next < x->held.count && x->state <= WRITING && !x->hangs) {
         if (dlab_step(t->log->ctx, 1) || (x->state == IDLE && begin(t, x))) return;
         x->last_record = x->held.rows[x->next++];
-        x->touched[t->log->records[x->last_record].partition] = true;
+        if (touch(t, x, t->log->records[x->last_record].partition)) return;
         x->unsettled++;
         t->m->markers_per_record.den++;
         send_tagged(t->log, x->last_record, x->tag);
@@ -116,13 +125,15 @@ static void decided(dlab_txn_part *t, producer *x)
 
 static void write_markers(dlab_txn_part *t, producer *x)
 {
-    for (uint32_t k = 0; k < t->log->partitions; k++) {
-        if (!x->touched[k]) continue;
-        x->touched[k] = false;
+    dlab_log_sort(t->log, x->touched.rows, x->touched.count);
+    for (size_t i = 0; i < x->touched.count; i++) {
+        const uint32_t k = (uint32_t)x->touched.rows[i];
+        dlab_txn_pair_of(t, x->id, k)->touched = false;
         x->markers++;
         t->m->markers_per_record.num++;
         send_tagged(t->log, dlab_log_create(t->log, (uint32_t)t->log->p->producers, k, 0), x->tag);
     }
+    x->touched.count = 0;
 }
 
 /* End the hang of a producer. If its transaction was aborted meanwhile, it does not know and writes one more
@@ -224,7 +235,12 @@ static void release(void *self)
 {
     dlab_txn_part *t = self;
     dlab_memory *memory = t->log->ctx->arena.memory;
-    for (uint32_t i = 0; i < t->producer_count; i++) dlab_rows_free(&t->producers[i].held, memory);
+    for (uint32_t i = 0; i < t->producer_count; i++) {
+        dlab_rows_free(&t->producers[i].held, memory);
+        dlab_rows_free(&t->producers[i].touched, memory);
+    }
+    for (uint32_t k = 0; k < t->log->partitions; k++) dlab_rows_free(&t->partitions[k].open, memory);
+    dlab_rows_free(&t->pairs, memory);
     dlab_rows_free(&t->entries, memory);
 }
 
@@ -236,17 +252,14 @@ int dlab_txn_open(dlab_topic *log, const dlab_txn_params *p, dlab_txn_metrics *m
         (uint32_t)(p->transactional_producers > 0 ? p->transactional_producers : log->p->producers);
     dlab_txn_part *t = dlab_alloc(ctx, 1, sizeof(dlab_txn_part));
     producer *producers = dlab_alloc(ctx, count, sizeof(producer));
-    bool *touched = dlab_alloc(ctx, count, log->partitions * sizeof(bool));
-    if (t == NULL || producers == NULL || touched == NULL) return ctx->err.code;
+    if (t == NULL || producers == NULL) return ctx->err.code;
     *t = (dlab_txn_part){ .log = log, .p = p, .m = m, .producer_count = count, .producers = producers };
     if (dlab_txn_open_partitions(t) ||
         dlab_sampler_init(&t->replica_delay, &log->p->replica_delay, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
     for (uint32_t i = 0; i < count; i++) {
         producer *x = &producers[i];
-        *x = (producer){ .coordinator.unfenced = log->bug == DLAB_LOG_BUG_ZOMBIE_UNFENCED,
-                         .id = i,
-                         .touched = touched + (size_t)i * log->partitions };
+        *x = (producer){ .coordinator.unfenced = log->bug == DLAB_LOG_BUG_ZOMBIE_UNFENCED, .id = i };
         dlab_stream(ctx, &x->rng, dlab_purpose_of("messaging.transaction.producers"), i);
         x->phase_ns = dlab_ns(p->transaction_interval * dlab_rng_unit(&x->rng));
     }

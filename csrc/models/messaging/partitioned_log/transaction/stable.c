@@ -3,23 +3,25 @@
  * get is compared with the decisions of the coordinator. */
 #include "models/messaging/partitioned_log/transaction/internal.h"
 
-static void forget_open(const dlab_txn_part *t, dlab_txn_partition *x)
-{
-    for (uint32_t i = 0; i < t->producer_count; i++) x->first[i] = INT64_MAX;
-}
-
 int dlab_txn_open_partitions(dlab_txn_part *t)
 {
     dlab_ctx *ctx = t->log->ctx;
     t->partitions = dlab_alloc(ctx, t->log->partitions, sizeof(dlab_txn_partition));
-    int64_t *first = dlab_alloc(ctx, (size_t)t->log->partitions * t->producer_count, sizeof(int64_t));
-    if (t->partitions == NULL || first == NULL) return ctx->err.code;
-    for (size_t k = 0; k < t->log->partitions; k++) {
-        t->partitions[k] =
-            (dlab_txn_partition){ .first = first + k * t->producer_count, .stable = INT64_MAX };
-        forget_open(t, &t->partitions[k]);
-    }
+    if (t->partitions == NULL) return ctx->err.code;
+    for (size_t k = 0; k < t->log->partitions; k++)
+        t->partitions[k] = (dlab_txn_partition){ .reading = 1, .stable = INT64_MAX };
     return DLAB_OK;
+}
+
+dlab_txn_pair *dlab_txn_pair_of(dlab_txn_part *t, uint32_t id, uint32_t partition)
+{
+    dlab_ctx *ctx = t->log->ctx;
+    const uint32_t pair = dlab_log_pair(t->log, id, partition);
+    if (pair == DLAB_LOG_NONE) return NULL;
+    if (pair >= t->pairs.count &&
+        dlab_rows_extend(&t->pairs, pair + 1 - t->pairs.count, ctx->arena.memory, &ctx->err))
+        return NULL;
+    return &t->pairs.rows[pair];
 }
 
 static void show_slot(const dlab_txn_part *t, const dlab_log_view *v, int64_t offset, const char *kind)
@@ -27,13 +29,13 @@ static void show_slot(const dlab_txn_part *t, const dlab_log_view *v, int64_t of
     if (dlab_recording(t->log->ctx)) dlab_log_show_slot(t->log, (uint32_t)(v - t->log->views), offset, kind);
 }
 
-/* Apply the marker at offset `end` to the records of its producer from `first` on. */
-static void resolve(dlab_txn_part *t, dlab_log_view *v, const dlab_txn_entry *e, int64_t first, int64_t end)
+/* Apply a marker to the records of its producer from the offset `first` on. */
+static void resolve(dlab_txn_part *t, dlab_txn_partition *x, dlab_log_view *v, const dlab_txn_entry *e,
+                    uint32_t first)
 {
-    (void)dlab_step(t->log->ctx, (uint64_t)(end - first) / 64);
-    for (int64_t k = first; k < end; k++) {
+    for (uint32_t k = first, next; (next = x->open.rows[k]) != DLAB_LOG_NONE; k = next) {
         dlab_log_record *r = &t->log->records[v->slots[k].record];
-        if (r->producer != e->producer) continue;
+        x->open.rows[k] = DLAB_LOG_NONE;
         r->flags &= (uint8_t)~DLAB_TXN_UNDECIDED;
         show_slot(t, v, k, e->decision == DLAB_TXN_COMMITTING ? "stored" : "aborted");
         if (e->decision == DLAB_TXN_COMMITTING) continue;
@@ -42,21 +44,26 @@ static void resolve(dlab_txn_part *t, dlab_log_view *v, const dlab_txn_entry *e,
     }
 }
 
-static void take_in(dlab_txn_part *t, dlab_txn_partition *x, dlab_log_view *v, int64_t offset)
+static void take_in(dlab_txn_part *t, dlab_txn_partition *x, dlab_log_view *v, uint32_t offset)
 {
     const dlab_log_record *records = t->log->records, *r = &records[v->slots[offset].record];
+    x->open.rows[offset] = r->tag == 0 || r->control ? DLAB_LOG_NONE : offset;
     if (r->tag == 0) return;
     const dlab_txn_entry *e = dlab_txn_entry_of(t, r->tag);
-    int64_t *first = &x->first[e->producer];
+    dlab_txn_pair *pair = dlab_txn_pair_of(t, e->producer, r->partition);
+    if (pair == NULL) return;
+    const bool open = pair->open_in == x->reading;
     show_slot(t, v, offset,
               !r->control                          ? "undecided"
               : e->decision == DLAB_TXN_COMMITTING ? "commit"
                                                    : "abort");
-    if (*first == INT64_MAX) {
-        if (!r->control) *first = offset;
-    } else if (r->control && r->tag >= records[v->slots[*first].record].tag) { /* else a late duplicate */
-        resolve(t, v, e, *first, offset);
-        *first = INT64_MAX;
+    if (!r->control) {
+        *(open ? &x->open.rows[pair->last] : &pair->first) = offset;
+        pair->last = offset;
+        pair->open_in = x->reading;
+    } else if (open && r->tag >= records[v->slots[pair->first].record].tag) { /* else a late duplicate */
+        resolve(t, x, v, e, pair->first);
+        pair->open_in = 0;
     }
 }
 
@@ -87,15 +94,18 @@ void dlab_txn_moved(void *self, uint32_t partition, int64_t before)
     if (v->end < before) { /* truncated: read the whole log again, as a recovering broker does */
         x->damaged = true;
         if (x->shown > v->end) x->shown = v->end;
-        forget_open(t, x);
+        x->reading++;
+        x->open.count = x->decided = 0;
         before = 0;
     }
-    (void)dlab_step(t->log->ctx, (uint64_t)(v->end - before) / 64);
-    for (int64_t k = before; k < v->end; k++) take_in(t, x, v, k);
+    dlab_ctx *ctx = t->log->ctx;
+    if (dlab_step(ctx, (uint64_t)(v->end - before) / 64) ||
+        dlab_rows_extend(&x->open, (size_t)(v->end - before), ctx->arena.memory, &ctx->err))
+        return;
+    for (int64_t k = before; k < v->end; k++) take_in(t, x, v, (uint32_t)k);
 
-    int64_t stable = INT64_MAX;
-    for (uint32_t i = 0; i < t->producer_count; i++)
-        if (x->first[i] < stable) stable = x->first[i];
+    while (x->decided < v->end && x->open.rows[x->decided] == DLAB_LOG_NONE) x->decided++;
+    const int64_t stable = x->decided < v->end ? x->decided : INT64_MAX;
     if (stable != x->stable) {
         end_block(t, x, v, dlab_log_now(t->log));
         x->stable = stable;
