@@ -16,6 +16,7 @@ enum {
     LINE = 64, /* alignment of every arena allocation: a cache line, and any vector register */
     CHUNK_FIRST = 64 * 1024,
     CHUNK_MAX = 16 * 1024 * 1024, /* a larger chunk is made only for a larger request */
+    CHUNK_LAZY = 1024 * 1024,     /* from this size on, untouched pages are worth saving */
     ROWS_FIRST = 16
 };
 
@@ -24,7 +25,7 @@ typedef struct dlab_chunk {
     struct dlab_chunk *next;
     char *bytes;
     size_t size, used;
-    size_t dirty;          /* bytes ever handed out, which must be zeroed before reuse */
+    size_t dirty;          /* leading bytes that may hold anything, and must be zeroed for use */
     size_t clean, cleared; /* leading bytes known to be zero: now, and after the next reset */
 } chunk;
 
@@ -64,9 +65,10 @@ static void *refused(size_t size, dlab_error *err)
 
 static size_t rounded(size_t size) { return size == 0 ? LINE : (size + LINE - 1) / LINE * LINE; }
 
-/* A chunk for at least size bytes; calloc gives fresh pages without touching them, but must clear
- * recycled ones. So one large request does not make the later chunks large. */
-static chunk *make_chunk(dlab_arena *arena, size_t size, dlab_error *err)
+/* A chunk for at least size bytes. calloc gives fresh pages without touching them, but must clear all of a
+ * recycled block. So it serves only large chunks that may be asked for zeros, and others are cleared as
+ * they are handed out. One large request does not make the later chunks large. */
+static chunk *make_chunk(dlab_arena *arena, size_t size, bool zeroed, dlab_error *err)
 {
     size_t space = CHUNK_FIRST;
     for (const chunk *c = arena->first; c != NULL && space < CHUNK_MAX; c = c->next) space *= 2;
@@ -74,18 +76,19 @@ static chunk *make_chunk(dlab_arena *arena, size_t size, dlab_error *err)
     size_t total;
     if (__builtin_add_overflow(space, sizeof(chunk) + LINE, &total)) return refused(size, err);
     if (!allowed(arena->memory, 0, err)) return NULL;
-    chunk *const c = calloc(1, total);
+    const bool lazy = space >= CHUNK_LAZY && (zeroed || space > size);
+    chunk *const c = lazy ? calloc(1, total) : malloc(total);
     if (c == NULL) return refused(total, err);
+    *c = (chunk){ .size = space, .dirty = lazy ? 0 : space };
     char *const after = (char *)(c + 1);
     c->bytes = after + (LINE - (uintptr_t)after % LINE) % LINE;
-    c->size = space;
     return c;
 }
 
 /* Find a chunk with `size` free bytes. Chunks before the current one are full, and those after it are empty.
  * The first empty one that is large enough, or else a new one, is moved behind the current one and becomes
  * current. */
-static chunk *find_chunk(dlab_arena *arena, size_t size, dlab_error *err)
+static chunk *find_chunk(dlab_arena *arena, size_t size, bool zeroed, dlab_error *err)
 {
     chunk *const current = arena->current;
     if (current != NULL && current->size - current->used >= size) return current;
@@ -96,7 +99,7 @@ static chunk *find_chunk(dlab_arena *arena, size_t size, dlab_error *err)
     if (found != NULL) {
         *link = found->next;
     } else {
-        found = make_chunk(arena, size, err);
+        found = make_chunk(arena, size, zeroed, err);
         if (found == NULL) return NULL;
     }
     found->next = *here;
@@ -114,7 +117,7 @@ static inline void *hand_out(dlab_arena *arena, size_t count, size_t size, bool 
     }
     bytes = rounded(bytes);
     if (!allowed(arena->memory, bytes, err)) return NULL;
-    chunk *const c = find_chunk(arena, bytes, err);
+    chunk *const c = find_chunk(arena, bytes, zeroed, err);
     if (c == NULL) return NULL;
     char *const out = c->bytes + c->used;
     const size_t end = c->used + bytes < c->dirty ? c->used + bytes : c->dirty;
