@@ -64,27 +64,39 @@ void dlab_history_close(dlab_history *history)
     dlab_buffer_free(&history->processes, m);
 }
 
-static uint64_t hash_process(int64_t process) { return dlab_hash_mix((uint64_t)process); }
+/* The leading bits of a multiple of the golden ratio. They spread process numbers, which usually come in even
+ * steps, with almost no collisions. */
+static inline uint64_t hash_process(int64_t process, size_t capacity)
+{
+    return (uint64_t)process * UINT64_C(0x9e3779b97f4a7c15) >> (64 - __builtin_ctzll(capacity));
+}
 
 #define SLOT_IS_USED(slot) ((slot)->used)
 #define SLOT_MATCHES(owner, slot, key) ((slot)->process == (key))
-#define SLOT_HASH(owner, slot) hash_process((slot)->process)
-DLAB_DEFINE_INDEX(process_index, process_slot, void *, int64_t, SLOT_IS_USED, SLOT_MATCHES, SLOT_HASH);
+#define SLOT_HASH(owner, slot) hash_process((slot)->process, (owner)->count)
+DLAB_DEFINE_INDEX(process_index, process_slot, const dlab_buffer *, int64_t, SLOT_IS_USED, SLOT_MATCHES,
+                  SLOT_HASH);
+
+static __attribute__((noinline)) int grow_processes(dlab_history *h, dlab_error *err)
+{
+    const size_t count = h->processes.count == 0 ? TABLE_FIRST : 2 * h->processes.count;
+    dlab_buffer bigger = { .row_size = sizeof(process_slot) };
+    const int code = dlab_buffer_push(&bigger, h->memory, NULL, count, err);
+    if (code != DLAB_OK) return code;
+    process_index_rehash(&bigger, DLAB_ROWS_OF(process_slot, h->processes), h->processes.count,
+                         DLAB_ROWS_OF(process_slot, bigger), count);
+    dlab_buffer_free(&h->processes, h->memory);
+    h->processes = bigger;
+    return DLAB_OK;
+}
 
 /* Find or add the slot of a process; NULL with the error set. */
-static process_slot *slot_of(dlab_history *h, int64_t process, dlab_error *err)
+static inline process_slot *slot_of(dlab_history *h, int64_t process, dlab_error *err)
 {
-    if (2 * ((size_t)h->process_count + 1) > h->processes.count) {
-        const size_t count = h->processes.count == 0 ? TABLE_FIRST : 2 * h->processes.count;
-        dlab_buffer bigger = { .row_size = sizeof(process_slot) };
-        if (dlab_buffer_push(&bigger, h->memory, NULL, count, err)) return NULL;
-        process_index_rehash(NULL, DLAB_ROWS_OF(process_slot, h->processes), h->processes.count,
-                             DLAB_ROWS_OF(process_slot, bigger), count);
-        dlab_buffer_free(&h->processes, h->memory);
-        h->processes = bigger;
-    }
-    process_slot *slot = process_index_find(NULL, DLAB_ROWS_OF(process_slot, h->processes),
-                                            h->processes.count, hash_process(process), process);
+    if (2 * ((size_t)h->process_count + 1) > h->processes.count && grow_processes(h, err)) return NULL;
+    process_slot *slot =
+        process_index_find(&h->processes, DLAB_ROWS_OF(process_slot, h->processes), h->processes.count,
+                           hash_process(process, h->processes.count), process);
     if (!slot->used) {
         *slot = (process_slot){ .process = process, .open = NONE, .used = true };
         h->process_count++;
@@ -134,7 +146,9 @@ static int answer(dlab_history *h, const dlab_history_event *e, process_slot *sl
                          "line %" PRId64,
                          line, e->process, type_names[e->type], dlab_history_text(h, e->f, NULL),
                          dlab_history_text(h, op->f, NULL), slot->line);
-    if (e->key.kind != DLAB_VALUE_NIL && !dlab_value_equal(h, op->key, e->key)) {
+    const bool same_number =
+        e->key.kind == DLAB_VALUE_INT && op->key.kind == DLAB_VALUE_INT && e->key.number == op->key.number;
+    if (!same_number && e->key.kind != DLAB_VALUE_NIL && !dlab_value_equal(h, op->key, e->key)) {
         char asked[VALUE_TEXT], got[VALUE_TEXT];
         (void)dlab_value_format(h, op->key, asked, sizeof asked);
         (void)dlab_value_format(h, e->key, got, sizeof got);

@@ -6,6 +6,7 @@
 #include <distlab/scheduler.h>
 
 #include "engine/checkers/replica_histories/replica_histories.h"
+#include "engine/containers/rows.h"
 #include "engine/sim/think.h"
 
 enum { SITES_MAX = 20, CLIENTS_MAX = 1000, KEYS_MAX = 10000, OPS_MAX = 1000000 };
@@ -132,15 +133,26 @@ static void put(store *s, uint32_t client, int64_t key, int64_t site)
     memcpy(&s->known_with[(size_t)write * clients], &s->known[client * clients], clients * sizeof *s->known);
 }
 
-static int record_event(store *s, int64_t process, int64_t key, int64_t value, bool writes, int type)
+/* Append an operation that takes no time. It has its places at once, so no events need pairing. The history
+ * has space for it. */
+static inline void record(store *s, int64_t process, int64_t key, int64_t value, bool writes, bool lost)
 {
-    const dlab_history_event e = { .time = s->events.now,
-                                   .process = process,
-                                   .key = dlab_int(key),
-                                   .value = value > 0 ? dlab_int(value) : dlab_nil(),
-                                   .f = writes ? DLAB_F_WRITE : DLAB_F_READ,
-                                   .type = type };
-    return dlab_history_event_add(s->history, &e, &s->ctx->err);
+    dlab_history *h = s->history;
+    const dlab_value nil = dlab_nil(), known = value > 0 ? dlab_int(value) : nil;
+    DLAB_ROWS_OF(dlab_operation, h->operations)
+    [h->operations.count++] = (dlab_operation){ .process = process,
+                                                .call = s->events.now,
+                                                .ret = lost ? DLAB_NEVER : s->events.now,
+                                                .key = dlab_int(key),
+                                                .argument = writes ? known : nil,
+                                                .result = lost ? nil : known,
+                                                .f = writes ? DLAB_F_WRITE : DLAB_F_READ,
+                                                .outcome = lost ? DLAB_HISTORY_INFO : DLAB_HISTORY_OK,
+                                                .called = h->events,
+                                                .returned = lost ? DLAB_NO_EVENT : h->events + 1 };
+    h->events += lost ? 1 : 2;
+    h->last_time = s->events.now;
+    h->ordered = true;
 }
 
 /* After an operation without a reply, the client continues as a new process with no dependencies. */
@@ -161,7 +173,6 @@ static int operate(store *s, uint32_t client)
     const double luck = dlab_rng_unit(&s->rng);
     const bool lost = luck < p->crash_fraction, idle = luck < p->crash_fraction / 2;
     const int64_t process = s->process[client], value = writes ? s->made + 1 : 0;
-    if (record_event(s, process, key, value, writes, DLAB_HISTORY_INVOKE)) return s->ctx->err.code;
     s->called++;
     int64_t got = value;
     if (writes && idle) s->made++; /* its value is used up */
@@ -172,8 +183,8 @@ static int operate(store *s, uint32_t client)
         if (w >= 0 && !lost) learn(s, client, w);
         got = w + 1;
     }
+    record(s, process, key, got, writes, lost);
     if (lost) give_up(s, client);
-    else if (record_event(s, process, key, got, writes, DLAB_HISTORY_OK)) return s->ctx->err.code;
     const dlab_event next = { .time = dlab_later(s->events.now, dlab_sample_wait(&s->think, &s->rng)),
                               .node = client };
     if (s->called < p->ops && !dlab_schedule(&s->events, &next, 0).word) return s->ctx->err.code;
@@ -187,9 +198,7 @@ static int read_everything(store *s, double quiet)
     s->events.now = dlab_later(s->events.now, dlab_ns(quiet) + 1);
     for (int64_t site = 0; site < s->p->sites; site++)
         for (int64_t key = 0; key < s->p->keys; key++) {
-            if (record_event(s, first + site, key, 0, false, DLAB_HISTORY_INVOKE)) return s->ctx->err.code;
-            if (record_event(s, first + site, key, read_at(s, key, site) + 1, false, DLAB_HISTORY_OK))
-                return s->ctx->err.code;
+            record(s, first + site, key, read_at(s, key, site) + 1, false, false);
             if (dlab_step(s->ctx, 1)) return s->ctx->err.code;
         }
     return DLAB_OK;
@@ -203,6 +212,7 @@ static int open(store *s)
     dlab_ctx *ctx = s->ctx;
     s->size = sizeof(written) + sites * sizeof(int64_t);
     s->writes = dlab_alloc(ctx, ops, s->size);
+    (void)dlab_buffer_reserve(&s->history->operations, s->history->memory, ops + sites * keys, &ctx->err);
     s->last = dlab_alloc(ctx, keys, sizeof *s->last);
     s->own = dlab_alloc(ctx, clients * keys, sizeof *s->own);
     s->process = dlab_alloc(ctx, clients, sizeof *s->process);

@@ -14,7 +14,7 @@ typedef struct edge {
 } edge;
 
 typedef struct graph {
-    const dlab_pasts *pasts;
+    dlab_pasts *pasts;
     const dlab_session_index *index;
     dlab_arena arena;
     DLAB_TYPED_ROWS(edge) edges;
@@ -42,7 +42,8 @@ static uint64_t add_read_edges(graph *g, const bool *skip)
         const dlab_access *r = &index->at[i];
         if (i % DLAB_SESSION_INDEX_STEPS == 0)
             (void)dlab_session_index_step(index, DLAB_SESSION_INDEX_STEPS, g->err);
-        if (r->writes || skip[i] || r->writer == DLAB_INITIAL) continue;
+        if (p->sequence->doubts[i] == 0 || r->writes || skip[i] || r->writer == DLAB_INITIAL) continue;
+        if (dlab_pasts_need(g->pasts, g->err)) break;
         const uint32_t n =
             dlab_past_unseen(p, dlab_past_of(p, i), dlab_past_of(p, r->writer), r->key, true, unseen);
         work += n;
@@ -94,12 +95,12 @@ static void add_version_edges(graph *g)
                        n = index->group_first[index->key_first[key + 1]] - first;
         for (uint32_t k = 0; k < n; k++) {
             const uint32_t w = index->writes[first + k];
-            m[k] = (moment){ values ? index->at[w].version : index->at[w].ended, w };
+            m[k] = (moment){ values ? index->versions[w] : index->at[w].ended, w };
         }
         if (n > 0) qsort(m, n, sizeof *m, by_time);
         for (uint32_t k = 0; k < n; k++) {
             const dlab_access *w = &index->at[m[k].write];
-            const int64_t begin = values ? w->version : w->called;
+            const int64_t begin = values ? index->versions[m[k].write] : w->called;
             const uint32_t node = g->count + k;
             const uint32_t low = DLAB_FIRST_WHERE(uint32_t, at, 0, n, m[at].at >= begin);
             add_edge(g, m[k].write, node, DLAB_NONE);
@@ -108,34 +109,6 @@ static void add_version_edges(graph *g)
         }
         g->count += n;
     }
-}
-
-/* The number of edges that add_causal_edges and add_version_edges add. */
-static uint64_t count_known(const dlab_session_index *index, const bool *skip)
-{
-    const bool values = index->version_order == DLAB_VERSION_ORDER_VALUES;
-    uint64_t count = index->count;
-    for (const dlab_session *s = index->sessions; s < index->sessions + index->session_count; s++) {
-        count += s->parent != DLAB_NONE && s->parent_end > index->sessions[s->parent].first;
-        count -= s->first < s->end;
-    }
-    for (uint32_t i = 0; i < index->count; i++)
-        count += (uint64_t)(!index->at[i].writes & !skip[i] & (index->at[i].writer < DLAB_INITIAL));
-    for (uint32_t key = 0; key < index->keys && index->version_order != DLAB_VERSION_ORDER_SESSIONS; key++) {
-        const uint32_t first = index->group_first[index->key_first[key]],
-                       end = index->group_first[index->key_first[key + 1]];
-        int64_t oldest = INT64_MAX;
-        for (uint32_t k = first; k < end; k++) {
-            const dlab_access *w = &index->at[index->writes[k]];
-            const int64_t at = values ? w->version : w->ended;
-            if (at < oldest) oldest = at;
-        }
-        for (uint32_t k = first; k < end; k++) {
-            const dlab_access *w = &index->at[index->writes[k]];
-            count += 1u + (k > first) + (oldest < (values ? w->version : w->called));
-        }
-    }
-    return count;
 }
 
 static int index_edges(graph *g)
@@ -231,7 +204,7 @@ static int blame(graph *g, dlab_guarantee_result *out)
     return first != NULL ? explain(g, first, out) : DLAB_OK;
 }
 
-int dlab_session_check_agreement(const dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
+int dlab_session_check_agreement(dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
                                  dlab_error *err)
 {
     const dlab_session_index *index = pasts->index;
@@ -241,15 +214,14 @@ int dlab_session_check_agreement(const dlab_pasts *pasts, const bool *skip, dlab
                 .arena = { .memory = index->memory },
                 .count = index->count,
                 .err = &own };
-    const uint64_t work = add_read_edges(&g, skip), all = g.edges.count + count_known(index, skip);
-    if (g.edges.count > 0) { /* else there is no read to blame: the graph is charged, but not built */
+    const uint64_t work = add_read_edges(&g, skip);
+    if (g.edges.count > 0) { /* else there is no read to blame */
         add_causal_edges(&g, skip);
         if (index->version_order != DLAB_VERSION_ORDER_SESSIONS) add_version_edges(&g);
-        if (own.code == DLAB_OK) (void)DLAB_CHECK(&own, g.edges.count == all);
         if (own.code == DLAB_OK && index_edges(&g) == DLAB_OK && find_components(&g) == DLAB_OK)
             (void)blame(&g, out);
     }
-    if (own.code == DLAB_OK) (void)dlab_session_index_step(index, work + all, &own);
+    if (own.code == DLAB_OK) (void)dlab_session_index_step(index, work + g.edges.count, &own);
     dlab_rows_free(&g.edges, index->memory);
     dlab_arena_free(&g.arena);
     return own.code == DLAB_OK ? DLAB_OK : dlab_fail(err, own.code, "%s", own.text);

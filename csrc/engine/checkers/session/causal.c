@@ -55,37 +55,65 @@ static uint32_t trace(const dlab_pasts *p, uint32_t read, uint32_t write, uint32
     return count;
 }
 
-static int check_causal(const dlab_pasts *p, bool *skip, uint32_t *unseen, dlab_error *err)
+/* The search for the writes that suspect reads have missed. */
+typedef struct finder {
+    dlab_pasts *pasts;
+    dlab_newer newer;
+    uint32_t *unseen; /* NULL until it is opened */
+    dlab_arena arena;
+} finder;
+
+static int open_finder(finder *f, dlab_error *err)
 {
-    const dlab_session_index *index = p->index;
-    const uint32_t levels = 1u << DLAB_GUARANTEE_CAUSAL | 1u << DLAB_GUARANTEE_CAUSAL_CONVERGENCE;
-    uint32_t first = DLAB_NONE, over = DLAB_NONE;
-    dlab_arena arena = { .memory = index->memory };
-    dlab_newer newer = { .pasts = NULL };
-    int code = DLAB_OK;
-    if (index->version_order == DLAB_VERSION_ORDER_REAL_TIME && index->session_count > DLAB_FEW_WRITERS)
-        code = dlab_newer_open(&newer, p, &arena, err);
-    for (uint32_t s = 0; s < index->session_count && code == DLAB_OK; s++) {
-        for (uint32_t i = index->sessions[s].first; i < index->sessions[s].end; i++) {
-            if (index->at[i].writes || skip[i]) continue;
-            dlab_session_mark_checked(index, i, levels);
-            const uint32_t u = replaced_by(p, &newer, i, unseen);
-            if (u == DLAB_NONE) continue;
-            skip[i] = true;
-            dlab_session_mark_violated(index, i, levels);
-            if (first != DLAB_NONE && index->at[first].operation <= index->at[i].operation) continue;
-            first = i;
-            over = u;
-        }
-        code = dlab_session_index_step(index, index->sessions[s].end - index->sessions[s].first, err);
-    }
-    dlab_arena_free(&arena);
-    if (code != DLAB_OK || first == DLAB_NONE) return code;
-    uint32_t parts[DLAB_WITNESS_MAX] = { first, over, index->at[first].writer };
-    const uint32_t more = trace(p, first, over, parts + 3, DLAB_WITNESS_MAX - 3);
+    const dlab_session_index *index = f->pasts->index;
+    int code = dlab_pasts_need(f->pasts, err);
+    if (code == DLAB_OK && index->version_order == DLAB_VERSION_ORDER_REAL_TIME &&
+        index->session_count > DLAB_FEW_WRITERS)
+        code = dlab_newer_open(&f->newer, f->pasts, &f->arena, err);
+    if (code != DLAB_OK) return code;
+    f->unseen = dlab_arena_alloc(&f->arena, (size_t)index->session_count + 1, sizeof *f->unseen, err);
+    return f->unseen != NULL ? DLAB_OK : DLAB_ENOMEM;
+}
+
+static int explain_overtaken(finder *f, uint32_t read, dlab_error *err)
+{
+    const dlab_session_index *index = f->pasts->index;
+    const int code = f->unseen == NULL ? open_finder(f, err) : DLAB_OK;
+    if (code != DLAB_OK) return code;
+    const uint32_t over = replaced_by(f->pasts, &f->newer, read, f->unseen);
+    if (DLAB_CHECK(err, over != DLAB_NONE)) return DLAB_EBROKEN;
+    uint32_t parts[DLAB_WITNESS_MAX] = { read, over, index->at[read].writer };
+    const uint32_t more = trace(f->pasts, read, over, parts + 3, DLAB_WITNESS_MAX - 3);
     dlab_session_index_witness(index, &index->result->of[DLAB_GUARANTEE_CAUSAL], DLAB_WITNESS_OVERTAKEN,
                                parts, 3 + more);
     return DLAB_OK;
+}
+
+static int check_causal(dlab_pasts *p, bool *skip, dlab_error *err)
+{
+    const dlab_session_index *index = p->index;
+    const uint8_t *doubts = p->sequence->doubts;
+    const bool decided = p->sequence->decided;
+    const uint32_t levels = 1u << DLAB_GUARANTEE_CAUSAL | 1u << DLAB_GUARANTEE_CAUSAL_CONVERGENCE;
+    uint32_t first = DLAB_NONE;
+    finder f = { .pasts = p, .arena = { .memory = index->memory } };
+    int code = decided ? DLAB_OK : open_finder(&f, err);
+    for (uint32_t s = 0; s < index->session_count && code == DLAB_OK; s++) {
+        for (uint32_t i = index->sessions[s].first; i < index->sessions[s].end; i++) {
+            const bool checked = !(index->at[i].writes | skip[i]);
+            dlab_session_mark_checked(index, i, checked ? levels : 0);
+            if ((doubts[i] & (decided ? DLAB_READ_OVERTAKEN : DLAB_READ_SUSPECT)) == 0 || !checked) continue;
+            if (!decided && replaced_by(p, &f.newer, i, f.unseen) == DLAB_NONE) continue;
+            skip[i] = true;
+            dlab_session_mark_violated(index, i, levels);
+            if (first == DLAB_NONE || index->at[i].operation < index->at[first].operation) first = i;
+        }
+        code = dlab_session_index_step(index, index->sessions[s].end - index->sessions[s].first, err);
+    }
+    if (code == DLAB_OK && first != DLAB_NONE && !index->options->verdicts_only)
+        code = explain_overtaken(&f, first, err);
+    dlab_arena_free(&f.arena);
+    return code;
 }
 
 /* Leave out the reads that violate a guarantee which the level implies. They are counted already, and their
@@ -97,9 +125,7 @@ static void leave_out(const dlab_session_index *index, const bool *skip, uint32_
                  (!index->at[i].writes & ((index->result->broken[index->at[i].operation] & guarantees) != 0));
 }
 
-/* The levels that need the pasts of a traced history. */
-static int check_levels(dlab_pasts *pasts, uint32_t asked, bool *skip, bool *left, uint32_t *unseen,
-                        dlab_error *err)
+static int check_levels(dlab_pasts *pasts, uint32_t asked, bool *skip, bool *left, dlab_error *err)
 {
     const dlab_session_index *index = pasts->index;
     dlab_guarantee_result *of = index->result->of;
@@ -108,7 +134,7 @@ static int check_levels(dlab_pasts *pasts, uint32_t asked, bool *skip, bool *lef
         leave_out(index, skip, DLAB_IN_PRAM, left);
         code = dlab_session_check_views(pasts, left, false, &of[DLAB_GUARANTEE_PRAM], err);
     }
-    if (code == DLAB_OK) code = check_causal(pasts, skip, unseen, err);
+    if (code == DLAB_OK) code = check_causal(pasts, skip, err);
     if (code == DLAB_OK && (asked >> DLAB_GUARANTEE_CAUSAL_MEMORY & 1) != 0) {
         leave_out(index, skip, DLAB_IN_MEMORY, left);
         code = dlab_session_check_views(pasts, left, true, &of[DLAB_GUARANTEE_CAUSAL_MEMORY], err);
@@ -120,23 +146,20 @@ static int check_levels(dlab_pasts *pasts, uint32_t asked, bool *skip, bool *lef
     return code;
 }
 
-int dlab_session_check_causality(const dlab_session_index *index, uint32_t asked, dlab_error *err)
+int dlab_session_check_causality(const dlab_sequence *sequence, uint32_t asked, dlab_error *err)
 {
-    dlab_pasts pasts;
+    const dlab_session_index *index = sequence->index;
+    const bool views = (asked & (1u << DLAB_GUARANTEE_PRAM | 1u << DLAB_GUARANTEE_CAUSAL_MEMORY)) != 0;
     dlab_arena arena = { .memory = index->memory };
+    dlab_pasts pasts = dlab_pasts_of(sequence, views, &arena);
     dlab_guarantee_result unborn = { 0 };
     bool *skip = dlab_arena_alloc(&arena, (size_t)index->count + 1, sizeof *skip, err);
     bool *left = dlab_arena_alloc(&arena, (size_t)index->count + 1, sizeof *left, err);
-    uint32_t *unseen = dlab_arena_alloc(&arena, (size_t)index->session_count + 1, sizeof *unseen, err);
-    const bool views = (asked & (1u << DLAB_GUARANTEE_PRAM | 1u << DLAB_GUARANTEE_CAUSAL_MEMORY)) != 0;
-    int code = skip && left && unseen ? dlab_pasts_open(&pasts, index, views, &arena, err) : DLAB_ENOMEM;
-    if (code == DLAB_OK) {
-        code = dlab_pasts_trace(&pasts, skip, &unborn, err);
-        for (int g = DLAB_GUARANTEE_PRAM; g <= DLAB_GUARANTEE_CAUSAL_MEMORY; g++)
-            index->result->of[g] = unborn;
-        if (code == DLAB_OK) code = check_levels(&pasts, asked, skip, left, unseen, err);
-        dlab_pasts_close(&pasts);
-    }
+    int code = skip != NULL && left != NULL ? DLAB_OK : DLAB_ENOMEM;
+    if (code == DLAB_OK && sequence->turns == NULL) code = dlab_pasts_trace(&pasts, skip, &unborn, err);
+    for (int g = DLAB_GUARANTEE_PRAM; g <= DLAB_GUARANTEE_CAUSAL_MEMORY; g++) index->result->of[g] = unborn;
+    if (code == DLAB_OK) code = check_levels(&pasts, asked, skip, left, err);
+    dlab_pasts_close(&pasts);
     dlab_arena_free(&arena);
     return code;
 }

@@ -16,8 +16,6 @@ typedef struct dlab_access {
     uint32_t writer;                /* read: the write it returned; write: itself */
     uint32_t called, ended;         /* places of events; by `ended`, a write had certainly taken effect */
     uint32_t writes : 1, step : 31; /* step: as in dlab_guarantee_result */
-    int64_t end_time;               /* ns */
-    int64_t version;                /* with DLAB_VERSION_ORDER_VALUES */
 } dlab_access;
 
 /* A session is a range of accesses. An operation of unknown outcome is a session of its own: it follows the
@@ -34,15 +32,20 @@ typedef struct dlab_session_index {
     dlab_memory *memory;
     dlab_arena arena;
     dlab_access *at;
+    int64_t *versions;  /* for each write, with DLAB_VERSION_ORDER_VALUES */
+    int64_t *end_times; /* for each access: the time of `ended` in ns, if a guarantee needs it */
+    /* The last access of each operation, in the order of their returns; those of unknown outcome come last. */
+    uint32_t *endings, ending_count;
     dlab_session *sessions;
     int32_t version_order; /* from the options, or DLAB_VERSION_ORDER_VALUES for lists */
     uint32_t count, session_count, keys, groups;
-    uint64_t ambiguous; /* reads left out */
+    uint64_t ambiguous;                  /* reads left out */
+    uint32_t unwritten, first_unwritten; /* reads of values that nobody wrote; the first such operation */
     /* The writes, sorted by key, then by session, then by time. Group g is group_first[g] up to group_first[g
      * + 1], and key k has the groups key_first[k] up to key_first[k + 1]. */
     uint32_t *writes, *group_first, *key_first;
     uint32_t *newest;        /* for each entry of `writes`: the newest version in its group up to there */
-    uint32_t *by_call;       /* the same writes by key, in each key in the order of their calls */
+    uint32_t *by_call;       /* with `end_times`: the same writes by key, then by their calls */
     uint32_t *group_session; /* for each group: the session that wrote it */
     uint32_t *found;         /* for each group: the last result of dlab_session_index_seek */
     uint32_t write_count;
@@ -100,7 +103,7 @@ static inline bool dlab_session_index_older(const dlab_session_index *index, uin
     const dlab_access *x = &index->at[a], *y = &index->at[b];
     switch (index->version_order) {
     case DLAB_VERSION_ORDER_REAL_TIME: return x->ended < y->called;
-    case DLAB_VERSION_ORDER_VALUES: return x->version < y->version;
+    case DLAB_VERSION_ORDER_VALUES: return index->versions[a] < index->versions[b];
     default: return dlab_session_index_before(index, a, b);
     }
 }
@@ -144,10 +147,8 @@ enum {
     DLAB_IN_MEMORY = DLAB_IN_CONVERGENCE | 1 << DLAB_GUARANTEE_PRAM
 };
 
-/* The checks, in sessions.c, staleness.c and causal.c. */
-int dlab_session_check_sessions(const dlab_session_index *index, dlab_error *err);
+/* The checks of staleness.c. The others are declared in sequence.h. */
 int dlab_session_check_staleness(const dlab_session_index *index, dlab_error *err);
 int dlab_session_check_convergence(const dlab_session_index *index, dlab_error *err);
-int dlab_session_check_causality(const dlab_session_index *index, uint32_t asked, dlab_error *err);
 
 #endif

@@ -6,22 +6,21 @@
 #include "engine/checkers/session/order.h"
 #include "engine/containers/sort.h"
 
-int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip, bool causal,
-                    dlab_arena *arena, dlab_error *err)
+int dlab_order_open(dlab_order *order, const dlab_session_index *index, const uint32_t *start,
+                    const bool *skip, bool causal, dlab_arena *arena, dlab_error *err)
 {
-    const dlab_session_index *index = pasts->index;
     const size_t n = (size_t)index->count + 2;
-    *order = (dlab_order){ .pasts = pasts, .causal = causal, .skip = skip };
-    uint32_t **all[] = { &order->rank,  &order->first_reader, &order->readers, &order->from,
-                         &order->to,    &order->mark,         &order->found,   &order->moved,
-                         &order->child, &order->sibling,      &order->linked };
+    *order = (dlab_order){ .index = index, .start = start, .causal = causal, .skip = skip };
+    uint32_t **all[] = { &order->rank, &order->first_reader, &order->readers, &order->from,  &order->to,
+                         &order->mark, &order->found,        &order->moved,   &order->child, &order->linked };
     for (size_t k = 0; k < sizeof all / sizeof *all; k++) {
         *all[k] = dlab_arena_alloc(arena, n, sizeof(uint32_t), err);
         if (*all[k] == NULL) return DLAB_ENOMEM;
     }
     order->has_moved = dlab_arena_alloc(arena, n, sizeof(bool), err);
-    if (order->has_moved == NULL) return DLAB_ENOMEM;
-    memcpy(order->rank, pasts->rank, index->count * sizeof *order->rank);
+    order->sibling = dlab_arena_alloc(arena, index->session_count, sizeof(uint32_t), err);
+    if (order->has_moved == NULL || order->sibling == NULL) return DLAB_ENOMEM;
+    memcpy(order->rank, start, index->count * sizeof *order->rank);
     uint32_t *first = order->first_reader;
     for (int round = 0; round < 2; round++) {
         for (uint32_t i = 0; i < index->count; i++) {
@@ -45,7 +44,10 @@ int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip
     return DLAB_OK;
 }
 
-void dlab_order_close(dlab_order *order) { dlab_rows_free(&order->links, order->pasts->index->memory); }
+void dlab_order_close(dlab_order *order)
+{
+    if (order->index != NULL) dlab_rows_free(&order->links, order->index->memory);
+}
 
 void dlab_order_begin(dlab_order *order, uint32_t session)
 {
@@ -55,7 +57,7 @@ void dlab_order_begin(dlab_order *order, uint32_t session)
     }
     order->links.count = 0;
     for (uint32_t k = 0; k < order->moves; k++) {
-        order->rank[order->moved[k]] = order->pasts->rank[order->moved[k]];
+        order->rank[order->moved[k]] = order->start[order->moved[k]];
         order->has_moved[order->moved[k]] = false;
     }
     order->moves = 0;
@@ -72,7 +74,7 @@ static void find(dlab_order *o, uint32_t access, uint32_t *count)
 /* Add the direct successors of access i whose rank is at most `limit` to o->found. */
 static void step_forward(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *count)
 {
-    const dlab_session_index *index = o->pasts->index;
+    const dlab_session_index *index = o->index;
     if (i + 1 < index->sessions[index->at[i].session].end && o->rank[i + 1] <= limit) find(o, i + 1, count);
     for (uint32_t s = o->child[i]; s != 0; s = o->sibling[s - 1])
         if (o->rank[index->sessions[s - 1].first] <= limit) find(o, index->sessions[s - 1].first, count);
@@ -87,7 +89,7 @@ static void step_forward(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *co
 /* Add the direct predecessors of access i whose rank is at least `limit` to o->found. */
 static void step_back(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *count)
 {
-    const dlab_session_index *index = o->pasts->index;
+    const dlab_session_index *index = o->index;
     const dlab_access *a = &index->at[i];
     const dlab_session *s = &index->sessions[a->session];
     const bool follows = s->parent != DLAB_NONE && s->parent_end > index->sessions[s->parent].first;
@@ -140,7 +142,7 @@ static bool reorder(dlab_order *o, uint32_t u, uint32_t w, dlab_error *err)
     find(o, u, &count);
     for (uint32_t k = ahead; k < count; k++) step_back(o, o->found[k], low, &count);
     o->work += count;
-    uint32_t *ranks = dlab_memory_realloc(o->pasts->index->memory, NULL, 0, count * sizeof *ranks, err);
+    uint32_t *ranks = dlab_memory_realloc(o->index->memory, NULL, 0, count * sizeof *ranks, err);
     if (ranks == NULL) return true;
     sort_by_rank(o, o->found, ahead, ranks);
     sort_by_rank(o, o->found + ahead, count - ahead, ranks);
@@ -148,7 +150,7 @@ static bool reorder(dlab_order *o, uint32_t u, uint32_t w, dlab_error *err)
     qsort(ranks, count, sizeof *ranks, by_number);
     for (uint32_t k = ahead; k < count; k++) give_rank(o, o->found[k], ranks[k - ahead]);
     for (uint32_t k = 0; k < ahead; k++) give_rank(o, o->found[k], ranks[count - ahead + k]);
-    dlab_memory_free(o->pasts->index->memory, ranks, count * sizeof *ranks);
+    dlab_memory_free(o->index->memory, ranks, count * sizeof *ranks);
     return true;
 }
 
@@ -162,7 +164,7 @@ void dlab_order_look(dlab_order *order, uint32_t w)
 bool dlab_order_add(dlab_order *order, uint32_t u, uint32_t w, dlab_error *err)
 {
     if (order->rank[u] > order->rank[w] && !reorder(order, u, w, err)) return false;
-    dlab_link *l = dlab_rows_append(&order->links, order->pasts->index->memory, err);
+    dlab_link *l = dlab_rows_append(&order->links, order->index->memory, err);
     if (l == NULL) return true;
     *l = (dlab_link){ u, w, order->from[u], order->to[w] };
     order->from[u] = order->to[w] = (uint32_t)order->links.count;

@@ -13,7 +13,8 @@ typedef struct dlab_link {
 } dlab_link;
 
 typedef struct dlab_order {
-    const dlab_pasts *pasts;
+    const dlab_session_index *index;
+    const uint32_t *start;            /* the ranks without any link */
     bool causal;                      /* all reads count, not only those of one session */
     uint32_t session;                 /* the session whose reads count if not `causal` */
     uint32_t *rank;                   /* for each access */
@@ -31,8 +32,8 @@ typedef struct dlab_order {
     uint64_t work;
 } dlab_order;
 
-int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip, bool causal,
-                    dlab_arena *arena, dlab_error *err);
+int dlab_order_open(dlab_order *order, const dlab_session_index *index, const uint32_t *start,
+                    const bool *skip, bool causal, dlab_arena *arena, dlab_error *err);
 void dlab_order_close(dlab_order *order);
 
 /* Remove all links, and start the view of a session. */

@@ -1,4 +1,4 @@
-/* Pasts as shared trees, and the traversal of a history in causal order. Every session advances until it
+/* Pasts as shared trees, and the traversal of a history in causal order. Without a sequence, every session advances until it
  * reads a value whose write has not been reached, and then waits for it. If all remaining sessions wait,
  * their reads form a cycle. */
 #include <string.h>
@@ -15,15 +15,24 @@ static uint32_t keep(dlab_pasts *p, const dlab_past_node *node, dlab_error *err)
     return (uint32_t)p->nodes.count - 1;
 }
 
-int dlab_pasts_open(dlab_pasts *pasts, const dlab_session_index *index, bool timed, dlab_arena *arena,
-                    dlab_error *err)
+dlab_pasts dlab_pasts_of(const dlab_sequence *sequence, bool timed, dlab_arena *arena)
 {
-    *pasts = (dlab_pasts){ .index = index, .depth = 1, .timed = timed };
-    while (index->session_count > 1u << (pasts->depth * DLAB_PAST_BITS) && pasts->depth < 8) pasts->depth++;
-    pasts->of = dlab_arena_alloc(arena, (size_t)index->count + 1, sizeof *pasts->of, err);
-    pasts->rank = dlab_arena_alloc(arena, (size_t)index->count + 1, sizeof *pasts->rank, err);
+    dlab_pasts p = {
+        .index = sequence->index, .sequence = sequence, .depth = 1, .timed = timed, .arena = arena
+    };
+    while (p.index->session_count > 1u << (p.depth * DLAB_PAST_BITS) && p.depth < 8) p.depth++;
+    return p;
+}
+
+static int allocate(dlab_pasts *pasts, dlab_error *err)
+{
+    const size_t n = (size_t)pasts->index->count + 1;
+    pasts->of = dlab_arena_alloc(pasts->arena, n, sizeof *pasts->of, err);
+    pasts->rank = pasts->sequence->turns != NULL
+                      ? pasts->sequence->place
+                      : dlab_arena_alloc(pasts->arena, n, sizeof *pasts->rank, err);
     if (pasts->of == NULL || pasts->rank == NULL) return DLAB_ENOMEM;
-    return dlab_rows_extend(&pasts->nodes, 1, index->memory, err);
+    return dlab_rows_extend(&pasts->nodes, 1, pasts->index->memory, err);
 }
 
 void dlab_pasts_close(dlab_pasts *pasts) { dlab_rows_free(&pasts->nodes, pasts->index->memory); }
@@ -141,6 +150,39 @@ uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past wri
     return s.count;
 }
 
+/* The past of an access that follows this one in its session or reads from it, added to the tree `root`. */
+static uint32_t join_access(dlab_pasts *pasts, uint32_t root, uint32_t access, dlab_error *err)
+{
+    const dlab_past more = { pasts->of[access], pasts->index->at[access].session, access + 1 };
+    return dlab_past_join(pasts, root, more, err);
+}
+
+int dlab_pasts_need(dlab_pasts *pasts, dlab_error *err)
+{
+    const dlab_session_index *index = pasts->index;
+    const dlab_turn *turns = pasts->sequence->turns;
+    dlab_error own = { 0 };
+    if (pasts->of != NULL) return DLAB_OK;
+    (void)allocate(pasts, &own);
+    for (uint32_t place = 1; place <= index->count && own.code == DLAB_OK; place++) {
+        const dlab_access *a = &index->at[turns[place].access];
+        uint32_t past = 0;
+        if (turns[place].before != 0) {
+            const uint32_t before = turns[turns[place].before].access;
+            past = index->at[before].session == a->session ? pasts->of[before]
+                                                           : join_access(pasts, 0, before, &own);
+        }
+        if (a->writer < DLAB_INITIAL && index->at[a->writer].session != a->session)
+            past = join_access(pasts, past, a->writer, &own);
+        pasts->of[turns[place].access] = past;
+        if (place % DLAB_SESSION_INDEX_STEPS == 0)
+            (void)dlab_session_index_step(index, DLAB_SESSION_INDEX_STEPS, &own);
+    }
+    return own.code == DLAB_OK ? DLAB_OK : dlab_fail(err, own.code, "%s", own.text);
+}
+
+/* --- A history without a sequence */
+
 /* A session that can advance, and when its next access ends (0 if time does not matter). */
 typedef struct ready_session {
     uint32_t session, end;
@@ -202,8 +244,7 @@ static void advance(walk *w, uint32_t session)
             wait_for(w, session, s->parent_end - 1);
             return;
         }
-        const dlab_past before = { w->pasts->of[s->parent_end - 1], s->parent, s->parent_end };
-        *past = dlab_past_join(w->pasts, 0, before, w->err);
+        *past = join_access(w->pasts, 0, s->parent_end - 1, w->err);
     }
     if (!index->at[i].writes && writer < DLAB_INITIAL && !w->skip[i] &&
         index->at[writer].session != session) {
@@ -211,8 +252,7 @@ static void advance(walk *w, uint32_t session)
             wait_for(w, session, writer);
             return;
         }
-        const dlab_past written = { w->pasts->of[writer], index->at[writer].session, writer + 1 };
-        *past = dlab_past_join(w->pasts, *past, written, w->err);
+        *past = join_access(w->pasts, *past, writer, w->err);
     }
     w->pasts->of[i] = *past;
     w->pasts->rank[i] = w->done++;
@@ -282,7 +322,7 @@ int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unbor
         dlab_session_index_witness(index, unborn, later ? DLAB_WITNESS_UNBORN : DLAB_WITNESS_UNWRITTEN,
                                    (const uint32_t[]){ i, a->writer }, later ? 2 : 1);
     }
-    (void)walk_open(&w, &arena);
+    if (allocate(pasts, &own) == DLAB_OK) (void)walk_open(&w, &arena);
     for (uint32_t from = 0; own.code == DLAB_OK;) {
         while (w.count > 0 && own.code == DLAB_OK) advance(&w, take_ready(&w));
         while (from < index->session_count && w.next[from] == index->sessions[from].end) from++;

@@ -3,7 +3,7 @@
  * their common subtrees, so a history of many short sessions costs no more than one of a few long ones. */
 #ifndef DISTLAB_CHECKERS_SESSION_PAST_H
 #define DISTLAB_CHECKERS_SESSION_PAST_H
-#include "engine/checkers/session/index.h"
+#include "engine/checkers/session/sequence.h"
 #include "engine/containers/rows.h"
 
 enum { DLAB_PAST_BITS = 4, DLAB_PAST_WIDTH = 1 << DLAB_PAST_BITS };
@@ -18,11 +18,13 @@ typedef struct dlab_past_node {
 
 typedef struct dlab_pasts {
     const dlab_session_index *index;
+    const dlab_sequence *sequence;
     DLAB_TYPED_ROWS(dlab_past_node) nodes;
     uint32_t depth;
-    uint32_t *of;   /* for each access: its past without its own session */
+    uint32_t *of;   /* for each access: its past without its own session; NULL until they are traced */
     uint32_t *rank; /* a causal order of all accesses; if `timed`, it follows real time where it can */
     bool timed;
+    dlab_arena *arena;
 } dlab_pasts;
 
 /* A past: the tree at `root`, plus the accesses of `session` before `end`. */
@@ -30,8 +32,8 @@ typedef struct dlab_past {
     uint32_t root, session, end;
 } dlab_past;
 
-int dlab_pasts_open(dlab_pasts *pasts, const dlab_session_index *index, bool timed, dlab_arena *arena,
-                    dlab_error *err);
+/* Most reads need no pasts, so they begin empty. */
+dlab_pasts dlab_pasts_of(const dlab_sequence *sequence, bool timed, dlab_arena *arena);
 void dlab_pasts_close(dlab_pasts *pasts);
 
 /* The root of the union of a tree and a past. A tree that contains an access also contains that access's
@@ -73,14 +75,17 @@ static inline dlab_past dlab_past_of(const dlab_pasts *pasts, uint32_t access)
 uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past write, uint32_t key,
                           bool versions, uint32_t *out);
 
-/* Compute the past of every access. Reads that return a value that nobody wrote, or whose write depends on
+/* Compute the past of every access of a history without a sequence. Reads that return a value that nobody wrote, or whose write depends on
  * the read itself, are marked in `skip`, and the first of them becomes the witness in *unborn. */
 int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unborn, dlab_error *err);
 
-/* Check causal convergence, after dlab_pasts_trace. */
-int dlab_session_check_agreement(const dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
+/* Trace the pasts of a history that has a sequence, unless that has been done. */
+int dlab_pasts_need(dlab_pasts *pasts, dlab_error *err);
+
+/* Check causal convergence. Without a sequence, dlab_pasts_trace comes first. */
+int dlab_session_check_agreement(dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
                                  dlab_error *err);
-/* Check causal memory, or PRAM if `causal` is false, after dlab_pasts_trace. */
+/* Likewise, check causal memory, or PRAM if `causal` is false. */
 int dlab_session_check_views(dlab_pasts *pasts, const bool *skip, bool causal, dlab_guarantee_result *out,
                              dlab_error *err);
 

@@ -1,7 +1,7 @@
 /* The entry point of the session checker. It builds the index and checks the requested guarantees. */
 #include <string.h>
 
-#include "engine/checkers/session/index.h"
+#include "engine/checkers/session/sequence.h"
 
 void dlab_session_index_witness(const dlab_session_index *index, dlab_guarantee_result *result,
                                 int32_t witness, const uint32_t *parts, uint32_t count)
@@ -58,14 +58,9 @@ static int describe(dlab_session_index *index, dlab_session_result *out, dlab_er
     out->sessions = index->session_count;
     out->keys = index->keys;
     out->ambiguous = index->ambiguous;
-    out->first_unwritten = DLAB_NO_EVENT;
-    for (uint32_t i = 0; i < index->count; i++) {
-        const dlab_access *a = &index->at[i];
-        out->reads += !a->writes;
-        if (a->writes || a->writer != DLAB_NONE) continue;
-        out->unwritten++;
-        if (a->operation < out->first_unwritten) out->first_unwritten = a->operation;
-    }
+    out->reads = index->count - index->write_count;
+    out->unwritten = index->unwritten;
+    out->first_unwritten = index->first_unwritten;
     out->count = n;
     out->staleness = table(index, n + 1, sizeof *out->staleness, 0xff, err);
     out->behind = table(index, n + 1, sizeof *out->behind, 0xff, err);
@@ -116,14 +111,15 @@ static void count(dlab_session_result *result, uint32_t asked)
     }
 }
 
-int dlab_check_sessions(const dlab_history *history, const dlab_session_options *options, dlab_memory *memory,
-                        dlab_session_result *result, dlab_error *err)
+int dlab_session_check_all(const dlab_history *history, const dlab_session_options *options, bool shortcuts,
+                           dlab_memory *memory, dlab_session_result *result, dlab_error *err)
 {
     enum {
         LEVELS = 1 << DLAB_GUARANTEE_PRAM | 1 << DLAB_GUARANTEE_CAUSAL_CONVERGENCE |
                  1 << DLAB_GUARANTEE_CAUSAL_MEMORY
     };
     dlab_session_index index;
+    dlab_sequence sequence;
     const uint32_t asked = options->guarantees != 0 ? options->guarantees : DLAB_ALL_GUARANTEES;
     const bool timed = options->version_order != DLAB_VERSION_ORDER_SESSIONS;
     *result = (dlab_session_result){ .memory = memory };
@@ -131,10 +127,12 @@ int dlab_check_sessions(const dlab_history *history, const dlab_session_options 
     if (code != DLAB_OK) return code;
     code = dlab_session_index_open(&index, history, options, memory, err);
     if (code == DLAB_OK) code = describe(&index, result, err);
+    if (code == DLAB_OK && (asked & (DLAB_SESSION_GUARANTEES | DLAB_CAUSAL_GUARANTEES)) != 0)
+        code = dlab_sequence_open(&sequence, &index, shortcuts, &index.arena, err);
     if (code == DLAB_OK && (asked & (DLAB_SESSION_GUARANTEES | LEVELS)) != 0)
-        code = dlab_session_check_sessions(&index, err);
+        code = dlab_session_check_sessions(&sequence, err);
     if (code == DLAB_OK && (asked & DLAB_CAUSAL_GUARANTEES) != 0)
-        code = dlab_session_check_causality(&index, asked, err);
+        code = dlab_session_check_causality(&sequence, asked, err);
     if (code == DLAB_OK && timed && (asked >> DLAB_GUARANTEE_BOUNDED_STALENESS & 1) != 0)
         code = dlab_session_check_staleness(&index, err);
     if (code == DLAB_OK && timed && (asked >> DLAB_GUARANTEE_CONVERGENCE & 1) != 0)
@@ -149,6 +147,12 @@ int dlab_check_sessions(const dlab_history *history, const dlab_session_options 
     add_implied_violations(result, DLAB_GUARANTEE_CAUSAL_MEMORY, DLAB_IN_MEMORY);
     count(result, asked);
     return DLAB_OK;
+}
+
+int dlab_check_sessions(const dlab_history *history, const dlab_session_options *options, dlab_memory *memory,
+                        dlab_session_result *result, dlab_error *err)
+{
+    return dlab_session_check_all(history, options, true, memory, result, err);
 }
 
 void dlab_session_result_free(dlab_session_result *result)

@@ -13,11 +13,18 @@
  * sees, or brought up to date for one key when it reads that key. The second is less work with many keys and
  * sessions.
  *
+ * Floors are needed only for suspect reads (sequence.h). Of any other read, it is enough to know which floors
+ * hold some write of its key, because only those guarantees say something about it. One exception is a value
+ * that comes again after a suspect read of another one, so the session's own floors are kept for every key of
+ * which it has a suspect read.
+ *
  * From outside, a reader that moved to an older replica looks like a replica that applied writes in the wrong
  * order. So a read that already goes back in time on its own key counts only as a violation of
  * monotonic_reads, unless the reader saw the two writes themselves in reverse order. */
 #include <string.h>
 
+#include "engine/checkers/session/missed.h"
+#include "engine/checkers/session/sequence.h"
 #include "engine/checkers/session/uses.h"
 
 /* An access that is valid only while its session is being checked. */
@@ -40,16 +47,18 @@ typedef struct floor {
 enum { OWN, SEEN, BEFORE, CAUSES, BEFORE_REVERSED, CAUSES_REVERSED, FLOORS };
 enum { SESSION_GUARANTEES = DLAB_GUARANTEE_WRITES_FOLLOW_READS + 1 };
 
-/* The earliest violation of a guarantee: the read, and the write of a floor that it missed. */
-typedef struct found {
-    uint32_t read, missed;
-    bool any, reversed;
-} found;
+/* What the current session knows of a key. */
+typedef struct key_note {
+    uint8_t asked; /* the guarantees whose floors are known to hold a write of it, as bits */
+    bool troubled; /* it has a suspect read */
+} key_note;
 
 typedef struct checker {
     const dlab_session_index *index;
+    const uint8_t *doubts;
+    key_note *notes;
     floor floors[FLOORS];
-    found first[SESSION_GUARANTEES];
+    dlab_missed_write first[SESSION_GUARANTEES];
     uint32_t session;
     uint64_t *until;  /* for each session, stamped: how much of it the current session has seen */
     uint32_t *closed; /* for each access: the last session that saw it overwritten, plus one */
@@ -117,7 +126,7 @@ static uint32_t reversed(const checker *c, int which, uint32_t write)
 }
 
 /* From now on, the current session must see the accesses of `session` before `end`. */
-static void see(checker *c, uint32_t session, uint32_t end)
+static inline void see(checker *c, uint32_t session, uint32_t end)
 {
     uint64_t *until = &c->until[session];
     raise_to(until, stamped(c, c->index->sessions[session].first, false));
@@ -139,6 +148,15 @@ static bool has_floor(const checker *c, int which, uint32_t key)
 static bool has_seen(const checker *c, uint32_t session, uint32_t access)
 {
     return stamped(c, access, false) < c->until[session];
+}
+
+/* Some use in this list that the session has seen, or DLAB_NONE. */
+static inline uint32_t any_seen(const checker *c, uint32_t list)
+{
+    const dlab_first_use *end = c->uses.first_uses + c->uses.first_use_end[list];
+    for (const dlab_first_use *u = c->uses.first_uses + c->uses.first[list]; u < end; u++)
+        if (has_seen(c, u->session, u->access)) return u->access;
+    return DLAB_NONE;
 }
 
 /* Bring a floor up to date for one list of uses. Among the uses that the session has seen, only two kinds
@@ -174,10 +192,8 @@ static bool catch_up_on_author(const checker *c, int which, uint32_t list, uint3
         if (at[u->write].session != author) return false;
         raise_floor(c, which, u->write, false);
     }
-    const dlab_first_use *d = uses->first_uses + uses->first_use_start[list],
-                         *end = uses->first_uses + uses->first_use_start[list + 1];
-    for (; d < end && !has_floor(c, which, list / 2); d++)
-        if (has_seen(c, d->session, d->access)) raise_floor(c, which, at[d->access].writer, false);
+    const uint32_t any = has_floor(c, which, list / 2) ? DLAB_NONE : any_seen(c, list);
+    if (any != DLAB_NONE) raise_floor(c, which, at[any].writer, false);
     return true;
 }
 
@@ -203,34 +219,45 @@ static uint64_t catch_up_cost(const checker *c, const dlab_access *read)
     return index->session_count + (uint64_t)uses * (group[1] - group[0]) / (first[1] - first[0]);
 }
 
-/* Is it less work for this session to update its floors key by key? Visiting a use takes about a third of the
- * time of raise_floor. With tied writes it is never chosen, because a floor keeps the one that it meets
- * first. */
-static bool is_quicker_by_key(const checker *c)
+static bool is_suspect(const checker *c, uint32_t read) { return (c->doubts[read] & DLAB_READ_SUSPECT) != 0; }
+
+/* Start the notes of the session's keys, and decide whether it is less work to update its floors key by key.
+ * Visiting a use takes about a third of the time of raise_floor. With tied writes, floors never catch up,
+ * because a floor keeps the one that it meets first. Returns whether the session has a suspect read. */
+static bool plan_session(checker *c)
 {
     const dlab_session_index *index = c->index;
+    const dlab_session *own = &index->sessions[c->session];
     uint64_t looks = 0, raises = 0;
-    for (uint32_t i = index->sessions[c->session].first; i < index->sessions[c->session].end; i++) {
+    bool troubled = false;
+    for (uint32_t i = own->first; i < own->end; i++) c->notes[index->at[i].key] = (key_note){ 0 };
+    for (uint32_t i = own->first; i < own->end; i++) {
         const dlab_access *a = &index->at[i];
         if (a->writes) continue;
-        looks += catch_up_cost(c, a);
-        if (a->writer < DLAB_INITIAL)
+        if (is_suspect(c, i)) {
+            troubled = c->notes[a->key].troubled = true;
+            looks += catch_up_cost(c, a);
+        } else { /* any_seen, which usually ends early */
+            const uint32_t uses = c->uses.first[2 * a->key + 2] - c->uses.first[2 * a->key];
+            looks += (uses < index->session_count ? uses : index->session_count) / 2;
+        }
+        if (a->writer < DLAB_INITIAL && raises < index->count)
             raises += a->writer - index->sessions[index->at[a->writer].session].first;
-        if (looks / 3 >= index->count) return false;
     }
-    return looks / 3 < raises && !index->tied;
+    c->by_key = looks / 3 < raises && looks / 3 < index->count && !(troubled && index->tied);
+    return troubled;
 }
 
 /* The session has read write w. If another session wrote it, add what preceded w there to the floors. */
-static void follow(checker *c, uint32_t w)
+static inline void follow(checker *c, uint32_t w, bool troubled)
 {
     const dlab_session_index *index = c->index;
     const uint32_t writer = index->at[w].session, parent = index->sessions[writer].parent;
     if (writer == c->session || parent == c->session) return;
     see(c, writer, w);
     if (parent != DLAB_NONE) see(c, parent, index->sessions[writer].parent_end);
-    if (index->version_order == DLAB_VERSION_ORDER_VALUES)
-        return; /* the version numbers give the whole order */
+    /* Version numbers give the whole order. */
+    if (!troubled || index->version_order == DLAB_VERSION_ORDER_VALUES) return;
     /* w overwrote what its session had written to this key or read from it before. */
     for (uint32_t i = c->prior[w]; i != DLAB_NONE && c->closed[i] != c->session + 1; i = c->prior[i]) {
         c->closed[i] = c->session + 1;
@@ -244,22 +271,23 @@ static void follow(checker *c, uint32_t w)
 static void blame(checker *c, int guarantee, uint32_t read, uint32_t write, bool is_reversed)
 {
     const dlab_access *at = c->index->at;
-    found *f = &c->first[guarantee];
+    dlab_missed_write *f = &c->first[guarantee];
     dlab_session_mark_violated(c->index, read, 1u << guarantee);
     if (f->any && at[f->read].called <= at[read].called) return;
-    *f = (found){ read, write, true, is_reversed };
+    *f = (dlab_missed_write){ read, write, true, is_reversed };
 }
 
 static void check_read(checker *c, uint32_t i)
 {
     static const int before[SESSION_GUARANTEES] = { OWN, SEEN, BEFORE, CAUSES };
     const dlab_access *r = &c->index->at[i];
-    if (c->by_key) {
+    const int guarantees = is_suspect(c, i) ? SESSION_GUARANTEES : DLAB_GUARANTEE_MONOTONIC_WRITES;
+    if (c->by_key && is_suspect(c, i)) {
         catch_up(c, BEFORE, 2 * r->key, r);
         catch_up(c, CAUSES, 2 * r->key + 1, r);
     }
     const uint32_t w = r->writer, back = missed(c, SEEN, r->key, w);
-    for (int g = 0; g < SESSION_GUARANTEES; g++) {
+    for (int g = 0; g < guarantees; g++) {
         const bool asked = has_floor(c, before[g], r->key) ||
                            (g >= DLAB_GUARANTEE_MONOTONIC_WRITES && has_floor(c, before[g] + 2, r->key));
         if (!asked) continue;
@@ -278,21 +306,45 @@ static void check_read(checker *c, uint32_t i)
     raise_floor(c, SEEN, w, false);
 }
 
+/* Which guarantees say something about a read that is not suspect? */
+static inline uint32_t guarantees_of(const checker *c, key_note *note, uint32_t key)
+{
+    for (uint32_t reads = 0; reads < 2; reads++) {
+        const uint32_t bit = 1u << (DLAB_GUARANTEE_MONOTONIC_WRITES + reads);
+        if ((note->asked & bit) != 0) continue;
+        if (c->by_key ? any_seen(c, 2 * key + reads) != DLAB_NONE : has_floor(c, BEFORE + (int)reads, key))
+            note->asked |= (uint8_t)bit;
+    }
+    return note->asked;
+}
+
+static void note_write(checker *c, uint32_t i)
+{
+    const dlab_access *at = c->index->at;
+    for (uint32_t k = c->prior[i]; k != DLAB_NONE && !at[k].writes; k = c->prior[k])
+        if (at[k].writer < DLAB_INITIAL) raise_floor(c, OWN, at[k].writer, true);
+    raise_floor(c, OWN, i, false);
+}
+
 static void check_session(checker *c)
 {
     const dlab_session_index *index = c->index;
-    for (uint32_t i = index->sessions[c->session].first; i < index->sessions[c->session].end;
-         i++, c->work++) {
+    const dlab_session *own = &index->sessions[c->session];
+    for (uint32_t i = own->first; i < own->end; i++) {
         const dlab_access *a = &index->at[i];
+        key_note *note = &c->notes[a->key];
         if (a->writes) {
-            for (uint32_t k = c->prior[i]; k != DLAB_NONE && !index->at[k].writes; k = c->prior[k])
-                if (index->at[k].writer < DLAB_INITIAL) raise_floor(c, OWN, index->at[k].writer, true);
-            raise_floor(c, OWN, i, false);
+            note->asked |= 1u << DLAB_GUARANTEE_READ_YOUR_WRITES;
+            if (note->troubled) note_write(c, i);
         } else if (a->writer != DLAB_NONE) {
-            check_read(c, i);
-            if (a->writer != DLAB_INITIAL) follow(c, a->writer);
+            if (!is_suspect(c, i)) dlab_session_mark_checked(index, i, guarantees_of(c, note, a->key));
+            if (note->troubled) check_read(c, i);
+            if (a->writer == DLAB_INITIAL) continue;
+            if (!note->troubled) note->asked |= 1u << DLAB_GUARANTEE_MONOTONIC_READS;
+            follow(c, a->writer, note->troubled);
         }
     }
+    c->work += own->end - own->first;
 }
 
 /* Fill in `prior`. */
@@ -315,121 +367,48 @@ static void link(checker *c)
     memset(last, 0, (size_t)index->keys * sizeof *last);
 }
 
-/* The first read of this key from access `from` on that returned u, or, if `other`, that did not. */
-static uint32_t find_read(const dlab_session_index *index, uint32_t from, uint32_t key, uint32_t u,
-                          bool other)
-{
-    for (uint32_t i = from; i < index->count; i++)
-        if (!index->at[i].writes && index->at[i].key == key && (index->at[i].writer == u) != other) return i;
-    return DLAB_NONE;
-}
-
-static void explain_own(const dlab_session_index *index, const found *f, dlab_guarantee_result *out)
-{
-    const dlab_access *r = &index->at[f->read];
-    if (index->at[f->missed].session == r->session) {
-        const uint32_t parts[] = { f->missed, f->read, r->writer };
-        dlab_session_index_witness(index, out, DLAB_WITNESS_OWN_WRITE_MISSED, parts, 3);
-        return;
-    }
-    const uint32_t seen = find_read(index, index->sessions[r->session].first, r->key, f->missed, false);
-    uint32_t own = seen;
-    while (!index->at[own].writes || index->at[own].key != r->key) own++;
-    dlab_session_index_witness(index, out, DLAB_WITNESS_OWN_WRITE_UNDONE,
-                               (const uint32_t[]){ seen, own, f->read }, 3);
-}
-
-static void explain_seen(const dlab_session_index *index, const found *f, dlab_guarantee_result *out)
-{
-    const dlab_access *r = &index->at[f->read];
-    const uint32_t seen = find_read(index, index->sessions[r->session].first, r->key, f->missed, false);
-    if (r->writer == DLAB_INITIAL || dlab_session_index_older(index, r->writer, f->missed)) {
-        const uint32_t parts[] = { seen, f->read, f->missed, r->writer };
-        dlab_session_index_witness(index, out, DLAB_WITNESS_WENT_BACK, parts, 4);
-        return;
-    }
-    const uint32_t between = find_read(index, seen, r->key, f->missed, true);
-    dlab_session_index_witness(index, out, DLAB_WITNESS_CAME_AGAIN,
-                               (const uint32_t[]){ seen, between, f->read }, 3);
-}
-
-/* For each session, its first read of this write, or DLAB_NONE. */
-static uint32_t *find_readers(const dlab_session_index *index, uint32_t write, dlab_arena *arena,
-                              dlab_error *err)
-{
-    uint32_t *first = dlab_arena_alloc(arena, (size_t)index->session_count + 1, sizeof *first, err);
-    if (first == NULL) return NULL;
-    memset(first, 0xff, index->session_count * sizeof *first);
-    for (uint32_t k = index->count; k-- > 0;)
-        if (!index->at[k].writes && index->at[k].writer == write) first[index->at[k].session] = k;
-    return first;
-}
-
-/* Make the witness for monotonic writes or, if `causes`, for writes follow reads. It needs the earlier read
- * through which the session came to depend on the missed write. */
-static int explain_others(const dlab_session_index *index, const found *f, bool causes,
-                          dlab_guarantee_result *out, dlab_arena *arena, dlab_error *err)
-{
-    static const int32_t kinds[2][2] = { { DLAB_WITNESS_FIRST_MISSED, DLAB_WITNESS_REVERSED },
-                                         { DLAB_WITNESS_CAUSE_MISSED, DLAB_WITNESS_CAUSE_AFTER } };
-    const dlab_access *r = &index->at[f->read];
-    const uint32_t *readers = causes ? find_readers(index, f->missed, arena, err) : NULL;
-    if (causes && readers == NULL) return DLAB_ENOMEM;
-    for (uint32_t i = index->sessions[r->session].first; i < f->read; i++) {
-        const uint32_t w = index->at[i].writer;
-        if (index->at[i].writes || w >= DLAB_INITIAL || index->at[w].session == r->session) continue;
-        if (f->reversed && index->at[w].key != r->key) continue;
-        const uint32_t parent = index->sessions[index->at[w].session].parent;
-        uint32_t before = causes ? readers[index->at[w].session] : f->missed;
-        if (causes && before >= w && parent != DLAB_NONE) before = readers[parent];
-        if (before == DLAB_NONE || !dlab_session_index_before(index, before, w)) continue;
-        const uint32_t parts[] = { f->missed, before, w, i, f->read, r->writer };
-        dlab_session_index_witness(index, out, kinds[causes][f->reversed], parts + !causes, 5 + causes);
-        break;
-    }
-    return DLAB_OK;
-}
-
-static int open_check(checker *c, dlab_arena *arena, dlab_error *err)
+/* Prepare what the current session needs, unless an earlier one has. */
+static int prepare(checker *c, bool troubled, dlab_arena *arena, dlab_error *err)
 {
     const dlab_session_index *index = c->index;
     const size_t groups = (size_t)index->groups + 1, keys = (size_t)index->keys + 1;
+    int code = DLAB_OK;
+    if (c->by_key && c->uses.first_use_end == NULL) code = dlab_uses_find_first(&c->uses, index, arena, err);
+    if (code == DLAB_OK && c->by_key && troubled && c->uses.at == NULL)
+        code = dlab_uses_sort(&c->uses, index, arena, err);
+    if (code != DLAB_OK || c->prior != NULL || (c->by_key && !troubled)) return code;
     for (int f = 0; f < FLOORS; f++) {
         c->floors[f].group = dlab_arena_alloc(arena, groups, sizeof(uint64_t), err);
         c->floors[f].key = dlab_arena_alloc(arena, keys, sizeof(newest), err);
         if (c->floors[f].group == NULL || c->floors[f].key == NULL) return DLAB_ENOMEM;
     }
-    c->until = dlab_arena_alloc(arena, (size_t)index->session_count + 1, sizeof(uint64_t), err);
     c->closed = dlab_arena_alloc(arena, (size_t)index->count + 1, sizeof(uint32_t), err);
-    c->prior = dlab_arena_alloc(arena, (size_t)index->count + 1, sizeof(uint32_t), err);
+    c->prior = dlab_arena_take(arena, (size_t)index->count + 1, sizeof(uint32_t), err);
     c->last = dlab_arena_alloc(arena, keys, sizeof(mark), err);
-    const bool all = c->until && c->closed && c->prior && c->last;
-    return all ? DLAB_OK : DLAB_ENOMEM;
+    if (c->closed == NULL || c->prior == NULL || c->last == NULL) return DLAB_ENOMEM;
+    link(c);
+    return DLAB_OK;
 }
 
-int dlab_session_check_sessions(const dlab_session_index *index, dlab_error *err)
+int dlab_session_check_sessions(const dlab_sequence *sequence, dlab_error *err)
 {
+    const dlab_session_index *index = sequence->index;
     dlab_arena arena = { .memory = index->memory };
-    checker c = { .index = index };
-    dlab_guarantee_result *of = index->result->of;
-    int code = open_check(&c, &arena, err);
-    if (code == DLAB_OK) link(&c);
-    if (code == DLAB_OK) code = dlab_uses_count(&c.uses, index, &arena, err);
+    checker c = { .index = index,
+                  .doubts = sequence->doubts,
+                  .notes = dlab_arena_take(&arena, index->keys, sizeof(key_note), err),
+                  .until = dlab_arena_alloc(&arena, index->session_count, sizeof(uint64_t), err) };
+    int code =
+        c.notes != NULL && c.until != NULL ? dlab_uses_count(&c.uses, index, &arena, err) : DLAB_ENOMEM;
     for (; code == DLAB_OK && c.session < index->session_count; c.session++) {
-        c.by_key = is_quicker_by_key(&c);
-        if (c.by_key && c.uses.at == NULL) code = dlab_uses_sort(&c.uses, index, &arena, err);
+        code = prepare(&c, plan_session(&c), &arena, err);
         if (code != DLAB_OK) break;
         check_session(&c);
         code = dlab_session_index_step(index, c.work, err);
         c.work = 0;
     }
-    for (int g = 0; g < SESSION_GUARANTEES && code == DLAB_OK; g++) {
-        const found *f = &c.first[g];
-        if (!f->any) continue;
-        if (g == DLAB_GUARANTEE_READ_YOUR_WRITES) explain_own(index, f, &of[g]);
-        else if (g == DLAB_GUARANTEE_MONOTONIC_READS) explain_seen(index, f, &of[g]);
-        else code = explain_others(index, f, g == DLAB_GUARANTEE_WRITES_FOLLOW_READS, &of[g], &arena, err);
-    }
+    for (int g = 0; g < SESSION_GUARANTEES && code == DLAB_OK && !index->options->verdicts_only; g++)
+        if (c.first[g].any) code = dlab_missed_write_witness(index, g, &c.first[g], &arena, err);
     dlab_arena_free(&arena);
     return code;
 }

@@ -31,8 +31,8 @@ static uint32_t sort_versions(const dlab_session_index *index, uint32_t key, ver
     for (uint32_t k = 0; k < n; k++) {
         const uint32_t w = (values ? index->writes : index->by_call)[first + k];
         const dlab_access *a = &index->at[w];
-        v[k] = (version){ .order = values ? a->version : a->called,
-                          .end_time = a->end_time,
+        v[k] = (version){ .order = values ? index->versions[w] : a->called,
+                          .end_time = index->end_times[w],
                           .called = a->called,
                           .ended = a->ended,
                           .write = w };
@@ -51,14 +51,25 @@ static uint32_t sort_versions(const dlab_session_index *index, uint32_t key, ver
 static uint32_t newer(const dlab_session_index *index, const version *v, uint32_t n, uint32_t writer)
 {
     const bool values = index->version_order == DLAB_VERSION_ORDER_VALUES;
-    if (writer == DLAB_INITIAL || n == 0) return 0;
-    const int64_t least = values ? index->at[writer].version : index->at[writer].ended;
+    const int64_t least = values ? index->versions[writer] : index->at[writer].ended;
     uint32_t at = 0;
     for (; n > 1; n -= n / 2) at += (v[at + n / 2 - 1].order <= least) * (n / 2);
     return at + (v[at].order <= least);
 }
 
-static void check_read(const dlab_session_index *index, const version *v, uint32_t n, uint32_t i,
+/* Store newer() of each version. It is the next version unless their writes overlap. */
+static void find_newer(const dlab_session_index *index, const version *v, uint32_t n, uint32_t *newer_of)
+{
+    const bool values = index->version_order == DLAB_VERSION_ORDER_VALUES;
+    for (uint32_t k = 0; k < n; k++) {
+        const int64_t least = values ? v[k].order : v[k].ended;
+        const bool is_next = v[k].order <= least && (k + 1 == n || v[k + 1].order > least);
+        newer_of[v[k].write] = is_next ? k + 1 : newer(index, v, n, v[k].write);
+    }
+}
+
+/* Check read i, for which the versions from k on are newer. */
+static void check_read(const dlab_session_index *index, const version *v, uint32_t n, uint32_t k, uint32_t i,
                        uint64_t *work)
 {
     const dlab_session_options *o = index->options;
@@ -66,7 +77,6 @@ static void check_read(const dlab_session_index *index, const version *v, uint32
     const int64_t call = dlab_history_at(index->history, r->operation)->call;
     const uint32_t guarantee = 1u << DLAB_GUARANTEE_BOUNDED_STALENESS;
     dlab_session_result *out = index->result;
-    uint32_t k = newer(index, v, n, r->writer);
     int64_t *staleness = &out->staleness[r->operation], *behind = &out->behind[r->operation];
     if (*staleness < 0) *staleness = *behind = 0;
     dlab_session_mark_checked(index, i, guarantee);
@@ -84,25 +94,38 @@ static void check_read(const dlab_session_index *index, const version *v, uint32
                                (const uint32_t[]){ first->write, i, r->writer }, 3);
 }
 
+/* Sort the reads of known values by key. Not the counting sort of sort.h: only some accesses count. */
+static void sort_reads(const dlab_session_index *index, uint32_t *first, uint32_t *reads, uint32_t *scratch)
+{
+    const dlab_access *at = index->at;
+    uint32_t count = 0;
+    for (uint32_t i = 0, end = index->count; i < end; i++) {
+        scratch[count] = i;
+        count += !at[i].writes & (at[i].writer != DLAB_NONE);
+    }
+    for (uint32_t k = 0; k < count; k++) first[at[scratch[k]].key + 2]++;
+    for (uint32_t k = 2; k < index->keys + 2; k++) first[k] += first[k - 1];
+    for (uint32_t k = 0; k < count; k++) reads[first[at[scratch[k]].key + 1]++] = scratch[k];
+}
+
 int dlab_session_check_staleness(const dlab_session_index *index, dlab_error *err)
 {
     dlab_arena arena = { .memory = index->memory };
     const size_t keys = (size_t)index->keys + 1;
     uint32_t *first = dlab_arena_alloc(&arena, keys + 1, sizeof *first, err); /* reads of each key */
-    uint32_t *reads = dlab_arena_alloc(&arena, (size_t)index->count + 1, sizeof *reads, err);
-    version *versions = dlab_arena_alloc(&arena, (size_t)index->write_count + 1, sizeof *versions, err);
-    int code = first != NULL && reads != NULL && versions != NULL ? DLAB_OK : DLAB_ENOMEM;
-    for (uint32_t i = 0; i < index->count && code == DLAB_OK; i++)
-        if (!index->at[i].writes && index->at[i].writer != DLAB_NONE) first[index->at[i].key + 2]++;
-    /* Not the counting sort of sort.h: only some reads count, and their positions are stored. */
-    for (uint32_t k = 2; k < keys + 1 && code == DLAB_OK; k++) first[k] += first[k - 1];
-    for (uint32_t i = 0; i < index->count && code == DLAB_OK; i++)
-        if (!index->at[i].writes && index->at[i].writer != DLAB_NONE)
-            reads[first[index->at[i].key + 1]++] = i;
+    uint32_t *reads = dlab_arena_take(&arena, (size_t)index->count + 1, sizeof *reads, err);
+    uint32_t *newer_of = dlab_arena_take(&arena, (size_t)index->count + 1, sizeof *newer_of, err);
+    version *versions = dlab_arena_take(&arena, (size_t)index->write_count + 1, sizeof *versions, err);
+    int code = first != NULL && reads != NULL && newer_of != NULL && versions != NULL ? DLAB_OK : DLAB_ENOMEM;
+    if (code == DLAB_OK) sort_reads(index, first, reads, newer_of);
     for (uint32_t k = 0; k < index->keys && code == DLAB_OK; k++) {
         const uint32_t n = sort_versions(index, k, versions);
         uint64_t work = 0;
-        for (uint32_t i = first[k]; i < first[k + 1]; i++) check_read(index, versions, n, reads[i], &work);
+        find_newer(index, versions, n, newer_of);
+        for (uint32_t i = first[k]; i < first[k + 1]; i++) {
+            const uint32_t writer = index->at[reads[i]].writer;
+            check_read(index, versions, n, writer == DLAB_INITIAL ? 0 : newer_of[writer], reads[i], &work);
+        }
         code = dlab_session_index_step(index, work + n + first[k + 1] - first[k], err);
     }
     dlab_arena_free(&arena);
@@ -119,7 +142,7 @@ typedef struct ending {
 static bool is_late(const dlab_session_index *index, const ending *e, uint32_t i)
 {
     const dlab_access *r = &index->at[i];
-    if (r->writes || r->writer == DLAB_NONE || !e->written || r->called < e->ended) return false;
+    if (r->called < e->ended || r->writes || r->writer == DLAB_NONE || !e->written) return false;
     return dlab_history_at(index->history, r->operation)->call - e->quiet >= index->options->staleness_bound;
 }
 
@@ -130,11 +153,12 @@ int dlab_session_check_convergence(const dlab_session_index *index, dlab_error *
     const uint32_t guarantee = 1u << DLAB_GUARANTEE_CONVERGENCE;
     ending *keys = dlab_arena_alloc(&arena, (size_t)index->keys + 1, sizeof *keys, err);
     if (keys == NULL) return DLAB_ENOMEM;
-    for (uint32_t i = 0; i < index->count; i++) {
+    for (uint32_t k = 0; k < index->write_count; k++) {
+        const uint32_t i = index->writes[k];
         const dlab_access *w = &index->at[i];
         ending *e = &keys[w->key];
-        if (!w->writes || (e->written && w->ended < e->ended)) continue;
-        *e = (ending){ .quiet = w->end_time, .ended = w->ended, .written = true };
+        if (e->written && w->ended < e->ended) continue;
+        *e = (ending){ .quiet = index->end_times[i], .ended = w->ended, .written = true };
     }
     for (uint32_t i = 0; i < index->count; i++) {
         ending *e = &keys[index->at[i].key];

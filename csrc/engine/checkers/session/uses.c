@@ -37,27 +37,21 @@ static uint32_t *by_author(const dlab_session_index *index, size_t count, dlab_a
     return sorted;
 }
 
-static int find_first_uses(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena,
-                           dlab_error *err)
+int dlab_uses_find_first(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena, dlab_error *err)
 {
     const size_t lists = 2 * (size_t)index->keys;
     uint32_t *last = dlab_arena_alloc(arena, lists, sizeof *last, err); /* session + 1 */
-    uint32_t *first = uses->first_use_start = dlab_arena_alloc(arena, lists + 2, sizeof *first, err);
-    if (last == NULL || first == NULL) return DLAB_ENOMEM;
-    for (const dlab_access *a = index->at; a < index->at + index->count; a++) {
-        if (!is_use(a)) continue;
-        first[list_of(a) + 2] += last[list_of(a)] != a->session + 1;
-        last[list_of(a)] = a->session + 1;
-    }
-    add_up(first, lists + 1);
-    uses->first_uses = dlab_arena_take(arena, first[lists + 1], sizeof *uses->first_uses, err);
-    if (uses->first_uses == NULL) return DLAB_ENOMEM;
-    memset(last, 0, lists * sizeof *last);
+    uint32_t *end = dlab_arena_take(arena, lists, sizeof *end, err);
+    uses->first_uses = dlab_arena_take(arena, uses->first[lists], sizeof *uses->first_uses, err);
+    if (last == NULL || end == NULL || uses->first_uses == NULL) return DLAB_ENOMEM;
+    uses->first_use_end = memcpy(end, uses->first, lists * sizeof *end);
     for (uint32_t i = 0; i < index->count; i++) {
         const dlab_access *a = &index->at[i];
-        if (!is_use(a) || last[list_of(a)] == a->session + 1) continue;
-        uses->first_uses[first[list_of(a) + 1]++] = (dlab_first_use){ a->session, i };
-        last[list_of(a)] = a->session + 1;
+        const uint32_t list = list_of(a);
+        if (!is_use(a)) continue;
+        uses->first_uses[end[list]] = (dlab_first_use){ a->session, i }; /* kept only if it is the first */
+        end[list] += last[list] != a->session + 1;
+        last[list] = a->session + 1;
     }
     return DLAB_OK;
 }
@@ -82,5 +76,5 @@ int dlab_uses_sort(dlab_uses *uses, const dlab_session_index *index, dlab_arena 
         uses->at[uses->first[list] + place] =
             (dlab_use){ a->session, sorted[k], a->writer, author, dlab_order_of(index, w) };
     }
-    return find_first_uses(uses, index, arena, err);
+    return DLAB_OK;
 }

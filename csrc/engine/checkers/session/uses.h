@@ -20,7 +20,8 @@ typedef struct dlab_uses {
     uint32_t *first;    /* where each list starts, and where the last one ends */
     dlab_use *at;       /* each list sorted by author; NULL until dlab_uses_sort */
     uint32_t *of_group; /* [2 g], [2 g + 1]: where the author of group g begins in the lists of its key */
-    uint32_t *first_use_start; /* where each list starts in `first_uses` */
+    /* The first uses of each list also start at `first`, and end here. NULL until dlab_uses_find_first. */
+    uint32_t *first_use_end;
     dlab_first_use *first_uses;
 } dlab_uses;
 
@@ -35,12 +36,16 @@ static inline uint32_t dlab_author_of(const dlab_session_index *index, uint32_t 
 /* The version of a write, or when it was called. */
 static inline int64_t dlab_order_of(const dlab_session_index *index, const dlab_access *write)
 {
-    return index->version_order == DLAB_VERSION_ORDER_VALUES ? write->version : write->called;
+    return index->version_order == DLAB_VERSION_ORDER_VALUES ? index->versions[write - index->at]
+                                                             : write->called;
 }
 
 /* Fill in `first`. */
 int dlab_uses_count(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena, dlab_error *err);
-/* Fill in the other members. */
+/* Fill in the first uses. */
+int dlab_uses_find_first(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena,
+                         dlab_error *err);
+/* Fill in `at` and `of_group`. */
 int dlab_uses_sort(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena, dlab_error *err);
 
 #endif

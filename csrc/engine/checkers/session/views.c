@@ -4,12 +4,13 @@
  * unless these links form a cycle (the saturation that defines CyclicHB and WriteHBInitRead).
  *
  * A new link from u to w also puts u and its past before the earlier reads that had seen w. The session is
- * then checked again, until no link is added. */
+ * then checked again, until no link is added. Most sessions are spared all this by the proof in
+ * deadlines.c. */
 #include <string.h>
 
 #include "engine/containers/bisect.h"
 #include "engine/containers/rows.h"
-#include "engine/checkers/session/order.h"
+#include "engine/checkers/session/deadlines.h"
 
 enum { FEW_LINKS = 256 };
 
@@ -176,7 +177,6 @@ static int check_session(view *v, const bool *skip, dlab_guarantee_result *out)
             if (!first) take_in(v, i, known);
             known = past_of(v, i).root;
             if (index->at[i].writes || skip[i] || v->bad[i]) continue;
-            dlab_session_mark_checked(index, i, level);
             const uint32_t u = check_read(v, i, first, &again);
             if (u == DLAB_NONE) continue;
             v->bad[i] = true;
@@ -213,28 +213,40 @@ static void trace_own(view *v, const bool *skip)
     }
 }
 
+static int open_view(view *v, const bool *skip, dlab_arena *arena)
+{
+    const size_t sessions = (size_t)v->index->session_count + 1, n = (size_t)v->index->count + 1;
+    v->alone = dlab_arena_alloc(arena, sessions, sizeof *v->alone, v->err);
+    v->own = dlab_arena_alloc(arena, n, sizeof *v->own, v->err);
+    v->end = dlab_arena_alloc(arena, sessions, sizeof *v->end, v->err);
+    v->unseen = dlab_arena_alloc(arena, sessions, sizeof *v->unseen, v->err);
+    v->bad = dlab_arena_alloc(arena, n, sizeof *v->bad, v->err);
+    if (v->err->code || dlab_pasts_need(v->pasts, v->err) ||
+        dlab_order_open(&v->order, v->index, v->pasts->rank, skip, v->causal, arena, v->err))
+        return v->err->code;
+    if (!v->causal) trace_own(v, skip);
+    return v->err->code;
+}
+
 int dlab_session_check_views(dlab_pasts *pasts, const bool *skip, bool causal, dlab_guarantee_result *out,
                              dlab_error *err)
 {
     const dlab_session_index *index = pasts->index;
+    const uint32_t level = 1u << (causal ? DLAB_GUARANTEE_CAUSAL_MEMORY : DLAB_GUARANTEE_PRAM);
     dlab_error own = { 0 };
     dlab_arena arena = { .memory = index->memory };
-    const size_t sessions = (size_t)index->session_count + 1, n = (size_t)index->count + 1;
-    view v = { .pasts = pasts,
-               .index = index,
-               .causal = causal,
-               .alone = dlab_arena_alloc(&arena, sessions, sizeof(uint32_t), &own),
-               .own = dlab_arena_alloc(&arena, n, sizeof(uint32_t), &own),
-               .end = dlab_arena_alloc(&arena, sessions, sizeof(uint32_t), &own),
-               .unseen = dlab_arena_alloc(&arena, sessions, sizeof(uint32_t), &own),
-               .bad = dlab_arena_alloc(&arena, n, sizeof(bool), &own),
-               .err = &own };
-    if (own.code == DLAB_OK) (void)dlab_order_open(&v.order, pasts, skip, causal, &arena, &own);
-    if (own.code == DLAB_OK && !causal) trace_own(&v, skip);
-    for (; v.session < index->session_count && own.code == DLAB_OK; v.session++)
-        (void)check_session(&v, skip, out);
+    dlab_deadlines deadlines;
+    view v = { .pasts = pasts, .index = index, .causal = causal, .err = &own };
+    for (uint32_t i = 0; i < index->count; i++)
+        dlab_session_mark_checked(index, i, index->at[i].writes | skip[i] ? 0 : level);
+    (void)dlab_deadlines_open(&deadlines, pasts->sequence, skip, causal, &arena, &own);
+    for (; v.session < index->session_count && own.code == DLAB_OK; v.session++) {
+        if (dlab_deadlines_prove(&deadlines, v.session, &own) || own.code != DLAB_OK) continue;
+        if (v.bad != NULL || open_view(&v, skip, &arena) == DLAB_OK) (void)check_session(&v, skip, out);
+    }
     dlab_rows_free(&v.to_do, index->memory);
-    if (v.order.pasts != NULL) dlab_order_close(&v.order);
+    dlab_deadlines_close(&deadlines);
+    dlab_order_close(&v.order);
     dlab_arena_free(&arena);
     return own.code == DLAB_OK ? DLAB_OK : dlab_fail(err, own.code, "%s", own.text);
 }

@@ -95,6 +95,25 @@ static int32_t level_of(const dlab_session_result *r)
     return LEVEL_NONE;
 }
 
+enum { BATCH = 256 };
+
+/* Measure the reads among the operations from .. end - 1, which are at most BATCH. */
+static void measure_staleness(const dlab_session_result *r, size_t from, size_t end, metrics *m)
+{
+    int64_t staleness[BATCH], behind[BATCH];
+    uint32_t reads = 0, stale = 0;
+    for (size_t i = from; i < end; i++) {
+        staleness[reads] = r->staleness[i];
+        behind[reads] = r->behind[i];
+        reads += r->staleness[i] >= 0;
+        stale += r->behind[i] > 0;
+    }
+    m->stale_fraction.num += stale;
+    m->stale_fraction.den += reads;
+    dlab_histogram_record_all(&m->staleness, staleness, reads);
+    dlab_histogram_record_all(&m->versions_behind, behind, reads);
+}
+
 /* Only the first `count` operations are measured for staleness, which leaves out the final reads of all
  * replicas. */
 static void measure(const dlab_session_result *r, size_t count, const dlab_replica_store_truth *truth,
@@ -103,19 +122,14 @@ static void measure(const dlab_session_result *r, size_t count, const dlab_repli
     for (int g = 0; g < DLAB_GUARANTEE_COUNT; g++)
         m->broken[g] = (dlab_ratio){ (double)r->of[g].violations, (double)r->of[g].judged };
     m->strongest = level_of(r);
-    for (size_t i = 0; i < r->count; i++) {
-        m->violations += r->broken[i] != 0;
-        if (r->staleness[i] < 0 || i >= count) continue;
-        dlab_ratio_add(&m->stale_fraction, r->behind[i] > 0, 1);
-        dlab_histogram_record(&m->staleness, r->staleness[i]);
-        dlab_histogram_record(&m->versions_behind, r->behind[i]);
-    }
-    for (size_t i = 0; i < truth->count; i++) {
-        if (r->staleness[i] < 0) continue;
-        const bool found = (r->broken[i] >> DLAB_GUARANTEE_CAUSAL & 1) != 0;
-        if (truth->overtaken[i]) dlab_ratio_add(&m->missed, !found, 1);
-        else dlab_ratio_add(&m->false_alarms, found, 1);
-    }
+    for (size_t i = 0; i < r->count; i++) m->violations += r->broken[i] != 0;
+    for (size_t i = 0; i < count; i += BATCH)
+        measure_staleness(r, i, count - i < BATCH ? count : i + BATCH, m);
+    uint32_t reads[2][2] = { { 0 } }; /* by whether they are overtaken, and whether the checker says so */
+    for (size_t i = 0; i < truth->count; i++)
+        reads[truth->overtaken[i]][r->broken[i] >> DLAB_GUARANTEE_CAUSAL & 1] += r->staleness[i] >= 0;
+    m->missed = (dlab_ratio){ reads[1][0], reads[1][0] + reads[1][1] };
+    m->false_alarms = (dlab_ratio){ reads[0][1], reads[0][0] + reads[0][1] };
 }
 
 static bool poll(void *ctx, uint64_t operations) { return dlab_step(ctx, operations) != DLAB_OK; }
@@ -128,7 +142,8 @@ int dlab_check_session_run(const params *p, metrics *m, dlab_ctx *ctx)
                                            .staleness_bound = dlab_ns(p->staleness_bound),
                                            .versions_bound = p->versions_bound,
                                            .poll = poll,
-                                           .poll_arg = ctx };
+                                           .poll_arg = ctx,
+                                           .verdicts_only = !dlab_wants(ctx, JUDGED_TABLE) };
     dlab_replica_store_truth truth = { 0 };
     dlab_history h;
     dlab_session_result r;

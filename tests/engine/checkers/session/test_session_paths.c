@@ -13,6 +13,7 @@ typedef struct opened {
     dlab_history history;
     dlab_session_options options;
     dlab_session_index index;
+    dlab_sequence sequence; /* without shortcuts */
 } opened;
 
 typedef struct verdicts {
@@ -41,6 +42,7 @@ static void open_index(opened *x, uint64_t seed)
     assert_int_equal(dlab_history_open(&x->history, &x->memory, NULL), DLAB_OK);
     assert_int_equal(dlab_generate_history(&g, &rng, &x->history, NULL, NULL), DLAB_OK);
     assert_int_equal(dlab_session_index_open(&x->index, &x->history, &x->options, &x->memory, NULL), DLAB_OK);
+    assert_int_equal(dlab_sequence_open(&x->sequence, &x->index, false, &x->index.arena, NULL), DLAB_OK);
     x->options.poll_arg = NULL;
 }
 
@@ -71,11 +73,11 @@ static void floors_by_key_are_those_by_session(void **state)
         open_index(&x, seed);
         const uint64_t before = x.memory.allocations;
         write_into(&x, &by_key);
-        assert_int_equal(dlab_session_check_sessions(&x.index, NULL), DLAB_OK);
+        assert_int_equal(dlab_session_check_sessions(&x.sequence, NULL), DLAB_OK);
         const uint64_t between = x.memory.allocations;
         x.index.tied = true;
         write_into(&x, &by_session);
-        assert_int_equal(dlab_session_check_sessions(&x.index, NULL), DLAB_OK);
+        assert_int_equal(dlab_session_check_sessions(&x.sequence, NULL), DLAB_OK);
         assert_memory_equal(by_key.asked, by_session.asked, sizeof by_key.asked);
         assert_memory_equal(by_key.broken, by_session.broken, sizeof by_key.broken);
         assert_memory_equal(by_key.result.of, by_session.result.of, sizeof by_key.result.of);
@@ -111,21 +113,27 @@ static void pasts_are_the_same_in_any_order_and_show_unseen_writes(void **state)
     (void)state;
     for (uint64_t seed = 0; seed < HISTORIES / 5; seed++) {
         opened x;
-        dlab_pasts pasts[2];
+        dlab_sequence sequence;
+        dlab_pasts pasts[3];
         bool skip[OPS] = { false };
         open_index(&x, seed);
         write_into(&x, &v);
         for (int timed = 0; timed < 2; timed++) {
-            assert_int_equal(dlab_pasts_open(&pasts[timed], &x.index, timed, &x.index.arena, NULL), DLAB_OK);
+            pasts[timed] = dlab_pasts_of(&x.sequence, timed, &x.index.arena);
             assert_int_equal(dlab_pasts_trace(&pasts[timed], skip, v.result.of, NULL), DLAB_OK);
         }
+        assert_int_equal(dlab_sequence_open(&sequence, &x.index, true, &x.index.arena, NULL), DLAB_OK);
+        assert_non_null(sequence.turns);
+        pasts[2] = dlab_pasts_of(&sequence, false, &x.index.arena);
+        assert_int_equal(dlab_pasts_need(&pasts[2], NULL), DLAB_OK);
         for (uint32_t i = 0; i < x.index.count; i++) {
             for (uint32_t s = 0; s < x.index.session_count; s++)
-                assert_int_equal(dlab_past_reach(&pasts[0], dlab_past_of(&pasts[0], i), s),
-                                 dlab_past_reach(&pasts[1], dlab_past_of(&pasts[1], i), s));
+                for (int k = 1; k < 3; k++)
+                    assert_int_equal(dlab_past_reach(&pasts[0], dlab_past_of(&pasts[0], i), s),
+                                     dlab_past_reach(&pasts[k], dlab_past_of(&pasts[k], i), s));
             if (!x.index.at[i].writes && x.index.at[i].writer < DLAB_INITIAL) check_unseen(&pasts[0], i);
         }
-        for (int timed = 0; timed < 2; timed++) dlab_pasts_close(&pasts[timed]);
+        for (int k = 0; k < 3; k++) dlab_pasts_close(&pasts[k]);
         close_index(&x);
     }
 }
