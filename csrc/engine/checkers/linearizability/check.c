@@ -267,7 +267,9 @@ int dlab_check_history(const dlab_history *history, const dlab_check_options *op
     checker.sequential =
         options->criterion == DLAB_CRITERION_SEQUENTIAL || options->bug == DLAB_CHECK_BUG_REAL_TIME_IGNORED;
     checker.plan.history = history;
-    (void)check(&checker);
+    if (options->verdict_only && dlab_linearizability_refute(history, options, memory, &own))
+        result->verdict = DLAB_VERDICT_NO;
+    else if (own.code == DLAB_OK) (void)check(&checker);
     dlab_plan_close(&checker.plan);
     dlab_arena_free(&checker.arena);
     result->peak_bytes = memory->peak - before;

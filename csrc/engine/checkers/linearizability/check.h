@@ -30,6 +30,11 @@ typedef struct dlab_question {
 /* Returns the verdict, which is UNKNOWN after an error. */
 int32_t dlab_linearizability_ask(dlab_linearizability_checker *check, dlab_question *question);
 
+/* Is there a register with a stale read that can be refuted without a search (stale.c)? This takes far less
+ * time than a plan of the whole history. False says nothing, and is also the answer after an error. */
+bool dlab_linearizability_refute(const dlab_history *history, const dlab_check_options *options,
+                                 dlab_memory *memory, dlab_error *err);
+
 /* Find the shortest prefix of the history that fails, and a small part of it that still fails (window.c). */
 int dlab_linearizability_explain(dlab_linearizability_checker *check, uint32_t object);
 
