@@ -107,8 +107,7 @@ static inline bool is_exact(const params *p)
 /* Record the scene (scene.c): the processes before the run, and its events and messages after it. */
 DLAB_SCENE_CALL int dlab_logical_show_processes(dlab_computation *c, dlab_ctx *ctx);
 DLAB_SCENE_CALL int dlab_logical_show_events(int32_t scheme, const dlab_computation *c,
-                                             const dlab_truth *truth, const dlab_vectors *vectors,
-                                             dlab_ctx *ctx);
+                                             const dlab_vectors *vectors, dlab_ctx *ctx);
 
 /* Compute the metrics and tables of one run. */
 int dlab_clocks_logical_run(const params *p, metrics *m, dlab_ctx *ctx);

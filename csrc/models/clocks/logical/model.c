@@ -184,7 +184,7 @@ static double steps(const void *params_, const dlab_pool *pool)
     const double events = (double)p->computation.events, processes = (double)p->computation.processes;
     const double wide = p->scheme == DLAB_SCHEME_VECTOR ? 1 + processes / 64 : 1;
     (void)pool;
-    return events * (5 + events / 512 * wide);
+    return events * (5 + fmin(processes, events) / 64 * wide);
 }
 
 static const char *const theory_columns[] = { "false_order", "false_concurrency", "reversed",

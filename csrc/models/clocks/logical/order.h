@@ -27,19 +27,6 @@ enum { DLAB_VECTORS(DLAB_CODE) };
 
 enum { DLAB_ENTRY_BYTES = 8 }; /* size of a counter, and of a process id where one is needed */
 
-/* The happened-before relation. For each event, `past` has a bit set of `words` words with the events before
- * it. */
-typedef struct dlab_truth {
-    uint64_t *past;
-    size_t words;
-} dlab_truth;
-int dlab_truth_find(dlab_truth *t, const dlab_computation *c, dlab_ctx *ctx);
-
-static inline bool dlab_happened_before(const dlab_truth *t, uint32_t a, uint32_t b)
-{
-    return (t->past[b * t->words + a / 64] >> a % 64 & 1) != 0;
-}
-
 /* Vector timestamps: a row of `width` entries for each event. An entry is the number (from 1) of the latest
  * known event of that process, counted over the whole computation; 0: none is known. Any numbers that grow
  * along a process would work, but these also show which entry is the oldest. */
@@ -58,17 +45,44 @@ static inline uint32_t dlab_vector_entry(const dlab_vectors *v, uint32_t event, 
     return event != DLAB_LOGICAL_NO_EVENT ? v->ordinals[v->rows[(size_t)event * v->width + process]] : 0;
 }
 
-/* Of the pairs of events whose Lamport timestamps differ by `difference`, count those of cause and effect. */
-int dlab_logical_check_gap(dlab_ratio *causal, uint32_t difference, const dlab_computation *c,
-                           const dlab_truth *t, dlab_ctx *ctx);
+/* Does vector a say that its event happened before that of b? Entries of a's own process are compared first:
+ * they settle most pairs. */
+static inline bool dlab_vector_is_less(const dlab_vectors *v, const dlab_computation *c, uint32_t a,
+                                       uint32_t b)
+{
+    const uint32_t *x = v->rows + (size_t)a * v->width, *y = v->rows + (size_t)b * v->width;
+    const uint32_t own = c->events[a].process;
+    return x[own] <= y[own] && dlab_vector_is_below(x, y, v->width) && !dlab_vector_is_below(y, x, v->width);
+}
+
+/* A scalar timestamp. `second` breaks ties of `first`. */
+typedef struct dlab_stamp {
+    int64_t first;
+    uint32_t second;
+} dlab_stamp;
+
+static inline dlab_stamp dlab_stamp_of(const dlab_logical_event *e, int32_t scheme)
+{
+    return scheme == DLAB_SCHEME_HLC    ? (dlab_stamp){ e->hlc, e->hlc_counter }
+           : scheme == DLAB_SCHEME_WALL ? (dlab_stamp){ e->wall, 0 }
+                                        : (dlab_stamp){ e->lamport, 0 };
+}
+
+static inline bool dlab_stamp_is_less(dlab_stamp a, dlab_stamp b)
+{
+    return a.first < b.first || (a.first == b.first && a.second < b.second);
+}
 
 /* What a kind of timestamps says about all pairs of events. */
-typedef struct dlab_verdict {
+typedef struct dlab_pairs {
+    uint32_t gap;                            /* given: a difference of Lamport timestamps, or 0 */
     uint64_t concurrent, concurrent_ordered; /* concurrent pairs; those of them that timestamps order */
     uint64_t causal, missed, reversed;       /* causal pairs; those left unordered; those ordered backwards */
-} dlab_verdict;
-int dlab_logical_check_order(dlab_verdict *verdict, int32_t scheme, const dlab_computation *c,
-                             const dlab_truth *t, const dlab_vectors *v, dlab_ctx *ctx);
+    dlab_ratio causal_at_gap;                /* of the pairs whose timestamps differ by `gap` */
+    uint32_t *causes;                        /* by event: how many happened before it */
+} dlab_pairs;
+int dlab_logical_count_pairs(dlab_pairs *pairs, int32_t scheme, const dlab_computation *c,
+                             const dlab_vectors *v, dlab_ctx *ctx);
 
 /* What timestamps say about two events: -1 if a is before b, 1 if it is after b, and 0 if neither. */
 int dlab_logical_compare(int32_t scheme, const dlab_computation *c, const dlab_vectors *v, uint32_t a,

@@ -13,7 +13,7 @@ static inline void set_drop_reason(dlab_record *r, uint32_t reason) { r->a = rea
 typedef struct analysis {
     const params *p;
     dlab_computation computation;
-    dlab_truth truth;
+    dlab_pairs pairs;
     dlab_vectors vectors;
     uint32_t *siblings;
 } analysis;
@@ -75,9 +75,7 @@ static int emit_events(const analysis *j, dlab_ctx *ctx)
         events_row row = { (double)e->time / 1e9,  e->process,
                            (int32_t)e->kind,       e->lamport,
                            (double)e->wall * tick, (double)e->hlc * tick,
-                           e->hlc_counter,         0 };
-        for (size_t w = 0; w < j->truth.words; w++)
-            row.causes += __builtin_popcountll(j->truth.past[k * j->truth.words + w]);
+                           e->hlc_counter,         j->pairs.causes[k] };
         if (dlab_emit(ctx, EVENTS_TABLE, &row)) return ctx->err.code;
     }
     return DLAB_OK;
@@ -173,15 +171,13 @@ static void check_timestamps(const dlab_computation *c, metrics *m)
 static int evaluate(analysis *j, metrics *m, dlab_ctx *ctx)
 {
     const params *p = j->p;
-    dlab_verdict v = { 0 };
-    if (dlab_truth_find(&j->truth, &j->computation, ctx) ||
-        (p->scheme == DLAB_SCHEME_VECTOR && dlab_vectors_stamp(&j->vectors, &j->computation, ctx)) ||
-        dlab_logical_check_order(&v, p->scheme, &j->computation, &j->truth, &j->vectors, ctx) ||
+    j->pairs.gap = p->scheme == DLAB_SCHEME_LAMPORT ? (uint32_t)p->stamp_gap : 0;
+    if ((p->scheme == DLAB_SCHEME_VECTOR && dlab_vectors_stamp(&j->vectors, &j->computation, ctx)) ||
+        dlab_logical_count_pairs(&j->pairs, p->scheme, &j->computation, &j->vectors, ctx) ||
         dlab_logical_check_snapshots(&m->broken_snapshots, p->scheme, &j->computation, ctx))
         return ctx->err.code;
-    if (p->scheme == DLAB_SCHEME_LAMPORT && p->stamp_gap > 0 &&
-        dlab_logical_check_gap(&m->causal_at_gap, (uint32_t)p->stamp_gap, &j->computation, &j->truth, ctx))
-        return ctx->err.code;
+    const dlab_pairs v = j->pairs;
+    m->causal_at_gap = v.causal_at_gap;
     const double ordered = (double)(v.causal - v.missed + v.concurrent_ordered);
     m->false_order = (dlab_ratio){ (double)v.concurrent_ordered, ordered };
     m->missed_concurrency = (dlab_ratio){ (double)v.concurrent_ordered, (double)v.concurrent };
@@ -220,7 +216,7 @@ static int simulate(const params *p, dlab_fault_timeline *timeline, metrics *m, 
     if ((policy == DLAB_VERSIONS_DVV || policy == DLAB_VERSIONS_CLIENTS) &&
         m->versions.false_siblings.num + m->versions.lost_writes.num > 0)
         dlab_break(&m->invariants, INVARIANT_VERSIONS_EXACT);
-    if (dlab_recording(ctx) && dlab_logical_show_events(p->scheme, &j.computation, &j.truth, &j.vectors, ctx))
+    if (dlab_recording(ctx) && dlab_logical_show_events(p->scheme, &j.computation, &j.vectors, ctx))
         return ctx->err.code;
     return emit_tables(&j, ctx);
 }

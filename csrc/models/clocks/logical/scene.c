@@ -141,7 +141,7 @@ static void show_clock(const shown *v, uint32_t event)
     dlab_scene_value(v->scene, e->time, e->process, "level", level);
 }
 
-static void show_event(const shown *v, const dlab_truth *truth, uint32_t event)
+static void show_event(const shown *v, uint32_t event)
 {
     static const char *const kinds[] = { "local", "send", "receive", "get", "put" };
     const dlab_logical_event *events = v->c->events, *e = &events[event];
@@ -160,7 +160,7 @@ static void show_event(const shown *v, const dlab_truth *truth, uint32_t event)
                          stamp.text, dlab_logical_compare(v->scheme, v->c, v->vectors, e->cause, event),
                          e->lamport - (has_earlier ? events[e->earlier].lamport : 0),
                          dlab_seconds(dlab_hlc_lead(v->c, e)));
-    } else if (event > 0 && !dlab_happened_before(truth, event - 1, event)) {
+    } else if (event > 0 && e->earlier != event - 1 && e->cause != event - 1) {
         dlab_scene_event(s, e->time, e->process, e[-1].process,
                          "concurrent first=%u other=%s stamp=%s order=%d", event, text_of(v, event - 1).text,
                          stamp.text, dlab_logical_compare(v->scheme, v->c, v->vectors, event - 1, event));
@@ -187,8 +187,8 @@ static void show_message(const shown *v, uint32_t event, const dlab_drop *drop)
     if (drop != NULL) dlab_scene_remove(v->scene, drop->time, inbox, event, DLAB_ITEM_LOST);
 }
 
-int dlab_logical_show_events(int32_t scheme, const dlab_computation *c, const dlab_truth *truth,
-                             const dlab_vectors *vectors, dlab_ctx *ctx)
+int dlab_logical_show_events(int32_t scheme, const dlab_computation *c, const dlab_vectors *vectors,
+                             dlab_ctx *ctx)
 {
     const shown v = { ctx->scene, scheme, c, vectors };
     const dlab_drop **drops = dlab_alloc(ctx, c->count, sizeof *drops);
@@ -198,7 +198,7 @@ int dlab_logical_show_events(int32_t scheme, const dlab_computation *c, const dl
     for (uint32_t k = 0; k < c->count; k++) {
         const dlab_logical_event *e = &c->events[k];
         show_clock(&v, k);
-        show_event(&v, truth, k);
+        show_event(&v, k);
         if (e->kind == DLAB_LOGICAL_SEND) show_message(&v, k, drops[k]);
     }
     return DLAB_OK;
