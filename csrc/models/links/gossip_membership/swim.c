@@ -6,6 +6,8 @@
 #include "engine/frame/too_large.h"
 #include "models/links/gossip_membership/swim_internal.h"
 
+enum { LOOK_AHEAD = 2 }; /* events */
+
 static int64_t ns_of(double seconds) { return (int64_t)(seconds * 1e9); }
 
 /* A random time from 0 up to `interval`. */
@@ -173,13 +175,27 @@ int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics 
     return DLAB_OK;
 }
 
+/* Thousands of nodes do not fit the processor's cache: ask for what events of this kind will soon need. */
+static void prefetch(const dlab_swim *s, uint32_t kind)
+{
+    const dlab_event *far = dlab_agenda_ahead(&s->agenda, kind, 2 * LOOK_AHEAD);
+    if (far == NULL) return;
+    const dlab_swim_node *soon = &s->nodes[dlab_agenda_ahead(&s->agenda, kind, LOOK_AHEAD)->node];
+    __builtin_prefetch(&s->nodes[far->node]);
+    __builtin_prefetch(&s->nodes[far->node].update);
+    if (kind == DLAB_SWIM_GOSSIP) __builtin_prefetch(&s->nodes[far->node].choices);
+    if (kind == DLAB_SWIM_MESSAGE) __builtin_prefetch(event_message(far));
+    if (soon->updates_count > 0) __builtin_prefetch(soon->update);
+}
+
 bool dlab_swim_next(dlab_swim *s)
 {
     dlab_event event;
     const int64_t before = s->scheduler.now;
-    const bool more = dlab_next(&s->scheduler, s->end, &event);
+    const bool more = dlab_agenda_next(&s->agenda, &s->scheduler, s->end, &event);
     s->node_seconds += (double)s->up * (double)((more ? event.time : s->end) - before) * 1e-9;
     if (!more || (s->scheduler.fired % 8 == 0 && dlab_step(s->ctx, 1))) return false;
+    prefetch(s, event.kind);
     if (s->faults.in_progress > 0 && dlab_swim_hold(s, &event)) return s->ctx->err.code == DLAB_OK;
     return dlab_swim_dispatch(s, &event) == DLAB_OK && dlab_opinions_settle(&s->views, s->running) == DLAB_OK;
 }

@@ -35,7 +35,7 @@ int dlab_swim_release(dlab_swim *s, uint32_t node)
             continue;
         }
         event.time = s->scheduler.now;
-        const dlab_handle timer = dlab_schedule(&s->scheduler, &event, 1);
+        const dlab_handle timer = dlab_schedule(&s->scheduler, &event, AGENDA_PRIORITY);
         if (event.kind == DLAB_SWIM_SUSPECTED && s->p->lifeguard)
             dlab_swim_record(s, node, suspicion_member(&event), &key)->timer = timer;
     }

@@ -6,6 +6,7 @@
 #include "components/detector/trouble.h"
 #include "components/fault_timeline/fault_timeline.h"
 #include "engine/containers/rows.h"
+#include "models/links/gossip_membership/agenda.h"
 #include "models/links/gossip_membership/opinions.h"
 #include "models/links/gossip_membership/swim.h"
 
@@ -93,6 +94,7 @@ typedef struct dlab_swim {
     dlab_swim_metrics *m;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
+    dlab_agenda agenda;
     dlab_opinions views;
     dlab_swim_node *nodes;
     bool *running;
@@ -117,6 +119,7 @@ typedef struct dlab_swim {
     DLAB_TYPED_ROWS(dlab_event) held; /* messages and timers that wait for paused nodes */
 } dlab_swim;
 
+/* The first AGENDA_QUEUES kinds mostly come after a fixed delay. */
 #define DLAB_SWIM_EVENTS(X)                               \
     X(PROBE, "a node probes the next one")                \
     X(TIMEOUT, "it has waited long enough for an answer") \
@@ -198,7 +201,7 @@ static inline int dlab_swim_schedule(dlab_swim *s, int64_t at, uint32_t kind, ui
 {
     const dlab_event event = { .time = at, .kind = kind, .node = node, .a = a, .b = b };
     if (__builtin_expect(s->bench == NULL, 1))
-        return dlab_schedule(&s->scheduler, &event, 1).word != 0 ? DLAB_OK : s->ctx->err.code;
+        return dlab_agenda_add(&s->agenda, &s->scheduler, &event, s->ctx);
     dlab_swim_bench_schedule(s, &event);
     return DLAB_OK;
 }

@@ -69,7 +69,7 @@ int dlab_swim_start_suspicion(dlab_swim *s, uint32_t node, const dlab_swim_updat
         suspicion_event(at, node, s->nodes[node].restarts, update->member, update->claim);
     dlab_handle timer = { 0 }; /* in a search it matches no event: time does not matter there */
     if (s->bench != NULL) dlab_swim_bench_schedule(s, &event);
-    else timer = dlab_schedule(&s->scheduler, &event, 1);
+    else timer = dlab_schedule(&s->scheduler, &event, AGENDA_PRIORITY);
     if (s->bench == NULL && timer.word == 0) return s->ctx->err.code;
     if (!s->p->lifeguard) return DLAB_OK;
     if (grow(s)) return s->ctx->err.code;

@@ -63,12 +63,26 @@ static bool same_message(const dlab_swim_message *message, uint32_t to, const sw
             (m->origin == message->origin && m->ticket == message->ticket));
 }
 
-static bool is_event(const dlab_slot *slot, const swim_message *m)
+static bool is_event(const dlab_event *e, const swim_message *m)
 {
-    if (slot->kind == DLAB_SWIM_MESSAGE)
-        return same_message((dlab_swim_message *)(uintptr_t)slot->a, slot->node, m);
-    return slot->kind == DLAB_SWIM_NACK && m->kind == SWIM_NACK_TIMER && m->to == slot->node &&
-           m->origin == slot->a && m->ticket == slot->b;
+    if (e->kind == DLAB_SWIM_MESSAGE) return same_message(event_message(e), e->node, m);
+    return e->kind == DLAB_SWIM_NACK && m->kind == SWIM_NACK_TIMER && m->to == e->node && m->origin == e->a &&
+           m->ticket == e->b;
+}
+
+/* The pending events, from the queues of the agenda and from the scheduler; returns their number. */
+static size_t pending(const dlab_swim *s, dlab_event *events, size_t most)
+{
+    size_t count = 0;
+    for (uint32_t kind = 0; kind < AGENDA_QUEUES; kind++)
+        for (size_t k = 0; k < s->agenda.queues[kind].count && count < most; k++)
+            events[count++] = *dlab_agenda_ahead(&s->agenda, kind, k);
+    for (uint32_t k = 0; k < s->scheduler.slot_count && count < most; k++) {
+        const dlab_slot *slot = &s->scheduler.slots[k];
+        if (slot->word != 0) events[count++] = (dlab_event){ 0, slot->kind, slot->node, slot->a, slot->b };
+    }
+    assert_true(count < most);
+    return count;
 }
 
 /* Keep the messages that are on their way in the simulation; it has lost the others. False: the state lacks
@@ -77,14 +91,14 @@ static bool lose_alike(const dlab_swim *s, swim_state *state)
 {
     uint64_t kept = 0;
     uint8_t count = 0;
-    for (const dlab_slot *slot = s->scheduler.slots; slot < s->scheduler.slots + s->scheduler.slot_count;
-         slot++) {
+    dlab_event events[256];
+    const dlab_event *end = events + pending(s, events, sizeof events / sizeof *events);
+    for (const dlab_event *e = events; e < end; e++) {
         uint32_t i = 0;
-        if (slot->word == 0) continue;
-        while (i < state->flying && ((kept >> i & 1) != 0 || !is_event(slot, &state->flight[i]))) i++;
+        while (i < state->flying && ((kept >> i & 1) != 0 || !is_event(e, &state->flight[i]))) i++;
         if (i < state->flying) kept |= UINT64_C(1) << i;
-        if (i < state->flying || slot->kind != DLAB_SWIM_MESSAGE) continue;
-        const dlab_swim_message *message = (dlab_swim_message *)(uintptr_t)slot->a;
+        if (i < state->flying || e->kind != DLAB_SWIM_MESSAGE) continue;
+        const dlab_swim_message *message = event_message(e);
         if (message->count > 0 || message->kind == DLAB_SWIM_MESSAGE_PING ||
             message->kind == DLAB_SWIM_MESSAGE_ASK || message->kind == DLAB_SWIM_MESSAGE_QUESTION)
             return false;
