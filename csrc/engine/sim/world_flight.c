@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/containers/rows.h"
 #include "engine/sim/world_internal.h"
 
 uint32_t dlab_world_more_flights(dlab_world *w)
@@ -43,18 +44,17 @@ static int by_id(const void *x, const void *y)
 int dlab_world_unclog(dlab_world *w, uint32_t from, uint32_t to)
 {
     if (dlab_net_link(&w->net, from, to)->clogged != 0) return DLAB_OK;
-    uint64_t *held = dlab_alloc(w->ctx, (size_t)w->flight_count + 1, sizeof *held);
-    size_t n = 0;
-    if (held == NULL) return w->ctx->err.code;
+    DLAB_TYPED_ROWS(uint64_t) held = { 0 };
+    dlab_ctx *ctx = w->ctx;
     for (uint32_t slot = 0; slot < w->flight_count; slot++) {
         dlab_flight *f = dlab_world_flight(w, slot);
         if (!f->used || !f->clogged || f->message.from != from || f->message.to != to) continue;
         f->clogged = false;
-        held[n++] = (uint64_t)f->message.id << 32 | slot;
+        if (dlab_rows_push(&held, ctx->arena.memory, &ctx->err, (uint64_t)f->message.id << 32 | slot)) break;
     }
-    if (n > 1) qsort(held, n, sizeof *held, by_id);
-    for (size_t k = 0; k < n; k++)
-        if (dlab_world_plan(w, w->scheduler.now, DLAB_EVENT_DELIVER, to, (uint32_t)held[k], 0).word == 0)
-            return w->ctx->err.code;
-    return DLAB_OK;
+    if (held.count > 1) qsort(held.rows, held.count, sizeof *held.rows, by_id);
+    for (size_t k = 0; k < held.count && ctx->err.code == DLAB_OK; k++)
+        (void)dlab_world_plan(w, w->scheduler.now, DLAB_EVENT_DELIVER, to, (uint32_t)held.rows[k], 0);
+    dlab_rows_free(&held, ctx->arena.memory);
+    return ctx->err.code;
 }

@@ -182,15 +182,16 @@ typedef struct dlab_coordination_service_link {
     uint16_t too_old; /* 1: the stream was asked for from a revision that had been compacted */
 } dlab_coordination_service_link;
 
-/* A server's volatile state, after Raft's. It is followed by the time of each session's last ping and by the
- * links. */
+/* A server's volatile state, after Raft's. It is followed by the time of each session's last ping, by the
+ * links, by a bit for each client whose read waits for a sync, and by the index of watches (watches.c). */
 typedef struct dlab_coordination_service_live {
-    uint32_t index;     /* last command executed here */
-    uint32_t term;      /* the term in which this server, as leader, started timing sessions; 0: none */
-    uint32_t syncs;     /* number of reads that wait for a sync */
-    uint32_t stream;    /* 1: a persistent watch has unsent changes */
-    uint32_t notifying; /* client + 1 whose watchers are being notified; 0: none */
-    uint32_t attempts;  /* failover=zab: elections begun since it last knew a leader */
+    uint32_t index;          /* last command executed here */
+    uint32_t term;           /* the term in which this server, as leader, started timing sessions; 0: none */
+    uint32_t syncs;          /* number of reads that wait for a sync */
+    uint32_t stream;         /* 1: a persistent watch has unsent changes */
+    uint32_t notifying;      /* client + 1 whose watchers are being notified; 0: none */
+    uint32_t attempts;       /* failover=zab: elections begun since it last knew a leader */
+    uint32_t events, unused; /* number of events of one-time watches that wait to be sent */
     int64_t compacted_at, alarm_at;
 } dlab_coordination_service_live;
 
@@ -258,6 +259,7 @@ typedef struct dlab_coordination_service {
     int64_t poll_ns;   /* 0: never */
     int64_t notify_ns; /* for each watcher */
     uint32_t live_offset, client_offset;
+    uint32_t buckets; /* of the index of watches; 0: there is none */
 } dlab_coordination_service;
 
 /* Set up a service with `servers` servers, `clients` clients that begin at `start` seconds, and a planted

@@ -5,7 +5,11 @@
 
 #include "models/consensus/coordination_service/internal.h"
 
-enum { SNAPSHOT_EVERY = 64, BURST = 8 };
+enum { BURST = 8 };
+/* A snapshot grows with the clients. With many, it is taken after as many entries as there are clients. */
+enum { SNAPSHOT_EVERY = 64, FEW_CLIENTS_MAX = 1000 };
+/* Up to here a server looks at every client for watches. An index would also multiply the states of a search. */
+enum { UNINDEXED_CLIENTS_MAX = 32 };
 /* Entries that etcd keeps for a follower that is behind. With a snapshot instead, it would miss changes. */
 enum { CATCH_UP_ENTRIES = 5000 };
 
@@ -26,9 +30,8 @@ static uint32_t aligned(size_t bytes) { return (uint32_t)((bytes + 15u) & ~(size
 /* The Raft settings of etcd and ZooKeeper that are not parameters of the model. */
 static dlab_raft_params raft_params(const dlab_coordination_service_params *p, uint32_t clients)
 {
-    const bool streams =
-        p->system == DLAB_COORDINATION_SERVICE_ETCD && p->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG;
-    const int64_t kept = streams ? CATCH_UP_ENTRIES : 0;
+    const int64_t kept = dlab_coordination_service_has_streams(p) ? CATCH_UP_ENTRIES : 0;
+    const int64_t every = clients > FEW_CLIENTS_MAX ? clients : SNAPSHOT_EVERY;
     return (dlab_raft_params){ .read_mode = DLAB_RAFT_READ_INDEX_MODE,
                                .reads_anywhere = true,
                                .pre_vote = true,
@@ -44,8 +47,8 @@ static dlab_raft_params raft_params(const dlab_coordination_service_params *p, u
                                .batch = 64,
                                .pipeline = 8,
                                /* Space for one command from every client at once. */
-                               .log_capacity = 2 * SNAPSHOT_EVERY + 2 * (int64_t)clients + kept,
-                               .snapshot_every = SNAPSHOT_EVERY,
+                               .log_capacity = 2 * every + 2 * (int64_t)clients + kept,
+                               .snapshot_every = every,
                                .batch_bytes = 1 << 20,
                                .pipeline_bytes = 1 << 24,
                                .uncommitted_bytes = 1 << 24,
@@ -75,6 +78,7 @@ uint32_t dlab_coordination_service_watchers(const dlab_coordination_service *k, 
 
 void dlab_coordination_service_lay_out(dlab_coordination_service *k)
 {
+    k->buckets = k->clients > UNINDEXED_CLIENTS_MAX ? 4 * k->clients : 0;
     k->nodes_max = k->clients * DLAB_COORDINATION_SERVICE_SESSIONS + 16;
     k->service = (dlab_raft_service){
         .bytes = (uint32_t)(sizeof(dlab_coordination_service_tree) +
@@ -137,7 +141,8 @@ dlab_core dlab_coordination_service_core(const dlab_coordination_service *k)
     const uint32_t n = k->clients;
     const size_t server =
         k->live_offset + sizeof(dlab_coordination_service_live) +
-        n * (DLAB_COORDINATION_SERVICE_SESSIONS * sizeof(int64_t) + sizeof(dlab_coordination_service_link));
+        n * (DLAB_COORDINATION_SERVICE_SESSIONS * sizeof(int64_t) + sizeof(dlab_coordination_service_link)) +
+        coordination_sync_words(k) * sizeof(uint64_t) + k->buckets * sizeof(uint16_t);
     const size_t client = k->client_offset + sizeof(dlab_coordination_service_client);
     dlab_core core = k->core;
     core.name = "keeper";

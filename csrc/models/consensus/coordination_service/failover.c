@@ -79,6 +79,5 @@ void dlab_coordination_service_zab_after(server_context *x, uint32_t leader, uin
     if (leader == 0 || leader == leader_of(x)) return;
     for (uint32_t i = 0; i < x->k->clients; i++)
         if (x->links[i].connection != 0) close_connection(x, i, x->links[i].connection);
-    x->live->syncs = 0;
-    memset(x->links, 0, x->k->clients * sizeof *x->links);
+    dlab_coordination_service_forget_links(x);
 }

@@ -60,6 +60,13 @@ static inline dlab_message command_message(uint32_t server, const dlab_raft_comm
                            .body = body };
 }
 
+/* Do clients watch by streams of changes, as those of etcd do? */
+static inline bool dlab_coordination_service_has_streams(const dlab_coordination_service_params *p)
+{
+    return p->system == DLAB_COORDINATION_SERVICE_ETCD &&
+           p->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG;
+}
+
 /* One step of one server. */
 typedef struct server_context {
     const dlab_coordination_service *k;
@@ -95,6 +102,27 @@ static inline server_context server_at(const dlab_coordination_service *k, uint3
         (dlab_coordination_service_link *)(void *)(x.heard + k->clients * DLAB_COORDINATION_SERVICE_SESSIONS);
     return x;
 }
+static inline uint32_t coordination_sync_words(const dlab_coordination_service *k)
+{
+    return (k->clients + 63) / 64;
+}
+static inline uint64_t *coordination_syncing(const server_context *x)
+{
+    return (uint64_t *)(void *)(x->links + x->k->clients);
+}
+static inline uint16_t *coordination_watch_index(const server_context *x)
+{
+    return (uint16_t *)(void *)(coordination_syncing(x) + coordination_sync_words(x->k));
+}
+
+/* The client's read no longer waits for a sync, if it did. */
+static inline void coordination_end_sync(server_context *x, uint32_t client)
+{
+    x->live->syncs -= x->links[client].index != 0;
+    x->links[client].index = 0;
+    coordination_syncing(x)[client / 64] &= ~(UINT64_C(1) << client % 64);
+}
+
 static inline bool coordination_leads(const server_context *x)
 {
     return dlab_raft_live_of(&x->k->raft, x->state)->role == DLAB_RAFT_ROLE_LEADER;
@@ -122,6 +150,7 @@ void dlab_coordination_service_set_watch(server_context *x, uint32_t client, uin
                                          uint32_t name);
 void dlab_coordination_service_stream(server_context *x);
 void dlab_coordination_service_notify(server_context *x);
+void dlab_coordination_service_forget_links(server_context *x);
 void dlab_coordination_service_drop(server_context *x, uint32_t client, uint32_t session);
 void dlab_coordination_service_send(server_context *x, uint32_t client, uint32_t kind, uint32_t a, uint64_t b,
                                     dlab_coordination_service_body *body);

@@ -84,13 +84,14 @@ void dlab_coordination_service_answer(const dlab_raft *raft, uint32_t server, vo
 
 static void caught_up(server_context *x)
 {
-    for (uint32_t i = 0; i < x->k->clients; i++) {
-        dlab_coordination_service_link *l = &x->links[i];
-        if (l->request == 0 || l->index == 0 || raft_of(x)->applied < l->index) continue;
-        l->index = 0;
-        x->live->syncs--;
-        serve_read(x, i);
-    }
+    for (uint32_t word = 0; word < coordination_sync_words(x->k); word++)
+        for (uint64_t rest = coordination_syncing(x)[word]; rest != 0; rest &= rest - 1) {
+            const uint32_t client = 64 * word + (uint32_t)__builtin_ctzll(rest);
+            const dlab_coordination_service_link *l = &x->links[client];
+            if (l->request == 0 || l->index == 0 || raft_of(x)->applied < l->index) continue;
+            coordination_end_sync(x, client);
+            serve_read(x, client);
+        }
 }
 
 static void synced(server_context *x, uint32_t client, uint32_t sequence, uint32_t index, uint32_t term)
@@ -100,6 +101,7 @@ static void synced(server_context *x, uint32_t client, uint32_t sequence, uint32
     l->index = index;
     l->term = term;
     x->live->syncs++;
+    coordination_syncing(x)[client / 64] |= UINT64_C(1) << client % 64;
 }
 
 static bool knows_commit(const server_context *x)
@@ -161,8 +163,7 @@ static void take_ask(server_context *x, const dlab_message *m)
     if (!is_connected(x, client, body)) return;
     if (!is_etcd(x) && l->session != 0)
         dlab_coordination_service_touch(x, client, l->session); /* any request counts as a ping */
-    if (l->index != 0) x->live->syncs--;
-    l->index = 0;
+    coordination_end_sync(x, client);
     l->request = message_sequence(m);
     l->kind = body->kind;
     l->directory = body->directory;
@@ -341,8 +342,7 @@ void dlab_coordination_service_server_step(const dlab_core *core, uint32_t node,
     }
     if (x.live->index != x.tree->index) { /* a snapshot replaced the tree: no watch has seen these changes */
         x.live->index = x.tree->index;
-        x.live->syncs = 0;
-        memset(x.links, 0, x.k->clients * sizeof *x.links);
+        dlab_coordination_service_forget_links(&x);
     }
     if (x.live->syncs > 0) caught_up(&x);
     if (x.live->stream) dlab_coordination_service_stream(&x);

@@ -42,6 +42,7 @@ static void notify_next(server_context *x, uint32_t first)
     const uint32_t n = x->k->clients;
     uint64_t value;
     x->live->notifying = 0;
+    if (x->live->events == 0 && !dlab_coordination_service_has_streams(&x->k->p)) return;
     for (uint32_t i = 0; i < n && x->live->notifying == 0; i++) {
         const uint32_t client = (first + i) % n;
         const dlab_coordination_service_link *l = &x->links[client];
@@ -59,6 +60,7 @@ static void send_event(server_context *x, uint32_t client)
     dlab_coordination_service_body body = { .modified = revision };
     dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_CHANGED, l->fired, revision, &body);
     l->due = 0;
+    x->live->events--;
 }
 
 /* Fire a one-time watch, which removes it. */
@@ -67,19 +69,50 @@ static void fire(server_context *x, uint32_t client, uint32_t revision)
     dlab_coordination_service_link *l = &x->links[client];
     l->fired = l->watch;
     l->watch = 0;
+    x->live->events += l->due == 0;
     l->due = revision + 1;
     if (x->k->notify_ns == 0) send_event(x, client);
     else if (x->live->notifying == 0) notify_next(x, client);
 }
 
+/* The index of watches tells who may watch a node: nobody (0), one client (its number + 1), or several. Nodes
+ * share buckets, and a watch that has ended stays in the index, so a link has the last word. */
+enum { SEVERAL = UINT16_MAX };
+
+static uint16_t *bucket_of(const server_context *x, uint32_t directory, uint32_t name)
+{
+    return &coordination_watch_index(x)[(name + directory * (x->k->buckets / 8)) % x->k->buckets];
+}
+
+static bool watches_in(const server_context *x, uint32_t client, const uint16_t *bucket)
+{
+    const dlab_coordination_service_link *l = &x->links[client];
+    return l->watch != 0 && bucket_of(x, l->watch_directory, l->watch_name) == bucket;
+}
+
+static void index_watch(server_context *x, uint32_t client)
+{
+    const dlab_coordination_service_link *l = &x->links[client];
+    uint16_t *bucket = bucket_of(x, l->watch_directory, l->watch_name);
+    const bool shared =
+        *bucket == SEVERAL || (*bucket != 0 && *bucket != client + 1 && watches_in(x, *bucket - 1u, bucket));
+    *bucket = shared ? SEVERAL : (uint16_t)(client + 1);
+}
+
 void dlab_coordination_service_changed(server_context *x, const dlab_coordination_service_node *node,
                                        uint32_t revision)
 {
-    for (uint32_t i = 0; i < x->k->clients; i++) {
+    uint16_t *bucket = x->k->buckets > 0 ? bucket_of(x, node->directory, node->name) : NULL;
+    const uint32_t known = bucket != NULL ? *bucket : SEVERAL;
+    if (known == 0) return;
+    if (bucket != NULL) *bucket = 0;
+    for (uint32_t i = known == SEVERAL ? 0 : known - 1; i < (known == SEVERAL ? x->k->clients : known); i++) {
         const dlab_coordination_service_link *l = &x->links[i];
-        if (l->watch == 0 || l->watch_name != node->name || l->watch_directory != node->directory) continue;
-        if (streams(x, l)) x->live->stream = 1;
-        else fire(x, i, revision);
+        const bool hit =
+            l->watch != 0 && l->watch_name == node->name && l->watch_directory == node->directory;
+        if (hit && streams(x, l)) x->live->stream = 1;
+        else if (hit) fire(x, i, revision);
+        if (bucket != NULL && watches_in(x, i, bucket)) index_watch(x, i);
     }
 }
 
@@ -135,17 +168,29 @@ void dlab_coordination_service_set_watch(server_context *x, uint32_t client, uin
     l->too_old = 0;
     l->watch_directory = directory;
     l->watch_name = name;
+    if (x->k->buckets > 0) index_watch(x, client);
     (void)dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, directory, name,
                                          &l->told);
+}
+
+static void forget_link(server_context *x, uint32_t client)
+{
+    coordination_end_sync(x, client);
+    x->live->events -= x->links[client].due != 0;
+    memset(&x->links[client], 0, sizeof *x->links);
+}
+
+/* Forget all connections, with their requests and watches. */
+void dlab_coordination_service_forget_links(server_context *x)
+{
+    for (uint32_t client = 0; client < x->k->clients; client++) forget_link(x, client);
+    x->live->syncs = 0;
 }
 
 /* Close the client's connection if it belongs to this session, which has ended. */
 void dlab_coordination_service_drop(server_context *x, uint32_t client, uint32_t session)
 {
-    dlab_coordination_service_link *l = &x->links[client];
-    if (l->session != session) return;
-    if (l->index != 0) x->live->syncs--;
-    memset(l, 0, sizeof *l);
+    if (x->links[client].session == session) forget_link(x, client);
 }
 
 /* The client has moved here with a watch: "the client will register the watches with the new server"; what
@@ -160,7 +205,8 @@ static void renew_watch(server_context *x, uint32_t client, const dlab_coordinat
     if (streams(x, &x->links[client])) {
         x->links[client].told = body->modified;
         x->links[client].too_old = is_compacted(x, &x->links[client]);
-        dlab_coordination_service_stream(x);
+        if (x->k->notify_ns == 0) send_changes(x, client);
+        else dlab_coordination_service_stream(x);
     } else if (modified != body->modified) {
         fire(x, client, modified);
     }
@@ -178,7 +224,7 @@ void dlab_coordination_service_accept(server_context *x, uint32_t client,
     if (dlab_raft_live_of(&x->k->raft, x->state)->leader == 0 || body->connection <= l->connection ||
         x->tree->revision < body->revision || (!open && x->tree->index < body->session))
         return;
-    if (l->index != 0) x->live->syncs--;
+    forget_link(x, client);
     *l = (dlab_coordination_service_link){ .connection = body->connection, .session = body->session };
     dlab_coordination_service_body answer = { .status = open ? DLAB_COORDINATION_SERVICE_OK
                                                              : DLAB_COORDINATION_SERVICE_ENDED };

@@ -148,6 +148,8 @@ dlab_core dlab_paxos_core(const dlab_paxos_group *c)
                         .role = role,
                         .lane = lane,
                         .leader = leader,
+                        .first_small = c->clients.servers,
+                        .small_bytes = c->clients.clients > 0 ? dlab_client_bytes(&c->clients) : 0,
                         .show = dlab_paxos_show,
                         .describe = dlab_paxos_describe };
 }

@@ -5,11 +5,14 @@
 #define DISTLAB_CONSENSUS_PAXOS_LOG_H
 #include "models/consensus/paxos/internal.h"
 
+/* An entry and a command hold the lower 16 bits of their key in `key`, and the rest in `key_high`. */
+#define PAXOS_KEY(holder) ((uint32_t)(holder)->key_high << 16 | (holder)->key)
+
 typedef struct paxos_entry {
     uint64_t value;
     uint32_t index, ballot; /* the ballot in which it was voted for, or is proposed */
     uint32_t sequence, votes;
-    uint16_t client, key, kind, unused; /* kind 0: a no-op */
+    uint16_t client, key, kind, key_high; /* kind 0: a no-op */
 } paxos_entry;
 
 /* The last command of a client that was executed, and its result. */
@@ -49,7 +52,8 @@ typedef struct log_promise {
     uint32_t count, unused;
 } log_promise;
 typedef struct log_command {
-    uint16_t client, key, kind, status; /* of a result: LOG_*, and in `key` the leader + 1 */
+    uint16_t client, key, kind;
+    uint8_t status, key_high; /* of a result: LOG_*, and in `key` the leader + 1 */
 } log_command;
 enum { LOG_OK, LOG_FAILED, LOG_NOT_LEADER };
 

@@ -171,14 +171,16 @@ static void take_command(const log_step_context *t, const dlab_message *m)
     if (v->phase != PAXOS_DONE) {
         dlab_paxos_log_answer(t, body->client, paxos_sequence(m), LOG_NOT_LEADER, 0);
     } else if (body->kind == DLAB_CLIENT_READ && may_answer(t)) {
-        dlab_paxos_log_answer(t, body->client, paxos_sequence(m), LOG_OK, dlab_paxos_log_read(t, body->key));
+        dlab_paxos_log_answer(t, body->client, paxos_sequence(m), LOG_OK,
+                              dlab_paxos_log_read(t, PAXOS_KEY(body)));
     } else if (v->next <= v->saved + t->c->window) { /* else the log is full: the client will ask again */
         *log_at(t, v->next) = (paxos_entry){ .value = paxos_value(m),
                                              .index = v->next,
                                              .sequence = paxos_sequence(m),
                                              .client = body->client,
                                              .key = body->key,
-                                             .kind = body->kind };
+                                             .kind = body->kind,
+                                             .key_high = body->key_high };
         propose(t, v->next++);
     }
 }

@@ -12,6 +12,7 @@
 
 #include "engine/protocol/wall_clocks.h"
 #include "models/consensus/paxos/outputs.h"
+#include "models/consensus/paxos/parcels.h"
 #include "models/consensus/paxos/run.h"
 #include "models/consensus/paxos/search.h"
 
@@ -86,6 +87,18 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
+/* A snapshot follows half a window of entries. A long one is taken less often, so that an entry's share of it
+ * stays the same. */
+enum { WINDOW = 64, SNAPSHOT_BYTES_PER_ENTRY = 512 };
+
+/* Each register of CASPaxos, and each message about it, holds the last operation of every client. */
+enum { CAS_KEYS_MAX = 10000, CAS_CLIENTS_MAX = 1000 };
+
+static bool has_long_snapshots(const dlab_paxos_group *group)
+{
+    return group->p.protocol == DLAB_PAXOS_MULTI && group->durable > DLAB_BODY_MAX;
+}
+
 static dlab_paxos_group group_of(const params *p)
 {
     static const dlab_paxos_bug planted[] = {
@@ -101,7 +114,10 @@ static dlab_paxos_group group_of(const params *p)
     dlab_paxos_group group = { .p = dlab_paxos_with_quorums(&p->paxos),
                                .bug = planted[p->bug],
                                .clients = dlab_retrying_client_rules_of(&p->clients, servers),
-                               .window = 64 };
+                               .window = WINDOW };
+    dlab_paxos_lay_out(&group);
+    if (!has_long_snapshots(&group)) return group;
+    group.window = 2 * group.machine_bytes / SNAPSHOT_BYTES_PER_ENTRY;
     dlab_paxos_lay_out(&group);
     return group;
 }
@@ -194,6 +210,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (p->paxos.lease > 0 && p->paxos.protocol == DLAB_PAXOS_MULTI)
         trial.leases = (dlab_lease_roles){ .first_grantor = (uint32_t)p->paxos.proposers,
                                            .grantors = (uint32_t)p->paxos.acceptors };
+    dlab_paxos_parcels parcels;
+    if (has_long_snapshots(&group)) dlab_paxos_parcels_attach(&parcels, &core, &trial.world);
     const dlab_trial_series series = dlab_paxos_series(interval_of(p, ctx->pool));
     return dlab_trial_close(&trial, dlab_trial_run_with(&trial, &series, ctx));
 }
@@ -205,12 +223,15 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (dlab_paxos_params_check(&p->paxos, err) || dlab_retrying_clients_check(&p->clients, err))
         return err->code;
     if (p->paxos.protocol == DLAB_PAXOS_SINGLE) return dlab_trial_check(&p->trial, nodes, nodes, pool, err);
-    if (p->paxos.protocol == DLAB_PAXOS_MULTI && group_of(p).durable > DLAB_BODY_MAX)
+    const dlab_clients *c = &p->clients.basic;
+    const bool keys = c->keys > CAS_KEYS_MAX;
+    if (p->paxos.protocol == DLAB_PAXOS_CAS && (keys || c->clients > CAS_CLIENTS_MAX))
         return dlab_fail(
-            err, DLAB_EINVAL,
-            "keys = %lld and clients = %lld do not fit into a snapshot of 64 KiB; 8 bytes a key and "
-            "16 a client do",
-            (long long)p->clients.basic.keys, (long long)p->clients.basic.clients);
+            err, DLAB_ERANGE,
+            "%s = %lld, but protocol=cas takes at most %d, because each register remembers every "
+            "client; use protocol=multi",
+            keys ? "keys" : "clients", (long long)(keys ? c->keys : c->clients),
+            keys ? CAS_KEYS_MAX : CAS_CLIENTS_MAX);
     return dlab_trial_check(&p->trial, nodes, nodes + p->clients.basic.clients, pool, err);
 }
 

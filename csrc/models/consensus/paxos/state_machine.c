@@ -10,7 +10,7 @@ uint64_t dlab_paxos_log_read(const log_step_context *t, uint32_t key) { return r
 void dlab_paxos_log_answer(const log_step_context *t, uint32_t client, uint32_t sequence, unsigned status,
                            uint64_t value)
 {
-    const log_command body = { .status = (uint16_t)status, .key = (uint16_t)t->live->leader };
+    const log_command body = { .status = (uint8_t)status, .key = (uint16_t)t->live->leader };
     dlab_send(t->out, client, DLAB_PAXOS_RESULT, sequence, value, &body, sizeof body);
 }
 
@@ -21,7 +21,7 @@ void dlab_paxos_log_execute(const log_step_context *t, const paxos_entry *e)
     if (e->kind == 0) return;
     paxos_session *s =
         (paxos_session *)(void *)(t->machine + rules->keys * sizeof(uint64_t)) + (e->client - rules->servers);
-    uint64_t *value = &registers(t)[e->key];
+    uint64_t *value = &registers(t)[PAXOS_KEY(e)];
     if (e->sequence > s->sequence) {
         const bool fails = e->kind == DLAB_CLIENT_CAS && *value != paxos_expected(e->value);
         if (e->kind != DLAB_CLIENT_READ && !fails) *value = paxos_written(e->value);
@@ -36,7 +36,10 @@ void dlab_paxos_log_execute(const log_step_context *t, const paxos_entry *e)
 void dlab_paxos_client_send(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
     const dlab_paxos_group *c = protocol;
-    const log_command body = { .client = (uint16_t)node, .key = (uint16_t)s->key, .kind = (uint16_t)s->kind };
+    const log_command body = { .client = (uint16_t)node,
+                               .key = (uint16_t)s->key,
+                               .kind = (uint16_t)s->kind,
+                               .key_high = (uint8_t)(s->key >> 16) };
     dlab_send(out, s->server % (uint32_t)c->p.proposers, DLAB_PAXOS_COMMAND, s->sequence, s->value, &body,
               sizeof body);
 }

@@ -172,7 +172,7 @@ static void reply_to_client(const step_context *t, uint32_t client, bool refused
     leaderless_operation *op = leaderless_op(t, client);
     const leaderless_cell *best = leaderless_best(op);
     const bool reads = op->value == 0;
-    uint32_t body[(sizeof(leaderless_result) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
+    uint32_t body[(sizeof(leaderless_result) / sizeof(uint32_t)) + DLAB_LEADERLESS_QUORUM_KV_WIDTH_MAX];
     leaderless_result result = { .header = { .client = client, .sequence = op->sequence, .key = op->key },
                                  .refused = refused };
     const uint32_t value = leaderless_visible(reads ? best->value : op->value);
@@ -275,7 +275,7 @@ static void put_sibling(const step_context *t, uint32_t client, const uint32_t *
     const dlab_leaderless_quorum_kv *c = t->c;
     leaderless_operation *op = leaderless_op(t, client);
     leaderless_cell *own = leaderless_cell_of(t, op->key);
-    uint32_t storage[(sizeof(leaderless_sibling) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
+    uint32_t storage[(sizeof(leaderless_sibling) / sizeof(uint32_t)) + DLAB_LEADERLESS_QUORUM_KV_WIDTH_MAX];
     leaderless_sibling *fresh = (leaderless_sibling *)(void *)storage;
     const bool by_client = t->p->siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS;
     *fresh = (leaderless_sibling){ .value = op->value, .writer = by_client ? client : t->node };

@@ -25,9 +25,16 @@ static leaderless_reader *reader_of(const dlab_leaderless_quorum_kv *c, const dl
 {
     return (leaderless_reader *)(void *)((unsigned char *)(uintptr_t)s + c->context);
 }
+
+/* The version vector that the client has for the key of its operation. One of another key is forgotten. */
 static uint32_t *read_of(const dlab_leaderless_quorum_kv *c, const dlab_client *s)
 {
-    return (uint32_t *)(void *)(reader_of(c, s) + 1) + (size_t)s->key * c->width;
+    uint32_t *vector = leaderless_context(c, reader_of(c, s), s->key);
+    if (c->contexts == c->clients.keys) return vector;
+    uint32_t *key = leaderless_context(c, reader_of(c, s), 0) + c->contexts * c->width + s->key % c->contexts;
+    if (*key != s->key) memset(vector, 0, c->width * sizeof *vector);
+    *key = s->key;
+    return vector;
 }
 
 /* The server that the client has drawn. If a replica must coordinate and that server is none, a hash picks
@@ -45,7 +52,7 @@ static uint32_t coordinator_of(const dlab_leaderless_quorum_kv *c, uint32_t node
 static void send_operation(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
     const dlab_leaderless_quorum_kv *c = protocol;
-    uint32_t body[sizeof(leaderless_header) / sizeof(uint32_t) + DLAB_CLIENTS_MAX];
+    uint32_t body[sizeof(leaderless_header) / sizeof(uint32_t) + DLAB_LEADERLESS_QUORUM_KV_WIDTH_MAX];
     const leaderless_header header = { .client = node - c->servers, .sequence = s->sequence, .key = s->key };
     const bool reads = s->kind == DLAB_CLIENT_READ;
     const size_t vector = reads ? 0 : c->width * sizeof *body;
@@ -142,6 +149,9 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
 
 static size_t in_words(size_t bytes) { return (bytes + 7) & ~(size_t)7; }
 
+/* A client keeps a version vector for each key as long as that takes little memory. */
+enum { CONTEXTS_SHARED = 256, CONTEXT_KEYS_MAX = 10000, CONTEXT_CLIENTS_MAX = 1000 };
+
 static void lay_out(dlab_leaderless_quorum_kv *c)
 {
     const bool siblings = c->p.conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS;
@@ -158,6 +168,9 @@ static void lay_out(dlab_leaderless_quorum_kv *c)
     c->silent = c->live + 8;
     c->ops = c->silent + c->servers * sizeof(int64_t);
     c->context = in_words(dlab_client_bytes(&c->clients));
+    const bool few =
+        keys <= CONTEXTS_SHARED || (keys <= CONTEXT_KEYS_MAX && c->clients.clients <= CONTEXT_CLIENTS_MAX);
+    c->contexts = few || !siblings ? c->clients.keys : CONTEXTS_SHARED;
     c->grace_ns = c->bugs.forgets_deletes ? 0 : dlab_ns(c->p.gc_grace);
 }
 
@@ -169,7 +182,8 @@ dlab_core dlab_leaderless_quorum_kv_core(dlab_leaderless_quorum_kv *c)
     c->clients.send = send_operation;
     lay_out(c);
     const size_t server = c->ops + c->clients.clients * c->op;
-    const size_t reads = sizeof(leaderless_reader) + c->clients.keys * c->width * sizeof(uint32_t);
+    const size_t reads = sizeof(leaderless_reader) +
+                         c->contexts * (c->width + (c->contexts < c->clients.keys)) * sizeof(uint32_t);
     const size_t client =
         in_words(c->context + (c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT ? c->op : reads));
     /* Enough for two phases with their hints and notes, or for one round of pings and handoffs. */
@@ -190,5 +204,7 @@ dlab_core dlab_leaderless_quorum_kv_core(dlab_leaderless_quorum_kv *c)
                         .show = dlab_leaderless_quorum_kv_show,
                         .describe = dlab_leaderless_quorum_kv_describe,
                         .role = role,
-                        .lane = lane };
+                        .lane = lane,
+                        .first_small = c->servers,
+                        .small_bytes = client };
 }

@@ -75,7 +75,8 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
     DLAB_FIELD(
         dlab_leaderless_quorum_kv_params, context, .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_CONTEXTS),
         .doc = "Which siblings a write replaces. last_reply: those in the last reply that its client got "
-               "for this key; none: it does not say, so it replaces nothing."),
+               "for this key (above 10,000 keys or 1000 clients, a client remembers at most 256 keys); none: "
+               "it does not say, so it replaces nothing."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, sibling_limit, .dflt = 100, .min = 1,
                .max = DLAB_LEADERLESS_QUORUM_KV_SIBLINGS_MAX, .low = 10, .high = 1000, .log_scale = true,
                .doc = "Most siblings of a key. Writes that would add one more are refused."),
@@ -121,6 +122,11 @@ int dlab_leaderless_quorum_kv_params_check(const dlab_leaderless_quorum_kv_param
         return dlab_fail(err, DLAB_EINVAL,
                          "coordinator=client cannot count writes: conflict=siblings needs a "
                          "server for that");
+    if (p->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS && entries > DLAB_LEADERLESS_QUORUM_KV_WIDTH_MAX)
+        return dlab_fail(
+            err, DLAB_ERANGE,
+            "clients = %lld, but siblings_policy=vv_clients counts at most %d in a version vector; use dvv",
+            (long long)entries, DLAB_LEADERLESS_QUORUM_KV_WIDTH_MAX);
     if (p->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS &&
         p->sibling_limit * (4 + entries) * 4 > DLAB_BODY_MAX - 8192)
         return dlab_fail(err, DLAB_EINVAL,

@@ -8,7 +8,7 @@
 #include <distlab/world.h>
 
 #include "engine/scene/scene.h"
-#include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
+#include "models/replication/leaderless_quorum_kv/replicas.h"
 
 #define DLAB_LEADERLESS_QUORUM_KV_TIMERS(X)                   \
     DLAB_CLIENT_TIMERS(X, DLAB_LEADERLESS_QUORUM_KV_TIMER)    \
@@ -85,11 +85,17 @@ typedef struct leaderless_result {
     uint32_t refused, siblings, stale, unused; /* stale: siblings that another one had replaced */
 } leaderless_result;
 
-/* The numbers of siblings in a client's last reply. It is followed, for each key, by the version vector of
- * the last reply about that key. */
+/* The numbers of siblings in a client's last reply. It is followed by `contexts` version vectors: those of the
+ * last replies about its keys. If keys share them, the key of each vector follows. */
 typedef struct leaderless_reader {
     uint32_t siblings, stale;
 } leaderless_reader;
+
+static inline uint32_t *leaderless_context(const dlab_leaderless_quorum_kv *c,
+                                           const leaderless_reader *reader, uint32_t key)
+{
+    return (uint32_t *)(uintptr_t)(reader + 1) + (size_t)(key % c->contexts) * c->width;
+}
 
 /* One batch of anti-entropy: digests of the keys that both servers store, from `first` up to `next`. */
 enum { LEADERLESS_COMPARED_MAX = 32 };
@@ -129,6 +135,18 @@ static inline leaderless_operation *leaderless_op(const step_context *t, uint32_
 static inline leaderless_cell *leaderless_best(leaderless_operation *op)
 {
     return (leaderless_cell *)(void *)(op + 1);
+}
+
+/* A server's copy of a key, and its hints, for those who watch a world. */
+static inline const leaderless_cell *leaderless_cell_at(const dlab_leaderless_quorum_kv *c,
+                                                        const dlab_world *w, uint32_t server, uint32_t key)
+{
+    return leaderless_cell_of(&(step_context){ .c = c, .state = dlab_world_state(w, server) }, key);
+}
+static inline const leaderless_hint *leaderless_hints_at(const dlab_leaderless_quorum_kv *c,
+                                                         const dlab_world *w, uint32_t server)
+{
+    return leaderless_hint_of(&(step_context){ .c = c, .state = dlab_world_state(w, server) }, 0);
 }
 
 /* The server that holds replica i of a key. */
@@ -234,6 +252,9 @@ const leaderless_cell *dlab_leaderless_quorum_kv_read_cell(const step_context *t
 /* Send a message whose body is a header and a cell. */
 void dlab_leaderless_quorum_kv_send_cell(const step_context *t, uint32_t to, unsigned kind,
                                          const leaderless_header *header, const leaderless_cell *cell);
+
+/* The number of hints that a server keeps; of one that is down, those on its disk. */
+uint32_t dlab_leaderless_quorum_kv_hint_count(const step_context *t, bool down);
 
 void dlab_leaderless_quorum_kv_server_step(const dlab_leaderless_quorum_kv *c, uint32_t node, void *state,
                                            const dlab_input *in, dlab_outputs *out);

@@ -123,7 +123,8 @@ static inline uint32_t dot_number(uint64_t version) { return (uint32_t)version; 
 enum {
     DLAB_LEADERLESS_QUORUM_KV_SERVERS_MAX = 64,
     DLAB_LEADERLESS_QUORUM_KV_REPLICAS_MAX = 16,
-    DLAB_LEADERLESS_QUORUM_KV_SIBLINGS_MAX = 1000
+    DLAB_LEADERLESS_QUORUM_KV_SIBLINGS_MAX = 1000,
+    DLAB_LEADERLESS_QUORUM_KV_WIDTH_MAX = 1000 /* entries of a version vector */
 };
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_leaderless_quorum_kv_fields). */
@@ -162,13 +163,15 @@ typedef struct dlab_leaderless_quorum_kv {
     uint32_t servers;
     dlab_client_rules clients;
     dlab_leaderless_quorum_kv_bugs bugs;
-    bool notes_writes; /* a server notes each value that replaces its copy */
+    bool notes_writes;                    /* a server notes each value that replaces its copy */
+    struct leaderless_replicas *replicas; /* learns which keys the servers change; NULL: nobody counts */
     /* Derived from the members above by dlab_leaderless_quorum_kv_core. */
     uint32_t width, row;             /* entries of a version vector; words of a sibling */
     size_t cell;                     /* bytes of a key */
     size_t hints, live, silent, ops; /* where these begin in the state of a server */
     size_t op, context; /* bytes of an operation; offset of what a client keeps after its dlab_client */
     int64_t grace_ns;
+    uint32_t contexts; /* version vectors that a client keeps: one for each key, or fewer that keys share */
 } dlab_leaderless_quorum_kv;
 
 extern const dlab_trace_schema dlab_leaderless_quorum_kv_schema;

@@ -13,6 +13,7 @@
 #include <distlab/trial.h>
 
 #include "models/replication/leaderless_quorum_kv/search.h"
+#include "models/replication/leaderless_quorum_kv/internal.h"
 #include "models/replication/leaderless_quorum_kv/monitor.h"
 
 #define TAIL "delay=lognormal(median=1ms,p99=50ms) keys=1 client_rate=5000 duration=2 heal_time=0 reps=20 "
@@ -166,6 +167,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     monitor.forgets = !keeps_writes(p, ctx->pool);
     if (dlab_leaderless_quorum_kv_monitor_open(&monitor, dlab_trial_has_crashes(&p->trial, ctx->pool), ctx))
         return ctx->err.code;
+    kv.replicas = &monitor.replicas;
     dlab_trial trial = {
         .params = &p->trial,
         .core = &core,
@@ -192,10 +194,28 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     return dlab_trial_close(&trial, code);
 }
 
+/* A server has space for every key, and with siblings for sibling_limit values of each. */
+static int check_size(const params *p, dlab_error *err)
+{
+    enum { SERVER_BYTES_MAX = 1 << 30 };
+    dlab_leaderless_quorum_kv kv = store_of(p);
+    dlab_disks disks;
+    const bool has_disks = dlab_leaderless_quorum_kv_disks(&p->store, &disks);
+    const double most = has_disks ? (double)DLAB_DISK_BYTES_MAX : (double)SERVER_BYTES_MAX;
+    (void)dlab_leaderless_quorum_kv_core(&kv);
+    const double key = (double)(kv.cell + sizeof(leaderless_hint));
+    if ((double)p->clients.keys * key <= most) return DLAB_OK;
+    return dlab_fail(err, DLAB_ERANGE,
+                     "keys = %lld, but with sibling_limit = %lld %s holds at most %.0f keys: lower either",
+                     (long long)p->clients.keys, (long long)p->store.sibling_limit,
+                     has_disks ? "a disk" : "a server", floor(most / key));
+}
+
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     if (dlab_leaderless_quorum_kv_params_check(&p->store, p->nodes, &p->clients, err)) return err->code;
+    if (check_size(p, err)) return err->code;
     return dlab_trial_check(&p->trial, p->nodes, p->nodes + p->clients.clients, pool, err);
 }
 

@@ -1,5 +1,4 @@
 /* See monitor.h. Compares each reply with the acknowledged writes, and samples the replicas. */
-#include "engine/containers/ring.h"
 #include "models/replication/leaderless_quorum_kv/monitor.h"
 
 #include <distlab/vocabulary.h>
@@ -7,6 +6,7 @@
 #include "models/replication/leaderless_quorum_kv/internal.h"
 
 enum { EVENT_SAMPLE = DLAB_EVENT_MODEL };
+enum { KEYS_RECOUNTED_MAX = 1000 };
 
 #define METRIC(m, ...) DLAB_FIELD(dlab_leaderless_quorum_kv_metrics, m, __VA_ARGS__)
 const dlab_field dlab_leaderless_quorum_kv_metric_fields[] = {
@@ -36,11 +36,7 @@ const dlab_field dlab_leaderless_quorum_kv_metric_fields[] = {
     DLAB_END,
 };
 
-typedef struct replicas_row {
-    double time;
-    int64_t divergent, hints, tombstones, siblings;
-} replicas_row;
-#define COLUMN(m, ...) DLAB_FIELD(replicas_row, m, __VA_ARGS__)
+#define COLUMN(m, ...) DLAB_FIELD(leaderless_replicas_row, m, __VA_ARGS__)
 static const dlab_field replicas_columns[] = {
     COLUMN(time, .unit = "s", .max = INFINITY, .doc = "When."),
     COLUMN(divergent, .max = INFINITY, .doc = "Keys whose running replicas differ."),
@@ -66,7 +62,7 @@ const dlab_table dlab_leaderless_quorum_kv_tables[] = {
     { .name = "replicas",
       .doc = "The replicas over time.",
       .columns = replicas_columns,
-      .row_size = sizeof(replicas_row),
+      .row_size = sizeof(leaderless_replicas_row),
       .series = true },
     { .name = "visibility",
       .doc = "How soon reads see the last write.",
@@ -80,7 +76,7 @@ int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x,
 {
     const size_t keys = x->kv->clients.keys, clients = x->kv->clients.clients + 1;
     x->ctx = ctx;
-    x->recent = dlab_alloc(ctx, keys * DLAB_LEADERLESS_QUORUM_KV_RECENT, sizeof *x->recent);
+    x->latest = dlab_alloc(ctx, keys, sizeof *x->latest);
     x->newest = dlab_alloc(ctx, keys, sizeof *x->newest);
     x->undone = dlab_alloc(ctx, keys, sizeof *x->undone);
     x->count = dlab_alloc(ctx, keys, sizeof *x->count);
@@ -89,11 +85,12 @@ int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x,
     if (crashes) x->last = dlab_alloc(ctx, keys, sizeof *x->last);
     for (int i = 1; i < DLAB_LEADERLESS_QUORUM_KV_AGES; i++)
         x->ages[i] = dlab_ns(1e-4 * pow(10, (i - 1) / 4.));
-    return ctx->err.code;
+    return ctx->err.code ? ctx->err.code : dlab_leaderless_quorum_kv_replicas_open(&x->replicas, x->kv, ctx);
 }
 
 void dlab_leaderless_quorum_kv_monitor_close(dlab_leaderless_quorum_kv_monitor *x)
 {
+    dlab_rows_free(&x->recent, x->ctx->arena.memory);
     dlab_rows_free(&x->acked, x->ctx->arena.memory);
 }
 
@@ -141,8 +138,8 @@ static int64_t outdated_since(const dlab_leaderless_quorum_kv_monitor *x, uint32
                               int64_t begun)
 {
     int64_t since = begun;
-    for (uint32_t i = 0; i < DLAB_LEADERLESS_QUORUM_KV_RECENT; i++) {
-        const dlab_leaderless_quorum_kv_write *write = &x->recent[key * DLAB_LEADERLESS_QUORUM_KV_RECENT + i];
+    for (uint32_t i = 0, row = x->latest[key]; i < x->count[key]; i++, row = x->recent.rows[row].next) {
+        const dlab_leaderless_quorum_kv_write *write = &x->recent.rows[row];
         if (write->time < since && misses(got, write)) since = write->time;
     }
     return since;
@@ -205,6 +202,25 @@ static int remember(dlab_leaderless_quorum_kv_monitor *x, uint32_t key,
     return DLAB_OK;
 }
 
+/* Add a write to the ring of its key. In a full ring it takes the row of the oldest. */
+static int add_recent(dlab_leaderless_quorum_kv_monitor *x, uint32_t key,
+                      dlab_leaderless_quorum_kv_write write)
+{
+    const uint32_t latest = x->latest[key];
+    if (x->count[key] == DLAB_LEADERLESS_QUORUM_KV_RECENT) {
+        x->latest[key] = x->recent.rows[latest].next;
+        write.next = x->recent.rows[x->latest[key]].next;
+        x->recent.rows[x->latest[key]] = write;
+        return DLAB_OK;
+    }
+    const uint32_t row = (uint32_t)x->recent.count;
+    write.next = x->count[key] > 0 ? x->recent.rows[latest].next : row;
+    if (dlab_rows_push(&x->recent, x->ctx->arena.memory, &x->ctx->err, write)) return x->ctx->err.code;
+    if (x->count[key]++ > 0) x->recent.rows[latest].next = row;
+    x->latest[key] = row;
+    return DLAB_OK;
+}
+
 static int record_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uint32_t client,
                         const dlab_client *s)
 {
@@ -212,7 +228,7 @@ static int record_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uin
     const dlab_leaderless_quorum_kv *c = x->kv;
     const leaderless_reader *reader =
         (const leaderless_reader *)(const void *)((const unsigned char *)s + c->context);
-    const uint32_t *seen = c->width > 0 ? (const uint32_t *)(reader + 1) + (size_t)s->key * c->width : NULL;
+    const uint32_t *seen = c->width > 0 ? leaderless_context(c, reader, s->key) : NULL;
     const answer got = { .version = s->version, .value = (uint32_t)s->answer, .seen = seen };
     dlab_leaderless_quorum_kv_write *newest = &x->newest[s->key];
     const bool measured = now >= x->from;
@@ -227,8 +243,7 @@ static int record_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uin
     if (seen != NULL || misses(&(answer){ .version = newest->version, .value = newest->value }, &write) ||
         newest->time == 0)
         *newest = write;
-    x->recent[s->key * DLAB_LEADERLESS_QUORUM_KV_RECENT +
-              dlab_ring_slot(0, x->count[s->key]++, DLAB_LEADERLESS_QUORUM_KV_RECENT)] = write;
+    if (add_recent(x, s->key, write)) return x->ctx->err.code;
     if (seen != NULL || !misses(&got, &x->least[client])) return remember(x, s->key, &write);
     x->m->lost += measured && !x->over;
     dlab_trial_undo(x->trial, write.value);
@@ -237,31 +252,18 @@ static int record_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uin
 
 /* --- Writes lost in crashes */
 
-static const leaderless_cell *cell_of(const dlab_leaderless_quorum_kv *c, const dlab_world *w,
-                                      uint32_t server, uint32_t key)
-{
-    return (const leaderless_cell *)(const void *)((const unsigned char *)dlab_world_state(w, server) +
-                                                   key * c->cell);
-}
-
-static const leaderless_hint *hints_of(const dlab_leaderless_quorum_kv *c, const dlab_world *w,
-                                       uint32_t server)
-{
-    return (const leaderless_hint *)(const void *)((const unsigned char *)dlab_world_state(w, server) +
-                                                   c->hints);
-}
-
 /* Is this write, or a newer one, held by a replica or by a server with a hint? A crashed server holds what
  * its disk has. */
 static bool is_kept(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uint32_t key,
                     const dlab_leaderless_quorum_kv_write *write)
 {
     for (uint32_t i = 0; i < c->servers; i++) {
-        const leaderless_cell *cell = cell_of(c, w, i, key);
+        const leaderless_cell *cell = leaderless_cell_at(c, w, i, key);
         const answer has = { .version = (uint64_t)cell->time,
                              .value = cell->value == LEADERLESS_TOMBSTONE ? 0 : cell->value,
                              .seen = c->width > 0 ? leaderless_seen(cell) : NULL };
-        const bool counts = leaderless_slot(c, key, i) < c->p.n || hints_of(c, w, i)[key].owed != 0;
+        const bool counts =
+            leaderless_slot(c, key, i) < c->p.n || leaderless_hints_at(c, w, i)[key].owed != 0;
         if (counts && cell->value != 0 && !misses(&has, write)) return true;
     }
     return false;
@@ -320,54 +322,17 @@ int dlab_leaderless_quorum_kv_monitor_output(void *monitor, dlab_world *w, uint3
 
 /* --- Replicas */
 
-static bool is_running(const dlab_world *w, uint32_t server)
-{
-    return w->nodes[server].status != DLAB_NODE_DOWN;
-}
-
-static void sample_key(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uint32_t key,
-                       replicas_row *row)
-{
-    uint64_t first = 0;
-    bool any = false, differ = false;
-    for (uint32_t i = 0; i < c->p.n; i++) {
-        const uint32_t server = leaderless_replica(c, key, i);
-        if (!is_running(w, server)) continue;
-        const leaderless_cell *cell = cell_of(c, w, server, key);
-        const bool over = dlab_leaderless_quorum_kv_cell_expired(c, cell, dlab_world_now(w));
-        const uint64_t digest = over ? 0 : dlab_leaderless_quorum_kv_cell_digest(c, cell);
-        differ = differ || (any && digest != first);
-        first = digest;
-        any = true;
-        row->tombstones += cell->value == LEADERLESS_TOMBSTONE && !over;
-        if (cell->count > row->siblings) row->siblings = cell->count;
-    }
-    row->divergent += differ;
-}
-
-static int sample_replicas(const dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w, replicas_row *row)
-{
-    const dlab_leaderless_quorum_kv *c = x->kv;
-    *row = (replicas_row){ .time = (double)dlab_world_now(w) * 1e-9 };
-    for (uint32_t key = 0; key < c->clients.keys; key++) sample_key(c, w, key, row);
-    for (uint32_t i = 0; i < c->servers; i++) {
-        const leaderless_hint *hints = hints_of(c, w, i);
-        for (uint32_t key = 0; key < c->clients.keys && is_running(w, i); key++)
-            row->hints += leaderless_size(hints[key].owed);
-    }
-    return dlab_step(x->ctx, c->clients.keys / 32 + 1);
-}
-
 int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const dlab_event *e)
 {
     dlab_leaderless_quorum_kv_monitor *x = monitor;
-    replicas_row row;
-    if (sample_replicas(x, w, &row) || dlab_emit(x->ctx, DLAB_LEADERLESS_QUORUM_KV_REPLICAS_TABLE, &row))
+    const leaderless_replicas_row *row = &x->replicas.row;
+    if (dlab_leaderless_quorum_kv_replicas_sample(&x->replicas, x->kv, w) ||
+        dlab_emit(x->ctx, DLAB_LEADERLESS_QUORUM_KV_REPLICAS_TABLE, row))
         return x->ctx->err.code;
     if (dlab_recording(x->ctx))
-        dlab_scene_value(x->ctx->scene, e->time, DLAB_NOBODY, "divergent", (double)row.divergent);
+        dlab_scene_value(x->ctx->scene, e->time, DLAB_NOBODY, "divergent", (double)row->divergent);
     if (e->time >= x->from && !x->over) {
-        x->m->divergent_fraction.num += (double)row.divergent;
+        x->m->divergent_fraction.num += (double)row->divergent;
         x->m->divergent_fraction.den += x->kv->clients.keys;
     }
     return dlab_world_at(w, e->time + dlab_ns(x->sample_interval), EVENT_SAMPLE, 0, 0, 0);
@@ -375,9 +340,18 @@ int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const 
 
 int dlab_leaderless_quorum_kv_monitor_end(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w)
 {
-    replicas_row row;
-    if (count_lost(x, w) || sample_replicas(x, w, &row)) return x->ctx->err.code;
+    if (count_lost(x, w) || dlab_leaderless_quorum_kv_replicas_sample(&x->replicas, x->kv, w))
+        return x->ctx->err.code;
+    const leaderless_replicas_row row = x->replicas.row;
     x->m->divergent_keys = row.divergent;
+    /* Where it is cheap, make sure that no change has gone unnoticed. */
+    if (x->kv->clients.keys <= KEYS_RECOUNTED_MAX &&
+        (dlab_leaderless_quorum_kv_replicas_recount(&x->replicas, x->kv, w) ||
+         DLAB_CHECK(&x->ctx->err, row.divergent == x->replicas.row.divergent &&
+                                      row.hints == x->replicas.row.hints &&
+                                      row.tombstones == x->replicas.row.tombstones &&
+                                      row.siblings == x->replicas.row.siblings)))
+        return x->ctx->err.code;
     for (uint32_t i = 0; i < DLAB_LEADERLESS_QUORUM_KV_AGES; i++) {
         const dlab_leaderless_quorum_kv_visibility seen = { .age = (double)x->ages[i] * 1e-9,
                                                             .reads = (int64_t)x->reads[i],

@@ -5,7 +5,7 @@
 #include <distlab/trial.h>
 
 #include "engine/containers/rows.h"
-#include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
+#include "models/replication/leaderless_quorum_kv/replicas.h"
 
 /* Metrics, as a model holds them: DLAB_GROUP(metrics, seen, dlab_leaderless_quorum_kv_metric_fields). */
 typedef struct dlab_leaderless_quorum_kv_metrics {
@@ -29,7 +29,8 @@ enum { DLAB_LEADERLESS_QUORUM_KV_RECENT = 16, DLAB_LEADERLESS_QUORUM_KV_AGES = 2
 typedef struct dlab_leaderless_quorum_kv_write {
     int64_t time; /* of the acknowledgement; 0: none */
     uint64_t version;
-    uint32_t value, unused;
+    uint32_t value;
+    uint32_t next; /* in `recent`: the row of the next write in its ring */
 } dlab_leaderless_quorum_kv_write;
 
 /* Reads that began at this age of their key's last acknowledged write, and how many of them returned that
@@ -55,13 +56,15 @@ typedef struct dlab_leaderless_quorum_kv_monitor {
     bool over;    /* measurement has ended; only lost writes and undone deletes still count */
     dlab_ctx *ctx;
     dlab_trial *trial; /* gets the effects of writes */
-    /* By key: a ring of its last DLAB_LEADERLESS_QUORUM_KV_RECENT acknowledged writes. */
-    dlab_leaderless_quorum_kv_write *recent;
+    leaderless_replicas replicas;
+    /* The last DLAB_LEADERLESS_QUORUM_KV_RECENT acknowledged writes of each key, linked to a ring. */
+    DLAB_TYPED_ROWS(dlab_leaderless_quorum_kv_write) recent;
+    uint32_t *latest;                        /* by key: the row of its last write in `recent` */
     dlab_leaderless_quorum_kv_write *newest; /* by key: the write with the highest version */
     dlab_leaderless_quorum_kv_write *least;  /* by client: `newest` of its key when its operation began */
     int64_t *invoked;                        /* by client: when its operation began */
     uint64_t *undone;                        /* by key: the version of the last delete that was undone */
-    uint32_t *count;                         /* by key: acknowledged writes */
+    uint8_t *count;                          /* by key: its rows in `recent` */
     DLAB_TYPED_ROWS(leaderless_acked_write) acked; /* all acknowledged writes, if servers crash */
     uint32_t *last; /* by key: its last row of `acked`, plus one; NULL if no server crashes */
     int64_t ages[DLAB_LEADERLESS_QUORUM_KV_AGES]; /* the lower bound of each age class, in ns */

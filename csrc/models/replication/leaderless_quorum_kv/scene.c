@@ -31,17 +31,16 @@ void dlab_leaderless_quorum_kv_show(const dlab_core *core, const dlab_shown *nod
     const step_context t = { .c = c, .state = (unsigned char *)(uintptr_t)node->state };
     const dlab_place copies = DLAB_PLACE("copies", node->node);
     char text[FIELDS_MAX];
-    uint32_t hints = 0;
     if (node->node >= c->servers) return;
-    for (uint32_t key = 0; key < c->clients.keys; key++) {
+    for (uint32_t key = 0; key < c->clients.keys && key < KEYS_SHOWN; key++) {
         const leaderless_cell *cell = leaderless_cell_of(&t, key);
-        hints += leaderless_size(leaderless_hint_of(&t, key)->owed);
-        if (key < KEYS_SHOWN && cell->value != 0)
+        if (cell->value != 0)
             dlab_scene_put(node->scene, node->time, copies, key, "copy replica=%d %s",
                            leaderless_slot(c, key, node->node) < c->p.n, cell_fields(c, cell, text));
     }
     dlab_scene_prune(node->scene, node->time, copies, node->down ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
-    dlab_scene_value(node->scene, node->time, node->node, "hints", hints);
+    dlab_scene_value(node->scene, node->time, node->node, "hints",
+                     dlab_leaderless_quorum_kv_hint_count(&t, node->down));
     dlab_scene_value(node->scene, node->time, DLAB_NOBODY, "overlap", c->p.r + c->p.w > c->p.n);
 }
 

@@ -6,7 +6,8 @@
 
 /* The start of a server's volatile state. */
 typedef struct leaderless_volatile {
-    uint32_t hands_over, unused; /* 1 while the handoff timer is set */
+    uint32_t hands_over; /* 1 while the handoff timer is set */
+    uint32_t hints;      /* of all keys */
 } leaderless_volatile;
 
 static leaderless_volatile *live_of(const step_context *t)
@@ -34,6 +35,7 @@ void dlab_leaderless_quorum_kv_send_cell(const step_context *t, uint32_t to, uns
 
 void dlab_leaderless_quorum_kv_persist(const step_context *t, uint32_t key)
 {
+    leaderless_replicas_touch(t->c->replicas, key);
     if (t->p->flush_interval > 0) return; /* flush() writes all keys later */
     dlab_persist(t->out, key * t->c->cell,
                  dlab_leaderless_quorum_kv_cell_length(t->c, leaderless_cell_of(t, key)), false, 0);
@@ -43,6 +45,7 @@ void dlab_leaderless_quorum_kv_store_cell(const step_context *t, uint32_t key, c
                                           bool blindly)
 {
     leaderless_cell *own = leaderless_cell_of(t, key);
+    if (t->c->width > 0) leaderless_replicas_touch(t->c->replicas, key); /* any merge may renew a tombstone */
     if (blindly && t->c->width == 0) *own = *cell;
     else if (!dlab_leaderless_quorum_kv_cell_merge(t->c, own, cell)) return;
     dlab_leaderless_quorum_kv_persist(t, key);
@@ -58,11 +61,21 @@ const leaderless_cell *dlab_leaderless_quorum_kv_read_cell(const step_context *t
                      length = dlab_leaderless_quorum_kv_cell_length(t->c, own);
         memset((unsigned char *)own + sizeof *own + counted, 0, length - sizeof *own - counted);
         *own = (leaderless_cell){ .time = counted > 0 ? own->time : 0 };
+        leaderless_replicas_touch(t->c->replicas, key);
     }
     return own;
 }
 
 /* --- Hints */
+
+uint32_t dlab_leaderless_quorum_kv_hint_count(const step_context *t, bool down)
+{
+    uint32_t count = 0;
+    if (!down) return live_of(t)->hints;
+    for (uint32_t key = 0; key < t->c->clients.keys; key++)
+        count += leaderless_size(leaderless_hint_of(t, key)->owed);
+    return count;
+}
 
 static bool is_within_window(const step_context *t, uint32_t server)
 {
@@ -84,6 +97,7 @@ void dlab_leaderless_quorum_kv_schedule_handoff(const step_context *t)
 
 static void persist_hint(const step_context *t, uint32_t key)
 {
+    leaderless_replicas_touch(t->c->replicas, key);
     if (t->p->flush_interval <= 0)
         dlab_persist(t->out, t->c->hints + key * sizeof(leaderless_hint), sizeof(leaderless_hint), false, 0);
 }
@@ -103,6 +117,7 @@ void dlab_leaderless_quorum_kv_add_hints(const step_context *t, uint32_t key, co
     for (uint32_t left = fresh & ~hint->owed; left != 0; left &= left - 1)
         dlab_remark(t->out, DLAB_LEADERLESS_QUORUM_KV_NOTE_HINT, key, (uint64_t)__builtin_ctz(left));
     if ((fresh & ~hint->owed) != 0) {
+        live_of(t)->hints += leaderless_size(fresh & ~hint->owed);
         hint->owed |= fresh;
         persist_hint(t, key);
     }
@@ -119,6 +134,7 @@ static void confirm(const step_context *t, const leaderless_header *header, cons
         (int64_t)message_version(m) < own->time)
         return;
     hint->owed &= ~leaderless_bit(header->slot);
+    live_of(t)->hints--;
     persist_hint(t, header->key);
     if (hint->owed != 0 || leaderless_slot(t->c, header->key, t->node) < t->p->n) return;
     memset(own, 0, dlab_leaderless_quorum_kv_cell_length(t->c, own));
@@ -137,7 +153,8 @@ static void hand_over(const step_context *t)
         dlab_send(t->out, i, DLAB_LEADERLESS_QUORUM_KV_PING, 0, 0, NULL, 0);
         waits = true;
     }
-    for (uint32_t key = 0; key < c->clients.keys && sent < LEADERLESS_HANDED_OVER_MAX; key++) {
+    const uint32_t keys = live_of(t)->hints > 0 ? c->clients.keys : 0;
+    for (uint32_t key = 0; key < keys && sent < LEADERLESS_HANDED_OVER_MAX; key++) {
         for (uint32_t left = leaderless_hint_of(t, key)->owed; left != 0; left &= left - 1) {
             const uint32_t slot = (uint32_t)__builtin_ctz(left), server = leaderless_replica(c, key, slot);
             const leaderless_header header = { .key = key, .phase = PHASE_HANDOFF, .slot = (uint8_t)slot };
@@ -286,8 +303,10 @@ static void start(const step_context *t)
         dlab_set_timer(t->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_COMPARE, 0, dlab_ns(p->anti_entropy));
     if (p->flush_interval > 0)
         dlab_set_timer(t->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_FLUSH, 0, dlab_ns(p->flush_interval));
-    if (t->in->restarted) dlab_remark(t->out, DLAB_LEADERLESS_QUORUM_KV_NOTE_BACK, 0, 0);
-    if (t->in->restarted && p->hint_ttl > 0) dlab_leaderless_quorum_kv_schedule_handoff(t);
+    if (!t->in->restarted) return;
+    live_of(t)->hints = dlab_leaderless_quorum_kv_hint_count(t, true);
+    dlab_remark(t->out, DLAB_LEADERLESS_QUORUM_KV_NOTE_BACK, 0, 0);
+    if (p->hint_ttl > 0) dlab_leaderless_quorum_kv_schedule_handoff(t);
 }
 
 static void flush(const step_context *t)
