@@ -88,7 +88,7 @@ static void begin_operation(const application_context *t, uint32_t slot, uint32_
     s->tries = s->asks_leader = s->failed = 0;
     dlab_remark(t->out, DLAB_LEADER_FOLLOWER_STORE_INVOKES, slot, kind == DLAB_CLIENT_WRITE ? s->value : 0);
     send_request(t, slot);
-    if (!t->c->by_hand)
+    if (!t->c->skips_timeouts)
         dlab_set_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_GIVE_UP, slot + 1, t->c->give_up_ns,
                            t->c->give_up_ns);
 }
@@ -101,7 +101,7 @@ static void end_session(const application_context *t, uint32_t slot)
 }
 
 /* Schedule the session's next read after a pause, or end the session if it has no reads left. */
-static void continue_session(const application_context *t, uint32_t slot, const dlab_sampler *pause)
+static inline void continue_session(const application_context *t, uint32_t slot, const dlab_sampler *pause)
 {
     const leader_follower_session *s = &t->app->sessions[slot];
     if (t->c->by_hand || t->c->pooled) return;
@@ -184,7 +184,7 @@ static void take_reply(const application_context *t, const dlab_message *m, lead
                                                     message_position(m));
     s->before = s->seen;
     s->as_of = ((const leader_follower_header *)m->body)->applied;
-    if (!t->c->by_hand) dlab_cancel_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_GIVE_UP, slot + 1);
+    if (!t->c->skips_timeouts) dlab_cancel_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_GIVE_UP, slot + 1);
     if (m->kind == DLAB_LEADER_FOLLOWER_STORE_VALUE && s->version < s->own && vouched)
         dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_MISSES, 0, 0);
     dlab_remark(t->out, DLAB_LEADER_FOLLOWER_STORE_ANSWERED, slot, reply_value(m));

@@ -299,7 +299,7 @@ static __attribute__((noinline)) int double_logs(store_component *x, dlab_world 
 static bool keep_space(void *arg, dlab_world *w)
 {
     store_component *x = arg;
-    (void)dlab_leader_follower_store_driver_after(&x->driver, w);
+    if (!x->store->keeps_leader) (void)dlab_leader_follower_store_driver_after(&x->driver, w);
     const uint32_t needed = x->driver.values + x->epochs + x->store->slots + WRITES_FIRST / 4;
     return needed > x->store->capacity && double_logs(x, w) != DLAB_OK;
 }
@@ -312,7 +312,6 @@ int dlab_leader_follower_store_attach(store_component *x, dlab_trial *trial)
     x->users = dlab_alloc(ctx, (size_t)ctx->port->demand.users, sizeof *x->users);
     x->carried = dlab_alloc(ctx, c->slots, sizeof *x->carried);
     x->silent_since = dlab_alloc(ctx, c->applications * c->servers, sizeof *x->silent_since);
-    x->store->pooled = true;
     x->driver.workload.arrival_rate = 0;
     trial->on_output = follow_output;
     trial->after = keep_space;

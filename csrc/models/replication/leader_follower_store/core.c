@@ -230,7 +230,7 @@ dlab_core dlab_leader_follower_store_core(const dlab_leader_follower_store *c)
                         .nodes = c->servers + c->applications,
                         .timers = DLAB_LEADER_FOLLOWER_STORE_TIMER_COUNT,
                         .state_bytes = application > c->server_bytes ? application : c->server_bytes,
-                        .durable = c->live_offset,
+                        .durable = c->skips_disk && !c->pooled ? 0 : c->live_offset,
                         .ghost_bytes = sizeof(ghost),
                         .outputs_max = outputs + messages,
                         .bytes_max = outputs * (uint32_t)sizeof(leader_follower_header) + messages * body,

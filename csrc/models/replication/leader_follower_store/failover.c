@@ -27,7 +27,7 @@ bool dlab_leader_follower_store_has_lease(const step_context *t)
 {
     const leader_follower_peer *peers = leader_follower_peers(t);
     uint32_t confirm = 1;
-    for (uint32_t i = 0; i < t->c->servers; i++)
+    for (uint32_t i = 0; i < t->c->servers && confirm < t->c->majority; i++)
         confirm += i != t->node && t->in->now - peers[i].heard < t->c->lease_ns;
     return confirm >= t->c->majority;
 }
@@ -93,7 +93,7 @@ void dlab_leader_follower_store_lead(const step_context *t)
         peers[i] =
             (leader_follower_peer){ .sent = v->end, .attempt = 1, .heard = t->in->now - t->c->lease_ns };
     dlab_leader_follower_store_append(t, &(leader_follower_entry){ .epoch = t->hard->epoch,
-                                                                   .key = LEADER_FOLLOWER_NO_KEY,
+                                                                   .key_low = LEADER_FOLLOWER_NO_KEY,
                                                                    .flags = LEADER_FOLLOWER_CONFLICTS });
     v->began = v->matched = v->end;
     dlab_leader_follower_store_save(t, v->written + 1, v->end);

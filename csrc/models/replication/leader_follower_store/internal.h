@@ -83,13 +83,32 @@ static inline bool leader_follower_stores(const dlab_leader_follower_store *c, u
     return node < c->copies;
 }
 
+static inline bool leader_follower_waits_for_followers(const dlab_leader_follower_store *c)
+{
+    return c->p.ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
+           c->p.ack_level >= DLAB_LEADER_FOLLOWER_STORE_RECEIVED;
+}
+
 /* --- The log (log.c) */
 
 /* Append an entry to the log in memory. */
-void dlab_leader_follower_store_append(const step_context *t, const leader_follower_entry *entry);
+static inline void dlab_leader_follower_store_append(const step_context *t,
+                                                     const leader_follower_entry *entry)
+{
+    t->log[++t->v->end] = *entry;
+}
+
+/* Hand the entries from .. to to the disk. When it has written them, the log is durable up to `durable`. */
+void dlab_leader_follower_store_persist(const step_context *t, uint32_t from, uint32_t to, uint32_t durable);
 
 /* Write the entries from .. to to disk. */
-void dlab_leader_follower_store_save(const step_context *t, uint32_t from, uint32_t to);
+static inline void dlab_leader_follower_store_save(const step_context *t, uint32_t from, uint32_t to)
+{
+    if (from > to) return;
+    if (!t->c->skips_disk) dlab_leader_follower_store_persist(t, from, to, to);
+    t->v->written = to;
+    if (t->c->durable_at_once) t->v->flushed = to;
+}
 
 /* Write the epoch to disk. */
 void dlab_leader_follower_store_save_hard(const step_context *t);
@@ -148,7 +167,13 @@ void dlab_leader_follower_store_delay_over(const step_context *t);
 void dlab_leader_follower_store_worker_done(const step_context *t);
 
 /* Make the entry at this position visible to reads. */
-void dlab_leader_follower_store_make_visible(const step_context *t, uint32_t position);
+static inline void dlab_leader_follower_store_make_visible(const step_context *t, uint32_t position)
+{
+    const leader_follower_entry *e = &t->log[position];
+    if (leader_follower_has_key(e)) leader_follower_keys(t)[leader_follower_key(e)] = position;
+    t->v->applied = position;
+    if (t->v->started < position) t->v->started = position;
+}
 
 /* Rebuild the data from the log up to position `end`. */
 void dlab_leader_follower_store_rebuild(const step_context *t, uint32_t end);

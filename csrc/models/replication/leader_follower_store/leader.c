@@ -8,36 +8,41 @@ static uint32_t least(uint32_t a, uint32_t b) { return a < b ? a : b; }
 
 /* --- Shipping the log */
 
-/* Send the entries before + 1 .. before + count, with a header copied from `like`. */
-static inline void send(const step_context *t, uint32_t to, const leader_follower_ship *like, uint32_t before,
-                        uint32_t count)
+/* Add bytes to the body of the message that was sent last. */
+static inline void extend_body(dlab_outputs *out, dlab_message *m, const void *bytes, uint32_t length)
 {
-    struct {
-        leader_follower_ship head;
-        leader_follower_entry entries[LEADER_FOLLOWER_BATCH];
-        int64_t reserve_stamps[LEADER_FOLLOWER_BATCH];
-    } body; /* not zeroed: only `count` entries are sent */
+    if (length > out->bytes_max - out->bytes_used) {
+        out->overflow = true;
+        return;
+    }
+    memcpy(out->bytes + out->bytes_used, bytes, length);
+    out->bytes_used += length;
+    m->length += length;
+}
+
+/* Send the entries before + 1 .. before + count, with a header copied from `like`. */
+static void send(const step_context *t, uint32_t to, const leader_follower_ship *like, uint32_t before,
+                 uint32_t count)
+{
+    const dlab_leader_follower_store *c = t->c;
+    const leader_follower_entry *entries = &t->log[before + 1];
+    leader_follower_ship head = *like;
     double size = 0;
-    body.head = *like;
-    body.head.before = before;
-    body.head.before_epoch = t->log[before].epoch;
-    body.head.count = count;
+    head.before = before;
+    head.before_epoch = entries[-1].epoch;
+    head.count = count;
     /* A log that is held back makes the follower only as fresh as the first entry that it lacks. */
-    if (t->c->stamps_offset > 0 && like->wall != 0 && like->leader == t->node && before + count < t->v->end)
-        body.head.wall = leader_follower_stamps(t)[before + count + 1];
+    if (head.wall != 0 && c->stamps_offset > 0 && head.leader == t->node && before + count < t->v->end)
+        head.wall = leader_follower_stamps(t)[before + count + 1];
+    dlab_message *m = dlab_send(t->out, to, DLAB_LEADER_FOLLOWER_STORE_SHIP, before + count, head.epoch,
+                                &head, sizeof head);
     for (uint32_t k = 0; k < count; k++) {
-        body.entries[k] = t->log[before + 1 + k];
-        size += (double)body.entries[k].weight * t->c->p.write_size;
+        extend_body(t->out, m, &entries[k], sizeof *entries);
+        size += (double)entries[k].weight * c->p.write_size;
     }
-    if (t->c->levers != NULL) size /= t->c->levers[to].compression;
-    size_t bytes = sizeof body.head + count * sizeof *body.entries;
-    if (t->c->delay_ns > 0) {
-        memcpy((unsigned char *)&body + bytes, &leader_follower_stamps(t)[before + 1],
-               count * sizeof(int64_t));
-        bytes += count * sizeof(int64_t);
-    }
-    dlab_message *m = dlab_send(t->out, to, DLAB_LEADER_FOLLOWER_STORE_SHIP, before + count, like->epoch,
-                                &body, (uint32_t)bytes);
+    for (uint32_t k = 0; c->delay_ns > 0 && k < count; k++)
+        extend_body(t->out, m, &leader_follower_stamps(t)[before + 1 + k], sizeof(int64_t));
+    if (c->levers != NULL) size /= c->levers[to].compression;
     m->wire = (uint32_t)(64 + (size < 4e9 ? size : 4e9));
 }
 
@@ -60,19 +65,24 @@ static leader_follower_ship head(const step_context *t, bool beat)
                                    .wall = ages ? t->in->wall : 0 };
 }
 
-static void ship(const step_context *t, uint32_t to)
+/* Send a follower what it has not been sent of the log up to `last`. */
+static inline void ship_like(const step_context *t, uint32_t to, leader_follower_ship *like, uint32_t last)
 {
-    leader_follower_ship like = head(t, false);
-    const uint32_t last = shippable(t);
     leader_follower_peer *p = &leader_follower_peers(t)[to];
     const uint32_t window = t->c->levers != NULL ? t->c->levers[to].window : IN_FLIGHT_MAX;
-    like.attempt = p->attempt;
+    like->attempt = p->attempt;
     for (int k = 0; k < LEADER_FOLLOWER_MESSAGES_AT_ONCE && p->sent < last; k++) {
         const uint32_t count = least(last - p->sent, t->c->batch);
         if (p->sent > p->received + window) break;
-        send(t, to, &like, p->sent, count);
+        send(t, to, like, p->sent, count);
         p->sent += count;
     }
+}
+
+static void ship(const step_context *t, uint32_t to)
+{
+    leader_follower_ship like = head(t, false);
+    ship_like(t, to, &like, shippable(t));
 }
 
 /* The server that follows `node` in the chain. */
@@ -89,7 +99,7 @@ static bool is_connected(const step_context *t, const leader_follower_peer *p)
 
 /* Does the leader send the log directly to this server? In a chain, it feeds only the first follower and each
  * one whose predecessor is disconnected. */
-static bool is_linked(const step_context *t, uint32_t to)
+static inline bool is_linked(const step_context *t, uint32_t to)
 {
     if (t->c->p.ack != DLAB_LEADER_FOLLOWER_STORE_CHAIN || to == successor(t->node, t->node)) return true;
     return !is_connected(t, &leader_follower_peers(t)[to - 1 == t->node ? to - 2 : to - 1]);
@@ -97,8 +107,10 @@ static bool is_linked(const step_context *t, uint32_t to)
 
 void dlab_leader_follower_store_ship_all(const step_context *t)
 {
+    leader_follower_ship like = head(t, false);
+    const uint32_t last = shippable(t);
     for (uint32_t i = 0; i < t->c->copies; i++)
-        if (i != t->node && is_linked(t, i)) ship(t, i);
+        if (i != t->node && is_linked(t, i)) ship_like(t, i, &like, last);
 }
 
 void dlab_leader_follower_store_forward(const step_context *t, const leader_follower_ship *like,
@@ -186,29 +198,26 @@ static uint32_t confirmed(const dlab_leader_follower_store *c, const leader_foll
                                                                   : p->received;
 }
 
-/* The k-th highest of n positions; 0 if k > n. Selecting the first k is quicker than sorting them all. */
-static uint32_t highest(uint32_t *at, uint32_t n, uint32_t k)
+/* The k-th highest of n positions; 0 if k > n. Each pass takes all equal positions, and most are equal. */
+static uint32_t highest(const uint32_t *at, uint32_t n, uint32_t k)
 {
+    uint32_t found = UINT32_MAX;
     if (k > n) return 0;
-    for (uint32_t i = 0; i < k; i++)
-        for (uint32_t j = i + 1; j < n; j++)
-            if (at[j] > at[i]) {
-                const uint32_t other = at[i];
-                at[i] = at[j];
-                at[j] = other;
-            }
-    return at[k - 1];
+    for (uint32_t reached = 0; reached < k;) {
+        uint32_t next = 0;
+        for (uint32_t i = 0; i < n; i++) next = at[i] < found && at[i] > next ? at[i] : next;
+        for (uint32_t i = 0; i < n; i++) reached += at[i] == next;
+        found = next;
+    }
+    return found;
 }
 
-/* The highest position that enough followers have confirmed for the `ack` setting. */
-static uint32_t position_confirmed(const step_context *t)
+static uint32_t confirmed_by_followers(const step_context *t)
 {
     const dlab_leader_follower_store *c = t->c;
     const leader_follower_peer *peers = leader_follower_peers(t);
     uint32_t at[DLAB_LEADER_FOLLOWER_STORE_SERVERS_MAX], n = 0, lowest = t->v->end;
     const uint32_t count = (uint32_t)c->p.ack_count;
-    if (c->p.ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC || c->p.ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED)
-        return t->v->end;
     const bool listed =
         c->p.ack == DLAB_LEADER_FOLLOWER_STORE_FIRST || c->p.ack == DLAB_LEADER_FOLLOWER_STORE_CHAIN;
     for (uint32_t i = 0; i < c->copies; i++) {
@@ -225,6 +234,12 @@ static uint32_t position_confirmed(const step_context *t)
         return c->copies / 2 == 0 ? t->v->end : highest(at, n, c->copies / 2);
     default: return lowest;
     }
+}
+
+/* The highest position that enough followers have confirmed for the `ack` setting. */
+static inline uint32_t position_confirmed(const step_context *t)
+{
+    return leader_follower_waits_for_followers(t->c) ? confirmed_by_followers(t) : t->v->end;
 }
 
 static void leader_acknowledge(const step_context *t, uint32_t position)
@@ -301,7 +316,7 @@ void dlab_leader_follower_store_advance(const step_context *t)
 
 /* --- Writes */
 
-static void leader_accept(const step_context *t, const leader_follower_entry *entry)
+static inline void leader_accept(const step_context *t, const leader_follower_entry *entry)
 {
     leader_follower_live *v = t->v;
     dlab_leader_follower_store_append(t, entry);
@@ -339,11 +354,9 @@ void dlab_leader_follower_store_take_write(const step_context *t)
                                    .session = header->session,
                                    .sequence = header->sequence,
                                    .at = t->in->now };
-    leader_accept(t, &(leader_follower_entry){ .epoch = t->hard->epoch,
-                                               .value = written_value(m),
-                                               .key = (uint16_t)message_key(m),
-                                               .flags = conflicts ? LEADER_FOLLOWER_CONFLICTS : 0,
-                                               .weight = 1 });
+    leader_follower_entry entry = leader_follower_write(t->hard->epoch, message_key(m), written_value(m));
+    entry.flags = conflicts ? LEADER_FOLLOWER_CONFLICTS : 0;
+    leader_accept(t, &entry);
 }
 
 void dlab_leader_follower_store_bulk_write(const step_context *t)
@@ -351,7 +364,7 @@ void dlab_leader_follower_store_bulk_write(const step_context *t)
     if (!may_write(t)) return;
     leader_accept(t, &(leader_follower_entry){ .epoch = t->hard->epoch,
                                                .value = written_value(t->in->message),
-                                               .key = LEADER_FOLLOWER_NO_KEY,
+                                               .key_low = LEADER_FOLLOWER_NO_KEY,
                                                .flags = LEADER_FOLLOWER_CONFLICTS,
                                                .weight = t->c->long_weight });
 }

@@ -178,7 +178,7 @@ enum {
         1 + DLAB_LEADER_FOLLOWER_STORE_FOLLOWERS_MAX + DLAB_LEADER_FOLLOWER_STORE_WITNESSES_MAX,
     DLAB_LEADER_FOLLOWER_STORE_APPLICATIONS_MAX = 64,
     DLAB_LEADER_FOLLOWER_STORE_WORKERS_MAX = 64,
-    DLAB_LEADER_FOLLOWER_STORE_KEYS_MAX = 10000,
+    DLAB_LEADER_FOLLOWER_STORE_KEYS_MAX = 1000000,
     DLAB_LEADER_FOLLOWER_STORE_LOG_MAX = 1 << 22,     /* writes of one run */
     DLAB_LEADER_FOLLOWER_STORE_SESSIONS_MAX = 1 << 18 /* of one application, at the same time */
 };
@@ -250,6 +250,10 @@ typedef struct dlab_leader_follower_store {
     bool durable_at_once;                                               /* a write to disk takes no time */
     bool by_hand; /* in a search: sessions act only on request */
     bool pooled;  /* in a component: the driver fills a slot for each operation */
+    /* What nothing in a run can use, and nobody looks at, is left out. */
+    bool keeps_leader;   /* no server ever doubts the first leader */
+    bool skips_disk;     /* no server restarts, and writes to disk take no time */
+    bool skips_timeouts; /* every operation is answered before op_timeout; in a search, none gives up */
     const dlab_leader_follower_store_levers *levers; /* by server; NULL: there are none */
 } dlab_leader_follower_store;
 

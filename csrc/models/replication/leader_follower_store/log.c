@@ -18,17 +18,13 @@ static uint32_t ticket_position(uint64_t ticket) { return (uint32_t)ticket; }
 
 void dlab_leader_follower_store_save_hard(const step_context *t)
 {
-    dlab_persist(t->out, 0, sizeof *t->hard, false, 0);
+    if (!t->c->skips_disk) dlab_persist(t->out, 0, sizeof *t->hard, false, 0);
 }
 
-void dlab_leader_follower_store_save(const step_context *t, uint32_t from, uint32_t to)
+void dlab_leader_follower_store_persist(const step_context *t, uint32_t from, uint32_t to, uint32_t durable)
 {
-    leader_follower_live *v = t->v;
-    if (from > to) return;
     dlab_persist(t->out, sizeof *t->hard + from * sizeof *t->log, (to - from + 1) * sizeof *t->log,
-                 !t->c->durable_at_once, disk_ticket(v->generation, to));
-    v->written = to;
-    if (t->c->durable_at_once) v->flushed = to;
+                 !t->c->durable_at_once, disk_ticket(t->v->generation, durable));
 }
 
 static bool has_followers(const leader_follower_live *v)
@@ -87,13 +83,8 @@ void dlab_leader_follower_store_persisted(const step_context *t)
     dlab_leader_follower_store_replay(t);
 }
 
-void dlab_leader_follower_store_append(const step_context *t, const leader_follower_entry *entry)
-{
-    t->log[++t->v->end] = *entry;
-}
-
 /* Truncate the log after position `end`, on the disk too. */
-static void truncate_log(const step_context *t, uint32_t end)
+static __attribute__((noinline)) void truncate_log(const step_context *t, uint32_t end)
 {
     leader_follower_live *v = t->v;
     const uint32_t before = v->end;
@@ -102,8 +93,7 @@ static void truncate_log(const step_context *t, uint32_t end)
     v->generation++;
     v->end = end;
     if (v->flushed > end) v->flushed = end;
-    dlab_persist(t->out, sizeof *t->hard + (end + 1) * sizeof *t->log, (before - end) * sizeof *t->log,
-                 !t->c->durable_at_once, disk_ticket(v->generation, 0));
+    if (!t->c->skips_disk) dlab_leader_follower_store_persist(t, end + 1, before, 0);
     v->written = end;
     if (v->started > end) dlab_leader_follower_store_rebuild(t, v->applied < end ? v->applied : end);
 }
@@ -143,7 +133,7 @@ void dlab_leader_follower_store_confirm_now(const step_context *t)
 }
 
 /* Reject entries that do not follow on from this log, with a hint at where the two logs may match. */
-static void reject_entries(const step_context *t, const leader_follower_ship *s)
+static __attribute__((noinline)) void reject_entries(const step_context *t, const leader_follower_ship *s)
 {
     uint32_t hint = log_least(t->v->end, s->before);
     while (hint > 0 && t->log[hint].epoch > s->before_epoch) hint--;
@@ -196,8 +186,7 @@ static bool defers_confirm(const step_context *t, const leader_follower_ship *s)
     const dlab_leader_follower_store *c = t->c;
     if (s->beat) return false;
     /* If no write waits for confirmations, they are sent only every 8 batches. */
-    if (c->p.ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC || c->p.ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED)
-        return t->v->matched - t->v->told < 8 * c->batch;
+    if (!leader_follower_waits_for_followers(c)) return t->v->matched - t->v->told < 8 * c->batch;
     return c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED && t->v->flushed < t->v->matched;
 }
 

@@ -4,13 +4,7 @@
  * The protocol and its sources are in leader_follower_store.h, the load and the measurements in
  * run.h. The run is a trial (distlab/trial.h): faults hit the servers
  * and the links between them. Servers and applications talk over connections that keep messages in order, as
- * TCP does, so a follower receives the log as one stream.
- *
- * A default run takes about 8 times as long as benchmarks/loops/replication.leader_follower_store.c, whose
- * constant delays are three plain queues and in which nothing can fail. About half of the time goes to
- * the world: the scheduler, the network, a time-out for each operation and the invariants after each event.
- * The protocol and its measurements take two fifths, with no hot spot. The same step function runs with
- * faults, any delays, a trace and in the explorer. */
+ * TCP does, so a follower receives the log as one stream. */
 #include <math.h>
 #include <stdio.h>
 
@@ -222,6 +216,7 @@ static dlab_leader_follower_store store_of(const params *p, const dlab_trial_par
                                            .forgets_fencing = p->bug == BUG_NO_FENCING,
                                            .ignores_old_tokens = p->bug == BUG_TOKEN_IGNORED_AFTER_FAILOVER };
     c.invariants = invariants_of(p, &c, trial_params, pool);
+    c.pooled = port != NULL;
     return c;
 }
 
@@ -243,6 +238,7 @@ static int open_times(const params *p, dlab_leader_follower_store *c, dlab_sampl
 typedef struct run_state { /* the trial's `arg`; the driver's hooks rely on the driver being first */
     dlab_leader_follower_store_component component;
     const params *p;
+    dlab_trial *trial;
 } run_state;
 
 static int begin(void *arg, dlab_world *w)
@@ -251,6 +247,7 @@ static int begin(void *arg, dlab_world *w)
     const dlab_leader_follower_store *c = x->component.store;
     for (uint32_t k = 0; k < c->applications; k++)
         if (dlab_net_set_delay(&w->net, c->servers + k, &x->p->client_delay)) return w->ctx->err.code;
+    dlab_leader_follower_store_driver_count_directly(&x->component.driver, x->trial);
     return dlab_leader_follower_store_driver_begin(&x->component.driver, w);
 }
 
@@ -263,6 +260,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_sampler samplers[4];
     uint16_t beside[DLAB_LEADER_FOLLOWER_STORE_APPLICATIONS_MAX];
     if (open_times(p, &c, samplers, ctx)) return ctx->err.code;
+    dlab_leader_follower_store_skip_unused(&c, &trial_params, &p->client_delay, ctx);
     for (uint32_t k = 0; k < c.applications; k++) beside[k] = (uint16_t)(k % c.copies);
     dlab_core core = dlab_leader_follower_store_core(&c);
     const dlab_client_rules rules = { .servers = c.servers,
@@ -304,17 +302,18 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .begin = begin,
                          .on_output = dlab_leader_follower_store_driver_output,
                          .on_event = dlab_leader_follower_store_driver_event,
-                         .after = dlab_leader_follower_store_driver_after,
+                         .after = c.keeps_leader ? NULL : dlab_leader_follower_store_driver_after,
                          .done = dlab_leader_follower_store_driver_recovered,
                          .parks_timers = true,
                          .measured = dlab_leader_follower_store_driver_measured };
     driver->watch = &trial.watch;
+    x.trial = &trial;
     if (ctx->port != NULL && dlab_leader_follower_store_attach(&x.component, &trial)) return ctx->err.code;
-    const int code = dlab_trial_run(&trial, ctx);
+    int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) {
         dlab_leader_follower_store_driver_forget_unheld(driver, &trial.world);
         dlab_leader_follower_store_component_end(&x.component);
-        dlab_leader_follower_store_driver_end(driver);
+        code = dlab_leader_follower_store_driver_end(driver);
     }
     m->store.stale_fraction = stale.stale_fraction;
     return dlab_trial_close(&trial, code);
@@ -323,17 +322,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const double seconds = p->duration + p->heal_time;
-    const dlab_leader_follower_store_size size =
-        dlab_leader_follower_store_driver_size(&p->driver, &p->store, seconds, pool);
     const uint32_t servers = (uint32_t)(1 + p->store.followers + p->store.witnesses);
-    const dlab_workload workload = dlab_leader_follower_store_driver_workload(&p->driver);
-    if (dlab_workload_check(&workload, pool, err)) return err->code;
-    if (size.writes > DLAB_LEADER_FOLLOWER_STORE_LOG_MAX)
-        return dlab_fail(err, DLAB_EINVAL,
-                         "write_rate = %g in %g s makes about %.3g writes; a run holds at most %d",
-                         p->driver.write_rate, seconds, p->driver.write_rate * seconds,
-                         DLAB_LEADER_FOLLOWER_STORE_LOG_MAX);
+    if (dlab_leader_follower_store_driver_check(&p->driver, &p->store, p->duration + p->heal_time, pool, err))
+        return err->code;
     if (p->rates.partition_rate > 0 && servers < 2)
         return dlab_fail(err, DLAB_EINVAL, "partition_rate = %g needs at least 2 servers",
                          p->rates.partition_rate);

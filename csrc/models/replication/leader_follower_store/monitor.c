@@ -10,8 +10,8 @@
 
 /* A server has become leader, and its log becomes the true one. Only the end must be copied, because two logs
  * are equal up to the last entry that they share. */
-static void change_leader(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
-                          const dlab_message *m)
+static __attribute__((noinline)) void change_leader(dlab_leader_follower_store_driver *d, const dlab_world *w,
+                                                    uint32_t node, const dlab_message *m)
 {
     const leader_follower_entry *log = leader_follower_log_of(dlab_world_state(w, node));
     if (output_epoch(m) <= d->epoch) return;
@@ -26,14 +26,17 @@ static void change_leader(dlab_leader_follower_store_driver *d, const dlab_world
     d->m->failovers += !d->over;
 }
 
-static void record_accepted(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
-                            const dlab_message *m)
+static __attribute__((noinline)) void record_accepted(dlab_leader_follower_store_driver *d,
+                                                      const dlab_world *w, uint32_t node,
+                                                      const dlab_message *m)
 {
     const uint32_t value = written_value(m);
     const leader_follower_entry *e = &leader_follower_log_of(dlab_world_state(w, node))[output_position(m)];
-    d->writes[value] = (dlab_leader_follower_store_write){
-        .position = output_position(m), .epoch = e->epoch, .key = e->key, .state = LEADER_FOLLOWER_ACCEPTED
-    };
+    d->writes[value] = (dlab_leader_follower_store_write){ .position = output_position(m),
+                                                           .epoch = e->epoch,
+                                                           .key = leader_follower_key(e) & 0xffffff,
+                                                           .has_key = leader_follower_has_key(e),
+                                                           .state = LEADER_FOLLOWER_ACCEPTED };
     if (e->epoch != d->epoch) return;
     d->end = output_position(m);
     d->true_log[output_position(m)] = value;
@@ -41,19 +44,22 @@ static void record_accepted(dlab_leader_follower_store_driver *d, const dlab_wor
 }
 
 /* A server has applied all entries up to position `to`. Record their replication lag. */
-static void record_lag(dlab_leader_follower_store_driver *d, int64_t now, uint32_t node, uint32_t to)
+static __attribute__((noinline)) void record_lag(dlab_leader_follower_store_driver *d, int64_t now,
+                                                 uint32_t node, uint32_t to)
 {
     const bool counts = node != d->leader && now >= d->from && !d->over;
     for (uint32_t k = d->applied[node] + 1; counts && k <= to && k <= d->end; k++)
         if (d->accepted[k] >= d->from && d->true_log[k] != 0)
-            dlab_histogram_record(&d->m->lag, now - d->accepted[k]);
+            dlab_histogram_block_add(&d->lags, &d->m->lag, now - d->accepted[k]);
     d->applied[node] = to;
 }
 
-static void record_acknowledged(dlab_leader_follower_store_driver *d, int64_t now, uint32_t value)
+static void record_acknowledged(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
+                                const dlab_message *m)
 {
+    const uint32_t value = leader_follower_log_of(dlab_world_state(w, node))[output_position(m)].value;
     d->writes[value].state = LEADER_FOLLOWER_ACKNOWLEDGED;
-    dlab_leader_follower_store_outage_end_silence(&d->outage, now);
+    dlab_leader_follower_store_outage_end_silence(&d->outage, dlab_world_now(w));
 }
 
 static void fall_back(dlab_leader_follower_store_driver *d, int64_t now, bool on)
@@ -84,61 +90,133 @@ uint32_t dlab_leader_follower_store_shown_by(const dlab_leader_follower_store_dr
 
 /* --- Sessions */
 
-static void record_read(dlab_leader_follower_store_driver *d, const dlab_world *w,
-                        const leader_follower_session *s)
+static __attribute__((noinline)) void record_read(dlab_leader_follower_store_driver *d, const dlab_world *w,
+                                                  const leader_follower_session *s)
 {
     const int64_t now = dlab_world_now(w);
     dlab_leader_follower_store_metrics *m = d->m;
-    if (now < d->from || d->over || s->failed || s->kind != DLAB_CLIENT_READ) return;
+    if (now < d->from || d->over || s->failed) return;
     if (s->own != 0) dlab_ratio_add(&m->read_your_writes, s->version < s->own, 1);
     if (s->read > 1) dlab_ratio_add(&m->monotonic_reads, s->version < s->before, 1);
     const uint32_t shown = dlab_leader_follower_store_shown_by(d, w, s->server, s->as_of);
     const int64_t age = dlab_leader_follower_store_age_of(d, now, shown);
     dlab_ratio_add(&m->leader_reads, s->server == d->leader, 1);
-    dlab_histogram_record(&m->staleness, age);
+    dlab_histogram_block_add(&d->ages, &m->staleness, age);
 }
 
-static void record_note(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
-                        const dlab_message *m)
+static inline const leader_follower_session *session_of(const dlab_world *w, uint32_t node,
+                                                        const dlab_message *note)
 {
-    const leader_follower_session *s =
-        &((const leader_follower_application *)dlab_world_state(w, node))->sessions[note_session(m)];
-    const uint32_t client = (node - d->store->servers) * d->store->slots + note_session(m);
+    return &((const leader_follower_application *)dlab_world_state(w, node))->sessions[note_session(note)];
+}
+
+static inline uint32_t client_of(const dlab_leader_follower_store_driver *d, uint32_t node,
+                                 const dlab_message *note)
+{
+    return (node - d->store->servers) * d->store->slots + note_session(note);
+}
+
+static inline void record_note(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
+                               const dlab_message *m)
+{
+    const leader_follower_session *s = session_of(w, node, m);
+    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ANSWERED) {
+        if (s->kind == DLAB_CLIENT_READ) record_read(d, w, s);
+    } else if (d->watch->invoked == NULL) {
+        return; /* a drill has no dlab_client_watch */
+    } else if (m->kind == DLAB_LEADER_FOLLOWER_STORE_GAVE_UP) {
+        const int64_t begun = d->watch->invoked[client_of(d, node, m)];
+        if (begun > d->failed_begun) d->failed_begun = begun;
+        if (s->kind == DLAB_CLIENT_WRITE)
+            dlab_leader_follower_store_outage_give_up(&d->outage, dlab_world_now(w), begun);
+    } else if (s->kind == DLAB_CLIENT_WRITE) {
+        dlab_leader_follower_store_outage_write(&d->outage, dlab_world_now(w));
+    }
+}
+
+static inline void record_applied(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
+                                  const dlab_message *m)
+{
     const int64_t now = dlab_world_now(w);
-    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ANSWERED) record_read(d, w, s);
-    if (d->watch->invoked == NULL) return; /* a drill has no dlab_client_watch */
-    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_GAVE_UP && d->watch->invoked[client] > d->failed_begun)
-        d->failed_begun = d->watch->invoked[client];
-    if (s->kind != DLAB_CLIENT_WRITE) return;
-    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_INVOKES)
-        dlab_leader_follower_store_outage_write(&d->outage, now);
-    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_GAVE_UP)
-        dlab_leader_follower_store_outage_give_up(&d->outage, now, d->watch->invoked[client]);
+    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO) record_lag(d, now, node, output_position(m));
+    else if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ACCEPTS) record_accepted(d, w, node, m);
+    else if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ACKNOWLEDGES) record_acknowledged(d, w, node, m);
+    else if (m->kind == DLAB_LEADER_FOLLOWER_STORE_LEADS) change_leader(d, w, node, m);
+    else if (m->kind == DLAB_LEADER_FOLLOWER_STORE_FALLS_BACK) fall_back(d, now, fallback_begins(m));
 }
 
 int dlab_leader_follower_store_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_leader_follower_store_driver *d = arg;
-    const dlab_message *m = &o->message;
-    const int64_t now = dlab_world_now(w);
-    if (o->kind == DLAB_NOTE) {
-        if (node >= d->store->servers) record_note(d, w, node, m);
-        if (dlab_recording(d->ctx)) dlab_leader_follower_store_show_output(d, w, node, o);
-        return DLAB_OK;
-    }
-    switch (m->kind) {
-    case DLAB_LEADER_FOLLOWER_STORE_LEADS: change_leader(d, w, node, m); break;
-    case DLAB_LEADER_FOLLOWER_STORE_ACCEPTS: record_accepted(d, w, node, m); break;
-    case DLAB_LEADER_FOLLOWER_STORE_ACKNOWLEDGES:
-        record_acknowledged(d, now,
-                            leader_follower_log_of(dlab_world_state(w, node))[output_position(m)].value);
-        break;
-    case DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO: record_lag(d, now, node, output_position(m)); break;
-    case DLAB_LEADER_FOLLOWER_STORE_FALLS_BACK: fall_back(d, now, fallback_begins(m)); break;
-    default: break;
-    }
+    if (o->kind != DLAB_NOTE) record_applied(d, w, node, &o->message);
+    else if (node >= d->store->servers) record_note(d, w, node, &o->message);
     if (dlab_recording(d->ctx)) dlab_leader_follower_store_show_output(d, w, node, o);
     return DLAB_OK;
+}
+
+/* --- Without a history or a scene
+ *
+ * The trial's watch has a session described to it as a client, for each note. Without a history it only
+ * counts, and that is done here for the two frequent notes, from the session itself. */
+
+static inline bool is_newer(dlab_client_version a, dlab_client_version b)
+{
+    return a.version != b.version ? a.version > b.version : a.value > b.value;
+}
+
+static inline void count_answer(dlab_leader_follower_store_driver *d, int64_t now, uint32_t client,
+                                const leader_follower_session *s)
+{
+    dlab_client_watch *x = d->watch;
+    const dlab_client_version least = x->least[client], got = { s->version, s->answer };
+    const int64_t begun = x->invoked[client];
+    const bool reads = s->kind == DLAB_CLIENT_READ;
+    if (!reads && is_newer(got, x->known[s->key])) x->known[s->key] = got;
+    x->invoked[client] = DLAB_NEVER;
+    x->so_far.served++;
+    if (now < x->from || now > x->until) return;
+    x->answered++;
+    if (reads && least.value != 0) dlab_ratio_add(&x->staleness->stale_fraction, is_newer(least, got), 1);
+    if (begun < x->from) return;
+    dlab_histogram_block_add(&d->latencies, x->latency, now - begun);
+    dlab_histogram_block_add(reads ? &d->read_latencies : &d->write_latencies,
+                             reads ? x->read_latency : x->write_latency, now - begun);
+}
+
+static __attribute__((noinline)) int count_note(dlab_leader_follower_store_driver *d, const dlab_world *w,
+                                                uint32_t node, const dlab_output *o)
+{
+    const dlab_message *m = &o->message;
+    const leader_follower_session *s = session_of(w, node, m);
+    const uint32_t client = client_of(d, node, m);
+    dlab_client_watch *x = d->watch;
+    record_note(d, w, node, m);
+    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_INVOKES) {
+        x->invoked[client] = dlab_world_now(w);
+        if (s->kind == DLAB_CLIENT_READ) x->least[client] = x->known[s->key];
+    } else if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ANSWERED && !s->failed) {
+        count_answer(d, dlab_world_now(w), client, s);
+    } else {
+        return dlab_client_watch_note(x, w, node, o);
+    }
+    return DLAB_OK;
+}
+
+static int count_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    if (o->kind == DLAB_NOTE) return count_note(arg, w, node, o);
+    record_applied(arg, w, node, &o->message);
+    return DLAB_OK;
+}
+
+void dlab_leader_follower_store_driver_count_directly(dlab_leader_follower_store_driver *d, dlab_trial *trial)
+{
+    const dlab_client_watch *x = d->watch;
+    if (d->store->pooled || x->keeps_history || dlab_wants(d->ctx, x->table) || dlab_recording(d->ctx))
+        return;
+    trial->setup.arg = d;
+    trial->setup.on_output = count_output;
+    trial->setup.on_event = dlab_leader_follower_store_driver_event;
 }
 
 /* --- Two leaders */
@@ -188,24 +266,36 @@ void dlab_leader_follower_store_driver_forget_unheld(dlab_leader_follower_store_
     d->end = most;
 }
 
-void dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d)
+/* By key: the epoch of its newest surviving write. NULL with the error set. */
+static const uint32_t *newest_epochs(const dlab_leader_follower_store_driver *d)
 {
-    /* By key: the epoch of its newest surviving write. */
-    uint32_t newest[DLAB_LEADER_FOLLOWER_STORE_KEYS_MAX] = { 0 };
-    for (uint32_t value = 1; value <= d->values; value++) {
+    uint32_t *newest = dlab_alloc(d->ctx, (size_t)d->store->p.keys, sizeof *newest);
+    for (uint32_t value = 1; newest != NULL && value <= d->values; value++) {
         const dlab_leader_follower_store_write *x = &d->writes[value];
-        if (x->state != 0 && x->key != LEADER_FOLLOWER_NO_KEY &&
-            dlab_leader_follower_store_is_kept(d, value) && x->epoch > newest[x->key])
+        if (x->has_key && dlab_leader_follower_store_is_kept(d, value) && x->epoch > newest[x->key])
             newest[x->key] = x->epoch;
     }
+    return newest;
+}
+
+int dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d)
+{
+    const uint32_t *newest = NULL;
+    dlab_histogram_block_flush(&d->lags, &d->m->lag);
+    dlab_histogram_block_flush(&d->ages, &d->m->staleness);
+    dlab_histogram_block_flush(&d->latencies, d->watch->latency);
+    dlab_histogram_block_flush(&d->read_latencies, d->watch->read_latency);
+    dlab_histogram_block_flush(&d->write_latencies, d->watch->write_latency);
     for (uint32_t value = 1; value <= d->values; value++) {
         const dlab_leader_follower_store_write *x = &d->writes[value];
         if (x->state == 0 || dlab_leader_follower_store_is_kept(d, value)) continue;
         d->m->divergent++;
-        d->m->lost += x->state == LEADER_FOLLOWER_ACKNOWLEDGED;
-        d->m->conflicting += x->state == LEADER_FOLLOWER_ACKNOWLEDGED && x->key != LEADER_FOLLOWER_NO_KEY &&
-                             newest[x->key] > x->epoch;
+        if (x->state != LEADER_FOLLOWER_ACKNOWLEDGED) continue;
+        d->m->lost++;
+        if (newest == NULL && (newest = newest_epochs(d)) == NULL) return d->ctx->err.code;
+        d->m->conflicting += x->has_key && newest[x->key] > x->epoch;
     }
+    return DLAB_OK;
 }
 
 /* The trial's `done` hook. If requests are rare, none may come after a failover. So a store that can take

@@ -68,8 +68,7 @@ static dlab_leader_follower_store_service service_of(const dlab_leader_follower_
 {
     if (w->nodes[node].status != DLAB_NODE_UP || !dlab_leader_follower_store_takes_writes(c, w, node))
         return DLAB_LEADER_FOLLOWER_STORE_DOWN;
-    if (c->p.ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC ||
-        c->p.ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED ||
+    if (!leader_follower_waits_for_followers(c) ||
         leader_follower_live_of(c, dlab_world_state(w, node))->lapsed || followers_confirm(c, w, node))
         return DLAB_LEADER_FOLLOWER_STORE_SERVED;
     return c->ack_timeout_ns > 0 ? DLAB_LEADER_FOLLOWER_STORE_HELD : DLAB_LEADER_FOLLOWER_STORE_DOWN;

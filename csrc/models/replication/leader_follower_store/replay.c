@@ -5,14 +5,6 @@
 
 static bool is_leading(const step_context *t) { return t->v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING; }
 
-void dlab_leader_follower_store_make_visible(const step_context *t, uint32_t position)
-{
-    const leader_follower_entry *e = &t->log[position];
-    if (e->key != LEADER_FOLLOWER_NO_KEY) leader_follower_keys(t)[e->key] = position;
-    t->v->applied = position;
-    if (t->v->started < position) t->v->started = position;
-}
-
 /* This is needed after a restart, and when entries that were already replayed are truncated. */
 void dlab_leader_follower_store_rebuild(const step_context *t, uint32_t end)
 {
@@ -33,7 +25,7 @@ void dlab_leader_follower_store_rebuild(const step_context *t, uint32_t end)
 
 /* --- Reads */
 
-static void answer_read(const step_context *t, const leader_follower_wait *r)
+static inline void answer_read(const step_context *t, const leader_follower_wait *r)
 {
     const uint32_t position = leader_follower_keys(t)[r->key];
     const leader_follower_entry *e = &t->log[position];
@@ -90,7 +82,7 @@ static void wait_for(const step_context *t, const leader_follower_wait *r)
 
 /* A worker has finished a read. Its token is checked again, because the log may have been truncated
  * meanwhile. */
-static void finish_read(const step_context *t, const leader_follower_wait *r)
+static __attribute__((noinline)) void finish_read(const step_context *t, const leader_follower_wait *r)
 {
     const int found = token_status(t, r);
     if (found == IS_THERE) answer_read(t, r);
@@ -172,7 +164,7 @@ static uint32_t replay_limit(const step_context *t)
 /* Is the next entry younger than apply_delay? If so, a timer is set for it. PostgreSQL's
  * recovery_min_apply_delay compares the primary's time of the commit with the standby's clock, and ends at
  * promotion. */
-static bool must_wait(const step_context *t)
+static __attribute__((noinline)) bool must_wait(const step_context *t)
 {
     enum { SHORTEST_WAIT_NS = 1000 }; /* so that time passes even if the clock drifts */
     leader_follower_live *v = t->v;
@@ -193,7 +185,7 @@ static bool may_replay_next(const step_context *t)
     return (t->log[v->started + 1].flags & LEADER_FOLLOWER_CONFLICTS) == 0 || v->started == v->applied;
 }
 
-static void set_to_work(const step_context *t, uint32_t w, int64_t ns)
+static inline void set_to_work(const step_context *t, uint32_t w, int64_t ns)
 {
     t->v->busy += ns;
     if (t->c->p.apply_workers == 1) dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_WORK, ns, ns);
@@ -203,16 +195,16 @@ static void set_to_work(const step_context *t, uint32_t w, int64_t ns)
 static int64_t work_of(const step_context *t, const leader_follower_entry *e)
 {
     const dlab_leader_follower_store *c = t->c;
-    const bool slow = c->p.slow_follower > 1 && t->node == c->copies - 1;
     if (e->weight == 0) return 0;
     const int64_t ns = e->weight > 1           ? c->long_ns
                        : c->apply_time == NULL ? 0
                                                : dlab_sample_wait(c->apply_time, t->in->rng);
     if (c->levers != NULL) return (int64_t)((double)ns * c->levers[t->node].slow_replay);
+    const bool slow = c->p.slow_follower > 1 && t->node == c->copies - 1;
     return slow ? (int64_t)((double)ns * c->p.slow_follower) : ns;
 }
 
-static void begin_read(const step_context *t, uint32_t w)
+static __attribute__((noinline)) void begin_read(const step_context *t, uint32_t w)
 {
     leader_follower_live *v = t->v;
     leader_follower_wait *job = &leader_follower_jobs(t)[v->first_job];
@@ -224,28 +216,38 @@ static void begin_read(const step_context *t, uint32_t w)
     set_to_work(t, w, dlab_sample_wait(t->c->read_time, t->in->rng));
 }
 
+static inline void commit_one(const step_context *t, leader_follower_worker *w)
+{
+    dlab_leader_follower_store_make_visible(t, w->position);
+    *w = (leader_follower_worker){ .position = 0 };
+}
+
 /* Commit the finished entries in log order. */
 static void commit(const step_context *t)
 {
     leader_follower_worker *workers = leader_follower_workers(t);
     for (uint32_t w = 0; w < t->c->p.apply_workers; w++) {
         if (!workers[w].done || workers[w].position != t->v->applied + 1) continue;
-        dlab_leader_follower_store_make_visible(t, workers[w].position);
-        workers[w] = (leader_follower_worker){ .position = 0 };
+        commit_one(t, &workers[w]);
         w = UINT32_MAX; /* start again at the first worker */
     }
 }
 
-/* Give a free worker the next entry or read, alternating between them. Returns false if that is not
- * possible. */
-static bool assign_work(const step_context *t)
+#define NO_WORKER UINT32_MAX
+
+static inline uint32_t free_worker(const step_context *t)
+{
+    const leader_follower_worker *workers = leader_follower_workers(t);
+    const int64_t count = t->c->levers != NULL ? t->c->levers[t->node].workers : t->c->p.apply_workers;
+    for (uint32_t w = 0; w < count; w++)
+        if (workers[w].position == 0) return w;
+    return NO_WORKER;
+}
+
+/* Give a free worker the next entry or read, alternating between them. Returns false if there is none. */
+static bool assign_work(const step_context *t, uint32_t w)
 {
     leader_follower_live *v = t->v;
-    leader_follower_worker *workers = leader_follower_workers(t);
-    const int64_t count = t->c->levers != NULL ? t->c->levers[t->node].workers : t->c->p.apply_workers;
-    uint32_t w = 0;
-    while (w < count && workers[w].position != 0) w++;
-    if (w == count) return false;
     const bool writes = may_replay_next(t);
     if (v->jobs > 0 && (v->in_turn || !writes)) {
         v->in_turn = 0;
@@ -256,7 +258,7 @@ static bool assign_work(const step_context *t)
     const uint32_t position = ++v->started;
     const int64_t ns = work_of(t, &t->log[position]);
     v->in_turn = 1;
-    workers[w] = (leader_follower_worker){ .position = position, .done = ns == 0 };
+    leader_follower_workers(t)[w] = (leader_follower_worker){ .position = position, .done = ns == 0 };
     if (ns == 0) commit(t);
     else set_to_work(t, w, ns);
     return true;
@@ -275,7 +277,7 @@ static void advance_freshness(const step_context *t)
 }
 
 /* Tell the leader that replay has advanced, if its writes wait for that. */
-static void confirm_applied(const step_context *t)
+static inline void confirm_applied(const step_context *t)
 {
     if (t->v->role == DLAB_LEADER_FOLLOWER_STORE_FOLLOWING &&
         t->c->p.ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
@@ -283,11 +285,12 @@ static void confirm_applied(const step_context *t)
         dlab_leader_follower_store_confirm_now(t);
 }
 
-void dlab_leader_follower_store_replay(const step_context *t)
+/* Replay, beginning with worker w. */
+static __attribute__((noinline)) void replay_from(const step_context *t, uint32_t w)
 {
     leader_follower_live *v = t->v;
     const uint32_t before = v->applied;
-    while (assign_work(t)) continue;
+    while (w != NO_WORKER && assign_work(t, w)) w = free_worker(t);
     if (v->fresh_end != 0) advance_freshness(t);
     if (v->applied == before) return;
     dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO, v->applied, 0);
@@ -297,6 +300,12 @@ void dlab_leader_follower_store_replay(const step_context *t)
         dlab_leader_follower_store_advance(t);
     }
     confirm_applied(t);
+}
+
+void dlab_leader_follower_store_replay(const step_context *t)
+{
+    const uint32_t w = free_worker(t);
+    if (w != NO_WORKER || t->v->fresh_end != 0) replay_from(t, w);
 }
 
 void dlab_leader_follower_store_delay_over(const step_context *t)
@@ -313,6 +322,8 @@ void dlab_leader_follower_store_worker_done(const step_context *t)
         const leader_follower_wait read = w->read;
         *w = (leader_follower_worker){ .position = 0 };
         finish_read(t, &read);
+    } else if (w->position == before + 1 && t->c->p.apply_workers == 1) {
+        commit_one(t, w);
     } else if (w->position != 0) {
         w->done = 1;
         commit(t);

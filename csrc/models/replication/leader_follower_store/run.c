@@ -5,11 +5,13 @@
  * does not mislead them. */
 #include <math.h>
 
+#include "engine/base/distribution_internal.h"
 #include "models/replication/leader_follower_store/internal.h"
 #include "models/replication/leader_follower_store/sample.h"
 
 enum { EVENT_ARRIVALS = DLAB_EVENT_MODEL, EVENT_SAMPLE, EVENT_SUPERVISE, EVENT_BULK_WRITE, EVENT_MEASURE };
 enum { ARRIVALS_AT_ONCE = 256 };
+enum { TRACE_TABLE = 0 };
 
 /* --- Capacities */
 
@@ -44,6 +46,60 @@ dlab_workload dlab_leader_follower_store_driver_workload(const dlab_leader_follo
                             .peak_factor = p->peak_factor,
                             .period = p->period,
                             .burst_share = p->burst_share };
+}
+
+int dlab_leader_follower_store_driver_check(const dlab_leader_follower_store_driver_params *p,
+                                            const dlab_leader_follower_store_params *store, double seconds,
+                                            const dlab_pool *pool, dlab_error *err)
+{
+    const dlab_workload workload = dlab_leader_follower_store_driver_workload(p);
+    if (dlab_workload_check(&workload, pool, err)) return err->code;
+    if (dlab_leader_follower_store_driver_size(p, store, seconds, pool).writes >
+        DLAB_LEADER_FOLLOWER_STORE_LOG_MAX)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "write_rate = %g in %g s makes about %.3g writes; a run holds at most %d",
+                         p->write_rate, seconds, p->write_rate * seconds, DLAB_LEADER_FOLLOWER_STORE_LOG_MAX);
+    /* Little's law, with the pauses of a typical session. A long tail may lie beyond the run. */
+    const double think = store->reads > 0 ? dlab_distribution_quantile(&store->think_time, pool, 0.5) : 0;
+    const double gaps =
+        fmax((double)store->reads - 1, 0) * dlab_distribution_quantile(&store->read_gap, pool, 0.5);
+    const double open = p->write_rate * fmin(think + gaps, seconds) + p->read_rate * fmin(gaps, seconds);
+    if (open <= (double)p->applications * DLAB_LEADER_FOLLOWER_STORE_SESSIONS_MAX) return DLAB_OK;
+    return dlab_fail(err, DLAB_EINVAL,
+                     "write_rate, read_rate, think_time and read_gap keep about %.3g sessions open, but "
+                     "applications = %lld hold at most %d each",
+                     open, (long long)p->applications, DLAB_LEADER_FOLLOWER_STORE_SESSIONS_MAX);
+}
+
+/* --- What a run cannot use */
+
+#define TIME_MARGIN 1e-5 /* s; more than times change by rounding */
+
+/* Is every heartbeat answered in time? */
+static bool keeps_leader(const dlab_leader_follower_store_params *p, const dlab_trial_params *trial,
+                         const dlab_pool *pool)
+{
+    const double round_trip = 2 * dlab_distribution_high(&trial->network.delay, pool) * p->slow_follower;
+    return dlab_trial_is_quiet(trial) && dlab_clocks_agree(&trial->clocks) &&
+           p->heartbeat_interval + round_trip + TIME_MARGIN * p->slow_follower < p->failover_timeout;
+}
+
+/* Does a server that keeps its role answer every operation at once? */
+static bool answers_at_once(const dlab_leader_follower_store *c)
+{
+    return c->durable_at_once && c->read_time == NULL && !leader_follower_waits_for_followers(c) &&
+           c->p.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN &&
+           c->p.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED;
+}
+
+void dlab_leader_follower_store_skip_unused(dlab_leader_follower_store *c, const dlab_trial_params *trial,
+                                            const dlab_distribution *client_delay, const dlab_ctx *ctx)
+{
+    if (ctx->chooser != NULL || dlab_recording(ctx) || dlab_wants(ctx, TRACE_TABLE)) return;
+    c->skips_disk = c->durable_at_once && !dlab_trial_has_crashes(trial, ctx->pool);
+    c->keeps_leader = keeps_leader(&c->p, trial, ctx->pool);
+    c->skips_timeouts = c->keeps_leader && !c->pooled && answers_at_once(c) &&
+                        2 * dlab_distribution_high(client_delay, ctx->pool) + TIME_MARGIN < c->p.op_timeout;
 }
 
 int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d, dlab_ctx *ctx)

@@ -4,6 +4,7 @@
 #include <distlab/trial.h>
 #include <distlab/workload.h>
 
+#include "engine/base/histogram_block.h"
 #include "models/replication/leader_follower_store/outage.h"
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, driver, dlab_leader_follower_store_driver_fields). */
@@ -34,7 +35,8 @@ enum { LEADER_FOLLOWER_ACCEPTED = 1, LEADER_FOLLOWER_ACKNOWLEDGED };
 /* A write, indexed by its value. */
 typedef struct dlab_leader_follower_store_write {
     uint32_t position, epoch;
-    uint16_t key, state; /* 0: no leader has accepted it; 1: one has; 2: and acknowledged it */
+    unsigned key : 24, has_key : 1;
+    unsigned state : 2; /* 0: no leader has accepted it; 1: one has; 2: and acknowledged it */
 } dlab_leader_follower_store_write;
 
 typedef struct dlab_leader_follower_store_driver {
@@ -65,6 +67,8 @@ typedef struct dlab_leader_follower_store_driver {
     bool measuring, over;            /* measurement has begun; it has ended */
     int64_t healed_at, failed_begun; /* when faults end; when the newest operation that failed began */
     dlab_client *speaking;
+    dlab_histogram_block lags, ages;                                 /* for the metrics lag and staleness */
+    dlab_histogram_block latencies, read_latencies, write_latencies; /* for those of the watch */
 } dlab_leader_follower_store_driver;
 
 /* Is this write in the true log? */
@@ -96,6 +100,15 @@ dlab_leader_follower_store_driver_size(const dlab_leader_follower_store_driver_p
                                        const dlab_leader_follower_store_params *store, double seconds,
                                        const dlab_pool *pool);
 
+/* Refuse a load that the logs or the applications cannot hold. */
+int dlab_leader_follower_store_driver_check(const dlab_leader_follower_store_driver_params *p,
+                                            const dlab_leader_follower_store_params *store, double seconds,
+                                            const dlab_pool *pool, dlab_error *err);
+
+/* Find out what this run cannot use. The store must have its samplers. */
+void dlab_leader_follower_store_skip_unused(dlab_leader_follower_store *c, const dlab_trial_params *trial,
+                                            const dlab_distribution *client_delay, const dlab_ctx *ctx);
+
 int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d, dlab_ctx *ctx);
 
 /* Hooks for the trial (distlab/trial.h) and its dlab_client_watch. */
@@ -109,13 +122,17 @@ uint64_t dlab_leader_follower_store_driver_recovered(void *arg, const dlab_world
 const dlab_client *dlab_leader_follower_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
                                                              const dlab_output *note, uint32_t *client);
 
+/* From the trial's `begin`: if nobody wants a history or a scene, take outputs straight from the world. */
+void dlab_leader_follower_store_driver_count_directly(dlab_leader_follower_store_driver *d,
+                                                      dlab_trial *trial);
+
 /* Call before dlab_leader_follower_store_driver_end. If the last leader is gone and has no successor yet,
  * this cuts the true log back to the longest part that any server holds. */
 void dlab_leader_follower_store_driver_forget_unheld(dlab_leader_follower_store_driver *d,
                                                      const dlab_world *w);
 
-/* At the end of the run, count the lost, conflicting and divergent writes. */
-void dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d);
+/* At the end of the run, complete the histograms and count the lost, conflicting and divergent writes. */
+int dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d);
 
 /* The inputs of the closed forms, which assume constant delays, instant disks and one replay worker. */
 typedef struct dlab_leader_follower_store_case {

@@ -51,7 +51,7 @@ void dlab_leader_follower_store_show(const dlab_core *core, const dlab_shown *no
     for (uint32_t i = last > ENTRIES_SHOWN ? last - ENTRIES_SHOWN + 1 : 1; i <= last; i++)
         dlab_scene_put(s, node->time, log, i, "%s write=%u by=%u row=%u",
                        entries[i].weight > 0 ? "entry" : "start", entries[i].value,
-                       entries[i].epoch % c->servers, entries[i].key);
+                       entries[i].epoch % c->servers, leader_follower_key(&entries[i]));
     dlab_scene_prune(s, node->time, log, DLAB_ITEM_LEFT);
     if (c->read_time != NULL) show_work(c, node);
 }

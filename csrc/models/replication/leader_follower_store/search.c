@@ -3,6 +3,8 @@
  * lag. */
 #include "models/replication/leader_follower_store/internal.h"
 
+enum { SEARCHED_KEYS_MAX = 10000 }; /* the session uses one key, and others only make each state larger */
+
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
     const dlab_leader_follower_store *c = core->config;
@@ -39,11 +41,13 @@ void dlab_leader_follower_store_search_target_open(dlab_leader_follower_store_se
                                                    const dlab_leader_follower_store *like)
 {
     const dlab_leader_follower_store_size size = { .applications = 1, .writes = 8, .sessions = 1 };
-    s->store = dlab_leader_follower_store_of(&like->p, &size);
+    dlab_leader_follower_store_params p = like->p;
+    if (p.keys > SEARCHED_KEYS_MAX) p.keys = SEARCHED_KEYS_MAX;
+    s->store = dlab_leader_follower_store_of(&p, &size);
     s->store.timing.ship_level = like->timing.ship_level;
     s->store.bugs = like->bugs;
     s->store.invariants = like->invariants;
-    s->store.durable_at_once = s->store.by_hand = true;
+    s->store.durable_at_once = s->store.by_hand = s->store.skips_timeouts = true;
     s->core = dlab_leader_follower_store_core(&s->store);
     s->target = (dlab_subject){
         .core = &s->core,

@@ -16,9 +16,30 @@ enum {
 /* An entry of the log. epoch 0: there is none. */
 typedef struct leader_follower_entry {
     uint32_t epoch, value;
-    uint16_t key, flags; /* LEADER_FOLLOWER_NO_KEY: the first entry of an epoch, or a bulk write */
-    uint32_t weight;     /* number of writes in the entry; 0: nothing to replay */
+    uint16_t key_low; /* LEADER_FOLLOWER_NO_KEY: the first entry of an epoch, or a bulk write */
+    uint8_t flags, key_high;
+    uint32_t weight; /* number of writes in the entry; 0: nothing to replay */
 } leader_follower_entry;
+
+enum { LEADER_FOLLOWER_LOW_BITS = 15 }; /* of a key, so that they never look like LEADER_FOLLOWER_NO_KEY */
+_Static_assert(DLAB_LEADER_FOLLOWER_STORE_KEYS_MAX <= 256 << LEADER_FOLLOWER_LOW_BITS, "a key fits an entry");
+
+static inline leader_follower_entry leader_follower_write(uint32_t epoch, uint32_t key, uint32_t value)
+{
+    return (leader_follower_entry){ .epoch = epoch,
+                                    .value = value,
+                                    .key_low = key & ((1u << LEADER_FOLLOWER_LOW_BITS) - 1),
+                                    .key_high = (uint8_t)(key >> LEADER_FOLLOWER_LOW_BITS),
+                                    .weight = 1 };
+}
+static inline bool leader_follower_has_key(const leader_follower_entry *e)
+{
+    return e->key_low != LEADER_FOLLOWER_NO_KEY;
+}
+static inline uint32_t leader_follower_key(const leader_follower_entry *e)
+{
+    return (uint32_t)e->key_high << LEADER_FOLLOWER_LOW_BITS | e->key_low;
+}
 
 /* The start of a server's durable state; the log follows. */
 typedef struct leader_follower_hard {

@@ -336,8 +336,7 @@ int dlab_replication_lag_simulate(dlab_drill *drill)
     dlab_drill_log(drill, 0, LAG_SAYS_SETUP, 0, DLAB_DRILL_NONE, r.store.copies - 1, LAG_RATE);
     if (dlab_world_open(&w, &setup, ctx) == DLAB_OK && begin(&r, &w) == DLAB_OK)
         (void)dlab_world_run(&w, dlab_ns(drill->playbook->duration), false);
-    if (ctx->err.code == DLAB_OK) {
-        dlab_leader_follower_store_driver_end(&r.driver);
+    if (ctx->err.code == DLAB_OK && dlab_leader_follower_store_driver_end(&r.driver) == DLAB_OK) {
         drill->lost = (double)totals.lost;
         drill->recounted = recount(&r, &w);
         drill->evidence = &r.state->seen;
