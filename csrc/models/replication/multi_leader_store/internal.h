@@ -54,7 +54,10 @@ typedef struct multi_leader_peer {
      * operation was last forwarded in spite of that. */
     int64_t waits, asks, tried;
     uint32_t resends; /* in the site's own record: 1 while the resend timer is set */
-    uint32_t resume;  /* the link at which the last message stopped because it was full; else 0 */
+    union {
+        uint32_t behind; /* in the site's own record: the sites whose `sent` is below its last change */
+        uint32_t resume; /* the link at which the last message stopped because it was full; else 0 */
+    };
 } multi_leader_peer;
 
 /* The body of every message about a client's operation. */

@@ -72,12 +72,19 @@ const dlab_table dlab_multi_leader_store_tables[] = {
     { .name = NULL },
 };
 
+static written_key *written_at(const dlab_multi_leader_store_monitor *x, size_t row)
+{
+    return (written_key *)(void *)(x->written.rows + (row - 1) * x->written.row_size);
+}
+
 int dlab_multi_leader_store_monitor_open(dlab_multi_leader_store_monitor *x, dlab_ctx *ctx)
 {
     const size_t sites = x->store->sites;
     x->ctx = ctx;
     x->row_of = dlab_alloc(ctx, x->store->clients.keys, sizeof *x->row_of);
-    x->written.row_size = (sizeof(written_key) + sites * (2 + sites) * sizeof(uint32_t) + 7) & ~(size_t)7;
+    x->written.row_size =
+        (sizeof(written_key) + sites * (sizeof written_at(x, 1)->of[0] + sites * sizeof(uint32_t)) + 7) &
+        ~(size_t)7;
     x->m->convergence_time = NAN;
     return ctx->err.code ? ctx->err.code : dlab_rows_extend(&x->writes, 1, ctx->arena.memory, &ctx->err);
 }
@@ -109,11 +116,6 @@ static const multi_leader_cell *cell_of(const dlab_multi_leader_store_monitor *x
     return multi_leader_cell_at(x->store, x->states[site], key);
 }
 
-static written_key *written_at(const dlab_multi_leader_store_monitor *x, size_t row)
-{
-    return (written_key *)(void *)(x->written.rows + (row - 1) * x->written.row_size);
-}
-
 /* By other site: its first write of the key that this site does not have. */
 static uint32_t *missing_at(written_key *k, uint32_t sites, uint32_t site)
 {
@@ -131,14 +133,21 @@ static written_key *note_change(dlab_multi_leader_store_monitor *x, uint32_t key
     return k;
 }
 
-/* Check the invariants after a site has changed a key. */
+/* What a write of this site adds to the hash of a version vector. */
+static uint32_t hash_of_write(uint32_t site) { return (UINT32_C(0x9e3779b9) >> site) * UINT32_C(0x85ebca6b); }
+
+/* Check the invariants after a site has changed a key. Only cells with the same hash can disagree. */
 static inline void check_change(const dlab_multi_leader_store_monitor *x, dlab_world *w, uint32_t site,
-                                uint32_t key, const multi_leader_cell *cell)
+                                written_key *k, const multi_leader_cell *cell)
 {
     const multi_leader_site *head = x->states[site];
+    const uint32_t hash = k->of[site].hash, value = dlab_multi_leader_store_visible(x->store, cell);
+    k->of[site].value = value;
     if (head->changes > head->allowed_changes) dlab_world_break(w, DLAB_MULTI_LEADER_STORE_ONCE);
-    for (uint32_t other = 0; other < x->store->sites; other++) {
-        if (!dlab_multi_leader_store_disagree(x->store, cell, cell_of(x, other, key))) continue;
+    for (uint32_t other = 0, sites = x->store->sites; other < sites; other++) {
+        const bool suspect = (k->of[other].hash == hash) & (k->of[other].value != value);
+        if (!suspect || !dlab_multi_leader_store_disagree(x->store, cell, cell_of(x, other, k->key)))
+            continue;
         dlab_world_break(w, DLAB_MULTI_LEADER_STORE_AGREE);
         return;
     }
@@ -173,31 +182,36 @@ static __attribute__((noinline)) int accept_write(dlab_multi_leader_store_monito
     x->travelling++;
     k->of[site].latest = own;
     k->accepted++;
+    k->of[site].hash += hash_of_write(site);
     for (uint32_t other = 0; other < sites; other++) {
-        uint32_t *missing = &missing_at(k, sites, other)[site];
-        if (other != site && *missing == 0) *missing = own;
+        if (other == site || (k->of[other].lacks >> site & 1) != 0) continue;
+        k->of[other].lacks |= UINT32_C(1) << site;
+        missing_at(k, sites, other)[site] = own;
     }
     if (sites == 1) release_write(x, k, site, own);
-    if (x->checks_changes) check_change(x, w, site, key, cell);
+    if (x->checks_changes) check_change(x, w, site, k, cell);
     return DLAB_OK;
 }
 
 static __attribute__((noinline)) int record_arrival(dlab_multi_leader_store_monitor *x, dlab_world *w,
                                                     uint32_t site, uint32_t key)
 {
-    const uint32_t sites = x->store->sites;
     const multi_leader_cell *cell = cell_of(x, site, key);
     written_key *k = note_change(x, key);
-    uint32_t *missing = missing_at(k, sites, site);
-    for (uint32_t from = 0; from < sites; from++)
+    uint32_t *missing = missing_at(k, x->store->sites, site);
+    for (uint32_t left = k->of[site].lacks; left != 0; left &= left - 1) {
+        const uint32_t from = (uint32_t)__builtin_ctz(left);
         while (missing[from] != 0 && x->writes.rows[missing[from]].number <= cell->known[from]) {
             const uint32_t write = missing[from];
             dlab_multi_leader_store_write *known = &x->writes.rows[write];
             if (known->time >= x->from) dlab_histogram_record(&x->m->lag, dlab_world_now(w) - known->time);
             missing[from] = known->next;
+            k->of[site].hash += hash_of_write(from);
+            k->of[site].lacks ^= (uint32_t)(known->next == 0) << from;
             if (--known->lacking == 0) release_write(x, k, from, write);
         }
-    if (x->checks_changes) check_change(x, w, site, key, cell);
+    }
+    if (x->checks_changes) check_change(x, w, site, k, cell);
     return DLAB_OK;
 }
 

@@ -43,8 +43,10 @@ typedef struct dlab_multi_leader_store_written {
     bool disputed, changed; /* there was a conflict; it has changed since the last sample */
     uint32_t key, accepted, next_changed;
     struct {
-        uint32_t latest; /* the site's last write, unless all sites have it */
-        uint32_t met;    /* number of its last write that was counted as a conflict */
+        uint32_t latest;      /* the site's last write, unless all sites have it */
+        uint32_t met;         /* number of its last write that was counted as a conflict */
+        uint32_t lacks;       /* the set of sites of which it lacks a write */
+        uint32_t hash, value; /* of its version vector; what a read returns */
     } of[];
     /* Then, by site and other site: the first write of the other one that the site does not have. */
 } dlab_multi_leader_store_written;

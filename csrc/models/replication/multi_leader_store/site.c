@@ -3,6 +3,20 @@
 
 #include "models/replication/multi_leader_store/internal.h"
 
+static bool is_hub(const step_context *t)
+{
+    return t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_STAR && t->node == 0;
+}
+
+/* The set of sites to which this one sends its changes. */
+static uint32_t fed_sites(const step_context *t)
+{
+    const uint32_t others = ((UINT32_C(1) << t->c->sites) - 1) & ~(UINT32_C(1) << t->node);
+    if (t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_ALL || is_hub(t)) return others;
+    const bool next = t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING && t->node + 1 < t->c->sites;
+    return others & UINT32_C(1) << (next ? t->node + 1 : 0);
+}
+
 /* --- The order of changes */
 
 /* By slot: its key, in a sparse store. */
@@ -22,6 +36,7 @@ static inline void put_last(const step_context *t, uint32_t key, uint32_t slot)
     *own = (multi_leader_link){ .before = last, .after = 0, .change = ++multi_leader_head(t)->changes };
     links[last].after = slot + 1;
     links[0].before = slot + 1;
+    multi_leader_peer_of(t, t->node)->behind = fed_sites(t);
 }
 
 /* The first link whose change number is above `change`; 0 if there is none. The search begins at the link
@@ -35,18 +50,11 @@ static uint32_t first_after(const multi_leader_link *links, uint32_t at, uint32_
 
 /* --- Sending changes */
 
-static bool is_hub(const step_context *t)
+static void set_sent(const step_context *t, uint32_t site, uint32_t change)
 {
-    return t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_STAR && t->node == 0;
-}
-
-/* The set of sites to which this one sends its changes. */
-static uint32_t fed_sites(const step_context *t)
-{
-    const uint32_t others = ((UINT32_C(1) << t->c->sites) - 1) & ~(UINT32_C(1) << t->node);
-    if (t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_ALL || is_hub(t)) return others;
-    const bool next = t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING && t->node + 1 < t->c->sites;
-    return others & UINT32_C(1) << (next ? t->node + 1 : 0);
+    uint32_t *behind = &multi_leader_peer_of(t, t->node)->behind;
+    multi_leader_peer_of(t, site)->sent = change;
+    *behind = (*behind & ~(UINT32_C(1) << site)) | (uint32_t)(change < multi_leader_head(t)->changes) << site;
 }
 
 /* Has the site timeout passed since this time? 0 means that nothing is outstanding. */
@@ -55,7 +63,7 @@ static bool is_silent(const step_context *t, int64_t since)
     return since != 0 && t->in->now - since >= t->c->timeout_ns;
 }
 
-static void resend_later(const step_context *t)
+static inline void resend_later(const step_context *t)
 {
     multi_leader_peer *own = multi_leader_peer_of(t, t->node);
     if (own->resends != 0) return;
@@ -96,7 +104,7 @@ static bool send_changes(const step_context *t, uint32_t site, multi_leader_peer
     m->length += length;
     m->wire += length;
     out->bytes_used += length;
-    peer->sent = upto;
+    set_sent(t, site, upto);
     if (peer->waits == 0) peer->waits = t->in->now;
     resend_later(t);
     return true;
@@ -109,11 +117,11 @@ static inline void push(const step_context *t, uint32_t site, multi_leader_peer 
         if (!send_changes(t, site, peer)) return;
 }
 
-static void push_all(const step_context *t)
+static inline void push_all(const step_context *t)
 {
     multi_leader_peer *peers = multi_leader_peer_of(t, 0);
     const uint32_t changes = multi_leader_head(t)->changes;
-    for (uint32_t left = fed_sites(t); left != 0; left &= left - 1)
+    for (uint32_t left = peers[t->node].behind; left != 0; left &= left - 1)
         push(t, (uint32_t)__builtin_ctz(left), &peers[__builtin_ctz(left)], changes);
 }
 
@@ -127,7 +135,7 @@ static void resend(const step_context *t)
         if (peer->confirmed >= peer->sent) continue;
         waits = true;
         if (!is_silent(t, peer->waits)) continue;
-        peer->sent = peer->confirmed;
+        set_sent(t, site, peer->confirmed);
         if (!send_changes(t, site, peer)) peer->waits = 0; /* it has overwritten all those keys itself */
     }
     if (waits) resend_later(t);
@@ -137,11 +145,11 @@ static void take_confirm(const step_context *t, const dlab_message *m)
 {
     multi_leader_peer *peer = multi_leader_peer_of(t, m->from);
     peer->confirmed = confirmed_change(m);
-    if (peer->sent < peer->confirmed) peer->sent = peer->confirmed;
+    if (peer->sent < peer->confirmed) set_sent(t, m->from, peer->confirmed);
     if (message_up_to(m) > confirmed_change(m) &&
         message_up_to(m) > peer->resent) { /* there is a gap: retransmit from the last confirmed change */
         peer->resent = peer->sent;
-        peer->sent = peer->confirmed;
+        set_sent(t, m->from, peer->confirmed);
     }
     peer->waits = peer->sent > peer->confirmed ? t->in->now : 0;
     if (peer->waits != 0) resend_later(t); /* this may be an old confirmation that no other follows */

@@ -12,6 +12,8 @@
 #include <distlab/random.h>
 
 #include "models/replication/multi_leader_store/internal.h"
+#include "models/replication/multi_leader_store/monitor.h"
+#include "stage.h"
 
 enum { SITES = 3, HISTORIES = 20000, STEPS = 12 };
 
@@ -108,9 +110,48 @@ static void a_write_replaces_only_what_its_site_knew(void **state)
     assert_int_equal(dlab_multi_leader_store_visible(&c, &sites[0].cell), 3);
 }
 
+/* The first invariant that breaks when three sites write a key with equal timestamps; -1: none. It is checked
+ * by the monitor at each change, or by the core after each event. */
+static int first_broken(bool bug, bool by_monitor, int64_t *time)
+{
+    dlab_multi_leader_store c = { .p = { .sites = SITES, .timestamp_step = 10, .site_timeout = 1 },
+                                  .clients = dlab_client_rules_of(&(dlab_clients){ 6, 1, 100, 0, 1 }, SITES),
+                                  .bugs = { .keeps_arrival = bug } };
+    dlab_multi_leader_store_metrics m = { 0 };
+    dlab_multi_leader_store_monitor x = {
+        .store = &c, .m = &m, .sample_interval = INFINITY, .from = INT64_MAX, .checks_changes = by_monitor
+    };
+    stage s;
+    c.clients.write_until_ns = dlab_ns(0.5);
+    set_stage(&s, dlab_multi_leader_store_core(&c), "10ms", 1);
+    if (by_monitor) s.core.check = NULL;
+    s.setup.arg = &x;
+    s.setup.on_output = dlab_multi_leader_store_monitor_output;
+    assert_int_equal(dlab_multi_leader_store_monitor_open(&x, &s.ctx), DLAB_OK);
+    open_stage(&s);
+    assert_int_equal(dlab_multi_leader_store_monitor_begin(&x, &s.world), DLAB_OK);
+    assert_int_equal(dlab_world_run(&s.world, dlab_ns(1), true), DLAB_OK);
+    const int broken = s.world.broken;
+    *time = s.world.broken_time;
+    dlab_multi_leader_store_monitor_close(&x);
+    close_stage(&s);
+    return broken;
+}
+
+static void the_monitor_finds_what_the_core_finds(void **state)
+{
+    int64_t by_monitor, by_core;
+    (void)state;
+    assert_int_equal(first_broken(false, true, &by_monitor), -1);
+    assert_int_equal(first_broken(true, true, &by_monitor), DLAB_MULTI_LEADER_STORE_AGREE);
+    assert_int_equal(first_broken(true, false, &by_core), DLAB_MULTI_LEADER_STORE_AGREE);
+    assert_int_equal(by_monitor, by_core);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { cmocka_unit_test(joining_is_the_same_in_every_order),
-                                        cmocka_unit_test(a_write_replaces_only_what_its_site_knew) };
+                                        cmocka_unit_test(a_write_replaces_only_what_its_site_knew),
+                                        cmocka_unit_test(the_monitor_finds_what_the_core_finds) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -247,10 +247,11 @@ def test_memory_does_not_grow_with_the_length_of_a_run() -> None:
 
 @pytest.mark.parametrize("resolution", ["lww", "siblings", "merge", "counter"])
 def test_a_look_at_the_changed_keys_sees_what_a_look_at_all_sees(resolution: str) -> None:
-    """Any plan of faults makes the model look at all keys; this one begins after the end."""
-    too_late = dl.table([{"time": 1000, "kind": "pause", "node": 0, "duration": "1s"}])
+    """A crash makes sites write to disk, and a planted bug makes the model look at all keys. This crash comes
+    after the end, and this bug needs equal timestamps."""
+    too_late = dl.table([{"time": 1000, "kind": "crash", "node": 0, "duration": "1s"}])
     trouble = everything_fails() | {"resolution": resolution, "duration": 5, "sample_interval": 0.05}
-    trouble |= {"partition": 1, "partition_rate": 0}
+    trouble |= {"partition": 1, "partition_rate": 0, "timestamp_step": 1e-9}
     del trouble["faults"]
     for seed in range(12):
         trouble |= {
@@ -259,8 +260,52 @@ def test_a_look_at_the_changed_keys_sees_what_a_look_at_all_sees(resolution: str
             "keys": 1 + 12 * seed,
         }
         some = dl.run(MODEL, **trouble, seed=seed, keep=["sites"])
-        every = dl.run(MODEL, **trouble, faults=too_late, seed=seed, keep=["sites"])
-        assert some.column("messages") == every.column("messages")
+        every = dl.run(MODEL, **trouble, faults=too_late, bug="ties_by_arrival", seed=seed, keep=["sites"])
+        assert some.fingerprint == every.fingerprint and every.violations == 0
         assert some.tables["sites"]["waiting"].any()
         for column in ("divergent", "waiting", "siblings"):
             assert np.array_equal(some.tables["sites"][column], every.tables["sites"][column])
+
+
+REAL_SIZE: dict[str, Any] = {"keys": 1_000_000, "clients": 10_000, "write_rate": 1000, "read_rate": 1000}
+
+
+def test_a_million_keys_and_ten_thousand_clients_match_the_replay() -> None:
+    run = dl.run(MODEL, **REAL_SIZE, partition=0, duration=4, delay=0.1, check_history=True, keep="history")
+    keys, lost = replay(run.history, 3, 10_000, 100_000_000)
+    assert run.history.array["key"]["number"].max() > 900_000 and keys > 20
+    assert (run.conflict_keys, run.lost) == (keys, lost)
+    assert run.violations == 0 and run.is_linearizable == 0
+
+
+def test_homes_of_a_million_keys_are_linearizable_through_crashes_and_duplicates() -> None:
+    crashes = dl.table([{"time": 1 + site, "kind": "crash", "node": site, "duration": 0.2} for site in (0, 2)])
+    homes: dict[str, Any] = {"home_fraction": 1, "read_from": "home", "faults": crashes, "duplicate": 0.2}
+    run = dl.run(MODEL, **REAL_SIZE, **homes, partition=0, duration=4, check_history=True)
+    assert run.is_linearizable == 1 and run.violations == 0
+    assert run.writes > 5000 and run.lost == 0 and np.isfinite(run.convergence_time)
+
+
+@pytest.mark.parametrize("topology", ["all", "ring"])
+def test_sites_with_cells_for_written_keys_act_like_those_with_all(topology: str) -> None:
+    """A run that could write most keys has a cell for each; a shorter one with the same seed does not."""
+    crash = dl.table([{"time": 2, "kind": "crash", "node": 1, "duration": 0.5}])
+    scope: dict[str, Any] = {"keys": 20_000, "zipf": 0.5, "site_topology": topology, "faults": crash}
+    scope |= {"partition_start": 1, "partition": 3, "read_rate": 0, "keep": "sites", "seed": 1}
+    few, many = (dl.run(MODEL, **scope, duration=duration).tables["sites"] for duration in (10, 50))
+    for column in ("divergent", "waiting"):
+        assert few[column][:20].max() > 300 and np.array_equal(few[column][:20], many[column][:20])
+
+
+def test_memory_follows_the_keys_that_are_written() -> None:
+    assert dl.run(MODEL, keys=1_000_000, duration=5, partition=0, budget={"memory": "40MB"}).writes > 1000
+
+
+@pytest.mark.parametrize(
+    ("params", "name"),
+    [({"keys": 1_000_001}, "keys"), ({"clients": 10_001}, "clients"),
+     ({**REAL_SIZE, "sites": 16}, "lower keys or sites")],
+)  # fmt: skip
+def test_what_is_too_large_is_refused_by_name(params: dict[str, Any], name: str) -> None:
+    with pytest.raises(ValueError, match=name):
+        dl.run(MODEL, **params, budget={"steps": 1000})
