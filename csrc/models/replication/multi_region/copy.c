@@ -164,16 +164,32 @@ static uint32_t served_homes(const step_context *t)
     return homes;
 }
 
+/* Send one message with the cells from key `first` on, and return the first key that it does not cover. */
+static uint32_t send_chunk(const step_context *t, uint32_t to, uint32_t first, uint64_t payload)
+{
+    const dlab_multi_region *c = t->c;
+    const uint32_t end = c->clients.keys - first < c->span ? c->clients.keys : first + c->span;
+    multi_region_cell cells[MULTI_REGION_CHUNK_MAX];
+    uint32_t key = first, count = 0;
+    while (key < end && count < c->chunk) {
+        const uint32_t from = key;
+        while (c->span > c->chunk && key + 1 < end && multi_region_cell_at(t->state, key)->version == 0)
+            key++;
+        cells[count] = *multi_region_cell_at(t->state, key);
+        cells[count++].skipped = key++ - from;
+    }
+    const uint32_t size = sizeof *cells;
+    dlab_send(t->out, to, DLAB_MULTI_REGION_COPIES, first, payload, cells, count * size)->wire +=
+        (key - first - count) * size;
+    return key;
+}
+
 void dlab_multi_region_send_copies(const step_context *t, const dlab_message *m)
 {
-    const uint32_t keys = t->c->clients.keys;
     dlab_multi_region_adopt(t, m->body); /* if the sender is the new home, this region stops serving */
     const uint64_t payload = copies_payload(served_homes(t), message_round(m));
-    for (uint32_t key = message_first_key(m); key < keys; key += t->c->chunk) {
-        const uint32_t left = keys - key, count = left < t->c->chunk ? left : t->c->chunk;
-        dlab_send(t->out, m->from, DLAB_MULTI_REGION_COPIES, key, payload,
-                  multi_region_cell_at(t->state, key), count * (uint32_t)sizeof(multi_region_cell));
-    }
+    for (uint32_t key = message_first_key(m); key < t->c->clients.keys;)
+        key = send_chunk(t, m->from, key, payload);
 }
 
 /* The planted bug: is this region getting a home back, and so ignoring the copies? */
@@ -189,7 +205,8 @@ static bool is_returning(const step_context *t)
 }
 
 /* A copy replaces an older cell, or any cell if its sender serves the key's home. */
-static void take_copy(const step_context *t, uint32_t served, uint32_t key, const multi_region_cell *other)
+static inline void take_copy(const step_context *t, uint32_t served, uint32_t key,
+                             const multi_region_cell *other)
 {
     multi_region_cell *cell = multi_region_cell_at(t->state, key);
     if (other->version == cell->version) return;
@@ -206,12 +223,18 @@ void dlab_multi_region_take_copies(const step_context *t, const dlab_message *m)
     const multi_region_cell *cells = m->body;
     if (!own->collecting || message_round(m) != own->round || message_first_key(m) != own->next[m->from])
         return;
-    if (!is_returning(t))
-        for (uint32_t i = 0; i < count; i++)
-            take_copy(t, copies_served_homes(m), message_first_key(m) + i, &cells[i]);
-    multi_region_persist(t, message_first_key(m) * sizeof(multi_region_cell),
-                         count * sizeof(multi_region_cell));
-    own->next[m->from] += count;
+    const multi_region_cell unwritten = { 0 };
+    const uint32_t first = message_first_key(m), served = copies_served_homes(m);
+    const bool takes = !is_returning(t);
+    uint32_t key = first;
+    for (uint32_t i = 0; i < count; key += cells[i++].skipped + 1) {
+        if (!takes) continue;
+        for (uint32_t k = 0; served != 0 && k < cells[i].skipped; k++)
+            take_copy(t, served, key + k, &unwritten);
+        take_copy(t, served, key + cells[i].skipped, &cells[i]);
+    }
+    multi_region_persist(t, first * sizeof *cells, (key - first) * sizeof *cells);
+    own->next[m->from] = key;
     if (own->next[m->from] < t->c->clients.keys) return;
     own->answered |= 1u << m->from;
     if ((own->wanted & ~own->answered) == 0) finish_catch_up(t);

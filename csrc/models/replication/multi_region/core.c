@@ -256,6 +256,8 @@ static void lay_out(dlab_multi_region *c)
     c->region_bytes = c->ring + c->ring_size * sizeof(multi_region_waiting);
     c->user = in_words(dlab_client_bytes(&c->clients));
     c->chunk = keys < MULTI_REGION_CHUNK_MAX ? (uint32_t)keys : MULTI_REGION_CHUNK_MAX;
+    const uint32_t share = (c->clients.keys + MULTI_REGION_CHUNKS - 1) / MULTI_REGION_CHUNKS;
+    c->span = share > c->chunk ? share : c->chunk;
 }
 
 static const char *node_name(const dlab_core *core, uint32_t node)
@@ -274,7 +276,7 @@ dlab_core dlab_multi_region_core(dlab_multi_region *c)
     lay_out(c);
     const size_t user = c->user + sizeof(multi_region_user), copies = c->chunk * sizeof(multi_region_cell);
     const size_t body = copies > sizeof(multi_region_map) ? copies : sizeof(multi_region_map);
-    const uint32_t chunks = c->clients.keys / c->chunk + 1;
+    const uint32_t chunks = c->clients.keys / c->chunk + 1; /* all but the last cover `chunk` keys or more */
     /* A released write makes an output and a reply. */
     const uint32_t per_client = c->p.sync_copies > 0 ? 2 : 1;
     return (dlab_core){

@@ -209,7 +209,8 @@ typedef struct dlab_multi_region {
     uint32_t first_user[DLAB_MULTI_REGION_REGIONS_MAX]; /* clients of a region have consecutive numbers */
     int64_t lag_ns, detect_ns, lease_ns, beat_ns, ttl_ns, manual_ns, failback_ns;
     size_t durable, region, last, pending, ring, region_bytes, user; /* where the parts of a state begin */
-    uint32_t ring_size, chunk; /* capacity of the queue of unsent changes; keys in a COPIES message */
+    uint32_t ring_size;   /* capacity of the queue of unsent changes */
+    uint32_t chunk, span; /* the most cells in a COPIES message, and the most keys that it covers */
 } dlab_multi_region;
 
 extern const dlab_trace_schema dlab_multi_region_schema;

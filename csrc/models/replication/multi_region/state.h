@@ -3,15 +3,20 @@
 #define DISTLAB_REPLICATION_MULTI_REGION_STATE_H
 #include "models/replication/multi_region/multi_region.h"
 
-/* The number of lease renewals that a region remembers, and the most keys in a COPIES message. */
+/* The number of lease renewals that a region remembers, and the most cells in a COPIES message. */
 enum { MULTI_REGION_ROUNDS = 32, MULTI_REGION_CHUNK_MAX = 256 };
+
+/* With more keys than fit into this many COPIES messages, these leave out the cells of unwritten keys. Such
+ * keys still take their bytes on the wire. */
+enum { MULTI_REGION_CHUNKS = 64 };
 
 /* A region's copy of a key. The version is a home_version where keys have homes, and otherwise a
  * timestamp. */
 typedef struct multi_region_cell {
     uint64_t version, own_version; /* own_version: of this region's last own write */
     uint32_t value, updates;       /* updates: number of writes that the value builds on, itself included */
-    uint32_t own, unused; /* own: this region's writes since it last received one of another region */
+    uint32_t own;                  /* this region's writes since it last received one of another region */
+    uint32_t skipped; /* in a COPIES message: the unwritten keys that are left out before this one */
 } multi_region_cell;
 
 /* The controller's map: which regions are up, and which region acts for each home. A higher version is

@@ -231,3 +231,44 @@ def test_manual_failover_matters_only_after_a_failed_failover() -> None:
     fails = dl.run(MODEL, **scope | {"failover_success": 0})
     assert (works.failed_failovers, fails.failed_failovers) == (0, 1)
     assert fails.downtime > works.downtime + 10
+
+
+REAL_SIZE: dict[str, Any] = {"keys": 1_000_000, "clients": 10_000, "client_rate": 2000}
+BRIEF: dict[str, Any] = {"outage_start": 6, "outage": 4, "duration": 20, "detect": 2, "dns_ttl": 1}
+
+
+def test_a_quorum_of_a_million_keys_and_ten_thousand_users() -> None:
+    size: dict[str, Any] = {**REAL_SIZE, "zipf": 0.99, "write_fraction": 0.4}
+    run = dl.run(MODEL, **size, pattern="quorum", outage=0, duration=12, check_history=True, keep="users")
+    exact = np.sort(RTT, axis=1)[:, 1] + 4 * 0.0005
+    assert run.tables["users"]["write_latency"]["min"] * 1e-9 == pytest.approx(exact)
+    assert run.is_linearizable == 1 and run.violations == 0
+
+
+def test_a_copy_of_a_million_keys_discards_what_an_isolated_home_wrote() -> None:
+    """Copies leave out unwritten keys, which must still replace the values that only the old home has."""
+    scope: dict[str, Any] = {**REAL_SIZE, **BRIEF, "zipf": 1, "write_fraction": 0.3, "failover_success": 1}
+    run = dl.run(MODEL, **scope, pattern="read_local", outage_kind="isolated", failback_delay=1, keep="history")
+    events = run.tables["history"]
+    done = events[events["type"] == 1]
+    local = done["process"] % 10_000 < 3333
+    gone = done[local & (done["f"] == 1) & (done["time"] > 6) & (done["time"] < 8)]
+    later = done[(done["f"] == 0) & (done["time"] > 13)]
+    assert run.violations == 0 and run.lost >= len(gone) > 200
+    assert np.isin(later["key"], gone["key"][gone["key"] > 1000]).any()
+    assert not np.isin(later["value"], gone["value"]).any()
+
+
+def test_a_copy_takes_the_bytes_of_all_keys() -> None:
+    """With reads only, keys change nothing but the copies. One of 256 keys is a message, a larger one 64."""
+    scope: dict[str, Any] = {**BRIEF, "write_fraction": 0, "failover_success": 1, "locality": 0, "seed": 1}
+    one, few, many = (dl.run(MODEL, **scope, keys=keys) for keys in (2**8, 2**14, 2**19))
+    copies = (few.messages - one.messages) / 63
+    assert copies >= 3 and many.messages == few.messages
+    assert many.bytes - few.bytes == copies * 32 * (2**19 - 2**14)
+
+
+@pytest.mark.parametrize(("name", "value"), [("keys", 1_000_001), ("clients", 10_001)])
+def test_what_is_too_large_is_refused_by_name(name: str, value: int) -> None:
+    with pytest.raises(ValueError, match=name):
+        dl.run(MODEL, **{name: value})
