@@ -21,7 +21,8 @@
 #include "components/raft/fields.h"
 
 enum { DLAB_RAFT_SERVERS_MAX = 16 };
-enum { DLAB_RAFT_READS_MAX = 64 }; /* pending reads at one server */
+/* Pending reads at one server. Above DLAB_RAFT_FEW_CLIENTS clients, there is space for a read of each. */
+enum { DLAB_RAFT_READS_MAX = 64, DLAB_RAFT_FEW_CLIENTS = 1001 };
 
 /* X(CODE, name, meaning of payload a, meaning of payload b) */
 #define DLAB_RAFT_MESSAGES(X)                                         \
@@ -225,6 +226,8 @@ typedef struct dlab_raft {
     uint32_t log_slots; /* log_capacity, rounded up to a power of two */
     uint32_t slot_offset[2], slot_bytes, log_offset, durable, volatile_offset, chain_offset, machine_offset;
     uint32_t machine_bytes, state_bytes;
+    uint32_t reads_offset,
+        reads_max; /* the pending reads: those in dlab_raft_live, or more behind the rest */
 } dlab_raft;
 
 typedef struct dlab_raft_hard {

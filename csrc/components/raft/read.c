@@ -6,6 +6,11 @@
 
 enum { WAITS_FOR_ROUND = 1, WAITS_FOR_INDEX, WAITS_TO_APPLY, QUEUED }; /* states of a read */
 
+static dlab_raft_read *pending(const raft *r)
+{
+    return (dlab_raft_read *)(void *)(r->state + r->c->reads_offset);
+}
+
 void dlab_raft_answer(raft *r, uint32_t client, uint32_t sequence, uint32_t status, uint64_t value)
 {
     const raft_command_body body = { .client = (uint16_t)client,
@@ -87,12 +92,12 @@ static void start_round(raft *r)
 {
     dlab_raft_live *v = r->live;
     for (uint32_t k = 0; k < v->read_count; k++)
-        if (v->reads[k].state == WAITS_FOR_ROUND) return;
+        if (pending(r)[k].state == WAITS_FOR_ROUND) return;
     dlab_raft_heartbeat(r);
     for (uint32_t k = 0; k < v->read_count; k++) {
-        if (v->reads[k].state != QUEUED) continue;
-        v->reads[k].state = WAITS_FOR_ROUND;
-        v->reads[k].round = v->round;
+        if (pending(r)[k].state != QUEUED) continue;
+        pending(r)[k].state = WAITS_FOR_ROUND;
+        pending(r)[k].round = v->round;
     }
 }
 
@@ -103,7 +108,7 @@ void dlab_raft_serve_reads(raft *r)
     uint32_t kept = 0, silent = UINT32_MAX;
     bool wants_round = false;
     for (uint32_t k = 0; k < v->read_count; k++) {
-        dlab_raft_read *read = &v->reads[k];
+        dlab_raft_read *read = &pending(r)[k];
         bool done = false;
         if (read->state == WAITS_FOR_ROUND && raft_leads(r)) {
             if (is_answered(r, read->round, &silent)) done = settle(r, read);
@@ -113,7 +118,7 @@ void dlab_raft_serve_reads(raft *r)
         }
         if (done) continue;
         wants_round = wants_round || read->state == QUEUED;
-        v->reads[kept++] = *read;
+        pending(r)[kept++] = *read;
     }
     v->read_count = kept;
     if (wants_round && raft_leads(r)) start_round(r);
@@ -124,14 +129,14 @@ void dlab_raft_serve_reads(raft *r)
 static bool begin_read(raft *r, dlab_raft_read *read)
 {
     dlab_raft_live *v = r->live;
-    if (!knows_commit(r) || v->read_count == DLAB_RAFT_READS_MAX) return false;
+    if (!knows_commit(r) || v->read_count == r->c->reads_max) return false;
     read->index = v->commit;
     read->state = QUEUED;
     const bool sure = raft_has_bug(r, DLAB_RAFT_BUG_READ_WITHOUT_QUORUM) ||
                       (r->p->read_mode == DLAB_RAFT_READ_LEASE_MODE && holds_lease(r)) ||
                       dlab_raft_is_quorum(&v->members, raft_bit(r->me));
     if (sure && settle(r, read)) return true;
-    v->reads[v->read_count++] = *read;
+    pending(r)[v->read_count++] = *read;
     if (!sure) start_round(r);
     return true;
 }
@@ -152,16 +157,16 @@ static void read_at_follower(raft *r, const dlab_message *m, const raft_command_
 {
     dlab_raft_live *v = r->live;
     if (v->leader == 0 || !(r->p->reads_anywhere || body->via != 0) ||
-        r->p->read_mode == DLAB_RAFT_READ_LOG_MODE || v->read_count == DLAB_RAFT_READS_MAX) {
+        r->p->read_mode == DLAB_RAFT_READ_LOG_MODE || v->read_count == r->c->reads_max) {
         send_elsewhere(r, m, body);
         return;
     }
-    v->reads[v->read_count++] = (dlab_raft_read){ .sequence = dlab_raft_command_sequence(m),
-                                                  .client = body->client,
-                                                  .key = body->key,
-                                                  .key_high = body->key_high,
-                                                  .from = (uint16_t)r->me,
-                                                  .state = WAITS_FOR_INDEX };
+    pending(r)[v->read_count++] = (dlab_raft_read){ .sequence = dlab_raft_command_sequence(m),
+                                                    .client = body->client,
+                                                    .key = body->key,
+                                                    .key_high = body->key_high,
+                                                    .from = (uint16_t)r->me,
+                                                    .state = WAITS_FOR_INDEX };
     dlab_send(r->out, v->leader - 1, DLAB_RAFT_READ_FORWARD, r->hard->term, dlab_raft_command_sequence(m),
               body, sizeof *body);
 }
@@ -244,7 +249,7 @@ void dlab_raft_take_read_index(raft *r, const dlab_message *m)
     dlab_raft_live *v = r->live;
     const raft_read_body *body = m->body;
     for (uint32_t k = 0; k < v->read_count; k++) {
-        dlab_raft_read *read = &v->reads[k];
+        dlab_raft_read *read = &pending(r)[k];
         if (read->state != WAITS_FOR_INDEX || read->client != body->client ||
             read->sequence != body->sequence)
             continue;

@@ -193,6 +193,10 @@ void dlab_raft_lay_out(dlab_raft *c)
                                 c->servers * sizeof(dlab_raft_peer)); /* the last member */
     c->chain_offset = aligned(c->machine_offset + c->machine_bytes);
     c->state_bytes = aligned(c->chain_offset + c->log_slots * sizeof(uint64_t));
+    const bool few = c->clients.clients <= DLAB_RAFT_FEW_CLIENTS;
+    c->reads_max = few ? DLAB_RAFT_READS_MAX : c->clients.clients;
+    c->reads_offset = few ? c->volatile_offset + (uint32_t)offsetof(dlab_raft_live, reads) : c->state_bytes;
+    if (!few) c->state_bytes += aligned(c->reads_max * sizeof(dlab_raft_read));
 }
 
 dlab_core dlab_raft_core(const dlab_raft *c)
@@ -210,8 +214,9 @@ dlab_core dlab_raft_core(const dlab_raft *c)
                         .ghost_bytes = dlab_raft_ghost_bytes(c),
                         /* Space for two bursts to each peer, a round of heartbeats, applied entries with
                          * their answers, answered reads, timers and writes. */
-                        .outputs_max = 6 * c->servers + 3 * RAFT_APPLY_MAX + DLAB_RAFT_READS_MAX + 32,
-                        .bytes_max = 2 * c->servers * RAFT_BURST_MAX * body + 16384,
+                        .outputs_max = 6 * c->servers + 3 * RAFT_APPLY_MAX + c->reads_max + 32,
+                        .bytes_max = 2 * c->servers * RAFT_BURST_MAX * body + 16384 +
+                                     c->reads_max * (uint32_t)sizeof(raft_command_body),
                         .body_max = body,
                         .schema = &dlab_raft_schema,
                         .step = step,

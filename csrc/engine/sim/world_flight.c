@@ -34,6 +34,25 @@ void dlab_world_drop(dlab_world *w, uint32_t slot, int reason)
     dlab_world_free_flight(w, slot);
 }
 
+/* There are as many lists of held messages as nodes. They link slots by their numbers plus one, in `sequence`,
+ * which a message does not need while it is held. */
+static uint64_t *held_list(const dlab_world *w, uint32_t from, uint32_t to)
+{
+    return &w->held[(from + to) % w->core->nodes];
+}
+
+int dlab_world_hold(dlab_world *w, uint32_t slot)
+{
+    dlab_flight *f = dlab_world_flight(w, slot);
+    if (w->held == NULL && (w->held = dlab_alloc(w->ctx, w->core->nodes, sizeof *w->held)) == NULL)
+        return w->ctx->err.code;
+    uint64_t *list = held_list(w, f->message.from, f->message.to);
+    f->clogged = true;
+    f->sequence = *list;
+    *list = slot + 1;
+    return DLAB_OK;
+}
+
 static int by_id(const void *x, const void *y)
 {
     const uint64_t a = *(const uint64_t *)x, b = *(const uint64_t *)y;
@@ -43,12 +62,17 @@ static int by_id(const void *x, const void *y)
 /* The messages that the clog held back are delivered in the order in which they were sent. */
 int dlab_world_unclog(dlab_world *w, uint32_t from, uint32_t to)
 {
-    if (dlab_net_link(&w->net, from, to)->clogged != 0) return DLAB_OK;
+    if (w->held == NULL || dlab_net_link(&w->net, from, to)->clogged != 0) return DLAB_OK;
     DLAB_TYPED_ROWS(uint64_t) held = { 0 };
     dlab_ctx *ctx = w->ctx;
-    for (uint32_t slot = 0; slot < w->flight_count; slot++) {
+    for (uint64_t *at = held_list(w, from, to); *at != 0;) {
+        const uint32_t slot = (uint32_t)*at - 1;
         dlab_flight *f = dlab_world_flight(w, slot);
-        if (!f->used || !f->clogged || f->message.from != from || f->message.to != to) continue;
+        if (f->message.from != from || f->message.to != to) {
+            at = &f->sequence;
+            continue;
+        }
+        *at = f->sequence;
         f->clogged = false;
         if (dlab_rows_push(&held, ctx->arena.memory, &ctx->err, (uint64_t)f->message.id << 32 | slot)) break;
     }

@@ -247,6 +247,9 @@ static inline void dlab_world_free_flight(dlab_world *w, uint32_t slot)
 }
 void dlab_world_drop(dlab_world *w, uint32_t slot, int reason);
 
+/* Keep a message that has met a clog until dlab_world_unclog. */
+int dlab_world_hold(dlab_world *w, uint32_t slot);
+
 /* Point `view` to the states. Call it again when they have moved. */
 void dlab_world_open_view(dlab_world *w);
 

@@ -280,12 +280,8 @@ int dlab_world_start(dlab_world *w, uint32_t i, int32_t keep)
 static int arrive(dlab_world *w, const dlab_event *event)
 {
     const uint32_t slot = dlab_event_flight(event);
-    dlab_flight *f = dlab_world_flight(w, slot);
-    const dlab_message *m = &f->message;
-    if (dlab_net_link(&w->net, m->from, m->to)->clogged != 0) {
-        f->clogged = true;
-        return DLAB_OK;
-    }
+    const dlab_message *m = &dlab_world_flight(w, slot)->message;
+    if (dlab_net_link(&w->net, m->from, m->to)->clogged != 0) return dlab_world_hold(w, slot);
     const int reason = w->nodes[event->node].status == DLAB_NODE_DOWN ? DLAB_DROP_DOWN
                        : m->corrupt && w->net.p->checksum             ? DLAB_DROP_CORRUPT
                                                                       : dlab_net_arrive(&w->net, m);

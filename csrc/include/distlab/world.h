@@ -171,6 +171,7 @@ typedef struct dlab_world {
     dlab_view view;              /* what the invariants see after each event */
     bool regular_delays;         /* the usual delay of a message is constant */
     dlab_deliveries deliveries;
+    uint64_t *held; /* lists of the messages that clogs hold back; NULL: there never was one */
 } dlab_world;
 
 /* Events of the world's own; a model's own kinds begin at DLAB_EVENT_MODEL. */

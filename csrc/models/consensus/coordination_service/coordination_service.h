@@ -22,6 +22,9 @@
 /* Open sessions of one client. It can have two because a session outlives a crash until it expires. */
 enum { DLAB_COORDINATION_SERVICE_SESSIONS = 2 };
 
+/* With more clients than these, work that grows with their number is done less often. */
+enum { DLAB_COORDINATION_SERVICE_FEW_CLIENTS = 1000 };
+
 /* Seconds for which a ZooKeeper server waits for a better vote (finalizeWait in FastLeaderElection.java). */
 #define DLAB_COORDINATION_SERVICE_ELECTION_WAIT 0.2
 

@@ -7,7 +7,7 @@
 
 enum { BURST = 8 };
 /* A snapshot grows with the clients. With many, it is taken after as many entries as there are clients. */
-enum { SNAPSHOT_EVERY = 64, FEW_CLIENTS_MAX = 1000 };
+enum { SNAPSHOT_EVERY = 64 };
 /* Up to here a server looks at every client for watches. An index would also multiply the states of a search. */
 enum { UNINDEXED_CLIENTS_MAX = 32 };
 /* Entries that etcd keeps for a follower that is behind. With a snapshot instead, it would miss changes. */
@@ -31,7 +31,7 @@ static uint32_t aligned(size_t bytes) { return (uint32_t)((bytes + 15u) & ~(size
 static dlab_raft_params raft_params(const dlab_coordination_service_params *p, uint32_t clients)
 {
     const int64_t kept = dlab_coordination_service_has_streams(p) ? CATCH_UP_ENTRIES : 0;
-    const int64_t every = clients > FEW_CLIENTS_MAX ? clients : SNAPSHOT_EVERY;
+    const int64_t every = clients > DLAB_COORDINATION_SERVICE_FEW_CLIENTS ? clients : SNAPSHOT_EVERY;
     return (dlab_raft_params){ .read_mode = DLAB_RAFT_READ_INDEX_MODE,
                                .reads_anywhere = true,
                                .pre_vote = true,

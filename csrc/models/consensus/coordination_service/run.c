@@ -111,9 +111,8 @@ int dlab_coordination_service_driver_begin(void *arg, dlab_world *w)
     return DLAB_OK;
 }
 
-int dlab_coordination_service_driver_event(void *arg, dlab_world *w, const dlab_event *event)
+static int disturb(dlab_coordination_service_driver *d, dlab_world *w, const dlab_event *event)
 {
-    dlab_coordination_service_driver *d = arg;
     const uint32_t client = event->node - d->k->raft.servers;
     if (event->kind >= EVENT_CUT) return partition(d, w, event->node, event->kind == EVENT_CUT);
     if (event->kind == EVENT_WAKE)
@@ -121,6 +120,16 @@ int dlab_coordination_service_driver_event(void *arg, dlab_world *w, const dlab_
     const int64_t length = dlab_sample_wait(&d->pause, &d->rngs[client]);
     if (dlab_world_pause(w, event->node)) return d->ctx->err.code;
     return dlab_world_at(w, dlab_world_now(w) + length, EVENT_WAKE, event->node, 0, 0);
+}
+
+/* The invariants are checked for all nodes after an event of a model. These events touch one client, and
+ * among many clients only that one is checked. */
+int dlab_coordination_service_driver_event(void *arg, dlab_world *w, const dlab_event *event)
+{
+    dlab_coordination_service_driver *d = arg;
+    const int code = disturb(d, w, event);
+    if (d->k->clients > DLAB_COORDINATION_SERVICE_FEW_CLIENTS) w->actor = event->node;
+    return code;
 }
 
 /* --- What is measured */
