@@ -60,10 +60,11 @@ typedef struct checker {
     floor floors[FLOORS];
     dlab_missed_write first[SESSION_GUARANTEES];
     uint32_t session;
-    uint64_t *until;  /* for each session, stamped: how much of it the current session has seen */
-    uint32_t *closed; /* for each access: the last session that saw it overwritten, plus one */
-    uint32_t *prior;  /* for each access: the previous access to its key in its session */
-    mark *last;       /* for each key: what this session read last */
+    uint64_t *until;   /* for each session, stamped: how much of it the current session has seen */
+    uint64_t *planned; /* likewise, how much it will have seen in the end */
+    uint32_t *closed;  /* for each access: the last session that saw it overwritten, plus one */
+    uint32_t *prior;   /* for each access: the previous access to its key in its session */
+    mark *last;        /* for each key: what this session read last */
     dlab_uses uses;
     bool by_key; /* the floors of this session catch up key by key */
     uint64_t work;
@@ -125,18 +126,29 @@ static uint32_t reversed(const checker *c, int which, uint32_t write)
     return last >= stamped(c, write, false) ? access_of(last) : DLAB_NONE;
 }
 
+/* Raise the stamp of `session` in `until` to `end`, and return where it stood, or `end` if it was further. */
+static inline uint32_t advance(const checker *c, uint64_t *until, uint32_t session, uint32_t end)
+{
+    raise_to(&until[session], stamped(c, c->index->sessions[session].first, false));
+    const uint32_t from = access_of(until[session]);
+    raise_to(&until[session], stamped(c, end, false));
+    return from < end ? from : end;
+}
+
 /* From now on, the current session must see the accesses of `session` before `end`. */
 static inline void see(checker *c, uint32_t session, uint32_t end)
 {
-    uint64_t *until = &c->until[session];
-    raise_to(until, stamped(c, c->index->sessions[session].first, false));
-    const uint32_t from = access_of(*until);
-    if (end <= from) return;
-    *until = stamped(c, end, false);
-    c->work += end - from;
-    if (c->by_key) return;
-    for (const dlab_access *a = c->index->at + from; a < c->index->at + end; a++)
-        if (a->writer < DLAB_INITIAL) raise_floor(c, a->writes ? BEFORE : CAUSES, a->writer, false);
+    if (c->by_key) {
+        raise_to(&c->until[session], stamped(c, end, false));
+        return;
+    }
+    const dlab_access *at = c->index->at;
+    for (const dlab_access *a = at + advance(c, c->until, session, end); a < at + end; a++) {
+        key_note *note = &c->notes[a->key];
+        if (a->writer >= DLAB_INITIAL) continue;
+        note->asked |= (uint8_t)(1u << (DLAB_GUARANTEE_WRITES_FOLLOW_READS - a->writes));
+        if (note->troubled) raise_floor(c, a->writes ? BEFORE : CAUSES, a->writer, false);
+    }
 }
 
 /* Does floor `which` have any write of this key? */
@@ -222,30 +234,30 @@ static uint64_t catch_up_cost(const checker *c, const dlab_access *read)
 static bool is_suspect(const checker *c, uint32_t read) { return (c->doubts[read] & DLAB_READ_SUSPECT) != 0; }
 
 /* Start the notes of the session's keys, and decide whether it is less work to update its floors key by key.
- * Visiting a use takes about a third of the time of raise_floor. With tied writes, floors never catch up,
- * because a floor keeps the one that it meets first. Returns whether the session has a suspect read. */
+ * With tied writes, floors never catch up, because a floor keeps the one that it meets first. Returns whether
+ * the session has a suspect read. */
 static bool plan_session(checker *c)
 {
     const dlab_session_index *index = c->index;
     const dlab_session *own = &index->sessions[c->session];
-    uint64_t looks = 0, raises = 0;
-    bool troubled = false;
+    uint64_t catching_up = 0, uses = 0, seen = 0;
     for (uint32_t i = own->first; i < own->end; i++) c->notes[index->at[i].key] = (key_note){ 0 };
     for (uint32_t i = own->first; i < own->end; i++) {
         const dlab_access *a = &index->at[i];
         if (a->writes) continue;
-        if (is_suspect(c, i)) {
-            troubled = c->notes[a->key].troubled = true;
-            looks += catch_up_cost(c, a);
-        } else { /* any_seen, which usually ends early */
-            const uint32_t uses = c->uses.first[2 * a->key + 2] - c->uses.first[2 * a->key];
-            looks += (uses < index->session_count ? uses : index->session_count) / 2;
-        }
-        if (a->writer < DLAB_INITIAL && raises < index->count)
-            raises += a->writer - index->sessions[index->at[a->writer].session].first;
+        uses += c->uses.first[2 * a->key + 2] - c->uses.first[2 * a->key];
+        if (a->writer < DLAB_INITIAL)
+            seen += a->writer - advance(c, c->planned, index->at[a->writer].session, a->writer);
+        if (!is_suspect(c, i)) continue;
+        c->notes[a->key].troubled = true;
+        catching_up += 1 + catch_up_cost(c, a);
     }
-    c->by_key = looks / 3 < raises && looks / 3 < index->count && !(troubled && index->tied);
-    return troubled;
+    /* any_seen ends the sooner, the more of the history the session has seen. */
+    const uint64_t until_found = 4 * (uint64_t)(own->end - own->first) * (index->count / (seen + 1));
+    const uint64_t looks = catching_up + (uses < until_found ? uses : until_found);
+    c->by_key = looks / 2 < seen && !(catching_up > 0 && index->tied);
+    c->work += own->end - own->first + seen / 8;
+    return catching_up > 0;
 }
 
 /* The session has read write w. If another session wrote it, add what preceded w there to the floors. */
@@ -309,11 +321,9 @@ static void check_read(checker *c, uint32_t i)
 /* Which guarantees say something about a read that is not suspect? */
 static inline uint32_t guarantees_of(const checker *c, key_note *note, uint32_t key)
 {
-    for (uint32_t reads = 0; reads < 2; reads++) {
-        const uint32_t bit = 1u << (DLAB_GUARANTEE_MONOTONIC_WRITES + reads);
-        if ((note->asked & bit) != 0) continue;
-        if (c->by_key ? any_seen(c, 2 * key + reads) != DLAB_NONE : has_floor(c, BEFORE + (int)reads, key))
-            note->asked |= (uint8_t)bit;
+    for (uint32_t reads = 0; reads < 2 && c->by_key; reads++) {
+        const uint8_t bit = (uint8_t)(1u << (DLAB_GUARANTEE_MONOTONIC_WRITES + reads));
+        if ((note->asked & bit) == 0 && any_seen(c, 2 * key + reads) != DLAB_NONE) note->asked |= bit;
     }
     return note->asked;
 }
@@ -326,7 +336,7 @@ static void note_write(checker *c, uint32_t i)
     raise_floor(c, OWN, i, false);
 }
 
-static void check_session(checker *c)
+static void check_session(checker *c, bool troubled)
 {
     const dlab_session_index *index = c->index;
     const dlab_session *own = &index->sessions[c->session];
@@ -344,7 +354,7 @@ static void check_session(checker *c)
             follow(c, a->writer, note->troubled);
         }
     }
-    c->work += own->end - own->first;
+    for (uint32_t i = own->first; troubled && i < own->end; i++) c->notes[index->at[i].key].troubled = false;
 }
 
 /* Fill in `prior`. */
@@ -376,7 +386,7 @@ static int prepare(checker *c, bool troubled, dlab_arena *arena, dlab_error *err
     if (c->by_key && c->uses.first_use_end == NULL) code = dlab_uses_find_first(&c->uses, index, arena, err);
     if (code == DLAB_OK && c->by_key && troubled && c->uses.at == NULL)
         code = dlab_uses_sort(&c->uses, index, arena, err);
-    if (code != DLAB_OK || c->prior != NULL || (c->by_key && !troubled)) return code;
+    if (code != DLAB_OK || c->prior != NULL || !troubled) return code;
     for (int f = 0; f < FLOORS; f++) {
         c->floors[f].group = dlab_arena_alloc(arena, groups, sizeof(uint64_t), err);
         c->floors[f].key = dlab_arena_alloc(arena, keys, sizeof(newest), err);
@@ -396,14 +406,15 @@ int dlab_session_check_sessions(const dlab_sequence *sequence, dlab_error *err)
     dlab_arena arena = { .memory = index->memory };
     checker c = { .index = index,
                   .doubts = sequence->doubts,
-                  .notes = dlab_arena_take(&arena, index->keys, sizeof(key_note), err),
-                  .until = dlab_arena_alloc(&arena, index->session_count, sizeof(uint64_t), err) };
-    int code =
-        c.notes != NULL && c.until != NULL ? dlab_uses_count(&c.uses, index, &arena, err) : DLAB_ENOMEM;
+                  .notes = dlab_arena_alloc(&arena, index->keys, sizeof(key_note), err),
+                  .until = dlab_arena_alloc(&arena, index->session_count, sizeof(uint64_t), err),
+                  .planned = dlab_arena_alloc(&arena, index->session_count, sizeof(uint64_t), err) };
+    int code = c.notes && c.until && c.planned ? dlab_uses_count(&c.uses, index, &arena, err) : DLAB_ENOMEM;
     for (; code == DLAB_OK && c.session < index->session_count; c.session++) {
-        code = prepare(&c, plan_session(&c), &arena, err);
+        const bool troubled = plan_session(&c);
+        code = prepare(&c, troubled, &arena, err);
         if (code != DLAB_OK) break;
-        check_session(&c);
+        check_session(&c, troubled);
         code = dlab_session_index_step(index, c.work, err);
         c.work = 0;
     }

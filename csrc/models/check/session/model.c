@@ -7,13 +7,7 @@
  *
  * The checker itself is verified in two ways. The generating store knows which reads missed a write that
  * their client depends on, and the checker must find these from the history alone (missed, false_alarms). And
- * if writes are applied on arrival, the share of stale reads has a closed form.
- *
- * A default run takes about 6 times as long as benchmarks/loops/check.session.c, which checks each read as it
- * happens, with vector clocks of eight short numbers. The checker has only the history: it must find out what
- * each read returned, accepts any number of sessions, overlaps and unknown outcomes, and names witnesses. The
- * views of PRAM and causal memory take a third of the time, causal pasts an eighth, and generating the
- * history less than a tenth. */
+ * if writes are applied on arrival, the share of stale reads has a closed form. */
 #include <math.h>
 
 #include "engine/containers/rows.h"
