@@ -123,9 +123,10 @@ typedef struct dlab_causal_store_params {
 } dlab_causal_store_params;
 extern const dlab_field dlab_causal_store_fields[];
 
-/* Capacities: users, writes that one site accepts, and the total dependencies of those writes. */
+/* Capacities: users, writes that one site accepts, and the total dependencies of those writes. Only the
+ * first `keys` keys are ever written, and the others take no memory. */
 typedef struct dlab_causal_store_size {
-    uint32_t users, writes, dependencies;
+    uint32_t users, writes, dependencies, keys;
 } dlab_causal_store_size;
 
 typedef struct dlab_causal_store_bugs {
@@ -146,6 +147,7 @@ typedef struct dlab_causal_store {
     int64_t retry_ns, op_timeout_ns;
     bool in_search;  /* a search issues the requests, and the core checks causal order itself */
     bool persists;   /* sites write to disk: they may crash, or the run is traced */
+    bool times_out;  /* users set a timer for each operation: it may take time, or the run is traced */
     bool guarantees; /* these settings guarantee causal consistency */
     const struct dlab_causal_store_message *messages; /* by value, for a scene; NULL in a search */
 } dlab_causal_store;
@@ -157,18 +159,34 @@ extern const dlab_trace_schema dlab_causal_store_schema;
 dlab_core dlab_causal_store_core(const dlab_causal_store *c);
 
 /* A request that tells a user what to do at which site. For a read, `more` is the number of consecutive keys.
- * For a write, it is the key of the message that is answered, plus one. */
+ * For a write, it is nonzero if the write answers the message at the key before. */
 typedef struct dlab_causal_store_request {
     uint32_t site, more, key, value;
 } dlab_causal_store_request;
+
+/* The payload has 4 bits for the site, 14 for `more`, the low 14 and high 6 of the key, and 26 for the value. */
+enum { CAUSAL_LOW_BITS = 14, CAUSAL_LOW_MAX = (1 << CAUSAL_LOW_BITS) - 1, CAUSAL_VALUE_BITS = 26 };
+_Static_assert(DLAB_KEYS_MAX <= 1 << (CAUSAL_LOW_BITS + 32 - CAUSAL_VALUE_BITS), "a request holds every key");
 static inline uint64_t dlab_causal_store_request_payload(dlab_causal_store_request o)
 {
-    return (uint64_t)o.site << 60 | (uint64_t)o.more << 46 | (uint64_t)o.key << 32 | o.value;
+    const uint64_t more = o.more < CAUSAL_LOW_MAX ? o.more : CAUSAL_LOW_MAX;
+    return (uint64_t)o.site << 60 | more << 46 | (uint64_t)(o.key & CAUSAL_LOW_MAX) << 32 |
+           o.key >> CAUSAL_LOW_BITS << CAUSAL_VALUE_BITS | o.value;
 }
 static inline dlab_causal_store_request request_of(const dlab_message *m)
 {
-    const uint64_t b = m->b;
-    return (dlab_causal_store_request){ (uint32_t)(b >> 60), b >> 46 & 16383, b >> 32 & 16383, (uint32_t)b };
+    const uint32_t high = (uint32_t)(m->b >> 32), low = (uint32_t)m->b;
+    return (dlab_causal_store_request){ .site = high >> 28,
+                                        .more = high >> CAUSAL_LOW_BITS & CAUSAL_LOW_MAX,
+                                        .key = low >> CAUSAL_VALUE_BITS << CAUSAL_LOW_BITS |
+                                               (high & CAUSAL_LOW_MAX),
+                                        .value = low & ((1u << CAUSAL_VALUE_BITS) - 1) };
+}
+
+/* The key that comes `steps` after this one, in a ring. `steps` is less than the number of keys. */
+static inline uint32_t causal_key_after(const dlab_causal_store *c, uint32_t key, uint32_t steps)
+{
+    return key + steps < c->keys ? key + steps : key + steps - c->keys;
 }
 
 /* The request of a search that a user read or write. `node` is the users' node. */
@@ -215,7 +233,7 @@ typedef struct dlab_causal_store_site {
 /* Bytes that this number of dependencies takes in a message. */
 double dlab_causal_store_metadata(const dlab_causal_store *c, double dependencies);
 
-/* The version that a site has of a key; 0: none. */
+/* The version that a site has of a key that can be written; 0: none. */
 uint64_t dlab_causal_store_version(const void *site, uint32_t key);
 
 /* Do two sites hold the same values? */

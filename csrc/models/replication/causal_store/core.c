@@ -61,7 +61,7 @@ static size_t reserve_part(size_t *end, size_t count, size_t size)
 
 static void lay_out(dlab_causal_store *c)
 {
-    size_t end = sizeof(dlab_causal_store_site) + c->keys * sizeof(causal_cell);
+    size_t end = sizeof(dlab_causal_store_site) + c->size.keys * sizeof(causal_cell);
     c->known = reserve_part(&end, (size_t)c->sites * c->bits, 8);
     c->sent = reserve_part(&end, c->size.writes, sizeof(causal_sent));
     c->words = reserve_part(&end, c->size.dependencies, 8);
@@ -115,7 +115,7 @@ uint64_t dlab_causal_store_version(const void *site, uint32_t key) { return cell
 bool dlab_causal_store_same(const dlab_causal_store *c, const void *site, const void *other)
 {
     const causal_cell *a = cells_of(site), *b = cells_of(other);
-    for (uint32_t key = 0; key < c->keys; key++)
+    for (uint32_t key = 0; key < c->size.keys; key++)
         if (a[key].version != b[key].version || a[key].value != b[key].value) return false;
     return true;
 }
@@ -171,7 +171,8 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
 {
     const dlab_causal_store *c = core->config;
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return;
-    (node < c->sites ? dlab_causal_store_site_step : dlab_causal_store_users_step)(c, node, state, in, out);
+    if (node < c->sites) dlab_causal_store_site_step(c, node, state, in, out);
+    else dlab_causal_store_users_step(c, node, state, in, out);
 }
 
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
@@ -197,7 +198,11 @@ dlab_core dlab_causal_store_core(const dlab_causal_store *c)
                         .nodes = c->sites + 1,
                         .timers = DLAB_CAUSAL_STORE_TIMER_COUNT,
                         .state_bytes = users > c->site_bytes ? users : c->site_bytes,
-                        .durable = c->in_search && users > c->live ? users : c->live,
+                        .durable = !c->persists                      ? 0
+                                   : c->in_search && users > c->live ? users
+                                                                     : c->live,
+                        .first_small = c->in_search ? 0 : c->sites,
+                        .small_bytes = c->in_search ? 0 : users,
                         .ghost_bytes = c->in_search ? sizeof(ghost) : 0,
                         .outputs_max = outputs,
                         .bytes_max = ((at_once + 2) * c->sites + writes) * body,

@@ -1,6 +1,7 @@
 /* Declarations shared by the files of the causal store.
  *
- * A site's state begins with the durable part: dlab_causal_store_site, a cell for each key, a bit set of the
+ * A site's state begins with the durable part: dlab_causal_store_site, a cell for each key that
+ * can be written, a bit set of the
  * applied writes, and the site's own writes, which it retransmits until all sites confirm them. The volatile
  * part follows, with the messages that are held back. */
 #ifndef DISTLAB_REPLICATION_CAUSAL_STORE_INTERNAL_H
@@ -112,6 +113,32 @@ static inline causal_link *causal_link_at(const step_context *t, uint32_t place)
     return (causal_link *)causal_part(t, t->c->link) + place - 1;
 }
 
+/* The cell of any key, to be read. */
+static inline const causal_cell *causal_cell_of(const step_context *t, uint32_t key)
+{
+    static const causal_cell unwritten;
+    return key < t->c->size.keys ? &t->cells[key] : &unwritten;
+}
+
+/* Send a header of two words and `size` bytes behind it, without a copy in between. */
+static inline dlab_message *causal_send(dlab_outputs *out, uint32_t to, unsigned kind, uint32_t a, uint64_t b,
+                                        const void *header, const void *rest, size_t size)
+{
+    dlab_message *m = dlab_send(out, to, kind, a, b, header, 2 * sizeof(uint64_t));
+    const uint32_t more = (uint32_t)size;
+    if (more == 0) return m;
+    if (more > out->bytes_max - out->bytes_used) {
+        out->overflow = true;
+        return m;
+    }
+    memcpy(out->bytes + out->bytes_used, rest, more);
+    out->bytes_used += more;
+    m->length += more;
+    m->wire += more;
+    return m;
+}
+_Static_assert(sizeof(causal_operation) == 16 && sizeof(causal_copy_header) == 16, "headers have two words");
+
 /* The word that holds a write's bit, in the bit set at offset `part` of the state. */
 static inline uint64_t *causal_word_of(const step_context *t, size_t part, uint64_t id)
 {
@@ -146,8 +173,8 @@ void dlab_causal_store_site_step(const dlab_causal_store *c, uint32_t node, void
 
 /* --- Reads (read.c) */
 
-/* Answer a user's read, after fetching the keys that this site does not store. */
-void dlab_causal_store_read(const step_context *t, const causal_wait *message);
+/* Answer a user's read of `key`, after fetching the keys that this site does not store. */
+void dlab_causal_store_read(const step_context *t, const causal_operation *operation, uint32_t key);
 
 /* Send another site the value that it asked for. */
 void dlab_causal_store_answer_fetch(const step_context *t, const causal_wait *message);
@@ -155,9 +182,12 @@ void dlab_causal_store_answer_fetch(const step_context *t, const causal_wait *me
 /* Continue a read with a value that has arrived from another site. */
 void dlab_causal_store_take_fetched(const step_context *t, const causal_wait *message);
 
-/* Send a user the result of an operation, with operation->count items. */
-void dlab_causal_store_reply(const step_context *t, const causal_operation *operation,
-                             const causal_item *found);
+/* Send a user the result of an operation on one key. */
+static inline void causal_reply(const step_context *t, const causal_operation *operation, causal_item found)
+{
+    causal_send(t->out, t->c->sites, DLAB_CAUSAL_STORE_RESULT, found.value, found.version, operation, &found,
+                sizeof found);
+}
 
 /* --- Replication and retransmission (send.c) */
 

@@ -11,15 +11,7 @@
  * there first if Y > X + t + Z, with probability exp(-t / m) E[exp(-X / m)] E[exp(-Z / m)] = exp(-t / m) /
  * 4. If one user writes both, X is 0, and the result is exp(-t / m) / 2.
  *
- * A default run takes about 8 times as long as benchmarks/loops/replication.causal_store.c, where a user's
- * operation is a call and each read is checked at once. Here an operation is a request, two messages and a
- * time-out, so that faults can hit it and a trace can show it: world and protocol take two fifths of the
- * time. As much goes to keeping the history and to the general checkers, which know nothing of the store;
- * check_history = false saves that.
- *
- * The checkers compare a read with each user who has written its key. In a short run those are few, in a long
- * one all, and the history no longer fits into the processor's cache. So ten times the default duration takes
- * 20 to 30 times as long; from about 600 s on, time grows nearly in step with the duration. */
+ * An operation is a request and two messages, so that faults can hit it and a trace can show it. */
 #include <math.h>
 
 #include <distlab/session.h>
@@ -27,6 +19,7 @@
 
 #include "models/replication/causal_store/run.h"
 #include "engine/protocol/warmup.h"
+#include "engine/scene/scene.h"
 
 #define BUGS(X)                                                                                 \
     X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                \
@@ -81,8 +74,7 @@ static const dlab_field param_fields[] = {
                       "must hold the same values."),
     DLAB_FIELD(params, check_history, .dflt = 1,
                .doc = "Check what users saw: session guarantees, causality, and whether it is linearizable. "
-                      "Checking a read takes longer the more clients have used its key, so in long runs the "
-                      "check takes most of the time."),
+                      "The history takes about 250 bytes of memory for each operation."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.5, .low = 0.1, .high = 10),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -140,6 +132,15 @@ static bool keeps_order(const params *p)
                                           : writer != DLAB_CAUSAL_STORE_BY_TRAVELLER);
 }
 
+/* Can an operation take any time? A user's own site answers at once, unless it fetches the value or a fault hits
+ * it. */
+static bool may_wait(const params *p)
+{
+    return p->store.partial_factor < 1 || p->conversation.next_writer == DLAB_CAUSAL_STORE_BY_TRAVELLER ||
+           p->faults.count > 0 || p->rates.crash_rate > 0 || p->rates.pause_rate > 0 ||
+           p->rates.partition_rate > 0;
+}
+
 static int open_series(const params *p, dlab_causal_store_driver *driver, dlab_ctx *ctx)
 {
     if (!dlab_wants(ctx, DLAB_CAUSAL_STORE_SERIES_TABLE)) return DLAB_OK;
@@ -161,6 +162,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     c.bugs.drops_reads = p->bug == BUG_DEPENDENCY_DROPPED_ON_READ;
     /* Only a crash reads the disk, but a trace must not depend on whether one comes later. */
     c.persists = dlab_trial_has_crashes(&trial_params, ctx->pool) || dlab_wants(ctx, TRACE_TABLE);
+    c.times_out = may_wait(p) || dlab_wants(ctx, TRACE_TABLE) || dlab_recording(ctx) || ctx->chooser != NULL;
     const dlab_core core = dlab_causal_store_core(&c);
     const dlab_client_rules rules = {
         .servers = c.sites, .clients = size.users, .keys = c.keys, .notes = DLAB_CAUSAL_STORE_INVOKES

@@ -14,18 +14,6 @@ static causal_item item_of(const step_context *t, const causal_cell *cell)
                           .stable = cell->id == 0 ? 0 : t->v->stable[causal_site_of(cell->id)] };
 }
 
-void dlab_causal_store_reply(const step_context *t, const causal_operation *operation,
-                             const causal_item *found)
-{
-    causal_result body; /* not zeroed: only `count` values are sent */
-    const size_t count = operation->count;
-    body.operation = *operation;
-    body.found[0] = found[0];
-    if (count > 1) memcpy(body.found, found, count * sizeof *found);
-    dlab_send(t->out, t->c->sites, DLAB_CAUSAL_STORE_RESULT, found->value, found->version, &body,
-              (uint32_t)(sizeof *operation + count * sizeof *found));
-}
-
 /* --- Fetching from another site */
 
 static void fetch(const step_context *t, const causal_operation *operation, uint32_t key)
@@ -35,13 +23,13 @@ static void fetch(const step_context *t, const causal_operation *operation, uint
     const struct {
         causal_operation operation;
         uint64_t need;
-    } body = { *operation, c->p.mode == DLAB_CAUSAL_STORE_EVENTUAL ? 0 : t->cells[key].id };
+    } body = { *operation, c->p.mode == DLAB_CAUSAL_STORE_EVENTUAL ? 0 : causal_cell_of(t, key)->id };
     dlab_send(t->out, other, DLAB_CAUSAL_STORE_FETCH, key, 0, &body, sizeof body);
 }
 
 void dlab_causal_store_answer_fetch(const step_context *t, const causal_wait *w)
 {
-    const causal_item found = item_of(t, &t->cells[w->key]);
+    const causal_item found = item_of(t, causal_cell_of(t, w->key));
     causal_result body = { .operation = w->operation };
     body.found[0] = found;
     dlab_message *m = dlab_send(t->out, w->from, DLAB_CAUSAL_STORE_FETCHED, found.value, found.version, &body,
@@ -62,8 +50,8 @@ static void refresh_page(const step_context *t, const causal_operation *operatio
 {
     causal_page *page = page_of(t, operation->user);
     for (uint32_t i = 0; i < operation->count; i++) {
-        const uint32_t key = (page->key + i) % t->c->keys;
-        const causal_cell *cell = &t->cells[key];
+        const uint32_t key = causal_key_after(t->c, page->key, i);
+        const causal_cell *cell = causal_cell_of(t, key);
         if (dlab_causal_store_stores(t->c, key, t->node)) page->found[i] = item_of(t, cell);
         else if (page->found[i].id != cell->id) {
             causal_operation one = *operation;
@@ -72,19 +60,20 @@ static void refresh_page(const step_context *t, const causal_operation *operatio
             fetch(t, &one, key);
         }
     }
-    if (page->missing == 0) dlab_causal_store_reply(t, operation, page->found);
+    if (page->missing != 0) return;
+    causal_send(t->out, t->c->sites, DLAB_CAUSAL_STORE_RESULT, page->found->value, page->found->version,
+                operation, page->found, operation->count * sizeof *page->found);
 }
 
-void dlab_causal_store_read(const step_context *t, const causal_wait *w)
+void dlab_causal_store_read(const step_context *t, const causal_operation *operation, uint32_t key)
 {
-    if (w->operation.count > 1) {
-        *page_of(t, w->operation.user) = (causal_page){ .sequence = w->operation.sequence, .key = w->key };
-        refresh_page(t, &w->operation);
-    } else if (dlab_causal_store_stores(t->c, w->key, t->node)) {
-        const causal_item found = item_of(t, &t->cells[w->key]);
-        dlab_causal_store_reply(t, &w->operation, &found);
+    if (operation->count > 1) {
+        *page_of(t, operation->user) = (causal_page){ .sequence = operation->sequence, .key = key };
+        refresh_page(t, operation);
+    } else if (dlab_causal_store_stores(t->c, key, t->node)) {
+        causal_reply(t, operation, item_of(t, causal_cell_of(t, key)));
     } else {
-        fetch(t, &w->operation, w->key);
+        fetch(t, operation, key);
     }
 }
 
@@ -92,7 +81,7 @@ void dlab_causal_store_take_fetched(const step_context *t, const causal_wait *w)
 {
     const causal_item found = { .version = w->version, .id = w->id, .value = w->value, .stable = w->stable };
     if (w->operation.count == 1) {
-        dlab_causal_store_reply(t, &w->operation, &found);
+        causal_reply(t, &w->operation, found);
         return;
     }
     causal_page *page = page_of(t, w->operation.user);

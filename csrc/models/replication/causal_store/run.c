@@ -1,10 +1,12 @@
 /* See run.h. Drives the users who post, reply and read, and measures what they see. */
 #include <math.h>
 
+#include "engine/containers/rows.h"
 #include "engine/scene/scene.h"
 #include "models/replication/causal_store/run.h"
 
 enum { EVENT_POST = DLAB_EVENT_MODEL, EVENT_WRITE, EVENT_BROWSE, EVENT_PAGE, EVENT_READ_ON };
+enum { RESERVED_MAX = 1 << 18 }; /* operations of a history */
 
 /* The conversation of an EVENT_WRITE, EVENT_BROWSE or EVENT_PAGE. */
 static inline uint32_t event_conversation(const dlab_event *e) { return (uint32_t)e->a; }
@@ -13,8 +15,6 @@ static inline uint32_t event_conversation(const dlab_event *e) { return (uint32_
 static inline uint32_t event_user(const dlab_event *e) { return (uint32_t)e->a; }
 static inline uint32_t event_site(const dlab_event *e) { return (uint32_t)e->b; }
 static inline uint32_t event_key(const dlab_event *e) { return (uint32_t)e->b; }
-
-static dlab_purpose purpose(void) { return dlab_purpose_of("replication.causal.conversations"); }
 
 /* The row of the series that counts what happens now; NULL if there is none. */
 static inline dlab_causal_store_series_row *row_now(const dlab_causal_store_driver *d, const dlab_world *w)
@@ -38,6 +38,7 @@ bool dlab_causal_store_driver_size(const dlab_causal_store_conversation_params *
     *size = (dlab_causal_store_size){ .users = (uint32_t)p->clients };
     if (*conversations * length > DLAB_CAUSAL_STORE_WRITES_MAX) return false;
     size->writes = (uint32_t)capacity;
+    size->keys = (uint32_t)fmin(*conversations * length, (double)store->keys); /* they are used in turn */
     size->dependencies = (uint32_t)(capacity * depends * 1.2) + 2 * DLAB_CAUSAL_STORE_CONTEXT_MAX;
     return true;
 }
@@ -51,7 +52,8 @@ int dlab_causal_store_driver_open(dlab_causal_store_driver *d, dlab_ctx *ctx)
     d->conversations = dlab_alloc(ctx, d->conversations_max, sizeof *d->conversations);
     d->people = dlab_alloc(ctx, d->store->size.users, sizeof *d->people);
     d->current_client = dlab_alloc(ctx, 1, sizeof *d->current_client);
-    dlab_stream(ctx, &d->rng, purpose(), UINT32_MAX);
+    d->purpose = dlab_purpose_of("replication.causal.conversations");
+    dlab_stream(ctx, &d->rng, d->purpose, UINT32_MAX);
     if (ctx->err.code ||
         dlab_sampler_init(&d->think_time, &p->think_time, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
@@ -66,16 +68,16 @@ static uint32_t pick_idle_user(dlab_causal_store_driver *d, const dlab_world *w,
                                uint32_t number)
 {
     const uint32_t sites = d->store->sites, users = (d->store->size.users - site + sites - 1) / sites;
-    for (uint32_t k = 0; k < users; k++) {
-        const uint32_t user = site + (number + k) % users * sites;
+    for (uint32_t k = 0, user = site + number % users * sites; k < users; k++) {
         if (!d->people[user].busy && d->people[user].page == 0) return user;
+        user = user + sites < d->store->size.users ? user + sites : site;
     }
     d->m->turned_away += dlab_world_now(w) >= d->from;
     return DLAB_NO_NODE;
 }
 
-static int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32_t kind,
-               dlab_causal_store_request o)
+static inline int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32_t kind,
+                      dlab_causal_store_request o)
 {
     d->people[user].busy = true;
     return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user,
@@ -85,7 +87,7 @@ static int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32
 static uint32_t key_of(const dlab_causal_store_driver *d, const dlab_causal_store_conversation *conversation,
                        uint32_t place)
 {
-    return (conversation->key + place) % d->store->keys;
+    return causal_key_after(d->store, conversation->key, place);
 }
 
 /* --- Writing */
@@ -126,7 +128,7 @@ static int post(dlab_causal_store_driver *d, dlab_world *w)
                          d->conversations_max);
     if (next < d->until && dlab_world_at(w, next, EVENT_POST, 0, 0, 0)) return d->ctx->err.code;
     dlab_causal_store_conversation *conversation = &d->conversations[d->conversation_count++];
-    dlab_stream(d->ctx, &conversation->rng, purpose(), number);
+    dlab_stream(d->ctx, &conversation->rng, d->purpose, number);
     conversation->key =
         number * (uint32_t)(1 + d->p->replies) % d->store->keys; /* the least recently used key */
     conversation->site = (uint32_t)dlab_rng_below(&conversation->rng, sites);
@@ -412,6 +414,16 @@ int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *e
     }
 }
 
+/* Make space for the operations that the run is likely to have, because a growing history is copied. */
+static int reserve_history(dlab_causal_store_driver *d)
+{
+    const dlab_causal_store_conversation_params *p = d->p;
+    const int64_t before_reply = p->next_writer == DLAB_CAUSAL_STORE_BY_READER ? 1 + p->reads : 0;
+    const int64_t likely = d->conversations_max * (2 * (p->replies + 1) + p->replies * before_reply);
+    return dlab_buffer_reserve(&d->monitor->history.operations, d->ctx->arena.memory,
+                               (size_t)(likely < RESERVED_MAX ? likely : RESERVED_MAX), &d->ctx->err);
+}
+
 /* Users are at their sites, so the links between them have no delay or loss. */
 int dlab_causal_store_driver_begin(void *arg, dlab_world *w)
 {
@@ -422,6 +434,7 @@ int dlab_causal_store_driver_begin(void *arg, dlab_world *w)
     for (uint32_t i = 0; i < users; i++)
         if (dlab_net_set_loss(&w->net, i, users, 0) || dlab_net_set_loss(&w->net, users, i, 0))
             return d->ctx->err.code;
+    if (d->monitor->keeps_history && reserve_history(d)) return d->ctx->err.code;
     return d->p->arrival_rate > 0 ? dlab_world_at(w, 0, EVENT_POST, 0, 0, 0) : DLAB_OK;
 }
 
@@ -436,7 +449,7 @@ const dlab_client *dlab_causal_store_driver_speaker(void *arg, const dlab_world 
     *d->current_client = (dlab_client){ .sequence = u->sequence,
                                         .server = u->server,
                                         .kind = u->kind,
-                                        .key = (u->key + i) % d->store->keys,
+                                        .key = causal_key_after(d->store, u->key, i),
                                         .value = u->value,
                                         .answer = u->seen[i].value,
                                         .version = u->seen[i].version };

@@ -72,6 +72,7 @@ typedef struct dlab_causal_store_driver {
     int64_t from, until;
     dlab_ctx *ctx;
     dlab_sampler think_time, read_gap;
+    dlab_purpose purpose; /* of the random streams */
     dlab_rng rng;
     dlab_causal_store_message *messages;
     dlab_causal_store_conversation *conversations;

@@ -25,7 +25,9 @@ static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 
 void dlab_causal_store_search_target_open(dlab_causal_store_search_target *s, const dlab_causal_store *like)
 {
-    const dlab_causal_store_size size = { .users = 2, .writes = 10, .dependencies = 40 };
+    const dlab_causal_store_size size = {
+        .users = 2, .writes = 10, .dependencies = 40, .keys = like->p.keys < 2 ? 1 : 2
+    };
     s->store = dlab_causal_store_of(&like->p, &size);
     s->store.bugs = like->bugs;
     s->store.in_search = s->store.persists = true;

@@ -6,14 +6,11 @@ static void send_one(const step_context *t, uint32_t number, uint32_t to)
 {
     const dlab_causal_store *c = t->c;
     const causal_sent *s = causal_sent_of(t, number);
-    uint64_t body[(sizeof(causal_copy_header) + 8 * (DLAB_CAUSAL_STORE_CONTEXT_MAX + 1)) / 8];
     const causal_copy_header head = { .id = causal_id(t->node, number),
                                       .key = s->key,
                                       .stable = t->site->stable };
-    memcpy(body, &head, sizeof head);
-    memcpy(body + sizeof head / 8, causal_words(t) + s->first, s->count * sizeof(uint64_t));
-    dlab_message *m = dlab_send(t->out, to, DLAB_CAUSAL_STORE_COPY, s->value, s->version, body,
-                                (uint32_t)(sizeof head + s->count * sizeof(uint64_t)));
+    dlab_message *m = causal_send(t->out, to, DLAB_CAUSAL_STORE_COPY, s->value, s->version, &head,
+                                  causal_words(t) + s->first, s->count * sizeof(uint64_t));
     m->wire = 64 + (uint32_t)dlab_causal_store_metadata(c, s->count);
     if (dlab_causal_store_stores(c, s->key, to)) m->wire += (uint32_t)c->p.write_size;
 }

@@ -2,7 +2,7 @@
 #include "models/replication/causal_store/internal.h"
 
 /* Persist this part of the state, if sites write to disk. Messages sent afterwards wait for the disk. */
-static void save(const step_context *t, const void *start, size_t size)
+static inline void save(const step_context *t, const void *start, size_t size)
 {
     const size_t offset = (size_t)((const unsigned char *)start - (const unsigned char *)t->site);
     if (t->c->persists && size > 0) dlab_persist(t->out, offset, size, false, 0);
@@ -23,9 +23,11 @@ static void apply_write(const step_context *t, uint32_t key, const causal_cell *
     if (time > t->site->clock) t->site->clock = time;
     if (fresh->version > cell->version) *cell = *fresh;
     dlab_causal_store_mark_applied(t, fresh->id);
-    save(t, t->site, sizeof *t->site);
-    save(t, cell, sizeof *cell);
-    save(t, causal_word_of(t, t->c->known, fresh->id), sizeof(uint64_t));
+    if (t->c->persists) {
+        save(t, t->site, sizeof *t->site);
+        save(t, cell, sizeof *cell);
+        save(t, causal_word_of(t, t->c->known, fresh->id), sizeof(uint64_t));
+    }
     dlab_apply(t->out, DLAB_CAUSAL_STORE_SHOWS, fresh->value, fresh->version);
 }
 
@@ -48,7 +50,7 @@ static void commit_write(const step_context *t, const causal_wait *w)
     save(t, s, sizeof *s);
     save(t, causal_words(t) + s->first, s->count * sizeof(uint64_t));
     const causal_item done = { .version = version, .id = fresh.id, .value = w->value };
-    dlab_causal_store_reply(t, &w->operation, &done);
+    causal_reply(t, &w->operation, done);
 }
 
 static void commit_copy(const step_context *t, const causal_wait *w)
@@ -63,7 +65,7 @@ void dlab_causal_store_process(const step_context *t, const causal_wait *w)
     switch (w->kind) {
     case DLAB_CAUSAL_STORE_WRITE: commit_write(t, w); break;
     case DLAB_CAUSAL_STORE_COPY: commit_copy(t, w); break;
-    case DLAB_CAUSAL_STORE_READ: dlab_causal_store_read(t, w); break;
+    case DLAB_CAUSAL_STORE_READ: dlab_causal_store_read(t, &w->operation, w->key); break;
     case DLAB_CAUSAL_STORE_FETCH: dlab_causal_store_answer_fetch(t, w); break;
     default: dlab_causal_store_take_fetched(t, w);
     }
@@ -98,7 +100,8 @@ static void handle_write(const step_context *t, causal_wait *w, const uint64_t *
 /* Handle a write from another site. With vectors, it also depends on that site's previous write. */
 static void handle_copy(const step_context *t, causal_wait *w, const causal_copy_header *copy)
 {
-    uint64_t needs[DLAB_CAUSAL_STORE_CONTEXT_MAX + 2];
+    uint64_t vector[DLAB_CAUSAL_STORE_SITES_MAX + 1];
+    const uint64_t *needs = (const uint64_t *)(const void *)(copy + 1);
     uint32_t count = (t->in->message->length - (uint32_t)sizeof *copy) / 8;
     const uint32_t from = causal_site_of(copy->id);
     if (t->v->stable[from] < copy->stable) t->v->stable[from] = copy->stable;
@@ -109,9 +112,10 @@ static void handle_copy(const step_context *t, causal_wait *w, const causal_copy
         return;
     }
     if (causal_has(t, t->c->arrived, w->id)) return;
-    memcpy(needs, copy + 1, count * sizeof *needs);
-    if (t->c->p.mode != DLAB_CAUSAL_STORE_EVENTUAL && t->c->p.dependency == DLAB_CAUSAL_STORE_VECTOR)
-        needs[count++] = w->id - 1;
+    if (t->c->p.mode != DLAB_CAUSAL_STORE_EVENTUAL && t->c->p.dependency == DLAB_CAUSAL_STORE_VECTOR) {
+        needs = memcpy(vector, needs, count * sizeof *needs);
+        vector[count++] = w->id - 1;
+    }
     dlab_causal_store_admit(t, w, needs, count);
 }
 
@@ -121,12 +125,20 @@ static void handle_message(const step_context *t)
     const causal_operation *operation = m->body;
     const uint64_t *dependencies = (const uint64_t *)(const void *)(operation + 1);
     const uint32_t more = m->length > sizeof *operation ? (m->length - (uint32_t)sizeof *operation) / 8 : 0;
+    /* These never wait. */
+    if (m->kind == DLAB_CAUSAL_STORE_READ && more == 0) {
+        dlab_causal_store_read(t, operation, message_key(m));
+        return;
+    }
+    if (m->kind == DLAB_CAUSAL_STORE_CONFIRM) {
+        dlab_causal_store_handle_confirm(t);
+        return;
+    }
     causal_wait w = {
         .kind = m->kind, .from = m->from, .value = message_value(m), .version = message_version(m)
     };
-    if (m->kind != DLAB_CAUSAL_STORE_CONFIRM && m->kind != DLAB_CAUSAL_STORE_COPY) w.operation = *operation;
+    if (m->kind != DLAB_CAUSAL_STORE_COPY) w.operation = *operation;
     switch (m->kind) {
-    case DLAB_CAUSAL_STORE_CONFIRM: dlab_causal_store_handle_confirm(t); break;
     case DLAB_CAUSAL_STORE_COPY: handle_copy(t, &w, m->body); break;
     case DLAB_CAUSAL_STORE_WRITE:
         w.key = message_key(m);
@@ -167,5 +179,5 @@ void dlab_causal_store_site_step(const dlab_causal_store *c, uint32_t node, void
     } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_CAUSAL_STORE_SEND_AGAIN) {
         dlab_causal_store_retransmit(&t);
     }
-    dlab_causal_store_process_ready(&t);
+    if (t.v->ready != 0) dlab_causal_store_process_ready(&t);
 }

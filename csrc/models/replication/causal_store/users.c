@@ -70,7 +70,6 @@ static void begin_operation(const users_context *t, const dlab_message *m)
     const dlab_causal_store_request o = request_of(m);
     const bool reads = m->kind == DLAB_CAUSAL_STORE_ASK_READ;
     dlab_causal_store_user *u = user_at(t, user);
-    uint64_t body[sizeof(causal_operation) / 8 + DLAB_CAUSAL_STORE_CONTEXT_MAX];
     if (u->waiting) return;
     u->sequence++;
     u->waiting = 1;
@@ -80,18 +79,17 @@ static void begin_operation(const users_context *t, const dlab_message *m)
     u->value = reads ? 0 : t->c->in_search ? ++*t->values : o.value;
     u->server = o.site;
     u->count = reads && o.more > 0 ? o.more : 1;
+    const uint32_t answers = reads || o.more == 0 ? 0 : o.key > 0 ? o.key : t->c->keys;
     const causal_operation operation = {
-        .user = user, .sequence = u->sequence, .count = u->count, .answers = reads ? 0 : o.more
+        .user = user, .sequence = u->sequence, .count = u->count, .answers = answers
     };
     /* A read at the site that answered last carries no dependencies: that site has them all. */
     const uint32_t depends = reads && u->site == u->server + 1 ? 0 : u->depends;
-    memcpy(body, &operation, sizeof operation);
-    memcpy(body + sizeof operation / 8, u->context, depends * sizeof *body);
     dlab_remark(t->out, DLAB_CAUSAL_STORE_INVOKES, user, 0);
     if (t->c->in_search && !reads) dlab_apply(t->out, DLAB_CAUSAL_STORE_WRITES, user, u->value);
-    dlab_send(t->out, u->server, reads ? DLAB_CAUSAL_STORE_READ : DLAB_CAUSAL_STORE_WRITE, u->key, u->value,
-              body, (uint32_t)(sizeof operation + depends * sizeof *body));
-    if (!t->c->in_search)
+    causal_send(t->out, u->server, reads ? DLAB_CAUSAL_STORE_READ : DLAB_CAUSAL_STORE_WRITE, u->key, u->value,
+                &operation, u->context, depends * sizeof *u->context);
+    if (t->c->times_out)
         dlab_set_timer_for(t->out, DLAB_CAUSAL_STORE_GIVE_UP, user + 1, t->c->op_timeout_ns,
                            t->c->op_timeout_ns);
 }
@@ -103,15 +101,15 @@ static void handle_result(const users_context *t, const dlab_message *m)
     dlab_causal_store_user *u = user_at(t, user);
     if (!u->waiting || r->operation.sequence != u->sequence)
         return; /* the user has given up this operation */
-    const bool reads = u->kind == DLAB_CLIENT_READ;
-    if (!t->c->in_search) dlab_cancel_timer_for(t->out, DLAB_CAUSAL_STORE_GIVE_UP, user + 1);
+    const bool reads = u->kind == DLAB_CLIENT_READ, tracks = t->c->p.mode != DLAB_CAUSAL_STORE_EVENTUAL;
+    if (t->c->times_out) dlab_cancel_timer_for(t->out, DLAB_CAUSAL_STORE_GIVE_UP, user + 1);
     u->waiting = 0;
     u->site = u->server + 1;
     for (uint32_t i = 0; i < u->count; i++) {
         const causal_item *found = &r->found[i];
         u->seen[i] = (dlab_causal_store_seen){ .value = found->value, .version = found->version };
-        if (t->c->p.mode != DLAB_CAUSAL_STORE_EVENTUAL)
-            (reads ? depend_on_read : depend_on_write)(t, u, found);
+        if (tracks && reads) depend_on_read(t, u, found);
+        else if (tracks) depend_on_write(t, u, found);
         if (i > 0) dlab_remark(t->out, DLAB_CAUSAL_STORE_INVOKES, user, i);
         if (t->c->in_search && reads) dlab_apply(t->out, DLAB_CAUSAL_STORE_SEES, user, found->value);
         dlab_remark(t->out, DLAB_CAUSAL_STORE_ANSWERED, user, i);

@@ -200,7 +200,7 @@ def test_busy_users_are_counted() -> None:
 
 def test_a_history_too_long_to_check_says_what_helps() -> None:
     with pytest.raises(dl.BudgetError, match="check_history = false saves its check"):
-        run(sites=8, clients=1000, arrival_rate=300, reps=1, budget={"memory": "100MiB"})
+        run(arrival_rate=500, reps=1, budget={"memory": "22MiB"})
 
 
 @pytest.mark.parametrize("dependency", ["full", "vector", "own"])
