@@ -146,7 +146,7 @@ static int pass_event(void *arg, dlab_world *w, const dlab_event *event)
 /* Returns 1 if the trial is over, 0 if `until` is reached, and a negative number after an error. */
 static int run_until(dlab_trial *t, int64_t until)
 {
-    const dlab_world_stop stop = { t->params->stop_on_violation, t->after, t->arg };
+    const dlab_world_stop stop = { t->params->stop_on_violation, t->after, t->arg, t->world.after_when };
     return dlab_world_steps(&t->world, until, stop);
 }
 
@@ -236,7 +236,7 @@ static int await_progress(demand *d, bool *stuck)
     const int64_t until = d->clients.time + patience_ns(d->trial);
     d->violations = w->broken_count;
     if (until > dlab_world_now(w) &&
-        dlab_world_steps(w, until, (dlab_world_stop){ false, is_decided, d }) < 0)
+        dlab_world_steps(w, until, (dlab_world_stop){ .after = is_decided, .arg = d }) < 0)
         return -1;
     *stuck = is_stuck(d, w);
     return 0;

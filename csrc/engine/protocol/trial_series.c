@@ -35,7 +35,7 @@ int dlab_trial_series_steps(dlab_trial *t, const dlab_trial_series *series)
     dlab_trial_reader r;
     if (dlab_trial_reader_open(&r, t, series)) return -1;
     const int end =
-        dlab_world_steps(w, until, (dlab_world_stop){ t->params->stop_on_violation, after_event, &r });
+        dlab_world_steps(w, until, (dlab_world_stop){ t->params->stop_on_violation, after_event, &r, NULL });
     if (ctx->err.code || dlab_readings_close(&r.readings, end == 0 ? until : dlab_world_now(w))) return -1;
     return end;
 }

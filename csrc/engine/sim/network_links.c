@@ -21,6 +21,7 @@ typedef struct pair_slot {
 
 typedef struct node_links {
     uint32_t first_pair;
+    pair_slot latest; /* the pair last asked for in which this is the higher node */
     uint32_t law_from, law_to;
 } node_links;
 
@@ -89,12 +90,21 @@ static __attribute__((noinline)) uint32_t add_pair(struct dlab_link_pairs *x, ui
     return k;
 }
 
-dlab_link *dlab_net_paired_link(struct dlab_link_pairs *x, uint32_t from, uint32_t to)
+static __attribute__((noinline)) dlab_link *look_up(struct dlab_link_pairs *x, uint32_t nodes, bool back)
 {
-    const uint32_t nodes = from < to ? from << 16 | to : to << 16 | from;
     uint32_t k = pair_index_find(NULL, x->slots, 2 * (size_t)x->capacity, dlab_hash_mix(nodes), nodes)->pair;
     if (k == 0) k = add_pair(x, nodes);
-    return &x->net->links[2 * (size_t)k + (from > to)];
+    x->nodes[nodes & UINT16_MAX].latest = (pair_slot){ nodes, k };
+    return &x->net->links[2 * (size_t)k + back];
+}
+
+/* Clients have the higher numbers, and mostly talk to the same server as before. */
+dlab_link *dlab_net_paired_link(struct dlab_link_pairs *x, uint32_t from, uint32_t to)
+{
+    const uint32_t higher = from < to ? to : from, nodes = (from + to - higher) << 16 | higher;
+    const pair_slot latest = x->nodes[higher].latest;
+    if (latest.nodes != nodes || latest.pair == 0) return look_up(x, nodes, from > to);
+    return &x->net->links[2 * (size_t)latest.pair + (from > to)];
 }
 
 int dlab_net_open_links(dlab_net *net)

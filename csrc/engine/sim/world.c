@@ -108,12 +108,11 @@ int dlab_world_open(dlab_world *w, const dlab_world_setup *setup, dlab_ctx *ctx)
                        .fault_nodes = setup->fault_nodes ? setup->fault_nodes : core->nodes,
                        .broken = -1,
                        .actor = DLAB_NO_NODE,
-                       .free_flight = DLAB_NONE,
                        .free_entry = DLAB_NONE,
                        .free_alarm = DLAB_NONE,
                        .processes = setup->processing != NULL && setup->processing->kind >= 0,
                        .names = ctx->chooser != NULL };
-    w->flight_size = (sizeof(dlab_flight) + core->body_max + 15u) & ~(size_t)15u;
+    dlab_world_open_flights(w);
     dlab_world_open_timers(w);
     dlab_world_open_deliveries(w);
     if (dlab_scheduler_open(&w->scheduler, ctx->arena.memory, &ctx->err)) return ctx->err.code;
@@ -150,7 +149,7 @@ void dlab_world_close(dlab_world *w)
     dlab_memory *memory = w->ctx->arena.memory;
     if (w->chooser != NULL) w->chooser->describe = NULL;
     dlab_scheduler_close(&w->scheduler);
-    if (w->flights != NULL) dlab_memory_free(memory, w->flights, w->flight_capacity * w->flight_size);
+    dlab_world_close_flights(w);
     if (w->inbox != NULL) dlab_memory_free(memory, w->inbox, w->inbox_capacity * sizeof *w->inbox);
     if (w->planned != NULL) dlab_memory_free(memory, w->planned, w->planned_capacity * sizeof *w->planned);
     if (w->options != NULL) dlab_memory_free(memory, w->options, w->options_capacity * sizeof *w->options);
@@ -246,9 +245,10 @@ int dlab_world_request(dlab_world *w, uint32_t node, int64_t at, uint64_t ticket
     const dlab_message m = {
         .from = DLAB_NO_NODE, .to = (uint16_t)node, .kind = (uint16_t)kind, .a = a, .b = b
     };
-    const uint32_t slot = dlab_world_new_flight(w, &m, ticket);
-    if (slot == DLAB_NONE) return w->ctx->err.code;
+    uint32_t slot;
+    dlab_flight *f = dlab_world_new_flight(w, &m, ticket, &slot);
+    if (f == NULL) return w->ctx->err.code;
     /* A request that is planned ahead would be in the way of all messages until it is due. */
     if (at != w->scheduler.now) return dlab_world_at(w, at, DLAB_EVENT_REQUEST, node, slot, ticket);
-    return dlab_world_plan_delivery(w, at, DLAB_EVENT_REQUEST, node, slot, true);
+    return dlab_world_plan_delivery(w, f, at, DLAB_EVENT_REQUEST, node, slot, true);
 }

@@ -23,12 +23,12 @@ static inline dlab_event dlab_event_of_delivery(dlab_delivery d)
 
 /* Schedule a DELIVER or REQUEST event for the message in this slot. `regular` says that messages usually arrive
  * in order. If they do not, testing for it would only cost a mispredicted branch. */
-DLAB_ALWAYS_INLINE int dlab_world_plan_delivery(dlab_world *w, int64_t time, uint32_t kind, uint32_t node,
-                                                uint32_t slot, bool regular)
+DLAB_ALWAYS_INLINE int dlab_world_plan_delivery(dlab_world *w, dlab_flight *f, int64_t time, uint32_t kind,
+                                                uint32_t node, uint32_t slot, bool regular)
 {
     const dlab_delivery d = { (uint64_t)time, (uint64_t)slot << 32 | kind << 16 | node };
     dlab_delivery *tail = w->deliveries.tail;
-    dlab_world_flight(w, slot)->sequence = ++w->scheduler.sequence;
+    f->sequence = ++w->scheduler.sequence;
     if (!regular || d.time < tail[-1].time || tail == w->deliveries.end || time < w->scheduler.now)
         return dlab_world_insert_delivery(w, d);
     tail[0] = d;

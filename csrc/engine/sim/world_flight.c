@@ -1,19 +1,68 @@
-/* Messages in flight (see world.h). Each has a slot in one array, with its body at the end of the slot. */
+/* Messages in flight (see world.h). Each has a slot in one array. A short body is at the end of the slot, and a
+ * long one in a second array, whose free slots begin with the number of the next. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "engine/containers/rows.h"
 #include "engine/sim/world_internal.h"
 
-uint32_t dlab_world_more_flights(dlab_world *w)
+static size_t padded(size_t bytes) { return (bytes + 15u) & ~(size_t)15u; }
+
+void dlab_world_open_flights(dlab_world *w)
+{
+    const size_t body = w->core->body_max < DLAB_SHORT_BODY_MAX ? w->core->body_max : DLAB_SHORT_BODY_MAX;
+    w->flight_size = padded(sizeof(dlab_flight) + body);
+    w->body_size = padded(w->core->body_max);
+    w->free_flight = w->free_body = DLAB_NONE;
+}
+
+void dlab_world_close_flights(dlab_world *w)
+{
+    dlab_memory *memory = w->ctx->arena.memory;
+    if (w->flights != NULL) dlab_memory_free(memory, w->flights, w->flight_capacity * w->flight_size);
+    if (w->bodies != NULL) dlab_memory_free(memory, w->bodies, w->body_capacity * w->body_size);
+}
+
+int dlab_world_more_flights(dlab_world *w)
 {
     if (w->flight_count == w->flight_capacity) {
         void *more = dlab_world_grow(w, w->flights, &w->flight_capacity, w->flight_size, DLAB_FLIGHTS_MAX,
                                      "messages on their way");
-        if (more == NULL) return DLAB_NONE;
+        if (more == NULL) return w->ctx->err.code;
         w->flights = more;
     }
-    return w->flight_count++;
+    w->free_flight = w->flight_count++;
+    *dlab_world_flight(w, w->free_flight) = (dlab_flight){ .next = DLAB_NONE };
+    return DLAB_OK;
+}
+
+unsigned char *dlab_world_long_body(const dlab_world *w, uint32_t slot)
+{
+    return w->bodies + slot * w->body_size;
+}
+
+void dlab_world_free_long_body(dlab_world *w, uint32_t slot)
+{
+    memcpy(dlab_world_long_body(w, slot), &w->free_body, sizeof w->free_body);
+    w->free_body = slot;
+}
+
+int dlab_world_store_long_body(dlab_world *w, dlab_flight *f, const void *body)
+{
+    if (w->free_body == DLAB_NONE && w->body_count == w->body_capacity) {
+        void *more = dlab_world_grow(w, w->bodies, &w->body_capacity, w->body_size, DLAB_FLIGHTS_MAX,
+                                     "messages on their way");
+        if (more == NULL) {
+            f->message.length = 0;
+            return w->ctx->err.code;
+        }
+        w->bodies = more;
+    }
+    if (w->free_body == DLAB_NONE) dlab_world_free_long_body(w, w->body_count++);
+    unsigned char *to = dlab_world_long_body(w, f->next = w->free_body);
+    memcpy(&w->free_body, to, sizeof w->free_body);
+    memcpy(to, body, f->message.length);
+    return DLAB_OK;
 }
 
 uint64_t dlab_message_name(const dlab_message *m)
@@ -26,12 +75,13 @@ uint64_t dlab_message_name(const dlab_message *m)
 
 void dlab_world_drop(dlab_world *w, uint32_t slot, int reason)
 {
-    const dlab_message *m = &dlab_world_flight(w, slot)->message;
+    dlab_flight *f = dlab_world_flight(w, slot);
+    const dlab_message *m = &f->message;
     if (m->from != DLAB_NO_NODE) {
         dlab_world_tell(w, DLAB_TRACE_DROP, m->kind, m->from, m->to, m->id, (uint32_t)reason, m->b);
         dlab_net_lost(&w->net);
     }
-    dlab_world_free_flight(w, slot);
+    dlab_world_free_flight(w, f, slot);
 }
 
 /* There are as many lists of held messages as nodes. They link slots by their numbers plus one, in `sequence`,

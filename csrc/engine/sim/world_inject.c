@@ -90,7 +90,7 @@ int dlab_world_drift(dlab_world *w, uint32_t i, double ppm)
         const int64_t at = dlab_clock_after(&node->clock, now, left > 0 ? left : 0);
         dlab_world_unplan(w, node, t, node->timers[t]);
         const dlab_event event = { at, DLAB_EVENT_TIMER, i, t, node->generation[t] };
-        if (dlab_world_plan_timer(w, t, &event, &node->timers[t])) return w->ctx->err.code;
+        if (dlab_world_plan_timer(w, t, event, &node->timers[t])) return w->ctx->err.code;
     }
     return dlab_world_drift_alarms(w, i);
 }

@@ -23,7 +23,15 @@ static inline bool dlab_world_is_instrumented(const dlab_world *w)
 DLAB_ALWAYS_INLINE void dlab_world_record(dlab_world *w, bool instrumented, unsigned type, unsigned label,
                                           uint32_t node, uint32_t peer, uint32_t id, uint32_t a, uint64_t b)
 {
-    if (instrumented) dlab_world_tell(w, type, label, node, peer, id, a, b);
+    if (!instrumented || !dlab_tracing(&w->trace)) return;
+    if (w->ctx->trace_window.end > 0 || w->ctx->scene != NULL) {
+        dlab_world_tell_slow(w, type, label, node, peer, id, a, b);
+        return;
+    }
+    const dlab_record record = {
+        w->scheduler.now, (uint16_t)type, (uint16_t)label, (uint16_t)node, (uint16_t)peer, id, a, b
+    };
+    dlab_trace_put(&w->trace, &record);
 }
 
 /* world_trace.c: open the trace, and declare the nodes to a scene. */
@@ -139,15 +147,46 @@ static inline bool dlab_world_would_park(const dlab_world *w, const dlab_node *n
     return !dlab_timer_fires(node, timer) && time - w->scheduler.now >= w->soon;
 }
 
-/* Schedule or park the event of a timer or an alarm, and store its handle. */
-int dlab_world_plan_timer(dlab_world *w, uint32_t timer, const dlab_event *event, dlab_handle *handle);
-
 static inline void dlab_world_free_parked(dlab_world *w, uint32_t slot)
 {
     dlab_event *event = &w->parked[slot].event;
     event->time = INT64_MAX;
     event->a = w->free_parked;
     w->free_parked = slot;
+}
+
+/* Not a free list of pool.h: a free slot has no link of its own, and keeps it in its event's payload. */
+static inline uint32_t dlab_world_take_parked(dlab_world *w)
+{
+    const uint32_t slot = w->free_parked;
+    w->free_parked = (uint32_t)w->parked[slot].event.a;
+    return slot;
+}
+
+/* Add a free slot for a parked timer. False if no memory can be spared, or with the error set. */
+bool dlab_world_add_parked(dlab_world *w);
+
+/* Park an event in a slot that has been taken. */
+static inline dlab_handle dlab_world_park(dlab_world *w, uint32_t slot, dlab_event event)
+{
+    w->parked[slot] = (dlab_parked){ event, ++w->scheduler.sequence };
+    if (event.time <= w->unparked_until) w->unparked_until = event.time - 1;
+    return (dlab_handle){ DLAB_PARKED | slot };
+}
+
+/* dlab_world_plan, not inlined. */
+dlab_handle dlab_world_schedule_timer(dlab_world *w, int64_t time, uint32_t kind, uint32_t node, uint64_t a,
+                                      uint64_t b);
+
+/* Schedule or park the event of a timer or an alarm, and store its handle. */
+DLAB_ALWAYS_INLINE int dlab_world_plan_timer(dlab_world *w, uint32_t timer, dlab_event e, dlab_handle *handle)
+{
+    const bool parks = dlab_world_would_park(w, &w->nodes[e.node], timer, e.time) &&
+                       w->scheduler.sequence < DLAB_SEQUENCE_MAX &&
+                       (w->free_parked != DLAB_NONE || dlab_world_add_parked(w));
+    *handle = parks ? dlab_world_park(w, dlab_world_take_parked(w), e)
+                    : dlab_world_schedule_timer(w, e.time, e.kind, e.node, e.a, e.b);
+    return w->ctx->err.code;
 }
 
 /* Cancel the pending event of a timer or an alarm. */
@@ -169,6 +208,7 @@ typedef struct dlab_world_stop {
     bool broken;                             /* stop when an invariant is violated */
     bool (*after)(void *arg, dlab_world *w); /* optional; called after each event, true stops */
     void *arg;
+    const uint32_t *when; /* optional; `after` is called only while this word is not 0 */
 } dlab_world_stop;
 
 /* Handle events up to `until`. Returns 1 if `stop` ended the run, 0 if no event is left, < 0 after an
@@ -198,8 +238,11 @@ static inline dlab_flight *dlab_world_flight(const dlab_world *w, uint32_t slot)
 {
     return (dlab_flight *)(void *)(w->flights + slot * w->flight_size);
 }
-/* Append a slot for a message in flight and return its number; DLAB_NONE with the error set. */
-uint32_t dlab_world_more_flights(dlab_world *w);
+
+/* Add a free slot for a message in flight. */
+int dlab_world_more_flights(dlab_world *w);
+void dlab_world_open_flights(dlab_world *w);
+void dlab_world_close_flights(dlab_world *w);
 
 /* Copy all but the pointer to the body. A step has just written the members one by one, and a wider load would
  * have to wait until they have reached the cache; `volatile` keeps the compiler from combining the loads. */
@@ -216,20 +259,44 @@ static inline void dlab_copy_message(dlab_message *to, const volatile dlab_messa
     to->b = from->b;
 }
 
-/* Copy a message to a free slot and return the slot's number; DLAB_NONE with the error set. */
-static inline uint32_t dlab_world_new_flight(dlab_world *w, const dlab_message *message, uint64_t name)
+/* Copy a message without its body to a free slot, and give the slot's number; NULL with the error set. */
+static inline dlab_flight *dlab_world_new_flight(dlab_world *w, const dlab_message *message, uint64_t name,
+                                                 uint32_t *slot)
 {
+    if (__builtin_expect(w->free_flight == DLAB_NONE, 0) && dlab_world_more_flights(w)) return NULL;
     /* Not a free list of pool.h, which needs an array: the size of a slot is known only at run time. */
-    uint32_t slot = w->free_flight;
-    if (__builtin_expect(slot != DLAB_NONE, 1)) w->free_flight = dlab_world_flight(w, slot)->next;
-    else if ((slot = dlab_world_more_flights(w)) == DLAB_NONE) return DLAB_NONE;
-    dlab_flight *f = dlab_world_flight(w, slot);
+    dlab_flight *f = dlab_world_flight(w, *slot = w->free_flight);
+    w->free_flight = f->next;
     dlab_copy_message(&f->message, message);
     f->name = name;
     f->used = true;
     f->clogged = false;
-    if (message->length > 0) memcpy(f + 1, message->body, message->length);
-    return slot;
+    return f;
+}
+
+/* A longer body than this has a slot of `body_max` bytes in `bodies`, so that other messages stay small. */
+enum { DLAB_SHORT_BODY_MAX = 192 };
+int dlab_world_store_long_body(dlab_world *w, dlab_flight *f, const void *body);
+unsigned char *dlab_world_long_body(const dlab_world *w, uint32_t slot);
+void dlab_world_free_long_body(dlab_world *w, uint32_t slot);
+
+static inline bool dlab_has_long_body(const dlab_flight *f)
+{
+    return __builtin_expect(f->message.length > DLAB_SHORT_BODY_MAX, 0);
+}
+
+static inline int dlab_world_store_body(dlab_world *w, dlab_flight *f, const void *body)
+{
+    if (dlab_has_long_body(f)) return dlab_world_store_long_body(w, f, body);
+    /* The length is read again: if the compiler knew its bound, it would copy with a slow string operation. */
+    const size_t length = ((const volatile dlab_message *)&f->message)->length;
+    if (length > 0) memcpy(f + 1, body, length);
+    return DLAB_OK;
+}
+
+static inline unsigned char *dlab_world_body(const dlab_world *w, dlab_flight *f)
+{
+    return dlab_has_long_body(f) ? dlab_world_long_body(w, f->next) : (unsigned char *)(f + 1);
 }
 
 /* The ticket of a REQUEST event. It takes the place of the name, which a request does not have. */
@@ -238,9 +305,9 @@ static inline uint64_t dlab_world_ticket(const dlab_world *w, const dlab_event *
     return dlab_world_flight(w, dlab_event_flight(e))->name;
 }
 
-static inline void dlab_world_free_flight(dlab_world *w, uint32_t slot)
+static inline void dlab_world_free_flight(dlab_world *w, dlab_flight *f, uint32_t slot)
 {
-    dlab_flight *f = dlab_world_flight(w, slot);
+    if (dlab_has_long_body(f)) dlab_world_free_long_body(w, f->next);
     f->used = false;
     f->next = w->free_flight;
     w->free_flight = slot;

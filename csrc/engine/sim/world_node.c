@@ -66,7 +66,7 @@ DLAB_ALWAYS_INLINE int step_node(dlab_world *w, bool instrumented, uint32_t i, d
                          w->core->name, w->core->outputs_max, w->core->bytes_max);
     if (!instrumented || !dlab_tracing(&w->trace)) return DLAB_OK;
     if (w->core->lane != NULL) trace_lane(w, i);
-    dlab_world_show(w, i);
+    if (dlab_recording(w->ctx)) dlab_world_show(w, i);
     return DLAB_OK;
 }
 
@@ -74,11 +74,10 @@ DLAB_ALWAYS_INLINE int step_node(dlab_world *w, bool instrumented, uint32_t i, d
 
 /* Fill the input for a message or a client's request. */
 DLAB_ALWAYS_INLINE void read_message(dlab_world *w, bool instrumented, const dlab_event *event,
-                                     dlab_input *in)
+                                     dlab_flight *f, dlab_input *in)
 {
-    dlab_flight *f = dlab_world_flight(w, dlab_event_flight(event));
     dlab_message *m = &f->message;
-    m->body = f + 1;
+    m->body = dlab_world_body(w, f);
     in->message = m;
     if (event->kind == DLAB_EVENT_REQUEST) {
         in->kind = DLAB_ON_REQUEST;
@@ -112,10 +111,14 @@ DLAB_ALWAYS_INLINE bool read_timer(dlab_world *w, bool instrumented, const dlab_
 DLAB_ALWAYS_INLINE int step_with(dlab_world *w, bool instrumented, const dlab_event *event)
 {
     dlab_input in = { 0 };
-    const bool message = event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST;
-    if (message) {
-        read_message(w, instrumented, event, &in);
-    } else if (event->kind == DLAB_EVENT_PERSISTED) {
+    if (event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST) {
+        dlab_flight *f = dlab_world_flight(w, dlab_event_flight(event));
+        read_message(w, instrumented, event, f, &in);
+        const int code = step_node(w, instrumented, event->node, &in);
+        dlab_world_free_flight(w, f, dlab_event_flight(event));
+        return code;
+    }
+    if (event->kind == DLAB_EVENT_PERSISTED) {
         in.kind = DLAB_ON_PERSISTED;
         in.status = dlab_persisted_status(event);
         in.ticket = dlab_event_ticket(event);
@@ -123,9 +126,7 @@ DLAB_ALWAYS_INLINE int step_with(dlab_world *w, bool instrumented, const dlab_ev
         w->outputs.count = 0;
         return DLAB_OK;
     }
-    const int code = step_node(w, instrumented, event->node, &in);
-    if (message) dlab_world_free_flight(w, dlab_event_flight(event));
-    return code;
+    return step_node(w, instrumented, event->node, &in);
 }
 
 /* The node takes an input: a step, then its outputs. */
@@ -137,8 +138,8 @@ static int handle_input(dlab_world *w, const dlab_event *event)
 /* Requests and timers vanish; a message counts as dropped. */
 void dlab_world_discard(dlab_world *w, const dlab_event *event)
 {
-    if (event->kind == DLAB_EVENT_DELIVER) dlab_world_drop(w, dlab_event_flight(event), DLAB_DROP_DOWN);
-    else if (event->kind == DLAB_EVENT_REQUEST) dlab_world_free_flight(w, dlab_event_flight(event));
+    if (event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST)
+        dlab_world_drop(w, dlab_event_flight(event), DLAB_DROP_DOWN);
 }
 
 static int enqueue(dlab_world *w, const dlab_event *event, bool in_front)
@@ -387,15 +388,20 @@ DLAB_ALWAYS_INLINE int step(dlab_world *w, bool instrumented, int64_t until, con
         return -1;
     }
     if (w->ctx->err.code != DLAB_OK) return -1;
-    if (w->setup->check && w->core->check != NULL) check_invariants(w);
-    return (stop->after != NULL && stop->after(stop->arg, w)) || (stop->broken && w->broken >= 0) ? 1 : GO_ON;
+    if (*w->check_when != 0) check_invariants(w);
+    return (*stop->when != 0 && stop->after(stop->arg, w)) || (stop->broken && w->broken >= 0) ? 1 : GO_ON;
 }
 
 /* The step is inlined, because a call for each event would cost a twentieth of a message's time. The first
  * loop also ends if a hook turns tracing on. */
 int dlab_world_steps(dlab_world *w, int64_t until, dlab_world_stop stop)
 {
+    static const uint32_t never = 0, always = 1;
     int end = GO_ON;
+    if (!w->setup->check || w->core->check == NULL) w->check_when = &never;
+    else if (w->check_when == NULL || w->check_when == &never) w->check_when = &always;
+    if (stop.after == NULL) stop.when = &never;
+    else if (stop.when == NULL) stop.when = &always;
     while (end == GO_ON && !dlab_world_is_instrumented(w)) end = step(w, false, until, &stop);
     while (end == GO_ON) end = step(w, true, until, &stop);
     return end;

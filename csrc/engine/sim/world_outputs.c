@@ -14,13 +14,17 @@ static void flip_bit(dlab_world *w, dlab_flight *f)
         return;
     }
     const uint64_t bit = dlab_rng_below(rng, (uint64_t)m->length * 8);
-    unsigned char *byte = (unsigned char *)(f + 1) + bit / 8;
+    unsigned char *byte = dlab_world_body(w, f) + bit / 8;
     *byte = (unsigned char)(*byte ^ 1u << bit % 8);
 }
 
-static uint32_t launch(dlab_world *w, const dlab_message *m, uint64_t name, int64_t arrive)
+static __attribute__((noinline)) int launch(dlab_world *w, const dlab_message *m, uint64_t name,
+                                            int64_t arrive, bool corrupt)
 {
-    return dlab_world_launch(w, m, name, arrive, false);
+    dlab_flight *f = dlab_world_launch(w, m, name, arrive);
+    if (f == NULL) return w->ctx->err.code;
+    if (corrupt) flip_bit(w, f);
+    return DLAB_OK;
 }
 
 int dlab_world_transmit_slow(dlab_world *w, const dlab_message *m, uint64_t name)
@@ -30,18 +34,13 @@ int dlab_world_transmit_slow(dlab_world *w, const dlab_message *m, uint64_t name
     dlab_world_tell(w, DLAB_TRACE_SEND, m->kind, m->from, m->to, m->id, m->a, m->b);
     if (fate.copy != 0) {
         dlab_world_tell(w, DLAB_TRACE_DUPLICATE, m->kind, m->from, m->to, m->id, m->a, m->b);
-        const uint32_t copy = launch(w, m, name, fate.copy);
-        if (copy == DLAB_NONE) return w->ctx->err.code;
-        if (fate.corrupt) flip_bit(w, dlab_world_flight(w, copy));
+        if (launch(w, m, name, fate.copy, fate.corrupt)) return w->ctx->err.code;
     }
     if (fate.lost >= 0) {
         dlab_world_tell(w, DLAB_TRACE_DROP, m->kind, m->from, m->to, m->id, (uint32_t)fate.lost, m->b);
         return DLAB_OK;
     }
-    const uint32_t slot = launch(w, m, name, fate.arrive);
-    if (slot == DLAB_NONE) return w->ctx->err.code;
-    if (fate.corrupt) flip_bit(w, dlab_world_flight(w, slot));
-    return DLAB_OK;
+    return launch(w, m, name, fate.arrive, fate.corrupt);
 }
 
 /* Hold the outputs from `next` on until the disk has answered. */

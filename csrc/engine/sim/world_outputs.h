@@ -18,13 +18,16 @@ int dlab_world_die(dlab_world *w, uint32_t node, const dlab_output *o);
 /* Carry out outputs from `next` on. */
 int dlab_world_carry(dlab_world *w, uint32_t node, const dlab_outputs *out, uint32_t next);
 
-/* Schedule the delivery of a message and return its slot; DLAB_NONE with the error set at a limit. */
-DLAB_ALWAYS_INLINE uint32_t dlab_world_launch(dlab_world *w, const dlab_message *m, uint64_t name,
-                                              int64_t arrive, bool regular)
+/* Schedule the delivery of a message and return its copy; NULL with the error set at a limit. */
+DLAB_ALWAYS_INLINE dlab_flight *dlab_world_launch(dlab_world *w, const dlab_message *m, uint64_t name,
+                                                  int64_t arrive)
 {
-    const uint32_t slot = dlab_world_new_flight(w, m, name);
-    if (slot == DLAB_NONE) return DLAB_NONE;
-    return dlab_world_plan_delivery(w, arrive, DLAB_EVENT_DELIVER, m->to, slot, regular) ? DLAB_NONE : slot;
+    uint32_t slot;
+    const uint32_t to = m->to;
+    dlab_flight *f = dlab_world_new_flight(w, m, name, &slot);
+    if (f == NULL || dlab_world_plan_delivery(w, f, arrive, DLAB_EVENT_DELIVER, to, slot, w->regular_delays))
+        return NULL;
+    return dlab_world_store_body(w, f, m->body) ? NULL : f;
 }
 
 DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool instrumented, uint32_t node, dlab_message *m)
@@ -41,7 +44,7 @@ DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool instrumented, uin
     if (__builtin_expect(!dlab_net_send_plain(&w->net, w->scheduler.now, m, &arrive), 0))
         return dlab_world_transmit_slow(w, m, name);
     dlab_world_record(w, instrumented, DLAB_TRACE_SEND, m->kind, node, m->to, m->id, m->a, m->b);
-    return dlab_world_launch(w, m, name, arrive, w->regular_delays) != DLAB_NONE ? DLAB_OK : w->ctx->err.code;
+    return dlab_world_launch(w, m, name, arrive) != NULL ? DLAB_OK : w->ctx->err.code;
 }
 
 /* Pass an APPLY, REPLY or NOTE output to the trace, the invariants' observer and the model's hook. */
@@ -58,13 +61,22 @@ DLAB_ALWAYS_INLINE int dlab_world_announce(dlab_world *w, bool instrumented, uin
     return w->setup->on_output != NULL ? w->setup->on_output(w->setup->arg, w, node, o) : DLAB_OK;
 }
 
+/* Carry out a write that is durable at once and that nobody hears of. False: it is not such a write. */
+DLAB_ALWAYS_INLINE bool dlab_world_persist_at_once(dlab_world *w, uint32_t i, const dlab_output *o)
+{
+    if (w->stable == NULL || o->async || (size_t)o->offset + o->length > dlab_world_durable(w, i))
+        return false;
+    w->nodes[i].writes++;
+    memcpy(w->stable + i * w->core->durable + o->offset, w->nodes[i].state + o->offset, o->length);
+    return true;
+}
+
 /* The inlined form of dlab_world_carry. The processor predicts a chain of tests better than a switch's jump
  * table. */
 DLAB_ALWAYS_INLINE int dlab_world_carry_inline(dlab_world *w, bool instrumented, uint32_t node,
                                                const dlab_outputs *out, uint32_t next)
 {
-    dlab_output *o = out->at + next;
-    for (uint32_t k = next; k < out->count; k++, o++) {
+    for (dlab_output *o = out->at + next; o < out->at + out->count; o++) {
         if (__builtin_expect(o->kind == DLAB_SEND, 1)) {
             if (dlab_world_transmit(w, instrumented, node, &o->message)) return w->ctx->err.code;
         } else if (o->kind == DLAB_SET_TIMER) {
@@ -73,7 +85,8 @@ DLAB_ALWAYS_INLINE int dlab_world_carry_inline(dlab_world *w, bool instrumented,
             if (dlab_world_announce(w, instrumented, node, o)) return w->ctx->err.code;
         } else if (o->kind == DLAB_PERSIST) {
             bool waits;
-            if (dlab_world_persist(w, node, out, k, &waits)) return w->ctx->err.code;
+            if (!instrumented && dlab_world_persist_at_once(w, node, o)) continue;
+            if (dlab_world_persist(w, node, out, (uint32_t)(o - out->at), &waits)) return w->ctx->err.code;
             if (waits) break;
         } else if (o->kind == DLAB_CANCEL_TIMER) {
             dlab_world_cancel_timer(w, node, o);

@@ -28,8 +28,7 @@ void dlab_world_close_timers(dlab_world *w)
     dlab_memory_free(w->ctx->arena.memory, w->parked, w->parked_capacity * sizeof *w->parked);
 }
 
-/* Add a free slot for a parked timer. False if no memory can be spared, or with the error set. */
-static __attribute__((noinline)) bool add_parked_slot(dlab_world *w)
+bool dlab_world_add_parked(dlab_world *w)
 {
     if (w->parked_count == w->parked_capacity) {
         if (!dlab_can_spare(w->ctx->arena.memory, 2 * ((size_t)w->parked_capacity + 32) * sizeof *w->parked))
@@ -43,30 +42,10 @@ static __attribute__((noinline)) bool add_parked_slot(dlab_world *w)
     return true;
 }
 
-/* Park an event in a slot that is taken already. */
-static inline dlab_handle park_in(dlab_world *w, uint32_t slot, dlab_event event)
+dlab_handle dlab_world_schedule_timer(dlab_world *w, int64_t time, uint32_t kind, uint32_t node, uint64_t a,
+                                      uint64_t b)
 {
-    w->parked[slot] = (dlab_parked){ event, ++w->scheduler.sequence };
-    w->unparked_until = event.time <= w->unparked_until ? event.time - 1 : w->unparked_until;
-    return (dlab_handle){ DLAB_PARKED | slot };
-}
-
-/* Not a free list of pool.h: a free slot has no link of its own, and keeps it in its event's payload. */
-static inline uint32_t take_parked_slot(dlab_world *w)
-{
-    const uint32_t slot = w->free_parked;
-    w->free_parked = (uint32_t)w->parked[slot].event.a;
-    return slot;
-}
-
-int dlab_world_plan_timer(dlab_world *w, uint32_t timer, const dlab_event *e, dlab_handle *handle)
-{
-    const bool parks = dlab_world_would_park(w, &w->nodes[e->node], timer, e->time) &&
-                       w->scheduler.sequence < DLAB_SEQUENCE_MAX &&
-                       (w->free_parked != DLAB_NONE || add_parked_slot(w));
-    *handle = parks ? park_in(w, take_parked_slot(w), *e)
-                    : dlab_world_plan(w, e->time, e->kind, e->node, e->a, e->b);
-    return w->ctx->err.code;
+    return dlab_world_plan(w, time, kind, node, a, b);
 }
 
 void dlab_world_unplan_soon(dlab_world *w, dlab_node *node, uint32_t timer, dlab_handle handle)
@@ -126,7 +105,7 @@ static __attribute__((noinline)) int arm(dlab_world *w, uint32_t i, uint32_t tim
     dlab_world_tell(w, DLAB_TRACE_SET, timer, i, DLAB_NO_NODE, 0, 0, (uint64_t)at);
     if (node->timers[timer].word != 0) dlab_world_unplan(w, node, timer, node->timers[timer]);
     const dlab_event event = { at, DLAB_EVENT_TIMER, i, timer, ++node->generation[timer] };
-    return dlab_world_plan_timer(w, timer, &event, &node->timers[timer]);
+    return dlab_world_plan_timer(w, timer, event, &node->timers[timer]);
 }
 
 /* The same for the usual time-out, which is parked, without a call. False: nothing has been done. */
@@ -142,7 +121,8 @@ static inline bool arm_parked(dlab_world *w, uint32_t i, uint32_t timer, int64_t
         return false;
     node->timer_local[timer] = dlab_clock_mono(&node->clock, now) + local;
     const dlab_event event = { now + local, DLAB_EVENT_TIMER, i, timer, ++node->generation[timer] };
-    node->timers[timer] = park_in(w, before == 0 ? take_parked_slot(w) : (uint32_t)before, event);
+    node->timers[timer] =
+        dlab_world_park(w, before == 0 ? dlab_world_take_parked(w) : (uint32_t)before, event);
     return true;
 }
 

@@ -217,6 +217,14 @@ static inline int64_t dlab_link_in_order(dlab_link *link, const dlab_link_law *l
     return link->last_at = link->last_at < arrive ? arrive : link->last_at;
 }
 
+/* Is it certain that a message on this link just takes a constant delay? Its streams then need not be open. */
+static inline bool dlab_net_draws_nothing(const dlab_net *net, const dlab_link *link,
+                                          const dlab_link_law *law)
+{
+    return law->delay.kind == DLAB_DIST_CONSTANT && !law->chances && law->ns_per_byte == 0 &&
+           link->cut == 0 && net->troubles == NULL && net->grays == NULL;
+}
+
 /* The rest of dlab_net_send_plain: the link has nothing drawn ahead, or has a bandwidth. */
 bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int64_t *arrive);
 
@@ -225,17 +233,21 @@ bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int
 static inline bool dlab_net_send_plain(dlab_net *net, int64_t now, const dlab_message *m, int64_t *arrive)
 {
     dlab_link *link = dlab_net_link(net, m->from, m->to);
-    if (__builtin_expect(link->left > 0, 1)) {
+    const dlab_link_law *law = &net->laws[link->law];
+    int64_t delay;
+    if (link->left > 0) {
         const dlab_link_ahead *ahead = &net->ahead[link->ahead - 1u];
-        const dlab_link_law *law = &net->laws[link->law];
-        if (__builtin_expect(ahead->law == link->law && (link->plain || law->ns_per_byte == 0), 1)) {
-            const int64_t delay = ahead->delays[DLAB_AHEAD_MAX - (size_t)link->left--];
-            *arrive = link->plain ? now + delay : dlab_link_in_order(link, law, dlab_later(now, delay));
-            dlab_net_count(net, link, m);
-            return true;
-        }
+        if ((net->law_count > 1 && ahead->law != link->law) || (!link->plain && law->ns_per_byte != 0))
+            return dlab_net_send_spared(net, now, m, arrive);
+        delay = ahead->delays[DLAB_AHEAD_MAX - (size_t)link->left--];
+    } else if (dlab_net_draws_nothing(net, link, law)) {
+        delay = law->constant;
+    } else {
+        return dlab_net_send_spared(net, now, m, arrive);
     }
-    return dlab_net_send_spared(net, now, m, arrive);
+    *arrive = link->plain ? now + delay : dlab_link_in_order(link, law, dlab_later(now, delay));
+    dlab_net_count(net, link, m);
+    return true;
 }
 
 /* Decide the fate of a message sent now; `name` is its fingerprint, for the chooser. Counts it. */

@@ -58,11 +58,11 @@ typedef struct dlab_node {
     uint32_t fired; /* bit k: timer k has fired since it was last cancelled or replaced */
 } dlab_node;
 
-/* A message on its way, or an operation for a node; slots are reused and the body lies behind them. */
+/* A message on its way, or an operation for a node; slots are reused and a short body lies behind them. */
 typedef struct dlab_flight {
     dlab_message message;
     uint64_t name;      /* fingerprint of the content, when somebody chooses or records */
-    uint32_t next;      /* free list */
+    uint32_t next;      /* free list; the slot of a long body */
     bool used, clogged; /* clogged: held on its link */
     uint64_t sequence;  /* among the deliveries: orders it with events of the same time in the scheduler */
 } dlab_flight;
@@ -170,6 +170,12 @@ typedef struct dlab_world {
     const dlab_message *sending; /* the message of the next SEND record, for a scene */
     dlab_view view;              /* what the invariants see after each event */
     bool regular_delays;         /* the usual delay of a message is constant */
+    unsigned char *bodies;       /* the long bodies of messages in flight */
+    size_t body_size;
+    uint32_t body_count, body_capacity, free_body;
+    /* A model may point these to words of its own, to skip work after events that cannot matter. While the
+     * word is 0, the core's check is not called, and a trial's hook `after` may be left out. */
+    const uint32_t *check_when, *after_when;
     dlab_deliveries deliveries;
     uint64_t *held; /* lists of the messages that clogs hold back; NULL: there never was one */
 } dlab_world;

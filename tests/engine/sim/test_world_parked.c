@@ -123,7 +123,8 @@ static void a_tight_budget_changes_no_event(void **state)
     for (uint64_t key = 0; key < 8; key++) {
         const outcome roomy = live(key, true, 0), modest = live(key, true, 2 * roomy.peak);
         const outcome tight = live(key, true, modest.peak);
-        assert_true(roomy.parked > 0 && roomy.busy > 0 && modest.parked == 0 && modest.busy == 0);
+        assert_true(roomy.parked > 0 && modest.parked == 0 && modest.busy == 0);
+        assert_int_equal(roomy.busy > 0, key % 4 == 0); /* a constant delay is never drawn */
         assert_int_equal(tight.inputs, roomy.inputs);
         assert_int_equal(tight.fingerprint, roomy.fingerprint);
     }
