@@ -7,7 +7,7 @@ import { safely, shown, ticks } from "./numbers.js";
  * A result in display units. Over categories, x is the position in their list.
  * @typedef {{x: number, mean: number, low?: number, high?: number, theory?: number}} ChartPoint
  */
-/** @typedef {{name: string, points: ChartPoint[]}} ChartCurve */
+/** @typedef {{name: string, points: ChartPoint[], faint?: boolean}} ChartCurve */
 /**
  * @typedef {object} ChartSpec All numbers are in display units.
  * @property {{label: string, log?: boolean, categories?: string[]}} x
@@ -35,6 +35,7 @@ const TONES = {
   good: "var(--green,#27965f)",
   bad: "var(--red,#dd4b42)",
   quiet: "var(--soft,currentColor)",
+  faint: "rgba(128,128,128,.4)",
   paper: "var(--paper,Canvas)",
 };
 const LETTER_PX = 7;
@@ -44,8 +45,8 @@ const DOTS_MAX = 40;
 /** @type {(values: (number | undefined)[]) => number[]} */
 const finiteOnes = (values) => /** @type {number[]} */ (values.filter(Number.isFinite));
 
-/** @type {(k: number) => string} */
-const seriesTone = (k) => TONES.series[k % TONES.series.length];
+/** @type {(curves: ChartCurve[], k: number) => string} */
+const seriesTone = (curves, k) => (curves[k].faint ? TONES.faint : TONES.series[k % TONES.series.length]);
 
 /** @type {(value: number, goal: {sign: string, limit: number}) => boolean} */
 export const meetsGoal = (value, { sign, limit }) => (sign === "<=" ? value <= limit : value >= limit);
@@ -196,7 +197,7 @@ function asCurve(points, tone, { X, Y }) {
  */
 function asBars({ curves, measured }, k, { X, Y, slot, bars, box }) {
   const wide = Math.min(64, (0.72 * slot) / curves.length);
-  const tone = seriesTone(k);
+  const tone = seriesTone(curves, k);
   const known = curves[k].points.filter((p) => Number.isFinite(p.mean));
   const drawn = known.map(({ x, mean, low = mean, high = mean, theory = NaN }) => {
     const at = X(x) + wide * (k - (curves.length - 1) / 2);
@@ -307,7 +308,7 @@ export function chart(spec) {
   const frame = chartFrame(spec);
   const { width, height } = frame.box;
   const body = spec.curves.map(({ points }, k) =>
-    frame.slot ? asBars(spec, k, frame) : asCurve(points, seriesTone(k), frame),
+    frame.slot ? asBars(spec, k, frame) : asCurve(points, seriesTone(spec.curves, k), frame),
   );
   return (
     `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${safely(chartSummary(spec))}"` +
@@ -324,7 +325,7 @@ export function chart(spec) {
 export function legend(curves) {
   const all = curves.flatMap(({ points }) => points);
   const names = curves.map(
-    ({ name }, k) => `<span><i style="border-color:${seriesTone(k)}"></i>${safely(name)}</span>`,
+    ({ name }, k) => `<span><i style="border-color:${seriesTone(curves, k)}"></i>${safely(name)}</span>`,
   );
   if (all.some(({ low = NaN, high = NaN }) => low < high))
     names.push('<span class="dl-quiet">with 95 % interval</span>');

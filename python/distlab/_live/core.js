@@ -29,8 +29,10 @@ export class Core {
   running = null;
   /** @type {Worker | null} */
   worker = null;
-  /** @type {ArrayBuffer | undefined} */
-  bytes;
+  /** @type {Promise<Worker> | null} */
+  starting = null;
+  /** @type {{module?: Promise<WebAssembly.Module>}} Compiled once, for all workers. */
+  shared = {};
 
   /**
    * @param {string} packed the core, gzipped, in base 64
@@ -38,8 +40,19 @@ export class Core {
    */
   constructor(packed, script) {
     this.packed = packed;
+    this.source = script;
     this.script = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
     this.count = 0;
+  }
+
+  /** The same core with a worker and a queue of its own. */
+  second() {
+    return Object.assign(new Core(this.packed, this.source), { shared: this.shared });
+  }
+
+  /** Start the worker before it is needed. If that fails, the next request says why. */
+  prepare() {
+    this.started().catch(() => {});
   }
 
   /**
@@ -85,7 +98,7 @@ export class Core {
     this.running = job;
     job.begun = performance.now();
     try {
-      this.worker ??= await this.start();
+      if (!this.worker) await this.started();
     } catch (error) {
       this.running = null;
       job.reject(error);
@@ -93,16 +106,25 @@ export class Core {
     }
     if (this.running !== job) return;
     const { id, kind, request, columns } = job;
-    this.worker.postMessage({ id, kind, request, columns });
+    this.worker?.postMessage({ id, kind, request, columns });
+  }
+
+  async started() {
+    if (this.worker) return;
+    this.starting ??= this.start().finally(() => {
+      this.starting = null;
+    });
+    this.worker = await this.starting;
   }
 
   async start() {
-    this.bytes ??= await unpacked(this.packed);
+    this.shared.module ??= unpacked(this.packed).then((bytes) => WebAssembly.compile(bytes));
+    const core = await this.shared.module;
     const worker = new Worker(this.script);
     await new Promise((ready, failed) => {
       worker.onmessage = ready;
       worker.onerror = () => failed(new Error("This browser cannot run the core."));
-      worker.postMessage({ core: this.bytes });
+      worker.postMessage({ core });
     });
     worker.onmessage = ({ data }) => this.answered(data);
     return worker;
@@ -140,10 +162,17 @@ export function openCore() {
     : null;
 }
 
-/** @type {(setting: Setting, columns: string[]) => string} The request for a sweep. */
-export function sweepRequest(setting, columns) {
+/** @type {(setting: Setting) => number} */
+const runsOf = ({ x, xs = [], reps }) => reps * (x ? xs.length : 1);
+
+/**
+ * The request for a sweep.
+ * @param {Setting} setting
+ * @param {string[]} columns
+ * @param {number} runs how many share the limit on steps
+ */
+export function sweepRequest(setting, columns, runs = runsOf(setting)) {
   const { model, set, x, xs = [], reps, seed } = setting;
-  const runs = reps * (x ? xs.length : 1);
   const given = Object.entries(set).filter(([name]) => name !== x);
   return [
     `model ${model}`,

@@ -3,12 +3,14 @@
 import { drawChart } from "./chart.js";
 import { openCore, Replaced, sweepRequest, table } from "./core.js";
 import { safely } from "./numbers.js";
+import { Preview, pointsOf, previewCurves } from "./preview.js";
 import { pythonLine, scaled } from "./results.js";
 
 class LiveFigure {
-  constructor(place, core) {
+  constructor(place, core, second) {
     this.place = place;
     this.core = core;
+    this.preview = new Preview(second);
     this.spec = JSON.parse(place.dataset.spec);
     this.picture = place.querySelector(".dl-picture");
     this.status = this.add("p", "dl-said");
@@ -62,22 +64,38 @@ class LiveFigure {
   async ask() {
     const { x, y } = this.spec;
     const setting = this.setting();
+    const columns = [y.source ?? y.name];
+    this.latest = setting;
+    this.preview.begin(pointsOf(setting), columns, (rows) => this.drawPreview(rows));
     try {
-      const answer = await this.core.ask(this, "sweep", sweepRequest(setting, [y.source ?? y.name]), 1);
+      const answer = await this.core.ask(this, "sweep", sweepRequest(setting, columns), 1);
+      if (this.latest === setting) this.preview.end();
+      if (this.preview.isShown) return;
       const rows = table(answer, [y.name]);
       const points = x.points.map(({ at }, k) => ({ x: at, ...scaled(rows[k][0], y.factor) }));
       this.seen = { setting, rows, took: answer.took };
       this.draw(points, setting, answer.remark);
     } catch (error) {
-      if (error instanceof Replaced) return;
+      if (error instanceof Replaced || this.latest !== setting) return;
+      this.preview.end();
       this.status.textContent = error.message;
       this.picture.classList.add("dl-old");
     }
   }
 
+  drawPreview(rows) {
+    const { x, y, reps, exact } = this.spec;
+    const about = { factor: y.factor, reps: exact ? 1 : reps, before: this.curve };
+    const xs = x.points.map(({ at }) => at);
+    this.picture.classList.remove("dl-old");
+    drawChart(this.picture, { x, y, curves: previewCurves(xs, rows, about) });
+    this.status.textContent = "";
+  }
+
   draw(points, setting, remark) {
     const { x, y, exact } = this.spec;
-    const curves = [{ name: exact ? "computed" : "simulated", points }];
+    this.curve = { name: exact ? "computed" : "simulated", points };
+    const curves = [this.curve];
     this.picture.classList.remove("dl-old");
     drawChart(this.picture, { x, y, curves });
     this.status.textContent = remark;
@@ -89,5 +107,6 @@ class LiveFigure {
 function startFigures() {
   const places = document.querySelectorAll(".dl-live[data-spec]");
   const core = places.length > 0 ? openCore() : null;
-  if (core) for (const place of places) place.figure = new LiveFigure(place, core);
+  const second = core?.second();
+  if (core) for (const place of places) place.figure = new LiveFigure(place, core, second);
 }

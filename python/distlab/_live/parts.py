@@ -13,7 +13,7 @@ from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_te
 from distlab._stage.script import IMPORT
 
 __all__ = ["CORE", "DRILL", "HERE", "available", "core_for"]
-FIGURE = ("numbers", "core", "chart", "results", "live")
+FIGURE = ("numbers", "core", "chart", "results", "preview", "live")
 
 
 def core_script(settings: str = "") -> str:

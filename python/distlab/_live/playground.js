@@ -22,6 +22,7 @@ class Playground {
     this.named = (name) => this.find(`[name="${name}"]`);
     this.picture = this.find(".pg-picture");
     this.answers = new Map();
+    this.preview = new Preview(core?.second());
     this.stage = new StageView(this.find(".pg-stage"));
     const linkOf = (entry) => toLink(this.usual(entry));
     this.gallery = vocabulary && new Gallery(root.querySelector(".pg-gallery"), entries, vocabulary, linkOf);
@@ -59,7 +60,8 @@ class Playground {
   /** Empty the view; answers that are still under way will not be shown. */
   leave() {
     this.visit = {};
-    this.drawn = undefined;
+    this.drawn = this.charted = undefined;
+    this.preview.forget();
     this.stage.close();
     this.picture.textContent = this.find(".pg-reading").textContent = "";
     this.say("");
@@ -104,7 +106,7 @@ class Playground {
     const entry = this.entryOf(state.model);
     Object.assign(this, { entry, kept: null, missed: null, task: state.task ?? null });
     this.leave();
-    this.introduce();
+    introduce(this.page, entry, this.gallery);
     this.controls = controlsOf(entry, () => this.changed());
     for (const [name, text] of Object.entries(state.set)) {
       if (this.controls.has(name)) this.controls.get(name).text = text;
@@ -127,20 +129,6 @@ class Playground {
     if (state.view && !has) this.note(`This page has no view “${state.view}” of this model.`);
     this.view = has ? state.view : entry.x ? "curve" : "numbers";
     this.changed();
-  }
-
-  /** The words around a model, from the top of the page. */
-  introduce() {
-    const { entry, gallery } = this;
-    gallery?.hide();
-    this.page.hidden = false;
-    scrollTo(0, 0);
-    document.title = `${entry.heading} · distlab`;
-    this.find(".pg-back").hidden = !gallery;
-    this.find(".pg-back a").href = gallery?.address() ?? "#";
-    this.find(".pg-back span").textContent = entry.area;
-    this.find("h1").textContent = entry.heading;
-    this.find(".pg-about").innerHTML = aboutHtml(entry);
   }
 
   /** First come the controls that a task frees, or else the model's main ones and those that a link sets. */
@@ -319,12 +307,27 @@ class Playground {
     python.textContent = pythonLine(this.setting());
     shell.textContent = shellLine(this.setting());
     this.outdated = true;
+    this.beginPreview();
     this.overtaking ??= setTimeout(() => {
       this.overtaking = undefined;
       if (this.outdated && this.core?.running?.asker === this) this.core.stop(new Replaced());
     }, OVERTAKEN_AFTER);
     this.working ??= this.work();
     return this.working;
+  }
+
+  beginPreview() {
+    const [{ preview, picture, charted }, setting] = [this, this.setting()];
+    if (this.view === "numbers") return previewNumbers(preview, setting, this.numberColumns(), picture);
+    const hasCurve = this.view === "curve" && charted?.axes === this.axesOf(setting);
+    if (!hasCurve) return preview.begin([], [], () => {});
+    const [field, say] = [this.field(setting.x), (text) => this.say(text)];
+    const now = { setting, sweep: this.forCore(setting), here: this.current(field) * field.factor };
+    return previewCurve(preview, charted, now, { picture, reading: this.find(".pg-reading"), say });
+  }
+
+  axesOf({ x, xs }) {
+    return JSON.stringify([x, xs, this.column().name]);
   }
 
   /** Simulate and show, again and again while a slider moves. */
@@ -338,11 +341,14 @@ class Playground {
         if (this.outdated || visit !== this.visit) continue;
         if (this.missingColumn) this.note(`This page has no column ${this.missingColumn}. ${OTHER_METRIC}`);
         if (this.missingAxis) this.note(`This page cannot vary ${this.missingAxis.x}. ${OTHER_AXIS}`);
+        this.preview.end();
         this.say([this.wrong, remark].filter(Boolean).join(" "));
         this.wrong = this.missingColumn = this.missingAxis = undefined;
         this.root.dataset.ready = String(Number(this.root.dataset.ready ?? 0) + 1);
       } catch (error) {
-        if (!(error instanceof Replaced) && visit === this.visit) this.say(error.message, true);
+        if (error instanceof Replaced || visit !== this.visit || this.outdated) continue;
+        this.preview.end();
+        this.say(error.message, true);
       } finally {
         clearTimeout(waiting);
       }
@@ -380,7 +386,7 @@ class Playground {
 
   async curveView(setting) {
     const [y, field, { xs }] = [this.column(), this.field(setting.x), this];
-    const here = this.current(field) * field.factor;
+    const [here, axes] = [this.current(field) * field.factor, this.axesOf(setting)];
     const sweep = async (one) => {
       const answer = await this.ask("sweep", sweepRequest(one, [y.source ?? y.name]), 1);
       return { rows: table(answer, [y.name]), remark: answer.remark, took: answer.took };
@@ -400,6 +406,7 @@ class Playground {
       return { error: `At this setting: ${error.message}` };
     });
     const estimate = own.rows?.[0][0];
+    if (this.outdated && this.preview.isShown) return "";
     this.seen = curves;
     this.find(".pg-reading").innerHTML = estimate ? readingHtml(y, estimate) : "";
     const x = { label: field.unit ? `${field.label} (${field.unit})` : field.label, log: field.log };
@@ -407,7 +414,8 @@ class Playground {
     const { missed } = this;
     const graded = goal && missed?.goal === goal && missed.set === JSON.stringify(setting.set);
     const value = graded ? missed.value : estimate?.mean;
-    drawChart(this.picture, markedChart({ x, y, curves, here }, value, goal, graded));
+    this.charted = { spec: { x, y, curves, here }, goal, sweep: this.forCore(setting), axes };
+    drawChart(this.picture, markedChart(this.charted.spec, value, goal, graded));
     const empty = curves[0].points.filter(({ mean }) => Number.isNaN(mean)).length;
     const gaps = empty ? `The metric has no value at ${empty} of ${xs.length} points.` : "";
     const same = this.isUnmoved(setting, [y.name, curves[0].points, estimate]);
@@ -424,14 +432,17 @@ class Playground {
     return before?.numbers === this.drawn.numbers && before.set !== this.drawn.set;
   }
 
+  numberColumns() {
+    return this.entry.columns.filter(({ repeated, source }) => !repeated && !source);
+  }
+
   async numbersView(setting) {
-    const columns = this.entry.columns.filter(({ repeated, source }) => !repeated && !source);
+    const columns = this.numberColumns();
     const names = columns.map(({ name }) => name);
     const answer = await this.ask("sweep", sweepRequest(setting, names), names.length);
+    if (this.outdated && this.preview.isShown) return "";
     [this.seen] = table(answer, names);
-    const scrolled = this.picture.firstElementChild?.scrollTop ?? 0;
-    this.picture.innerHTML = numbersHtml(columns, this.seen);
-    this.picture.firstElementChild.scrollTop = scrolled;
+    showTable(this.picture, numbersHtml(columns, this.seen));
     return answer.remark;
   }
 

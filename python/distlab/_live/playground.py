@@ -15,7 +15,7 @@ from distlab._pages import cores, look
 
 PLAYGROUND = (
     "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "task",
-    "topology", "search", "gallery", "stage", "playground",
+    "preview", "view_previews", "topology", "search", "gallery", "stage", "playground",
 )  # fmt: skip
 CHECKER = ("numbers", "core", "isolation", "check")
 OWN_PAGES = {"Models": "index.html", "Check a history": "check.html"}

@@ -6,6 +6,7 @@ import { scaled } from "./results.js";
 /** @import {ChartSpec} from "./chart.js" */
 /** @import {Estimate} from "./core.js" */
 /** @import {Entry, EntryColumn} from "./entry.js" */
+/** @import {Gallery} from "./gallery.js" */
 
 const LESSONS_UNFOLDED = 6;
 
@@ -19,13 +20,16 @@ export const proseHtml = (text) => safely(text).replace(/`([^`]+)`/g, "<code>$1<
 /** @type {(column: EntryColumn) => string} */
 export const bareLabel = ({ label, unit }) => (unit ? label.replace(` (${unit})`, "") : label);
 
-/** @type {(column: EntryColumn, estimate: Estimate) => string} The result at the setting of the controls. */
-export function readingHtml(column, estimate) {
+/**
+ * The result at the setting of the controls. A preview has a remark instead of an interval.
+ * @type {(column: EntryColumn, estimate: Estimate, remark?: string) => string}
+ */
+export function readingHtml(column, estimate, remark) {
   const { mean, low, high } = scaled(estimate, column.factor);
   const interval = low < high ? `95 % interval ${shown(low, 3)} to ${shown(high, 3)}` : "";
   return (
     `${safely(bareLabel(column))} at this setting: <b>${safely(valueText(column, mean))}</b> ` +
-    `<span class="dl-quiet">${interval}</span>`
+    `<span class="dl-quiet">${remark ?? interval}</span>`
   );
 }
 
@@ -61,11 +65,11 @@ export function markedChart(spec, value, goal, graded) {
 const nameOfCode = (names, { mean, low, high }) =>
   low < high ? "differs between runs" : (names[mean] ?? "–");
 
-/** @type {(columns: EntryColumn[], row: Estimate[]) => string} */
-export function numbersHtml(columns, row) {
+/** @type {(columns: EntryColumn[], row: Estimate[], remark?: string) => string} A preview has a remark. */
+export function numbersHtml(columns, row, remark) {
   const rows = columns.map(({ label, factor, names }, k) => {
     const { mean, low, high, theory } = scaled(row[k], factor);
-    const interval = low < high && !names ? `${shown(low)} to ${shown(high)}` : "";
+    const interval = low < high && !names && !remark ? `${shown(low)} to ${shown(high)}` : "";
     const exact = Number.isNaN(theory) ? "" : shown(theory);
     return [label, names ? nameOfCode(names, row[k]) : shown(mean), interval, exact];
   });
@@ -73,9 +77,10 @@ export function numbersHtml(columns, row) {
   const cellsHtml = (tag, cells) =>
     cells.map((text, c) => (rows.some((one) => one[c]) ? `<${tag}>${safely(text)}</${tag}>` : "")).join("");
   const lines = rows.map((one, k) => `<tr title="${safely(columns[k].doc)}">${cellsHtml("td", one)}</tr>`);
+  const head = ["Metric", remark ? `Value (${remark})` : "Mean", "95 % interval", "Closed form"];
   return (
     '<div class="pg-table" tabindex="0" role="group" aria-label="All metrics"><table><thead><tr>' +
-    `${cellsHtml("th", ["Metric", "Mean", "95 % interval", "Closed form"])}</tr></thead>` +
+    `${cellsHtml("th", head)}</tr></thead>` +
     `<tbody>${lines.join("")}</tbody></table></div>`
   );
 }
@@ -94,6 +99,24 @@ export function aboutHtml({ name, doc, leaves_out, lessons = [], reference }) {
     "</div>" +
     (lessons.length ? `<div><h2>Lessons</h2>${list(lessons.slice(0, LESSONS_UNFOLDED))}${more}</div>` : "")
   );
+}
+
+/**
+ * Open the page of a model at its top, with the words around the model.
+ * @type {(page: HTMLElement, entry: Entry, gallery: Gallery | null) => void}
+ */
+export function introduce(page, entry, gallery) {
+  /** @type {(selector: string, members: object) => void} */
+  const set = (selector, members) => Object.assign(page.querySelector(selector) ?? {}, members);
+  gallery?.hide();
+  page.hidden = false;
+  scrollTo(0, 0);
+  document.title = `${entry.heading} · distlab`;
+  set(".pg-back", { hidden: !gallery });
+  set(".pg-back a", { href: gallery?.address() ?? "#" });
+  set(".pg-back span", { textContent: entry.area });
+  set("h1", { textContent: entry.heading });
+  set(".pg-about", { innerHTML: aboutHtml(entry) });
 }
 
 /**

@@ -1,4 +1,4 @@
-/* The core of distlab in a worker. The first message brings its bytes; each later one is a request. */
+/* The core of distlab in a worker. The first message brings it, compiled or not; the others are requests. */
 let core;
 
 const text = () => {
@@ -50,10 +50,10 @@ const answers = {
 };
 
 /** The core has no files and no clock: every such call answers EBADF. */
-const start = async (bytes) => {
+const start = async (given) => {
   const none = new Proxy({}, { get: () => () => 8 });
-  const made = await WebAssembly.instantiate(bytes, { wasi_snapshot_preview1: none });
-  core = made.instance.exports;
+  const made = await WebAssembly.instantiate(given, { wasi_snapshot_preview1: none });
+  core = (made.instance ?? made).exports;
   core._initialize();
 };
 

@@ -1,0 +1,88 @@
+/* A quick answer to a moved slider while the full one takes its time: the first repetition of each point, one
+ * after the other. A second worker runs them, so none waits for a sweep that is under way. */
+
+/** @import {ChartCurve} from "./chart.js" */
+/** @import {Core, Estimate, Setting} from "./core.js" */
+import { Replaced, sweepRequest, table } from "./core.js";
+import { scaled } from "./results.js";
+
+const PATIENCE = 70; // ms for which a reader waits for the full answer without noticing
+
+export class Preview {
+  /** Whether a full answer has taken too long; undefined before the first. */
+  isSlow = /** @type {boolean | undefined} */ (undefined);
+  /** Whether the picture is a preview, which the full answer to an older setting must not replace. */
+  isShown = false;
+  /** @type {{begun: number} | null} */
+  turn = null;
+
+  /** @param {Core | undefined} core the `second` of the core that gives the full answers */
+  constructor(core) {
+    this.core = core;
+  }
+
+  /**
+   * A setting has changed, and its full answer has been asked for.
+   * @param {Setting[]} points the settings to run, each without an axis or with one value of it
+   * @param {string[]} columns
+   * @param {(rows: Estimate[][]) => void} show gets the rows so far; that of a failed point is empty
+   */
+  async begin(points, columns, show) {
+    const turn = { begun: performance.now() };
+    this.turn = turn;
+    if (!this.core || this.isSlow === undefined) return;
+    if (!this.isSlow) await new Promise((resume) => setTimeout(resume, PATIENCE));
+    /** @type {Estimate[][]} */
+    const rows = [];
+    for (const point of points) {
+      if (this.turn !== turn) return;
+      try {
+        const request = sweepRequest({ ...point, reps: 1 }, columns, points.length * point.reps);
+        rows.push(table(await this.core.ask(this, "sweep", request, columns.length), columns)[0]);
+      } catch (error) {
+        if (error instanceof Replaced) return;
+        rows.push([]); // the full answer says why
+        continue;
+      }
+      if (this.turn !== turn) return;
+      this.isShown = true;
+      show(rows);
+    }
+  }
+
+  /** The full answer to the latest setting has come, or its error. */
+  end() {
+    if (this.turn) this.isSlow ||= performance.now() - this.turn.begun > PATIENCE;
+    if (this.isSlow) this.core?.prepare();
+    this.turn = null;
+    this.isShown = false;
+  }
+
+  /** Another model or view is shown from now on. */
+  forget() {
+    Object.assign(this, { turn: null, isShown: false, isSlow: undefined });
+  }
+}
+
+/** @type {(setting: Setting) => Setting[]} A sweep as one setting for each point. */
+export const pointsOf = (setting) => (setting.xs ?? []).map((text) => ({ ...setting, xs: [text] }));
+
+/** @type {(reps: number) => string} */
+export const previewName = (reps) => (reps > 1 ? `preview: 1 of ${reps} repetitions` : "preview");
+
+/**
+ * The curves of a preview: its points so far, over the last full answer.
+ * @param {number[]} xs in display units
+ * @param {Estimate[][]} rows
+ * @param {{factor: number, reps: number, before?: ChartCurve}} about
+ * @returns {ChartCurve[]}
+ */
+export function previewCurves(xs, rows, { factor, reps, before }) {
+  const points = xs.map((x, k) => {
+    const { mean = NaN, theory = NaN } = rows[k]?.[0] ? scaled(rows[k][0], factor) : {};
+    return { x, mean, theory };
+  });
+  const curves = [{ name: previewName(reps), points }];
+  const old = before?.points.map(({ x, mean }) => ({ x, mean }));
+  return old ? [...curves, { name: "before", points: old, faint: true }] : curves;
+}
