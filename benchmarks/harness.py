@@ -4,12 +4,15 @@ import functools
 import math
 import operator
 import os
+import platform
+import re
 import statistics
 import subprocess
 import tempfile
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 import distlab as dl
 
@@ -21,8 +24,22 @@ WIDTH = 60  # of the name of a figure
 Figures = tuple[float, float, float, float, float]
 Timing = Callable[[], float]
 
-#: Every figure that was shown beside a goal, and whether it met it.
-verdicts: list[tuple[str, bool]] = []
+
+class Verdict(NamedTuple):
+    """A figure beside its goal."""
+
+    name: str
+    value: float
+    goal: str
+    met: bool
+
+
+#: Every figure that was shown beside a goal.
+verdicts: list[Verdict] = []
+#: The figures that could not be measured.
+missing: list[str] = []
+#: Why the benchmarks fail: a missed goal of speed does not, but a cost that grows faster than the work does.
+failures: list[str] = []
 
 
 @functools.cache
@@ -65,6 +82,13 @@ def named_times(program: Path, *words: object) -> dict[str, float]:
 def kernel_event() -> float:
     """Seconds of one event of the scheduler with 8 pending (message.c)."""
     return named_times(built("message"), 500_000, 1)["event"] * 1e-9
+
+
+def processor() -> str:
+    """The name of this machine's processor."""
+    info = Path("/proc/cpuinfo")
+    found = re.search(r"model name\s*: (.*)", info.read_text(encoding="utf-8")) if info.exists() else None
+    return found[1] if found else platform.processor()
 
 
 def timed(call: Callable[[], object], clock: Timing = time.perf_counter) -> float:
@@ -121,7 +145,7 @@ def judged(name: str, value: float, goal: str) -> str:
         return "no goal"
     sign, bound = goal.split()
     met = {"<=": operator.le, ">=": operator.ge}[sign](round(value, 2), float(bound))
-    verdicts.append((f"{name.strip()}: {value:.2f}, goal {goal}", met))
+    verdicts.append(Verdict(name.strip(), value, goal, met))
     return f"goal {goal} {'met' if met else 'MISSED'}"
 
 
@@ -144,4 +168,5 @@ def report(name: str, values: Sequence[float], goal: str, unit: str) -> None:
 
 def not_measured(name: str, reason: object) -> None:
     """Print why a figure is missing."""
+    missing.append(name.strip())
     print(f"{name:<{WIDTH}} not measured: {reason}", flush=True)

@@ -6,6 +6,7 @@ distlab runs as installed. A peer that is not installed is "not measured" (peer.
 """
 
 import argparse
+import sys
 
 import cheapest
 import checkers
@@ -15,8 +16,10 @@ import eviction
 import explorer
 import fitting
 import fitting_series
+import growth
 import hand_written
 import harness
+import lessons
 import messages
 import models
 import mva
@@ -30,15 +33,19 @@ import samples
 import scheduler
 import sensitivity
 import service_graph
+import sliders
 import stage
 import staleness
 import startup
 import sweeps
 import systems
+import waiting
 
 BENCHMARKS = {
     "models": models.measure,
     "hand_written": hand_written.measure,
+    "default_sweeps": waiting.default_sweeps,
+    "growth": growth.measure,
     "recursion": recursion.recursion,
     "sweep": recursion.sweep,
     "events": events.events,
@@ -66,6 +73,8 @@ BENCHMARKS = {
     "staleness": staleness.measure,
     "nodes": nodes.measure,
     "samples": samples.measure,
+    "lessons": lessons.measure,
+    "sliders": sliders.measure,
 }
 # These count right answers over many seeds, which takes minutes each. They run only if they are named.
 WITNESSES = {
@@ -76,6 +85,17 @@ WITNESSES = {
 }
 
 
+def summary(found: dict[str, list[harness.Verdict]]) -> str:
+    """Every goal of these benchmarks in one table."""
+    rows = [(name, one) for name, some in found.items() for one in some]
+    lines = [
+        f"{'met' if one.met else 'MISSED':<8}{one.value:>9.2f}  {one.goal:<10}{name:<17}{one.name}"
+        for name, one in rows
+    ]
+    lines += [f"not measured: {name}" for name in harness.missing]
+    return "\n".join([*lines, f"{sum(one.met for _, one in rows)} of {len(rows)} goals met in this run"])
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     known = BENCHMARKS | WITNESSES
@@ -84,14 +104,14 @@ def main():
     unknown = [n for n in names if n not in known]
     if unknown:
         parser.error(f"no benchmark is called {unknown[0]!r}; there are {', '.join(known)}")
+    found = {}
     for name in names:
         print(f"\n[{name}]", flush=True)
+        harness.verdicts.clear()
         known[name]()
-    missed = [figure for figure, met in harness.verdicts if not met]
-    if harness.verdicts:
-        print(f"\n{len(harness.verdicts) - len(missed)} of {len(harness.verdicts)} goals met in this run")
-    for figure in missed:
-        print(f"  missed: {figure}")
+        found[name] = list(harness.verdicts)
+    print(f"\n[summary] on {harness.processor()}\n{summary(found)}")
+    sys.exit("\n".join(harness.failures) or None)
 
 
 if __name__ == "__main__":

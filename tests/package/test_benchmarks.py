@@ -6,10 +6,14 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
+from distlab._inputs import design as _design
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "benchmarks"))
 harness = pytest.importorskip("harness", reason="optional: benchmarks are not here")
-hand_written, models = map(pytest.importorskip, ("hand_written", "models"))
+growth, hand_written, models, waiting = map(
+    pytest.importorskip, ("growth", "hand_written", "models", "waiting")
+)
+BUILT_IN = [model for model in dl.models() if model.built_in]
 
 
 @pytest.mark.parametrize(
@@ -32,6 +36,38 @@ def test_every_benchmark_is_in_the_manual():
     manual = (harness.HERE.parent / "docs/performance.md").read_text(encoding="utf-8")
     names = pytest.importorskip("run").BENCHMARKS
     assert [name for name in names if f"`{name}`" not in manual and f"run.py {name}`" not in manual] == []
+
+
+def test_the_summary_has_every_goal(monkeypatch):
+    monkeypatch.setattr(harness, "missing", ["a peer"])
+    found = {
+        "one": [harness.Verdict("quick", 1.2, "<= 2", True)],
+        "two": [harness.Verdict("slow", 3, "<= 2", False)],
+    }
+    assert [" ".join(line.split()) for line in pytest.importorskip("run").summary(found).splitlines()] == [
+        "met 1.20 <= 2 one quick",
+        "MISSED 3.00 <= 2 two slow",
+        "not measured: a peer",
+        "1 of 2 goals met in this run",
+    ]
+
+
+@pytest.mark.parametrize("model", BUILT_IN, ids=lambda model: model.name)
+def test_the_settings_of_growth_and_of_the_default_sweep_are_accepted(model):
+    steps = growth.steps(model.name)
+    assert steps and len(*waiting.default_axis(model).values()) > 1
+    for step in steps:
+        assert step.small != step.large
+        assert not isinstance(step.work, str) or model.column(step.work)
+        _design.plan(model, (), step.large, None)
+
+
+@pytest.mark.parametrize(("times", "memory", "fails"), [(15, 15, False), (16, 1, True), (10, 16, True)])
+def test_growth_fails_above_its_limit(monkeypatch, capsys, times, memory, fails):
+    monkeypatch.setattr(growth, "cost", lambda _: growth.Cost(1, times, 1e9, memory))
+    monkeypatch.setattr(growth, "failures", [])
+    growth.measure(["links.rpc_ambiguity"])
+    assert bool(growth.failures) == fails == ("MISSED" in capsys.readouterr().out)
 
 
 def test_the_table_counts_what_a_row_does_and_keeps():

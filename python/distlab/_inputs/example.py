@@ -23,11 +23,11 @@ def headline(about: ModelDescriptor) -> tuple[str | None, str | None, dict[str, 
     return pairs.pop("x", "").partition(":")[0] or None, pairs.pop("y", None), pairs
 
 
-def values(field: Field, ends: str = "") -> list[float]:
+def values(field: Field, ends: str = "", count: int = POINTS) -> list[float]:
     """Points over `ends` (low:high) or the typical range of a parameter, with two significant digits."""
     low, high = map(float, ends.split(":")) if ends else (float(field.low), float(field.high))
     spread = np.geomspace if field.log_scale and low > 0 else np.linspace
-    points = [float(f"{value:.2g}") for value in spread(low, high, POINTS)]
+    points = [float(f"{value:.2g}") for value in spread(low, high, count)]
     if spread is np.geomspace and high >= 30 * low:
         points[1:-1] = map(_round, points[1:-1])
     if field.type == "int":

@@ -1,0 +1,131 @@
+"""Do time and memory grow no faster than the work? Each model at ten times its length and size (growth.toml).
+
+As a program: `python benchmarks/growth.py [MODEL...]`. The exit code is 1 if a step costs too much.
+"""
+
+import multiprocessing
+import resource
+import sys
+import time
+import tomllib
+import warnings
+from collections.abc import Sequence
+from concurrent.futures import ProcessPoolExecutor
+from typing import Any, NamedTuple
+
+from harness import HERE, failures, judged, timed
+
+import distlab as dl
+
+TABLE = tomllib.loads((HERE / "growth.toml").read_text(encoding="utf-8"))
+FACTOR, LIMIT = 10, 15
+ROUNDS, SECONDS = 7, 1.0  # of a step: at least two rounds, and more while there is time
+BYTES_MIN = 2e6  # a run that touches less counts as this much: code and stacks are of that order
+LINE = "{:<34}{:<58}{:>9}{:>8}{:>8}{:>8}  {}"
+
+Setting = dict[str, Any]
+
+
+class Step(NamedTuple):
+    """Two settings of a model, and how many times more work the second is."""
+
+    model: str
+    text: str
+    small: Setting
+    large: Setting
+    work: float | str  # a factor, or the metric that counts it
+
+
+class Cost(NamedTuple):
+    """Of the large setting, and as multiples of the small one."""
+
+    seconds: float
+    times: float
+    bytes: float
+    times_bytes: float
+
+
+def tree(services: int) -> dl.Table:
+    """A topology in which each service calls two others, as far as there are any."""
+    calls = ("|".join(f"s{k}" for k in (2 * i + 1, 2 * i + 2) if k < services) for i in range(services))
+    return dl.table(
+        [{"name": f"s{i}", "service": "0.1ms", "calls": to or "none"} for i, to in enumerate(calls)]
+    )
+
+
+def step(model: str, text: str) -> Step:
+    """The step that a line of growth.toml describes."""
+    grown, _, both = (dict(word.partition("=")[::2] for word in part.split()) for part in text.partition("|"))
+    described = dl.models()[model]
+    start = {name: int(value) if value else described.field(name).default for name, value in grown.items()}
+    small, large = ({name: k * value for name, value in start.items()} | both for k in (1, FACTOR))
+    if "topology" in grown:
+        small["topology"], large["topology"] = tree(small["topology"]), tree(large["topology"])
+    return Step(model, text, small, large, TABLE[model].get("work", {}).get(text, FACTOR))
+
+
+def steps(model: str) -> list[Step]:
+    """The length, then the sizes."""
+    entry = TABLE[model]
+    return [step(model, text) for text in filter(None, [entry.get("length"), *entry["sizes"]])]
+
+
+def seconds_of(model: str, setting: Setting) -> float:
+    """Processor time of one row."""
+    with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):
+        return timed(lambda: dl.sweep(model, reps=1, threads=1, progress=False, **setting), time.process_time)
+
+
+def work_of(one: Step) -> float:
+    """How many times more work the large setting is."""
+    if not isinstance(one.work, str):
+        return one.work
+    with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):
+        few, many = (dl.run(one.model, **setting).metrics[one.work] for setting in (one.small, one.large))
+    return max(many / few, FACTOR)
+
+
+def peak_bytes() -> int:
+    """The most resident memory that this process has had."""
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)
+
+
+def cost_here(model: str, text: str) -> Cost:
+    """The least of several interleaved times. The peak of memory only rises, so the small run comes first."""
+    one, times, peaks = step(model, text), [], [peak_bytes()]
+    while len(times) < 2 * 2 or (len(times) < 2 * ROUNDS and sum(times) < SECONDS):
+        for setting in (one.small, one.large):
+            times.append(seconds_of(model, setting))
+            peaks.append(peak_bytes())
+    few, many = (max(peak - peaks[0], BYTES_MIN) for peak in peaks[1:3])
+    return Cost(min(times[1::2]), min(times[1::2]) / min(times[::2]), many, many / few)
+
+
+def cost(one: Step) -> Cost:
+    """Measured in a process of its own."""
+    with ProcessPoolExecutor(1, multiprocessing.get_context("fork")) as child:
+        return child.submit(cost_here, one.model, one.text).result()
+
+
+def measure(models: Sequence[str] = tuple(TABLE)) -> None:
+    """One line for each step, and the worst of them beside the goal."""
+    seconds_of("queueing.station", {"jobs": 100})  # loads what all sweeps need
+    print(LINE.format("model", "ten times", "seconds", "times", "MB", "times", ""))
+    worst = {}
+    for one in (one for model in models for one in steps(model)):
+        found, work = cost(one), work_of(one)
+        worst[name := f"{one.model}, {one.text}"] = max(found.times, found.times_bytes) * FACTOR / work
+        said = f"the work grows {work:.0f} times" if work != FACTOR else ""
+        if worst[name] > LIMIT:
+            failures.append(f"{name} grows too fast")
+            said += " TOO FAST"
+        numbers = (found.seconds, 3), (found.times, 1), (found.bytes / 1e6, 0), (found.times_bytes, 1)
+        print(LINE.format(one.model, one.text, *(f"{x:.{n}f}" for x, n in numbers), said), flush=True)
+    name = max(worst, key=worst.__getitem__)
+    title = f"ten times the work, the worst of {len(worst)} steps ({name})"
+    print(f"{title}: {worst[name]:.1f} times the cost, {judged(title, worst[name], f'<= {LIMIT}')}")
+
+
+if __name__ == "__main__":
+    measure(sys.argv[1:] or tuple(TABLE))
+    sys.exit("\n".join(failures) or None)

@@ -1,0 +1,66 @@
+"""Every lesson from its first cell to its last, in a new kernel: imports count, the start of the kernel not.
+
+As a program: `python benchmarks/lessons.py [L03.06...]`.
+"""
+
+import functools
+import os
+import sys
+import tempfile
+import time
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from harness import HERE
+from waiting import show_waits
+
+from distlab.lesson import _sources
+
+FOLDER = HERE.parent / "notebooks"
+LESSONS = {entry["id"]: FOLDER / entry["path"] for entry in _sources.lessons(FOLDER).values()}
+
+
+class Executed(NamedTuple):
+    """A lesson after its run."""
+
+    seconds: float
+    html: str  # of its outputs
+
+
+@functools.cache
+def executed(lesson: str, fast: bool) -> Executed:
+    """One run, as a learner's "Run all" makes it."""
+    import nbformat
+    from nbclient import NotebookClient
+    from traitlets.config import Config
+
+    notebook, moments = nbformat.read(LESSONS[lesson], 4), []
+    told = {k: v for k, v in os.environ.items() if not k.startswith(("DISTLAB_", "PYTHONDONTWRITE"))}
+    told |= {"DISTLAB_NOTEBOOKS": str(FOLDER)} | ({"DISTLAB_FAST": "1"} if fast else {})
+
+    def note(**_: object) -> None:
+        moments.append(time.perf_counter())
+
+    with tempfile.TemporaryDirectory() as folder:
+        NotebookClient(
+            notebook,
+            kernel_name="python3",
+            shutdown_kernel="immediate",
+            resources={"metadata": {"path": folder}},
+            config=Config({"KernelManager": {"transport": "ipc", "ip": f"{folder}/kernel"}}),
+            on_notebook_start=note,
+            on_notebook_complete=note,
+        ).execute(env=told)
+    outputs = (output.get("data", {}) for cell in notebook.cells for output in cell.get("outputs", ()))
+    return Executed(moments[1] - moments[0], "".join(data.get("text/html", "") for data in outputs))
+
+
+def measure(lessons: Sequence[str] = tuple(LESSONS)) -> None:
+    """Print the times in full, and in fast mode."""
+    executed.__wrapped__(lessons[0], True)  # Python compiles a module at its first import
+    show_waits("a lesson", {name: executed(name, False).seconds for name in lessons}, 20)
+    show_waits("a lesson in fast mode", {name: executed(name, True).seconds for name in lessons}, 3)
+
+
+if __name__ == "__main__":
+    measure(sys.argv[1:] or tuple(LESSONS))
