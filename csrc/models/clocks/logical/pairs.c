@@ -1,9 +1,9 @@
 /* All pairs of events, counted without visiting each; see order.h.
  *
- * A chain is a series of events of one process whose timestamps never go back. Of a chain, those that happened
- * before an event b are a prefix. So are those whose timestamps are before b's, and those whose timestamps are
- * not after it. Three lengths therefore tell all about the pairs of b with a chain. A process is one chain
- * unless its wall clock jumps back or its vector loses an entry. */
+ * A chain is a series of events of one process whose timestamps never go back. Of a chain, those that
+ * happened before an event b are a prefix. So are those whose timestamps are before b's, and those whose
+ * timestamps are not after it. Three lengths therefore tell all about the pairs of b with a chain. A process
+ * is one chain unless its wall clock jumps back or its vector loses an entry. */
 #include "engine/containers/bisect.h"
 #include "models/clocks/logical/order.h"
 

@@ -1,6 +1,7 @@
-/* The pending events of the membership service. Most come after a fixed delay of their kind, such as the probe
- * interval, and so in the order in which they were scheduled. Those wait in a plain queue for each kind, and only
- * the others in the scheduler. All take its sequence numbers, so the order is the one that it would give. */
+/* The pending events of the membership service. Most come after a fixed delay of their kind, such as the
+ * probe interval, and so in the order in which they were scheduled. Those wait in a plain queue for each
+ * kind, and only the others in the scheduler. All take its sequence numbers, so the order is the one that it
+ * would give. */
 #ifndef DISTLAB_LINKS_GOSSIP_MEMBERSHIP_AGENDA_H
 #define DISTLAB_LINKS_GOSSIP_MEMBERSHIP_AGENDA_H
 #include <distlab/model.h>
