@@ -5,7 +5,7 @@
  * up each arc in both: the loop knows that one ring contains the other, but here any nodes may change. */
 #include "components/placement/tally.h"
 
-enum { KEYS_PER_CLASS = 4 };    /* with fewer, the classes cost more than they save */
+enum { KEYS_PER_CLASS = 2 };    /* with fewer, the classes cost more than they save */
 enum { CLASSES_MAX = 1 << 20 }; /* this many are looked up in 0.1 s, and take 50 MB */
 enum { PARTS_PER_ARC = 2 };     /* at least; two arc ends in a part cost a mispredicted branch */
 
@@ -85,22 +85,24 @@ int dlab_tally_find_nodes(dlab_tally *t, const dlab_placement sides[2], dlab_ctx
     return DLAB_OK;
 }
 
-static inline uint32_t class_of(const dlab_tally *t, uint64_t hash)
+static inline uint32_t arc_of(const dlab_tally *t, uint64_t hash)
 {
-    if (t->end == NULL) return (uint32_t)(hash % t->classes);
-    uint32_t arc = t->first[hash >> t->shift];
+    size_t arc = t->first[hash >> t->shift];
     arc += t->end[arc] < hash;
     while (__builtin_expect(t->end[arc] < hash, 0)) arc++;
-    return arc;
+    return (uint32_t)arc;
 }
 
+/* The counts are updated last, so that no load waits for the address of an earlier store. */
 void dlab_tally_draw(dlab_tally *t, dlab_rng *rng, int count, uint32_t *classes)
 {
     const dlab_tally tally = *t; /* local copies stay in registers */
     dlab_rng local = *rng;
-    for (int k = 0; k < count; k++) {
-        classes[k] = class_of(&tally, dlab_rng_u64(&local));
-        tally.keys[classes[k]]++;
-    }
+    if (tally.end == NULL)
+        for (int k = 0; k < count; k++) classes[k] = (uint32_t)(dlab_rng_u64(&local) % tally.classes);
+    else
+        for (int k = 0; k < count; k++) classes[k] = arc_of(&tally, dlab_rng_u64(&local));
     *rng = local;
+#pragma GCC unroll 4
+    for (int k = 0; k < count; k++) tally.keys[classes[k]]++;
 }

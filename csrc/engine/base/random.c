@@ -87,16 +87,22 @@ void dlab_rng_seed(dlab_rng *rng, uint64_t a, uint64_t b, uint64_t c)
     for (int i = 0; i < WARM_UP; i++) (void)dlab_rng_u64(rng);
 }
 
+__extension__ typedef unsigned __int128 wide;
+
+/* Not inlined, so that the usual draw saves no registers. */
+static __attribute__((noinline)) uint64_t below_again(dlab_rng *rng, uint64_t n, wide product)
+{
+    const uint64_t surplus = -n % n; /* 2^64 mod n */
+    while ((uint64_t)product < surplus) product = (wide)dlab_rng_u64(rng) * n;
+    return (uint64_t)(product >> 64);
+}
+
 /* The high word of u64 * n, where every result has the same share of low words once the first
  * 2^64 mod n of them are thrown away (Lemire, algorithm 5). */
 uint64_t dlab_rng_below(dlab_rng *rng, uint64_t n)
 {
-    __extension__ typedef unsigned __int128 wide;
-    wide product = (wide)dlab_rng_u64(rng) * n;
-    if ((uint64_t)product >= n) return (uint64_t)(product >> 64);
-    const uint64_t surplus = -n % n; /* 2^64 mod n */
-    while ((uint64_t)product < surplus) product = (wide)dlab_rng_u64(rng) * n;
-    return (uint64_t)(product >> 64);
+    const wide product = (wide)dlab_rng_u64(rng) * n;
+    return (uint64_t)product >= n ? (uint64_t)(product >> 64) : below_again(rng, n, product);
 }
 
 static bool below_exponential(dlab_rng *rng, unsigned layer, double x)

@@ -6,6 +6,8 @@
  * `rollback`, at a random time. */
 #include <math.h>
 
+#include "engine/base/wide.h"
+#include "engine/base/ziggurat.h"
 #include "engine/containers/heap.h"
 #include "engine/containers/rows.h"
 #include "models/clocks/id_generator/id_generator.h"
@@ -13,6 +15,7 @@
 #define MILLISECOND INT64_C(1000000)
 #define SINCE_TWITTER ((double)DLAB_ID_START / 1e9 - (double)DLAB_ID_TWITTER / 1e3) /* s */
 #define LONGEST 1e8                                                                 /* s */
+#define INLINE static inline __attribute__((always_inline))
 
 typedef struct generator {
     dlab_clock clock;
@@ -47,10 +50,11 @@ typedef struct issuer {
     dlab_id_bugs planted;
     dlab_ctx *ctx;
     dlab_rng rng;
-    int64_t tick, sync, rtt; /* ns; sync 0: never */
-    int64_t epoch;           /* the tick from which Snowflake ids count */
-    uint64_t limit;          /* ids of a worker in a tick */
-    uint64_t fetched;        /* numbers of the sequence that were given to generators */
+    dlab_divisor tick; /* ns */
+    int64_t sync, rtt; /* ns; sync 0: never */
+    int64_t epoch;     /* the tick from which Snowflake ids count */
+    uint64_t limit;    /* ids of a worker in a tick */
+    uint64_t fetched;  /* numbers of the sequence that were given to generators */
     uint64_t overflows;
     dlab_id_metrics *out;
     dlab_fault_cursor faults;          /* at the latest request */
@@ -126,18 +130,22 @@ static int64_t milliseconds(const issuer *m, generator *g, int64_t now)
     return read_clock(m, g, now) / MILLISECOND;
 }
 
+/* The two usual cases, without a branch between them: a new tick, or the next number in the same one. */
+INLINE bool advance_in_order(const issuer *m, generator *g, int64_t tick)
+{
+    if (tick < g->last || g->sequence + 1 >= m->limit) return false;
+    g->sequence = (g->sequence + 1) * (tick == g->last);
+    g->last = tick;
+    return true;
+}
+
 /* Advance a Snowflake generator to the timestamp and sequence of its next id. Returns the time at which that
  * is issued, or at which the generator stops without one. */
-static int64_t next_in_tick(const issuer *m, generator *g, int64_t now)
+static __attribute__((noinline)) int64_t next_in_tick(const issuer *m, generator *g, int64_t now)
 {
     while (!m->ctx->err.code) {
-        const int64_t tick = read_clock(m, g, now) / m->tick;
-        /* the two usual cases, without a branch between them */
-        if (tick >= g->last && g->sequence + 1 < m->limit) {
-            g->sequence = (g->sequence + 1) * (tick == g->last);
-            g->last = tick;
-            break;
-        }
+        const int64_t tick = dlab_quotient(read_clock(m, g, now), m->tick);
+        if (advance_in_order(m, g, tick)) break;
         const bool back = tick < g->last;
         if (tick > g->last || (back && m->planted.rollback_restarts)) {
             g->last = tick;
@@ -157,15 +165,15 @@ static int64_t next_in_tick(const issuer *m, generator *g, int64_t now)
             g->sequence = 0;
             break;
         }
-        now = wait_for(m, g, now, (g->last + full) * m->tick);
+        now = wait_for(m, g, now, (g->last + full) * m->tick.value);
         if (dlab_cursor_stops(&g->faults, g->index)) break;
     }
     return now;
 }
 
-static int64_t snowflake(const issuer *m, generator *g, int64_t now, dlab_id *id)
+INLINE int64_t snowflake(const issuer *m, generator *g, int64_t now, dlab_id *id)
 {
-    now = next_in_tick(m, g, now);
+    if (!advance_in_order(m, g, dlab_quotient(read_clock(m, g, now), m->tick))) now = next_in_tick(m, g, now);
     const int64_t since = g->last - m->epoch;
     *id = (dlab_id){ 0, ((uint64_t)since << m->p->worker_bits | g->worker) << m->p->sequence_bits |
                             g->sequence };
@@ -238,10 +246,9 @@ static dlab_id random_bits(issuer *m)
     return (dlab_id){ bits <= 64 ? 0 : high >> (128 - bits), bits >= 64 ? low : low >> (64 - bits) };
 }
 
-static int64_t make(issuer *m, generator *g, int64_t now, dlab_id *id)
+static int64_t make_other(issuer *m, generator *g, int64_t now, dlab_id *id)
 {
     switch (m->p->scheme) {
-    case DLAB_ID_SNOWFLAKE: return snowflake(m, g, now, id);
     case DLAB_ID_SEQUENCE: return number(m, g, now, id);
     case DLAB_ID_UUID4: {
         const uint64_t high = dlab_rng_u64(&m->rng);
@@ -296,9 +303,9 @@ static DLAB_SCENE_CALL void show_clocks(const issuer *m, dlab_fault_timeline *ti
 }
 
 /* Count a request, and the tick as an overflow once it has more requests than the sequence has numbers. */
-static void count_request(issuer *m, generator *g, int64_t now)
+static inline void count_request(issuer *m, generator *g, int64_t now)
 {
-    const int64_t tick = now / m->tick;
+    const int64_t tick = dlab_quotient(now, m->tick);
     g->in_tick = g->in_tick * (tick == g->counted) + 1;
     g->counted = tick;
     m->overflows += g->in_tick == m->limit + 1;
@@ -342,17 +349,18 @@ static inline void count_id(issuer *m, const generator *g, int64_t asked)
 }
 
 /* Give a request its id, or leave it stranded until its generator stops. False if the run ends. */
-static bool serve(issuer *m, request r)
+INLINE bool serve(issuer *m, request r, bool faulty)
 {
-    const bool faulty = m->faults.timeline != NULL, is_new = r.time == r.asked;
+    const bool is_new = r.time == r.asked, is_snowflake = m->p->scheme == DLAB_ID_SNOWFLAKE;
     if (faulty && !reroute(m, r.time, &r.generator)) return false;
-    const int64_t taken = m->resumed > r.time ? m->resumed : r.time;
+    const int64_t taken = faulty && m->resumed > r.time ? m->resumed : r.time;
     generator *g = &m->all[r.generator];
-    if (m->p->scheme == DLAB_ID_SNOWFLAKE && is_new) count_request(m, g, r.asked);
+    if (is_snowflake && is_new) count_request(m, g, r.asked);
     /* A generator makes one id after the other, but can wait for many numbers of a database at once. */
     const int64_t start = m->p->scheme != DLAB_ID_SEQUENCE && g->free > taken ? g->free : taken;
+    dlab_id *const id = &m->ids[m->issued].id;
     if (!(faulty && start > taken && is_down(m, g, start)))
-        g->free = make(m, g, start, &m->ids[m->issued].id);
+        g->free = is_snowflake ? snowflake(m, g, start, id) : make_other(m, g, start, id);
     r.time = faulty && g->free > taken ? stranded_at(m, g, start, g->free) : INT64_MAX;
     if (dlab_recording(m->ctx) && g->free > taken)
         dlab_scene_stay(m->ctx->scene, taken, r.time < g->free ? r.time : g->free,
@@ -363,26 +371,36 @@ static bool serve(issuer *m, request r)
     return !m->ctx->err.code && !dlab_step(m->ctx, 1);
 }
 
+static __attribute__((noinline)) bool serve_with_faults(issuer *m, request r) { return serve(m, r, true); }
+
+static bool serve_stranded(issuer *m, int64_t until)
+{
+    while (m->stranded.count > 0 && m->stranded.rows->time <= until)
+        if (!serve_with_faults(m, stranded_pop(m->stranded.rows, m->stranded.count--))) return false;
+    return true;
+}
+
 /* Serve new and stranded requests in the order of their times. Returns the time of the last new one in ns. */
 static double serve_all(issuer *m)
 {
     dlab_rng arrivals, choices;
-    double time = 0;
+    double time = 0, gaps[DLAB_ID_BLOCK];
+    const uint64_t count = (uint64_t)m->p->ids;
     dlab_stream(m->ctx, &arrivals, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(m->ctx, &choices, dlab_purpose_of("clocks.ids.generator"), 0);
-    for (int64_t left = m->p->ids; left >= 0; left--) {
-        request next = { .time = INT64_MAX }; /* after the last one, only stranded requests remain */
-        if (left > 0) {
-            time += dlab_rng_exponential(&arrivals) * 1e9 / m->p->arrival_rate;
-            next.time = next.asked = (int64_t)time;
-            next.generator = (uint32_t)dlab_rng_below(&choices, (uint64_t)m->p->generators);
+    for (uint64_t i = 0; i < count; i++) {
+        if (i % DLAB_ID_BLOCK == 0) {
+            dlab_rng_exponentials(&arrivals, gaps, DLAB_ID_BLOCK);
+            for (int k = 0; k < DLAB_ID_BLOCK; k++) gaps[k] = gaps[k] * 1e9 / m->p->arrival_rate;
         }
-        for (bool earlier = true; earlier;) {
-            earlier = m->stranded.count > 0 && m->stranded.rows->time <= next.time;
-            if (!earlier && left == 0) break;
-            if (!serve(m, earlier ? stranded_pop(m->stranded.rows, m->stranded.count--) : next)) return time;
-        }
+        time += gaps[i % DLAB_ID_BLOCK];
+        const request next = { (int64_t)time, (int64_t)time,
+                               (uint32_t)dlab_rng_below(&choices, (uint64_t)m->p->generators) };
+        const bool faulty = m->faults.timeline != NULL;
+        if (!(faulty ? serve_stranded(m, next.time) && serve_with_faults(m, next) : serve(m, next, false)))
+            return time;
     }
+    (void)serve_stranded(m, INT64_MAX);
     return time;
 }
 
@@ -398,7 +416,7 @@ static void measure_issue(const issuer *m, double asked)
     out->throughput = (dlab_ratio){ (double)p->ids, (double)m->latest / 1e9 };
     if (p->scheme == DLAB_ID_SNOWFLAKE) {
         /* The last tick may have just begun, and clocks that are set back repeat some ticks. */
-        const double ticks = (double)p->generators * (floor(asked / (double)m->tick) + 1);
+        const double ticks = (double)p->generators * (floor(asked / (double)m->tick.value) + 1);
         out->tick_overflow = (dlab_ratio){ fmin((double)m->overflows, ticks), ticks };
     }
 }
@@ -424,12 +442,12 @@ dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dl
                  .ctx = ctx,
                  .out = out,
                  .ordered = true,
-                 .tick = (int64_t)rint(p->tick * 1e9),
+                 .tick = dlab_divisor_of((int64_t)rint(p->tick * 1e9)),
                  .sync = synced ? (int64_t)(p->clocks.sync_interval * 1e9) : 0,
                  .rtt = (int64_t)(p->rtt * 1e9),
                  .limit = UINT64_C(1) << p->sequence_bits };
-    m.epoch = DLAB_ID_TWITTER * MILLISECOND / m.tick;
-    m.ids = dlab_alloc(ctx, (size_t)p->ids, sizeof *m.ids);
+    m.epoch = DLAB_ID_TWITTER * MILLISECOND / m.tick.value;
+    m.ids = dlab_arena_take(&ctx->arena, (size_t)p->ids, sizeof *m.ids, &ctx->err);
     m.all = open_generators(&m, timeline);
     if (m.ids == NULL || m.all == NULL || dlab_cursor_open(&m.faults, timeline)) return NULL;
     dlab_stream(ctx, &m.rng, dlab_purpose_of("clocks.ids.random"), 0);

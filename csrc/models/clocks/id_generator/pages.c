@@ -157,7 +157,8 @@ static int split(tree *t, uint32_t number)
     *below = lower;
     *above = fresh;
     const page *renamed = &t->pages[t->count];
-    for (uint32_t rank = renamed->first; rank < renamed->end; rank++) t->page_of[rank] = (uint32_t)t->count;
+    for (uint32_t rank = renamed->first, end = renamed->end; rank < end; rank++)
+        t->page_of[rank] = (uint32_t)t->count;
     t->count++;
     return dlab_step(t->ctx, 1 + (renamed->end - renamed->first) / 256);
 }
@@ -207,7 +208,6 @@ static double old_pages(const dlab_id_params *p)
 static bool is_read(tree *t, page *home, uint32_t i)
 {
     const double rows = (double)t->p->rows + i;
-    if (t->p->cache_pages == 0) return false;
     if (rows > 1.05 * t->rows_then) {
         t->in_memory = dlab_id_inserts_in_memory(t->p, rows);
         t->rows_then = rows;
@@ -234,7 +234,7 @@ int dlab_id_generator_insert(const dlab_id_params *p, const dlab_issued *ids, dl
         const uint32_t rank = ids[i].rank, number = t.page_of[rank];
         page *home = &t.pages[number];
         t.inserted[rank] = true;
-        reads += is_read(&t, home, (uint32_t)i + 1);
+        if (p->cache_pages > 0) reads += is_read(&t, home, (uint32_t)i + 1);
         home->rows++;
         changed += home->flushed != flush;
         home->flushed = flush;
@@ -244,7 +244,7 @@ int dlab_id_generator_insert(const dlab_id_params *p, const dlab_issued *ids, dl
             changed++;
         }
         if (pages != NULL) pages[i] = t.page_of[rank];
-        if (dlab_step(ctx, (i & 7) == 0)) return ctx->err.code;
+        if (i % 8 == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     const double all_pages = fmax(old_pages(p) + !dlab_id_is_spread(p), (double)first) + (double)splits,
                  all_rows = (double)p->rows + (double)p->ids, capacity = all_pages * (double)p->page_fanout;

@@ -35,8 +35,9 @@ int dlab_id_sort(dlab_id_key *keys, dlab_id_key *aside, size_t count, dlab_ctx *
 
 /* Neighbouring bits in one half of an id. */
 typedef struct field {
-    bool low;
-    int shift, width;
+    size_t half;       /* its offset in the id */
+    unsigned rotation; /* to the left, which brings the bits to their place in the digest */
+    uint64_t mask;     /* of that place */
 } field;
 
 /* The leading bits in which the ids differ, 63 at most; returns the number of fields. */
@@ -52,18 +53,23 @@ static int varying_fields(const dlab_issued *ids, size_t count, field fields[FIE
         for (int bit = 64; bit > 0 && bits_left > 0 && found < FIELDS_MAX; bit--) {
             const int top = bit;
             for (; bit > 0 && bits_left > 0 && (varies[half] >> (bit - 1) & 1); bit--) bits_left--;
-            if (bit < top) fields[found++] = (field){ half == 1, bit, top - bit };
+            if (bit == top) continue;
+            fields[found++] =
+                (field){ half == 0 ? offsetof(dlab_id, high) : offsetof(dlab_id, low),
+                         (unsigned)(bits_left - bit) % 64, ((UINT64_C(1) << (top - bit)) - 1) << bits_left };
         }
     return found;
 }
 
-/* Append one field to the digests. A digest is the varying bits of an id side by side, so it never falls as
- * the id grows. */
-static void append_field(uint64_t *digests, const dlab_issued *ids, size_t count, field f)
+/* A digest is the varying bits of an id side by side, so it never falls as the id grows. */
+static inline uint64_t digest_of(const dlab_id *id, const field *fields, int count)
 {
-    const uint64_t mask = (UINT64_C(1) << f.width) - 1;
-    for (size_t i = 0; i < count; i++)
-        digests[i] = digests[i] << f.width | ((f.low ? ids[i].id.low : ids[i].id.high) >> f.shift & mask);
+    uint64_t digest = 0, half;
+    for (const field *f = fields; f < fields + count; f++) {
+        memcpy(&half, (const char *)id + f->half, sizeof half);
+        digest |= (half << f->rotation | half >> -f->rotation % 64) & f->mask;
+    }
+    return digest;
 }
 
 /* The passes of the counting sort cost no steps, but with millions of ids they must let a run be stopped.
@@ -72,21 +78,22 @@ static bool is_stopped(dlab_ctx *ctx, size_t i) { return (i + 1) % POLL_IDS == 0
 
 const dlab_id_key *dlab_id_generator_sorted(const dlab_issued *ids, size_t count, dlab_ctx *ctx)
 {
-    dlab_id_key *keys = dlab_alloc(ctx, count, sizeof *keys);
-    void *aside = dlab_alloc(ctx, count, sizeof *keys);
+    dlab_id_key *keys = dlab_arena_take(&ctx->arena, count, sizeof *keys, &ctx->err);
+    void *aside = dlab_arena_take(&ctx->arena, count, sizeof *keys, &ctx->err);
     if (keys == NULL || aside == NULL) return NULL;
     field fields[FIELDS_MAX];
     const int field_count = varying_fields(ids, count, fields);
     uint64_t *digests = aside, least = UINT64_MAX, most = 0; /* aside is free until the merges */
-    for (int f = 0; f < field_count; f++) append_field(digests, ids, count, fields[f]);
     for (size_t i = 0; i < count; i++) {
+        digests[i] = digest_of(&ids[i].id, fields, field_count);
         if (digests[i] < least) least = digests[i];
         if (digests[i] > most) most = digests[i];
     }
-    int shift = 0;
+    int shift = field_count > 0 ? __builtin_ctzll(fields[field_count - 1].mask) : 0;
     while ((most - least) >> shift >= (uint64_t)count * BUCKETS_PER_ID) shift++;
     const size_t buckets = (size_t)((most - least) >> shift) + 1;
     uint32_t *next = (void *)(digests + count); /* 8 + 4 * (2 + 1) bytes are less than a key */
+    memset(next, 0, (buckets + 1) * sizeof *next);
     for (size_t i = 0; i < count; i++) {
         if (is_stopped(ctx, i)) return NULL;
         next[((digests[i] - least) >> shift) + 1]++;
