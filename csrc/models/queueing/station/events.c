@@ -4,15 +4,15 @@
  * last bit.
  *
  * A job costs about as much as in a bare heap loop, most of it mispredicted branches on whether an arrival or
- * a departure is next. Patience adds half of that again: a third event, which is sorted into the scheduler
- * and mostly cancelled. So does processor sharing, where the next departure is known only after a division,
- * at every event. */
+ * a departure is next. Processor sharing adds half of that again, because the next departure is known only
+ * after a division, at every event. */
 #include <math.h>
 
 #include <distlab/real.h>
 #include <distlab/sampler_inline.h>
 
 #include "models/queueing/station/events.h"
+#include "engine/base/ziggurat.h"
 #include "engine/sim/think.h"
 
 #define INLINE static inline __attribute__((always_inline))
@@ -163,7 +163,7 @@ INLINE int serve_waiting(events *v)
     while (f->line.count > 0 && f->in_service < f->servers) {
         dlab_job *const j = dlab_line_pop(&f->line);
         if (!dlab_servers_drops(f, j)) return dlab_servers_start(f, j);
-        (void)dlab_cancel(&f->scheduler, j->patience);
+        dlab_servers_cancel_patience(f, j);
         if (leave(v, j, DLAB_OUTCOME_DROPPED)) return v->ctx->err.code;
     }
     return DLAB_OK;
@@ -184,9 +184,19 @@ static __attribute__((noinline)) void draw_jobs(events *v)
         int32_t class = 0;
         for (size_t c = 0; c + 1 < class_count; c++) class += u >= v->class_below[c];
         v->classes[i] = class;
-        v->works[i] = dlab_sample_ns_inline(&v->services[class], &v->service_rng);
     }
     v->class_rng = class_rng;
+    if (!v->exponential_classes) {
+        for (size_t i = 0; i < count; i++)
+            v->works[i] = dlab_sample_ns(&v->services[v->classes[i]], &v->service_rng);
+        return;
+    }
+    double x[BLOCK];
+    dlab_rng_exponentials(&v->service_rng, x, count);
+    for (size_t i = 0; i < count; i++) {
+        const dlab_sampler *s = &v->services[v->classes[i]];
+        v->works[i] = dlab_to_ns((s->a * x[i] + s->shift) * s->ns);
+    }
 }
 
 /* Open or close the window of measurement. It runs from the last arrival of the warm-up to the last arrival
@@ -201,7 +211,7 @@ static __attribute__((noinline)) void mark_window(events *v)
     v->next_mark = v->jobs - 1;
 }
 
-/* Every job that is let in draws its patience; one that is served at once needs no event for it. */
+/* Every job that is let in draws its patience; one that is served at once does not need it. */
 static __attribute__((noinline)) int admit_impatient(events *v, dlab_job *j)
 {
     if (v->patience_next == BLOCK) {
@@ -211,9 +221,7 @@ static __attribute__((noinline)) int admit_impatient(events *v, dlab_job *j)
     const int64_t until = now_of(v) + v->patiences[v->patience_next++];
     if (until > DLAB_TIME_MAX) return time_is_up(v);
     if (dlab_servers_admit(&v->servers, j) || j->start >= 0) return v->ctx->err.code;
-    j->patience = dlab_schedule_inline(&v->servers.scheduler, until, DLAB_EVENT_PATIENCE, j->index,
-                                       job_payload(j), 0, DLAB_EVENT_PATIENCE);
-    return v->ctx->err.code;
+    return dlab_impatient_add(&v->impatient, &v->servers, j, until);
 }
 
 INLINE int arrive(events *v, uint32_t client_index, int64_t intended)
@@ -238,7 +246,7 @@ INLINE int arrive(events *v, uint32_t client_index, int64_t intended)
     v->present++;
     if (now - intended > f->late && f->in_service < f->servers) /* a server is free, but it is too late */
         return leave(v, j, DLAB_OUTCOME_DROPPED);
-    return v->impatient ? admit_impatient(v, j) : dlab_servers_admit(f, j);
+    return f->impatient ? admit_impatient(v, j) : dlab_servers_admit(f, j);
 }
 
 INLINE int arrive_from_outside(events *v)
@@ -285,7 +293,7 @@ static __attribute__((noinline, cold)) int change_server(events *v)
 {
     if (dlab_server_faults_change(v->faults)) return v->ctx->err.code;
     for (dlab_job *j; (j = dlab_server_faults_take_failed(v->faults)) != NULL;) {
-        (void)dlab_cancel(&v->servers.scheduler, j->patience);
+        dlab_servers_cancel_patience(&v->servers, j);
         if (dlab_step(v->ctx, 1) || leave(v, j, DLAB_OUTCOME_FAILED)) return v->ctx->err.code;
     }
     v->capacity = dlab_server_faults_all_crashed(v->faults) ? 0 : capacity_of(&v->setup->station);
@@ -337,6 +345,7 @@ static int open_classes(events *v)
 {
     const dlab_station_setup *w = v->setup;
     double total = 0, sum = 0;
+    v->exponential_classes = true;
     for (size_t c = 0; c < w->class_count; c++) total += w->classes[c].share;
     for (size_t c = 0; c < (w->class_count ? w->class_count : 1); c++) {
         const dlab_distribution *distribution = w->class_count ? &w->classes[c].service : &w->station.service;
@@ -344,6 +353,7 @@ static int open_classes(events *v)
             return v->ctx->err.code;
         sum += w->class_count ? w->classes[c].share / total : 1;
         v->class_below[c] = sum;
+        v->exponential_classes &= v->services[c].kind == DLAB_DIST_EXPONENTIAL;
     }
     return DLAB_OK;
 }
@@ -389,16 +399,33 @@ static int open_events(events *v)
     return schedule(v, (int64_t)first, DLAB_EVENT_PAUSE, 0);
 }
 
+/* The time of the next event in the scheduler. A patience that ends before all else is moved there first. */
+INLINE int64_t next_scheduled(events *v)
+{
+    dlab_servers *f = &v->servers;
+    const int64_t scheduled = f->scheduler.live > 0 ? dlab_peek_inline(&f->scheduler) : INT64_MAX;
+    int64_t next = v->next_arrival < f->departure ? v->next_arrival : f->departure;
+    next = scheduled < next ? scheduled : next;
+    if (v->impatient.soonest > next) return scheduled;
+    const int64_t moved = dlab_impatient_schedule(&v->impatient, f, next);
+    return moved < scheduled ? moved : scheduled;
+}
+
 /* The next event of the station; within an instant departures are first, arrivals from outside last. */
 INLINE int one_event(events *v)
 {
     dlab_scheduler *s = &v->servers.scheduler;
-    const int64_t scheduled = s->live > 0 ? dlab_peek_inline(s) : INT64_MAX, departure = v->servers.departure;
-    if (v->next_arrival < (departure < scheduled ? departure : scheduled)) {
+    int64_t first = v->servers.departure;
+    if (s->live > 0 || v->servers.impatient) {
+        const int64_t scheduled = next_scheduled(v);
+        if (v->ctx->err.code != DLAB_OK) return v->ctx->err.code;
+        first = scheduled < first ? scheduled : first;
+    }
+    if (v->next_arrival < first) {
         dlab_advance(s, v->next_arrival, DLAB_EVENT_ARRIVAL, 0);
         return arrive_from_outside(v);
     }
-    return departure <= scheduled && departure != INT64_MAX ? depart_unscheduled(v) : handle(v);
+    return v->servers.departure == first && first != INT64_MAX ? depart_unscheduled(v) : handle(v);
 }
 
 static int events_run(events *v)
@@ -427,8 +454,8 @@ int dlab_station_by_events(const dlab_station_setup *setup, dlab_measure *m, dla
                    .unfinished = m->measured,
                    .next_mark = (setup->skip > 0 ? setup->skip : setup->jobs) - 1,
                    .load = setup->station.workload.load,
-                   .from_intended = setup->station.measure_from == DLAB_FROM_INTENDED,
-                   .impatient = setup->station.patience.kind >= 0 };
+                   .from_intended = setup->station.measure_from == DLAB_FROM_INTENDED };
+    dlab_impatient_open(&v->impatient);
     v->reports_departures =
         v->load != DLAB_LOAD_OPEN || dlab_wants(ctx, DLAB_JOBS_TABLE) || dlab_recording(ctx);
     m->on = m->skip == 0;

@@ -3,6 +3,7 @@
 #define DISTLAB_QUEUEING_STATION_EVENTS_H
 #include "engine/containers/pool.h"
 #include "engine/scene/scene.h"
+#include "models/queueing/station/impatient.h"
 #include "models/queueing/station/server_faults.h"
 
 enum { BLOCK = DLAB_SERVED_MAX };
@@ -28,14 +29,16 @@ typedef struct events {
     int64_t next_mark;      /* the job whose arrival opens or closes the window of measurement */
     const dlab_job *newest; /* the job that arrived last */
     int32_t load;
-    bool from_intended, impatient;
-    bool reports_departures; /* a client, the table of jobs or the scene needs to know of each departure */
-    bool watched;            /* the series, the faults or the scene need to know of each event */
+    bool from_intended;
+    bool exponential_classes; /* all service times can be scaled from one block of draws */
+    bool reports_departures;  /* a client, the table of jobs or the scene needs to know of each departure */
+    bool watched;             /* the series, the faults or the scene need to know of each event */
     int gap_next, patience_next, served_count;
     dlab_queue_series *series;
     int64_t series_queue, series_system;
     DLAB_POOL(client) clients;
     dlab_servers servers;
+    dlab_impatient impatient;
     dlab_arrivals arrivals;
     dlab_sampler services[DLAB_CLASSES_MAX], think, patience, pause, pace;
     double class_below[DLAB_CLASSES_MAX];

@@ -98,7 +98,8 @@ void dlab_line_rank(dlab_line *line, dlab_job *job, int64_t key)
     line->count++;
     job->place = IN_FRONT;
     /* Not DLAB_INSERT_SORTED, which takes more instructions for each entry that moves in this hot loop. */
-    for (; hole > line->front && precedes(hole[-1], entry); hole--) hole[0] = hole[-1];
+    for (; hole > line->front && hole[-1].key < key; hole--) hole[0] = hole[-1];
+    for (; hole > line->front && hole[-1].key == key && precedes(hole[-1], entry); hole--) hole[0] = hole[-1];
     *hole = entry;
 }
 

@@ -20,9 +20,11 @@ typedef struct dlab_job {
     int64_t left;   /* service still needed, ns; during service, as of its latest start */
     int64_t start;  /* first time in service; -1: not yet */
     int64_t leaves; /* when its service ends if nothing happens */
-    dlab_handle departure, patience;
-    uint32_t place; /* index in `serving`, or in the array of the queue */
-    uint32_t index; /* number of this record; identifies the job in the fingerprint */
+    dlab_handle departure;
+    dlab_handle patience; /* its end, once that is in the scheduler */
+    int64_t *gives_up;    /* its end until then; NULL otherwise */
+    uint32_t place;       /* index in `serving`, or in the array of the queue */
+    uint32_t index;       /* number of this record; identifies the job in the fingerprint */
     uint32_t client;
     int32_t class;
 } dlab_job;
@@ -56,7 +58,7 @@ void dlab_line_open(dlab_line *line, const dlab_station_setup *setup, dlab_ctx *
 /* A job record that has never been used; NULL with the context's error set. */
 dlab_job *dlab_line_grow(dlab_line *line, dlab_ctx *ctx);
 
-/* A new job, for the caller to fill in; NULL with the context's error set. Only two members are reset,
+/* A new job, for the caller to fill in; NULL with the context's error set. Only three members are reset,
  * because clearing the whole record costs about 5 ns a job. The free list is not that of containers/pool.h,
  * because it reuses the link of the rings, whose type is not a pointer to a job. */
 static inline dlab_job *dlab_line_new_job(dlab_line *line, dlab_ctx *ctx)
@@ -66,6 +68,7 @@ static inline dlab_job *dlab_line_new_job(dlab_line *line, dlab_ctx *ctx)
     line->free_job = (dlab_job *)job->link.next;
     job->start = -1;
     job->patience = (dlab_handle){ 0 };
+    job->gives_up = NULL;
     return job;
 }
 

@@ -51,41 +51,37 @@ void dlab_measure_served(dlab_measure *m, int64_t job, int64_t latency, int64_t 
     m->batch_served[b]++;
 }
 
-/* Latency minus service time, but at least 0, because processor sharing rounds its departures. */
-static int64_t wait_of(const dlab_served *s) { return s->latency > s->work ? s->latency - s->work : 0; }
-
 /* Sum the jobs from index `from` on while they belong to the current batch, which keeps the sums in
- * registers. Returns the index of the first job that is not summed. */
+ * registers. Returns the index of the first job that is not summed. A wait is latency minus service time, but
+ * at least 0, because processor sharing rounds its departures. */
 static size_t sum_batch(dlab_measure *m, const dlab_served *jobs, size_t from, size_t count,
                         int64_t *latencies)
 {
-    const int64_t first = m->skip + m->batch_first, deadline = m->deadline;
+    const int64_t first = m->skip + m->batch_first;
     const uint64_t size = (uint64_t)(m->batch_end - m->batch_first);
-    int64_t waited = 0, in_time = 0;
-    dlab_i128 waits = 0, works = 0;
-    size_t i = from;
-    for (; i < count && (uint64_t)(jobs[i].job - first) < size; i++) {
-        const int64_t wait = wait_of(&jobs[i]);
+    int64_t waited = 0;
+    dlab_u128 waits = 0, works = 0;
+    const dlab_served *s = jobs + from;
+    for (; s < jobs + count && (uint64_t)(s->job - first) < size; s++) {
+        const int64_t wait = s->latency - s->work;
         waited += wait > 0;
-        in_time += jobs[i].latency <= deadline;
-        waits += (uint64_t)wait;
-        works += (uint64_t)jobs[i].work;
-        *latencies++ = jobs[i].latency;
+        waits += (uint64_t)(wait & ~(wait >> 63));
+        works += (uint64_t)s->work;
+        *latencies++ = s->latency;
     }
-    m->served += (int64_t)(i - from);
+    const int64_t summed = s - (jobs + from);
+    m->served += summed;
     m->waited += waited;
-    m->in_time += in_time;
-    m->wait_sum += waits;
-    m->work_sum += works;
-    m->batch_wait[m->batch] += waits;
-    m->batch_served[m->batch] += (int64_t)(i - from);
-    return i;
+    m->wait_sum += (dlab_i128)waits;
+    m->work_sum += (dlab_i128)works;
+    m->batch_wait[m->batch] += (dlab_i128)waits;
+    m->batch_served[m->batch] += summed;
+    return (size_t)(s - jobs);
 }
 
 void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, const dlab_served *jobs, size_t count)
 {
     int64_t latencies[DLAB_SERVED_MAX], early_in_time = 0;
-    const int64_t in_time = m->in_time;
     size_t n = 0;
     for (size_t i = 0; i < count;) {
         if (jobs[i].job < m->skip) {
@@ -98,10 +94,13 @@ void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, const dlab_ser
         n += end - i;
         i = end;
     }
+    int64_t in_time = (int64_t)n;
+    for (size_t i = 0; i < n && m->deadline < INT64_MAX; i++) in_time -= latencies[i] > m->deadline;
+    m->in_time += in_time;
     dlab_histogram_record_all(latency, latencies, n);
     if (!m->on) return;
     m->left += (int64_t)count;
-    m->left_in_time += early_in_time + m->in_time - in_time;
+    m->left_in_time += early_in_time + in_time;
 }
 
 /* Mean wait; its standard error comes from batches of consecutive jobs. */

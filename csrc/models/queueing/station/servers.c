@@ -18,6 +18,7 @@ int dlab_servers_open(dlab_servers *f, const dlab_station_setup *setup, dlab_ctx
     const int32_t d = station->discipline;
     *f = (dlab_servers){ .ctx = ctx, .servers = (uint32_t)station->servers, .departure = INT64_MAX };
     f->few = f->servers <= DLAB_SERVERS_FEW;
+    f->impatient = station->patience.kind >= 0;
     f->speed = 1;
     f->first = f->ahead;
     f->first->key = INT64_MAX;
@@ -70,9 +71,10 @@ static void advance_virtual(dlab_servers *f)
     f->updated = f->scheduler.now;
 }
 
-/* Processor sharing: compute the next departure, rounded up to a whole nanosecond. Every event waits for this
- * chain of conversions and divisions, so rates come from a table and the rounding avoids ceil. */
-static inline int arm_share(dlab_servers *f)
+/* Processor sharing: compute the next departure from its virtual time, rounded up to a whole nanosecond. Every
+ * event waits for this chain of conversions and divisions, so rates come from a table and the rounding avoids
+ * ceil. */
+static inline int arm_share_at(dlab_servers *f, double finish)
 {
     if (f->paused || f->in_service == 0) {
         f->rate = 0;
@@ -80,7 +82,7 @@ static inline int arm_share(dlab_servers *f)
         return DLAB_OK;
     }
     f->rate = f->in_service < DLAB_SERVERS_RATES ? f->rates[f->in_service] : rate_of(f, f->in_service);
-    const double left = (first_finish(f) - f->virtual) / f->rate;
+    const double left = (finish - f->virtual) / f->rate;
     const int64_t now = f->scheduler.now;
     if (__builtin_expect(left > 1 && left < 0x1p52 && now < DLAB_TIME_MAX / 2, 1)) {
         f->departure = now + 1 + (int64_t)(left * (1 - 0x1p-53)); /* truncates the double just below `left` */
@@ -95,6 +97,12 @@ static inline int arm_share(dlab_servers *f)
     return DLAB_OK;
 }
 
+static inline int arm_share(dlab_servers *f)
+{
+    return arm_share_at(f, f->in_service > 0 ? first_finish(f) : 0);
+}
+
+/* The departure is computed first, so that its division runs while the job is sorted in. */
 int dlab_servers_share(dlab_servers *f, dlab_job *job)
 {
     advance_virtual(f);
@@ -103,11 +111,13 @@ int dlab_servers_share(dlab_servers *f, dlab_job *job)
         f->unstarted = job;
     } else {
         job->start = f->scheduler.now;
-        f->used -= f->scheduler.now * (f->in_service < f->servers);
+        f->used -= (uint64_t)f->scheduler.now * (f->in_service < f->servers);
     }
-    f->in_service++;
-    dlab_line_rank(&f->line, job, key_of(f->virtual + (double)job->work));
-    return arm_share(f);
+    const double finish = f->virtual + (double)job->work,
+                 first = f->in_service++ > 0 ? first_finish(f) : finish;
+    const int code = arm_share_at(f, finish < first ? finish : first);
+    dlab_line_rank(&f->line, job, key_of(finish));
+    return code;
 }
 
 dlab_job *dlab_servers_finish_shared(dlab_servers *f)
@@ -117,7 +127,7 @@ dlab_job *dlab_servers_finish_shared(dlab_servers *f)
     f->virtual = finish > f->virtual ? finish : f->virtual; /* rounding of the event */
     dlab_job *const job = dlab_line_pop_first(&f->line);
     if (--f->in_service == 0) f->virtual = 0; /* keeps nanosecond precision in long runs */
-    f->used += f->scheduler.now * (f->in_service < f->servers);
+    f->used += (uint64_t)f->scheduler.now * (f->in_service < f->servers);
     return arm_share(f) ? NULL : job;
 }
 
@@ -158,7 +168,7 @@ static int64_t remaining(const dlab_servers *f, const dlab_job *job)
 }
 
 /* Interrupt the service of a job and cancel its departure. A pause has already done both. */
-static void interrupt(dlab_servers *f, dlab_job *job)
+static inline void interrupt(dlab_servers *f, dlab_job *job)
 {
     if (f->paused) return;
     job->left = remaining(f, job);

@@ -27,6 +27,7 @@ typedef struct dlab_servers {
     uint32_t in_service, servers; /* servers: those that are up */
     uint32_t held;                /* jobs that took a paused server, so their service has not begun */
     bool paused, shares, preempts;
+    bool impatient;
     bool drops; /* drop_late or CoDel is on */
     bool few;   /* the station has at most DLAB_SERVERS_FEW servers, up or not */
     /* With few servers, or with processor sharing, departures bypass the scheduler. This is the time of the
@@ -118,12 +119,20 @@ static inline dlab_job *dlab_servers_take_first(dlab_servers *f)
     return job;
 }
 
+/* The job will not give up. */
+static inline void dlab_servers_cancel_patience(dlab_servers *f, dlab_job *job)
+{
+    if (job->gives_up != NULL) *job->gives_up = INT64_MAX;
+    else if (job->patience.word != 0) (void)dlab_cancel(&f->scheduler, job->patience);
+    job->gives_up = NULL;
+}
+
 /* Begin or resume the service of a job, and schedule its departure. */
 static inline __attribute__((always_inline)) int dlab_servers_begin(dlab_servers *f, dlab_job *job)
 {
     const int64_t now = f->scheduler.now;
     if (__builtin_expect(job->left > DLAB_TIME_MAX - now, 0)) return dlab_servers_too_long(f, job);
-    if (job->patience.word != 0) (void)dlab_cancel_inline(&f->scheduler, job->patience);
+    if (f->impatient) dlab_servers_cancel_patience(f, job);
     job->start = job->start < 0 ? now : job->start;
     job->leaves = now + job->left;
     if (f->few) {
@@ -144,7 +153,7 @@ static inline __attribute__((always_inline)) int dlab_servers_start(dlab_servers
         f->held += job->start < 0;
         return DLAB_OK;
     }
-    f->used -= f->scheduler.now;
+    f->used -= (uint64_t)f->scheduler.now;
     return dlab_servers_begin(f, job);
 }
 
@@ -155,7 +164,7 @@ static inline void dlab_servers_take_off(dlab_servers *f, const dlab_job *job)
     f->serving[job->place] = last;
     last->place = job->place;
     if (__builtin_expect(f->paused, 0)) f->held -= job->start < 0;
-    else f->used += f->scheduler.now;
+    else f->used += (uint64_t)f->scheduler.now;
 }
 
 /* A job comes to the servers: it starts, preempts or waits. */

@@ -211,6 +211,28 @@ def test_short_lines_of_adaptive_lifo_are_fifo():
 # --- Patience ---------------------------------------------------------------------------------------------
 
 
+def test_exponential_classes_have_the_draws_of_any_others():
+    """Only if all classes are exponential are their service times drawn in blocks."""
+    classes = [{"share": 1, "service": "exponential(4ms)"}, {"share": 2, "service": "exponential(9ms)"}]
+    never = [{"share": 1e-9, "service": "5ms"}]
+    blocks, single = (
+        by_number(station("priority", classes=dl.table(c), jobs=1000)) for c in (classes, classes + never)
+    )
+    np.testing.assert_array_equal(blocks["departure"], single["departure"])
+
+
+@pytest.mark.parametrize("rate", [150, 3000])
+@pytest.mark.parametrize("discipline", ["fifo", "lifo"])
+def test_jobs_whose_patience_ends_together_give_up_in_order_of_arrival(discipline, rate):
+    """Jobs come in bursts. At the higher rate, most of them wait for more arrivals than impatient.h holds."""
+    options = {"interarrival": "bimodal(0, 1, 0.2)", "arrival_rate": rate, "jobs": 2000}
+    jobs = station(discipline, keep="jobs", patience="30ms", **options).tables["jobs"]
+    gone = jobs[jobs["outcome"] == ABANDONED]
+    assert np.sum(np.diff(ns(gone["departure"])) == 0) > 100
+    assert np.all(np.diff(gone["job"]) > 0)
+    assert np.all(ns(gone["departure"]) - ns(gone["arrival"]) == 30_000_000)
+
+
 @pytest.mark.parametrize("rate", [70, 100, 150])
 def test_constant_patience_is_unfinished_work_against_a_limit(rate):
     """A job stays exactly if the server gets to it in time: one recursion, to the nanosecond. The share that

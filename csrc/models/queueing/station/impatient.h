@@ -1,0 +1,39 @@
+/* The times at which the newest waiting jobs give up. Most jobs are served before that, so such a time goes
+ * into the scheduler only when it is the next to come, or when its job has waited for many arrivals. Jobs with
+ * the same time enter the scheduler in order of arrival, so they also give up in that order. */
+#ifndef DISTLAB_QUEUEING_STATION_IMPATIENT_H
+#define DISTLAB_QUEUEING_STATION_IMPATIENT_H
+#include "models/queueing/station/servers.h"
+
+enum { DLAB_IMPATIENT_JOBS = 16 };
+
+/* A ring whose oldest place is count % DLAB_IMPATIENT_JOBS. */
+typedef struct dlab_impatient {
+    int64_t soonest;                       /* no time in the ring is earlier */
+    size_t count;                          /* of the jobs that were ever added */
+    int64_t gives_up[DLAB_IMPATIENT_JOBS]; /* INT64_MAX: the place is free */
+    dlab_job *jobs[DLAB_IMPATIENT_JOBS];
+} dlab_impatient;
+
+void dlab_impatient_open(dlab_impatient *ring);
+
+/* Move the time in this place to the scheduler. */
+int dlab_impatient_move(dlab_impatient *ring, dlab_servers *f, size_t place);
+
+/* Move the earliest times to the scheduler, unless they are later than `until`. Returns that time, or
+ * INT64_MAX if none was moved. An error is left in the context. */
+int64_t dlab_impatient_schedule(dlab_impatient *ring, dlab_servers *f, int64_t until);
+
+/* A job begins to wait, and gives up at this time. */
+static inline int dlab_impatient_add(dlab_impatient *ring, dlab_servers *f, dlab_job *job, int64_t time)
+{
+    const size_t place = ring->count++ % DLAB_IMPATIENT_JOBS;
+    if (ring->gives_up[place] != INT64_MAX && dlab_impatient_move(ring, f, place)) return f->ctx->err.code;
+    ring->gives_up[place] = time;
+    ring->jobs[place] = job;
+    ring->soonest = time < ring->soonest ? time : ring->soonest;
+    job->gives_up = &ring->gives_up[place];
+    return DLAB_OK;
+}
+
+#endif
