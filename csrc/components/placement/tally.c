@@ -1,6 +1,6 @@
 /* Classes of keys. See tally.h.
  *
- * A default run of sharding.hash_placement takes about 1.5 times as long as a loop written for it
+ * A default run of sharding.hash_placement takes about 1.4 times as long as a loop written for it
  * (benchmarks/loops). Three quarters of the time go to dlab_tally_draw. The rest builds two rings and looks
  * up each arc in both: the loop knows that one ring contains the other, but here any nodes may change. */
 #include "components/placement/tally.h"

@@ -44,21 +44,37 @@ int dlab_zipf_init(dlab_zipf *z, int64_t n, double s, dlab_error *err)
     return DLAB_OK;
 }
 
-int64_t dlab_zipf_draw(const dlab_zipf *z, dlab_rng *rng)
+static inline double draw_area(const dlab_zipf *z, dlab_rng *rng)
 {
-    for (;;) {
-        const double u = z->high + dlab_rng_unit(rng) * (z->low - z->high);
-        /* At s = 0, x is u + 1 but for rounding (below 1e-4 up to 1e9 keys), and every candidate is kept. */
-        if (z->s == 0 && z->n <= 1000000000) {
-            const int64_t key = (int64_t)(u + 0.5);
-            if (fabs(u - (double)key) < 0.499) return key;
-        }
+    return z->high + dlab_rng_unit(rng) * (z->low - z->high);
+}
+
+/* At s = 0, x is u + 1 but for rounding (below 1e-4 up to 1e9 keys), and every candidate is kept. Returns the
+ * key, or -1 if the hat has to be inverted. */
+static inline int64_t uniform_key(const dlab_zipf *z, double u)
+{
+    if (z->s != 0 || z->n > 1000000000) return -1;
+    const int64_t key = (int64_t)(u + 0.5);
+    return fabs(u - (double)key) < 0.499 ? key : -1;
+}
+
+/* Not inlined, so that uniform keys do not pay for saving its registers. */
+static __attribute__((noinline)) int64_t draw_by_inversion(const dlab_zipf *z, dlab_rng *rng, double u)
+{
+    for (;; u = draw_area(z, rng)) {
         const double x = hat_inverse(z->s, u);
         int64_t k = (int64_t)(x + 0.5);
         k = k < 1 ? 1 : k > z->n ? z->n : k;
         if ((double)k - x <= z->sure || u >= hat(z->s, (double)k + 0.5) - density(z->s, (double)k))
             return k - 1;
     }
+}
+
+int64_t dlab_zipf_draw(const dlab_zipf *z, dlab_rng *rng)
+{
+    const double u = draw_area(z, rng);
+    const int64_t key = uniform_key(z, u);
+    return key >= 0 ? key : draw_by_inversion(z, rng, u);
 }
 
 /* Sum of k^-s over the `count` most popular keys, smallest terms first. */

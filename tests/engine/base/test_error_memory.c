@@ -123,6 +123,21 @@ static void cleared_blocks_are_not_zeroed_again(void **state)
     dlab_arena_free(&arena);
 }
 
+static void the_rest_of_a_chunk_that_began_without_zeroing_is_zeroed(void **state)
+{
+    enum { SIZE = 1024 };
+    (void)state;
+    dlab_memory memory = { 0 };
+    dlab_arena arena = { .memory = &memory };
+    unsigned char *taken = dlab_arena_take(&arena, SIZE, 1, NULL);
+    assert_non_null(taken);
+    memset(taken + SIZE, 0xff, SIZE); /* what malloc may have left there */
+    const unsigned char *rest = dlab_arena_alloc(&arena, SIZE, 1, NULL);
+    assert_ptr_equal(rest, taken + SIZE);
+    for (size_t i = 0; i < SIZE; i++) assert_int_equal(rest[i], 0);
+    dlab_arena_free(&arena);
+}
+
 static void what_is_taken_without_zeroing_is_charged_and_zeroed_for_the_next(void **state)
 {
     enum { SIZE = 1024 };
@@ -319,6 +334,7 @@ int main(void)
         cmocka_unit_test(cleared_blocks_are_not_zeroed_again),
         cmocka_unit_test(suggestions_are_those_a_person_would_make),
         cmocka_unit_test(names_of_any_length_are_compared),
+        cmocka_unit_test(the_rest_of_a_chunk_that_began_without_zeroing_is_zeroed),
         cmocka_unit_test(what_is_taken_without_zeroing_is_charged_and_zeroed_for_the_next),
         cmocka_unit_test(arena_memory_is_zeroed_and_aligned_also_after_a_reset),
         cmocka_unit_test(a_reset_arena_serves_the_same_run_without_new_chunks),

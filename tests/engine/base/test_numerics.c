@@ -11,6 +11,8 @@
 
 #include <distlab/numerics.h>
 
+#include "engine/base/wide.h"
+
 static void near(double got, double want, double tolerance)
 {
     if (got == want || fabs(got - want) <= tolerance * fabs(want)) return;
@@ -293,6 +295,21 @@ static void outside_its_domain_a_function_says_so(void **state)
     assert_true(isnan(dlab_log1mexp(-1)) && isnan(dlab_stirling_rest(0)) && isnan(dlab_gamma_term(-1, 1)));
 }
 
+/* Multiples of the divisor and their neighbours, where the product with the reciprocal falls short. */
+static void a_divisor_gives_the_quotient_of_a_division(void **state)
+{
+    static const int64_t values[] = { 1,        2, 3, 1000000, 60000000000, INT64_C(1) << 40, INT64_MAX / 3,
+                                      INT64_MAX };
+    (void)state;
+    for (size_t k = 0; k < sizeof values / sizeof values[0]; k++)
+        for (int64_t times = INT64_MAX / values[k]; times > 0; times /= 3) {
+            const int64_t multiple = times * values[k],
+                          xs[] = { multiple, multiple - 1, -multiple, INT64_MAX };
+            for (size_t i = 0; i < 4; i++)
+                assert_int_equal(dlab_quotient(xs[i], dlab_divisor_of(values[k])), xs[i] / values[k]);
+        }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -305,6 +322,7 @@ int main(void)
         cmocka_unit_test(logarithms),
         cmocka_unit_test(integrals),
         cmocka_unit_test(roots),
+        cmocka_unit_test(a_divisor_gives_the_quotient_of_a_division),
         cmocka_unit_test(roots_by_newton),
         cmocka_unit_test(outside_its_domain_a_function_says_so),
     };

@@ -41,10 +41,12 @@ static void grid(const batch *b)
             start += ((b->e[first].time - start - j->size) / j->advance + 1) * j->advance;
         int64_t count = 0;
         size_t k = first;
-        for (; k < b->n && b->e[k].time < start + j->size; k++)
-            count += b->account == STREAM_IN_ALL || b->e[k].before < start + j->size + j->lateness;
+        const int64_t end = start + j->size,
+                      expiry = b->account == STREAM_IN_ALL ? INT64_MAX : end + j->lateness;
+        for (; k < b->n && b->e[k].time < end; k++) count += b->e[k].before < expiry;
         dlab_stream_charge(j, 1 + (k - first) / 16);
-        if (count > 0) put(b, start, start + j->size, count, true);
+        if (count > 0) put(b, start, end, count, true);
+        if (j->advance == j->size) first = k;
     }
 }
 
@@ -177,21 +179,21 @@ static void compute_by_key(batch *b, const uint32_t *order, bool all, bool kept)
     for (size_t k = 0; k < count && j->status == DLAB_OK;) {
         const uint32_t group = log[order[k]].group;
         size_t n = 0;
-        for (; k < count; k++) {
+        for (event *const to = b->e; k < count; k++) {
             const dlab_stream_event *e = &log[order[k]];
             if (e->group != group && (kept || j->owners[e->group].key != j->owners[group].key)) break;
             if (k + 4 * STREAM_AHEAD < count) {
                 __builtin_prefetch(&log[order[k + 4 * STREAM_AHEAD]].time);
                 __builtin_prefetch(&log[order[k + 4 * STREAM_AHEAD]].step);
             }
-            if (k % 8 == 0 && !dlab_stream_charge(j, (uint64_t)all + kept)) return;
-            b->e[n++] = (event){ e->time, e->before, e->step, order[k] };
+            to[n++] = (event){ e->time, e->before, e->step, order[k] };
         }
+        if (!dlab_stream_charge(j, (k / 8 - (k - n) / 8) * ((uint64_t)all + kept))) return;
         b->n = n;
         b->owner = j->owners[group];
         if (all) compute(b, STREAM_IN_ALL);
         if (!kept) continue;
-        drop_refused(b);
+        if (!dlab_stream_on_grid(j->p)) drop_refused(b); /* a grid decides for each window */
         compute(b, STREAM_IN_KEPT);
     }
 }

@@ -3,6 +3,7 @@
 #define DISTLAB_MESSAGING_STREAM_PROCESSOR_INTERNAL_H
 #include <math.h>
 
+#include "engine/base/wide.h"
 #include "engine/containers/heap.h"
 #include "engine/containers/rows.h"
 #include "engine/scene/scene.h"
@@ -117,6 +118,7 @@ typedef struct dlab_stream_job {
     dlab_ctx *ctx;
     int status; /* the first error; every long loop checks it */
     int64_t size, advance, gap, window, before, lateness, duration;
+    dlab_divisor by_advance;
     size_t copies;   /* most entries that one event adds */
     double filtered; /* share of the events */
     int64_t lag;     /* of the watermark */
@@ -199,6 +201,12 @@ static inline int64_t dlab_stream_ns(double seconds)
     return seconds < 1e9 ? dlab_ns(seconds) : STREAM_NEVER;
 }
 
+/* The start of the newest window on the grid that contains this time. */
+static inline int64_t dlab_stream_newest_start(const dlab_stream_job *j, int64_t time)
+{
+    return dlab_quotient(time, j->by_advance) * j->advance;
+}
+
 /* May a result that ends at `end` be written at this watermark? */
 static inline bool dlab_stream_ready(const dlab_stream_job *j, int64_t end, int64_t watermark)
 {
@@ -208,6 +216,9 @@ static inline bool dlab_stream_ready(const dlab_stream_job *j, int64_t end, int6
 
 /* A zeroed array, or NULL with the status set. */
 void *dlab_stream_alloc(dlab_stream_job *j, size_t count, size_t size);
+
+/* The same without zeroing. */
+void *dlab_stream_take(dlab_stream_job *j, size_t count, size_t size);
 
 /* Move a STREAM_ARRAY to a zeroed block of at least `need` rows. After an error it returns the old rows and
  * sets the status. */
@@ -316,7 +327,8 @@ void dlab_stream_apply_updates(dlab_stream_job *j);
 /* Is an event of this time too late for every result at this watermark? */
 static inline bool dlab_stream_refused(const dlab_stream_job *j, int64_t time, int64_t watermark)
 {
-    if (dlab_stream_on_grid(j->p)) return time - time % j->advance + j->size + j->lateness <= watermark;
+    if (dlab_stream_on_grid(j->p))
+        return dlab_stream_newest_start(j, time) + j->size + j->lateness <= watermark;
     if (j->p->operation == STREAM_TABLE_JOIN && !j->p->versioned_table) return false;
     if (j->by_retention) return false;
     return time + j->lateness < watermark;

@@ -4,10 +4,9 @@
  *
  * The assumptions are described in stream_processor.h, the closed forms in theory.c.
  *
- * A default run takes 3 to 4 times as long as a loop written for it (benchmarks/loops). That loop knows its
- * keys and windows, and counts in plain arrays. Here more than a third of the time goes into sorting the log
- * by arrival and by key, and a fifth into lists, timers and the batch runs, which serve every operator and up
- * to 1e9 keys. Most of the rest is drawing the events, above all their keys. */
+ * A default run takes about twice as long as a loop written for it (benchmarks/loops). That loop knows its
+ * keys and windows, and counts in plain arrays. Here the log is also indexed by key, and lists, timers and the
+ * batch runs serve every operator and up to 1e9 keys. */
 #include <math.h>
 #include <stdio.h>
 

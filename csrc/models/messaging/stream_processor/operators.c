@@ -62,11 +62,11 @@ static uint32_t add(job *j, uint32_t older, const dlab_stream_event *e, int64_t 
 
 /* Walk from `id` towards older entries, and return the first that starts at or before `start`, or else the
  * head. */
-static uint32_t seek(job *j, uint32_t id, int64_t start)
+static inline uint32_t seek(job *j, uint32_t id, int64_t start)
 {
     uint64_t walked = 0;
     for (; id >= j->groups && get(j, id)->start > start; walked++) id = get(j, id)->older;
-    dlab_stream_charge(j, walked / 8);
+    if (walked >= 8) dlab_stream_charge(j, walked / 8);
     return id;
 }
 
@@ -78,7 +78,8 @@ static uint32_t place(job *j, const dlab_stream_event *e, int64_t start)
 static void count_on_grid(job *j, const dlab_stream_event *e)
 {
     uint32_t id = get(j, e->group)->older;
-    for (int64_t start = e->time - e->time % j->advance; start + j->size > e->time; start -= j->advance) {
+    for (int64_t start = dlab_stream_newest_start(j, e->time); start + j->size > e->time;
+         start -= j->advance) {
         if (start + j->size + j->lateness <= j->at.watermark || !dlab_stream_charge(j, 1)) return;
         id = seek(j, id, start);
         if (id < j->groups || get(j, id)->start != start) id = add(j, id, e, start, start + j->size);

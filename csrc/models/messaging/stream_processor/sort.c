@@ -1,5 +1,5 @@
 /* A bucket sort for the log and the timers. Ranks are times or keys, which are spread fairly evenly. One pass
- * distributes them into about as many buckets as there are items, and an insertion sort does the rest. A
+ * distributes them into about twice as many buckets as there are items, and an insertion sort does the rest. A
  * crowded bucket is distributed again over its own range, which is at least 32 times smaller. */
 #include <string.h>
 
@@ -12,7 +12,7 @@ enum { BITS_MAX = 18 }; /* limits the buckets, so that their counters stay in th
 
 static int bits_of(uint64_t x) { return x == 0 ? 0 : 64 - __builtin_clzll(x); }
 
-static int digit_bits(size_t n) { return bits_of(n) < BITS_MAX ? bits_of(n) : BITS_MAX; }
+static int digit_bits(size_t n) { return bits_of(2 * n) < BITS_MAX ? bits_of(2 * n) : BITS_MAX; }
 
 typedef struct buckets {
     int64_t low;
@@ -37,6 +37,24 @@ static bool has_crowded_bucket(const uint32_t *ends, size_t count)
     return false;
 }
 
+/* An insertion sort into another array, for nearly sorted items. Whether an item passes one other is too hard
+ * to predict, so that is done without a branch. */
+static void insert_all(const item *from, item *to, size_t n)
+{
+    item highest = from[0];
+    for (size_t i = 1; i < n; i++) {
+        const item next = from[i];
+        const int64_t swap = -(int64_t)(next.rank < highest.rank), rank = (next.rank ^ highest.rank) & swap;
+        const uint32_t id = (next.id ^ highest.id) & (uint32_t)swap;
+        const item lower = { highest.rank ^ rank, highest.id ^ id };
+        highest = (item){ next.rank ^ rank, next.id ^ id };
+        size_t at = i - 1;
+        for (; at > 0 && lower.rank < to[at - 1].rank; at--) to[at] = to[at - 1];
+        to[at] = lower;
+    }
+    to[n - 1] = highest;
+}
+
 static void bucket_sort(item *items, item *spare, size_t n, uint32_t *ends)
 {
     int64_t low = items[0].rank, high = low;
@@ -57,8 +75,7 @@ static void bucket_sort(item *items, item *spare, size_t n, uint32_t *ends)
         while (end < n && BUCKET_OF(&b, &spare[end]) == bucket) end++;
         bucket_sort(spare + i, items + i, end - i, ends);
     }
-    memcpy(items, spare, n * sizeof *items);
-    if (shift > 0) by_rank_insert(items, n);
+    insert_all(spare, items, n);
 }
 
 void dlab_stream_sort(dlab_stream_job *j, item *items, size_t n)

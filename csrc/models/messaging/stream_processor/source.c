@@ -1,9 +1,11 @@
 /* The input of the stream job: events, their order in the log, and the watermark at which each is read. */
 #include <distlab/keys.h>
 
+#include "engine/base/ziggurat.h"
 #include "models/messaging/stream_processor/internal.h"
 
 #define DRAW_MAX INT64_C(100000000000000000) /* three years; sums of draws stay below STREAM_NEVER */
+enum { BLOCK_DRAWS = 256 };
 
 /* An event before it is placed in the log. It is kept small, because sorting is limited by the speed of
  * memory. */
@@ -28,6 +30,8 @@ typedef struct source {
     dlab_sampler delay, gap;
     dlab_zipf zipf;
     int64_t idle_from, idle_until, extra;
+    size_t delays_left;
+    int64_t drawn_delays[BLOCK_DRAWS];
 } source;
 
 static dlab_stream_item ranked(ranks *r, int64_t rank, uint32_t id)
@@ -38,10 +42,15 @@ static dlab_stream_item ranked(ranks *r, int64_t rank, uint32_t id)
     return (dlab_stream_item){ rank, id };
 }
 
-static int64_t draw(const dlab_sampler *sampler, dlab_rng *rng)
+static int64_t bounded(int64_t ns) { return ns < 0 ? 0 : ns < DRAW_MAX ? ns : DRAW_MAX; }
+
+static inline int64_t next_delay(source *s)
 {
-    const int64_t ns = dlab_sample_wait(sampler, rng);
-    return ns < DRAW_MAX ? ns : DRAW_MAX;
+    if (s->delays_left == 0) {
+        dlab_sample_fill_ns(&s->delay, &s->delays, s->drawn_delays, BLOCK_DRAWS);
+        s->delays_left = BLOCK_DRAWS;
+    }
+    return bounded(s->drawn_delays[BLOCK_DRAWS - s->delays_left--]);
 }
 
 static inline void append(dlab_stream_job *j, source *s, int64_t time, uint32_t key, uint16_t step)
@@ -49,7 +58,7 @@ static inline void append(dlab_stream_job *j, source *s, int64_t time, uint32_t 
     const uint64_t last = (uint64_t)j->p->partitions - 1;
     const bool idle = j->p->idle_partition && time >= s->idle_from && time < s->idle_until;
     const uint16_t partition = last == 0 ? 0 : (uint16_t)dlab_rng_below(&s->places, last + !idle);
-    const int64_t arrival = time + draw(&s->delay, &s->delays) + (partition == last ? s->extra : 0);
+    const int64_t arrival = time + next_delay(s) + (partition == last ? s->extra : 0);
     if (j->filtered > 0 && dlab_rng_unit(&s->filter) < j->filtered) {
         if (dlab_recording(j->ctx)) dlab_stream_show_filtered(j, time, arrival);
         return;
@@ -75,17 +84,18 @@ static void generate(dlab_stream_job *j, source *s)
     const double rate = p->event_rate + updates;
     const bool own_key = has_own_keys(p);
     const int64_t depth = dlab_stream_depth(p);
-    double clock = 0;
+    double clock = 0, gaps[BLOCK_DRAWS];
     int64_t time = 0;
     for (uint32_t journey = 0; rate > 0 && dlab_stream_charge(j, 1); journey++) {
-        clock += dlab_rng_exponential(&s->times) / rate;
+        if (journey % BLOCK_DRAWS == 0) dlab_rng_exponentials(&s->times, gaps, BLOCK_DRAWS);
+        clock += gaps[journey % BLOCK_DRAWS] / rate;
         if (clock >= p->duration) break;
         time = dlab_ns(clock) > time ? dlab_ns(clock) : time + 1;
         const uint32_t key = own_key ? journey : (uint32_t)dlab_zipf_draw(&s->zipf, &s->keys);
         uint16_t step = updates > 0 && dlab_rng_unit(&s->journeys) * rate < updates;
         append(j, s, time, key, step);
         for (int64_t later = time; ++step < depth && dlab_rng_unit(&s->journeys) < p->conversion;) {
-            later += 1 + draw(&s->gap, &s->journeys);
+            later += 1 + bounded(dlab_sample_ns(&s->gap, &s->journeys));
             append(j, s, later, key, step);
         }
     }
@@ -116,13 +126,14 @@ static void sort_by_key(dlab_stream_job *j, const draft *log, dlab_stream_item *
     if (charge_sort(j, keys) && !in_order) dlab_stream_sort(j, items, n);
 }
 
-/* Index the events by key and by task, and number their groups. */
-static void make_groups(dlab_stream_job *j, draft *log, dlab_stream_item *items)
+/* Index the events by key and by task, and number their groups. position[i] is the offset of draft i in the
+ * log. */
+static void make_groups(dlab_stream_job *j, draft *log, const uint32_t *position, dlab_stream_item *items)
 {
     const size_t n = j->log.count;
     sort_by_key(j, log, items);
     for (size_t i = 0, first = 0; i < n; i++) {
-        j->by_key[i] = items[i].id;
+        j->by_key[i] = position[items[i].id];
         if (items[i].rank != items[first].rank) first = i;
         if (i - first >= j->longest) j->longest = i - first + 1;
     }
@@ -132,7 +143,7 @@ static void make_groups(dlab_stream_job *j, draft *log, dlab_stream_item *items)
             items[i] =
                 ranked(&tasks, items[i].rank * j->p->partitions + log[items[i].id].partition, items[i].id);
         sort(j, items, tasks);
-        for (size_t i = 0; i < n; i++) j->by_task[i] = items[i].id;
+        for (size_t i = 0; i < n; i++) j->by_task[i] = position[items[i].id];
     }
     size_t groups = 0;
     for (size_t i = 0; i < n; i++) groups += i == 0 || items[i].rank != items[i - 1].rank;
@@ -148,20 +159,54 @@ static void make_groups(dlab_stream_job *j, draft *log, dlab_stream_item *items)
     j->groups = group;
 }
 
-/* Move event order[i] to position i, in place, by following the cycles of the permutation. */
-static void permute(dlab_stream_job *j, draft *log, uint32_t *order)
+/* The same with a counter for each key, if the drafts are in order of time and each key has one task. */
+static void count_groups(dlab_stream_job *j, draft *log, const uint32_t *position)
 {
-    for (uint32_t first = 0; first < j->log.count && j->status == DLAB_OK; first++) {
-        if (order[first] == first) continue;
-        const draft held = log[first];
-        uint32_t to = first;
-        for (uint32_t from; (from = order[to]) != first && dlab_stream_charge(j, to % 8 == 0); to = from) {
-            log[to] = log[from];
-            order[to] = to;
-        }
-        log[to] = held;
-        order[to] = to;
+    const size_t n = j->log.count, keys = (size_t)j->p->keys;
+    struct {
+        uint32_t next, group;
+    } *of_key = dlab_stream_alloc(j, keys, sizeof *of_key);
+    j->owners = dlab_stream_alloc(j, keys, sizeof *j->owners);
+    if (!charge_sort(j, (ranks){ .bits = j->p->keys - 1, .mixed = true })) return;
+    for (size_t i = 0; i < n; i++) of_key[log[i].key].next++;
+    for (uint32_t key = 0, first = 0; key < keys; key++) {
+        const uint32_t count = of_key[key].next;
+        if (count == 0) continue;
+        if (count > j->longest) j->longest = count;
+        of_key[key].next = first;
+        of_key[key].group = j->groups;
+        j->owners[j->groups++].key = key;
+        first += count;
     }
+    for (size_t i = 0; i < n; i++) {
+        uint32_t *const place = &j->by_key[of_key[log[i].key].next++];
+        __builtin_prefetch((const void *)((uintptr_t)place + 64), 1);
+        *place = position[i];
+        log[i].key = of_key[log[i].key].group;
+    }
+}
+
+static int32_t watermark_rule(const dlab_stream_job *j)
+{
+    return j->bugs.no_lag || j->by_retention ? STREAM_NEWEST : j->p->watermark_rule;
+}
+
+/* Write the events in order of arrival, with the watermarks of a single clock: the newest event time, or the
+ * wall clock, which no event is ahead of. */
+static void write_log(dlab_stream_job *j, const draft *drafts, const dlab_stream_item *arrivals)
+{
+    const size_t n = j->log.count;
+    const bool wall_clock = watermark_rule(j) == STREAM_WALL_CLOCK;
+    const int64_t lag = j->bugs.no_lag ? 0 : j->lag;
+    int64_t after = -STREAM_NEVER - lag;
+    for (size_t i = 0; i < n; i++) {
+        const draft *e = &drafts[arrivals[i].id];
+        const int64_t arrival = arrivals[i].rank, before = wall_clock ? arrival - lag : after;
+        after = e->time - lag > before ? e->time - lag : before;
+        j->log.rows[i] =
+            (dlab_stream_event){ e->time, arrival, before, after, e->key, e->partition, e->step };
+    }
+    if (n > 0) j->last_watermark = after;
 }
 
 /* Index the events, and write them to the log in order of arrival. Until then, the sorts use the log's memory
@@ -170,32 +215,25 @@ static void arrange(dlab_stream_job *j, source *s)
 {
     _Static_assert(sizeof(dlab_stream_event) >= 2 * sizeof(dlab_stream_item),
                    "two items in place of an event");
+    const dlab_stream_params *p = j->p;
     const size_t n = j->log.count;
     const dlab_stream_item *arrivals = s->arrivals.rows;
-    void *memory = dlab_stream_alloc(j, n, sizeof *j->log.rows);
-    uint32_t *order = dlab_stream_alloc(j, n, sizeof *order);
-    j->by_key = dlab_stream_alloc(j, n, sizeof *j->by_key);
-    j->by_task = j->p->repartition ? j->by_key : dlab_stream_alloc(j, n, sizeof *j->by_task);
-    if (j->status != DLAB_OK) return;
+    draft *drafts = s->drafts.rows;
+    void *memory = dlab_stream_take(j, n, sizeof *j->log.rows);
+    uint32_t *position = dlab_stream_take(j, n, sizeof *position);
+    j->by_key = dlab_stream_take(j, n, sizeof *j->by_key);
+    j->by_task = p->repartition ? j->by_key : dlab_stream_take(j, n, sizeof *j->by_task);
     j->spare.rows = memory;
     j->spare.capacity = n;
-    make_groups(j, s->drafts.rows, j->spare.rows + n);
     sort(j, s->arrivals.rows, s->arrival_ranks);
+    if (j->status != DLAB_OK) return;
+    for (uint32_t i = 0; i < n; i++) position[arrivals[i].id] = i;
+    if (p->repartition && !dlab_stream_has_journeys(p) && (size_t)p->keys <= n / 4)
+        count_groups(j, drafts, position);
+    else make_groups(j, drafts, position, j->spare.rows + n);
     j->spare.capacity = 0;
-    for (uint32_t i = 0; i < n; i++) order[arrivals[i].id] = i;
-    for (size_t i = 0; i < n; i++) j->by_key[i] = order[j->by_key[i]];
-    for (size_t i = 0; i < n && j->by_task != j->by_key; i++) j->by_task[i] = order[j->by_task[i]];
-    for (size_t i = 0; i < n; i++) order[i] = arrivals[i].id;
-    permute(j, s->drafts.rows, order);
     j->log.rows = memory;
-    for (size_t i = 0; i < n; i++) {
-        const draft *e = &s->drafts.rows[i];
-        j->log.rows[i] = (dlab_stream_event){ .time = e->time,
-                                              .arrival = arrivals[i].rank,
-                                              .group = e->key,
-                                              .partition = e->partition,
-                                              .step = e->step };
-    }
+    if (dlab_stream_charge(j, n / 8)) write_log(j, drafts, arrivals);
 }
 
 typedef struct clocks {
@@ -209,21 +247,17 @@ static bool idle(const clocks *c, size_t k, int64_t now) { return now - c->last_
 /* Flink: the watermark of an operator is the minimum over its inputs that are not idle. */
 static inline void find_slowest(dlab_stream_job *j, clocks *c, int64_t now)
 {
-    if (c->count == 1) return;
     for (size_t k = 0; k < c->count; k++)
         if (!idle(c, k, now) && (idle(c, c->slowest, now) || c->newest[k] < c->newest[c->slowest]))
             c->slowest = k;
     dlab_stream_charge(j, c->count / 64);
 }
 
-/* Compute the watermark before and after each event of the log. */
-static void assign_watermarks(dlab_stream_job *j)
+/* Replace the watermarks of the log by those of the slowest partition. */
+static void follow_slowest(dlab_stream_job *j)
 {
-    const dlab_stream_params *p = j->p;
-    const int32_t rule = j->bugs.no_lag || j->by_retention ? STREAM_NEWEST : p->watermark_rule;
-    const int64_t lag = j->bugs.no_lag ? 0 : j->lag;
-    clocks c = { .count = rule == STREAM_SLOWEST ? (size_t)p->partitions : 1,
-                 .timeout = j->by_retention ? STREAM_NEVER : dlab_stream_ns(p->idle_timeout) };
+    const int64_t lag = j->lag;
+    clocks c = { .count = (size_t)j->p->partitions, .timeout = dlab_stream_ns(j->p->idle_timeout) };
     c.newest = dlab_stream_alloc(j, c.count, sizeof *c.newest);
     c.last_arrival = dlab_stream_alloc(j, c.count, sizeof *c.last_arrival);
     if (j->status != DLAB_OK) return;
@@ -231,8 +265,7 @@ static void assign_watermarks(dlab_stream_job *j)
     int64_t front = -STREAM_NEVER; /* the watermark plus the lag; it never goes back */
     for (size_t i = 0; i < j->log.count && j->status == DLAB_OK; i++) {
         dlab_stream_event *e = &j->log.rows[i];
-        const size_t k = c.count > 1 ? e->partition : 0;
-        if (rule == STREAM_WALL_CLOCK) front = e->arrival;
+        const size_t k = e->partition;
         if (idle(&c, c.slowest, e->arrival)) find_slowest(j, &c, e->arrival);
         if (!idle(&c, c.slowest, e->arrival) && c.newest[c.slowest] > front) front = c.newest[c.slowest];
         e->before = front - lag;
@@ -264,15 +297,15 @@ void dlab_stream_source(dlab_stream_job *j)
     const double volume = dlab_stream_volume(p);
     const size_t expected = (size_t)(volume + 12 * sqrt(volume)) + 16;
     if (!dlab_stream_charge(j, expected / 4)) return;
-    void *const first = dlab_stream_alloc(j, expected, sizeof(draft));
-    dlab_stream_item *const second = dlab_stream_alloc(j, expected, sizeof *second);
+    void *const first = dlab_stream_take(j, expected, sizeof(draft));
+    dlab_stream_item *const second = dlab_stream_take(j, expected, sizeof *second);
     if (j->status != DLAB_OK) return;
     s.drafts.rows = first;
     s.arrivals.rows = second;
     s.drafts.capacity = s.arrivals.capacity = expected;
     generate(j, &s);
     arrange(j, &s);
-    assign_watermarks(j);
+    if (watermark_rule(j) == STREAM_SLOWEST && p->partitions > 1) follow_slowest(j);
     if (j->by_retention) dlab_stream_index_sides(j);
     STREAM_FREE(j, s.drafts);
     STREAM_FREE(j, s.arrivals);

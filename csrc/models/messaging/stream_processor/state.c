@@ -16,6 +16,14 @@ void *dlab_stream_alloc(dlab_stream_job *j, size_t count, size_t size)
     return rows;
 }
 
+void *dlab_stream_take(dlab_stream_job *j, size_t count, size_t size)
+{
+    if (j->status != DLAB_OK) return NULL;
+    void *rows = dlab_arena_take(&j->ctx->arena, count > 0 ? count : 1, size, &j->ctx->err);
+    if (rows == NULL) j->status = j->ctx->err.code;
+    return rows;
+}
+
 void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *capacity, bool *owned, size_t need,
                        size_t size)
 {

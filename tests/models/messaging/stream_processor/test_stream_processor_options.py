@@ -105,3 +105,13 @@ def test_the_closed_form_follows_the_rate_behind_the_filter():
     assert dl.sweep(MODEL, **given, reps=10, seed=1).mean("dropped_fraction") == pytest.approx(
         expected, rel=0.04
     )
+
+
+@pytest.mark.parametrize("more", [{}, {"window_kind": "session", "zipf": 1.2}, {"operation": "table_join"}])
+def test_counting_the_keys_groups_the_events_as_sorting_them_does(more):
+    """Keys are counted only with a repartition, which changes nothing else if there is one partition."""
+    job = {"event_rate": 50, "duration": 40, "keys": 200, "keep": True, "seed": 3} | more
+    counted, ordered = (dl.run(MODEL, repartition=repartition, **job) for repartition in (True, False))
+    assert len(counted.tables["output"]) > 100
+    assert repr(dict(counted.metrics)) == repr(dict(ordered.metrics))
+    np.testing.assert_array_equal(counted.tables["output"], ordered.tables["output"])
