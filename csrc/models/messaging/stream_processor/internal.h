@@ -118,6 +118,7 @@ typedef struct dlab_stream_job {
     dlab_ctx *ctx;
     int status; /* the first error; every long loop checks it */
     int64_t size, advance, gap, window, before, lateness, duration;
+    int64_t written_after; /* from the end of a result to the watermark that its timer waits for */
     dlab_divisor by_advance;
     size_t copies;   /* most entries that one event adds */
     double filtered; /* share of the events */
@@ -210,8 +211,7 @@ static inline int64_t dlab_stream_newest_start(const dlab_stream_job *j, int64_t
 /* May a result that ends at `end` be written at this watermark? */
 static inline bool dlab_stream_ready(const dlab_stream_job *j, int64_t end, int64_t watermark)
 {
-    return j->p->trigger == STREAM_EVERY_UPDATE ||
-           end + (j->p->trigger == STREAM_FINAL ? j->lateness : 0) <= watermark;
+    return j->p->trigger == STREAM_EVERY_UPDATE || end + j->written_after <= watermark;
 }
 
 /* A zeroed array, or NULL with the status set. */

@@ -23,7 +23,7 @@ static int64_t expiry(const job *j, const dlab_stream_entry *x)
     return x->end + j->lateness + longer;
 }
 
-static void update_sink(job *j, uint32_t id, int64_t value, int64_t since)
+static __attribute__((noinline)) void update_sink(job *j, uint32_t id, int64_t value, int64_t since)
 {
     const dlab_stream_entry *x = get(j, id);
     if (value == x->shown) return;
@@ -40,8 +40,9 @@ static void update_sink(job *j, uint32_t id, int64_t value, int64_t since)
 static inline void publish(job *j, uint32_t id, int64_t since)
 {
     const dlab_stream_entry *x = get(j, id);
-    const bool has = x->step == 0 && (j->p->operation != STREAM_JOIN || (j->p->left_join && x->value == 0));
-    const int64_t value = has && dlab_stream_ready(j, x->end, j->at.watermark) ? x->value : STREAM_HIDDEN;
+    const bool has = dlab_stream_ready(j, x->end, j->at.watermark) && x->step == 0 &&
+                     (j->p->operation != STREAM_JOIN || (j->p->left_join && x->value == 0));
+    const int64_t value = has ? x->value : STREAM_HIDDEN;
     if (value != x->shown) update_sink(j, id, value, since);
 }
 
@@ -51,12 +52,13 @@ static inline void set(job *j, uint32_t id, int64_t value, const dlab_stream_eve
     publish(j, id, e->time);
 }
 
-static uint32_t add(job *j, uint32_t older, const dlab_stream_event *e, int64_t start, int64_t end)
+static __attribute__((noinline)) uint32_t add(job *j, uint32_t older, const dlab_stream_event *e,
+                                              int64_t start, int64_t end)
 {
     dlab_stream_entry x = {
         .start = start, .end = end, .shown = STREAM_HIDDEN, .group = e->group, .step = (uint8_t)e->step
     };
-    x.due = end + (j->p->trigger == STREAM_FINAL ? j->lateness : 0);
+    x.due = end + j->written_after;
     return dlab_stream_insert(j, older, x);
 }
 
@@ -187,9 +189,9 @@ static void follow_funnel(job *j, const dlab_stream_event *e)
 }
 
 /* While the state is above its limit, evict the entry whose timer is next, and write its result so far. */
-static void evict(job *j)
+static __attribute__((noinline)) void evict(job *j)
 {
-    while (j->p->state_limit > 0 && j->at.live > j->p->state_limit) {
+    while (j->at.live > j->p->state_limit) {
         const uint32_t id = dlab_stream_next_timer(j, STREAM_NEVER);
         if (id == 0) return;
         const dlab_stream_entry *x = get(j, id);
@@ -200,19 +202,27 @@ static void evict(job *j)
     }
 }
 
-void dlab_stream_process(job *j, const dlab_stream_event *e)
+/* Returns false if the event is refused. Not inlined, so that counting on a grid does not save the registers
+ * that these operators need. */
+static __attribute__((noinline)) bool process_off_grid(job *j, const dlab_stream_event *e)
 {
     const dlab_stream_params *p = j->p;
-    if (!STREAM_CAPACITY(j, j->entries, j->at.used + j->copies)) return;
-    if (dlab_stream_on_grid(p)) count_on_grid(j, e);
-    else if (p->operation == STREAM_TABLE_JOIN && !p->versioned_table) join_latest(j, e);
-    else if (!j->by_retention && e->time + j->lateness < j->at.watermark) return;
+    if (p->operation == STREAM_TABLE_JOIN && !p->versioned_table) join_latest(j, e);
+    else if (!j->by_retention && e->time + j->lateness < j->at.watermark) return false;
     else if (p->operation == STREAM_TABLE_JOIN) join_versioned(j, e);
     else if (p->operation == STREAM_JOIN) join_streams(j, e);
     else if (p->operation == STREAM_FUNNEL) follow_funnel(j, e);
     else if (p->window_kind == STREAM_SLIDING) count_sliding(j, e);
     else count_session(j, e);
-    evict(j);
+    return true;
+}
+
+void dlab_stream_process(job *j, const dlab_stream_event *e)
+{
+    if (!STREAM_CAPACITY(j, j->entries, j->at.used + j->copies)) return;
+    if (dlab_stream_on_grid(j->p)) count_on_grid(j, e);
+    else if (!process_off_grid(j, e)) return;
+    if (j->p->state_limit > 0) evict(j);
 }
 
 void dlab_stream_fire(job *j, int64_t watermark)

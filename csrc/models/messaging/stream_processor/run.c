@@ -267,6 +267,7 @@ int dlab_stream_run(const dlab_stream_params *p, dlab_stream_options options, dl
     j->lag = j->by_retention ? 0 : dlab_ns(p->watermark_lag);
     j->advance =
         dlab_stream_on_grid(p) && p->window_kind == STREAM_HOPPING ? dlab_ns(p->window_advance) : j->size;
+    j->written_after = p->trigger == STREAM_FINAL ? j->lateness : 0;
     j->by_advance = dlab_divisor_of(j->advance);
     j->copies = (size_t)(j->size / j->advance) + 1;
     run_job(&d);

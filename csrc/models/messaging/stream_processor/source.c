@@ -87,8 +87,11 @@ static void generate(dlab_stream_job *j, source *s)
     double clock = 0, gaps[BLOCK_DRAWS];
     int64_t time = 0;
     for (uint32_t journey = 0; rate > 0 && dlab_stream_charge(j, 1); journey++) {
-        if (journey % BLOCK_DRAWS == 0) dlab_rng_exponentials(&s->times, gaps, BLOCK_DRAWS);
-        clock += gaps[journey % BLOCK_DRAWS] / rate;
+        if (journey % BLOCK_DRAWS == 0) {
+            dlab_rng_exponentials(&s->times, gaps, BLOCK_DRAWS);
+            for (int k = 0; k < BLOCK_DRAWS; k++) gaps[k] /= rate;
+        }
+        clock += gaps[journey % BLOCK_DRAWS];
         if (clock >= p->duration) break;
         time = dlab_ns(clock) > time ? dlab_ns(clock) : time + 1;
         const uint32_t key = own_key ? journey : (uint32_t)dlab_zipf_draw(&s->zipf, &s->keys);

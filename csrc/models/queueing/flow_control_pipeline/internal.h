@@ -93,6 +93,7 @@ typedef struct flow {
     int gap_next;
     dlab_sampler sizes;
     dlab_rng size_rng;
+    int64_t size; /* of the latest item */
     int64_t largest, deadline;
     int64_t skip;     /* items of the warm-up */
     uint32_t stream;  /* of the next item */
@@ -106,6 +107,8 @@ typedef struct flow {
     bool counting;                                     /* within the measured time */
     int64_t departures, departures_in_time;            /* in the measured time */
     int64_t measured, measured_lost, measured_in_time; /* of the items that arrived in it */
+    size_t latency_count;
+    int64_t latencies[BLOCK]; /* not yet in the histogram */
     dlab_flow_control_total *totals;
     dlab_flow_control_interval *loads;
     dlab_intervals intervals;
@@ -211,6 +214,12 @@ static inline uint32_t remove_first(flow *f, line *l)
     return at;
 }
 
+static inline void record_latencies(flow *f)
+{
+    dlab_histogram_record_all(&f->out->latency, f->latencies, f->latency_count);
+    f->latency_count = 0;
+}
+
 static inline void finish(flow *f, uint32_t at)
 {
     const item *it = &f->items.rows[at];
@@ -221,7 +230,8 @@ static inline void finish(flow *f, uint32_t at)
     f->departures_in_time += f->counting && in_time;
     if (it->measured) {
         f->measured_in_time += in_time;
-        dlab_histogram_record(&f->out->latency, latency);
+        f->latencies[f->latency_count++] = latency;
+        if (f->latency_count == BLOCK) record_latencies(f);
     }
     free_item(f, f->count, at, false);
 }

@@ -52,10 +52,10 @@ int dlab_flow_control_plain_arrive(flow *f, int64_t bytes, bool measured)
     const uint32_t at = new_item(f, bytes, measured);
     if (at == NO_ITEM) return f->ctx->err.code;
     append(f, &f->all_items, at);
-    touch(f, 0);
     if (has_capacity(f, 1)) {
         enter(f, 1);
     } else {
+        touch(f, 0); /* while the first stage has space, the source holds nothing */
         f->stations[1].held.count++;
         f->out->blocked_arrivals++;
     }

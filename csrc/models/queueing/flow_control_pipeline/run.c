@@ -78,7 +78,8 @@ int dlab_flow_control_arrival(flow *f)
     if (f->started == f->settings->jobs - 1) count(f, false);
     const bool measured = f->started >= f->skip;
     f->measured += measured;
-    const int64_t bytes = size_of_next(f);
+    if (f->sizes.kind != DLAB_DIST_CONSTANT || f->started == 0) f->size = size_of_next(f);
+    const int64_t bytes = f->size;
     if (f->plain ? dlab_flow_control_plain_arrive(f, bytes, measured)
                  : dlab_flow_control_arrive(f, bytes, measured))
         return f->ctx->err.code;
@@ -241,6 +242,7 @@ int dlab_flow_control_run(const dlab_flow_control *settings, dlab_flow_control_b
         while (!f->plain && is_running(f))
             if (dlab_step(ctx, 1) || one_event(f) || ctx->err.code) break;
         if (f->counting) count(f, false);
+        record_latencies(f);
         if (ctx->err.code == DLAB_OK) (void)report(f);
     }
     ctx->fingerprint = f->scheduler.fingerprint;
