@@ -7,6 +7,19 @@ from harness import built, report
 
 import distlab as dl
 
+#: On registers: clients, keys, share of reads, most steps, share of aborts and of unknown outcomes.
+WORKLOADS = [
+    (2, 5, 0.5, 4, 0),
+    (5, 100, 0.3, 4, 0),
+    (10, 10, 0.5, 4, 0.05),
+    (30, 100, 0.3, 4, 0),
+    (30, 1000, 0.5, 8, 0),
+    (100, 20, 0.95, 4, 0),
+    (100, 300, 0.3, 4, 0.05),
+    (200, 100, 0.5, 2, 0),
+    (200, 10_000, 0.05, 16, 0),
+]
+
 
 def linearizability():
     """Processor time, explored states and memory of the checker on made-up histories (linearizability.c)."""
@@ -28,5 +41,31 @@ def explained(history):
 
 
 def isolation():
-    """Processor time and memory of the checker on generated histories (isolation.c)."""
+    """Processor time and memory of the checker on generated histories (isolation.c); undecided ones."""
     subprocess.run([built("isolation")], check=True)
+    for store in level_columns()["level"]:
+        undecided(store)
+
+
+def level_columns():
+    """The names of the values in each column of the table of verdicts."""
+    columns = dl.models()["check.isolation"].outputs["levels"]["columns"]
+    return {column["name"]: column["choices"] for column in columns}
+
+
+def undecided(store, workloads=WORKLOADS, **more):
+    """Count the histories of 10 000 register transactions that leave a level unknown."""
+    unknown = level_columns()["verdict"].index("unknown")
+    count, slowest = 0, 0.0
+    for clients, keys, reads, steps, lost in workloads:
+        shape = {"clients": clients, "keys": keys, "read_fraction": reads, "max_ops": steps}
+        shape |= {"crash_fraction": lost, "fail_fraction": lost, "transaction_count": 10_000}
+        start = time.process_time()
+        run = dl.run(
+            "check.isolation", generator="register", store=store, seed=1, keep="levels", **shape, **more
+        )
+        slowest = max(slowest, time.process_time() - start)
+        count += unknown in run.tables["levels"]["verdict"]
+    unit = f"of {len(workloads)} histories of 10 000; the slowest took {slowest:.2f} s"
+    report(f"undecided, {store} store", [count], "<= 0", unit)
+    return count

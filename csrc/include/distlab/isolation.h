@@ -161,7 +161,9 @@ typedef struct dlab_isolation_options {
     int32_t fail_semantics, bug; /* DLAB_FAIL_MAYBE: a failed transaction may have committed */
     dlab_value initial;          /* what a register holds at first, besides nil */
     uint32_t max_cycle;          /* cycles are counted up to this length; verdicts ignore it; 0: 8 */
-    uint64_t steps_max;          /* of the search for one level, unknown beyond; 0: 2e7 + 200 per step */
+    /* Of each of the two searches for one level, unknown beyond; 0: 2e7 + 200 per step for the first search,
+     * and four times that for the second. */
+    uint64_t steps_max;
     /* Asked now and then with the work since it was asked last; true: stop with DLAB_ESTOP; optional. */
     bool (*poll)(void *arg, uint64_t steps);
     void *poll_arg;

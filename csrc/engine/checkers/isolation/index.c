@@ -213,7 +213,11 @@ static void measure(dlab_isolation_index *index)
                         writes + reads + index->count);
         return;
     }
-    if (index->options.steps_max == 0) index->options.steps_max = 20000000 + 200 * (uint64_t)(writes + reads);
+    index->guided_steps_max = index->options.steps_max;
+    if (index->options.steps_max == 0) {
+        index->options.steps_max = 20000000 + 200 * (uint64_t)(writes + reads);
+        index->guided_steps_max = 4 * index->options.steps_max;
+    }
     index->txns = dlab_arena_alloc(&index->arena, index->count + 1, sizeof *index->txns, &index->err);
     index->items = dlab_arena_alloc(&index->arena, writes + 1, sizeof *index->items, &index->err);
     index->reads = dlab_arena_alloc(&index->arena, reads + 1, sizeof *index->reads, &index->err);

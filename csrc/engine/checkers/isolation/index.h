@@ -99,8 +99,11 @@ typedef struct dlab_isolation_index {
     dlab_arena arena;
     dlab_error err;
     uint64_t steps, polled;
-    bool unknown_aborts; /* treat unknown outcomes as aborts, even if their writes were read */
+    uint64_t guided_steps_max; /* like options.steps_max, for a guided search */
+    bool unknown_aborts;       /* treat unknown outcomes as aborts, even if their writes were read */
     bool unknown_seen, predicates, registers;
+    bool hard;             /* a plain search has run out of steps */
+    const uint32_t *times; /* by transaction, once they have been estimated */
     uint32_t count, item_count, read_count, key_count;
     dlab_isolation_index_txn *txns;
     dlab_isolation_index_item *items;

@@ -68,6 +68,8 @@ static const struct {
                                              { { FLOW | ORDERS | MISSED, 0 }, VISIBLE_NONE } },
 };
 
+dlab_level_rule dlab_isolation_rule(int level) { return levels[level].rule; }
+
 uint32_t dlab_isolation_implied(int level)
 {
     if (level < 0 || level >= DLAB_ISOLATION_COUNT) return 0;

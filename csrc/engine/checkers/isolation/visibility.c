@@ -10,10 +10,12 @@ enum { CHILD, EARLIER, LATER };
 typedef struct view {
     dlab_solver *s;
     dlab_isolation_index *index;
-    uint32_t txn, horizon, count;
+    uint32_t txn;
+    uint64_t horizon;
+    uint32_t count;
 } view;
 
-static uint32_t position(const view *v, uint32_t item)
+static uint64_t position(const view *v, uint32_t item)
 {
     return v->s->order.position[v->index->items[item].txn];
 }
@@ -119,7 +121,7 @@ static bool shows(view *v, uint32_t writer, uint32_t since)
     return true;
 }
 
-static bool check_view(dlab_solver *s, uint32_t t)
+bool dlab_solver_check_view(dlab_solver *s, uint32_t t)
 {
     dlab_isolation_index *index = s->index;
     view v = { s, index, t, s->order.position[t], 0 };
@@ -139,11 +141,4 @@ static bool check_view(dlab_solver *s, uint32_t t)
         if (s->rule.visibility != VISIBLE_DIRECT) widen(&v, s->queue[head]);
     }
     return true;
-}
-
-bool dlab_solver_check_visibility(dlab_solver *s)
-{
-    bool clean = true;
-    for (uint32_t t = 0; t < s->index->count && !dlab_solver_is_over(s); t++) clean &= check_view(s, t);
-    return clean;
 }

@@ -78,10 +78,11 @@ static const dlab_field param_fields[] = {
     PARAM(realtime, .dflt = 1, .doc = "Whether cycles and levels that depend on real time are checked."),
     PARAM(max_cycle, .dflt = 8, .min = 2, .max = 256, .low = 2, .high = 16,
           .doc = "Length up to which cycles are counted. Verdicts take cycles of any length into account."),
-    PARAM(search_steps, DLAB_OFF(0), .min = 1, .max = 1e15, .low = 100, .high = 1e8, .log_scale = true,
-          .doc =
-              "Steps of the search for one level after which its verdict is unknown. None: 2e7, plus 200 for "
-              "each read and write."),
+    PARAM(
+        search_steps, DLAB_OFF(0), .min = 1, .max = 1e15, .low = 100, .high = 1e8, .log_scale = true,
+        .doc =
+            "Steps of each of the two searches for one level, after which its verdict is unknown. None: 2e7 "
+            "plus 200 for each read and write, and four times that for the second search."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };

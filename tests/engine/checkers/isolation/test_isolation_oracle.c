@@ -2,9 +2,7 @@
  * random ones with sessions, real time, predicates, aborts and unknown outcomes. The shapes of the cycles are
  * held against all cycles of a graph built here. A first argument multiplies the number of random histories
  * and, from 100 on, widens the scope from 4 steps (registers: 3) to 5. */
-#include "isolation_audit.h"
-
-#include <stdlib.h>
+#include "isolation_replay.h"
 
 enum { TXNS = 7, STEPS = 28, KEYS = 4, PREDICATE = 3 };
 
@@ -58,6 +56,13 @@ static uint32_t agree(const sample *t)
         exactly[k] += (passed & dlab_isolation_implied(k)) == weaker;
         if (k > 0 && passed >> k & 1 && x.result.found & dlab_isolation_forbidden(k))
             fail_msg("%s(lists: %d) passes level %d with anomalies %#x", text, t->lists, k, x.result.found);
+    }
+    /* Small histories never need a guided search, so it is run by itself. The guides take turns. */
+    for (int k = DLAB_ISOLATION_MONOTONIC_ATOMIC_VIEW; k < DLAB_ISOLATION_COUNT; k++) {
+        const int guide = (int)((compared + (uint64_t)k) % 3);
+        const int32_t verdict = passed & LEVEL(READ_COMMITTED) ? search_alone(&x, k, guide) : DLAB_VERDICT_NO;
+        if ((verdict == DLAB_VERDICT_YES) != (passed >> k & 1))
+            fail_msg("%shas the verdict %d on level %d with guide %d", text, verdict, k, guide);
     }
     const uint32_t found = x.result.found;
     compared++;

@@ -1,5 +1,7 @@
 """check.isolation: what each store lets through, planted anomalies, recorded histories, the planted bug."""
 
+from pathlib import Path
+
 import numpy as np
 import pytest
 
@@ -87,3 +89,14 @@ def test_any_history_of_transactions_becomes_a_table():
     assert (run.anomalies, run.g2_item, run.committed) == (1, 1, 3)
     with pytest.raises(ValueError, match="only a history of transactions"):
         dl.table(dl.generate_history("register", ops=5))
+
+
+@pytest.mark.parametrize("store", ["snapshot_isolation", "serializable"])
+def test_the_benchmark_counts_the_long_histories_that_stay_undecided(monkeypatch, capsys, store):
+    monkeypatch.syspath_prepend(Path(__file__).parents[4] / "benchmarks")
+    checkers = pytest.importorskip("checkers", reason="optional: benchmarks are not here")
+    lagging = [(30, 100, 0.3, 4, 0)]
+    assert checkers.undecided(store, lagging, search_steps=3_000_000) == 0
+    assert "goal <= 0 met" in capsys.readouterr().out
+    assert checkers.undecided(store, lagging, search_steps=10) == 1
+    assert "goal <= 0 MISSED" in capsys.readouterr().out
