@@ -117,8 +117,20 @@ typedef struct ghost {
     uint32_t epoch, leader; /* node + 1 */
     uint64_t acknowledged, late;
     uint32_t broken;     /* as bits: the violated invariants */
-    uint32_t must_check; /* 1 if the leader's log must be checked */
+    uint32_t must_check; /* as bits: what the next check has to do */
 } ghost;
+enum { CHECK_LOG = 1, REPORT_BROKEN = 2 };
+
+const uint32_t *dlab_leader_follower_store_check_when(const void *ghost_)
+{
+    return &((const ghost *)ghost_)->must_check;
+}
+
+static void note_broken(const dlab_leader_follower_store *c, ghost *g, unsigned invariant)
+{
+    g->broken |= c->invariants & UINT32_C(1) << invariant;
+    if (g->broken != 0) g->must_check |= REPORT_BROKEN;
+}
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)
 {
@@ -130,20 +142,18 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
         if (output_epoch(m) <= g->epoch) break;
         g->epoch = output_epoch(m);
         g->leader = node + 1;
-        g->must_check = 1;
+        g->must_check |= CHECK_LOG;
         break;
     case DLAB_LEADER_FOLLOWER_STORE_ACKNOWLEDGES:
         if (output_epoch(m) >= g->epoch) {
             g->acknowledged = dlab_leader_follower_store_version(output_epoch(m), output_position(m));
         } else { /* acknowledged by a replaced leader */
             g->late = dlab_leader_follower_store_version(output_epoch(m), output_position(m));
-            g->must_check = 1;
-            g->broken |= c->invariants & UINT32_C(1) << DLAB_LEADER_FOLLOWER_STORE_ONE_LEADER;
+            g->must_check |= CHECK_LOG;
+            note_broken(c, g, DLAB_LEADER_FOLLOWER_STORE_ONE_LEADER);
         }
         break;
-    case DLAB_LEADER_FOLLOWER_STORE_MISSES:
-        g->broken |= c->invariants & UINT32_C(1) << DLAB_LEADER_FOLLOWER_STORE_OWN_WRITES;
-        break;
+    case DLAB_LEADER_FOLLOWER_STORE_MISSES: note_broken(c, g, DLAB_LEADER_FOLLOWER_STORE_OWN_WRITES); break;
     default: break;
     }
 }
@@ -162,17 +172,17 @@ static int check_invariants(const dlab_core *core, const dlab_view *view)
 {
     const dlab_leader_follower_store *c = core->config;
     ghost *g = view->ghost;
-    if ((g->must_check | g->broken) == 0) return -1;
+    if (g->must_check == 0) return -1;
     /* The log of a crashed leader is checked when it restarts. */
     const bool sees = g->leader > 0 && view->running[g->leader - 1];
-    if (g->must_check && sees) {
+    if ((g->must_check & CHECK_LOG) != 0 && sees) {
         const void *state = dlab_view_node(view, g->leader - 1);
         if (!holds(c, state, g->acknowledged) || !holds(c, state, g->late))
-            g->broken |= c->invariants & UINT32_C(1) << DLAB_LEADER_FOLLOWER_STORE_KEPT;
+            note_broken(c, g, DLAB_LEADER_FOLLOWER_STORE_KEPT);
     }
     const int broken = g->broken == 0 ? -1 : __builtin_ctz(g->broken);
     g->broken = 0;
-    if (sees) g->must_check = 0;
+    g->must_check = sees ? 0 : g->must_check & CHECK_LOG;
     if (sees) g->late = 0;
     return broken;
 }

@@ -281,6 +281,9 @@ extern const dlab_trace_schema dlab_leader_follower_store_schema;
 /* The core of this store, which must outlive the run. */
 dlab_core dlab_leader_follower_store_core(const dlab_leader_follower_store *c);
 
+/* The word of the core's ghost that is 0 while its check has nothing to do. */
+const uint32_t *dlab_leader_follower_store_check_when(const void *ghost);
+
 /* The store as a search target, with one application and one session. It points into itself, so it must not
  * be moved. */
 typedef struct dlab_leader_follower_store_search_target {

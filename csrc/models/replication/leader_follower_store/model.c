@@ -247,6 +247,7 @@ static int begin(void *arg, dlab_world *w)
     const dlab_leader_follower_store *c = x->component.store;
     for (uint32_t k = 0; k < c->applications; k++)
         if (dlab_net_set_delay(&w->net, c->servers + k, &x->p->client_delay)) return w->ctx->err.code;
+    w->check_when = dlab_leader_follower_store_check_when(w->ghost);
     dlab_leader_follower_store_driver_count_directly(&x->component.driver, x->trial);
     return dlab_leader_follower_store_driver_begin(&x->component.driver, w);
 }
