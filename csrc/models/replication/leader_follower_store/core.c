@@ -82,14 +82,7 @@ static void handle_timer(const step_context *t)
 void dlab_leader_follower_store_server_step(const dlab_leader_follower_store *c, uint32_t node, void *state,
                                             const dlab_input *in, dlab_outputs *out)
 {
-    leader_follower_hard *hard = state;
-    const step_context t = { .c = c,
-                             .node = node,
-                             .hard = hard,
-                             .log = (leader_follower_entry *)(void *)(hard + 1),
-                             .v = (leader_follower_live *)(void *)((unsigned char *)state + c->live_offset),
-                             .in = in,
-                             .out = out };
+    const step_context t = leader_follower_context(c, node, state, in, out);
     switch (in->kind) {
     case DLAB_ON_START: start(&t); break;
     case DLAB_ON_MESSAGE: handle_message(&t); break;

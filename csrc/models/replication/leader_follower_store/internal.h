@@ -40,6 +40,19 @@ typedef struct step_context {
     dlab_outputs *out;
 } step_context;
 
+static inline step_context leader_follower_context(const dlab_leader_follower_store *c, uint32_t node,
+                                                   void *state, const dlab_input *in, dlab_outputs *out)
+{
+    leader_follower_hard *hard = state;
+    return (step_context){ .c = c,
+                           .node = node,
+                           .hard = hard,
+                           .log = (leader_follower_entry *)(void *)(hard + 1),
+                           .v = (leader_follower_live *)(void *)((unsigned char *)state + c->live_offset),
+                           .in = in,
+                           .out = out };
+}
+
 static inline void *leader_follower_part(const step_context *t, size_t offset)
 {
     return (unsigned char *)t->hard + offset;

@@ -4,12 +4,14 @@
  * The protocol and its sources are in leader_follower_store.h, the load and the measurements in
  * run.h. The run is a trial (distlab/trial.h): faults hit the servers
  * and the links between them. Servers and applications talk over connections that keep messages in order, as
- * TCP does, so a follower receives the log as one stream. */
+ * TCP does, so a follower receives the log as one stream. calm.h has the short way of a run in which nothing
+ * can fail. */
 #include <math.h>
 #include <stdio.h>
 
 #include <distlab/trial.h>
 
+#include "models/replication/leader_follower_store/calm.h"
 #include "models/replication/leader_follower_store/component.h"
 #include "engine/protocol/warmup.h"
 
@@ -239,6 +241,7 @@ typedef struct run_state { /* the trial's `arg`; the driver's hooks rely on the 
     dlab_leader_follower_store_component component;
     const params *p;
     dlab_trial *trial;
+    bool calm;
 } run_state;
 
 static int begin(void *arg, dlab_world *w)
@@ -249,6 +252,7 @@ static int begin(void *arg, dlab_world *w)
         if (dlab_net_set_delay(&w->net, c->servers + k, &x->p->client_delay)) return w->ctx->err.code;
     w->check_when = dlab_leader_follower_store_check_when(w->ghost);
     dlab_leader_follower_store_driver_count_directly(&x->component.driver, x->trial);
+    if (x->calm) return dlab_leader_follower_store_run_calm(&x->component.driver, w);
     return dlab_leader_follower_store_driver_begin(&x->component.driver, w);
 }
 
@@ -273,6 +277,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     };
     dlab_staleness stale = { .lost = 0 };
     run_state x = { .p = p, .component = { .store = &c, .core = &core } };
+    x.calm = p->bug == BUG_NONE && dlab_leader_follower_store_is_calm(&c, &trial_params, &p->client_delay);
     dlab_leader_follower_store_driver *driver = &x.component.driver;
     *driver = (dlab_leader_follower_store_driver){ .p = &p->driver,
                                                    .store = &c,
@@ -305,7 +310,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_event = dlab_leader_follower_store_driver_event,
                          .after = c.keeps_leader ? NULL : dlab_leader_follower_store_driver_after,
                          .done = dlab_leader_follower_store_driver_recovered,
-                         .parks_timers = true,
+                         .parks_timers = !x.calm,
                          .measured = dlab_leader_follower_store_driver_measured };
     driver->watch = &trial.watch;
     x.trial = &trial;

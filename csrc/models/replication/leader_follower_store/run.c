@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "engine/base/distribution_internal.h"
+#include "models/replication/leader_follower_store/calm.h"
 #include "models/replication/leader_follower_store/internal.h"
 #include "models/replication/leader_follower_store/sample.h"
 
@@ -100,6 +101,9 @@ void dlab_leader_follower_store_skip_unused(dlab_leader_follower_store *c, const
     c->keeps_leader = keeps_leader(&c->p, trial, ctx->pool);
     c->skips_timeouts = c->keeps_leader && !c->pooled && answers_at_once(c) &&
                         2 * dlab_distribution_high(client_delay, ctx->pool) + TIME_MARGIN < c->p.op_timeout;
+    if (!c->skips_timeouts) return;
+    c->pending = c->waits = 1; /* no operation waits at a server */
+    dlab_leader_follower_store_set_capacity(c, c->capacity);
 }
 
 int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d, dlab_ctx *ctx)
@@ -133,10 +137,12 @@ static int begin_session(dlab_leader_follower_store_driver *d, dlab_world *w, in
     const uint32_t application = c->servers + (uint32_t)dlab_rng_below(&d->rng, c->applications);
     if (writes && d->values + 2 >= c->capacity)
         return dlab_fail(&d->ctx->err, DLAB_ELIMIT, "more than %u writes in one run", c->capacity);
-    return dlab_world_request(w, application, at, 0,
-                              writes ? DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE
-                                     : DLAB_LEADER_FOLLOWER_STORE_BEGIN_READ,
-                              key, writes ? ++d->values : 0);
+    const uint32_t value = writes ? ++d->values : 0;
+    if (d->calm != NULL && dlab_leader_follower_store_calm_request(d->calm, at, application, key, value))
+        return DLAB_OK;
+    return dlab_world_request(
+        w, application, at, 0,
+        writes ? DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE : DLAB_LEADER_FOLLOWER_STORE_BEGIN_READ, key, value);
 }
 
 /* Schedule the next batch of sessions, and an event at the last arrival that schedules another batch. */

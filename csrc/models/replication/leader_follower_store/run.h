@@ -67,7 +67,8 @@ typedef struct dlab_leader_follower_store_driver {
     bool measuring, over;            /* measurement has begun; it has ended */
     int64_t healed_at, failed_begun; /* when faults end; when the newest operation that failed began */
     dlab_client *speaking;
-    dlab_histogram_block lags, ages;                                 /* for the metrics lag and staleness */
+    struct calm_run *calm;           /* see calm.h; NULL: all events are in the world */
+    dlab_histogram_block lags, ages; /* for the metrics lag and staleness */
     dlab_histogram_block latencies, read_latencies, write_latencies; /* for those of the watch */
 } dlab_leader_follower_store_driver;
 

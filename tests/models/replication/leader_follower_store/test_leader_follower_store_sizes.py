@@ -62,6 +62,12 @@ def test_more_is_refused_by_name() -> None:
     "given",
     [
         {},
+        {"delay": 0, "client_delay": 0, "apply_time": 0, "think_time": 0, "read_rate": 500, "witnesses": 1},
+        {"delay": "1ms", "client_delay": "1ms", "apply_time": "1ms", "think_time": "2ms", "followers": 20},
+        {"think_time": "exponential(0.2)", "apply_workers": 16, "apply_time": "exponential(30ms)"},
+        {"profile": "pulse", "peak_factor": 20, "period": 1, "client_delay": 0.2, "apply_time": 0},
+        {"apply_delay": 0.1, "long_txn": 0.2, "replay_lock": 0.1, "stall_start": 1, "ship_level": "flushed"},
+        {"followers": 0, "read_routing": "pinned"},
         {"ack_level": "memory", "read_routing": "sticky", "reads": 3, "applications": 3, "apply_workers": 2},
         {"client_delay": "uniform(1ms, 4ms)", "op_timeout": "8.1ms", "read_routing": "leader"},
         {"client_delay": "uniform(1ms, 4ms)", "op_timeout": "7ms"},
@@ -73,7 +79,7 @@ def test_more_is_refused_by_name() -> None:
     ],
 )
 def test_a_plain_run_is_the_traced_run(given: dict[str, Any]) -> None:
-    """It may leave out timeouts and disks, and it counts operations without the watch of its trial."""
+    """It may leave out timeouts and disks, keep events in lanes, and count without the trial's watch."""
     short = {"write_rate": 500, "keys": 5, "duration": 2, "warmup": 0.2, "seed": 1}
     plain, traced = (
         dl.run(STORE, **short, **given),

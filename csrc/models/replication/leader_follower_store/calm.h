@@ -1,0 +1,23 @@
+/* A calm run: nothing fails or times out, nobody traces it, and every delay is constant.
+ *
+ * Its frequent events then come in a few streams that are in order of time already. They wait in lanes
+ * outside the world's scheduler, and go to the same step functions. Rare events, and those for which a lane
+ * has no place, are left to the world. Both take their sequence numbers from the scheduler, so the events and
+ * their order are those of the world alone. */
+#ifndef DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_CALM_H
+#define DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_CALM_H
+#include "models/replication/leader_follower_store/run.h"
+
+/* Is this run calm? Call it after dlab_leader_follower_store_skip_unused. */
+bool dlab_leader_follower_store_is_calm(const dlab_leader_follower_store *c, const dlab_trial_params *trial,
+                                        const dlab_distribution *client_delay);
+
+/* In place of dlab_leader_follower_store_driver_begin: begin, and handle all events of the run. The world
+ * must not park timers. */
+int dlab_leader_follower_store_run_calm(dlab_leader_follower_store_driver *d, dlab_world *w);
+
+/* Plan the start of a session. False if the world has to. */
+bool dlab_leader_follower_store_calm_request(struct calm_run *x, int64_t at, uint32_t node, uint32_t key,
+                                             uint32_t value);
+
+#endif
