@@ -44,13 +44,12 @@ uint32_t dlab_multi_leader_store_join(const dlab_multi_leader_store *c, multi_le
     uint32_t *values = multi_leader_values(c, cell), fresh = 0;
     const uint32_t *theirs = multi_leader_values(c, other);
     uint32_t behind = 0, ahead = 0; /* the sites of which the cell knows fewer writes than `other`, or more */
-    for (uint32_t s = 0, sites = c->sites; s < sites; s++) {
-        if (other->known[s] == cell->known[s]) continue;
-        if (other->known[s] < cell->known[s]) {
-            ahead |= UINT32_C(1) << s;
-            continue;
-        }
-        behind |= UINT32_C(1) << s;
+    for (size_t s = c->sites; s-- > 0;) {
+        behind = 2 * behind + (cell->known[s] < other->known[s]);
+        ahead = 2 * ahead + (other->known[s] < cell->known[s]);
+    }
+    for (uint32_t left = behind; left != 0; left &= left - 1) {
+        const int s = __builtin_ctz(left);
         fresh += other->known[s] - cell->known[s];
         cell->known[s] = other->known[s];
         values[s] = theirs[s];

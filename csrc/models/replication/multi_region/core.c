@@ -168,12 +168,15 @@ typedef struct ghost {
     uint32_t broken, lost; /* broken: invariant + 1 */
     uint32_t proven;       /* the key + 1 whose `version` a quorum has just acknowledged */
     uint64_t version;
+    uint32_t due, unused; /* due: 1 while taken, proven or broken is not 0 */
     struct {
         uint32_t accepted, acknowledged, kept; /* kept: the writes that survived the last move of the home */
     } of[];
 } ghost;
 
 uint32_t dlab_multi_region_lost(const void *g) { return ((const ghost *)g)->lost; }
+
+const uint32_t *dlab_multi_region_check_due(const void *g) { return &((const ghost *)g)->due; }
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)
 {
@@ -187,6 +190,7 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
         m->kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
         g->proven = key + 1;
         g->version = message_version(m);
+        g->due = 1;
     }
     if (o->kind != DLAB_APPLY || !dlab_multi_region_has_homes(c)) return;
     if (m->kind == DLAB_MULTI_REGION_TAKES) {
@@ -195,9 +199,11 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
         g->taken |= 1u << home;
         g->from_other = (g->from_other & ~(1u << home)) | (uint32_t)takeover_from_other(m) << home;
         g->taker = node;
+        g->due = 1;
     } else if (m->kind == DLAB_MULTI_REGION_ACCEPTS) {
         if (epoch < g->epoch[dlab_multi_region_home(c, key)]) g->broken = DLAB_MULTI_REGION_ONE_HOME + 1;
         else g->of[key].accepted = updates;
+        g->due |= g->broken != 0;
     } else if (m->kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
         if (epoch < g->epoch[dlab_multi_region_home(c, key)]) g->lost += updates > g->of[key].kept;
         else if (updates > g->of[key].acknowledged) g->of[key].acknowledged = updates;
@@ -239,6 +245,7 @@ static int check_invariants(const dlab_core *core, const dlab_view *view)
     ghost *g = view->ghost;
     if (g->taken != 0) check_takeover(core->config, view, g);
     if (g->proven != 0) check_majority(core->config, view, g);
+    g->due = g->broken != 0;
     return (int)g->broken - 1;
 }
 

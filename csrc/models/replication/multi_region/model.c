@@ -237,6 +237,7 @@ static int begin(void *arg, dlab_world *w)
 {
     const run_state *x = arg;
     const params *p = x->p;
+    w->check_when = dlab_multi_region_check_due(w->ghost);
     if (dlab_multi_region_lay_links(x->monitor.store, &w->net)) return w->ctx->err.code;
     /* The monitor counts the region's unsent changes just before it is lost. */
     const int64_t before = dlab_ns(p->outage_start) - 1;

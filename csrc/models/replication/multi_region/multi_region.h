@@ -246,6 +246,9 @@ static inline bool dlab_multi_region_has_homes(const dlab_multi_region *store)
 /* Acknowledged writes that were gone after a failover, from the ghost of a world. */
 uint32_t dlab_multi_region_lost(const void *ghost);
 
+/* A word of that ghost which is 0 while the core's check has nothing to do: for the world's check_when. */
+const uint32_t *dlab_multi_region_check_due(const void *ghost);
+
 /* Changes that this region has not sent yet, from its state. */
 uint32_t dlab_multi_region_unsent(const dlab_multi_region *store, const void *state);
 
