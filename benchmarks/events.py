@@ -86,10 +86,13 @@ def general():
 
     def ours(rules):
         options = {"arrival_rate": 90, "jobs": customers, "method": "events"} | rules
-        return timed(lambda: dl.run("queueing.station", seed=next(seeds), **options))
+        return timed(lambda: dl.run("queueing.station", seed=next(seeds), **options), time.process_time)
+
+    def theirs():
+        return limit("heap", customers, next(seeds), processor=True)
 
     for name, rules in RULES.items():
-        figures = paired(functools.partial(ours, rules), lambda: limit("heap", customers, next(seeds)), 9)
+        figures = paired(functools.partial(ours, rules), theirs, 9)
         show(f"station with {name} / plain-C heap loop", figures, "<= 1.5", "ns a customer", 1e9 / customers)
 
 

@@ -1,9 +1,7 @@
 """M/M/1 by the exact recursion, alone and in sweeps, against the plain-C Lindley loop."""
 
 import itertools
-import platform
 import time
-from pathlib import Path
 
 import numpy as np
 from harness import (
@@ -15,6 +13,7 @@ from harness import (
     named_times,
     output,
     paired,
+    processor,
     show,
     timed,
 )
@@ -27,20 +26,11 @@ CUSTOMERS = 1_000_000
 PATHS = {8: ("AVX-512", "<= 0.8"), 4: ("AVX2", "<= 1.0"), 0: ("portable", "<= 1.0")}
 
 
-def processor_name() -> str:
-    """The name that the processor gives itself, or else its architecture."""
-    info = Path("/proc/cpuinfo")
-    for line in info.read_text().splitlines() if info.exists() else []:
-        if line.startswith("model name"):
-            return line.partition(":")[2].strip()
-    return platform.processor() or platform.machine()
-
-
 def recursion():
     """M/M/1 at load 0.9, 1e6 customers, one Python call that keeps the latency histogram."""
     widest = int(output(built("lanes")))
     path, goal = PATHS[widest]
-    print(f"processor: {processor_name()}, which takes the {path} path")
+    print(f"processor: {processor()}, which takes the {path} path")
     seeds = itertools.count(1)
 
     def run():

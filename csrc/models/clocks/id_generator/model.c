@@ -9,10 +9,10 @@
  * fast as they are asked for. Only leaf pages of the index are counted. The schemes and their sources are
  * in id_generator.h, the closed forms in theory.c.
  *
- * A default run takes about 1.5 times as long as a loop written for it (benchmarks/loops). With perfect clocks,
- * that loop sorts and inserts each id as it is issued, among the last few. Here all ids are stored, sorted
- * and inserted in passes of their own, which take more than half of the time. In return a run stays quick
- * with random ids or wrong clocks, where sorting by insertion takes quadratic time. */
+ * A default run takes about 1.5 times as long as a loop written for it (benchmarks/loops). With perfect
+ * clocks, that loop sorts and inserts each id as it is issued, among the last few. Here all ids are stored,
+ * sorted and inserted in passes of their own, which take more than half of the time. In return a run stays
+ * quick with random ids or wrong clocks, where sorting by insertion takes quadratic time. */
 #include <stdio.h>
 
 #include <distlab/intervals.h>

@@ -5,8 +5,8 @@
  * The assumptions are described in stream_processor.h, the closed forms in theory.c.
  *
  * A default run takes about twice as long as a loop written for it (benchmarks/loops). That loop knows its
- * keys and windows, and counts in plain arrays. Here the log is also indexed by key, and lists, timers and the
- * batch runs serve every operator and up to 1e9 keys. */
+ * keys and windows, and counts in plain arrays. Here the log is also indexed by key, and lists, timers and
+ * the batch runs serve every operator and up to 1e9 keys. */
 #include <math.h>
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* A bucket sort for the log and the timers. Ranks are times or keys, which are spread fairly evenly. One pass
- * distributes them into about twice as many buckets as there are items, and an insertion sort does the rest. A
- * crowded bucket is distributed again over its own range, which is at least 32 times smaller. */
+ * distributes them into about twice as many buckets as there are items, and an insertion sort does the rest.
+ * A crowded bucket is distributed again over its own range, which is at least 32 times smaller. */
 #include <string.h>
 
 #include "engine/containers/sort.h"

@@ -4,8 +4,8 @@
  * last bit.
  *
  * A job costs about as much as in a bare heap loop, most of it mispredicted branches on whether an arrival or
- * a departure is next. Processor sharing adds half of that again, because the next departure is known only
- * after a division, at every event. */
+ * a departure is next. Processor sharing adds almost half of that again, because the next departure is known
+ * only after a division, at every event. */
 #include <math.h>
 
 #include <distlab/real.h>

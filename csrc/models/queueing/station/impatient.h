@@ -1,6 +1,6 @@
 /* The times at which the newest waiting jobs give up. Most jobs are served before that, so such a time goes
- * into the scheduler only when it is the next to come, or when its job has waited for many arrivals. Jobs with
- * the same time enter the scheduler in order of arrival, so they also give up in that order. */
+ * into the scheduler only when it is the next to come, or when its job has waited for many arrivals. Jobs
+ * with the same time enter the scheduler in order of arrival, so they also give up in that order. */
 #ifndef DISTLAB_QUEUEING_STATION_IMPATIENT_H
 #define DISTLAB_QUEUEING_STATION_IMPATIENT_H
 #include "models/queueing/station/servers.h"

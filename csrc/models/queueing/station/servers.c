@@ -71,9 +71,9 @@ static void advance_virtual(dlab_servers *f)
     f->updated = f->scheduler.now;
 }
 
-/* Processor sharing: compute the next departure from its virtual time, rounded up to a whole nanosecond. Every
- * event waits for this chain of conversions and divisions, so rates come from a table and the rounding avoids
- * ceil. */
+/* Processor sharing: compute the next departure from its virtual time, rounded up to a whole nanosecond.
+ * Every event waits for this chain of conversions and divisions, so rates come from a table and the rounding
+ * avoids ceil. */
 static inline int arm_share_at(dlab_servers *f, double finish)
 {
     if (f->paused || f->in_service == 0) {
