@@ -41,7 +41,7 @@ def raft():
     name = "loaded Raft, 5 servers, random delays, 1 % loss, one core"
     report(name, bare, ">= 8", "M messages/s")
     figures = compared([1e-6 / n for n in bare], [r["event"] * 1e-9 for r in rounds])
-    show("  its time a message / kernel event", figures, "none", "ns", 1e9)
+    show("  its time a message / kernel event", figures, "<= 4.5", "ns", 1e9)
     figures = compared(checked, bare)
     show("  its speed with all invariants after every event / without", figures, ">= 0.5", "M messages/s", 1)
     speeds = [loaded_run(seed) / 1e6 for seed in range(ROUNDS + 1)][1:]

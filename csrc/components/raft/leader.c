@@ -55,40 +55,38 @@ static void send_snapshot(raft *r, uint32_t to)
               (uint32_t)sizeof body + body.length);
 }
 
-/* How many entries from `next` on go into one append, and their bytes on the wire. */
-static uint32_t measure_batch(const raft *r, uint32_t next, uint32_t *bytes)
-{
-    uint32_t count = 0;
-    *bytes = 0;
-    while (count < r->p->batch && next + count <= r->live->last) {
-        const uint32_t wire = raft_at(r, next + count)->wire;
-        if (count > 0 && *bytes + wire > r->p->batch_bytes) break;
-        *bytes += wire;
-        count++;
-    }
-    return count;
-}
-
-/* Send an append. Its entries are copied directly after the fixed part of the body. */
-static void put_append(raft *r, uint32_t to, uint32_t next, uint32_t count, uint32_t wire)
+/* Send an append with the entries from `next` on, as many as fit into a batch. They are copied directly after
+ * the fixed part of the body. Returns their number, and their bytes on the wire. */
+static uint32_t put_append(raft *r, uint32_t to, uint32_t next, uint32_t *wire)
 {
     dlab_outputs *out = r->out;
-    const raft_append_body body = { raft_term_at(r, next - 1), r->live->commit, count, 0 };
-    const uint32_t length = count * (uint32_t)sizeof(dlab_raft_entry);
-    dlab_message *m = dlab_send(out, to, DLAB_RAFT_APPEND, r->hard->term, next - 1, &body, sizeof body);
-    m->wire = 64 + wire;
-    if (length > out->bytes_max - out->bytes_used) {
+    const uint32_t left = next <= r->live->last ? r->live->last + 1 - next : 0;
+    const uint32_t most = left < r->p->batch ? left : (uint32_t)r->p->batch, mask = r->c->log_slots - 1;
+    const dlab_raft_entry *const log = r->log;
+    const double bytes_max = r->p->batch_bytes;
+    raft_append_body body = { raft_term_at(r, next - 1), r->live->commit, 0, 0 };
+    unsigned char *const bytes = out->bytes + out->bytes_used;
+    uint32_t sum = 0;
+    *wire = 0;
+    if (sizeof body + most * sizeof *log > out->bytes_max - out->bytes_used) {
         out->overflow = true;
-        return;
+        return 0;
     }
-    unsigned char *bytes = out->bytes + out->bytes_used;
-    for (uint32_t k = 0; k < count; k++)
-        memcpy(bytes + k * sizeof(dlab_raft_entry), raft_at(r, next + k), sizeof(dlab_raft_entry));
-    out->bytes_used += length;
-    m->length += length;
+    for (; body.count < most; body.count++) {
+        const dlab_raft_entry *e = &log[(next + body.count) & mask];
+        if (sum + e->wire > bytes_max && body.count > 0) break;
+        sum += e->wire;
+        memcpy(bytes + sizeof body + body.count * sizeof *e, e, sizeof *e);
+    }
+    dlab_message *m = dlab_send(out, to, DLAB_RAFT_APPEND, r->hard->term, next - 1, &body, sizeof body);
+    m->wire = 64 + sum;
+    m->length += body.count * (uint32_t)sizeof *log;
+    out->bytes_used += body.count * (uint32_t)sizeof *log;
+    *wire = sum;
+    return body.count;
 }
 
-static __attribute__((noinline)) void send_append(raft *r, uint32_t to, bool even_empty)
+static __attribute__((noinline)) void send_append(raft *r, uint32_t to)
 {
     dlab_raft_live *v = r->live;
     dlab_raft_peer *p = &v->peers[to];
@@ -102,9 +100,7 @@ static __attribute__((noinline)) void send_append(raft *r, uint32_t to, bool eve
         return;
     }
     if (p->state == DLAB_RAFT_REPLICATE && window_is_full(r, p)) return;
-    const uint32_t count = measure_batch(r, p->next, &wire);
-    if (count == 0 && !even_empty) return;
-    put_append(r, to, p->next, count, wire);
+    const uint32_t count = put_append(r, to, p->next, &wire);
     if (p->state == DLAB_RAFT_PROBE) {
         p->waits = true;
         return;
@@ -116,7 +112,7 @@ static __attribute__((noinline)) void send_append(raft *r, uint32_t to, bool eve
 void dlab_raft_send_append(raft *r, uint32_t to, bool even_empty)
 {
     /* Otherwise the peer has been sent every entry. */
-    if (even_empty || r->live->peers[to].next <= r->live->last) send_append(r, to, even_empty);
+    if (even_empty || r->live->peers[to].next <= r->live->last) send_append(r, to);
 }
 
 /* Send new entries to every peer, as far as its window allows. */

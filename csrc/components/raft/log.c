@@ -18,7 +18,7 @@ static uint64_t link_chain(uint64_t chain, const dlab_raft_entry *e)
 
 /* The checksum of an entry. Every server computes it for every entry, so it is a hash of words, which is
  * faster than a CRC. */
-static uint32_t entry_sum(const dlab_raft_entry *e)
+static inline uint32_t entry_sum(const dlab_raft_entry *e)
 {
     const uint64_t words[] = { e->value, (uint64_t)e->term << 32 | e->index,
                                (uint64_t)e->version << 32 | e->sequence,

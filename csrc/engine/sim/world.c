@@ -22,7 +22,7 @@ int dlab_world_open_outputs(dlab_world *w, dlab_outputs *out)
 {
     *out = (dlab_outputs){ .count_max = w->core->outputs_max, .bytes_max = w->core->bytes_max };
     out->at = dlab_alloc(w->ctx, out->count_max, sizeof *out->at);
-    out->bytes = dlab_arena_take(&w->ctx->arena, out->bytes_max + 1, 1, &w->ctx->err);
+    out->bytes = dlab_arena_take(&w->ctx->arena, (size_t)out->bytes_max + DLAB_BODY_BLOCK, 1, &w->ctx->err);
     return out->at == NULL || out->bytes == NULL ? w->ctx->err.code : DLAB_OK;
 }
 

@@ -11,7 +11,8 @@ static size_t padded(size_t bytes) { return (bytes + 15u) & ~(size_t)15u; }
 void dlab_world_open_flights(dlab_world *w)
 {
     const size_t body = w->core->body_max < DLAB_SHORT_BODY_MAX ? w->core->body_max : DLAB_SHORT_BODY_MAX;
-    w->flight_size = padded(sizeof(dlab_flight) + body);
+    w->flight_size =
+        padded(sizeof(dlab_flight) + (body > 0 && body < DLAB_BODY_BLOCK ? DLAB_BODY_BLOCK : body));
     w->body_size = padded(w->core->body_max);
     w->free_flight = w->free_body = DLAB_NONE;
 }
@@ -47,7 +48,7 @@ void dlab_world_free_long_body(dlab_world *w, uint32_t slot)
     w->free_body = slot;
 }
 
-int dlab_world_store_long_body(dlab_world *w, dlab_flight *f, const void *body)
+static __attribute__((noinline)) int store_long_body(dlab_world *w, dlab_flight *f, const void *body)
 {
     if (w->free_body == DLAB_NONE && w->body_count == w->body_capacity) {
         void *more = dlab_world_grow(w, w->bodies, &w->body_capacity, w->body_size, DLAB_FLIGHTS_MAX,
@@ -62,6 +63,14 @@ int dlab_world_store_long_body(dlab_world *w, dlab_flight *f, const void *body)
     unsigned char *to = dlab_world_long_body(w, f->next = w->free_body);
     memcpy(&w->free_body, to, sizeof w->free_body);
     memcpy(to, body, f->message.length);
+    return DLAB_OK;
+}
+
+int dlab_world_store_any_body(dlab_world *w, dlab_flight *f, const void *body)
+{
+    const size_t length = f->message.length;
+    if (length > DLAB_SHORT_BODY_MAX) return store_long_body(w, f, body);
+    memmove(f + 1, body, length); /* gcc expands a memcpy of bounded length into a slow string operation */
     return DLAB_OK;
 }
 

@@ -12,14 +12,8 @@ enum { DLAB_FLIGHTS_MAX = 1 << 20, DLAB_INBOX_MAX = 1 << 20, DLAB_PLANNED_MAX = 
 #define DLAB_NONE UINT32_MAX
 #define DLAB_ALWAYS_INLINE static inline __attribute__((always_inline))
 
-/* Does the run have a trace or a chooser? The hot path is compiled twice, with a constant argument
- * `instrumented`; when it is false, the code for tracing and choosing is left out. */
-static inline bool dlab_world_is_instrumented(const dlab_world *w)
-{
-    return w->chooser != NULL || dlab_tracing(&w->trace);
-}
-
-/* Add a record to the trace. This is dlab_world_tell for the hot path. */
+/* Add a record to the trace. This is dlab_world_tell for the hot path, which is compiled twice, with a constant
+ * argument `instrumented`; when it is false, the code for tracing and choosing is left out. */
 DLAB_ALWAYS_INLINE void dlab_world_record(dlab_world *w, bool instrumented, unsigned type, unsigned label,
                                           uint32_t node, uint32_t peer, uint32_t id, uint32_t a, uint64_t b)
 {
@@ -276,7 +270,7 @@ static inline dlab_flight *dlab_world_new_flight(dlab_world *w, const dlab_messa
 
 /* A longer body than this has a slot of `body_max` bytes in `bodies`, so that other messages stay small. */
 enum { DLAB_SHORT_BODY_MAX = 192 };
-int dlab_world_store_long_body(dlab_world *w, dlab_flight *f, const void *body);
+int dlab_world_store_any_body(dlab_world *w, dlab_flight *f, const void *body);
 unsigned char *dlab_world_long_body(const dlab_world *w, uint32_t slot);
 void dlab_world_free_long_body(dlab_world *w, uint32_t slot);
 
@@ -285,12 +279,16 @@ static inline bool dlab_has_long_body(const dlab_flight *f)
     return __builtin_expect(f->message.length > DLAB_SHORT_BODY_MAX, 0);
 }
 
+/* Copy the body of a message to its slot. Most are small, and are copied as one block without a call: the slot
+ * and the bytes of `outputs` have space for that. A core may also point to a body of its own. */
+enum { DLAB_BODY_BLOCK = 64 };
 static inline int dlab_world_store_body(dlab_world *w, dlab_flight *f, const void *body)
 {
-    if (dlab_has_long_body(f)) return dlab_world_store_long_body(w, f, body);
-    /* The length is read again: if the compiler knew its bound, it would copy with a slow string operation. */
-    const size_t length = ((const volatile dlab_message *)&f->message)->length;
-    if (length > 0) memcpy(f + 1, body, length);
+    if (f->message.length == 0) return DLAB_OK;
+    if (f->message.length > DLAB_BODY_BLOCK ||
+        (uintptr_t)body - (uintptr_t)w->outputs.bytes > w->outputs.bytes_max)
+        return dlab_world_store_any_body(w, f, body);
+    memcpy(f + 1, body, DLAB_BODY_BLOCK);
     return DLAB_OK;
 }
 

@@ -1,12 +1,10 @@
 /* See world.h. The step of the world: an event is taken, and its node takes the input or keeps it in its
- * inbox. The path of an ordinary message is always inlined, because passing arguments from call to call costs
- * a tenth of a message's time.
+ * inbox. The path of an ordinary message or timer is always inlined, because passing arguments from call to
+ * call costs a tenth of a message's time.
  *
- * In benchmarks/message.c a message takes 455 instructions and a bare event 200, both at about three per
- * cycle. Of the 455, the scheduler takes 165, the three random words 60, and the node's step with its caller
- * 40. The world's own 190 are spread evenly over the message's slot, the link, three clocks, input, outputs,
- * counters and limits. All tests for faults, drifting clocks and changed links take a twentieth of the time,
- * so a single flag for them would gain less than that. */
+ * In benchmarks/message.c a message takes 400 instructions and a bare event 200. Of the 400, finding its place
+ * among the deliveries takes 50, the three random words 55, and the node's step 30. The rest is spread evenly
+ * over the message's slot, the link, three clocks, input, outputs, counters and limits. */
 #include "engine/scene/scene.h"
 #include "engine/sim/world_outputs.h"
 
@@ -53,10 +51,10 @@ DLAB_ALWAYS_INLINE int step_node(dlab_world *w, bool instrumented, uint32_t i, d
     } else {
         read_drifting_clocks(w, node, in);
     }
-    in->chooser = instrumented ? w->chooser : NULL;
     in->rng = &node->rng;
     w->outputs.count = w->outputs.bytes_used = 0;
     if (instrumented) {
+        in->chooser = w->chooser;
         w->outputs.scene = w->ctx->scene;
         w->outputs.scene_time = w->scheduler.now;
     }
@@ -72,9 +70,10 @@ DLAB_ALWAYS_INLINE int step_node(dlab_world *w, bool instrumented, uint32_t i, d
 
 /* Inputs. */
 
-/* Fill the input for a message or a client's request. */
-DLAB_ALWAYS_INLINE void read_message(dlab_world *w, bool instrumented, const dlab_event *event,
-                                     dlab_flight *f, dlab_input *in)
+/* Step a node with a message or a client's request, whose slot is then free for the outputs. The members of
+ * `in` that belong to other inputs are 0. */
+DLAB_ALWAYS_INLINE int step_with_message(dlab_world *w, bool instrumented, const dlab_event *event,
+                                         dlab_flight *f, dlab_input *in)
 {
     dlab_message *m = &f->message;
     m->body = dlab_world_body(w, f);
@@ -90,6 +89,9 @@ DLAB_ALWAYS_INLINE void read_message(dlab_world *w, bool instrumented, const dla
                           m->b);
         dlab_net_delivered(&w->net);
     }
+    const int code = step_node(w, instrumented, event->node, in);
+    dlab_world_free_flight(w, f, dlab_event_flight(event));
+    return code;
 }
 
 /* Fill the input for a timer or an alarm. False if it was set anew or cancelled since it became due. */
@@ -106,18 +108,12 @@ DLAB_ALWAYS_INLINE bool read_timer(dlab_world *w, bool instrumented, const dlab_
     return true;
 }
 
-/* Step a node with the input of an event. The slot of a message is free before the outputs are carried
- * out. */
+/* Step a node with the input of any event. */
 DLAB_ALWAYS_INLINE int step_with(dlab_world *w, bool instrumented, const dlab_event *event)
 {
     dlab_input in = { 0 };
-    if (event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST) {
-        dlab_flight *f = dlab_world_flight(w, dlab_event_flight(event));
-        read_message(w, instrumented, event, f, &in);
-        const int code = step_node(w, instrumented, event->node, &in);
-        dlab_world_free_flight(w, f, dlab_event_flight(event));
-        return code;
-    }
+    if (event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST)
+        return step_with_message(w, instrumented, event, dlab_world_flight(w, dlab_event_flight(event)), &in);
     if (event->kind == DLAB_EVENT_PERSISTED) {
         in.kind = DLAB_ON_PERSISTED;
         in.status = dlab_persisted_status(event);
@@ -198,10 +194,10 @@ int dlab_world_go_on(dlab_world *w, uint32_t i)
     return DLAB_OK;
 }
 
-/* Can the node handle an input at once? */
+/* Can the node handle an input at once? Between events, its inbox is then empty. */
 static inline bool is_free(const dlab_world *w, const dlab_node *node)
 {
-    return !w->processes && node->status == DLAB_NODE_UP && !node->busy && node->inbox_first == DLAB_NONE;
+    return node->status == DLAB_NODE_UP && !(w->processes | node->busy);
 }
 
 int dlab_world_input(dlab_world *w, const dlab_event *event)
@@ -211,7 +207,7 @@ int dlab_world_input(dlab_world *w, const dlab_event *event)
         dlab_world_discard(w, event);
         return DLAB_OK;
     }
-    if (is_free(w, node)) return handle_input(w, event);
+    if (is_free(w, node) && node->inbox_first == DLAB_NONE) return handle_input(w, event);
     if (dlab_recording(w->ctx) && event->kind == DLAB_EVENT_DELIVER)
         dlab_scene_await(w->ctx->scene, w->scheduler.now,
                          dlab_world_flight(w, dlab_event_flight(event))->message.id);
@@ -291,25 +287,29 @@ static int arrive(dlab_world *w, const dlab_event *event)
     return DLAB_OK;
 }
 
-/* Is the event an undisturbed input for a node that can handle it at once? A timer is no longer pending from
- * here on, even if it has to wait for its node. */
+/* Can the message be delivered as it is? */
+DLAB_ALWAYS_INLINE bool is_undisturbed(const dlab_world *w, const dlab_message *m)
+{
+    if (__builtin_expect(m->corrupt != 0, 0)) return false;
+    if (__builtin_expect(w->net.blocks == 0, 1)) return true;
+    const dlab_link *link = dlab_net_link(&w->net, m->from, m->to);
+    return (link->clogged | link->cut) == 0;
+}
+
+/* Is the event a timer or a request? A timer is no longer pending from here on, even if it has to wait for its
+ * node. */
 DLAB_ALWAYS_INLINE bool becomes_due(dlab_world *w, const dlab_event *event)
 {
-    if (__builtin_expect(event->kind == DLAB_EVENT_DELIVER, 1)) {
-        const dlab_message *m = &dlab_world_flight(w, dlab_event_flight(event))->message;
-        if (__builtin_expect((w->net.blocks | m->corrupt) != 0, 0)) {
-            const dlab_link *link = dlab_net_link(&w->net, m->from, m->to);
-            if ((link->clogged | link->cut | m->corrupt) != 0) return false;
-        }
-    } else if (event->kind == DLAB_EVENT_TIMER) {
-        w->nodes[event->node].timers[dlab_event_timer(event)].word = 0;
-        dlab_timer_fired(&w->nodes[event->node], (uint32_t)dlab_event_timer(event));
+    const uint32_t timer = (uint32_t)dlab_event_timer(event);
+    if (event->kind == DLAB_EVENT_TIMER) {
+        w->nodes[event->node].timers[timer].word = 0;
+        dlab_timer_fired(&w->nodes[event->node], timer);
     } else if (event->kind == DLAB_EVENT_ALARM) {
-        dlab_world_alarm_due(w, (uint32_t)dlab_event_timer(event));
-    } else if (event->kind != DLAB_EVENT_REQUEST) {
-        return false;
+        dlab_world_alarm_due(w, timer);
+    } else {
+        return event->kind == DLAB_EVENT_REQUEST;
     }
-    return is_free(w, &w->nodes[event->node]);
+    return true;
 }
 
 /* Handle any event that is not on the fast path. The event is passed member by member, so that it can stay in
@@ -321,20 +321,22 @@ static __attribute__((noinline)) int handle_other(dlab_world *w, int64_t time, u
     return kind == DLAB_EVENT_DELIVER ? arrive(w, &event) : dlab_world_dispatch(w, &event);
 }
 
-/* Take the earliest event of the queue of deliveries and the scheduler, unless it is later than `until`. */
+/* Take the earliest event of the queue of deliveries and the scheduler, unless it is later than `until` or a
+ * parked timer may come before it. */
 DLAB_ALWAYS_INLINE bool take_earliest(dlab_world *w, int64_t until, dlab_event *event)
 {
     dlab_scheduler *s = &w->scheduler;
     const int64_t time = (int64_t)w->deliveries.head->time;
     if (time >= dlab_not_before(s)) {
         if (dlab_settle(s) && dlab_world_precedes_deliveries(w, s->entries[s->head])) {
-            if (!dlab_take_head(s, until, event)) return false;
+            if (!dlab_take_head(s, until < w->unparked_until ? until : w->unparked_until, event))
+                return false;
             dlab_bury(s);
             return true;
         }
         if (time == INT64_MAX || w->ctx->err.code != DLAB_OK) return false;
     }
-    if (time > until) return false;
+    if (__builtin_expect(time > until || time > w->unparked_until, 0)) return false;
     *event = dlab_world_take_delivery(w);
     return true;
 }
@@ -348,8 +350,7 @@ DLAB_ALWAYS_INLINE int next_event(dlab_world *w, bool instrumented, int64_t unti
         if (picked > 0) *event = copy;
         return picked;
     }
-    while (__builtin_expect(!take_earliest(w, until < w->unparked_until ? until : w->unparked_until, event),
-                            0)) {
+    while (__builtin_expect(!take_earliest(w, until, event), 0)) {
         if (w->ctx->err.code != DLAB_OK) return -1;
         if (until <= w->unparked_until) return 0;
         if (dlab_world_unpark(w)) return -1;
@@ -369,24 +370,35 @@ DLAB_ALWAYS_INLINE void check_invariants(dlab_world *w)
     if (__builtin_expect(broken >= 0, 0)) dlab_world_break(w, (unsigned)broken);
 }
 
+/* Handle an event. `delivery` is the input for a message, which is kept to spare clearing it. */
+DLAB_ALWAYS_INLINE int handle(dlab_world *w, bool instrumented, const dlab_event *e, dlab_input *delivery)
+{
+    int code;
+    if (__builtin_expect(e->kind == DLAB_EVENT_DELIVER, 1)) {
+        dlab_flight *f = dlab_world_flight(w, dlab_event_flight(e));
+        if (__builtin_expect(!is_undisturbed(w, &f->message) || !is_free(w, &w->nodes[e->node]), 0))
+            return handle_other(w, e->time, e->kind, e->node, e->a, 0);
+        code = step_with_message(w, instrumented, e, f, delivery);
+    } else if (becomes_due(w, e) && is_free(w, &w->nodes[e->node])) {
+        code = step_with(w, instrumented, e);
+    } else {
+        return handle_other(w, e->time, e->kind, e->node, e->a, e->b);
+    }
+    return code ? code : dlab_world_carry_inline(w, instrumented, e->node, &w->outputs, 0);
+}
+
 enum { GO_ON = 2 };
 
-/* Handle one event. Returns GO_ON, or what dlab_world_steps returns. */
-DLAB_ALWAYS_INLINE int step(dlab_world *w, bool instrumented, int64_t until, const dlab_world_stop *stop)
+/* Take and handle one event. Returns GO_ON, or what dlab_world_steps returns. */
+DLAB_ALWAYS_INLINE int step(dlab_world *w, bool instrumented, int64_t until, const dlab_world_stop *stop,
+                            dlab_input *delivery)
 {
     dlab_event event;
     const int taken = next_event(w, instrumented, until, &event);
     if (taken <= 0) return taken;
     w->events++;
     w->actor = event.node;
-    if (dlab_step(w->ctx, 1)) return -1;
-    if (__builtin_expect(becomes_due(w, &event), 1)) {
-        if (step_with(w, instrumented, &event) ||
-            dlab_world_carry_inline(w, instrumented, event.node, &w->outputs, 0))
-            return -1;
-    } else if (handle_other(w, event.time, event.kind, event.node, event.a, event.b)) {
-        return -1;
-    }
+    if (dlab_step(w->ctx, 1) || handle(w, instrumented, &event, delivery)) return -1;
     if (w->ctx->err.code != DLAB_OK) return -1;
     if (*w->check_when != 0) check_invariants(w);
     return (*stop->when != 0 && stop->after(stop->arg, w)) || (stop->broken && w->broken >= 0) ? 1 : GO_ON;
@@ -402,8 +414,10 @@ int dlab_world_steps(dlab_world *w, int64_t until, dlab_world_stop stop)
     else if (w->check_when == NULL || w->check_when == &never) w->check_when = &always;
     if (stop.after == NULL) stop.when = &never;
     else if (stop.when == NULL) stop.when = &always;
-    while (end == GO_ON && !dlab_world_is_instrumented(w)) end = step(w, false, until, &stop);
-    while (end == GO_ON) end = step(w, true, until, &stop);
+    dlab_input delivery = { 0 };
+    if (w->chooser == NULL)
+        while (end == GO_ON && !dlab_tracing(&w->trace)) end = step(w, false, until, &stop, &delivery);
+    while (end == GO_ON) end = step(w, true, until, &stop, &delivery);
     return end;
 }
 

@@ -71,18 +71,19 @@ DLAB_ALWAYS_INLINE bool dlab_world_persist_at_once(dlab_world *w, uint32_t i, co
     return true;
 }
 
-/* The inlined form of dlab_world_carry. The processor predicts a chain of tests better than a switch's jump
- * table. */
+/* The inlined form of dlab_world_carry. */
 DLAB_ALWAYS_INLINE int dlab_world_carry_inline(dlab_world *w, bool instrumented, uint32_t node,
                                                const dlab_outputs *out, uint32_t next)
 {
-    for (dlab_output *o = out->at + next; o < out->at + out->count; o++) {
+    const dlab_output *end = out->at + out->count;
+    for (dlab_output *o = out->at + next; o < end; o++) {
         if (__builtin_expect(o->kind == DLAB_SEND, 1)) {
             if (dlab_world_transmit(w, instrumented, node, &o->message)) return w->ctx->err.code;
         } else if (o->kind == DLAB_SET_TIMER) {
             if (dlab_world_set_timer(w, node, o)) return w->ctx->err.code;
         } else if (o->kind >= DLAB_APPLY && o->kind <= DLAB_NOTE) {
             if (dlab_world_announce(w, instrumented, node, o)) return w->ctx->err.code;
+            end = out->at + out->count; /* the hook may have stepped a node */
         } else if (o->kind == DLAB_PERSIST) {
             bool waits;
             if (!instrumented && dlab_world_persist_at_once(w, node, o)) continue;
