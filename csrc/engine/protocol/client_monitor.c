@@ -77,7 +77,8 @@ static int put_history(dlab_client_watch *x, const dlab_client_event *e, int64_t
     return dlab_history_event_add(&x->history, &h, &x->ctx->err);
 }
 
-static int record_event(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s, int type)
+static __attribute__((noinline)) int record_event(dlab_client_watch *x, int64_t now, uint32_t client,
+                                                  const dlab_client *s, int type)
 {
     dlab_client_event e = { .time = (double)now * 1e-9,
                             .process = x->process[client],
@@ -92,8 +93,8 @@ static int record_event(dlab_client_watch *x, int64_t now, uint32_t client, cons
     return x->keeps_history ? put_history(x, &e, now) : DLAB_OK;
 }
 
-static int record_if_wanted(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s,
-                            int type)
+static inline int record_if_wanted(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s,
+                                   int type)
 {
     return x->keeps_history || dlab_wants(x->ctx, x->table) ? record_event(x, now, client, s, type) : DLAB_OK;
 }
@@ -102,9 +103,12 @@ static int record_if_wanted(dlab_client_watch *x, int64_t now, uint32_t client, 
 
 static bool measures(const dlab_client_watch *x, int64_t now) { return now >= x->from && now <= x->until; }
 
-static void record(dlab_histogram *h, int64_t ns)
+/* Record a latency in those of two histograms that exist. Both then use the same cell index and square. */
+static void record(dlab_histogram *all, dlab_histogram *own, int64_t ns)
 {
-    if (h != NULL) dlab_histogram_record(h, ns);
+    if (all == NULL && own == NULL) return;
+    dlab_histogram_record(all != NULL ? all : own, ns);
+    if (all != NULL && own != NULL) dlab_histogram_record(own, ns);
 }
 
 static bool is_newer(const dlab_client_version *a, const dlab_client_version *b)
@@ -134,43 +138,62 @@ static void count_answer(dlab_client_watch *x, int64_t now, uint32_t client, con
     x->so_far.served += !reads || !x->reads_are_easy;
     if (!measures(x, now)) return;
     x->answered++;
-    if (begun >= x->from) {
-        record(x->latency, now - begun);
-        record(reads ? x->read_latency : x->write_latency, now - begun);
-    }
+    if (begun >= x->from) record(x->latency, reads ? x->read_latency : x->write_latency, now - begun);
     if (now - x->last_answer > x->gap) x->outage += now - x->last_answer;
     x->last_answer = now;
 }
 
-int dlab_client_watch_note(dlab_client_watch *x, const dlab_world *w, uint32_t node, const dlab_output *o)
+static __attribute__((noinline)) int note_answer(dlab_client_watch *x, int64_t now, uint32_t client,
+                                                 const dlab_client *s)
 {
-    uint32_t client = node - x->rules->servers;
-    const dlab_client *s =
-        x->speaker != NULL ? x->speaker(x->speaker_arg, w, node, o, &client) : dlab_world_state(w, node);
-    const int64_t now = dlab_world_now(w);
+    if (s->failed && s->kind != DLAB_CLIENT_CAS) { /* refused: it has not happened */
+        x->given_up += measures(x, now);
+        x->so_far.abandoned++;
+    } else {
+        count_answer(x, now, client, s);
+    }
+    x->invoked[client] = DLAB_NEVER;
+    return record_if_wanted(x, now, client, s, s->failed ? DLAB_HISTORY_FAIL : DLAB_HISTORY_OK);
+}
+
+static __attribute__((noinline)) int note_giving_up(dlab_client_watch *x, int64_t now, uint32_t client,
+                                                    const dlab_client *s)
+{
+    x->given_up += measures(x, now);
+    x->so_far.abandoned++;
+    x->invoked[client] = DLAB_NEVER;
+    if (record_if_wanted(x, now, client, s, DLAB_HISTORY_INFO)) return x->ctx->err.code;
+    x->process[client] += x->rules->clients;
+    return DLAB_OK;
+}
+
+static inline int take_note(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s,
+                            const dlab_output *o)
+{
     switch (o->message.kind - x->rules->notes) {
     case DLAB_CLIENT_INVOKED:
         x->invoked[client] = now;
         if (x->staleness != NULL) x->least[client] = x->known[s->key];
         return record_if_wanted(x, now, client, s, DLAB_HISTORY_INVOKE);
-    case DLAB_CLIENT_ANSWERED:
-        if (s->failed && s->kind != DLAB_CLIENT_CAS) { /* refused: it has not happened */
-            x->given_up += measures(x, now);
-            x->so_far.abandoned++;
-        } else {
-            count_answer(x, now, client, s);
-        }
-        x->invoked[client] = DLAB_NEVER;
-        return record_if_wanted(x, now, client, s, s->failed ? DLAB_HISTORY_FAIL : DLAB_HISTORY_OK);
-    case DLAB_CLIENT_GAVE_UP:
-        x->given_up += measures(x, now);
-        x->so_far.abandoned++;
-        x->invoked[client] = DLAB_NEVER;
-        if (record_if_wanted(x, now, client, s, DLAB_HISTORY_INFO)) return x->ctx->err.code;
-        x->process[client] += x->rules->clients;
-        return DLAB_OK;
+    case DLAB_CLIENT_ANSWERED: return note_answer(x, now, client, s);
+    case DLAB_CLIENT_GAVE_UP: return note_giving_up(x, now, client, s);
     default: return DLAB_OK; /* a note of the protocol's own */
     }
+}
+
+static __attribute__((noinline)) int ask_speaker(dlab_client_watch *x, const dlab_world *w, uint32_t node,
+                                                 const dlab_output *o)
+{
+    uint32_t client = node - x->rules->servers;
+    const dlab_client *s = x->speaker(x->speaker_arg, w, node, o, &client);
+    return take_note(x, dlab_world_now(w), client, s, o);
+}
+
+/* The longer cases are not inlined, so that the short ones save no registers. */
+int dlab_client_watch_note(dlab_client_watch *x, const dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    if (x->speaker != NULL) return ask_speaker(x, w, node, o);
+    return take_note(x, dlab_world_now(w), node - x->rules->servers, dlab_world_state(w, node), o);
 }
 
 dlab_client_progress dlab_client_watch_progress(const dlab_client_watch *x, const dlab_world *w)
@@ -204,7 +227,8 @@ static int check_history(dlab_client_watch *x, const dlab_world *w, int32_t *ver
                                          .initial = dlab_int(0),
                                          .states_max = 10000000,
                                          .poll = charge,
-                                         .poll_arg = x->ctx };
+                                         .poll_arg = x->ctx,
+                                         .verdict_only = true };
     /* an outage that lasts to the end */
     if (now - x->last_answer > x->gap) x->outage += now - x->last_answer;
     x->last_answer = now;

@@ -33,7 +33,8 @@ int dlab_client_watch_see(dlab_client_watch *x)
                                            .clients = x->rules->clients,
                                            .skip_ambiguous = true,
                                            .poll = charge,
-                                           .poll_arg = x->ctx };
+                                           .poll_arg = x->ctx,
+                                           .verdicts_only = true };
     dlab_session_result r;
     if (dlab_check_sessions(&x->history, &options, x->ctx->arena.memory, &r, &x->ctx->err))
         return x->ctx->err.code;
