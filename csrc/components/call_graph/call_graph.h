@@ -14,10 +14,8 @@
 #include <distlab/retry.h>
 #include <distlab/workload.h>
 
-/* A reply passes all its callers within one event, and each component runs within the previous one. So the
- * stack limits the numbers of services and of components. */
-enum { DLAB_SERVICES_MAX = 1024, DLAB_COMPONENTS_MAX = 64 };
-enum { DLAB_CALL_GRAPH_MAX = 50000, DLAB_REPLICAS_MAX = DLAB_BALANCER_HOSTS_MAX };
+/* A reply passes all its callers within one event, so the stack limits the number of services. */
+enum { DLAB_SERVICES_MAX = 1024, DLAB_CALL_GRAPH_MAX = 50000, DLAB_REPLICAS_MAX = DLAB_BALANCER_HOSTS_MAX };
 
 #define DLAB_SCOPES(X) X(DLAB_PER_SERVICE, "service") X(DLAB_PER_REPLICA, "replica")
 enum { DLAB_SCOPES(DLAB_CODE) };

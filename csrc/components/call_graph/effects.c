@@ -123,7 +123,7 @@ static void add_backlog(const service *s, int64_t backlog, bool *seen)
 static void sum_backlogs(const graph *g)
 {
     const composition *y = g->system;
-    int64_t own[DLAB_COMPONENTS_MAX];
+    int64_t own[DLAB_TABLE_SETUPS_MAX];
     for (int k = 0; k < y->count; k++) {
         dlab_service_total *total = g->services[y->components[k].row].total;
         own[k] = total->effects_pending;

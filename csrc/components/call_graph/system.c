@@ -222,11 +222,6 @@ int dlab_graph_check_components(const dlab_call_graph *w, const dlab_pool *pool,
             return dlab_fail(err, DLAB_EINVAL,
                              "called_for = reads or writes needs a service that is a model");
     if (w->system == NULL) return DLAB_OK;
-    int components = 0;
-    for (size_t i = 0; i < w->count; i++) components += w->services[i].model.count > 0;
-    if (components > DLAB_COMPONENTS_MAX)
-        return dlab_fail(err, DLAB_ERANGE, "topology has %d rows with a model; at most %d", components,
-                         DLAB_COMPONENTS_MAX);
     for (size_t i = 0; i < w->count; i++)
         if (w->services[i].model.count > 0 && w->services[i].name.text[0] == '\0')
             return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'topology' has a model, so it needs a name",

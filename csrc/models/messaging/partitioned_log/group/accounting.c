@@ -34,6 +34,7 @@ static void truncate_cursor(group_run *w, uint32_t c, uint32_t at)
 {
     dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[at];
     const int64_t end = w->log->views[k->partition].end;
+    outdate_backlog(w, c);
     *k = (dlab_group_cursor){ least(k->begin, end),   least(k->position, end),
                               least(k->fetched, end), least(k->saved, end),
                               k->partition,           0 };
@@ -156,6 +157,10 @@ void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, 
 {
     group_run *w = self;
     const int64_t now = dlab_log_now(w->log);
+    if (w->moved != NULL && update <= DLAB_GROUP_ADVANCED) {
+        outdate_backlog(w, c);
+        outdate_backlog(w, w->progress[p].owner);
+    }
     switch (update) {
     case DLAB_GROUP_EFFECT: effect(w, c, p, value); break;
     case DLAB_GROUP_TAKEN:
@@ -242,21 +247,31 @@ void dlab_consumers_measure(void *self)
 }
 
 /* Processing goes on at the position of a partition's reader, or else at the committed offset. */
+static int64_t backlog_of(const group_run *w, uint32_t c)
+{
+    const dlab_group *g = &w->group;
+    int64_t sum = 0;
+    for (uint32_t i = 0; dlab_group_seek(g, c, DLAB_CURSOR_UNCOMMITTED, &i); i++) {
+        const dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
+        const int64_t next = g->rules.commit == DLAB_COMMIT_TXN ? k->begin : k->position;
+        if (w->progress[k->partition].owner == c && g->members[c].enrolled)
+            sum -= next - g->committed[k->partition];
+        else sum += k->fetched - k->position; /* an expelled consumer finishes its batch */
+    }
+    return sum;
+}
+
 int64_t dlab_consumers_backlog(void *self)
 {
-    const group_run *w = self;
-    const dlab_group *g = &w->group;
-    int64_t sum = w->lag;
-    if (w->p->redrive_at >= 0) sum += w->redrive_left < 0 ? (int64_t)w->dead_letters.count : w->redrive_left;
-    for (uint32_t c = 0; c < g->rules.consumers; c++)
-        for (uint32_t i = 0; i < g->members[c].owned; i++) {
-            const dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
-            const int64_t next = g->rules.commit == DLAB_COMMIT_TXN ? k->begin : k->position;
-            if (w->progress[k->partition].owner == c && g->members[c].enrolled)
-                sum -= next - g->committed[k->partition];
-            else sum += k->fetched - k->position; /* an expelled consumer finishes its batch */
-        }
-    return sum;
+    group_run *w = self;
+    const uint32_t count = w->group.rules.consumers;
+    for (uint32_t c = 0; (c = dlab_marks_next(w->moved, c, count)) < count; c++) {
+        w->backlog -= w->consumers[c].backlog;
+        w->backlog += w->consumers[c].backlog = backlog_of(w, c);
+        dlab_marks_remove(w->moved, c);
+    }
+    if (w->p->redrive_at < 0) return w->lag + w->backlog;
+    return w->lag + w->backlog + (w->redrive_left < 0 ? (int64_t)w->dead_letters.count : w->redrive_left);
 }
 
 void dlab_consumers_finish(void *self)

@@ -296,6 +296,7 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, bool un
     if (w->has_callees) w->settings.dependency_outage = 0;
     if (dlab_group_open_index(&w->group, ctx)) return ctx->err.code;
     void *state = dlab_alloc(ctx, 1, dlab_group_bytes(&w->group));
+    if (log->port != NULL) w->moved = dlab_alloc(ctx, dlab_marks_words(rules.consumers), sizeof *w->moved);
     w->concerned = dlab_alloc(ctx, dlab_marks_words(rules.consumers), sizeof *w->concerned);
     w->consumers = dlab_alloc(ctx, rules.consumers, sizeof *w->consumers);
     w->progress = dlab_alloc(ctx, rules.partitions, sizeof *w->progress);

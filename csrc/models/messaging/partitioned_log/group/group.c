@@ -198,7 +198,9 @@ void dlab_group_heartbeat(dlab_group *g, uint32_t c)
 /* With the planted bug, another member can move the committed offset, so each commit has to set it again. */
 static void mark_committed(const dlab_group *g, uint32_t c, uint32_t at)
 {
-    if (!g->rules.no_revoke) dlab_group_unmark(g, c, DLAB_CURSOR_UNCOMMITTED, at);
+    const dlab_group_cursor *k = &dlab_group_cursors(g, c)[at];
+    if (dlab_group_has_marks(g, c) && !g->rules.no_revoke && k->position == k->fetched)
+        dlab_group_unmark(g, c, DLAB_CURSOR_UNCOMMITTED, at);
 }
 
 bool dlab_group_uncommitted(const dlab_group *g, uint32_t c)
@@ -406,7 +408,6 @@ void dlab_group_put_back(dlab_group *g, uint32_t c)
 {
     dlab_group_cursor *k = &dlab_group_cursors(g, c)[g->members[c].at];
     k->fetched = k->position;
-    dlab_group_mark(g, c, DLAB_CURSOR_UNCOMMITTED, g->members[c].at);
     next_record(g, c);
 }
 

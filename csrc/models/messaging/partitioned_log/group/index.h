@@ -12,7 +12,7 @@ enum { DLAB_GROUP_FEW_CURSORS = 16 };
 typedef enum dlab_cursor_mark {
     DLAB_CURSOR_UNREAD,      /* a poll may find records, or have to reset it */
     DLAB_CURSOR_IN_BATCH,    /* `begin` may differ from `fetched` */
-    DLAB_CURSOR_UNCOMMITTED, /* `saved` may differ from `fetched` */
+    DLAB_CURSOR_UNCOMMITTED, /* `saved` or `position` may differ from `fetched` */
     DLAB_CURSOR_BEHIND,      /* its partition may not have caught up since an outage */
     DLAB_CURSOR_MARKS
 } dlab_cursor_mark;

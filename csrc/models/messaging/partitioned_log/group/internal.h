@@ -64,6 +64,7 @@ typedef struct consumer {
     bool busy; /* an event of its poll loop is scheduled */
     bool heartbeat_scheduled, deadline_scheduled;
     bool retired;
+    int64_t backlog; /* what its cursors add to the lag, or take from it */
     double slowness; /* factor on its service times */
 } consumer;
 
@@ -98,7 +99,10 @@ typedef struct group_run {
     bool changed;        /* all consumers have to react */
     uint64_t *concerned; /* the set of single consumers that have to */
     bool some_concerned;
-    bool disturbed; /* something has happened that may repeat records */
+    bool members_shown; /* a scene has the coordinator's current state */
+    uint64_t *moved;    /* in a graph: the set of consumers whose `backlog` is out of date */
+    int64_t backlog;    /* the sum of theirs */
+    bool disturbed;     /* something has happened that may repeat records */
     int64_t heartbeat_ns, counted_ns, drain_ns, lag;
     dlab_sampler service;
     dlab_rng rng, id_rng;
@@ -124,12 +128,19 @@ void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, 
 /* Let a consumer, or DLAB_GROUP_EVERYBODY, react to a change at the end of the current event. */
 static inline void concern(group_run *w, uint32_t c)
 {
+    w->members_shown = false;
     if (!w->selective || c == DLAB_GROUP_EVERYBODY) {
         w->changed = true;
         return;
     }
     dlab_marks_add(w->concerned, c);
     w->some_concerned = true;
+}
+
+/* Call when a consumer's share of the backlog may change. */
+static inline void outdate_backlog(group_run *w, uint32_t c)
+{
+    if (w->moved != NULL && c != DLAB_LOG_NONE) dlab_marks_add(w->moved, c);
 }
 
 /* Call `visit` for each cursor of a partition. Only a consumer that was expelled has one beside the owner. */
@@ -187,7 +198,7 @@ void dlab_consumers_crash(group_run *w, uint32_t c);
 /* For a scene (scene.c): show a consumer's partitions and positions, and the offsets and the reader of a
  * partition. */
 void dlab_consumers_open_scene(const group_run *w);
-void dlab_consumers_show(const group_run *w, uint32_t c);
+void dlab_consumers_show(group_run *w, uint32_t c);
 void dlab_consumers_show_shutdown(const group_run *w, uint32_t c);
 void dlab_consumers_show_partition(const group_run *w, uint32_t p);
 /* Let the scene forget the records far behind the committed offset. */

@@ -326,6 +326,7 @@ static void trace_state(group_run *w, uint32_t c)
 void dlab_consumers_loop(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
+    outdate_backlog(w, c);
     for (bool more = true; more && !me->busy && !w->log->ctx->err.code && !dlab_step(w->log->ctx, 1);) {
         if (me->polled_ns >= 0 && !dlab_group_in_batch(&w->group.members[c])) {
             dlab_ratio_add(&w->m->late_polls, 0, 1);

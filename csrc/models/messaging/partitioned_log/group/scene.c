@@ -7,12 +7,13 @@ enum { PARTITIONS_NAMED = 3, CONSUMERS_LINKED = 5 };
 
 /* The coordinator's members, and how many of them a rebalance still waits for. A single consumer has nobody
  * to share with, so its scene leaves the coordinator out. */
-static void show_coordinator(const group_run *w)
+static void show_coordinator(group_run *w)
 {
     const dlab_group *g = &w->group;
     const uint32_t actor = dlab_log_coordinator_node(w->log);
     uint32_t members = 0, awaited = 0;
-    if (g->rules.consumers < 2) return;
+    if (g->rules.consumers < 2 || w->members_shown) return;
+    w->members_shown = true;
     for (uint32_t s = 0; s < DLAB_GROUP_SESSIONS * g->rules.consumers; s++) {
         members += g->sessions[s].open;
         awaited += g->sessions[s].open && g->barrier->rebalancing && !g->sessions[s].joined;
@@ -30,7 +31,7 @@ void dlab_consumers_open_scene(const group_run *w)
         dlab_scene_link(w->log->ctx->scene, 0, actor, w->first_node + c, "connection");
 }
 
-void dlab_consumers_show(const group_run *w, uint32_t c)
+void dlab_consumers_show(group_run *w, uint32_t c)
 {
     dlab_scene *s = w->log->ctx->scene;
     const dlab_group_member *m = &w->group.members[c];
@@ -41,6 +42,7 @@ void dlab_consumers_show(const group_run *w, uint32_t c)
     for (uint32_t i = 0; i < m->owned; i++) {
         const dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[i];
         if (m->owned <= PARTITIONS_NAMED) dlab_append(&to, "%sP%u", i > 0 ? " " : "", k->partition);
+        else if (k->partition >= DLAB_SCENE_ROLE_MAX) break;
         if (w->progress[k->partition].owner == c)
             dlab_scene_value(s, now, dlab_log_partition_actor(k->partition), "position", (double)k->position);
     }

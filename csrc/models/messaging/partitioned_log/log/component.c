@@ -163,19 +163,33 @@ static int64_t unsettled_offsets(const cluster *c, const partition *p)
     return most;
 }
 
+/* Records in requests that a broker has yet to serve. */
+static int64_t count_unserved(cluster *c)
+{
+    int64_t sum = 0;
+    for (list_place *at = c->sending, *next; at != NULL; at = next) {
+        const connection *k = OWNER(connection, sending, at);
+        next = at->next;
+        if (k->served == k->request_parts.count) list_leave(at);
+        for (uint32_t i = k->served; !k->broken && i < k->request_parts.count; i++)
+            sum += request_part_at(k, i)->entry.records;
+    }
+    return sum;
+}
+
 static int64_t count_backlog(void *self)
 {
     cluster *c = ((log_component *)self)->c;
     int64_t sum = 0;
-    charge(c, c->log.partitions / 64);
     for (const dlab_log_part *part = c->parts; part < c->parts + c->part_count; part++)
         if (part->backlog != NULL) sum += part->backlog(part->self);
-    for (uint32_t n = 0; n < c->log.partitions; n++) sum += unsettled_offsets(c, &c->partitions[n]);
-    if (c->p.acks != DLAB_LOG_ACKS_NONE) return sum;
-    for (const connection *k = c->connections; k < c->connections + c->producer_count * c->broker_count; k++)
-        for (uint32_t i = k->served; !k->broken && i < k->request_parts.count; i++)
-            sum += request_part_at(k, i)->entry.records;
-    return sum;
+    const uint32_t count = c->log.partitions;
+    for (uint32_t n = 0; (n = dlab_marks_next(c->unsettled, n, count)) < count; n++) {
+        const int64_t offsets = unsettled_offsets(c, &c->partitions[n]);
+        if (offsets == 0) dlab_marks_remove(c->unsettled, n);
+        sum += offsets;
+    }
+    return sum + (c->p.acks == DLAB_LOG_ACKS_NONE ? count_unserved(c) : 0);
 }
 
 /* --- The run -------------------------------------------------------------------------------------------- */

@@ -10,6 +10,7 @@
 #include "engine/scene/scene.h"
 #include "engine/sim/node_faults.h"
 #include "models/messaging/partitioned_log/log/log.h"
+#include "models/messaging/partitioned_log/log/marks.h"
 #include "models/messaging/partitioned_log/log/queues.h"
 #include "models/messaging/partitioned_log/log/rules.h"
 
@@ -133,6 +134,7 @@ typedef struct connection {
     uint32_t producer, broker, in_flight, generation, serving;
     list_place *queues; /* the active ones that send here */
     list_place waiting; /* at the replica whose watermark its current request waits for */
+    list_place sending; /* with acks = none: among the connections that may have requests under way */
     int64_t ready_at, wire_free_at, request_at, reply_at, closed_at;
     bool open, broken, timed; /* broken: it has failed, but the producer does not know yet */
 } connection;
@@ -166,6 +168,7 @@ typedef struct partition {
     uint32_t read_from;             /* the broker that consumers take for the leader */
     int64_t readers_at;             /* when they look for another */
     const replica *recorded_leader; /* the one that a scene knows of */
+    uint32_t first_fate, last_fate; /* the batches that a scene knows of; NONE: it knows of none */
     bool writable, timed;
 } partition;
 
@@ -177,10 +180,12 @@ typedef struct broker {
     int64_t silent_at; /* since when its connections neither answer nor close; NEVER if they do */
     version known;
     dlab_handle session;
+    uint32_t recorded_leads; /* partitions that it leads in a scene */
 } broker;
 
 /* What a scene knows of a batch: its copies in each replica, and what has become of its acknowledgement. */
 typedef struct batch_fate {
+    uint32_t later; /* the next batch of its partition, or NONE */
     uint8_t copies[DLAB_LOG_REPLICAS_MAX];
     bool acknowledged, in_transit; /* in_transit: acknowledged with acks = none, and not served yet */
     uint8_t verdict;
@@ -207,6 +212,7 @@ typedef struct cluster {
     producer_state *producers;
     uint64_t *selected, *spare; /* space to sort a number for each partition or producer; no hook uses it */
     connection *connections;
+    list_place *sending;
     version version;
     DLAB_TYPED_ROWS(election) elections;
     metadata *metadata;                       /* by producer */
@@ -228,6 +234,7 @@ typedef struct cluster {
     DLAB_TYPED_ROWS(batch_fate) fates;     /* by batch, for a scene */
     int64_t endangered;                    /* acknowledged records that a scene shows as missing or lost */
     DLAB_TYPED_ROWS(journal_entry) journal;
+    uint64_t *unsettled;             /* in a graph: the set of partitions that may have a backlog */
     struct log_component *component; /* in a graph, once it serves */
 } cluster;
 

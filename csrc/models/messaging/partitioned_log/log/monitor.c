@@ -39,6 +39,7 @@ void dlab_log_monitor_replica(cluster *c, partition *p, replica *r)
 {
     const bool leads = dlab_log_leads(&r->state);
     const uint32_t end = leads ? dlab_log_readable(&c->rules, &r->state) : r->state.watermark;
+    if (c->unsettled != NULL) dlab_marks_add(c->unsettled, p->number);
     if (recording(c)) dlab_log_show_replica(c, p, r, "leader");
     /* A deposed leader that is its own ISR may still commit entries that an unclean successor lacks. */
     if (r->checked > end || r->state.epoch < p->guaranteed_from) r->checked = end;
@@ -90,6 +91,7 @@ void dlab_log_monitor_control(cluster *c, partition *p)
     dlab_ratio_add(&c->m->writable, p->writable, dlab_seconds(until - p->measured_at));
     dlab_ratio_add(&c->m->isr_size, p->isr_size, dlab_seconds(until - p->measured_at));
     p->measured_at = until;
+    if (c->unsettled != NULL) dlab_marks_add(c->unsettled, p->number);
 
     const uint32_t size = dlab_log_set_size(p->control.isr);
     if (size != p->isr_size) note(c, DLAB_LOG_ISR_CHANGED, c->broker_count, p->number, size);

@@ -281,9 +281,12 @@ static void send_request(cluster *c, connection *k, uint32_t count)
                                                                     c->brokers[k->broker].faults.slow));
     schedule_for(c, k, k->request_at, ON_REQUEST);
     schedule_timeout(c, k);
-    if (acks_of(c, k->producer) != DLAB_LOG_ACKS_NONE) k->in_flight++;
-    else
-        for (uint32_t i = 0; i < count; i++) settle(c, (uint32_t)c->selected[i], true);
+    if (acks_of(c, k->producer) != DLAB_LOG_ACKS_NONE) {
+        k->in_flight++;
+        return;
+    }
+    if (k->sending.from == NULL) list_enter(&c->sending, &k->sending);
+    for (uint32_t i = 0; i < count; i++) settle(c, (uint32_t)c->selected[i], true);
 }
 
 static void send_what_is_due(cluster *c, connection *k)
@@ -413,6 +416,7 @@ static void close_connection(cluster *c, connection *k)
         take_answer(c, request_part_at(k, i), DLAB_LOG_IS_IN_DOUBT);
     k->request_parts.count = 0;
     list_leave(&k->waiting);
+    list_leave(&k->sending);
     *k = (connection){ .request_parts = k->request_parts,
                        .queues = k->queues,
                        .producer = k->producer,

@@ -127,6 +127,7 @@ static int open_partitions(cluster *c, dlab_ctx *ctx)
 {
     const uint32_t n = c->log.partitions;
     replica *replicas = dlab_alloc(ctx, n * c->rules.replicas, sizeof *replicas);
+    if (ctx->port != NULL) c->unsettled = dlab_alloc(ctx, dlab_marks_words(n), sizeof *c->unsettled);
     c->log.views = dlab_alloc(ctx, n, sizeof *c->log.views);
     if (failed(c) || (c->partitions = dlab_alloc(ctx, n, sizeof *c->partitions)) == NULL)
         return ctx->err.code;
@@ -135,6 +136,7 @@ static int open_partitions(cluster *c, dlab_ctx *ctx)
         c->partitions[i] = (partition){ .control = dlab_log_control_of(&c->rules),
                                         .replicas = replicas,
                                         .number = i,
+                                        .first_fate = NONE,
                                         .isr_size = c->rules.replicas };
         for (uint32_t r = 0; r < c->rules.replicas; r++)
             *replicas++ = (replica){ .state = { .self = r, .leader = NOBODY },

@@ -24,8 +24,13 @@ static dlab_place view_of(uint32_t number)
 static batch_fate *fate_of(cluster *c, uint32_t id)
 {
     dlab_ctx *ctx = c->log.ctx;
-    if (dlab_rows_extend(&c->fates, c->batches.count - c->fates.count, ctx->arena.memory, &ctx->err))
-        return NULL;
+    for (uint32_t next = (uint32_t)c->fates.count; next < c->batches.count; next++) {
+        partition *p = &c->partitions[batch_at(c, next)->partition];
+        if (dlab_rows_push(&c->fates, ctx->arena.memory, &ctx->err, (batch_fate){ .later = NONE }))
+            return NULL;
+        *(p->first_fate == NONE ? &p->first_fate : &c->fates.rows[p->last_fate].later) = next;
+        p->last_fate = next;
+    }
     return &c->fates.rows[id];
 }
 
@@ -163,9 +168,10 @@ static void show_leadership(const cluster *c, uint32_t number)
 {
     char text[WORDS_MAX];
     dlab_appender to = dlab_appender_of(text, sizeof text);
-    uint32_t count = 0;
-    for (const partition *p = c->partitions; p < c->partitions + c->log.partitions; p++)
-        if (p->recorded_leader != NULL && p->recorded_leader->broker == number && ++count <= PARTITIONS_NAMED)
+    const uint32_t count = c->brokers[number].recorded_leads;
+    for (const partition *p = c->partitions;
+         count <= PARTITIONS_NAMED && p < c->partitions + c->log.partitions; p++)
+        if (p->recorded_leader != NULL && p->recorded_leader->broker == number)
             dlab_append(&to, " P%u", p->number);
     if (count > PARTITIONS_NAMED) (void)snprintf(text, sizeof text, " %u partitions", count);
     dlab_scene_state(scene_of(c), now(c), number, "duty=leads%s", count > 0 ? text : " nothing");
@@ -176,10 +182,11 @@ static void show_election(cluster *c, partition *p)
     const replica *before = p->recorded_leader, *leader = p->recorded_leader = leader_of(p);
     selection missing = { 0 };
     char text[WORDS_MAX];
+    if (before != NULL) c->brokers[before->broker].recorded_leads--;
+    if (leader != NULL) c->brokers[leader->broker].recorded_leads++;
     if (before != NULL) show_leadership(c, before->broker);
     if (leader != NULL) show_leadership(c, leader->broker);
-    for (uint32_t id = 0; id < c->fates.count; id++) {
-        if (batch_at(c, id)->partition != p->number) continue;
+    for (uint32_t id = p->first_fate; id != NONE; id = c->fates.rows[id].later) {
         show_acknowledged(c, id);
         if (c->fates.rows[id].verdict > SAVED) include(c, &missing, id);
     }
