@@ -89,11 +89,41 @@ static void begin_batch(cluster *c, batch_queue *l, uint32_t record)
     schedule_expiry(c, l);
 }
 
+/* The state of a large topic does not fit into the processor's caches, and a batch would wait for each piece
+ * in turn. So it is loaded ahead: the partition when a record is made, and its logs when the batch is sent. */
+enum { CACHED_PARTITIONS = 512, CACHE_LINE = 64 };
+
+static inline __attribute__((always_inline)) void prefetch(const void *start, size_t size)
+{
+    for (size_t at = 0; at < size + CACHE_LINE; at += CACHE_LINE)
+        __builtin_prefetch((const void *)((uintptr_t)start + at));
+}
+
+static inline __attribute__((always_inline)) void prefetch_partition(const cluster *c,
+                                                                     const dlab_log_record *r)
+{
+    const size_t copies = c->rules.replicas;
+    prefetch(connection_at(c, r->producer, r->partition % c->broker_count), sizeof(connection));
+    prefetch(&c->partitions[r->partition], sizeof(partition));
+    prefetch(c->partitions->replicas + r->partition * copies, copies * sizeof(replica));
+    __builtin_prefetch(&c->log.views[r->partition]);
+}
+
+static inline __attribute__((always_inline)) void prefetch_logs(const cluster *c, const partition *p)
+{
+    for (const replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++)
+        if (r->state.length > 0) prefetch(entries(r) + r->state.length - 1, sizeof(dlab_log_entry));
+    if (p->shown.count == 0) return;
+    __builtin_prefetch(p->shown.rows + p->shown.count);
+    __builtin_prefetch(p->slots.rows + p->slots.count);
+}
+
 void dlab_log_send(dlab_topic *log, uint32_t record)
 {
     cluster *c = cluster_of(log);
     if (record == NONE) return;
     const dlab_log_record *r = &log->records[record];
+    if (log->partitions > CACHED_PARTITIONS) prefetch_partition(c, r);
     batch_queue *l = dlab_log_queue(c, r->producer, r->partition);
     if (l == NULL) return;
     batch *b = l->newest == NONE ? NULL : batch_at(c, l->newest);
@@ -223,6 +253,7 @@ static void pack(cluster *c, connection *k, uint32_t id)
 {
     batch *b = batch_at(c, id);
     batch_queue *l = b->queue;
+    if (c->log.partitions > CACHED_PARTITIONS) prefetch_logs(c, &c->partitions[b->partition]);
     if (b->state == BATCH_FRESH) b->sequence = l->sequence++;
     else if (l->identity == 0) l->retry = b->below;
     set_state(l, b, BATCH_IN_FLIGHT);
