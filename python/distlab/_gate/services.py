@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Callable
 from functools import lru_cache
 from typing import NamedTuple
@@ -18,6 +19,7 @@ LASTING = 30  # longer than the requests arrive; it must end, because a caller m
 OVERLOAD, OVERLOAD_SECONDS = 10, 5
 PILOT_JOBS = 1000
 RATE_MIN = 50  # below it all times are stretched, so that a run has enough requests
+FEW_SERVICES, EXAMINED_OF_MANY = 64, 8  # in a larger graph, a line examines only some of the services
 
 Found = list[tuple[str, str, str]]
 
@@ -33,6 +35,18 @@ class Graph(NamedTuple):
     has_rows: bool
     text: str
     models: list[str]  # of each row; empty unless it is a component
+    callers: list[int]  # the number of services that call each row
+    by_replica: list[bool]  # whether the faults of each row affect single replicas
+
+    def examined(self, rows: list[int]) -> list[int]:
+        """The services that get an injection: all, or in a large graph those with the most callers."""
+        if len(self.names) <= FEW_SERVICES or len(rows) <= EXAMINED_OF_MANY:
+            return rows
+        warn(
+            f"in a graph of more than {FEW_SERVICES} services, a standard line examines only the "
+            f"{EXAMINED_OF_MANY} with the most callers: add your own lines for others"
+        )
+        return sorted(rows, key=lambda row: -self.callers[row])[:EXAMINED_OF_MANY]
 
     def cell(self, row: int, change: str) -> str:
         """A change of one service."""
@@ -43,6 +57,7 @@ class Graph(NamedTuple):
         scopes = [
             self.cell(row, f"fault_scope={'replica' if row == replicas_of else 'service'}")
             for row in range(len(self.names))
+            if len(self.names) <= FEW_SERVICES or row == replicas_of or self.by_replica[row]
         ]
         scopes += [
             self.cell(row, "model.faults=none")
@@ -81,7 +96,7 @@ def graph_of(text: str) -> Graph:
     model, row, pool = read(text)
     given = {
         name: params.decode(model, model.field(name), row, pool)
-        for name in ("topology", "optional", "load", "arrival_rate")
+        for name in ("topology", "optional", "fault_scope", "load", "arrival_rate")
     }
     rate = float(given["arrival_rate"])
     if given["load"] != "open":
@@ -89,21 +104,30 @@ def graph_of(text: str) -> Graph:
     load = "clients" if given["load"] in ("closed", "paced") else "arrival_rate"
     rows = given["topology"]
     if rows is None or not len(rows):
-        return Graph(["service"], [0], [], rate, load, False, text, [""])
+        return Graph(["service"], [0], [], rate, load, False, text, [""], [0], [False])
     names = [str(name) for name in rows["name"]]
     optional = [bool(given["optional"] if cell < 0 else cell) for cell in rows["optional"]]
-    required = [0]
+    number = {name or str(row): row for row, name in enumerate(names)}
+    calls = [[number[name] for name in str(cell).split("|") if name] for cell in rows["calls"]]
+    required, seen = [0], {0}
     spare: list[int] = []
     for caller in required:  # grows while it is walked
-        for callee in (names.index(name) for name in str(rows["calls"][caller]).split("|") if name):
-            if callee not in required + spare:
+        for callee in calls[caller]:
+            if callee not in seen:
+                seen.add(callee)
                 (spare if optional[callee] else required).append(callee)
-    return Graph(names, required, spare, rate, load, True, text, rows["model"].tolist())
+    callers = Counter(callee for callees in calls for callee in set(callees))
+    scopes = model.field("fault_scope").choices
+    by_replica = [(given["fault_scope"] if k < 0 else scopes[k]) == "replica" for k in rows["fault_scope"]]
+    return Graph(
+        names, required, spare, rate, load, True, text, rows["model"].tolist(),
+        [callers[row] for row in range(len(names))], by_replica,
+    )  # fmt: skip
 
 
 def _dependencies(graph: Graph) -> list[int]:
     """A single service is the dependency of its clients."""
-    return graph.required[1:] or graph.required
+    return graph.examined(graph.required[1:] or graph.required)
 
 
 def each_replica(kind: str) -> Callable[[str], Found]:
@@ -111,7 +135,7 @@ def each_replica(kind: str) -> Callable[[str], Found]:
 
     def injections(text: str) -> Found:
         graph = graph_of(text)
-        return [found for k in graph.required for found in graph.aimed(kind, k, one=True)]
+        return [found for k in graph.examined(graph.required) for found in graph.aimed(kind, k, one=True)]
 
     return injections
 
@@ -128,7 +152,7 @@ def transient_errors(text: str) -> Found:
 def optional_hang(text: str) -> Found:
     """Each optional service stops replying."""
     graph = graph_of(text)
-    return [found for k in graph.optional for found in graph.aimed("pause", k)]
+    return [found for k in graph.examined(graph.optional) for found in graph.aimed("pause", k)]
 
 
 def outage(text: str) -> Found:

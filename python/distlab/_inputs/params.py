@@ -471,6 +471,7 @@ def changed(model, row, pool, but=()):
     for field in model.fields:
         if field.name in but:
             continue
-        if written(model, field, row, pool) != written(model, field, base, own.arrays):
+        resized = field.type == "table" and row[field.name]["count"] != base[field.name]["count"]
+        if resized or written(model, field, row, pool) != written(model, field, base, own.arrays):
             out[field.name] = decode(model, field, row, pool)
     return out

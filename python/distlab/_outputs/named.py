@@ -159,7 +159,10 @@ def of_sweep(sweep: StoredSweep, name: str) -> tuple[Part, str]:
     model, known = sweep.model, sweep._cache.setdefault("parts", {})
     if name not in known:
         output, keys = locate(model, name, sweep._rows, sweep._pool)
-        kept = _usable(model, name, output, sweep.tables, sweep._cells)
+        usable, metric = sweep._cache.setdefault("usable", {}), (output, name.rpartition(".")[2])
+        if metric not in usable or output == dotted.COMPONENTS:  # each component has its own metrics
+            usable[metric] = _usable(model, name, output, sweep.tables, sweep._cells)
+        kept = usable[metric]
         table = _repeated_once(sweep, output) if kept is None else (*kept, sweep.tables[output]["row"])
         known[name] = _part(model, name, output, keys, table, sweep.reps)
     return known[name], dotted.result(model, name).column.name

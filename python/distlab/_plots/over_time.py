@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 
 SHOWN = ("double", "int", "bool", "ratio")  # types of columns that are one number in each row
+LABELS_MAX, LABELS_OF_MANY = 64, 20  # of more rows than the first number, about the second get a label
 
 
 class Grid(NamedTuple):
@@ -77,7 +78,9 @@ def paint(
     image = ax.pcolormesh(
         grid.edges, rows, np.ma.masked_invalid(grid.values), cmap="viridis", vmin=0, vmax=most
     )
-    ax.set_yticks(range(len(grid.keys)), names or [str(k) for k in grid.keys])
+    labels = list(names or map(str, grid.keys))
+    every = 1 if len(labels) <= LABELS_MAX else len(labels) // LABELS_OF_MANY
+    ax.set_yticks(range(0, len(labels), every), labels[::every])
     ax.set_ylim(rows[-1], rows[0])
     ax.grid(False)
     ax.set_xlabel("Time (s)")

@@ -26,7 +26,8 @@ def command(argv: list[str]) -> int:
             call.setdefault(role, []).append(path)
         else:
             files.append(text)
-    for names, read in (("brokers", "consumers"), run._integer), (("arrival_rate", "record_size"), run._real):
+    counts = ("brokers", "consumers", "producers")
+    for names, read in (counts, run._integer), (("arrival_rate", "record_size"), run._real):
         call |= {name: read(name, getattr(args, name)) for name in names if getattr(args, name) is not None}
     result = whatif_kafka(
         *files,
@@ -72,6 +73,7 @@ def _parser() -> Parser:
     parser.add_argument("--no-advice", action="store_true", help="do not search for settings that help")
     parser.add_argument("--brokers", metavar="N", help="brokers (default: 3, or as many as replicas)")
     parser.add_argument("--consumers", metavar="N", help="members of the group (default 2)")
+    parser.add_argument("--producers", metavar="N", help="producers, which share the load (default 1)")
     parser.add_argument("--arrival-rate", metavar="R", help="records per second (default 100)")
     parser.add_argument("--record-size", metavar="B", help="bytes per record (default 1000)")
     parser.add_argument("--process-time", metavar="T", help="time to process a record (default 0.1ms)")

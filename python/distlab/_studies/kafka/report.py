@@ -247,10 +247,11 @@ class KafkaWhatIf(Judged):
 
     def head(self) -> str:
         """One line on what was simulated."""
+        senders = f"{many} producers, " if (many := self._trials.workload.get("producers")) else ""
         return (
-            "Kafka {version} (simulated): {brokers} brokers, {arrival_rate:g} records/s of "
+            "Kafka {version} (simulated): {brokers} brokers, {senders}{arrival_rate:g} records/s of "
             "{record_size:g} bytes, mean of {reps} runs, seed {seed}"
-        ).format(version=VERSION, **self._trials.workload, **self._trials.call)
+        ).format(version=VERSION, senders=senders, **self._trials.workload, **self._trials.call)
 
     def _cell(self, column: str, label: str) -> str:
         text = _count(self.value(column, label)[0]) + (" s" if self.column(column).unit else "")

@@ -12,6 +12,7 @@ import numpy as np
 from distlab._base.aliases import FilePath, Quantity
 from distlab._base.checks import DistlabWarning, check_seed, integer, one_of, real, seconds
 from distlab._engine.sweep import sweep
+from distlab._inputs.model import find
 from distlab._real.products.kafka.config import JAVA, LIBRDKAFKA, MODEL, Config, Doubt
 from distlab._real.products.kafka.settings import OVERRIDDEN_BY
 from distlab._studies.kafka.failures import LENGTHS, broker_failures, chosen, consumer_failures, remedies
@@ -113,6 +114,7 @@ def whatif_kafka(
     advice: bool = True,
     brokers: int | None = None,
     consumers: int = 2,
+    producers: int = 1,
     arrival_rate: float = 100,
     record_size: float = 1000,
     process_time: Quantity | None = None,
@@ -142,7 +144,7 @@ def whatif_kafka(
         Such as "disk_loss.lost <= 0", or "duplicated <= base" for the sum over all failures.
     advice : bool
         Whether to search for the settings that help.
-    brokers, consumers, arrival_rate, record_size, process_time
+    brokers, consumers, producers, arrival_rate, record_size, process_time
         What the files do not say. By default there are 3 brokers, or as many as replicas, and a consumer
         needs "0.1ms" to process a record.
     reps, seed, confidence, threads, progress
@@ -153,7 +155,9 @@ def whatif_kafka(
     stated = {None: files, "broker": broker, "topic": topic, "producer": producer, "consumer": consumer}
     found = _read(stated, client)
     configs = _configs(found, overrides, variants)
-    workload = _workload(configs, brokers, consumers, arrival_rate, record_size, process_time)
+    workload = _workload(configs, brokers, consumers, arrival_rate, record_size, process_time) | _producers(
+        producers
+    )
     _check_size(found, workload["record_size"])
     call = {"reps": integer("reps", reps, 2, 100_000), "seed": check_seed(seed), "confidence": confidence}
     lengths = chosen(failures or [])
@@ -215,6 +219,16 @@ def _configs(
     return configs
 
 
+def _most(name: str) -> int:
+    return int(find(MODEL).field(name).max)
+
+
+def _producers(count: int) -> dict[str, int]:
+    """Each key belongs to one producer, so all get as many keys as a single one has."""
+    count = integer("producers", count, 1, _most("producers"))
+    return {"producers": count, "keys": count * int(find(MODEL).field("keys").default)} if count > 1 else {}
+
+
 def _workload(
     configs: dict[str, Config],
     brokers: int | None,
@@ -224,7 +238,7 @@ def _workload(
     time: Quantity | None,
 ) -> dict[str, Any]:
     replicas = max(config.parameters["replication_factor"] for config in configs.values())
-    brokers = max(3, replicas) if brokers is None else integer("brokers", brokers, 1, 32)
+    brokers = max(3, replicas) if brokers is None else integer("brokers", brokers, 1, _most("brokers"))
     if brokers < replicas:
         raise ValueError(f"a replication factor of {replicas} needs at least as many brokers, got {brokers}")
     service = (
@@ -232,7 +246,7 @@ def _workload(
     )
     return service | {
         "brokers": brokers,
-        "consumers": integer("consumers", consumers, 1, 1000),
+        "consumers": integer("consumers", consumers, 1, _most("consumers")),
         "arrival_rate": real("arrival_rate", rate, 1, 100_000),
         "record_size": real("record_size", size, 1, 1e7),
     }

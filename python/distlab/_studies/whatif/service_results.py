@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from functools import cached_property
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -34,9 +35,10 @@ class Services:
         self.every = list(dict.fromkeys(name for some in names for name in some))
         self.confidence = math.nan
         self._swept: Sweep | None = None
-        self._found: dict[tuple[int, str], tuple[np.ndarray, np.ndarray]] = {}
+        self._found: dict[str, tuple[np.ndarray, np.ndarray]] = {}
+        self._described: dict[str, Column] = {}
 
-    @property
+    @cached_property
     def columns(self) -> dict[str, Column]:
         """The columns that each service has, by name."""
         return {c.name: c for c in self.model.outputs[TABLE].expanded}
@@ -45,10 +47,12 @@ class Services:
         """The description of a column of the model, or of one service."""
         if not isinstance(name, str) or "." not in name:
             return Column(self.model.column(name))
-        service, _, key = name.removeprefix("services.").partition(".")
-        if service not in self.every:
-            raise unknown("service", service, self.every)
-        return self.model.column(f"{service}.{key.removeprefix('row.')}")
+        if name not in self._described:
+            service, _, key = name.removeprefix("services.").partition(".")
+            if service not in self.every:
+                raise unknown("service", service, self.every)
+            self._described[name] = self.model.column(f"{service}.{key.removeprefix('row.')}")
+        return self._described[name]
 
     def tables(self, columns: Iterable[str]) -> list[str]:
         """The output tables to keep for these columns."""
@@ -58,24 +62,20 @@ class Services:
         """(mean, low, high) of a column in one variant, and its value in each repetition."""
         name = self.column(name).name
         service, _, key = name.partition(".")
-        if (point, service) not in self._found:
+        if self._swept is None or service not in self.names[point]:
             return None
-        if dotted.result(self.model, name).of is None:
-            merged, singles = self._found[point, service]
-            return merged[list(self.columns).index(key), :3], singles[key]
-        assert self._swept is not None
-        part, key = named.of_sweep(self._swept, name)
-        return part.merged(key, self.confidence)[point, :3], part.singles()[key][point]
+        if name not in self._found:
+            if dotted.result(self.model, name).of is None:  # all columns of a service have the same rows
+                part, _ = named.of_sweep(self._swept, f"{service}.latency_mean")
+            else:
+                part, key = named.of_sweep(self._swept, name)
+            self._found[name] = part.merged(key, self.confidence)[:, :3], part.singles()[key]
+        merged, singles = self._found[name]
+        return merged[point], singles[point]
 
     def read(self, swept: Sweep) -> None:
-        """Take the values of single repetitions and the merged ones from a sweep that kept the table."""
-        self.confidence, self._swept = swept.confidence, swept
-        for service in self.every:
-            part, _ = named.of_sweep(swept, f"{service}.latency_mean")
-            merged = np.stack([part.merged(key, self.confidence) for key in self.columns], axis=1)
-            for point, both in enumerate(zip(merged, part.singles(), strict=True)):
-                if service in self.names[point]:
-                    self._found[point, service] = both
+        """Take the values from a sweep that kept the table, each when it is first asked for."""
+        self.confidence, self._swept, self._found = swept.confidence, swept, {}
 
     def value(self, name: str, point: int) -> tuple[float, ...]:
         """(mean, low, high) of a column in one variant."""

@@ -284,7 +284,7 @@ def test_every_schedule_is_safe_until_one_setting_changes(safe, change):
     [
         ({"replication_factor": 4}, "brokers = 3"),
         ({"max_in_flight": 6}, "idempotence"),
-        ({"partitions_added": 1020}, "1024"),
+        ({"partitions_added": 16380}, "16384"),
         ({"faults": dl.faults(fault("clog", 0, 1, peer=1))}, "whole brokers"),
     ],
 )
