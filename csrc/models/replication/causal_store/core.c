@@ -105,16 +105,14 @@ double dlab_causal_store_metadata(const dlab_causal_store *c, double dependencie
     return 8 * (c->p.dependency == DLAB_CAUSAL_STORE_VECTOR ? c->sites : dependencies);
 }
 
-static const causal_cell *cells_of(const void *site)
+uint64_t dlab_causal_store_version(const void *site, uint32_t key)
 {
-    return (const causal_cell *)(const void *)((const dlab_causal_store_site *)site + 1);
+    return causal_cells_of(site)[key].version;
 }
-
-uint64_t dlab_causal_store_version(const void *site, uint32_t key) { return cells_of(site)[key].version; }
 
 bool dlab_causal_store_same(const dlab_causal_store *c, const void *site, const void *other)
 {
-    const causal_cell *a = cells_of(site), *b = cells_of(other);
+    const causal_cell *a = causal_cells_of(site), *b = causal_cells_of(other);
     for (uint32_t key = 0; key < c->size.keys; key++)
         if (a[key].version != b[key].version || a[key].value != b[key].value) return false;
     return true;

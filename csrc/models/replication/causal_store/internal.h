@@ -20,6 +20,11 @@ typedef struct causal_cell {
     uint32_t value, unused;
 } causal_cell;
 
+static inline const causal_cell *causal_cells_of(const void *site)
+{
+    return (const causal_cell *)(const void *)((const dlab_causal_store_site *)site + 1);
+}
+
 /* A write that this site accepted, kept for retransmission. */
 typedef struct causal_sent {
     uint64_t version;

@@ -3,6 +3,7 @@
 
 #include "engine/containers/rows.h"
 #include "engine/scene/scene.h"
+#include "models/replication/causal_store/internal.h"
 #include "models/replication/causal_store/run.h"
 
 enum { EVENT_POST = DLAB_EVENT_MODEL, EVENT_WRITE, EVENT_BROWSE, EVENT_PAGE, EVENT_READ_ON };
@@ -79,6 +80,12 @@ static uint32_t pick_idle_user(dlab_causal_store_driver *d, const dlab_world *w,
 static inline int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32_t kind,
                       dlab_causal_store_request o)
 {
+    /* The next two events need the user and the key, which are seldom in the processor's cache. */
+    const char *record =
+        (const char *)dlab_causal_store_user_of(d->store, dlab_world_state(w, d->store->sites), user);
+    __builtin_prefetch(record);
+    __builtin_prefetch(record + offsetof(dlab_causal_store_user, context));
+    if (o.key < d->store->size.keys) __builtin_prefetch(causal_cells_of(dlab_world_state(w, o.site)) + o.key);
     d->people[user].busy = true;
     return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user,
                               dlab_causal_store_request_payload(o));
