@@ -156,7 +156,7 @@ int dlab_session_check_causality(const dlab_sequence *sequence, uint32_t asked, 
     bool *skip = dlab_arena_alloc(&arena, (size_t)index->count + 1, sizeof *skip, err);
     bool *left = dlab_arena_alloc(&arena, (size_t)index->count + 1, sizeof *left, err);
     int code = skip != NULL && left != NULL ? DLAB_OK : DLAB_ENOMEM;
-    if (code == DLAB_OK && sequence->turns == NULL) code = dlab_pasts_trace(&pasts, skip, &unborn, err);
+    if (code == DLAB_OK && sequence->placed == NULL) code = dlab_pasts_trace(&pasts, skip, &unborn, err);
     for (int g = DLAB_GUARANTEE_PRAM; g <= DLAB_GUARANTEE_CAUSAL_MEMORY; g++) index->result->of[g] = unborn;
     if (code == DLAB_OK) code = check_levels(&pasts, asked, skip, left, err);
     dlab_pasts_close(&pasts);

@@ -27,7 +27,7 @@ int dlab_deadlines_open(dlab_deadlines *d, const dlab_sequence *sequence, const 
     const dlab_session_index *index = sequence->index;
     uint32_t longest = 0;
     *d = (dlab_deadlines){ .sequence = sequence, .skip = skip, .causal = causal, .arena = arena };
-    if (sequence->turns == NULL) return DLAB_OK;
+    if (sequence->placed == NULL) return DLAB_OK;
     for (const dlab_session *s = index->sessions; s < index->sessions + index->session_count; s++)
         if (s->end - s->first > longest) longest = s->end - s->first;
     d->urgency = dlab_arena_alloc(arena, dlab_initial_version(index, index->keys), sizeof *d->urgency, err);
@@ -89,7 +89,7 @@ static uint32_t list_reads(dlab_deadlines *d, const dlab_session *s)
 
 /* A write is due before the next read in its key's list. Skip the reads of writes that the pass has left
  * behind, and note the link if a read of an earlier version remains. */
-static void note_backward(dlab_deadlines *d, const dlab_turn *write, uint32_t rank, uint32_t urgency,
+static void note_backward(dlab_deadlines *d, const dlab_placed *write, uint32_t rank, uint32_t urgency,
                           dlab_error *err)
 {
     due_key *key = &d->keys[write->key];
@@ -101,8 +101,8 @@ static void note_backward(dlab_deadlines *d, const dlab_turn *write, uint32_t ra
 
 /* The urgency of a write at this rank, raised by its link to the first read of its key that it precedes. That
  * read is usually near, and is found without a branch. */
-static inline uint32_t link_write(dlab_deadlines *d, const dlab_turn *write, uint32_t rank, uint32_t urgency,
-                                  dlab_error *err)
+static inline uint32_t link_write(dlab_deadlines *d, const dlab_placed *write, uint32_t rank,
+                                  uint32_t urgency, dlab_error *err)
 {
     due_key *key = &d->keys[write->key];
     due_read *next = d->reads + key->next;
@@ -125,17 +125,17 @@ static inline uint32_t link_write(dlab_deadlines *d, const dlab_turn *write, uin
 /* Find the deadlines of the ranks from `top` down to `lowest`, and the links that point backwards. */
 static void run_pass(dlab_deadlines *d, const dlab_session *s, uint32_t top, uint32_t lowest, dlab_error *err)
 {
-    const dlab_turn *turns = d->sequence->turns;
+    const dlab_placed *placed = d->sequence->placed;
     const uint32_t *at_rank = d->at_rank, *places = d->sequence->place, first_urgency = d->base + s->end;
     uint32_t *urgencies = d->urgency;
     const bool causal = d->causal;
     for (uint32_t i = s->first, end = s->end; i < end; i++) urgencies[places[i]] = first_urgency - i;
     /* The urgencies of the session's own accesses are final, so PRAM needs no other causal edge of a read. */
     for (const uint32_t *i = d->checked; i < d->checked + d->checked_count; i++)
-        raise_urgency(&urgencies[turns[places[*i]].version], first_urgency - *i);
+        raise_urgency(&urgencies[placed[places[*i]].version], first_urgency - *i);
     for (uint32_t rank = top; rank >= lowest; rank--) {
         const uint32_t place = at_rank != NULL ? at_rank[rank] : rank;
-        const dlab_turn *t = &turns[place];
+        const dlab_placed *t = &placed[place];
         uint32_t urgency = urgencies[place];
         if (t->writes) urgency = link_write(d, t, rank, urgency, err);
         else if (causal) raise_urgency(&urgencies[t->version], urgency);
@@ -184,7 +184,7 @@ bool dlab_deadlines_prove(dlab_deadlines *d, uint32_t session, dlab_error *err)
     const dlab_session_index *index = d->sequence->index;
     const dlab_session *s = &index->sessions[session];
     const uint32_t length = s->end - s->first;
-    if (d->sequence->turns == NULL || length == 0) return length == 0;
+    if (d->sequence->placed == NULL || length == 0) return length == 0;
     restore(d, session);
     for (int pass = 0; pass < PASSES_MAX && d->base < UINT32_MAX - length; pass++) {
         const uint32_t top = ranks_of(d)[s->end - 1], lowest = list_reads(d, s);

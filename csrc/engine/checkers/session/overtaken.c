@@ -35,10 +35,10 @@ static inline uint64_t bit_of(const flow *f, uint32_t version)
 /* Reads and writes come in no pattern, so they are told apart by masks instead of branches. */
 static void find_suspects(flow *f)
 {
-    const dlab_turn *turns = f->sequence->turns;
+    const dlab_placed *placed = f->sequence->placed;
     uint64_t *replaced = f->replaced, *of_key = f->of_key;
     for (uint32_t at = f->from, to = f->to; at <= to; at++) {
-        const dlab_turn t = turns[at];
+        const dlab_placed t = placed[at];
         const uint64_t writes = -(uint64_t)t.writes, bit = bit_of(f, t.version);
         of_key[t.key] |= bit & writes;
         replaced[at] = replaced[t.before] | (replaced[t.version] & ~writes) | (of_key[t.key] & writes);
@@ -47,12 +47,12 @@ static void find_suspects(flow *f)
 }
 
 /* The versions of the batch that are older than this write by the order that the caller trusts. */
-static uint64_t older_than(const flow *f, const dlab_turn *write)
+static uint64_t older_than(const flow *f, const dlab_placed *write)
 {
     uint64_t older = 0;
     for (uint64_t left = f->of_key[write->key]; left != 0; left &= left - 1) {
         const int lane = __builtin_ctzll(left);
-        const uint32_t other = f->sequence->turns[f->versions[lane]].access;
+        const uint32_t other = f->sequence->placed[f->versions[lane]].access;
         older |= (uint64_t)dlab_session_index_older(f->index, other, write->access) << lane;
     }
     return older;
@@ -63,7 +63,7 @@ static void find_overtaken(flow *f)
     const bool by_causality = f->index->version_order == DLAB_VERSION_ORDER_SESSIONS;
     for (uint32_t k = 0; k < f->count; k++) f->of_key[f->keys[k]] |= UINT64_C(1) << k;
     for (uint32_t at = f->from; at <= f->to; at++) {
-        const dlab_turn *t = &f->sequence->turns[at];
+        const dlab_placed *t = &f->sequence->placed[at];
         const uint64_t replaced = f->replaced[t->before], known = f->known[t->before];
         if (t->writes) {
             f->replaced[at] = replaced | (by_causality ? known & f->of_key[t->key] : older_than(f, t));
@@ -100,7 +100,7 @@ static int run_round(flow *f, void (*pass)(flow *), bool from_own_write, dlab_er
 {
     int code = DLAB_OK;
     for (uint32_t at = 1; at <= f->index->count && code == DLAB_OK && f->work <= f->work_max; at++) {
-        const dlab_turn *t = &f->sequence->turns[at];
+        const dlab_placed *t = &f->sequence->placed[at];
         const uint32_t version = from_own_write ? at : t->version;
         if (!(t->writes & (f->last[version] != 0))) continue;
         if (f->count == 0) f->from = at;
@@ -122,7 +122,7 @@ static bool collect_suspects(flow *f)
     bool any = false;
     for (uint32_t i = 0; i < index->count; i++) {
         if ((s->doubts[i] & DLAB_READ_SUSPECT) == 0) continue;
-        const uint32_t version = s->turns[s->place[i]].version;
+        const uint32_t version = s->placed[s->place[i]].version;
         if (index->at[i].writer == DLAB_INITIAL) s->doubts[i] |= DLAB_READ_OVERTAKEN;
         else if (s->place[i] > f->last[version]) f->last[version] = s->place[i];
         any = any || index->at[i].writer != DLAB_INITIAL;

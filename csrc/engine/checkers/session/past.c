@@ -28,7 +28,7 @@ static int allocate(dlab_pasts *pasts, dlab_error *err)
 {
     const size_t n = (size_t)pasts->index->count + 1;
     pasts->of = dlab_arena_alloc(pasts->arena, n, sizeof *pasts->of, err);
-    pasts->rank = pasts->sequence->turns != NULL
+    pasts->rank = pasts->sequence->placed != NULL
                       ? pasts->sequence->place
                       : dlab_arena_alloc(pasts->arena, n, sizeof *pasts->rank, err);
     if (pasts->of == NULL || pasts->rank == NULL) return DLAB_ENOMEM;
@@ -160,21 +160,21 @@ static uint32_t join_access(dlab_pasts *pasts, uint32_t root, uint32_t access, d
 int dlab_pasts_need(dlab_pasts *pasts, dlab_error *err)
 {
     const dlab_session_index *index = pasts->index;
-    const dlab_turn *turns = pasts->sequence->turns;
+    const dlab_placed *placed = pasts->sequence->placed;
     dlab_error own = { 0 };
     if (pasts->of != NULL) return DLAB_OK;
     (void)allocate(pasts, &own);
     for (uint32_t place = 1; place <= index->count && own.code == DLAB_OK; place++) {
-        const dlab_access *a = &index->at[turns[place].access];
+        const dlab_access *a = &index->at[placed[place].access];
         uint32_t past = 0;
-        if (turns[place].before != 0) {
-            const uint32_t before = turns[turns[place].before].access;
+        if (placed[place].before != 0) {
+            const uint32_t before = placed[placed[place].before].access;
             past = index->at[before].session == a->session ? pasts->of[before]
                                                            : join_access(pasts, 0, before, &own);
         }
         if (a->writer < DLAB_INITIAL && index->at[a->writer].session != a->session)
             past = join_access(pasts, past, a->writer, &own);
-        pasts->of[turns[place].access] = past;
+        pasts->of[placed[place].access] = past;
         if (place % DLAB_SESSION_INDEX_STEPS == 0)
             (void)dlab_session_index_step(index, DLAB_SESSION_INDEX_STEPS, &own);
     }

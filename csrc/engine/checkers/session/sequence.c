@@ -47,7 +47,7 @@ static uint8_t add_write(builder *b, uint32_t write, key_state *key)
 }
 
 /* Give the next access of a session the next place. */
-static inline void add_turn(builder *b, progress *session)
+static inline void add_next(builder *b, progress *session)
 {
     dlab_sequence *s = b->sequence;
     const uint32_t i = session->next++, place = ++b->count;
@@ -63,7 +63,7 @@ static inline void add_turn(builder *b, progress *session)
         s->doubts[i] = initial ? 0 : s->doubts[a->writer];
         b->last_stale[version] = version != key->version ? place : 0;
     }
-    s->turns[place] = (dlab_turn){ i, session->place, version, a->key & INT32_MAX, a->writes };
+    s->placed[place] = (dlab_placed){ i, session->place, version, a->key & INT32_MAX, a->writes };
     s->place[i] = session->place = place;
 }
 
@@ -95,7 +95,7 @@ static inline bool add_with_past(builder *b, uint32_t access)
             if (p->caller == 0) return true;
             session = p->caller - 1;
         } else if ((access = awaited(b, session)) == DLAB_NONE) {
-            add_turn(b, p);
+            add_next(b, p);
         } else {
             progress *other = &b->sessions[b->index->at[access].session];
             if (other->goal != 0) return false;
@@ -123,7 +123,7 @@ int dlab_sequence_open(dlab_sequence *sequence, const dlab_session_index *index,
     dlab_arena scratch = { .memory = index->memory };
     dlab_error own = { 0 };
     *sequence = (dlab_sequence){ .index = index,
-                                 .turns = dlab_arena_take(arena, n, sizeof(dlab_turn), &own),
+                                 .placed = dlab_arena_take(arena, n, sizeof(dlab_placed), &own),
                                  .place = dlab_arena_alloc(arena, n, sizeof(uint32_t), &own),
                                  .doubts = dlab_arena_take(arena, n, sizeof(uint8_t), &own),
                                  .decided = true };
@@ -137,7 +137,7 @@ int dlab_sequence_open(dlab_sequence *sequence, const dlab_session_index *index,
             (void)dlab_sequence_find_overtaken(sequence, b.last_stale, &own);
     } else if (own.code == DLAB_OK) {
         memset(sequence->doubts, DLAB_READ_SUSPECT | DLAB_READ_CONTESTED, n);
-        sequence->turns = NULL;
+        sequence->placed = NULL;
         sequence->decided = false;
     }
     dlab_arena_free(&scratch);

@@ -10,12 +10,12 @@
 
 /* An access at its place in the sequence. Places count from 1, and 0 means none. A version is the place of a
  * write, or dlab_initial_version. */
-typedef struct dlab_turn {
+typedef struct dlab_placed {
     uint32_t access;
     uint32_t before;  /* the place of the access that it follows in its session, or in that of its client */
     uint32_t version; /* the one that a read returned, or the one before a write */
     uint32_t key : 31, writes : 1;
-} dlab_turn;
+} dlab_placed;
 
 /* What the sequence leaves open about a read, as bits. */
 enum {
@@ -31,9 +31,9 @@ enum {
 
 typedef struct dlab_sequence {
     const dlab_session_index *index;
-    dlab_turn *turns; /* by place; NULL: there is no sequence, and every read is suspect and contested */
-    uint32_t *place;  /* for each access */
-    uint8_t *doubts;  /* for each access: DLAB_READ_* */
+    dlab_placed *placed; /* by place; NULL: there is no sequence, and every read is suspect and contested */
+    uint32_t *place;     /* for each access */
+    uint8_t *doubts;     /* for each access: DLAB_READ_* */
     bool decided;
 } dlab_sequence;
 

@@ -123,7 +123,7 @@ static void pasts_are_the_same_in_any_order_and_show_unseen_writes(void **state)
             assert_int_equal(dlab_pasts_trace(&pasts[timed], skip, v.result.of, NULL), DLAB_OK);
         }
         assert_int_equal(dlab_sequence_open(&sequence, &x.index, true, &x.index.arena, NULL), DLAB_OK);
-        assert_non_null(sequence.turns);
+        assert_non_null(sequence.placed);
         pasts[2] = dlab_pasts_of(&sequence, false, &x.index.arena);
         assert_int_equal(dlab_pasts_need(&pasts[2], NULL), DLAB_OK);
         for (uint32_t i = 0; i < x.index.count; i++) {
