@@ -1,6 +1,6 @@
-/* A history is linearizable only if that of each register is. The history of a weakly consistent store soon has
- * a read of a value that was replaced before the read began. So a quick look finds such a read, and the checker
- * is then asked about its register alone. */
+/* A history is linearizable only if that of each register is. The history of a weakly consistent store soon
+ * has a read of a value that was replaced before the read began. So a quick look finds such a read, and the
+ * checker is then asked about its register alone. */
 #include "engine/checkers/linearizability/check.h"
 
 /* The last two writes to a key, as operations plus one. Keys share cells, because it is enough to find one of

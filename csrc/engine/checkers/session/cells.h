@@ -1,5 +1,5 @@
-/* The first stage of an index: the operations of a history as single reads and writes, each read with the write
- * that it returned, and each operation with its session. */
+/* The first stage of an index: the operations of a history as single reads and writes, each read with the
+ * write that it returned, and each operation with its session. */
 #ifndef DISTLAB_CHECKERS_SESSION_CELLS_H
 #define DISTLAB_CHECKERS_SESSION_CELLS_H
 #include "engine/checkers/session/index.h"
@@ -35,7 +35,8 @@ typedef struct dlab_cells {
     dlab_error err;
 } dlab_cells;
 
-/* Read the history of `index`; a failure is left in `err`. dlab_cells_close releases the memory in any case. */
+/* Read the history of `index`; a failure is left in `err`. dlab_cells_close releases the memory in any
+ * case. */
 void dlab_cells_read(dlab_cells *r);
 void dlab_cells_close(dlab_cells *r);
 

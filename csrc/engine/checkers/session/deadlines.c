@@ -6,8 +6,8 @@
 /* A pass may visit this many places for each access of the session. Beyond that, views.c is quicker. */
 enum { PLACES_PER_ACCESS = 48, PASSES_MAX = 4, AHEAD = 4 };
 
-/* A read of the session. The reads of a key lie together, from the last to the first, between two entries that
- * are no reads. */
+/* A read of the session. The reads of a key lie together, from the last to the first, between two entries
+ * that are no reads. */
 typedef struct dlab_due_read {
     uint32_t urgency; /* its own */
     uint32_t rank;    /* of the write that it returned; 0: the initial value */

@@ -34,7 +34,8 @@ typedef struct dlab_session_index {
     dlab_access *at;
     int64_t *versions;  /* for each write, with DLAB_VERSION_ORDER_VALUES */
     int64_t *end_times; /* for each access: the time of `ended` in ns, if a guarantee needs it */
-    /* The last access of each operation, in the order of their returns; those of unknown outcome come last. */
+    /* The last access of each operation, in the order of their returns; those of unknown outcome come
+     * last. */
     uint32_t *endings, ending_count;
     dlab_session *sessions;
     int32_t version_order; /* from the options, or DLAB_VERSION_ORDER_VALUES for lists */

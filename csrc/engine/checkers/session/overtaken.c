@@ -113,8 +113,8 @@ static int run_round(flow *f, void (*pass)(flow *), bool from_own_write, dlab_er
     return code == DLAB_OK && f->count > 0 ? run_batch(f, pass, err) : code;
 }
 
-/* Fill in `last` for the suspect reads, and return whether that took any. Every write is newer than the initial
- * value, so a suspect read of that value is overtaken. */
+/* Fill in `last` for the suspect reads, and return whether that took any. Every write is newer than the
+ * initial value, so a suspect read of that value is overtaken. */
 static bool collect_suspects(flow *f)
 {
     const dlab_session_index *index = f->index;

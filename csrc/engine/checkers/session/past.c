@@ -1,6 +1,6 @@
-/* Pasts as shared trees, and the traversal of a history in causal order. Without a sequence, every session advances until it
- * reads a value whose write has not been reached, and then waits for it. If all remaining sessions wait,
- * their reads form a cycle. */
+/* Pasts as shared trees, and the traversal of a history in causal order. Without a sequence, every session
+ * advances until it reads a value whose write has not been reached, and then waits for it. If all remaining
+ * sessions wait, their reads form a cycle. */
 #include <string.h>
 
 #include "engine/containers/heap.h"

@@ -75,8 +75,9 @@ static inline dlab_past dlab_past_of(const dlab_pasts *pasts, uint32_t access)
 uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past write, uint32_t key,
                           bool versions, uint32_t *out);
 
-/* Compute the past of every access of a history without a sequence. Reads that return a value that nobody wrote, or whose write depends on
- * the read itself, are marked in `skip`, and the first of them becomes the witness in *unborn. */
+/* Compute the past of every access of a history without a sequence. Reads that return a value that nobody
+ * wrote, or whose write depends on the read itself, are marked in `skip`, and the first of them becomes the
+ * witness in *unborn. */
 int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unborn, dlab_error *err);
 
 /* Trace the pasts of a history that has a sequence, unless that has been done. */

@@ -164,7 +164,8 @@ typedef struct dlab_causal_store_request {
     uint32_t site, more, key, value;
 } dlab_causal_store_request;
 
-/* The payload has 4 bits for the site, 14 for `more`, the low 14 and high 6 of the key, and 26 for the value. */
+/* The payload has 4 bits for the site, 14 for `more`, the low 14 and high 6 of the key, and 26 for the
+ * value. */
 enum { CAUSAL_LOW_BITS = 14, CAUSAL_LOW_MAX = (1 << CAUSAL_LOW_BITS) - 1, CAUSAL_VALUE_BITS = 26 };
 _Static_assert(DLAB_KEYS_MAX <= 1 << (CAUSAL_LOW_BITS + 32 - CAUSAL_VALUE_BITS), "a request holds every key");
 static inline uint64_t dlab_causal_store_request_payload(dlab_causal_store_request o)

@@ -132,8 +132,8 @@ static bool keeps_order(const params *p)
                                           : writer != DLAB_CAUSAL_STORE_BY_TRAVELLER);
 }
 
-/* Can an operation take any time? A user's own site answers at once, unless it fetches the value or a fault hits
- * it. */
+/* Can an operation take any time? A user's own site answers at once, unless it fetches the value or a fault
+ * hits it. */
 static bool may_wait(const params *p)
 {
     return p->store.partial_factor < 1 || p->conversation.next_writer == DLAB_CAUSAL_STORE_BY_TRAVELLER ||

@@ -1,4 +1,4 @@
-"""replication.causal_store with a million keys and 10 000 clients, and without the timers it does not need."""
+"""replication.causal_store with a million keys and 10 000 clients, and without needless timers."""
 
 from __future__ import annotations
 
