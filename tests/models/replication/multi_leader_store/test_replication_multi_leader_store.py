@@ -279,7 +279,7 @@ def test_a_million_keys_and_ten_thousand_clients_match_the_replay() -> None:
 
 
 def test_homes_of_a_million_keys_are_linearizable_through_crashes_and_duplicates() -> None:
-    crashes = dl.table([{"time": 1 + site, "kind": "crash", "node": site, "duration": 0.2} for site in (0, 2)])
+    crashes = dl.table([{"time": 1 + i, "kind": "crash", "node": i, "duration": 0.2} for i in (0, 2)])
     homes: dict[str, Any] = {"home_fraction": 1, "read_from": "home", "faults": crashes, "duplicate": 0.2}
     run = dl.run(MODEL, **REAL_SIZE, **homes, partition=0, duration=4, check_history=True)
     assert run.is_linearizable == 1 and run.violations == 0

@@ -248,7 +248,8 @@ def test_a_quorum_of_a_million_keys_and_ten_thousand_users() -> None:
 def test_a_copy_of_a_million_keys_discards_what_an_isolated_home_wrote() -> None:
     """Copies leave out unwritten keys, which must still replace the values that only the old home has."""
     scope: dict[str, Any] = {**REAL_SIZE, **BRIEF, "zipf": 1, "write_fraction": 0.3, "failover_success": 1}
-    run = dl.run(MODEL, **scope, pattern="read_local", outage_kind="isolated", failback_delay=1, keep="history")
+    scope |= {"pattern": "read_local", "outage_kind": "isolated", "failback_delay": 1}
+    run = dl.run(MODEL, **scope, keep="history")
     events = run.tables["history"]
     done = events[events["type"] == 1]
     local = done["process"] % 10_000 < 3333
