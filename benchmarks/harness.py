@@ -52,7 +52,9 @@ def folder() -> tempfile.TemporaryDirectory[str]:
 def built(name: str, *more: str) -> Path:
     """The program NAME.c, with the library as installed and the headers of this tree; more: other flags."""
     program = Path(folder().name, Path(name).name)
-    flags = ["-O3", "-march=native", "-std=gnu11", f"-I{HERE.parent}/csrc", f"-I{HERE.parent}/csrc/include"]
+    # Tuned for Zen, gcc 12 makes the Lindley loop half as fast, which would flatter distlab.
+    tuning = ["-march=native", *(["-mtune=generic"] if name == "limits" else [])]
+    flags = ["-O3", *tuning, "-std=gnu11", f"-I{HERE.parent}/csrc", f"-I{HERE.parent}/csrc/include"]
     library = Path(dl.__file__).parent / "lib/libdistlab.a"
     compiler = os.environ.get("CC", "cc")
     subprocess.run(
