@@ -83,8 +83,8 @@ static dlab_value initial_of(const dlab_plan *p)
 }
 
 /* Does any process make a call before the place of its previous response? Processes that share a cell can
- * cause a false positive, which only costs time. */
-static bool has_ties(const dlab_history *h)
+ * cause a false positive. */
+static bool may_have_ties(const dlab_history *h)
 {
     enum { CELLS = 1024 };
     uint32_t answered[CELLS] = { 0 };
@@ -97,14 +97,25 @@ static bool has_ties(const dlab_history *h)
     return false;
 }
 
+/* The exact answer, once processes have numbers. With ties, each object costs time for every process. */
+static bool has_ties(dlab_plan *p, size_t processes, dlab_error *err)
+{
+    uint32_t *answered = take(&p->arena, processes + 1, sizeof *answered, err);
+    for (const dlab_act *act = p->acts; answered != NULL && act < p->acts + p->act_count; act++) {
+        if (answered[act->process] > act->called) return true;
+        if (act->returned != DLAB_NONE) answered[act->process] = act->returned;
+    }
+    return false;
+}
+
 static int reduce_all(dlab_plan *p, dlab_error *err)
 {
     const size_t n = dlab_history_count(p->history);
     dlab_value_ids processes = { .history = p->history, .memory = p->memory };
     dlab_error own = { 0 };
-    p->ties = has_ties(p->history);
-    const bool by_process = p->ties || p->options->criterion == DLAB_CRITERION_SEQUENTIAL ||
-                            p->options->bug == DLAB_CHECK_BUG_REAL_TIME_IGNORED;
+    const bool ordered = p->options->criterion == DLAB_CRITERION_SEQUENTIAL ||
+                         p->options->bug == DLAB_CHECK_BUG_REAL_TIME_IGNORED;
+    const bool may_tie = may_have_ties(p->history), by_process = may_tie || ordered;
     for (size_t i = 0; i < n && own.code == DLAB_OK; i++) {
         const dlab_operation *op = dlab_history_at(p->history, i);
         dlab_act *act = &p->acts[p->act_count];
@@ -116,7 +127,8 @@ static int reduce_all(dlab_plan *p, dlab_error *err)
         p->act_count++;
     }
     p->objects = (uint32_t)p->object_ids.values.count;
-    p->processes = (uint32_t)processes.values.count;
+    p->ties = may_tie && own.code == DLAB_OK && has_ties(p, processes.values.count, &own);
+    p->processes = p->ties || ordered ? (uint32_t)processes.values.count : 0;
     p->registers = (uint32_t)p->keys.values.count;
     dlab_value_ids_close(&processes);
     return own.code == DLAB_OK ? DLAB_OK : dlab_fail(err, own.code, "%s", own.text);

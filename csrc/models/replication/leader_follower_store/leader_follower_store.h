@@ -19,7 +19,8 @@
  *
  * Nodes: the initial leader (0), its followers, witnesses that vote and store nothing, and
  * applications. A session writes a key, reads it again some times, and remembers the position of what it has
- * seen, which is its token (WAIT FOR LSN in PostgreSQL, causal sessions in MongoDB). */
+ * seen, which is its token (WAIT FOR LSN in PostgreSQL, causal sessions in MongoDB). A server holds at
+ * most 4096 reads that wait for replay, and refuses further ones, which then go to the leader. */
 #ifndef DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_LEADER_FOLLOWER_STORE_H
 #define DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_LEADER_FOLLOWER_STORE_H
 #include <distlab/cluster.h>
