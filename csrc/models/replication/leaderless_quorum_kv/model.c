@@ -247,7 +247,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     dlab_leaderless_quorum_kv kv = store_of(p);
     const dlab_core core = dlab_leaderless_quorum_kv_core(&kv);
     const double bytes = s->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS
-                             ? (double)(core.state_bytes + core.durable) * core.nodes
+                             ? (double)(core.state_bytes + core.durable) * core.first_small +
+                                   (double)core.small_bytes * (double)p->clients.clients
                              : 0;
     if (s->replica_timeout <= trip)
         (void)snprintf(

@@ -248,9 +248,7 @@ def test_one_acceptor_is_enough_to_find_mistakes_breadth_first(protocol, scope, 
     assert found.holds is (bug == "none")
 
 
-def test_a_snapshot_has_a_size():
-    with pytest.raises(ValueError, match="do not fit into a snapshot"):
-        dl.run(MODEL, protocol="multi", keys=10_000)
+def test_a_lease_must_outlast_a_heartbeat_interval():
     with pytest.raises(ValueError, match="heartbeat_interval = 0.02 s must be below"):
         dl.run(MODEL, protocol="multi", lease=0.02)
 

@@ -301,7 +301,7 @@ def test_every_planted_bug_has_a_shortest_schedule(bug: str) -> None:
         ({"delete_fraction": 0.1, "gc_grace": 5}, "may bring the old value back"),
         ({"sync_interval": 1}, "nothing to correct"),
         ({"heal_time": 10}, "nothing to heal"),
-        ({"conflict": "siblings", "sibling_limit": 1000, "keys": 420}, "siblings of each key"),
+        ({"conflict": "siblings", "sibling_limit": 1000, "keys": 1100}, "siblings of each key"),
     ],
 )
 def test_what_surprises_is_told(params: dict[str, Any], text: str) -> None:

@@ -1,0 +1,124 @@
+"""The replicated stores with a million keys and 10,000 clients."""
+
+import math
+from typing import Any
+
+import numpy as np
+import pytest
+
+import distlab as dl
+import stores
+
+RAFT, PAXOS, QUORUM = "consensus.raft", "consensus.paxos", "replication.leaderless_quorum_kv"
+SERVICE = "consensus.coordination_service"
+KEYS, CLIENTS = 1_000_000, 10_000
+LARGE = {"keys": KEYS, "clients": CLIENTS, "client_rate": CLIENTS, "heal_time": 0, "seed": 1}
+RARE_SNAPSHOTS = {"nodes": 3, "storage": "async", "snapshot_every": 5000, "log_capacity": 8192}
+QUICK = {"election_timeout": 0.02, "heartbeat_interval": 0.005, "fsync": 0, "pipeline": 64}
+STORES = {
+    RAFT: RARE_SNAPSHOTS | QUICK,
+    PAXOS: {"protocol": "multi", "acceptors": 3},
+    QUORUM: {"nodes": 3},
+}
+pytestmark = pytest.mark.filterwarnings("ignore:.*(less often than set|max_attempts has no effect)")
+
+
+@pytest.mark.parametrize("model", STORES)
+def test_a_large_store_serves_as_a_small_one_does(model: str) -> None:
+    own = STORES[model] | {"delay": "1ms", "warmup": 0.5, "duration": 1.5}
+    large = dl.run(model, **LARGE | own, keep="history")
+    small = dl.run(model, **own, client_rate=1000, heal_time=0, seed=1)
+    assert large.is_linearizable == 1 and large.violations == 0 and large.success_ratio == 1
+    assert large.latency_p50 == pytest.approx(small.latency_p50, rel=0.02)
+
+    # A think time is uniform up to 2 s, so a client has begun exp(t / 2) - 1 operations by the time t.
+    expected = CLIENTS * (math.exp(1.5 / 2) - math.exp(0.5 / 2))
+    assert large.throughput == pytest.approx(expected, abs=4 * math.sqrt(expected))
+
+    history = large.table("history")
+    writes = history[(history["type"] == 0) & (history["f"] == 1)]
+    assert len(np.unique(writes["value"])) == len(writes) > 4000
+    assert writes["key"].max() > 0.99 * KEYS and writes["process"].max() > 0.99 * CLIENTS
+
+
+@pytest.mark.parametrize(
+    ("model", "own", "fault", "metric"),
+    [
+        (RAFT, {"snapshot_every": 500, "log_capacity": 1024, "chunk_bytes": 4096}, "leader", "leaders"),
+        (PAXOS, {"loss": 0.01, "duplicate": 0.01, "corrupt": 0.01, "checksum": False}, "leader", "leaders"),
+        (QUORUM, {"timestamps": "quorum", "write_back": True, "replica_timeout": 0.05}, "0", "hints"),
+    ],
+)
+def test_many_keys_survive_a_crash(model: str, own: dict[str, Any], fault: str, metric: str) -> None:
+    crash = {"faults": f"kind=crash, node={fault}, at=1s, duration=0.5s", "duration": 2.5, "keys": 100_000}
+    run = dl.run(model, **LARGE | STORES[model] | own | crash)
+    assert run.is_linearizable == 1 and run.violations == 0 and run[metric] >= 2
+
+
+@pytest.mark.parametrize("model", [RAFT, QUORUM])
+def test_a_large_store_is_a_component(model: str) -> None:
+    load = {"workers": CLIENTS, "keys": KEYS, "arrival_rate": 10_000, "jobs": 6000, "seed": 1}
+    run = stores.run(model, STORES[model] | {"delay": "1ms"}, **load)
+    assert run["db.is_linearizable"] == 1 and run.violations == 0 and run.success_ratio == 1
+    assert run["db.model.latency_p50"] == pytest.approx(0.004, rel=0.02)  # two round trips
+
+
+def test_clients_that_share_memory_among_keys_expect_what_they_saw() -> None:
+    """One client alone knows every value, unless it has forgotten it. Then its compare-and-set fails."""
+    alone = {"clients": 1, "cas_fraction": 1, "read_fraction": 0, "client_rate": 1e4, "fsync": 0, "seed": 1}
+    how = alone | {"nodes": 1, "delay": "10us", "duration": 2, "heal_time": 0, "keep": "history"}
+    assert dl.run(RAFT, keys=10_000, **how).cas_failures == 0
+    history = dl.run(RAFT, keys=10_001, **how).table("history")
+    slots: dict[int, tuple[int, int]] = {}
+    values: dict[int, int] = {}
+    begun = history[history["type"] == 0]
+    for key, value, expected in zip(begun["key"], begun["value"], begun["expected"], strict=True):
+        seen_key, seen = slots.get(key % 256, (key, 0))
+        assert expected == (seen if seen_key == key else 0)
+        if expected == values.get(key, 0):
+            values[key] = value
+        slots[key % 256] = (key, values[key])
+    assert np.count_nonzero(begun["expected"]) > 100
+
+
+def test_many_clients_with_siblings_replace_what_they_have_read() -> None:
+    """With little concurrency, it matters little whether clients remember 256 of 300 keys or all."""
+    how = {"conflict": "siblings", "keys": 300, "client_rate": 5000, "duration": 3, "heal_time": 0, "seed": 1}
+    every_key, shared = (dl.run(QUORUM, clients=clients, **how) for clients in (1000, 1001))
+    assert shared.violations == 0 and shared.false_siblings == 0
+    assert shared.siblings_mean == pytest.approx(every_key.siblings_mean, rel=0.05)
+
+
+def test_each_of_many_clients_gets_the_lock_after_one_notification() -> None:
+    run = dl.run(SERVICE, clients=CLIENTS, hold="0.1ms", fsync="0.1ms", delay="0.1ms", nodes=1, seed=1)
+    assert run.acquired == CLIENTS and run.notifications == CLIENTS - 1
+    assert run.violations == 0 and run.two_holders == 0
+
+
+def test_many_clients_read_and_watch_at_once() -> None:
+    how = {"recipe": "config", "system": "etcd", "interval": 1, "duration": 7.5, "seed": 1}
+    large, small = (dl.run(SERVICE, clients=clients, **how) for clients in (3001, 31))
+    assert large.notifications - small.notifications == 2 * (3001 - 31)  # each watcher hears of two changes
+    assert large.is_linearizable == 1 and large.latency_max < 0.3  # no read is sent twice
+
+
+@pytest.mark.parametrize(
+    ("model", "settings", "message"),
+    [
+        *[(model, STORES[model] | {"keys": KEYS + 1}, "keys = 1000001") for model in STORES],
+        *[(model, STORES[model] | {"clients": CLIENTS + 1}, "clients = 10001") for model in STORES],
+        (SERVICE, {"clients": CLIENTS + 1}, "clients = 10001"),
+        (PAXOS, {"protocol": "cas", "keys": 10_001}, "keys = 10001, but protocol=cas takes at most 10000"),
+        (PAXOS, {"protocol": "cas", "clients": 1001}, "clients = 1001, but protocol=cas takes at most 1000"),
+        (QUORUM, {"conflict": "siblings", "keys": 264_730}, "keys = 264730.*at most 264729 keys"),
+        (QUORUM, {"conflict": "siblings", "keys": 20_000, "fsync": "1ms"}, "keys = 20000.*a disk holds"),
+        (
+            QUORUM,
+            {"conflict": "siblings", "siblings_policy": "vv_clients", "clients": 1001, "sibling_limit": 2},
+            "clients = 1001.*at most 1000",
+        ),
+    ],
+)
+def test_a_size_beyond_the_limit_is_refused(model: str, settings: dict[str, Any], message: str) -> None:
+    with pytest.raises(ValueError, match=message):
+        dl.run(model, **settings)
