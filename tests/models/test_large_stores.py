@@ -16,7 +16,7 @@ LARGE = {"keys": KEYS, "clients": CLIENTS, "client_rate": CLIENTS, "heal_time": 
 RARE_SNAPSHOTS = {"nodes": 3, "storage": "async", "snapshot_every": 5000, "log_capacity": 8192}
 QUICK = {"election_timeout": 0.02, "heartbeat_interval": 0.005, "fsync": 0, "pipeline": 64}
 STORES = {
-    RAFT: RARE_SNAPSHOTS | QUICK,
+    RAFT: RARE_SNAPSHOTS | QUICK | {"read_mode": "log"},  # with read_index, reads share rounds under load
     PAXOS: {"protocol": "multi", "acceptors": 3},
     QUORUM: {"nodes": 3},
 }
@@ -53,6 +53,14 @@ def test_many_keys_survive_a_crash(model: str, own: dict[str, Any], fault: str, 
     crash = {"faults": f"kind=crash, node={fault}, at=1s, duration=0.5s", "duration": 2.5, "keys": 100_000}
     run = dl.run(model, **LARGE | STORES[model] | own | crash)
     assert run.is_linearizable == 1 and run.violations == 0 and run[metric] >= 2
+
+
+def test_a_follower_has_time_to_receive_a_long_snapshot() -> None:
+    """It takes 6250 chunks and 10 ms for each, longer than a hundred elections."""
+    log = {"keys": 100_000, "snapshot_every": 100, "log_capacity": 128, "chunk_bytes": 128}
+    crash = "kind=crash, node=follower, at=1s, duration=3s"
+    run = dl.run(RAFT, nodes=3, delay="5ms", **log, faults=crash, duration=5, heal_time=1, seed=1)
+    assert run.stuck == 0 and run.violations == 0
 
 
 @pytest.mark.parametrize("model", [RAFT, QUORUM])

@@ -130,6 +130,15 @@ static double election_round(const params *p, const dlab_pool *pool)
     return p->raft.election_timeout + dlab_raft_election_spread(&p->raft) + vote_time(p, pool);
 }
 
+/* Progress may need a follower that is a snapshot behind, and each chunk of that takes a round trip. The time
+ * for the elections covers a short snapshot. */
+static double transfer_time(const params *p, const dlab_raft *raft, const dlab_pool *pool)
+{
+    enum { SHORT_SNAPSHOT_BYTES = 100000 };
+    if (raft->machine_bytes <= SHORT_SNAPSHOT_BYTES) return 0;
+    return 2 * vote_time(p, pool) * raft->machine_bytes / (double)p->raft.chunk_bytes;
+}
+
 /* Raft makes progress if "broadcastTime << electionTimeout" (section 5.6), and with random timeouts (5.2). */
 static bool timers_allow_progress(const params *p, const dlab_pool *pool)
 {
@@ -178,7 +187,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .shake = live ? dlab_raft_driver_deafen : NULL,
                          .done = dlab_raft_driver_done,
                          .parks_timers = true,
-                         .patience = ELECTION_ROUNDS * election_round(p, ctx->pool),
+                         .patience = ELECTION_ROUNDS * election_round(p, ctx->pool) +
+                                     transfer_time(p, &raft, ctx->pool),
                          .measured = dlab_raft_driver_measured };
     if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) trial.leases.peers = (uint32_t)p->nodes;
     const dlab_trial_series series = { DLAB_RAFT_SERIES_TABLE, p->driver.sample_interval,
