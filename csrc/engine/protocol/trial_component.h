@@ -4,7 +4,7 @@
 #include "engine/containers/ring.h"
 #include "engine/protocol/trial_series.h"
 
-/* How many writers (distlab/clients.h) a pool of connections may come to have, counting the unused writer 0. */
+/* How many writers (distlab/clients.h) a pool of connections can have, counting the unused writer 0. */
 static inline uint32_t dlab_trial_writers(uint32_t connections)
 {
     return connections < DLAB_LATE_WRITER ? 2 * DLAB_LATE_WRITER : DLAB_WRITERS_MAX;

@@ -175,7 +175,7 @@ int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx
     if (net->laws == NULL || link_kind_of(&net->laws[0], &all, ctx)) return ctx->err.code;
     for (size_t k = 0; k < count; k++)
         if (link_kind_of(&net->laws[k + 1], &rows[k], ctx) ||
-            dlab_net_give_law(net, node_or_all(rows[k].from), node_or_all(rows[k].to), (uint32_t)k + 1))
+            dlab_net_assign_kind(net, node_or_all(rows[k].from), node_or_all(rows[k].to), (uint32_t)k + 1))
             return ctx->err.code;
     return DLAB_OK;
 }
@@ -221,8 +221,8 @@ int dlab_net_set_delay(dlab_net *net, uint32_t node, const dlab_distribution *de
         net->delay_like = like->law;
         memcpy(&net->delay_set, delay, sizeof *delay);
     }
-    if (dlab_net_give_law(net, node, DLAB_NO_NODE, net->delay_law)) return net->ctx->err.code;
-    return dlab_net_give_law(net, DLAB_NO_NODE, node, net->delay_law);
+    if (dlab_net_assign_kind(net, node, DLAB_NO_NODE, net->delay_law)) return net->ctx->err.code;
+    return dlab_net_assign_kind(net, DLAB_NO_NODE, node, net->delay_law);
 }
 
 int dlab_net_add_delay(dlab_net *net, const dlab_distribution *delay, uint32_t *number)
@@ -255,5 +255,5 @@ int dlab_net_make_ideal(dlab_net *net)
         link->left = 0;
         link->plain = false;
     }
-    return dlab_net_give_law(net, DLAB_NO_NODE, DLAB_NO_NODE, net->law_count - 1);
+    return dlab_net_assign_kind(net, DLAB_NO_NODE, DLAB_NO_NODE, net->law_count - 1);
 }

@@ -22,7 +22,7 @@ typedef struct pair_slot {
 typedef struct node_links {
     uint32_t first_pair;
     pair_slot latest; /* the pair last asked for in which this is the higher node */
-    uint32_t law_from, law_to;
+    uint32_t kind_from, kind_to;
 } node_links;
 
 struct dlab_link_pairs {
@@ -71,9 +71,9 @@ static int grow(struct dlab_link_pairs *x)
     return DLAB_OK;
 }
 
-static uint32_t law_of(const struct dlab_link_pairs *x, uint32_t from, uint32_t to)
+static uint32_t kind_of_link(const struct dlab_link_pairs *x, uint32_t from, uint32_t to)
 {
-    const uint32_t out = x->nodes[from].law_from, in = x->nodes[to].law_to, own = out > in ? out : in;
+    const uint32_t out = x->nodes[from].kind_from, in = x->nodes[to].kind_to, own = out > in ? out : in;
     return own > x->law ? own : x->law;
 }
 
@@ -85,8 +85,8 @@ static __attribute__((noinline)) uint32_t add_pair(struct dlab_link_pairs *x, ui
     *pair_index_vacancy(x->slots, 2 * (size_t)x->capacity, dlab_hash_mix(nodes)) = (pair_slot){ nodes, k };
     x->pairs[k] = (pair){ nodes, { x->nodes[lower].first_pair, x->nodes[higher].first_pair } };
     x->nodes[lower].first_pair = x->nodes[higher].first_pair = k;
-    x->net->links[2 * (size_t)k].law = law_of(x, lower, higher);
-    x->net->links[2 * (size_t)k + 1].law = law_of(x, higher, lower);
+    x->net->links[2 * (size_t)k].law = kind_of_link(x, lower, higher);
+    x->net->links[2 * (size_t)k + 1].law = kind_of_link(x, higher, lower);
     return k;
 }
 
@@ -135,7 +135,7 @@ bool dlab_net_next_peer(const dlab_net *net, uint32_t node, uint32_t *cursor, ui
     return *cursor != 0;
 }
 
-int dlab_net_give_law(dlab_net *net, uint32_t from, uint32_t to, uint32_t law)
+int dlab_net_assign_kind(dlab_net *net, uint32_t from, uint32_t to, uint32_t law)
 {
     struct dlab_link_pairs *x = net->pairs;
     const bool inwards = from == DLAB_NO_NODE;
@@ -149,7 +149,7 @@ int dlab_net_give_law(dlab_net *net, uint32_t from, uint32_t to, uint32_t law)
         for (uint32_t cursor = 0, peer; dlab_net_next_peer(net, inwards ? to : from, &cursor, &peer);
              changed++)
             dlab_net_link(net, inwards ? peer : from, inwards ? to : peer)->law = law;
-        if (x != NULL) *(inwards ? &x->nodes[to].law_to : &x->nodes[from].law_from) = law;
+        if (x != NULL) *(inwards ? &x->nodes[to].kind_to : &x->nodes[from].kind_from) = law;
     }
     return net->ctx->err.code ? net->ctx->err.code : dlab_step(net->ctx, 1 + changed / 256);
 }

@@ -9,7 +9,7 @@ int dlab_net_open_links(dlab_net *net);
 
 /* Give a law to the links from one node to another; DLAB_NO_NODE stands for every node. No link may have a
  * law with a higher number yet. */
-int dlab_net_give_law(dlab_net *net, uint32_t from, uint32_t to, uint32_t law);
+int dlab_net_assign_kind(dlab_net *net, uint32_t from, uint32_t to, uint32_t law);
 
 /* Visit the nodes with which this node has links so far. *cursor begins at 0; false ends the visit. */
 bool dlab_net_next_peer(const dlab_net *net, uint32_t node, uint32_t *cursor, uint32_t *peer);

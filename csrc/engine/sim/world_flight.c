@@ -93,8 +93,8 @@ void dlab_world_drop(dlab_world *w, uint32_t slot, int reason)
     dlab_world_free_flight(w, f, slot);
 }
 
-/* There are as many lists of held messages as nodes. They link slots by their numbers plus one, in `sequence`,
- * which a message does not need while it is held. */
+/* There are as many lists of held messages as nodes. They link slots by their numbers plus one, in
+ * `sequence`, which a message does not need while it is held. */
 static uint64_t *held_list(const dlab_world *w, uint32_t from, uint32_t to)
 {
     return &w->held[(from + to) % w->core->nodes];

@@ -125,7 +125,7 @@ uint32_t dlab_client_lane(const dlab_client *client, uint32_t *value);
 
 /* A value says who wrote it (the writer: client + 1) and which of their writes that was (the number). Numbers
  * begin again when they are used up, so no client writes what another has written. The first writers write
- * writer << DLAB_CLIENT_NUMBER_BITS | number. Later ones have shorter numbers, so that values stay below 2^31. */
+ * writer << DLAB_CLIENT_NUMBER_BITS | number. Later ones have shorter numbers: values stay below 2^31. */
 enum { DLAB_CLIENT_NUMBER_BITS = 20, DLAB_CLIENT_NUMBER_MASK = (1 << DLAB_CLIENT_NUMBER_BITS) - 1 };
 enum {
     DLAB_LATE_WRITER = 1024,

@@ -32,7 +32,7 @@ enum {
 
 enum { DLAB_LINK_ROWS_MAX = 1 << 20, DLAB_GRAYS_MAX = 16 };
 
-/* Up to this many nodes, all links are in a table. A larger network has only the links that were asked for. */
+/* Up to this many nodes, all links are in a table. A larger network has only the links that are used. */
 enum { DLAB_LINK_TABLE_NODES_MAX = 256 };
 
 /* One row of the table `links`: what is different on some links. Blank cells take the parameter. */

@@ -53,7 +53,7 @@ def test_a_plan_strikes_thousands_of_nodes():
     run = dl.run("links.gossip_membership", **how, faults="kind=crash, node_name=2999, at=0.5s")
     assert run.table("views")["running"][-1] == 2999
     split = dl.run("links.gossip_membership", **how, faults="kind=partition, at=0s")
-    assert split.message_rate < dl.run("links.gossip_membership", **how).message_rate  # lost probes get no reply
+    assert split.message_rate < dl.run("links.gossip_membership", **how).message_rate  # fewer replies
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@
 enum { BURST = 8 };
 /* A snapshot grows with the clients. With many, it is taken after as many entries as there are clients. */
 enum { SNAPSHOT_EVERY = 64 };
-/* Up to here a server looks at every client for watches. An index would also multiply the states of a search. */
+/* Up to here a server looks at every client for watches. An index would multiply the states of a search. */
 enum { UNINDEXED_CLIENTS_MAX = 32 };
 /* Entries that etcd keeps for a follower that is behind. With a snapshot instead, it would miss changes. */
 enum { CATCH_UP_ENTRIES = 5000 };

@@ -85,8 +85,8 @@ typedef struct leaderless_result {
     uint32_t refused, siblings, stale, unused; /* stale: siblings that another one had replaced */
 } leaderless_result;
 
-/* The numbers of siblings in a client's last reply. It is followed by `contexts` version vectors: those of the
- * last replies about its keys. If keys share them, the key of each vector follows. */
+/* The numbers of siblings in a client's last reply. It is followed by `contexts` version vectors: those of
+ * the last replies about its keys. If keys share them, the key of each vector follows. */
 typedef struct leaderless_reader {
     uint32_t siblings, stale;
 } leaderless_reader;
