@@ -60,7 +60,7 @@ static inline int send_attempt(graph *g, call *c, uint32_t traits)
     c->attempts = j;
     c->users++;
     list_append(&s->timers, &j->timer);
-    if (RARELY(!s->watched)) dlab_call_graph_watch(g, j);
+    if (RARELY(!s->watched)) dlab_call_graph_track_timeouts(g, j);
     count_attempt(g, j);
     if (!RARELY(s->routed || s->remote || s->detailed)) return dlab_call_graph_deliver(g, j);
 

@@ -375,8 +375,8 @@ int dlab_call_graph_after(graph *g, int64_t wait, uint32_t kind, void *target, u
                           dlab_handle *handle);
 /* Fail the run because simulated time would overflow. */
 int dlab_call_graph_fail_time(graph *g);
-/* Watch the timeouts of a service, which begin with this attempt. */
-void dlab_call_graph_watch(graph *g, const job *j);
+/* Add a service to the heap of timeouts, with this attempt as its first. */
+void dlab_call_graph_track_timeouts(graph *g, const job *j);
 int dlab_call_graph_request_ended(graph *g, job *j, int status);
 /* The time of the next event, and handling it. A time after `exact_until` may be too early. */
 int64_t dlab_call_graph_next_time(graph *g, int64_t exact_until);

@@ -17,8 +17,8 @@ static bool is_lost(const replica *r, dlab_rng *rng) { return chance(rng, r->los
 
 static bool is_silent(const replica *r, dlab_rng *rng) { return r->paused || is_lost(r, rng); }
 
-/* Whether the latest deep probe succeeds at this replica and at the services behind it. It visits each service
- * once. */
+/* Whether the latest deep probe succeeds at this replica and at the services behind it. It visits each
+ * service once. */
 static bool passes_deep_probe(graph *g, const service *s, const replica *r, dlab_rng *rng)
 {
     if (chance(rng, r->errors)) return false;

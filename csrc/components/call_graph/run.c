@@ -173,7 +173,7 @@ static first_timeout timeout_of(const job *j)
     return (first_timeout){ j->sent + j->service->timeout, j->serial, j->service };
 }
 
-void dlab_call_graph_watch(graph *g, const job *j)
+void dlab_call_graph_track_timeouts(graph *g, const job *j)
 {
     j->service->watched = true;
     timeouts_push(g->timeouts, g->timeout_count++, timeout_of(j));

@@ -145,16 +145,14 @@ def whatif_kafka(
     advice : bool
         Whether to search for the settings that help.
     brokers, consumers, producers, arrival_rate, record_size, process_time
-        What the files do not say. By default there are 3 brokers, or as many as replicas, and a consumer
-        needs "0.1ms" to process a record.
+        What the files do not say. Defaults: 3 brokers or as many as replicas, and "0.1ms" per record.
     reps, seed, confidence, threads, progress
         As in ``dl.sweep``.
 
     Returns a KafkaWhatIf. Settings that Kafka would reject raise a ValueError with file and line.
     """
     stated = {None: files, "broker": broker, "topic": topic, "producer": producer, "consumer": consumer}
-    found = _read(stated, client)
-    configs = _configs(found, overrides, variants)
+    configs = _configs(found := _read(stated, client), overrides, variants)
     workload = _workload(configs, brokers, consumers, arrival_rate, record_size, process_time) | _producers(
         producers
     )

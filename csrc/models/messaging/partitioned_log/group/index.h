@@ -1,6 +1,6 @@
-/* What a simulation keeps beside the state of a group, so that a step looks only at the partitions and cursors
- * that it can change. The index may name more of them than that, but never fewer. So a step has the same
- * effect as without an index, which is how the explorer takes it. */
+/* What a simulation keeps beside the state of a group, so that a step looks only at the partitions and
+ * cursors that it can change. The index may name more of them than that, but never fewer. So a step has the
+ * same effect as without an index, which is how the explorer takes it. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_INDEX_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_INDEX_H
 #include "models/messaging/partitioned_log/group/group.h"

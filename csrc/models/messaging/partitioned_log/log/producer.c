@@ -90,7 +90,7 @@ static void begin_batch(cluster *c, batch_queue *l, uint32_t record)
 }
 
 /* The state of a large topic does not fit into the processor's caches, and a batch would wait for each piece
- * in turn. So it is loaded ahead: the partition when a record is made, and its logs when the batch is sent. */
+ * in turn. So it is loaded ahead: the partition when a record is made, its logs when the batch is sent. */
 enum { CACHED_PARTITIONS = 512, CACHE_LINE = 64 };
 
 static inline __attribute__((always_inline)) void prefetch(const void *start, size_t size)

@@ -20,8 +20,8 @@ typedef struct dlab_txn_pair {
 } dlab_txn_pair;
 
 typedef struct dlab_txn_partition {
-    /* For each offset whose record waits for a marker: the next such offset of its producer, or its own if it is
-     * the last. Otherwise DLAB_LOG_NONE. */
+    /* For each offset whose record waits for a marker: the next such offset of its producer, or its own if
+     * it is the last. Otherwise DLAB_LOG_NONE. */
     DLAB_TYPED_ROWS(uint32_t) open;
     uint32_t decided;     /* no offset below this one waits for a marker */
     uint32_t reading;     /* from 1; the log is read again after each truncation */
