@@ -12,6 +12,7 @@
 
 #include "engine/frame/too_large.h"
 #include "engine/scene/scene.h"
+#include "models/replication/multi_leader_store/calm.h"
 #include "models/replication/multi_leader_store/theory.h"
 #include "models/replication/multi_leader_store/monitor.h"
 
@@ -232,6 +233,7 @@ typedef struct run_state { /* the trial's `arg`; the monitor's hooks rely on the
     dlab_multi_leader_store_monitor monitor;
     const params *p;
     dlab_trial *trial;
+    bool calm;
 } run_state;
 
 static int begin(void *arg, dlab_world *w)
@@ -240,7 +242,10 @@ static int begin(void *arg, dlab_world *w)
     const dlab_multi_leader_store *c = x->monitor.store;
     for (uint32_t k = 0; k < c->clients.clients; k++)
         if (dlab_net_set_delay(&w->net, c->sites + k, &x->p->client_delay)) return w->ctx->err.code;
-    return dlab_multi_leader_store_monitor_begin(&x->monitor, w);
+    if (dlab_multi_leader_store_monitor_begin(&x->monitor, w)) return w->ctx->err.code;
+    const double far =
+        2 * x->p->write_rate * c->sites * (c->sites - 1) * dlab_distribution_mean(&x->p->delay, w->ctx->pool);
+    return x->calm ? dlab_multi_leader_store_run_calm(c, w, x->monitor.until, far) : DLAB_OK;
 }
 
 static int heal(void *arg, dlab_world *w)
@@ -256,6 +261,17 @@ static uint32_t written_max(const params *p, const dlab_client_rules *r)
 {
     const double rounds = 2 * p->duration / dlab_seconds(r->think_ns > 1 ? r->think_ns : 1) + 1;
     return (uint32_t)fmin(1.25 * (1 - r->read_fraction) * r->clients * rounds + 1024, r->keys);
+}
+
+/* See calm.h. */
+static bool is_calm(const params *p, const dlab_multi_leader_store *c, const dlab_ctx *ctx)
+{
+    const dlab_trial_params trial_params = trial_params_of(p);
+    return dlab_trial_is_quiet(&trial_params) && dlab_clocks_agree(&p->clocks) && p->bug == BUG_NONE &&
+           !c->persists && ctx->chooser == NULL && p->store.home_fraction == 0 && c->clients.clients > 0 &&
+           c->clients.think_ns > 0 && p->client_delay.kind == DLAB_DIST_CONSTANT &&
+           p->delay.kind == DLAB_DIST_CONSTANT &&
+           p->op_timeout > 3 * dlab_distribution_mean(&p->client_delay, ctx->pool);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
@@ -282,6 +298,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     for (uint32_t k = 0; k < store.clients.clients; k++) beside[k] = (uint16_t)(k % store.sites);
     dlab_staleness stale = { .lost = 0 };
     run_state x = { .p = p,
+                    .calm = is_calm(p, &store, ctx),
                     .monitor = { .store = &store,
                                  .m = &m->seen,
                                  .sample_interval = p->sample_interval,
@@ -313,7 +330,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_multi_leader_store_monitor_output,
                          .on_event = dlab_multi_leader_store_monitor_event,
                          .heal = heal,
-                         .parks_timers = true,
+                         .parks_timers = !x.calm,
                          .measured = dlab_multi_leader_store_monitor_measured };
     x.trial = &trial;
     int code = dlab_trial_run(&trial, ctx);

@@ -309,3 +309,17 @@ def test_memory_follows_the_keys_that_are_written() -> None:
 def test_what_is_too_large_is_refused_by_name(params: dict[str, Any], name: str) -> None:
     with pytest.raises(ValueError, match=name):
         dl.run(MODEL, **params, budget={"steps": 1000})
+
+
+@pytest.mark.parametrize(
+    "params",
+    [{}, {"delay": "0.5ms", "cut": "link"}, {"delay": 0, "client_delay": 0, "site_topology": "ring"},
+     {"sites": 5, "resolution": "merge"}, {"clients": 2000}, {"client_delay": "40ms"}],
+)  # fmt: skip
+def test_events_outside_the_world_make_the_same_run(params: dict[str, Any]) -> None:
+    """A trace keeps all events in the world."""
+    scope = params | {"duration": 5, "partition_start": 1, "partition": 2, "seed": 1}
+    calm, traced = dl.run(MODEL, **scope), dl.run(MODEL, **scope, trace=True)
+    assert calm.fingerprint == traced.fingerprint
+    for column in ("messages", "bytes", "conflicts", "lost", "lag_mean", "stale_fraction", "throughput"):
+        assert calm.column(column) == traced.column(column)
