@@ -104,7 +104,15 @@ def test_a_crash_refuses_calls_and_its_end_brings_them_back() -> None:
         ({"faults": "kind=pause, node=0, time=1", "timeout": None}, "set a timeout or a deadline"),
         ({"faults": "kind=gray, node=0, time=1, amount=1, message=1"}, "leave peer and message blank"),
         ({"topology": "calls=b; name=b, loss=0.1", "timeout": None}, "row 1 of table 'topology': loss"),
-        ({"faults": "kind=crash, node=0, time=1", "replicas": 2000, "fault_scope": "replica"}, "2000 nodes"),
+        (
+            {
+                "faults": "kind=crash, node=0, time=1",
+                "topology": "calls=b; name=b",
+                "replicas": 9000,
+                "fault_scope": "replica",
+            },
+            "18000 nodes",
+        ),
         ({"autoscaler": "target", "max_replicas": 20_000}, "limit for one service"),
         ({"crowd": 11, "jobs": 10}, "includes the crowd"),
     ],
