@@ -13,6 +13,15 @@
 
 void dlab_world_open_deliveries(dlab_world *w);
 
+/* Is the queue worth a try for a message that arrives at `time`? The scheduler is faster at sorting many random
+ * delays. */
+enum { DLAB_DELIVERIES_CROWDED = 48 };
+static inline bool dlab_world_queues(const dlab_world *w, int64_t time)
+{
+    return w->soon != INT64_MAX &&
+           (w->regular_delays || w->net.in_flight <= DLAB_DELIVERIES_CROWDED || time == w->scheduler.now);
+}
+
 /* The general case of dlab_world_plan_delivery. */
 int dlab_world_insert_delivery(dlab_world *w, dlab_delivery delivery);
 
@@ -40,8 +49,10 @@ DLAB_ALWAYS_INLINE int dlab_world_plan_delivery(dlab_world *w, dlab_flight *f, i
 /* Does this entry of the scheduler come before the first delivery? */
 static inline bool dlab_world_precedes_deliveries(const dlab_world *w, dlab_entry entry)
 {
+    const int64_t time = (int64_t)w->deliveries.head->time;
+    if (__builtin_expect(dlab_time_of(entry) < time, 1)) return true;
+    if (dlab_time_of(entry) > time) return false;
     const dlab_event first = dlab_event_of_delivery(*w->deliveries.head);
-    if (dlab_time_of(entry) != first.time) return dlab_time_of(entry) < first.time;
     return (uint64_t)entry >> DLAB_SLOT_BITS < dlab_world_flight(w, dlab_event_flight(&first))->sequence;
 }
 

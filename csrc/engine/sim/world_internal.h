@@ -112,8 +112,8 @@ dlab_handle dlab_world_plan_listed(dlab_world *w, int64_t time, uint32_t kind, u
                                    uint64_t b);
 bool dlab_world_unplan_listed(dlab_world *w, dlab_handle handle);
 
-static inline dlab_handle dlab_world_plan(dlab_world *w, int64_t time, uint32_t kind, uint32_t node,
-                                          uint64_t a, uint64_t b)
+DLAB_ALWAYS_INLINE dlab_handle dlab_world_plan(dlab_world *w, int64_t time, uint32_t kind, uint32_t node,
+                                               uint64_t a, uint64_t b)
 {
     if (__builtin_expect(dlab_world_picks(w), 0)) return dlab_world_plan_listed(w, time, kind, node, a, b);
     return dlab_schedule_inline(&w->scheduler, time, kind, node, a, b, 0);

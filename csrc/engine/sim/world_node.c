@@ -327,7 +327,7 @@ DLAB_ALWAYS_INLINE bool take_earliest(dlab_world *w, int64_t until, dlab_event *
 {
     dlab_scheduler *s = &w->scheduler;
     const int64_t time = (int64_t)w->deliveries.head->time;
-    if (time >= dlab_not_before(s)) {
+    if (time == INT64_MAX || time >= dlab_not_before(s)) {
         if (dlab_settle(s) && dlab_world_precedes_deliveries(w, s->entries[s->head])) {
             if (!dlab_take_head(s, until < w->unparked_until ? until : w->unparked_until, event))
                 return false;

@@ -25,8 +25,13 @@ DLAB_ALWAYS_INLINE dlab_flight *dlab_world_launch(dlab_world *w, const dlab_mess
     uint32_t slot;
     const uint32_t to = m->to;
     dlab_flight *f = dlab_world_new_flight(w, m, name, &slot);
-    if (f == NULL || dlab_world_plan_delivery(w, f, arrive, DLAB_EVENT_DELIVER, to, slot, w->regular_delays))
+    if (f == NULL) return NULL;
+    if (__builtin_expect(dlab_world_queues(w, arrive), 1)) {
+        if (dlab_world_plan_delivery(w, f, arrive, DLAB_EVENT_DELIVER, to, slot, w->regular_delays))
+            return NULL;
+    } else if (dlab_world_plan(w, arrive, DLAB_EVENT_DELIVER, to, slot, 0).word == 0) {
         return NULL;
+    }
     return dlab_world_store_body(w, f, m->body) ? NULL : f;
 }
 
