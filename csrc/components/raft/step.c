@@ -1,7 +1,7 @@
 /* The step function of Raft, which dispatches each input to its rule. See raft.h.
  *
- * In benchmarks/raft.c a message costs about 1050 instructions: half of them in this core, the rest in the world
- * and its random draws. No function of the core takes a tenth of the time. The limit is branch
+ * In benchmarks/raft.c a message costs about 1050 instructions: half of them in this core, the rest in the
+ * world and its random draws. No function of the core takes a tenth of the time. The limit is branch
  * prediction, since the kind of the next message and its number of entries are unpredictable. */
 #include <stddef.h>
 

@@ -1,9 +1,9 @@
 /* See world.h. Timers with tickets ("alarms"): as many under one timer id as there are operations under way.
  *
  * The alarms of all nodes are in one array, which is also a chained hash table: slot k holds the heads of
- * chains 2k and 2k + 1. It is not a DLAB_DEFINE_INDEX, because dlab_world, a public struct, has no member for a second
- * array. An alarm keeps its slot until its node has handled it or it is cancelled. A slot counts its uses, so
- * that an event of an earlier use, which may still be in the node's inbox, is ignored. */
+ * chains 2k and 2k + 1. It is not a DLAB_DEFINE_INDEX, because dlab_world, a public struct, has no member for
+ * a second array. An alarm keeps its slot until its node has handled it or it is cancelled. A slot counts its
+ * uses, so that an event of an earlier use, which may still be in the node's inbox, is ignored. */
 #include "engine/sim/world_internal.h"
 
 enum { ALARMS_MAX = 1 << 20 };

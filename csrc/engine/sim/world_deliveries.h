@@ -6,15 +6,16 @@
  * goes to the scheduler instead. Both use the same sequence numbers, and the world takes the earlier of the
  * two first events, so the order is the same as with the scheduler alone.
  *
- * Entries before `head` have the time 0 and the entry at `tail` has INT64_MAX, so a search needs no bounds. */
+ * Entries before `head` have the time 0 and the entry at `tail` has INT64_MAX, so a search needs no
+ * bounds. */
 #ifndef DISTLAB_SIM_WORLD_DELIVERIES_H
 #define DISTLAB_SIM_WORLD_DELIVERIES_H
 #include "engine/sim/world_internal.h"
 
 void dlab_world_open_deliveries(dlab_world *w);
 
-/* Is the queue worth a try for a message that arrives at `time`? The scheduler is faster at sorting many random
- * delays. */
+/* Is the queue worth a try for a message that arrives at `time`? The scheduler is faster at sorting many
+ * random delays. */
 enum { DLAB_DELIVERIES_CROWDED = 48 };
 static inline bool dlab_world_queues(const dlab_world *w, int64_t time)
 {
@@ -30,8 +31,8 @@ static inline dlab_event dlab_event_of_delivery(dlab_delivery d)
     return (dlab_event){ (int64_t)d.time, (uint32_t)d.what >> 16, (uint16_t)d.what, d.what >> 32, 0 };
 }
 
-/* Schedule a DELIVER or REQUEST event for the message in this slot. `regular` says that messages usually arrive
- * in order. If they do not, testing for it would only cost a mispredicted branch. */
+/* Schedule a DELIVER or REQUEST event for the message in this slot. `regular` says that messages usually
+ * arrive in order. If they do not, testing for it would only cost a mispredicted branch. */
 DLAB_ALWAYS_INLINE int dlab_world_plan_delivery(dlab_world *w, dlab_flight *f, int64_t time, uint32_t kind,
                                                 uint32_t node, uint32_t slot, bool regular)
 {

@@ -1,5 +1,5 @@
-/* Messages in flight (see world.h). Each has a slot in one array. A short body is at the end of the slot, and a
- * long one in a second array, whose free slots begin with the number of the next. */
+/* Messages in flight (see world.h). Each has a slot in one array. A short body is at the end of the slot, and
+ * a long one in a second array, whose free slots begin with the number of the next. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -12,8 +12,8 @@ enum { DLAB_FLIGHTS_MAX = 1 << 20, DLAB_INBOX_MAX = 1 << 20, DLAB_PLANNED_MAX = 
 #define DLAB_NONE UINT32_MAX
 #define DLAB_ALWAYS_INLINE static inline __attribute__((always_inline))
 
-/* Add a record to the trace. This is dlab_world_tell for the hot path, which is compiled twice, with a constant
- * argument `instrumented`; when it is false, the code for tracing and choosing is left out. */
+/* Add a record to the trace. This is dlab_world_tell for the hot path, which is compiled twice, with a
+ * constant argument `instrumented`; when it is false, the code for tracing and choosing is left out. */
 DLAB_ALWAYS_INLINE void dlab_world_record(dlab_world *w, bool instrumented, unsigned type, unsigned label,
                                           uint32_t node, uint32_t peer, uint32_t id, uint32_t a, uint64_t b)
 {
@@ -238,8 +238,9 @@ int dlab_world_more_flights(dlab_world *w);
 void dlab_world_open_flights(dlab_world *w);
 void dlab_world_close_flights(dlab_world *w);
 
-/* Copy all but the pointer to the body. A step has just written the members one by one, and a wider load would
- * have to wait until they have reached the cache; `volatile` keeps the compiler from combining the loads. */
+/* Copy all but the pointer to the body. A step has just written the members one by one, and a wider load
+ * would have to wait until they have reached the cache; `volatile` keeps the compiler from combining the
+ * loads. */
 static inline void dlab_copy_message(dlab_message *to, const volatile dlab_message *from)
 {
     to->from = from->from;
@@ -279,8 +280,8 @@ static inline bool dlab_has_long_body(const dlab_flight *f)
     return __builtin_expect(f->message.length > DLAB_SHORT_BODY_MAX, 0);
 }
 
-/* Copy the body of a message to its slot. Most are small, and are copied as one block without a call: the slot
- * and the bytes of `outputs` have space for that. A core may also point to a body of its own. */
+/* Copy the body of a message to its slot. Most are small, and are copied as one block without a call: the
+ * slot and the bytes of `outputs` have space for that. A core may also point to a body of its own. */
 enum { DLAB_BODY_BLOCK = 64 };
 static inline int dlab_world_store_body(dlab_world *w, dlab_flight *f, const void *body)
 {

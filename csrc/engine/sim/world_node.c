@@ -2,9 +2,9 @@
  * inbox. The path of an ordinary message or timer is always inlined, because passing arguments from call to
  * call costs a tenth of a message's time.
  *
- * In benchmarks/message.c a message takes 400 instructions and a bare event 200. Of the 400, finding its place
- * among the deliveries takes 50, the three random words 55, and the node's step 30. The rest is spread evenly
- * over the message's slot, the link, three clocks, input, outputs, counters and limits. */
+ * In benchmarks/message.c a message takes 400 instructions and a bare event 200. Of the 400, finding its
+ * place among the deliveries takes 50, the three random words 55, and the node's step 30. The rest is spread
+ * evenly over the message's slot, the link, three clocks, input, outputs, counters and limits. */
 #include "engine/scene/scene.h"
 #include "engine/sim/world_outputs.h"
 
@@ -296,8 +296,8 @@ DLAB_ALWAYS_INLINE bool is_undisturbed(const dlab_world *w, const dlab_message *
     return (link->clogged | link->cut) == 0;
 }
 
-/* Is the event a timer or a request? A timer is no longer pending from here on, even if it has to wait for its
- * node. */
+/* Is the event a timer or a request? A timer is no longer pending from here on, even if it has to wait for
+ * its node. */
 DLAB_ALWAYS_INLINE bool becomes_due(dlab_world *w, const dlab_event *event)
 {
     const uint32_t timer = (uint32_t)dlab_event_timer(event);
@@ -327,7 +327,7 @@ DLAB_ALWAYS_INLINE bool take_earliest(dlab_world *w, int64_t until, dlab_event *
 {
     dlab_scheduler *s = &w->scheduler;
     const int64_t time = (int64_t)w->deliveries.head->time;
-    if (time == INT64_MAX || time >= dlab_not_before(s)) {
+    if (time >= dlab_not_before(s)) {
         if (dlab_settle(s) && dlab_world_precedes_deliveries(w, s->entries[s->head])) {
             if (!dlab_take_head(s, until < w->unparked_until ? until : w->unparked_until, event))
                 return false;

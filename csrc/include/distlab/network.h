@@ -217,7 +217,8 @@ static inline int64_t dlab_link_in_order(dlab_link *link, const dlab_link_law *l
     return link->last_at = link->last_at < arrive ? arrive : link->last_at;
 }
 
-/* Is it certain that a message on this link just takes a constant delay? Its streams then need not be open. */
+/* Is it certain that a message on this link just takes a constant delay? Its streams then need not be
+ * open. */
 static inline bool dlab_net_draws_nothing(const dlab_net *net, const dlab_link *link,
                                           const dlab_link_law *law)
 {
@@ -233,19 +234,20 @@ bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int
 static inline bool dlab_net_send_plain(dlab_net *net, int64_t now, const dlab_message *m, int64_t *arrive)
 {
     dlab_link *link = dlab_net_link(net, m->from, m->to);
-    const dlab_link_law *law = &net->laws[link->law];
-    int64_t delay;
     if (link->left > 0) {
         const dlab_link_ahead *ahead = &net->ahead[link->ahead - 1u];
-        if ((net->law_count > 1 && ahead->law != link->law) || (!link->plain && law->ns_per_byte != 0))
+        if (__builtin_expect(net->law_count > 1 && ahead->law != link->law, 0) ||
+            (__builtin_expect(!link->plain, 0) && net->laws[link->law].ns_per_byte != 0))
             return dlab_net_send_spared(net, now, m, arrive);
-        delay = ahead->delays[DLAB_AHEAD_MAX - (size_t)link->left--];
-    } else if (dlab_net_draws_nothing(net, link, law)) {
-        delay = law->constant;
+        const int64_t delay = ahead->delays[DLAB_AHEAD_MAX - (size_t)link->left--];
+        *arrive = __builtin_expect(link->plain, 1)
+                      ? now + delay
+                      : dlab_link_in_order(link, &net->laws[link->law], dlab_later(now, delay));
     } else {
-        return dlab_net_send_spared(net, now, m, arrive);
+        const dlab_link_law *law = &net->laws[link->law];
+        if (!dlab_net_draws_nothing(net, link, law)) return dlab_net_send_spared(net, now, m, arrive);
+        *arrive = dlab_link_in_order(link, law, dlab_later(now, law->constant));
     }
-    *arrive = link->plain ? now + delay : dlab_link_in_order(link, law, dlab_later(now, delay));
     dlab_net_count(net, link, m);
     return true;
 }

@@ -67,7 +67,8 @@ typedef struct dlab_flight {
     uint64_t sequence;  /* among the deliveries: orders it with events of the same time in the scheduler */
 } dlab_flight;
 
-/* Messages that wait outside the scheduler, in order of arrival: `head` up to `tail`, which stops at `end`. */
+/* Messages that wait outside the scheduler, in order of arrival: `head` up to `tail`, which stops at
+ * `end`. */
 enum { DLAB_DELIVERIES_MAX = 256 };
 typedef struct dlab_delivery {
     uint64_t time;

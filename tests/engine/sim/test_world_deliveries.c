@@ -16,7 +16,8 @@ typedef struct crowd {
     uint32_t tokens, longest;
 } crowd;
 
-/* A body is a run of bytes that begins with the low byte of `a`. Every third is sent from the node's state. */
+/* A body is a run of bytes that begins with the low byte of `a`. Every third is sent from the node's
+ * state. */
 static void send_token(uint32_t to, unsigned char *state, dlab_rng *rng, dlab_outputs *out)
 {
     const uint32_t a = (uint32_t)dlab_rng_u64(rng), length = (uint32_t)dlab_rng_below(rng, BODY_MAX + 1);
@@ -113,8 +114,8 @@ static void the_queue_changes_no_event(void **state)
         }
 }
 
-/* After a slowdown by the factor 1, links open their streams and draw ahead. A loss that begins later must hit
- * the same messages. */
+/* After a slowdown by the factor 1, links open their streams and draw ahead. A loss that begins later must
+ * hit the same messages. */
 static void a_constant_delay_needs_no_stream(void **state)
 {
     (void)state;
