@@ -1,4 +1,4 @@
-/* See calm.h. Events are ordered by entries like those of the scheduler, with the node in place of the slot. */
+/* See calm.h. Events are ordered by entries like the scheduler's, with the node in place of the slot. */
 #include "models/replication/multi_leader_store/calm.h"
 
 #include "engine/containers/heap.h"
