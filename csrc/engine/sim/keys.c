@@ -44,6 +44,53 @@ int dlab_zipf_init(dlab_zipf *z, int64_t n, double s, dlab_error *err)
     return DLAB_OK;
 }
 
+enum { TABLE_KEYS = 1024, GUIDES = 4 * TABLE_KEYS };
+
+/* For each of the first keys, the areas under the hat that surely invert to it and are accepted. A guide is
+ * the first key that an equal part of these areas can hold. */
+struct dlab_zipf_table {
+    double scale;
+    struct {
+        double from, to;
+    } keys[TABLE_KEYS + 1];
+    uint16_t guides[GUIDES];
+};
+
+int dlab_zipf_tabulate(dlab_zipf *z, dlab_arena *arena, dlab_error *err)
+{
+    if (z->s == 0) return DLAB_OK;
+    const uint32_t count = z->n < TABLE_KEYS ? (uint32_t)z->n : TABLE_KEYS;
+    struct dlab_zipf_table *t = dlab_arena_take(arena, 1, sizeof *t, err);
+    if (t == NULL) return err->code;
+    double before = -INFINITY;
+    for (uint32_t k = 0; k < count; k++) {
+        /* The margin is a hundred times the rounding error of the hat and its inverse. */
+        const double edge = hat(z->s, k + 1.5), margin = 2e-9 * (1 + edge);
+        t->keys[k].from = fmax(edge - density(z->s, k + 1.), before + margin);
+        t->keys[k].to = edge - margin;
+        before = edge;
+    }
+    t->keys[count].from = t->keys[count].to = INFINITY;
+    t->scale = GUIDES / (before - z->low);
+    for (uint32_t g = 0, k = 0; g < GUIDES; g++) {
+        while ((t->keys[k].to - z->low) * t->scale < g) k++;
+        t->guides[g] = (uint16_t)k;
+    }
+    z->table = t;
+    return DLAB_OK;
+}
+
+/* The key from the table, or -1 if the hat has to be inverted. */
+static inline int64_t tabulated_key(const dlab_zipf *z, double u)
+{
+    const struct dlab_zipf_table *t = z->table;
+    const double guide = (u - z->low) * t->scale;
+    if (guide >= GUIDES) return -1;
+    int64_t key = t->guides[(int64_t)guide];
+    while (u > t->keys[key].to) key++;
+    return u >= t->keys[key].from ? key : -1;
+}
+
 static inline double draw_area(const dlab_zipf *z, dlab_rng *rng)
 {
     return z->high + dlab_rng_unit(rng) * (z->low - z->high);
@@ -73,7 +120,7 @@ static __attribute__((noinline)) int64_t draw_by_inversion(const dlab_zipf *z, d
 int64_t dlab_zipf_draw(const dlab_zipf *z, dlab_rng *rng)
 {
     const double u = draw_area(z, rng);
-    const int64_t key = uniform_key(z, u);
+    const int64_t key = z->table != NULL ? tabulated_key(z, u) : uniform_key(z, u);
     return key >= 0 ? key : draw_by_inversion(z, rng, u);
 }
 

@@ -2,22 +2,27 @@
  *
  * Keys follow the exact finite Zipf law: of n keys the k-th most popular has share k^-s / H(n, s), for
  * any s >= 0 (also s <= 1, where samplers of the infinite law do not exist). Drawn by rejection-inversion
- * (Hörmann and Derflinger, ACM TOMACS 6(3), 1996): no table, a bounded number of tries, the same bits on
- * every platform. */
+ * (Hörmann and Derflinger, ACM TOMACS 6(3), 1996): without a table, in a bounded number of tries, and with
+ * the same bits on every platform. */
 #ifndef DISTLAB_KEYS_H
 #define DISTLAB_KEYS_H
 #include <distlab/error.h>
+#include <distlab/memory.h>
 #include <distlab/random.h>
 
 typedef struct dlab_zipf {
     int64_t n;
     double s;
-    double low, high; /* the hat's integral at both ends */
-    double sure;      /* candidates this close above their rank are accepted at once */
+    double low, high;                    /* the hat's integral at both ends */
+    double sure;                         /* candidates this close above their rank are accepted at once */
+    const struct dlab_zipf_table *table; /* see dlab_zipf_tabulate; NULL: there is none */
 } dlab_zipf;
 
 /* n >= 1 keys, 0 <= s <= 3. */
 int dlab_zipf_init(dlab_zipf *zipf, int64_t n, double s, dlab_error *err);
+
+/* Make draws of the most popular keys a look-up, with the same results. It pays from a few thousand draws. */
+int dlab_zipf_tabulate(dlab_zipf *zipf, dlab_arena *arena, dlab_error *err);
 
 /* A key: 0 is the most popular, n - 1 the least. */
 int64_t dlab_zipf_draw(const dlab_zipf *zipf, dlab_rng *rng);

@@ -130,6 +130,29 @@ static void equal_keys_are_drawn_as_by_the_general_way(void **state)
     }
 }
 
+static void a_table_changes_no_key(void **state)
+{
+    static const double skews[] = { 0, 1e-9, 0.3, 0.99, 1, 1.000002, 2, 3 };
+    static const int64_t sizes[] = { 1, 2, 1000, 1024, 1025, 1000000 };
+    dlab_memory memory = { 0 };
+    dlab_arena arena = { .memory = &memory };
+    dlab_error err = { 0 };
+    (void)state;
+    for (size_t i = 0; i < sizeof skews / sizeof *skews; i++)
+        for (size_t j = 0; j < sizeof sizes / sizeof *sizes; j++) {
+            dlab_zipf plain;
+            dlab_rng a;
+            assert_int_equal(dlab_zipf_init(&plain, sizes[j], skews[i], &err), DLAB_OK);
+            dlab_zipf tabulated = plain;
+            assert_int_equal(dlab_zipf_tabulate(&tabulated, &arena, &err), DLAB_OK);
+            dlab_rng_open(&a, i, DLAB_PURPOSE_SAMPLE, j);
+            dlab_rng b = a;
+            for (int k = 0; k < 20000; k++)
+                assert_int_equal(dlab_zipf_draw(&plain, &a), dlab_zipf_draw(&tabulated, &b));
+        }
+    dlab_arena_free(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +160,7 @@ int main(void)
         cmocka_unit_test(one_key_is_always_drawn),
         cmocka_unit_test(the_hottest_of_a_million),
         cmocka_unit_test(equal_keys_are_drawn_as_by_the_general_way),
+        cmocka_unit_test(a_table_changes_no_key),
         cmocka_unit_test(mixes_keep_their_weights),
         cmocka_unit_test(wrong_input_is_named),
     };

@@ -284,7 +284,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_zipf popularity;
     dlab_multi_leader_store store = store_of(p, ctx->pool);
     uint16_t *beside = dlab_alloc(ctx, store.clients.clients, sizeof *beside);
-    if (beside == NULL || dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err)) return ctx->err.code;
+    if (beside == NULL || dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err) ||
+        dlab_zipf_tabulate(&popularity, &ctx->arena, &ctx->err))
+        return ctx->err.code;
     store.clients.popularity = &popularity;
     store.persists = crashes || dlab_wants(ctx, TRACE_TABLE) || dlab_recording(ctx);
     store.written_max = written_max(p, &store.clients);
