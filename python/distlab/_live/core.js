@@ -154,8 +154,7 @@ async function unpacked(text) {
 
 /** The core that this page carries, in itself or in a script beside it; null where there is none. */
 export function openCore() {
-  const packed =
-    Reflect.get(globalThis, "distlabCore") ?? document.getElementById("distlab-core")?.textContent;
+  const packed = Reflect.get(globalThis, "distlabCore");
   const script = document.getElementById("distlab-worker")?.textContent;
   return packed && script && globalThis.WebAssembly && globalThis.DecompressionStream
     ? new Core(packed, script)

@@ -8,6 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+import numpy as np
+
 from distlab._pages import markup
 from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_text
 from distlab._stage.script import IMPORT
@@ -26,6 +28,19 @@ def style(*names: str) -> str:
     return "".join((HERE / f"{name}.css").read_text(encoding="utf-8") for name in names)
 
 
+def _embedded(settings: str) -> str:
+    """The elements that hold the `core_for` these settings in a page; embedded.js reads them."""
+    data = core_for(settings).read_bytes()
+    words = np.frombuffer(data + bytes(-len(data) % 4), ">u4").astype(np.int64)
+    digits = words[:, None] // 85 ** np.arange(4, -1, -1) % 85 + ord("(")
+    text = digits.astype(np.uint8).tobytes().decode().replace("<", "!")
+    code = _short((HERE / "embedded.js").read_text(encoding="utf-8")).replace("export ", "")
+    return (
+        f'<script type="text/plain" id="distlab-core" data-bytes="{len(data)}">{text}</script>'
+        f"<script>{{{code}offerCore();}}</script>"
+    )
+
+
 def scripts(names: Sequence[str], start: str, core: str | None = None, settings: str = "") -> str:
     """The elements that bring the core and these scripts; `start` is the call that begins.
 
@@ -33,11 +48,7 @@ def scripts(names: Sequence[str], start: str, core: str | None = None, settings:
     """
     code = "\n".join(_short((HERE / f"{name}.js").read_text(encoding="utf-8")) for name in names)
     worker = _short((HERE / "worker.js").read_text(encoding="utf-8"))
-    held = (
-        f'<script type="text/plain" id="distlab-core">{core_text(settings)}</script>'
-        if core is None
-        else f'<script src="{core}"></script>'
-    )
+    held = _embedded(settings) if core is None else f'<script src="{core}"></script>'
     return (
         f'{held}<script type="text/plain" id="distlab-worker">{worker}</script>'
         f'<script type="module">{code}\n{start}</script>'

@@ -93,7 +93,7 @@ export function workerSimulator(payload, core) {
  * @returns {Simulator | undefined}
  */
 export function pageSimulator(payload) {
-  const wasm = Reflect.get(globalThis, "distlabCore") ?? document.getElementById("distlab-core")?.textContent;
+  const wasm = Reflect.get(globalThis, "distlabCore");
   const [worker, { rerun }] = [document.getElementById("distlab-worker")?.textContent, payload];
   if (!wasm || !worker || !rerun) return undefined;
   /** @type {Simulator | undefined} */
