@@ -65,8 +65,8 @@ def check_isolation(
     max_cycle : int
         Length of the longest cycles that are counted. The verdict does not depend on it.
     seconds, steps, memory : optional
-        Limits for the time, the steps of the search for an order of the writes to registers, and the memory
-        (bytes or text, by default "4GiB"). If one of them is reached, the verdict is unknown.
+        Limits for the time, the steps of each search for an order of the writes to registers, and the memory
+        (bytes or text, by default "4GiB"). If they do not suffice, the verdict is unknown.
     token : Token, optional
         ``token.cancel()``, called in another thread, stops the check.
 
