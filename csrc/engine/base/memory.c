@@ -11,12 +11,17 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#ifdef __linux__
+#include <sys/mman.h>
+#include <unistd.h>
+#endif
 
 enum {
     LINE = 64, /* alignment of every arena allocation: a cache line, and any vector register */
     CHUNK_FIRST = 64 * 1024,
     CHUNK_MAX = 16 * 1024 * 1024, /* a larger chunk is made only for a larger request */
     CHUNK_LAZY = 1024 * 1024,     /* from this size on, untouched pages are worth saving */
+    HUGE_FROM = 8 * 1024 * 1024,
     ROWS_FIRST = 16
 };
 
@@ -63,6 +68,20 @@ static void *refused(size_t size, dlab_error *err)
     return NULL;
 }
 
+/* Ask Linux for huge pages for a large block, which may be NULL. A run with a million keys otherwise spends
+ * much of its time on page faults and on translating addresses. It is only advice, and may be refused. */
+static void *in_huge_pages(void *block, size_t size)
+{
+#ifdef MADV_HUGEPAGE
+    if (block != NULL && size >= HUGE_FROM) {
+        const uintptr_t before = (uintptr_t)block % (uintptr_t)sysconf(_SC_PAGESIZE);
+        (void)madvise((void *)((uintptr_t)block - before), size + before, MADV_HUGEPAGE);
+    }
+#endif
+    (void)size;
+    return block;
+}
+
 static size_t rounded(size_t size) { return size == 0 ? LINE : (size + LINE - 1) / LINE * LINE; }
 
 /* A chunk for at least size bytes. calloc gives fresh pages without touching them, but must clear all of a
@@ -77,7 +96,7 @@ static chunk *make_chunk(dlab_arena *arena, size_t size, bool zeroed, dlab_error
     if (__builtin_add_overflow(space, sizeof(chunk) + LINE, &total)) return refused(size, err);
     if (!allowed(arena->memory, 0, err)) return NULL;
     const bool lazy = space >= CHUNK_LAZY && (zeroed || space > size);
-    chunk *const c = lazy ? calloc(1, total) : malloc(total);
+    chunk *const c = in_huge_pages(lazy ? calloc(1, total) : malloc(total), total);
     if (c == NULL) return refused(total, err);
     *c = (chunk){ .size = space, .dirty = lazy ? 0 : space };
     char *const after = (char *)(c + 1);
@@ -193,7 +212,7 @@ void *dlab_memory_realloc(dlab_memory *memory, void *old, size_t old_size, size_
     memory->used += size;
     memory->used -= old_size;
     note_peak(memory);
-    return out;
+    return in_huge_pages(out, size);
 }
 
 void *dlab_memory_zeroed(dlab_memory *memory, size_t size, dlab_error *err)
@@ -203,7 +222,7 @@ void *dlab_memory_zeroed(dlab_memory *memory, size_t size, dlab_error *err)
     if (out == NULL) return refused(size, err);
     memory->used += size;
     note_peak(memory);
-    return out;
+    return in_huge_pages(out, size);
 }
 
 void dlab_memory_free(dlab_memory *memory, void *old, size_t size)
