@@ -3,6 +3,7 @@
 As a program: `python benchmarks/growth.py [MODEL...]`. The exit code is 1 if a step costs too much.
 """
 
+import ctypes
 import multiprocessing
 import resource
 import sys
@@ -71,7 +72,11 @@ def steps(model: str) -> list[Step]:
 
 
 def seconds_of(model: str, setting: Setting) -> float:
-    """Processor time of one row."""
+    """Processor time of one row, which gets its memory from the system whatever its size.
+
+    With glibc a process keeps some freed memory. Only a small run would find all that it needs there.
+    """
+    getattr(ctypes.CDLL(None), "malloc_trim", int)(0)
     with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):
         return timed(lambda: dl.sweep(model, reps=1, threads=1, progress=False, **setting), time.process_time)
 
