@@ -64,8 +64,8 @@ def errors(output: str) -> list[str]:
 
 
 def explained(changelog: str) -> set[str]:
-    """The models that are named under "Different results" in the first section of a changelog."""
-    first = changelog.split("\n## ")[1]
+    """The models that are named under "Different results" in the section Unreleased of a changelog."""
+    first = changelog.partition("\n## Unreleased\n")[2].partition("\n## ")[0]
     section = first.partition("**Different results**")[2].partition("\n**")[0]
     return set(re.findall(r"`([a-z]+\.[a-z_]+)`", section))
 
@@ -78,7 +78,7 @@ def record(model: str, output: str, changelog: str, folder: Path = RECORD) -> li
     if found.changed and model not in explained(changelog):
         return [
             str(found),
-            f'results of `{model}` changed: say why under "Different results" in CHANGELOG.md',
+            f'results of `{model}` changed: say why in CHANGELOG.md, under "Unreleased", "Different results"',
         ]
     if found.wrong:
         lines = [line.partition("\t")[2] + "\n" for line in output.splitlines()]

@@ -83,6 +83,8 @@ def test_a_changed_result_is_recorded_only_with_its_line_in_the_changelog(tmp_pa
     for output in (LINE, grown):
         assert fingerprints.record("a.b", output, silent, tmp_path) == []
     assert "Different results" in fingerprints.record("a.b", changed, silent, tmp_path)[-1]
+    released = telling.replace("Unreleased", "0.2.0")
+    assert "Different results" in fingerprints.record("a.b", changed, released, tmp_path)[-1]
     assert "no luck" in fingerprints.record("a.b", "a.b\tshort\terror\tno luck\n", telling, tmp_path)[0]
     assert fingerprints.recorded("a.b", tmp_path) == grown
     assert fingerprints.record("a.b", changed, telling, tmp_path) == []
