@@ -15,9 +15,11 @@
 
 #include "engine/base/filled.h"
 #include "engine/base/lanes_four.h"
+#include "engine/base/lanes_two.h"
 
 enum {
     BLOCK_MAX = 1024, /* values below 2^52: their sum stays below 2^62, that of their squares below 2^114 */
+    LAG = 32,         /* values between the one whose bucket is computed and the one that is counted */
     MANTISSA = 52,
     BIAS = 1023
 };
@@ -26,6 +28,7 @@ enum {
  * this. */
 #define BUCKET_OFFSET ((uint64_t)(BIAS + DLAB_HISTOGRAM_BITS - 1) << DLAB_HISTOGRAM_BITS)
 #define MOVED_OFFSET (BUCKET_OFFSET + DLAB_HISTOGRAM_SUB) /* the same after moved_bucket */
+#define FLOAT_OFFSET ((size_t)(127 + DLAB_HISTOGRAM_BITS) << DLAB_HISTOGRAM_BITS) /* and for a float */
 #define BITS_OF_2_52 ((uint64_t)(BIAS + MANTISSA) << MANTISSA)
 
 int64_t dlab_histogram_edge(uint32_t index)
@@ -100,16 +103,20 @@ DLAB_LANE_CODE static bool record_in_lanes(dlab_histogram *h, const int64_t *val
     return true;
 }
 
-/* The same for a multiple of four values. A value is squared as two halves of 26 bits. */
+/* The same for n >= LAG values, a multiple of four. A value is squared as two halves of 26 bits. The counting
+ * overlaps with the vector code, but lags behind it, so that no load waits for the address of an earlier
+ * store. */
 DLAB_AVX2_CODE static bool record_in_fours(dlab_histogram *h, const int64_t *values, size_t n)
 {
     _Alignas(32) uint64_t buckets[BLOCK_MAX];
     const dlab_four sub = (dlab_four)((dlab_four_reals){ 0 } + DLAB_HISTOGRAM_SUB);
+    uint64_t *const counts = h->cells.counts;
     dlab_four min = dlab_four_load(values) | BITS_OF_2_52, max = min;
     dlab_four any = { 0 }, sum = { 0 }, lows = { 0 }, mixed = { 0 }, highs = { 0 };
 #pragma GCC unroll 4
     for (size_t i = 0; i < n; i += DLAB_FOUR) {
-        const dlab_four v = dlab_four_load(values + i), bits = v | BITS_OF_2_52;
+        const dlab_four v = dlab_four_load(values + i),
+                        bits = (v & ((UINT64_C(1) << MANTISSA) - 1)) | BITS_OF_2_52;
         const dlab_four low = v & ((1u << MANTISSA / 2) - 1), high = v >> MANTISSA / 2;
         const dlab_four_reals x = (dlab_four_reals)bits - 0x1p52;
         const dlab_four moved = (dlab_four)(x + (dlab_four_reals)dlab_four_max((dlab_four)x, sub));
@@ -121,11 +128,15 @@ DLAB_AVX2_CODE static bool record_in_fours(dlab_histogram *h, const int64_t *val
         lows += dlab_four_product(low, low);
         mixed += dlab_four_product(low, high);
         highs += dlab_four_product(high, high);
+        if (i >= LAG)
+            for (size_t k = 0; k < DLAB_FOUR; k++) counts[buckets[i - LAG + k] - MOVED_OFFSET]++;
     }
-    if (dlab_four_any(any) >> MANTISSA != 0) return false;
-    uint64_t *const counts = h->cells.counts;
-#pragma GCC unroll 16
-    for (size_t i = 0; i < n; i++) counts[buckets[i] - MOVED_OFFSET]++;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < LAG; i++) counts[buckets[n - LAG + i] - MOVED_OFFSET]++;
+    if (dlab_four_any(any) >> MANTISSA != 0) {
+        for (size_t i = 0; i < n; i++) counts[buckets[i] - MOVED_OFFSET]--;
+        return false;
+    }
     for (int i = 0; i < DLAB_FOUR; i++) {
         const int64_t least = (int64_t)(min[i] - BITS_OF_2_52), greatest = (int64_t)(max[i] - BITS_OF_2_52);
         h->min = least < h->min ? least : h->min;
@@ -134,6 +145,74 @@ DLAB_AVX2_CODE static bool record_in_fours(dlab_histogram *h, const int64_t *val
     h->count += (int64_t)n;
     const dlab_u128 upper = ((dlab_u128)dlab_four_sum(highs) << MANTISSA / 2) + 2 * dlab_four_sum(mixed);
     dlab_histogram_add(h, dlab_four_sum(sum), (upper << MANTISSA / 2) + dlab_four_sum(lows));
+    return true;
+}
+#endif
+
+static void widen_range(const int64_t *values, size_t n, int64_t *least, int64_t *greatest)
+{
+    int64_t min = *least, max = *greatest;
+    for (size_t i = 0; i < n; i++) {
+        min = values[i] < min ? values[i] : min;
+        max = values[i] > max ? values[i] : max;
+    }
+    *least = min;
+    *greatest = max;
+}
+
+#if DLAB_HALVES
+typedef struct halves {
+    dlab_two any, sum;
+    dlab_two all, high;        /* the sums of the squares modulo 2^64, and of their upper halves */
+    dlab_signed_halves beyond; /* how many values lie outside the range so far */
+    uint32_t origin;           /* subtracting it makes the minimum the least int32_t, */
+    int32_t top;               /* and the maximum this */
+} halves;
+
+/* Sum four values, and return FLOAT_OFFSET plus the buckets of their low 31 bits. This is moved_bucket with
+ * floats. Clearing the 16th bit below the leading one keeps the conversion from rounding up into the next
+ * bucket. */
+DLAB_LOOP dlab_halves sum_halves(halves *s, const int64_t *values)
+{
+    const dlab_two a = dlab_two_load(values), b = dlab_two_load(values + 2);
+    const dlab_halves v = dlab_low_halves(a, b) & INT32_MAX;
+    const dlab_floats x = dlab_floats_of(v & ~(v >> 16));
+    s->beyond -= (dlab_signed_halves)(v - s->origin) > s->top;
+    s->any |= a | b;
+    s->sum += a + b;
+    const dlab_two squares = dlab_two_square(a) + dlab_two_square(b);
+    s->all += squares;
+    s->high += squares >> 32;
+    return (dlab_halves)(x + dlab_floats_at_least(x, DLAB_HISTOGRAM_SUB)) >> (23 - DLAB_HISTOGRAM_BITS);
+}
+
+/* Record n >= LAG values, a multiple of four, in 32-bit lanes. If a value is outside 0 .. 2^31 - 1 (two
+ * seconds in ns), it records nothing and returns false. The counting lags as in record_in_fours. */
+static bool record_in_halves(dlab_histogram *h, const int64_t *values, size_t n)
+{
+    if (h->count > 0 && (h->min < 0 || h->max > INT32_MAX)) return false;
+    _Alignas(16) uint32_t buckets[BLOCK_MAX];
+    uint64_t *const counts = h->cells.counts;
+    halves s = { .origin = (uint32_t)h->min + (UINT32_C(1) << 31) };
+    s.top = (int32_t)((uint32_t)h->max - s.origin);
+    for (size_t i = 0; i < LAG; i += DLAB_HALVES)
+        dlab_two_store(buckets + i, (dlab_two)sum_halves(&s, values + i));
+#pragma GCC unroll 4
+    for (size_t i = LAG; i < n; i += DLAB_HALVES) {
+        dlab_two_store(buckets + i, (dlab_two)sum_halves(&s, values + i));
+        for (size_t k = 0; k < DLAB_HALVES; k++) counts[buckets[i - LAG + k] - FLOAT_OFFSET]++;
+    }
+#pragma GCC unroll 8
+    for (size_t i = 0; i < LAG; i++) counts[buckets[n - LAG + i] - FLOAT_OFFSET]++;
+    if ((s.any[0] | s.any[1]) > INT32_MAX) {
+        for (size_t i = 0; i < n; i++) counts[buckets[i] - FLOAT_OFFSET]--;
+        return false;
+    }
+    if ((s.beyond[0] | s.beyond[1] | s.beyond[2] | s.beyond[3]) != 0 || h->count == 0)
+        widen_range(values, n, &h->min, &h->max);
+    h->count += (int64_t)n;
+    const uint64_t high = s.high[0] + s.high[1], low = s.all[0] + s.all[1] - (high << 32);
+    dlab_histogram_add(h, s.sum[0] + s.sum[1], ((dlab_u128)high << 32) + low);
     return true;
 }
 #endif
@@ -181,11 +260,7 @@ static void record_plainly(dlab_histogram *h, const int64_t *values, size_t n)
         sum += v;
         beyond |= (v - least) | (greatest - v);
     }
-    if (beyond >> 63 != 0 || h->count == 0)
-        for (size_t i = 0; i < n; i++) {
-            min = values[i] < min ? values[i] : min;
-            max = values[i] > max ? values[i] : max;
-        }
+    if (beyond >> 63 != 0 || h->count == 0) widen_range(values, n, &min, &max);
     if ((uint64_t)(min | max) >> MANTISSA != 0) { /* too large, or negative */
         for (size_t i = 0; i < n; i++) dlab_histogram_record(h, values[i]);
         return;
@@ -207,11 +282,17 @@ static void record_plainly(dlab_histogram *h, const int64_t *values, size_t n)
 static void record_block(dlab_histogram *h, const int64_t *values, size_t n)
 {
 #if DLAB_LANES
-    const int lanes = n >= 4 * DLAB_LANES ? dlab_lane_count() : 0;
+    const int lanes = n >= LAG ? dlab_lane_count() : 0;
     const size_t whole = n - n % (lanes == DLAB_LANES ? DLAB_LANES : DLAB_FOUR);
     if (lanes > 0 && (lanes == DLAB_LANES ? record_in_lanes : record_in_fours)(h, values, whole)) {
         values += whole;
         n -= whole;
+    }
+#endif
+#if DLAB_HALVES
+    if (n >= LAG && record_in_halves(h, values, n - n % DLAB_HALVES)) {
+        values += n - n % DLAB_HALVES;
+        n %= DLAB_HALVES;
     }
 #endif
     if (n == 0) return;

@@ -1,5 +1,5 @@
-/* Eight 64-bit lanes at once, on processors that have them. Only this file, lanes_narrow.h and
- * lanes_four.h name instructions.
+/* Eight 64-bit lanes at once, on processors that have them. Only this file, lanes_narrow.h, lanes_four.h
+ * and lanes_two.h name instructions.
  *
  * The library is built for every x86-64 processor. Functions marked DLAB_LANE_CODE may use AVX-512, stand
  * inside `#if DLAB_LANES`, and are called only if dlab_has_lanes(). Each has a portable loop beside it that
@@ -32,6 +32,14 @@
 #define DLAB_UNROLL_VECTORS
 #else
 #define DLAB_UNROLL_VECTORS _Pragma("GCC unroll 4")
+#endif
+
+/* Hide how a value was computed. Otherwise compilers merge the steps of an unrolled loop, run out of
+ * registers, and need a third more instructions. */
+#ifdef __x86_64__
+#define DLAB_OPAQUE(value) __asm__("" : "+r"(value))
+#else
+#define DLAB_OPAQUE(value) (void)(value)
 #endif
 
 /* 8 with AVX-512, 4 with AVX2, otherwise 0. The check includes whether the operating system supports these

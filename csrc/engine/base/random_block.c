@@ -11,7 +11,9 @@
  * then lack the time for the candidates. */
 #include "engine/base/ziggurat.h"
 
-#include "engine/base/lanes.h"
+#include <distlab/sampler_inline.h>
+
+#include "engine/base/lanes_two.h"
 
 #if DLAB_LANES
 enum {
@@ -181,38 +183,43 @@ static inline size_t begin_in_lanes(dlab_rng *rng, double *x, size_t n, bool nor
     return 0;
 }
 
-/* Hide how a value was computed. Otherwise compilers merge the steps of an unrolled generator, run out of
- * registers, and need a third more instructions. */
-#ifdef __x86_64__
-#define OPAQUE(value) __asm__("" : "+r"(value))
-#else
-#define OPAQUE(value) (void)(value)
-#endif
-
-/* Draw up to RUN values. Returns their number; if it is below RUN, *bits is a word whose candidate is outside
- * its rectangle. This is dlab_rng_u64 with one update of the counter for all words. `shift` is 11. */
-DLAB_LOOP size_t draw_run(dlab_rng *rng, double *x, uint64_t *bits, unsigned shift)
+/* Word i of a run. This is dlab_rng_u64, except that the caller updates the counter, once for all words.
+ * `shift` is 11. */
+DLAB_LOOP uint64_t word_of_run(dlab_rng *rng, size_t i, unsigned shift)
 {
     uint64_t *const s = rng->s;
+    uint64_t word = s[0] + s[3] + i;
+    DLAB_OPAQUE(word);
+    word += s[1];
+    s[0] = s[1] ^ (s[1] >> shift);
+    s[1] = s[2] * 9;
+    s[2] = (s[2] << 24 | s[2] >> 40) + word;
+    DLAB_OPAQUE(s[0]);
+    DLAB_OPAQUE(s[1]);
+    DLAB_OPAQUE(s[2]);
+    return word;
+}
+
+DLAB_LOOP bool is_outside(uint64_t word)
+{
+    return __builtin_expect(word >= dlab_zig_exp_limit[word & 255u], 0);
+}
+
+/* Draw up to RUN values. Returns their number; if it is below RUN, *bits is a word whose candidate is outside
+ * its rectangle. */
+DLAB_LOOP size_t draw_run(dlab_rng *rng, double *x, uint64_t *bits, unsigned shift)
+{
 #pragma GCC unroll 8
     for (size_t i = 0; i < RUN; i++) {
-        uint64_t word = s[0] + s[3] + i;
-        OPAQUE(word);
-        word += s[1];
-        s[0] = s[1] ^ (s[1] >> shift);
-        s[1] = s[2] * 9;
-        s[2] = (s[2] << 24 | s[2] >> 40) + word;
-        OPAQUE(s[0]);
-        OPAQUE(s[1]);
-        OPAQUE(s[2]);
-        if (__builtin_expect(word >= dlab_zig_exp_limit[word & 255u], 0)) {
-            s[3] += i + 1;
+        const uint64_t word = word_of_run(rng, i, shift);
+        if (is_outside(word)) {
+            rng->s[3] += i + 1;
             *bits = word;
             return i;
         }
         x[i] = candidate(word);
     }
-    s[3] += RUN;
+    rng->s[3] += RUN;
     return RUN;
 }
 
@@ -238,7 +245,7 @@ DLAB_LOOP void draw_plainly(dlab_rng *rng, double *x, size_t n, unsigned shift)
 DLAB_AVX2_CODE static void draw_with_avx2(dlab_rng *rng, double *x, size_t n)
 {
     unsigned shift = 11;
-    OPAQUE(shift);
+    DLAB_OPAQUE(shift);
     draw_plainly(rng, x, n, shift);
 }
 #endif
@@ -253,6 +260,57 @@ void dlab_rng_exponentials(dlab_rng *rng, double *x, size_t n)
     }
 #endif
     draw_plainly(rng, x + done, n - done, 11);
+}
+
+/* Round two draws times mean times ns, which must be in 0 .. 2^51. */
+DLAB_LOOP dlab_two pair_in_ns(double first, double second, double mean, double ns)
+{
+    return (dlab_two)(mean * (dlab_two_reals){ first, second } * ns + DLAB_ROUNDER) - DLAB_ROUNDER_BITS;
+}
+
+/* As draw_run, for twice as many values in ns. If it stops early, it may also write to the next place. */
+DLAB_LOOP size_t draw_run_in_ns(dlab_rng *rng, double mean, double ns, int64_t *out, uint64_t *bits)
+{
+    double first = 0;
+#pragma GCC unroll 16
+    for (size_t i = 0; i < 2 * RUN; i++) {
+        const uint64_t word = word_of_run(rng, i, 11);
+        if (is_outside(word)) {
+            if (i % 2 == 1) dlab_two_store(out + i - 1, pair_in_ns(first, first, mean, ns));
+            rng->s[3] += i + 1;
+            *bits = word;
+            return i;
+        }
+        if (i % 2 == 0) first = candidate(word);
+        else dlab_two_store(out + i - 1, pair_in_ns(first, candidate(word), mean, ns));
+    }
+    rng->s[3] += 2 * RUN;
+    return 2 * RUN;
+}
+
+/* The conversion runs on the floating-point units, which the generator leaves idle. */
+bool dlab_rng_exponentials_in_ns(dlab_rng *rng, double mean, double ns, int64_t *out, size_t n)
+{
+    const double greatest = mean * dlab_zig_exp_x[0] * ns; /* of the candidates */
+    if (sizeof(size_t) < 8 || n < 2 * RUN || !(greatest > 0 && greatest < 0x1p51)) return false;
+#if DLAB_LANES
+    if (dlab_lane_count() > 0) return false;
+#endif
+    dlab_rng local = *rng;
+    int64_t *next = out;
+    for (const int64_t *const last = out + n - 2 * RUN; next <= last;) {
+        uint64_t bits = 0;
+        const size_t count = draw_run_in_ns(&local, mean, ns, next, &bits);
+        next += count;
+        if (count == 2 * RUN) continue;
+        double x;
+        const size_t kept = settle(&local, bits, &x);
+        *next = dlab_to_ns(mean * x * ns);
+        next += kept;
+    }
+    for (; next < out + n; next++) *next = dlab_to_ns(mean * dlab_rng_exponential(&local) * ns);
+    *rng = local;
+    return true;
 }
 
 void dlab_rng_normals(dlab_rng *rng, double *x, size_t n)

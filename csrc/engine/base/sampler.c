@@ -305,6 +305,9 @@ void dlab_sample_fill_ns(const dlab_sampler *s, dlab_rng *rng, int64_t *out, siz
         for (size_t i = 0; i < n; i++) out[i] = value;
         return;
     }
+    if (s->kind == DLAB_DIST_EXPONENTIAL && s->shift == 0 &&
+        dlab_rng_exponentials_in_ns(rng, s->a, s->ns, out, n))
+        return;
     for (size_t done = 0; done < n; done += BLOCK) {
         const size_t some = n - done < BLOCK ? n - done : BLOCK;
         const double factor = draw_block(s, rng, x, some);

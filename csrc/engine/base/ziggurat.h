@@ -3,12 +3,18 @@
 #define DISTLAB_BASE_ZIGGURAT_H
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include <distlab/random.h>
 
 /* The values of n calls of dlab_rng_exponential or dlab_rng_normal, and the same stream after them. */
 void dlab_rng_exponentials(dlab_rng *rng, double *x, size_t n);
 void dlab_rng_normals(dlab_rng *rng, double *x, size_t n);
+
+/* The same exponentials x as dlab_to_ns(mean * x * ns), in one pass. Returns false and draws nothing if the
+ * values are too large or too few, or where a second pass is better: with wide vectors, and on 32-bit
+ * platforms, where code size counts. */
+bool dlab_rng_exponentials_in_ns(dlab_rng *rng, double mean, double ns, int64_t *out, size_t n);
 
 /* For each layer of the exponential: its width times 2^-53, and the least word whose candidate is not below
  * the width of the next layer. */

@@ -68,6 +68,25 @@ static void variates_are_single_ones(void **state)
     }
 }
 
+/* With a mean of 2.5e5 s every candidate is below 2^51 ns, but a draw from the tail may not be. */
+static void times_are_single_ones(void **state)
+{
+    static const double means[] = { 1e-9, 0.01, 2.5e5, 1e6 };
+    (void)state;
+    for (lanes = 0; lanes <= dlab_lanes_of_processor(); lanes += 4) {
+        dlab_rng sizes = stream(5), block = stream(6), single = block;
+        for (int k = 0; k < 4000; k++) {
+            const dlab_sampler s = { .kind = DLAB_DIST_EXPONENTIAL, .a = means[k % 4], .ns = 1e9 };
+            const size_t n = some(&sizes, k % 15 ? 100 : 1100);
+            int64_t *const times = malloc(n * sizeof *times);
+            dlab_sample_fill_ns(&s, &block, times, n);
+            for (size_t i = 0; i < n; i++) assert_int_equal(times[i], dlab_sample_ns(&s, &single));
+            assert_memory_equal(&block, &single, sizeof single);
+            free(times);
+        }
+    }
+}
+
 static void exponentials_and_logarithms_are_single_ones(void **state)
 {
     static const double edges[] = { 0,   -0.0, 1,      -1,      0x1p-1074, 0x1p-1023, 0x1p-1022, 0x1.fp1023,
@@ -95,18 +114,18 @@ static void exponentials_and_logarithms_are_single_ones(void **state)
 /* Several blocks of other sizes go into one histogram, so that some have a new extreme and some have none. */
 static void recorded_blocks_are_single_values(void **state)
 {
-    static const unsigned widths[] = { 1, 7, 8, 9, 30, 33, 52, 53, 64 };
+    static const unsigned widths[] = { 1, 7, 8, 9, 17, 25, 30, 31, 32, 33, 52, 53, 64 };
     static uint64_t counts[2][DLAB_HISTOGRAM_BUCKETS];
     (void)state;
     for (lanes = 0; lanes <= dlab_lanes_of_processor(); lanes += 4) {
         dlab_rng rng = stream(3);
-        for (int k = 0; k < 150; k++) {
+        for (int k = 0; k < 300; k++) {
             dlab_histogram block = { .min = INT64_MAX, .max = INT64_MIN }, single = block;
             memset(counts, 0, sizeof counts);
             block.cells.counts = counts[0];
             single.cells.counts = counts[1];
             for (int part = 0; part < 4; part++) {
-                const unsigned width = widths[dlab_rng_below(&rng, 9)];
+                const unsigned width = widths[dlab_rng_below(&rng, part < k % 4 ? 8 : 13)];
                 const size_t n = some(&rng, k % 2 ? 50 : 1500);
                 int64_t *const values = malloc(n * sizeof *values);
                 for (size_t i = 0; i < n; i++) {
@@ -211,6 +230,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_library_asks_this_test),
         cmocka_unit_test(variates_are_single_ones),
+        cmocka_unit_test(times_are_single_ones),
         cmocka_unit_test(exponentials_and_logarithms_are_single_ones),
         cmocka_unit_test(recorded_blocks_are_single_values),
         cmocka_unit_test(a_block_of_jobs_is_lindleys_recursion),

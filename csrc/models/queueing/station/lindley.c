@@ -7,12 +7,13 @@
  * the lanes by itself, and a row of a sweep needs no neighbours. Of the 4 ns that an M/M/1 job takes on
  * Zen 4, the two draws take 2.5, this file 0.6 and the histogram 0.5. All three keep the units of the core
  * busy, so on a loaded host a job takes up to 6 ns, while the plain Lindley loop slows by a tenth.
- * With AVX2 a job takes 54 instructions and with portable code 75, of which the draws are 38 and 45.
+ * With AVX2 a job takes 54 instructions and with portable code 64, of which the draws are 38 and 42.
  *
  * Sums are unsigned: they wrap where draws are too large, and the caller then discards them. */
 #include "models/queueing/station/lindley.h"
 
 #include "engine/base/lanes_four.h"
+#include "engine/base/lanes_two.h"
 
 #if DLAB_LANES
 typedef struct walk {
@@ -63,30 +64,49 @@ DLAB_LANE_CODE static dlab_block_sums lindley_in_lanes(const int64_t *gap, const
 }
 #endif
 
-/* The same recursion without lanes. The sums have a loop of their own, which the compiler vectorises. */
+/* The latency of one job, from that of the job before it. `zero` is 0. */
+DLAB_LOOP int64_t one_job(dlab_block_sums *s, int64_t before, int64_t gap, int64_t work, int64_t zero)
+{
+    const int64_t left = (int64_t)((uint64_t)before - (uint64_t)gap);
+    uint64_t wait = (uint64_t)(left < 0 ? zero : left);
+    DLAB_OPAQUE(wait);
+    uint64_t count = s->waited + (wait > 0), sum = s->waits + wait;
+    DLAB_OPAQUE(count);
+    DLAB_OPAQUE(sum);
+    s->waited = count;
+    s->waits = sum;
+    return (int64_t)(wait + (uint64_t)work);
+}
+
+/* The recursion job by job. While a job waits for the one before it, the draws are summed in pairs. */
 static dlab_block_sums walk_plainly(const int64_t *gap, const int64_t *work, int64_t backlog,
                                     int64_t *latency, int n)
 {
-    uint64_t sum = (uint64_t)backlog;
-    int64_t lowest = 0;
-#pragma GCC unroll 8
-    for (int i = 0; i < n; i++) {
-        sum -= (uint64_t)gap[i];
-        lowest = (int64_t)sum < lowest ? (int64_t)sum : lowest;
-        sum += (uint64_t)work[i];
-        latency[i] = (int64_t)(sum - (uint64_t)lowest);
-    }
+    enum { STRIDE = sizeof(size_t) < 8 ? 4 : 16 }; /* on 32-bit platforms code size counts */
     dlab_block_sums s = { 0 };
-    uint64_t latencies = 0;
-    DLAB_UNROLL_VECTORS
-    for (int i = 0; i < n; i++) {
-        s.draws |= (uint64_t)(gap[i] | work[i]);
-        s.works += (uint64_t)work[i];
-        latencies += (uint64_t)latency[i];
-        s.waited += ((uint64_t)work[i] - (uint64_t)latency[i]) >> 63;
+    dlab_two gaps = { 0 }, works = { 0 }, draws = { 0 };
+    int64_t zero = 0; /* in a register, which a conditional move needs */
+    DLAB_OPAQUE(zero);
+    for (; n >= STRIDE; n -= STRIDE, gap += STRIDE, work += STRIDE, latency += STRIDE) {
+#pragma GCC unroll 8
+        for (int i = 0; i < STRIDE; i += 2) {
+            const dlab_two g = dlab_two_load(gap + i), w = dlab_two_load(work + i);
+            latency[i] = backlog = one_job(&s, backlog, gap[i], work[i], zero);
+            latency[i + 1] = backlog = one_job(&s, backlog, gap[i + 1], work[i + 1], zero);
+            gaps += g;
+            works += w;
+            draws |= g | w;
+        }
     }
-    s.waits = latencies - s.works;
-    s.gaps = (uint64_t)backlog + s.works - sum;
+    s.gaps = gaps[0] + gaps[1];
+    s.works = works[0] + works[1];
+    s.draws = draws[0] | draws[1];
+    for (int i = 0; i < n; i++) {
+        latency[i] = backlog = one_job(&s, backlog, gap[i], work[i], zero);
+        s.gaps += (uint64_t)gap[i];
+        s.works += (uint64_t)work[i];
+        s.draws |= (uint64_t)(gap[i] | work[i]);
+    }
     return s;
 }
 
