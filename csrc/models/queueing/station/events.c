@@ -113,10 +113,9 @@ static __attribute__((noinline)) int update_series(events *v)
     return code;
 }
 
-static void measure_served(events *v)
+static __attribute__((noinline)) void measure_served(events *v)
 {
-    dlab_measure_block(v->m, v->latency, v->served, (size_t)v->served_count);
-    v->served_count = 0;
+    dlab_measure_block(v->m, v->latency, &v->served);
 }
 
 static __attribute__((noinline)) int report_departure(events *v, const dlab_job *j, int outcome)
@@ -140,7 +139,7 @@ static void measure_unserved(events *v, const dlab_job *j, int outcome)
 }
 
 /* A job leaves the station with this outcome. */
-INLINE int leave(events *v, dlab_job *j, int outcome)
+INLINE int leave(events *v, dlab_job *j, int outcome, bool simple)
 {
     const bool measured = j->number >= v->skip;
     v->present -= outcome != DLAB_OUTCOME_LOST;
@@ -148,23 +147,28 @@ INLINE int leave(events *v, dlab_job *j, int outcome)
     if (outcome == DLAB_OUTCOME_LOST) v->m->lost += measured;
     if (measured && outcome > DLAB_OUTCOME_LOST) measure_unserved(v, j, outcome);
     if (outcome == DLAB_OUTCOME_SERVED) {
-        const int64_t since = v->from_intended ? j->intended : j->arrival;
-        v->served[v->served_count++] = (dlab_served){ j->number, now_of(v) - since, j->work, now_of(v) };
-        if (__builtin_expect(v->served_count == BLOCK, 0)) measure_served(v);
+        dlab_served *const s = &v->served;
+        const size_t i = s->count++;
+        const int64_t now = now_of(v);
+        s->job[i] = j->number;
+        s->latency[i] = now - (!simple && v->from_intended ? j->intended : j->arrival);
+        s->work[i] = j->work;
+        s->departure[i] = now;
+        if (__builtin_expect(i + 1 == BLOCK, 0)) measure_served(v);
     }
     dlab_line_free_job(&v->servers.line, j); /* the record stays valid until the next job is created */
-    return v->reports_departures ? report_departure(v, j, outcome) : DLAB_OK;
+    return !simple && v->reports_departures ? report_departure(v, j, outcome) : DLAB_OK;
 }
 
 /* Start whoever is next, if a server is free. No event frees more than one. */
-INLINE int serve_waiting(events *v)
+INLINE int serve_waiting(events *v, bool simple)
 {
     dlab_servers *f = &v->servers;
     while (f->line.count > 0 && f->in_service < f->servers) {
         dlab_job *const j = dlab_line_pop(&f->line);
-        if (!dlab_servers_drops(f, j)) return dlab_servers_start(f, j);
+        if (!dlab_servers_drops(f, j)) return dlab_servers_start(f, j, simple);
         dlab_servers_cancel_patience(f, j);
-        if (leave(v, j, DLAB_OUTCOME_DROPPED)) return v->ctx->err.code;
+        if (leave(v, j, DLAB_OUTCOME_DROPPED, simple)) return v->ctx->err.code;
     }
     return DLAB_OK;
 }
@@ -220,44 +224,44 @@ static __attribute__((noinline)) int admit_impatient(events *v, dlab_job *j)
     }
     const int64_t until = now_of(v) + v->patiences[v->patience_next++];
     if (until > DLAB_TIME_MAX) return time_is_up(v);
-    if (dlab_servers_admit(&v->servers, j) || j->start >= 0) return v->ctx->err.code;
+    if (dlab_servers_admit(&v->servers, j, false) || j->start >= 0) return v->ctx->err.code;
     return dlab_impatient_add(&v->impatient, &v->servers, j, until);
 }
 
-INLINE int arrive(events *v, uint32_t client_index, int64_t intended)
+INLINE int arrive(events *v, uint32_t client_index, int64_t intended, bool simple)
 {
     dlab_servers *f = &v->servers;
     const int64_t now = now_of(v), number = v->started;
-    if (number >= v->jobs) return DLAB_OK; /* the run is draining */
+    if (!simple && number >= v->jobs) return DLAB_OK; /* the run is draining */
     const size_t drawn = (uint64_t)number % BLOCK;
     if (__builtin_expect(drawn == 0, 0)) draw_jobs(v);
     if (__builtin_expect(number == v->next_mark, 0)) mark_window(v);
     dlab_job *const j = dlab_line_new_job(&f->line, v->ctx);
     if (j == NULL) return v->ctx->err.code;
     v->started = number + 1;
-    v->newest = j;
+    if (!simple) v->newest = j;
     j->number = number;
     j->arrival = now;
     j->intended = intended;
-    j->client = client_index;
+    if (!simple) j->client = client_index;
     j->class = v->classes[drawn];
     j->work = j->left = v->works[drawn];
-    if (v->present >= v->capacity) return leave(v, j, DLAB_OUTCOME_LOST);
+    if (v->present >= v->capacity) return leave(v, j, DLAB_OUTCOME_LOST, simple);
     v->present++;
-    if (now - intended > f->late && f->in_service < f->servers) /* a server is free, but it is too late */
-        return leave(v, j, DLAB_OUTCOME_DROPPED);
-    return f->impatient ? admit_impatient(v, j) : dlab_servers_admit(f, j);
+    if (!simple && now - intended > f->late && f->in_service < f->servers)
+        return leave(v, j, DLAB_OUTCOME_DROPPED, simple); /* a server is free, but it is too late */
+    return !simple && f->impatient ? admit_impatient(v, j) : dlab_servers_admit(f, j, simple);
 }
 
-INLINE int arrive_from_outside(events *v)
+INLINE int arrive_from_outside(events *v, bool simple)
 {
     uint32_t session = 0;
-    if (v->load == DLAB_LOAD_PARTLY_OPEN) {
+    if (!simple && v->load == DLAB_LOAD_PARTLY_OPEN) {
         session = new_client(v);
         if (session == DLAB_NO_ROW) return v->ctx->err.code;
         v->clients.rows[session] = (client){ .jobs_left = draw_session(v) };
     }
-    if (arrive(v, session, now_of(v))) return v->ctx->err.code;
+    if (arrive(v, session, now_of(v), simple)) return v->ctx->err.code;
     if (v->started < v->jobs) return next_arrival(v);
     v->next_arrival = INT64_MAX;
     return DLAB_OK;
@@ -268,7 +272,7 @@ static int arrive_from_client(events *v, uint32_t index)
     client *c = &v->clients.rows[index];
     const int64_t intended = v->load == DLAB_LOAD_PACED ? c->next_intended : now_of(v);
     if (v->load == DLAB_LOAD_PACED) c->next_intended += dlab_sample_ns_inline(&v->pace, &v->client_rng);
-    return arrive(v, index, intended);
+    return arrive(v, index, intended, false);
 }
 
 static int pause_or_resume(events *v, bool pause)
@@ -294,10 +298,10 @@ static __attribute__((noinline, cold)) int change_server(events *v)
     if (dlab_server_faults_change(v->faults)) return v->ctx->err.code;
     for (dlab_job *j; (j = dlab_server_faults_take_failed(v->faults)) != NULL;) {
         dlab_servers_cancel_patience(&v->servers, j);
-        if (dlab_step(v->ctx, 1) || leave(v, j, DLAB_OUTCOME_FAILED)) return v->ctx->err.code;
+        if (dlab_step(v->ctx, 1) || leave(v, j, DLAB_OUTCOME_FAILED, false)) return v->ctx->err.code;
     }
     v->capacity = dlab_server_faults_all_crashed(v->faults) ? 0 : capacity_of(&v->setup->station);
-    return !v->servers.shares && serve_waiting(v) ? v->ctx->err.code : plan_fault(v);
+    return !v->servers.shares && serve_waiting(v, false) ? v->ctx->err.code : plan_fault(v);
 }
 
 static __attribute__((noinline)) int record_event(events *v)
@@ -307,20 +311,20 @@ static __attribute__((noinline)) int record_event(events *v)
     return v->series != NULL ? update_series(v) : DLAB_OK;
 }
 
-INLINE int depart(events *v, dlab_job *j)
+INLINE int depart(events *v, dlab_job *j, bool simple)
 {
-    dlab_servers_take_off(&v->servers, j);
-    return leave(v, j, DLAB_OUTCOME_SERVED) ? v->ctx->err.code : serve_waiting(v);
+    dlab_servers_take_off(&v->servers, j, simple);
+    return leave(v, j, DLAB_OUTCOME_SERVED, simple) ? v->ctx->err.code : serve_waiting(v, simple);
 }
 
 /* A departure that is not in the scheduler. */
-INLINE int depart_unscheduled(events *v)
+INLINE int depart_unscheduled(events *v, bool simple)
 {
     dlab_servers *f = &v->servers;
     dlab_advance(&f->scheduler, f->departure, DLAB_EVENT_DEPARTURE, 0);
-    if (!f->shares) return depart(v, dlab_servers_take_first(f));
+    if (!f->shares) return depart(v, dlab_servers_take_first(f), simple);
     dlab_job *const j = dlab_servers_finish_shared(f);
-    return j == NULL ? v->ctx->err.code : leave(v, j, DLAB_OUTCOME_SERVED);
+    return j == NULL ? v->ctx->err.code : leave(v, j, DLAB_OUTCOME_SERVED, simple);
 }
 
 /* Handle the next event of the scheduler. */
@@ -330,14 +334,15 @@ INLINE int handle(events *v)
     if (!dlab_next_inline(&v->servers.scheduler, INT64_MAX, &e))
         return DLAB_CHECK(&v->ctx->err, v->ctx->err.code != DLAB_OK);
     switch (e.kind) {
-    case DLAB_EVENT_DEPARTURE: return depart(v, event_job(&e));
+    case DLAB_EVENT_DEPARTURE: return depart(v, event_job(&e), false);
     case DLAB_EVENT_CLIENT: return arrive_from_client(v, e.node);
     case DLAB_EVENT_PAUSE: return pause_or_resume(v, true);
     case DLAB_EVENT_RESUME: return pause_or_resume(v, false);
     case DLAB_EVENT_FAULT: return change_server(v);
     default: /* patience */
         dlab_servers_abandon(&v->servers, event_job(&e));
-        return leave(v, event_job(&e), DLAB_OUTCOME_ABANDONED) ? v->ctx->err.code : serve_waiting(v);
+        return leave(v, event_job(&e), DLAB_OUTCOME_ABANDONED, false) ? v->ctx->err.code
+                                                                      : serve_waiting(v, false);
     }
 }
 
@@ -412,27 +417,47 @@ INLINE int64_t next_scheduled(events *v)
 }
 
 /* The next event of the station; within an instant departures are first, arrivals from outside last. */
-INLINE int one_event(events *v)
+INLINE int one_event(events *v, bool simple)
 {
     dlab_scheduler *s = &v->servers.scheduler;
     int64_t first = v->servers.departure;
-    if (s->live > 0 || v->servers.impatient) {
+    if (!simple && (s->live > 0 || v->servers.impatient)) {
         const int64_t scheduled = next_scheduled(v);
         if (v->ctx->err.code != DLAB_OK) return v->ctx->err.code;
         first = scheduled < first ? scheduled : first;
     }
     if (v->next_arrival < first) {
         dlab_advance(s, v->next_arrival, DLAB_EVENT_ARRIVAL, 0);
-        return arrive_from_outside(v);
+        return arrive_from_outside(v, simple);
     }
-    return v->servers.departure == first && first != INT64_MAX ? depart_unscheduled(v) : handle(v);
+    const bool unscheduled = simple || (v->servers.departure == first && first != INT64_MAX);
+    return unscheduled ? depart_unscheduled(v, simple) : handle(v);
+}
+
+/* A station is simple if its only events are arrivals from outside and departures that bypass the scheduler,
+ * and nobody watches them. For such a station the functions above are compiled a second time, without
+ * their tests for other features, except on 32-bit platforms, where code size counts. */
+static bool is_simple(const events *v)
+{
+    const dlab_servers *f = &v->servers;
+    return sizeof(size_t) >= 8 && (f->few || f->shares) && !f->impatient &&
+           v->setup->station.pause.kind < 0 && !v->reports_departures && !v->watched;
+}
+
+static __attribute__((noinline, flatten)) int run_simple(events *v)
+{
+    dlab_ctx *const ctx = v->ctx;
+    while (v->unfinished > 0)
+        if (dlab_step(ctx, 1) || one_event(v, true)) return ctx->err.code;
+    return DLAB_OK;
 }
 
 static int events_run(events *v)
 {
     dlab_ctx *const ctx = v->ctx;
+    if (is_simple(v) && run_simple(v)) return ctx->err.code;
     while (v->unfinished > 0)
-        if (dlab_step(ctx, 1) || one_event(v) || (v->watched && record_event(v))) return ctx->err.code;
+        if (dlab_step(ctx, 1) || one_event(v, false) || (v->watched && record_event(v))) return ctx->err.code;
     measure_served(v);
     v->m->arrivals = v->m->measured;
     return v->series != NULL ? dlab_queue_series_close(v->series, ctx) : DLAB_OK;

@@ -33,7 +33,7 @@ typedef struct events {
     bool exponential_classes; /* all service times can be scaled from one block of draws */
     bool reports_departures;  /* a client, the table of jobs or the scene needs to know of each departure */
     bool watched;             /* the series, the faults or the scene need to know of each event */
-    int gap_next, patience_next, served_count;
+    int gap_next, patience_next;
     dlab_queue_series *series;
     int64_t series_queue, series_system;
     DLAB_POOL(client) clients;
@@ -46,7 +46,7 @@ typedef struct events {
     int64_t gaps[BLOCK], patiences[BLOCK];
     int64_t works[BLOCK]; /* of job n at n % BLOCK, as is its class */
     int32_t classes[BLOCK];
-    dlab_served served[BLOCK];        /* not measured yet */
+    dlab_served served;               /* not measured yet */
     dlab_server_faults *faults;       /* NULL: no plan, and no scene that follows the servers */
     struct dlab_station_scene *scene; /* NULL: nobody records */
 } events;

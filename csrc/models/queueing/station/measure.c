@@ -3,6 +3,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "engine/base/lanes.h"
 #include "models/queueing/station/station.h"
 
 void dlab_measure_open(dlab_measure *m, const dlab_station_setup *setup)
@@ -51,56 +52,100 @@ void dlab_measure_served(dlab_measure *m, int64_t job, int64_t latency, int64_t 
     m->batch_served[b]++;
 }
 
-/* Sum the jobs from index `from` on while they belong to the current batch, which keeps the sums in
- * registers. Returns the index of the first job that is not summed. A wait is latency minus service time, but
- * at least 0, because processor sharing rounds its departures. */
-static size_t sum_batch(dlab_measure *m, const dlab_served *jobs, size_t from, size_t count,
-                        int64_t *latencies)
+/* The end of the jobs from index `from` on that belong to the current batch. Usually that is all of them. */
+static size_t end_of_batch(const dlab_measure *m, const dlab_served *s, size_t from)
 {
-    const int64_t first = m->skip + m->batch_first;
-    const uint64_t size = (uint64_t)(m->batch_end - m->batch_first);
-    int64_t waited = 0;
-    dlab_u128 waits = 0, works = 0;
-    const dlab_served *s = jobs + from;
-    for (; s < jobs + count && (uint64_t)(s->job - first) < size; s++) {
-        const int64_t wait = s->latency - s->work;
-        waited += wait > 0;
-        waits += (uint64_t)(wait & ~(wait >> 63));
-        works += (uint64_t)s->work;
-        *latencies++ = s->latency;
+    const int64_t first = m->skip + m->batch_first, last = m->skip + m->batch_end - 1;
+    if (from == 0) {
+        int64_t outside = 0;
+        DLAB_UNROLL_VECTORS
+        for (size_t i = 0; i < s->count; i++) outside |= (s->job[i] - first) | (last - s->job[i]);
+        if (outside >= 0) return s->count;
     }
-    const int64_t summed = s - (jobs + from);
-    m->served += summed;
-    m->waited += waited;
-    m->wait_sum += (dlab_i128)waits;
-    m->work_sum += (dlab_i128)works;
-    m->batch_wait[m->batch] += (dlab_i128)waits;
-    m->batch_served[m->batch] += summed;
-    return (size_t)(s - jobs);
+    while (from < s->count && s->job[from] >= first && s->job[from] <= last) from++;
+    return from;
 }
 
-void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, const dlab_served *jobs, size_t count)
+/* Add n jobs to the current batch. A wait is latency minus service time, but at least 0, because processor
+ * sharing rounds its departures. The first loop is vectorised; it is exact unless a sum overflows or a
+ * departure was rounded down. */
+static void sum_batch(dlab_measure *m, const int64_t *latency, const int64_t *work, size_t n)
 {
-    int64_t latencies[DLAB_SERVED_MAX], early_in_time = 0;
-    size_t n = 0;
-    for (size_t i = 0; i < count;) {
-        if (jobs[i].job < m->skip) {
-            early_in_time += jobs[i++].latency <= m->deadline;
+    uint64_t any = 0, short_waits = 0, short_works = 0, waited = 0;
+    DLAB_UNROLL_VECTORS
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t wait = (uint64_t)(latency[i] - work[i]);
+        any |= wait | (uint64_t)work[i];
+        short_waits += wait;
+        short_works += (uint64_t)work[i];
+        waited += (0 - wait) >> 63;
+    }
+    dlab_i128 waits = short_waits, works = short_works;
+    if (any > UINT64_MAX / DLAB_SERVED_MAX) {
+        waits = works = 0;
+        for (size_t i = 0; i < n; i++) {
+            waits += latency[i] > work[i] ? latency[i] - work[i] : 0;
+            works += work[i];
+        }
+    }
+    m->served += (int64_t)n;
+    m->waited += (int64_t)waited;
+    m->wait_sum += waits;
+    m->work_sum += works;
+    m->batch_wait[m->batch] += waits;
+    m->batch_served[m->batch] += (int64_t)n;
+}
+
+/* note_departure for the jobs from .. end - 1 of the current batch. After the first batch only the job with
+ * the highest number matters, which is usually the last one. */
+static void note_departures(dlab_measure *m, const dlab_served *s, size_t from, size_t end)
+{
+    if (m->first_job < 0 || m->first_job >= m->skip + m->batch_first) {
+        for (size_t i = from; i < end; i++) note_departure(m, s->job[i], s->departure[i]);
+        return;
+    }
+    size_t last = end - 1;
+    int64_t higher = 0;
+    DLAB_UNROLL_VECTORS
+    for (size_t i = from; i < end; i++) higher |= s->job[last] - s->job[i];
+    for (size_t i = from; i < end && higher < 0; i++) last = s->job[i] > s->job[last] ? i : last;
+    note_departure(m, s->job[last], s->departure[last]);
+}
+
+static int64_t count_in_time(const dlab_measure *m, const int64_t *latency, size_t n)
+{
+    uint64_t late = 0;
+    if (m->deadline == INT64_MAX) return (int64_t)n;
+    DLAB_UNROLL_VECTORS
+    for (size_t i = 0; i < n; i++) late += (uint64_t)(m->deadline - latency[i]) >> 63;
+    return (int64_t)(n - late);
+}
+
+void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, dlab_served *served)
+{
+    int64_t *const latencies = served->latency, early_in_time = 0;
+    size_t n = 0; /* the latencies of the measured jobs move to the front */
+    for (size_t i = 0; i < served->count;) {
+        if (served->job[i] < m->skip) {
+            early_in_time += latencies[i++] <= m->deadline;
             continue;
         }
-        (void)dlab_measure_batch(m, jobs[i].job);
-        const size_t end = sum_batch(m, jobs, i, count, latencies + n);
-        for (size_t k = i; k < end && !m->by_window; k++) note_departure(m, jobs[k].job, jobs[k].departure);
+        (void)dlab_measure_batch(m, served->job[i]);
+        const size_t end = end_of_batch(m, served, i);
+        sum_batch(m, latencies + i, served->work + i, end - i);
+        if (!m->by_window) note_departures(m, served, i, end);
+        if (n < i) memmove(latencies + n, latencies + i, (end - i) * sizeof *latencies);
         n += end - i;
         i = end;
     }
-    int64_t in_time = (int64_t)n;
-    for (size_t i = 0; i < n && m->deadline < INT64_MAX; i++) in_time -= latencies[i] > m->deadline;
+    const int64_t in_time = count_in_time(m, latencies, n);
     m->in_time += in_time;
     dlab_histogram_record_all(latency, latencies, n);
-    if (!m->on) return;
-    m->left += (int64_t)count;
-    m->left_in_time += early_in_time + in_time;
+    if (m->on) {
+        m->left += (int64_t)served->count;
+        m->left_in_time += early_in_time + in_time;
+    }
+    served->count = 0;
 }
 
 /* Mean wait; its standard error comes from batches of consecutive jobs. */

@@ -37,7 +37,7 @@ static int assign_server(dlab_server_faults *s, dlab_job *job)
     if (slot->state.slow == 1) return DLAB_OK;
     dlab_servers_suspend(s->servers, job);
     stretch_rest(job, slot->state.slow);
-    return dlab_servers_start(s->servers, job);
+    return dlab_servers_start(s->servers, job, false);
 }
 
 int dlab_server_faults_follow(dlab_server_faults *s)
@@ -90,7 +90,7 @@ int dlab_server_faults_change(dlab_server_faults *s)
     f->servers = f->servers + dlab_node_is_up(is) - dlab_node_is_up(was);
     if (job == NULL) return DLAB_OK;
     stretch_rest(job, is.slow / was.slow);
-    if (dlab_node_is_up(is)) return dlab_servers_start(f, job);
+    if (dlab_node_is_up(is)) return dlab_servers_start(f, job, false);
     if (job->start < 0) { /* it has only waited for a pause of all servers to end, so it waits on */
         stretch_rest(job, 1 / is.slow);
         dlab_line_push(&f->line, job, true);

@@ -40,7 +40,16 @@ int dlab_servers_open(dlab_servers *f, const dlab_station_setup *setup, dlab_ctx
 dlab_i128 dlab_servers_used(const dlab_servers *f)
 {
     const uint32_t busy = f->paused ? 0 : f->in_service < f->servers ? f->in_service : f->servers;
-    return f->used + (dlab_i128)busy * f->scheduler.now;
+    return (dlab_i128)((dlab_u128)f->used_high << 64 | f->used_low) + (dlab_i128)busy * f->scheduler.now;
+}
+
+/* The number of busy servers has changed at once; the time used so far must stay what it was. */
+static void keep_used(dlab_servers *f, dlab_i128 before)
+{
+    f->used_low = f->used_high = 0;
+    const dlab_u128 rest = (dlab_u128)(before - dlab_servers_used(f));
+    f->used_low = (uint64_t)rest;
+    f->used_high = (uint64_t)(rest >> 64);
 }
 
 int dlab_servers_too_long(dlab_servers *f, const dlab_job *job)
@@ -111,7 +120,7 @@ int dlab_servers_share(dlab_servers *f, dlab_job *job)
         f->unstarted = job;
     } else {
         job->start = f->scheduler.now;
-        f->used -= (uint64_t)f->scheduler.now * (f->in_service < f->servers);
+        dlab_servers_busy_from(f, f->scheduler.now * (f->in_service < f->servers));
     }
     const double finish = f->virtual + (double)job->work,
                  first = f->in_service++ > 0 ? first_finish(f) : finish;
@@ -127,7 +136,7 @@ dlab_job *dlab_servers_finish_shared(dlab_servers *f)
     f->virtual = finish > f->virtual ? finish : f->virtual; /* rounding of the event */
     dlab_job *const job = dlab_line_pop_first(&f->line);
     if (--f->in_service == 0) f->virtual = 0; /* keeps nanosecond precision in long runs */
-    f->used += (uint64_t)f->scheduler.now * (f->in_service < f->servers);
+    dlab_servers_busy_until(f, f->scheduler.now * (f->in_service < f->servers));
     return arm_share(f) ? NULL : job;
 }
 
@@ -137,7 +146,7 @@ int dlab_servers_share_among(dlab_servers *f, uint32_t count, double speed)
     advance_virtual(f);
     f->servers = count;
     f->speed = speed;
-    f->used += used - dlab_servers_used(f);
+    keep_used(f, used);
     for (uint32_t n = 0; n < DLAB_SERVERS_RATES; n++) f->rates[n] = rate_of(f, n);
     return arm_share(f);
 }
@@ -157,7 +166,7 @@ dlab_job *dlab_servers_evict(dlab_servers *f)
 void dlab_servers_abandon(dlab_servers *f, dlab_job *job)
 {
     if (f->held > 0 && job->place < f->in_service && f->serving[job->place] == job)
-        dlab_servers_take_off(f, job);
+        dlab_servers_take_off(f, job, false);
     else dlab_line_remove(&f->line, job);
 }
 
@@ -187,7 +196,7 @@ static inline void interrupt(dlab_servers *f, dlab_job *job)
 void dlab_servers_suspend(dlab_servers *f, dlab_job *job)
 {
     interrupt(f, job);
-    dlab_servers_take_off(f, job);
+    dlab_servers_take_off(f, job, false);
 }
 
 /* Whether job a should be preempted rather than job b; both are in service. */
@@ -214,7 +223,7 @@ int dlab_servers_contend(dlab_servers *f, dlab_job *job)
     }
     dlab_servers_suspend(f, victim);
     dlab_line_push(&f->line, victim, true);
-    return dlab_servers_start(f, job);
+    return dlab_servers_start(f, job, false);
 }
 
 int dlab_servers_pause(dlab_servers *f, bool pause)
@@ -224,11 +233,11 @@ int dlab_servers_pause(dlab_servers *f, bool pause)
     for (uint32_t i = 0; i < f->in_service && !f->shares && pause; i++) interrupt(f, f->serving[i]);
     f->paused = pause;
     f->held = 0;
-    f->used += used - dlab_servers_used(f);
+    keep_used(f, used);
     for (; f->unstarted != NULL; f->unstarted = (dlab_job *)f->unstarted->link.next)
         f->unstarted->start = f->scheduler.now;
     if (f->shares) return arm_share(f);
     for (uint32_t i = 0; i < f->in_service && !pause; i++)
-        if (dlab_servers_begin(f, f->serving[i])) return f->ctx->err.code;
+        if (dlab_servers_begin(f, f->serving[i], false)) return f->ctx->err.code;
     return DLAB_OK;
 }

@@ -35,12 +35,15 @@ typedef struct dlab_servers {
     int64_t departure;
     dlab_ranked *first;                      /* the next departure, in `ahead` */
     dlab_ranked ahead[1 + DLAB_SERVERS_FEW]; /* sorted, latest first; entry 0 is a sentinel */
-    dlab_i128 used;      /* server time used, minus busy servers * now; changes only when their number does */
+    /* Server time used, minus busy servers * now; changes only when their number does. gcc makes slower code
+     * for a dlab_i128, and for two words that are neighbours. */
+    uint64_t used_low;
     double virtual;      /* processor sharing: service each job present has had since the start */
     double rate;         /* at which it grows */
     int64_t updated;     /* when it was last brought up to date */
     dlab_job *unstarted; /* processor sharing: list of the jobs that arrived in this pause */
     int64_t late;        /* a job that has waited longer is dropped; INT64_MAX: none is */
+    uint64_t used_high;
     dlab_codel codel;
     dlab_line line;
     dlab_scheduler scheduler;
@@ -127,15 +130,30 @@ static inline void dlab_servers_cancel_patience(dlab_servers *f, dlab_job *job)
     job->gives_up = NULL;
 }
 
-/* Begin or resume the service of a job, and schedule its departure. */
-static inline __attribute__((always_inline)) int dlab_servers_begin(dlab_servers *f, dlab_job *job)
+/* A server becomes busy, or idle, at this time. */
+static inline void dlab_servers_busy_from(dlab_servers *f, int64_t time)
+{
+    f->used_high -= f->used_low < (uint64_t)time;
+    f->used_low -= (uint64_t)time;
+}
+
+static inline void dlab_servers_busy_until(dlab_servers *f, int64_t time)
+{
+    f->used_low += (uint64_t)time;
+    f->used_high += f->used_low < (uint64_t)time;
+}
+
+/* Begin or resume the service of a job, and schedule its departure. Here and below, a caller may pass
+ * `simple` if there are no pauses, no job is impatient, and departures bypass the scheduler. */
+static inline __attribute__((always_inline)) int dlab_servers_begin(dlab_servers *f, dlab_job *job,
+                                                                    bool simple)
 {
     const int64_t now = f->scheduler.now;
     if (__builtin_expect(job->left > DLAB_TIME_MAX - now, 0)) return dlab_servers_too_long(f, job);
-    if (f->impatient) dlab_servers_cancel_patience(f, job);
+    if (!simple && f->impatient) dlab_servers_cancel_patience(f, job);
     job->start = job->start < 0 ? now : job->start;
     job->leaves = now + job->left;
-    if (f->few) {
+    if (simple || f->few) {
         dlab_servers_expect(f, job);
         return DLAB_OK;
     }
@@ -145,35 +163,37 @@ static inline __attribute__((always_inline)) int dlab_servers_begin(dlab_servers
 }
 
 /* A job takes a free server. */
-static inline __attribute__((always_inline)) int dlab_servers_start(dlab_servers *f, dlab_job *job)
+static inline __attribute__((always_inline)) int dlab_servers_start(dlab_servers *f, dlab_job *job,
+                                                                    bool simple)
 {
     job->place = f->in_service;
     f->serving[f->in_service++] = job;
-    if (__builtin_expect(f->paused, 0)) {
+    if (!simple && __builtin_expect(f->paused, 0)) {
         f->held += job->start < 0;
         return DLAB_OK;
     }
-    f->used -= (uint64_t)f->scheduler.now;
-    return dlab_servers_begin(f, job);
+    dlab_servers_busy_from(f, f->scheduler.now);
+    return dlab_servers_begin(f, job, simple);
 }
 
 /* A job gives up its server. If its departure is still scheduled, the caller must cancel it. */
-static inline void dlab_servers_take_off(dlab_servers *f, const dlab_job *job)
+static inline void dlab_servers_take_off(dlab_servers *f, const dlab_job *job, bool simple)
 {
     dlab_job *const last = f->serving[--f->in_service];
     f->serving[job->place] = last;
     last->place = job->place;
-    if (__builtin_expect(f->paused, 0)) f->held -= job->start < 0;
-    else f->used += (uint64_t)f->scheduler.now;
+    if (!simple && __builtin_expect(f->paused, 0)) f->held -= job->start < 0;
+    else dlab_servers_busy_until(f, f->scheduler.now);
 }
 
 /* A job comes to the servers: it starts, preempts or waits. */
-static inline __attribute__((always_inline)) int dlab_servers_admit(dlab_servers *f, dlab_job *job)
+static inline __attribute__((always_inline)) int dlab_servers_admit(dlab_servers *f, dlab_job *job,
+                                                                    bool simple)
 {
     if (f->shares) return dlab_servers_share(f, job);
     if (f->in_service < f->servers) {
         f->codel.first_above = 0; /* "if (r.p == NULL) first_above_time_ = 0": nobody waited */
-        return dlab_servers_start(f, job);
+        return dlab_servers_start(f, job, simple);
     }
     if (f->preempts) return dlab_servers_contend(f, job);
     dlab_line_push(&f->line, job, false);

@@ -136,15 +136,16 @@ int dlab_measure_batch(dlab_measure *m, int64_t job);
 void dlab_measure_served(dlab_measure *m, int64_t job, int64_t latency, int64_t wait, int64_t work,
                          int64_t departure);
 
-/* A job that was served, measured or not. */
-typedef struct dlab_served {
-    int64_t job, latency, work, departure;
-} dlab_served;
-
 enum { DLAB_SERVED_MAX = 256 };
 
-/* Count up to DLAB_SERVED_MAX served jobs, in any order. m->on must not have changed since they left. */
-void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, const dlab_served *jobs, size_t count);
+/* Jobs that were served, measured or not, in any order. */
+typedef struct dlab_served {
+    size_t count;
+    int64_t job[DLAB_SERVED_MAX], latency[DLAB_SERVED_MAX], work[DLAB_SERVED_MAX], departure[DLAB_SERVED_MAX];
+} dlab_served;
+
+/* Count these jobs, and empty the block. m->on must not have changed since they left. */
+void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, dlab_served *served);
 
 /* Metrics of a finished run; busy, from and until are set by then. */
 void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_wait,

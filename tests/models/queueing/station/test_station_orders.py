@@ -36,6 +36,20 @@ def agree(values, expected, what):
     )
 
 
+@pytest.mark.parametrize("discipline", [*ORDERS, "ps"])
+@pytest.mark.parametrize("servers", [1, 3])
+def test_keeping_tables_changes_no_metric(discipline, servers):
+    """Without tables the loop for simple stations runs, and with them the general one."""
+    rules = [{"capacity": 8}, {"deadline": 0.05}]
+    if discipline != "ps":
+        rules += [{"deadline": 0.05, "drop_late": True}, {"codel_target": 0.02}]
+    for rule in rules:
+        options = {"jobs": 3000, "arrival_rate": 95 * servers, "servers": servers, "method": "events"} | rule
+        simple, general = (station(discipline, keep=keep, **options).array for keep in (False, True))
+        for name in simple.dtype.names:
+            np.testing.assert_array_equal(simple[name], general[name], f"{name} with {rule}")
+
+
 # --- Each run: another station, to the nanosecond ---------------------------------------------------------
 
 
