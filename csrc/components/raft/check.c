@@ -80,7 +80,7 @@ void dlab_raft_observe(const dlab_core *core, void *memory, uint32_t node, const
     if (client >= c->clients.clients) return;
     executed *e = executed_for(c, g, client);
     if (sequence < e->sequence) return;
-    if (sequence == e->sequence && dlab_raft_applied_index(&o->message) != e->index) g->twice++;
+    g->twice += (sequence == e->sequence) & (dlab_raft_applied_index(&o->message) != e->index);
     *e = (executed){ sequence, dlab_raft_applied_index(&o->message) };
 }
 

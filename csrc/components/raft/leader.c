@@ -1,6 +1,8 @@
 /* Raft: replication as the leader sees it. A peer is probed with one append at a time until its log matches.
  * Then it gets a window of appends, or a snapshot if the entries that it lacks have been compacted (the
  * progress states of etcd-io/raft). */
+#include <stddef.h>
+
 #include "components/raft/internal.h"
 #include "engine/containers/ring.h"
 
@@ -8,7 +10,11 @@ void dlab_raft_reset_peer(raft *r, uint32_t peer, uint32_t next)
 {
     dlab_raft_peer *p = &r->live->peers[peer];
     const uint32_t match = p->match;
-    *p = (dlab_raft_peer){ .match = match, .next = next, .state = DLAB_RAFT_PROBE };
+    const volatile size_t bytes = sizeof *p; /* for a known size, gcc emits a slow string operation */
+    memset(p, 0, bytes);
+    p->match = match;
+    p->next = next;
+    p->state = DLAB_RAFT_PROBE;
 }
 
 static void window_push(dlab_raft_peer *p, uint32_t last, uint32_t bytes)
@@ -60,38 +66,38 @@ static void send_snapshot(raft *r, uint32_t to)
 static uint32_t put_append(raft *r, uint32_t to, uint32_t next, uint32_t *wire)
 {
     dlab_outputs *out = r->out;
-    const uint32_t left = next <= r->live->last ? r->live->last + 1 - next : 0;
-    const uint32_t most = left < r->p->batch ? left : (uint32_t)r->p->batch, mask = r->c->log_slots - 1;
-    const dlab_raft_entry *const log = r->log;
-    const double bytes_max = r->p->batch_bytes;
-    raft_append_body body = { raft_term_at(r, next - 1), r->live->commit, 0, 0 };
-    unsigned char *const bytes = out->bytes + out->bytes_used;
-    uint32_t sum = 0;
+    const uint32_t end = r->live->last + 1, left = end - (next < end ? next : end);
+    const uint32_t most = left < r->p->batch ? left : (uint32_t)r->p->batch;
+    const raft_append_body fixed = { raft_term_at(r, next - 1), r->live->commit, 0, 0 };
     *wire = 0;
-    if (sizeof body + most * sizeof *log > out->bytes_max - out->bytes_used) {
+    if (sizeof fixed + most * sizeof *r->log > out->bytes_max - out->bytes_used) {
         out->overflow = true;
         return 0;
     }
-    for (; body.count < most; body.count++) {
-        const dlab_raft_entry *e = &log[(next + body.count) & mask];
-        if (sum + e->wire > bytes_max && body.count > 0) break;
+    unsigned char *const body = out->bytes + out->bytes_used;
+    dlab_message *m = dlab_send(out, to, DLAB_RAFT_APPEND, r->hard->term, next - 1, &fixed, sizeof fixed);
+    const dlab_raft_entry *const log = r->log;
+    const int64_t bytes_max = (int64_t)r->p->batch_bytes;
+    const uint32_t mask = r->c->log_slots - 1;
+    uint32_t count = 0, sum = 0;
+    for (; count < most; count++) {
+        const dlab_raft_entry *e = &log[(next + count) & mask];
+        if (sum + e->wire > bytes_max && count > 0) break;
         sum += e->wire;
-        memcpy(bytes + sizeof body + body.count * sizeof *e, e, sizeof *e);
+        memcpy(body + sizeof fixed + count * sizeof *e, e, sizeof *e);
     }
-    dlab_message *m = dlab_send(out, to, DLAB_RAFT_APPEND, r->hard->term, next - 1, &body, sizeof body);
+    memcpy(body + offsetof(raft_append_body, count), &count, sizeof count);
     m->wire = 64 + sum;
-    m->length += body.count * (uint32_t)sizeof *log;
-    out->bytes_used += body.count * (uint32_t)sizeof *log;
+    m->length += count * (uint32_t)sizeof *log;
+    out->bytes_used += count * (uint32_t)sizeof *log;
     *wire = sum;
-    return body.count;
+    return count;
 }
 
-static __attribute__((noinline)) void send_append(raft *r, uint32_t to)
+static __attribute__((noinline)) void send_append(raft *r, uint32_t to, dlab_raft_peer *p)
 {
-    dlab_raft_live *v = r->live;
-    dlab_raft_peer *p = &v->peers[to];
+    const dlab_raft_live *v = r->live;
     uint32_t wire;
-    if (p->state == DLAB_RAFT_SNAPSHOTTING || p->waits) return;
     /* The follower compares the term of the previous entry. If neither the log nor the snapshot has that
      * term, send the snapshot. */
     const uint32_t prev = p->next - 1;
@@ -111,8 +117,9 @@ static __attribute__((noinline)) void send_append(raft *r, uint32_t to)
 
 void dlab_raft_send_append(raft *r, uint32_t to, bool even_empty)
 {
-    /* Otherwise the peer has been sent every entry. */
-    if (even_empty || r->live->peers[to].next <= r->live->last) send_append(r, to);
+    dlab_raft_peer *p = &r->live->peers[to];
+    const bool has_content = even_empty | (p->next <= r->live->last);
+    if (has_content & !p->waits & (p->state != DLAB_RAFT_SNAPSHOTTING)) send_append(r, to, p);
 }
 
 /* Send new entries to every peer, as far as its window allows. */
@@ -216,13 +223,13 @@ void dlab_raft_heartbeat(raft *r)
 static uint32_t majority_match(const raft *r, uint32_t set, uint32_t least)
 {
     if (set == 0) return UINT32_MAX;
+    const uint32_t others = set & ~raft_bit(r->me), own = others != set ? r->live->stable : 0;
     for (;;) {
         /* Smallest match - least - 1; it wraps around for a match that is not above. */
-        uint32_t gap = UINT32_MAX;
-        int lead = 0;
-        for (uint32_t rest = set; rest != 0; rest &= rest - 1) {
-            const uint32_t i = (uint32_t)__builtin_ctz(rest);
-            const uint32_t match = i == r->me ? r->live->stable : r->live->peers[i].match;
+        uint32_t gap = own - least - 1;
+        int lead = 2 * (own > least) - (others != set);
+        for (uint32_t rest = others; rest != 0; rest &= rest - 1) {
+            const uint32_t match = r->live->peers[__builtin_ctz(rest)].match;
             const uint32_t more = match - least - 1;
             lead += 2 * (match > least) - 1;
             gap = more < gap ? more : gap;
@@ -258,7 +265,7 @@ void dlab_raft_take_appended(raft *r, const dlab_message *m)
     if (match > v->last) return;
     const bool update = match > p->match;
     bool learns = false; /* the peer must be told what was committed while it was probed */
-    if (update) p->match = match;
+    p->match = update ? match : p->match;
     if (p->state == DLAB_RAFT_REPLICATE) {
         window_free(p, match);
     } else if (p->state == DLAB_RAFT_PROBE ? match + 1 >= p->next : match + 1 >= v->first) {
@@ -269,7 +276,7 @@ void dlab_raft_take_appended(raft *r, const dlab_message *m)
         p->window_count = p->window_bytes = 0;
         learns = true;
     }
-    if (p->next < p->match + 1) p->next = p->match + 1;
+    p->next = p->next < p->match + 1 ? p->match + 1 : p->next;
     const uint32_t commit = v->commit;
     if (update) dlab_raft_advance_commit(r);
     if (!raft_leads(r)) return;

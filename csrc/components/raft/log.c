@@ -36,9 +36,9 @@ static inline uint32_t entry_sum(const dlab_raft_entry *e)
 static void mark_dirty(raft *r, uint32_t index)
 {
     dlab_raft_live *v = r->live;
-    if (v->dirty_from > v->dirty_to) v->dirty_from = v->dirty_to = index;
-    if (index < v->dirty_from) v->dirty_from = index;
-    if (index > v->dirty_to) v->dirty_to = index;
+    const bool clean = v->dirty_from > v->dirty_to;
+    v->dirty_from = clean | (index < v->dirty_from) ? index : v->dirty_from;
+    v->dirty_to = clean | (index > v->dirty_to) ? index : v->dirty_to;
 }
 
 void dlab_raft_put(raft *r, const dlab_raft_entry *entry)

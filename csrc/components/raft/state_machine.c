@@ -22,9 +22,10 @@ static uint32_t execute(raft *r, const dlab_raft_entry *e, uint64_t *value)
     *value = *reg;
     if (e->kind > DLAB_RAFT_OP_CONFIG && r->c->service != NULL)
         return r->c->service->execute(r->c, r->me, r->state, e, value, r->out);
-    if (e->kind == DLAB_RAFT_OP_WRITE) {
-        *reg = *value = e->value;
-    } else if (e->kind == DLAB_RAFT_OP_CAS) {
+    if (e->kind != DLAB_RAFT_OP_CAS) {
+        const uint64_t written = e->value, before = *value; /* both loaded, so that choosing is no branch */
+        *reg = *value = e->kind == DLAB_RAFT_OP_WRITE ? written : before;
+    } else {
         if (*reg != e->value >> 32) return DLAB_RAFT_RESULT_FAILED;
         *reg = *value = e->value & UINT32_MAX;
     }

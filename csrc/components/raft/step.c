@@ -1,13 +1,13 @@
 /* The step function of Raft, which dispatches each input to its rule. See raft.h.
  *
  * In benchmarks/raft.c a message costs about 1050 instructions: half of them in this core, the rest in the
- * world and its random draws. No function of the core takes a tenth of the time. The limit is branch
- * prediction, since the kind of the next message and its number of entries are unpredictable. */
+ * world and its random draws. No function of the core takes a tenth of the time. The kind of the next
+ * message and its number of entries are unpredictable, so the common rules avoid branches where they can. */
 #include <stddef.h>
 
 #include "components/raft/internal.h"
 
-static void start(raft *r)
+static __attribute__((noinline)) void start(raft *r)
 {
     dlab_raft_recover(r);
     if (!r->in->restarted && r->c->established && (r->c->members.voters & raft_bit(r->me)) != 0) {
@@ -21,24 +21,17 @@ static void start(raft *r)
     if (!r->live->damaged) dlab_raft_become_follower(r, r->hard->term, 0);
 }
 
-/* Handle a reply or a forwarded read. Only the leader of the message's term acts on it. */
-static void take_answer(raft *r, const dlab_message *m)
+/* Does the server act on this reply or forwarded read? Only the leader of the message's term does. */
+static inline bool accept_answer(raft *r, const dlab_message *m)
 {
-    if (dlab_raft_message_term(m) > r->hard->term) {
-        dlab_raft_become_follower(r, dlab_raft_message_term(m), 0);
-        raft_persist(r);
-        return;
-    }
-    if (dlab_raft_message_term(m) != r->hard->term || !raft_leads(r)) return;
-    switch (m->kind) {
-    case DLAB_RAFT_APPENDED: dlab_raft_take_appended(r, m); return;
-    case DLAB_RAFT_REFUSED: dlab_raft_take_refused(r, m); return;
-    case DLAB_RAFT_ALIVE: dlab_raft_take_alive(r, m); return;
-    case DLAB_RAFT_STORED: dlab_raft_take_stored(r, m); return;
-    default: dlab_raft_take_read_forward(r, m); return;
-    }
+    if (dlab_raft_message_term(m) <= r->hard->term)
+        return dlab_raft_message_term(m) == r->hard->term && raft_leads(r);
+    dlab_raft_become_follower(r, dlab_raft_message_term(m), 0);
+    raft_persist(r);
+    return false;
 }
 
+/* The kind of the next message is unpredictable, so one switch decides all. */
 static void take_message(raft *r, const dlab_message *m)
 {
     switch (m->kind) {
@@ -55,11 +48,25 @@ static void take_message(raft *r, const dlab_message *m)
         if (dlab_raft_message_term(m) == r->hard->term && !raft_leads(r) && dlab_raft_may_campaign(r))
             dlab_raft_campaign(r, true);
         return;
-    default: take_answer(r, m);
+    case DLAB_RAFT_APPENDED:
+        if (accept_answer(r, m)) dlab_raft_take_appended(r, m);
+        return;
+    case DLAB_RAFT_REFUSED:
+        if (accept_answer(r, m)) dlab_raft_take_refused(r, m);
+        return;
+    case DLAB_RAFT_ALIVE:
+        if (accept_answer(r, m)) dlab_raft_take_alive(r, m);
+        return;
+    case DLAB_RAFT_STORED:
+        if (accept_answer(r, m)) dlab_raft_take_stored(r, m);
+        return;
+    default:
+        if (accept_answer(r, m)) dlab_raft_take_read_forward(r, m);
+        return;
     }
 }
 
-static void take_timer(raft *r, uint32_t timer)
+static __attribute__((noinline)) void take_timer(raft *r, uint32_t timer)
 {
     switch (timer) {
     case DLAB_RAFT_TIMER_ELECTION: dlab_raft_election_due(r); return;
@@ -85,7 +92,7 @@ static void take_timer(raft *r, uint32_t timer)
 
 /* A write has ended. If it failed, the server crashes rather than continue with a log that its disk lacks
  * (Rebello et al., ATC 2020). A failed snapshot is merely discarded. */
-static void take_persisted(raft *r)
+static __attribute__((noinline)) void take_persisted(raft *r)
 {
     const bool snapshot = r->in->ticket >> 63 != 0;
     if (snapshot) {

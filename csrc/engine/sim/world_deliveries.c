@@ -1,9 +1,10 @@
 /* See world_deliveries.h. */
 #include "engine/sim/world_deliveries.h"
 
-enum { GROUP = 8 };         /* entries that are compared, or moved, without a branch */
-enum { REACH = 64 };        /* most entries that an insertion moves */
-enum { FRONT = 3 * GROUP }; /* free entries before the first one, for insertions from the front */
+enum { GROUP = 16 };         /* entries that are compared, or moved, without a branch */
+enum { FEW = 8 };            /* the size of the group while the queue is shorter than this */
+enum { REACH = 64 };         /* most entries that an insertion moves */
+enum { FRONT = GROUP + 16 }; /* free entries before the first one, for insertions from the front */
 
 /* Move the entries to index FRONT. */
 static void rewind_queue(dlab_deliveries *q)
@@ -41,18 +42,27 @@ static __attribute__((noinline)) int insert_at_end(dlab_world *w, dlab_delivery 
     return dlab_world_insert_delivery(w, d);
 }
 
-/* The place for this time among the GROUP entries before `end`, of which the first is not later. */
-static inline dlab_delivery *place_before(dlab_delivery *end, uint64_t time)
+/* The place for this time among the `count` entries before `end`, of which the first is not later. */
+static inline dlab_delivery *place_before(dlab_delivery *end, int count, uint64_t time)
 {
     size_t later = 0;
-    for (int k = 1; k < GROUP; k++) later += time < end[-k].time;
+    for (int k = 1; k < count; k++) later += time < end[-k].time;
     return end - later;
 }
 
-/* Move GROUP entries one place up. */
-static inline void move_up(dlab_delivery *first)
+/* Move `count` entries one place up. */
+static inline void move_up(dlab_delivery *first, int count)
 {
-    for (int k = GROUP; k-- > 0;) first[k + 1] = first[k];
+    for (int k = count; k-- > 0;) first[k + 1] = first[k];
+}
+
+/* Insert among the last `count` entries. */
+static inline int insert_among(dlab_deliveries *q, int count, dlab_delivery d)
+{
+    dlab_delivery *hole = place_before(q->tail++, count, d.time);
+    move_up(hole, count);
+    *hole = d;
+    return DLAB_OK;
 }
 
 /* The place is not in the last group. A short delay among long ones, such as that of a local message among
@@ -65,8 +75,9 @@ static __attribute__((noinline)) int insert_further(dlab_world *w, dlab_delivery
         for (hole = --q->head; hole[1].time <= d.time; hole++) hole[0] = hole[1];
     } else if (q->tail - q->head < REACH || d.time >= q->tail[-REACH].time) {
         while (d.time < group[-GROUP].time) group -= GROUP;
-        hole = place_before(group, d.time);
-        for (dlab_delivery *from = hole + (q->tail++ - group); from >= hole; from -= GROUP) move_up(from);
+        hole = place_before(group, GROUP, d.time);
+        for (dlab_delivery *from = hole + (q->tail++ - group); from >= hole; from -= GROUP)
+            move_up(from, GROUP);
     } else {
         return schedule(w, d);
     }
@@ -81,9 +92,6 @@ int dlab_world_insert_delivery(dlab_world *w, dlab_delivery d)
     dlab_deliveries *q = &w->deliveries;
     if ((int64_t)d.time < w->scheduler.now) return schedule(w, d); /* which refuses it */
     if (q->tail == q->end) return insert_at_end(w, d);
-    if (d.time < q->tail[-GROUP].time) return insert_further(w, d);
-    dlab_delivery *hole = place_before(q->tail++, d.time);
-    move_up(hole);
-    *hole = d;
-    return DLAB_OK;
+    if (q->tail - q->head < FEW) return insert_among(q, FEW, d);
+    return d.time < q->tail[-GROUP].time ? insert_further(w, d) : insert_among(q, GROUP, d);
 }

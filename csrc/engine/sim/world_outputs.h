@@ -52,6 +52,12 @@ DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool instrumented, uin
     return dlab_world_launch(w, m, name, arrive) != NULL ? DLAB_OK : w->ctx->err.code;
 }
 
+/* A mask, because gcc turns a long chain of comparisons into an indirect jump, which is predicted worse. */
+static inline bool dlab_is_announced(const dlab_output *o)
+{
+    return (1u << o->kind & (1u << DLAB_APPLY | 1u << DLAB_REPLY | 1u << DLAB_NOTE)) != 0;
+}
+
 /* Pass an APPLY, REPLY or NOTE output to the trace, the invariants' observer and the model's hook. */
 DLAB_ALWAYS_INLINE int dlab_world_announce(dlab_world *w, bool instrumented, uint32_t node,
                                            const dlab_output *o)
@@ -86,7 +92,7 @@ DLAB_ALWAYS_INLINE int dlab_world_carry_inline(dlab_world *w, bool instrumented,
             if (dlab_world_transmit(w, instrumented, node, &o->message)) return w->ctx->err.code;
         } else if (o->kind == DLAB_SET_TIMER) {
             if (dlab_world_set_timer(w, node, o)) return w->ctx->err.code;
-        } else if (o->kind >= DLAB_APPLY && o->kind <= DLAB_NOTE) {
+        } else if (dlab_is_announced(o)) {
             if (dlab_world_announce(w, instrumented, node, o)) return w->ctx->err.code;
             end = out->at + out->count; /* the hook may have stepped a node */
         } else if (o->kind == DLAB_PERSIST) {
