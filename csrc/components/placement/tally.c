@@ -93,16 +93,24 @@ static inline uint32_t arc_of(const dlab_tally *t, uint64_t hash)
     return (uint32_t)arc;
 }
 
-/* The counts are updated last, so that no load waits for the address of an earlier store. */
+/* The counting lags behind the draws, so that no load waits for the address of an earlier store. */
 void dlab_tally_draw(dlab_tally *t, dlab_rng *rng, int count, uint32_t *classes)
 {
+    enum { LAG = 32 };
     const dlab_tally tally = *t; /* local copies stay in registers */
     dlab_rng local = *rng;
-    if (tally.end == NULL)
+    ptrdiff_t counted = 0;
+    if (tally.end == NULL) {
         for (int k = 0; k < count; k++) classes[k] = (uint32_t)(dlab_rng_u64(&local) % tally.classes);
-    else
-        for (int k = 0; k < count; k++) classes[k] = arc_of(&tally, dlab_rng_u64(&local));
+    } else {
+        for (int k = 0; k < count && k < LAG; k++) classes[k] = arc_of(&tally, dlab_rng_u64(&local));
+#pragma GCC unroll 4
+        for (; counted < count - LAG; counted++) {
+            classes[counted + LAG] = arc_of(&tally, dlab_rng_u64(&local));
+            tally.keys[classes[counted]]++;
+        }
+    }
     *rng = local;
 #pragma GCC unroll 4
-    for (int k = 0; k < count; k++) tally.keys[classes[k]]++;
+    for (; counted < count; counted++) tally.keys[classes[counted]]++;
 }
