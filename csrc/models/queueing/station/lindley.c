@@ -7,7 +7,7 @@
  * the lanes by itself, and a row of a sweep needs no neighbours. Of the 4 ns that an M/M/1 job takes on
  * Zen 4, the two draws take 2.5, this file 0.6 and the histogram 0.5. All three keep the units of the core
  * busy, so on a loaded host a job takes up to 6 ns, while the plain Lindley loop slows by a tenth.
- * With AVX2 a job takes 54 instructions and with portable code 64, of which the draws are 38 and 42.
+ * With AVX2 a job takes 56 instructions and with portable code 64, of which the draws are 38 and 42.
  *
  * Sums are unsigned: they wrap where draws are too large, and the caller then discards them. */
 #include "models/queueing/station/lindley.h"
@@ -111,36 +111,51 @@ static dlab_block_sums walk_plainly(const int64_t *gap, const int64_t *work, int
 }
 
 #if DLAB_LANES
-/* Four jobs side by side, and the last n % 4 one by one. S starts at 2^62, so its bits are those of a
- * positive double. */
+/* Four jobs side by side, for a multiple of four: first S, then its lowest point. Two short loops keep more
+ * steps in flight than a long one. S starts at 2^62, so its bits are those of a positive double. */
 DLAB_AVX2_CODE static dlab_block_sums lindley_in_fours(const int64_t *gap, const int64_t *work,
                                                        int64_t backlog, int64_t *latency, int n)
 {
     const uint64_t origin = UINT64_C(1) << 62, first = origin + (uint64_t)backlog;
-    const int whole = n - n % DLAB_FOUR;
     dlab_four sum = dlab_four_of(first), lowest = dlab_four_of(origin);
     dlab_four works = { 0 }, waits = { 0 }, at_once = { 0 }, draws = { 0 };
 #pragma GCC unroll 4
-    for (int i = 0; i < whole; i += DLAB_FOUR) {
+    for (int i = 0; i < n; i += DLAB_FOUR) {
         const dlab_four g = dlab_four_load(gap + i), w = dlab_four_load(work + i);
-        const dlab_four after = sum + dlab_four_running_sum(w - g), before = after - w;
-        const dlab_four low = dlab_four_min(dlab_four_running_min(before), lowest), wait = before - low;
-        dlab_four_store(latency + i, after - low);
-        sum = dlab_four_last(after);
-        lowest = dlab_four_last(low);
+        const dlab_four rise = dlab_four_running_sum(w - g);
+        dlab_four_store(latency + i, sum + rise - w);
+        sum += dlab_four_last(rise);
         works += w;
-        waits += wait;
-        at_once -= (dlab_four)(wait == 0);
         draws |= g | w;
     }
-    dlab_block_sums s =
+#pragma GCC unroll 4
+    for (int i = 0; i < n; i += DLAB_FOUR) {
+        const dlab_four height = dlab_four_load(latency + i), least = dlab_four_running_min(height);
+        const dlab_four wait = height - dlab_four_min(least, lowest);
+        dlab_four_store(latency + i, wait + dlab_four_load(work + i));
+        lowest = dlab_four_min(dlab_four_last(least), lowest);
+        waits += wait;
+        at_once -= (dlab_four)(wait == 0);
+    }
+    return (dlab_block_sums){ .gaps = first + dlab_four_sum(works) - sum[0],
+                              .works = dlab_four_sum(works),
+                              .waits = dlab_four_sum(waits),
+                              .waited = (uint64_t)n - dlab_four_sum(at_once),
+                              .draws = dlab_four_any(draws) };
+}
+
+/* The last n % 4 jobs run one by one. If the AVX2 code made that call, gcc would not clear the upper halves
+ * of the vector registers, which slows all SSE code after it. */
+static dlab_block_sums walk_in_fours(const int64_t *gap, const int64_t *work, int64_t backlog,
+                                     int64_t *latency, int n)
+{
+    const int whole = n - n % DLAB_FOUR;
+    const dlab_block_sums s = lindley_in_fours(gap, work, backlog, latency, whole);
+    if (whole == n) return s;
+    const dlab_block_sums rest =
         walk_plainly(gap + whole, work + whole, latency[whole - 1], latency + whole, n - whole);
-    s.gaps += first + dlab_four_sum(works) - sum[0];
-    s.works += dlab_four_sum(works);
-    s.waits += dlab_four_sum(waits);
-    s.waited += (uint64_t)whole - dlab_four_sum(at_once);
-    s.draws |= dlab_four_any(draws);
-    return s;
+    return (dlab_block_sums){ s.gaps + rest.gaps, s.works + rest.works, s.waits + rest.waits,
+                              s.waited + rest.waited, s.draws | rest.draws };
 }
 #endif
 
@@ -150,7 +165,7 @@ dlab_block_sums dlab_lindley(const int64_t *gap, const int64_t *work, int64_t ba
 #if DLAB_LANES
     const int lanes = n >= 2 * DLAB_LANES ? dlab_lane_count() : 0;
     if (lanes == DLAB_LANES) return lindley_in_lanes(gap, work, backlog, latency, n);
-    if (lanes > 0) return lindley_in_fours(gap, work, backlog, latency, n);
+    if (lanes > 0) return walk_in_fours(gap, work, backlog, latency, n);
 #endif
     return walk_plainly(gap, work, backlog, latency, n);
 }
