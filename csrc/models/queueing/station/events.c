@@ -178,25 +178,25 @@ static __attribute__((noinline)) void draw_jobs(events *v)
 {
     const size_t count = v->jobs - v->started < BLOCK ? (size_t)(v->jobs - v->started) : BLOCK;
     const size_t class_count = v->setup->class_count;
-    if (class_count == 0) {
+    if (class_count <= 1) {
         dlab_sample_fill_ns(&v->services[0], &v->service_rng, v->works, count);
         return;
     }
+    double x[BLOCK];
+    const double first = v->class_below[0];
     dlab_rng class_rng = v->class_rng;
-    for (size_t i = 0; i < count; i++) {
-        const double u = dlab_rng_unit(&class_rng);
-        int32_t class = 0;
-        for (size_t c = 0; c + 1 < class_count; c++) class += u >= v->class_below[c];
-        v->classes[i] = class;
-    }
+#pragma GCC unroll 4
+    for (size_t i = 0; i < count; i++) v->classes[i] = (x[i] = dlab_rng_unit(&class_rng)) >= first;
     v->class_rng = class_rng;
+    for (size_t c = 1; c + 1 < class_count; c++)
+        for (size_t i = 0; i < count; i++) v->classes[i] += x[i] >= v->class_below[c];
     if (!v->exponential_classes) {
         for (size_t i = 0; i < count; i++)
             v->works[i] = dlab_sample_ns(&v->services[v->classes[i]], &v->service_rng);
         return;
     }
-    double x[BLOCK];
     dlab_rng_exponentials(&v->service_rng, x, count);
+#pragma GCC unroll 4
     for (size_t i = 0; i < count; i++) {
         const dlab_sampler *s = &v->services[v->classes[i]];
         v->works[i] = dlab_to_ns((s->a * x[i] + s->shift) * s->ns);
