@@ -10,25 +10,9 @@
 
 enum {
     PARALLEL_BYTES = 1 << 21, /* below this, copying is faster than starting threads */
-    LARGE_BYTES = 1 << 22,
     ROWS_AT_ONCE = 256,
-    SMALL_PAGE = 1 << 12, /* with larger pages, the system rejects the advice */
-    PAGE = 1 << 21        /* a large page, and a multiple of every small one */
+    PAGE = 1 << 21 /* a large page, and a multiple of every small one */
 };
-
-/* A page fault for every 4 KiB takes several times as long as filling the page. The advice covers every page
- * that the buffer touches, because a mapping that is split by it cannot grow without a copy. */
-void dlab_large_pages(const dlab_buffer *buffer)
-{
-#if defined __linux__ && defined MADV_HUGEPAGE
-    const size_t bytes = buffer->capacity * buffer->row_size;
-    if (bytes < LARGE_BYTES) return;
-    const size_t before = (uintptr_t)buffer->rows % SMALL_PAGE;
-    (void)madvise((void *)((uintptr_t)buffer->rows - before), before + bytes, MADV_HUGEPAGE);
-#else
-    (void)buffer;
-#endif
-}
 
 static int by_row(const void *a, const void *b)
 {
@@ -65,7 +49,6 @@ static int reserve(dlab_buffer *b, dlab_memory *memory, size_t count, dlab_error
     if (count == 0) return DLAB_OK;
     b->rows = dlab_memory_realloc(memory, NULL, 0, count * b->row_size, err);
     b->capacity = b->rows == NULL ? 0 : count;
-    dlab_large_pages(b);
     return b->rows == NULL ? err->code : DLAB_OK;
 }
 

@@ -64,9 +64,6 @@ static inline dlab_histogram *dlab_job_histogram(const job *j, int k, size_t row
                                       j->metrics.fields[j->histograms[k]].offset);
 }
 
-/* Ask the system for large pages if the buffer is large: it will be filled from front to back. */
-void dlab_large_pages(const dlab_buffer *buffer);
-
 /* Collect failures in row order; nonzero when the sweep as a whole failed or was stopped. */
 int dlab_job_failures(job *j, dlab_error *err);
 

@@ -81,7 +81,6 @@ static void pool_grew(worker *w)
         }
     }
 #endif
-    dlab_large_pages(&w->buckets);
 }
 
 /* Move the cells of all the row's histograms to the worker's pool. After an error the pool has none of

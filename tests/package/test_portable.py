@@ -17,7 +17,7 @@ STANDARD_HEADERS = """assert complex ctype errno float inttypes limits locale ma
 OWN_WAYS = {
     "pool": r".*",
     "gather": r"madvise|sys/mman",
-    "visited": r"madvise|sys/mman",
+    "memory": r"madvise|sys/mman",
     "numerics": "lgamma_r",
     "lanes": "immintrin",
 }

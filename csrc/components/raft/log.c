@@ -37,8 +37,8 @@ static void mark_dirty(raft *r, uint32_t index)
 {
     dlab_raft_live *v = r->live;
     const bool clean = v->dirty_from > v->dirty_to;
-    v->dirty_from = clean | (index < v->dirty_from) ? index : v->dirty_from;
-    v->dirty_to = clean | (index > v->dirty_to) ? index : v->dirty_to;
+    v->dirty_from = (clean | (index < v->dirty_from)) ? index : v->dirty_from;
+    v->dirty_to = (clean | (index > v->dirty_to)) ? index : v->dirty_to;
 }
 
 void dlab_raft_put(raft *r, const dlab_raft_entry *entry)

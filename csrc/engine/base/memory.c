@@ -13,7 +13,6 @@
 #include <string.h>
 #ifdef __linux__
 #include <sys/mman.h>
-#include <unistd.h>
 #endif
 
 enum {
@@ -21,7 +20,8 @@ enum {
     CHUNK_FIRST = 64 * 1024,
     CHUNK_MAX = 16 * 1024 * 1024, /* a larger chunk is made only for a larger request */
     CHUNK_LAZY = 1024 * 1024,     /* from this size on, untouched pages are worth saving */
-    HUGE_FROM = 8 * 1024 * 1024,
+    HUGE_FROM = 4 * 1024 * 1024,
+    SMALL_PAGE = 4096, /* with larger pages, the system rejects the advice for huge ones */
     ROWS_FIRST = 16
 };
 
@@ -68,13 +68,14 @@ static void *refused(size_t size, dlab_error *err)
     return NULL;
 }
 
-/* Ask Linux for huge pages for a large block, which may be NULL. A run with a million keys otherwise spends
- * much of its time on page faults and on translating addresses. It is only advice, and may be refused. */
+/* Ask Linux for huge pages for a large block, which may be NULL: a page fault for every 4 KiB takes several
+ * times as long as filling the page, and random accesses miss the TLB. The advice covers every page that the
+ * block touches, because a mapping that is split by it cannot grow without a copy. */
 static void *in_huge_pages(void *block, size_t size)
 {
 #ifdef MADV_HUGEPAGE
     if (block != NULL && size >= HUGE_FROM) {
-        const uintptr_t before = (uintptr_t)block % (uintptr_t)sysconf(_SC_PAGESIZE);
+        const uintptr_t before = (uintptr_t)block % SMALL_PAGE;
         (void)madvise((void *)((uintptr_t)block - before), size + before, MADV_HUGEPAGE);
     }
 #endif

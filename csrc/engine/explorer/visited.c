@@ -1,31 +1,11 @@
 /* See visited.h. */
 #include "engine/explorer/visited.h"
 
-#ifdef __linux__
-#include <sys/mman.h>
-#endif
-
-enum { LARGE_PAGE = 1 << 21 };
-
-/* Accesses to the table are random, so huge pages save most TLB misses. */
-static void use_large_pages(void *from, size_t size)
-{
-#if defined __linux__ && defined MADV_HUGEPAGE
-    const uintptr_t first = ((uintptr_t)from + LARGE_PAGE - 1) & ~(uintptr_t)(LARGE_PAGE - 1);
-    const uintptr_t last = ((uintptr_t)from + size) & ~(uintptr_t)(LARGE_PAGE - 1);
-    if (last > first) (void)madvise((void *)first, last - first, MADV_HUGEPAGE);
-#else
-    (void)from;
-    (void)size;
-#endif
-}
-
 int dlab_visited_open(dlab_visited *v, uint64_t capacity, dlab_memory *memory, dlab_error *err)
 {
     v->capacity = capacity;
     v->slots = dlab_memory_zeroed(memory, capacity * sizeof *v->slots, err);
     if (v->slots == NULL) return DLAB_ENOMEM;
-    use_large_pages((void *)v->slots, capacity * sizeof *v->slots);
     return DLAB_OK;
 }
 
