@@ -342,11 +342,21 @@ void dlab_raft_take_alive(raft *r, const dlab_message *m)
     }
 }
 
+/* Does this reply to a chunk call for the next one? A repeated reply starts a second chain of chunks, and a
+ * follower that has restarted waits for the next snapshot. Both do little harm only in a small store. */
+static bool continues_snapshot(const raft *r, const dlab_raft_peer *p, uint64_t stored)
+{
+    enum { FEW_KEYS = 10000 };
+    if (r->c->clients.keys <= FEW_KEYS && r->c->clients.clients <= DLAB_RAFT_FEW_CLIENTS)
+        return stored >= p->sent_offset;
+    return stored > p->sent_offset || (stored == 0 && p->sent_offset > 0);
+}
+
 void dlab_raft_take_stored(raft *r, const dlab_message *m)
 {
     dlab_raft_peer *p = &r->live->peers[m->from];
     p->active = true;
-    if (p->state != DLAB_RAFT_SNAPSHOTTING || dlab_raft_stored_bytes(m) < p->sent_offset) return;
+    if (p->state != DLAB_RAFT_SNAPSHOTTING || !continues_snapshot(r, p, dlab_raft_stored_bytes(m))) return;
     p->sent_offset = (uint32_t)dlab_raft_stored_bytes(m);
     if (p->sent_offset < r->c->machine_bytes) {
         send_snapshot(r, m->from);

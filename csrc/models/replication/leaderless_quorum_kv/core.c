@@ -167,6 +167,9 @@ static void lay_out(dlab_leaderless_quorum_kv *c)
     c->live = c->hints + keys * sizeof(leaderless_hint);
     c->silent = c->live + 8;
     c->ops = c->silent + c->servers * sizeof(int64_t);
+    c->comparisons = keys > LEADERLESS_UNTRACKED_KEYS_MAX ? c->ops : 0;
+    if (c->comparisons != 0)
+        c->ops += in_words(sizeof(leaderless_comparisons) + (size_t)c->p.n * sizeof(uint32_t));
     c->context = in_words(dlab_client_bytes(&c->clients));
     const bool few =
         keys <= CONTEXTS_SHARED || (keys <= CONTEXT_KEYS_MAX && c->clients.clients <= CONTEXT_CLIENTS_MAX);

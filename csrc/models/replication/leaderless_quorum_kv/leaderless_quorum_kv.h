@@ -171,7 +171,8 @@ typedef struct dlab_leaderless_quorum_kv {
     size_t hints, live, silent, ops; /* where these begin in the state of a server */
     size_t op, context; /* bytes of an operation; offset of what a client keeps after its dlab_client */
     int64_t grace_ns;
-    uint32_t contexts; /* version vectors that a client keeps: one for each key, or fewer that keys share */
+    uint32_t contexts;  /* version vectors that a client keeps: one for each key, or fewer that keys share */
+    size_t comparisons; /* where a server tracks its comparisons; 0: it does not */
 } dlab_leaderless_quorum_kv;
 
 extern const dlab_trace_schema dlab_leaderless_quorum_kv_schema;

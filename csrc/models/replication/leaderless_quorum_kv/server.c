@@ -180,6 +180,18 @@ static uint32_t next_shared(const dlab_leaderless_quorum_kv *c, uint32_t a, uint
     return key;
 }
 
+/* NULL if the server does not track its comparisons. */
+static leaderless_comparisons *comparisons_of(const step_context *t)
+{
+    return t->c->comparisons == 0 ? NULL : (leaderless_comparisons *)(void *)(t->state + t->c->comparisons);
+}
+
+/* A peer's number is its distance on the ring, which is below n. */
+static uint32_t number_of_peer(const step_context *t, uint32_t peer)
+{
+    return (peer + t->c->servers - t->node) % t->c->servers;
+}
+
 static void compare(const step_context *t, uint32_t peer, uint32_t first)
 {
     const dlab_leaderless_quorum_kv *c = t->c;
@@ -193,6 +205,13 @@ static void compare(const step_context *t, uint32_t peer, uint32_t first)
     if (count > 0)
         dlab_send(t->out, peer, DLAB_LEADERLESS_QUORUM_KV_COMPARE, count, 0, &d,
                   (uint32_t)(offsetof(leaderless_digests, digests) + count * sizeof *d.digests));
+
+    leaderless_comparisons *x = comparisons_of(t);
+    if (x == NULL) return;
+    const uint32_t i = number_of_peer(t, peer);
+    x->first[i] = d.first;
+    x->open = count > 0 ? x->open | leaderless_bit(i) : x->open & ~leaderless_bit(i);
+    x->sent |= leaderless_bit(i);
 }
 
 static void send_repair(const step_context *t, uint32_t peer, uint32_t key)
@@ -226,6 +245,9 @@ static void answer_compare(const step_context *t, const dlab_message *m)
 static void continue_compare(const step_context *t, const dlab_message *m)
 {
     const leaderless_digests *d = m->body;
+    const leaderless_comparisons *x = comparisons_of(t);
+    const uint32_t peer = number_of_peer(t, m->from);
+    if (x != NULL && ((x->open & leaderless_bit(peer)) == 0 || x->first[peer] != d->first)) return;
     for (uint32_t i = 0; i < message_key_count(m); i++) send_repair(t, m->from, (uint32_t)d->digests[i]);
     compare(t, m->from, d->next);
 }
@@ -237,6 +259,25 @@ static void compare_all(const step_context *t)
     const uint32_t servers = t->c->servers;
     const int64_t ns = dlab_ns(t->p->anti_entropy);
     for (uint32_t i = 1; i < t->p->n && i < servers; i++) compare(t, (t->node + i) % servers, 0);
+    dlab_set_timer(t->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_COMPARE, ns, ns);
+}
+
+/* The same with tracked comparisons. While one is open the timer also fires after each replica_timeout, and a
+ * round starts no second one with that peer. */
+static void compare_all_tracked(const step_context *t, leaderless_comparisons *x)
+{
+    const uint32_t servers = t->c->servers, stalled = x->open & ~x->sent;
+    const bool new_round = x->round_in_ns == 0;
+    for (uint32_t i = 1; i < t->p->n && i < servers; i++) {
+        if (stalled & leaderless_bit(i)) compare(t, (t->node + i) % servers, x->first[i]);
+        else if (new_round && (x->open & leaderless_bit(i)) == 0) compare(t, (t->node + i) % servers, 0);
+    }
+    x->sent = 0;
+
+    if (new_round) x->round_in_ns = dlab_ns(t->p->anti_entropy);
+    const int64_t retry = x->open != 0 ? dlab_ns(fmin(t->p->replica_timeout, t->p->anti_entropy)) : INT64_MAX;
+    const int64_t ns = retry < x->round_in_ns ? retry : x->round_in_ns;
+    x->round_in_ns -= ns;
     dlab_set_timer(t->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_COMPARE, ns, ns);
 }
 
@@ -323,7 +364,10 @@ static void handle_timer(const step_context *t)
         dlab_leaderless_quorum_kv_replica_timeout(t, (uint32_t)t->in->ticket - 1);
         return;
     case DLAB_LEADERLESS_QUORUM_KV_TIMER_HAND_OVER: hand_over(t); return;
-    case DLAB_LEADERLESS_QUORUM_KV_TIMER_COMPARE: compare_all(t); return;
+    case DLAB_LEADERLESS_QUORUM_KV_TIMER_COMPARE:
+        if (comparisons_of(t) != NULL) compare_all_tracked(t, comparisons_of(t));
+        else compare_all(t);
+        return;
     default: flush(t);
     }
 }
