@@ -20,7 +20,9 @@ STORES = {
     PAXOS: {"protocol": "multi", "acceptors": 3},
     QUORUM: {"nodes": 3},
 }
-pytestmark = pytest.mark.filterwarnings("ignore:.*(less often than set|max_attempts has no effect)")
+pytestmark = pytest.mark.filterwarnings(
+    "ignore:.*(less often than set|max_attempts has no effect|siblings of each key takes)"
+)
 
 
 @pytest.mark.parametrize("model", STORES)
@@ -63,6 +65,20 @@ def test_a_follower_has_time_to_receive_a_long_snapshot() -> None:
     assert run.stuck == 0 and run.violations == 0
 
 
+@pytest.mark.parametrize("trouble", ["none", "duplicates", "restart"])
+def test_a_long_snapshot_arrives_in_one_chain_of_chunks(trouble: str) -> None:
+    """The leader takes one snapshot of 782 chunks. The restart comes in the middle of its transfer."""
+    log = {"keys": 100_000, "snapshot_every": 1000, "log_capacity": 1024, "nodes": 3, "delay": "0.5ms"}
+    load = {"client_rate": 290, "read_fraction": 0, "duration": 5, "heal_time": 2.5, "seed": 1}
+    faults = "kind=crash, node=2, at=0s, duration=4.5s"
+    faults += "; kind=crash, node=2, at=4.7s, duration=20ms" if trouble == "restart" else ""
+    network = {"duplicate": 0.02 if trouble == "duplicates" else 0, "budget": {"steps": 10**7}}
+    run = dl.run(RAFT, **log, **load, **network, faults=faults, keep="servers")
+    last = run.table("servers")["last"][-3:]
+    assert 1000 < last.max() < 2000 and last.min() > last.max() - 5 and run.violations == 0
+    assert run.messages < 6 * last.max() + 2 * 2 * 782
+
+
 @pytest.mark.parametrize("model", [RAFT, QUORUM])
 def test_a_large_store_is_a_component(model: str) -> None:
     load = {"workers": CLIENTS, "keys": KEYS, "arrival_rate": 10_000, "jobs": 6000, "seed": 1}
@@ -97,6 +113,22 @@ def test_many_clients_with_siblings_replace_what_they_have_read() -> None:
     assert shared.siblings_mean == pytest.approx(every_key.siblings_mean, rel=0.05)
 
 
+def repair(**network: Any) -> dl.Run:
+    """Server 0 misses the writes of the first second, and only anti-entropy brings them back."""
+    load = {"keys": 30_000, "clients": 100, "client_rate": 1000, "read_fraction": 0, "write_until": 1}
+    how = {"hint_ttl": 0, "read_repair": "none", "anti_entropy": 2, "replica_timeout": 0.02, "nodes": 3}
+    crash = {"faults": "kind=crash, node=0, at=0s, duration=1s", "duration": 6, "warmup": 0, "heal_time": 0}
+    return dl.run(QUORUM, **load, **how, **crash, **network, keep="replicas", budget={"steps": 10**7}, seed=1)
+
+
+@pytest.mark.parametrize("network", [{}, {"loss": 0.01}, {"duplicate": 0.01}])
+def test_anti_entropy_reaches_the_last_of_many_keys(network: dict[str, Any]) -> None:
+    run = repair(**network)
+    divergent = run.table("replicas")["divergent"]
+    assert divergent.max() > 100 and divergent[-1] == 0
+    assert run.messages < 1.2 * repair().messages
+
+
 def test_each_of_many_clients_gets_the_lock_after_one_notification() -> None:
     run = dl.run(SERVICE, clients=CLIENTS, hold="0.1ms", fsync="0.1ms", delay="0.1ms", nodes=1, seed=1)
     assert run.acquired == CLIENTS and run.notifications == CLIENTS - 1
@@ -119,6 +151,13 @@ def test_many_clients_read_and_watch_at_once() -> None:
         (PAXOS, {"protocol": "cas", "keys": 10_001}, "keys = 10001, but protocol=cas takes at most 10000"),
         (PAXOS, {"protocol": "cas", "clients": 1001}, "clients = 1001, but protocol=cas takes at most 1000"),
         (QUORUM, {"conflict": "siblings", "keys": 264_730}, "keys = 264730.*at most 264729 keys"),
+        (QUORUM, {"conflict": "siblings", "keys": 70_000}, "lower keys, nodes or sibling_limit"),
+        (QUORUM, {"keys": KEYS, "nodes": 20}, "lower keys or nodes"),
+        (
+            PAXOS,
+            {"protocol": "multi", "keys": KEYS, "acceptors": 32, "proposers": 16},
+            "lower keys, acceptors",
+        ),
         (QUORUM, {"conflict": "siblings", "keys": 20_000, "fsync": "1ms"}, "keys = 20000.*a disk holds"),
         (
             QUORUM,

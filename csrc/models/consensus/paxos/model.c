@@ -10,6 +10,7 @@
 
 #include <distlab/trial.h>
 
+#include "engine/frame/too_large.h"
 #include "engine/protocol/wall_clocks.h"
 #include "models/consensus/paxos/outputs.h"
 #include "models/consensus/paxos/parcels.h"
@@ -213,7 +214,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_paxos_parcels parcels;
     if (has_long_snapshots(&group)) dlab_paxos_parcels_attach(&parcels, &core, &trial.world);
     const dlab_trial_series series = dlab_paxos_series(interval_of(p, ctx->pool));
-    return dlab_trial_close(&trial, dlab_trial_run_with(&trial, &series, ctx));
+    const int code = dlab_trial_run_with(&trial, &series, ctx);
+    if (has_long_snapshots(&group))
+        dlab_refuse_if_exhausted(ctx, (double)group.clients.keys * trial.servers, "copies of keys",
+                                 "lower keys, acceptors or proposers");
+    return dlab_trial_close(&trial, code ? ctx->err.code : DLAB_OK);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

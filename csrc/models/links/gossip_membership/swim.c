@@ -223,6 +223,6 @@ int dlab_swim_run(const dlab_gossip_params *p, dlab_swim_metrics *m, int table, 
     dlab_swim_close(&s);
     /* Views, updates and suspicion timers all grow with the square of the number of nodes that disagree. */
     dlab_refuse_if_exhausted(ctx, (double)p->nodes, "nodes that disagree about each other",
-                             "use fewer nodes, a shorter partition or less churn");
+                             "use fewer nodes, a shorter partition, less churn or less loss");
     return ctx->err.code;
 }

@@ -3,6 +3,7 @@
  * services.graph, with its queues, timeouts, retries and faults. */
 #include <distlab/sampler_inline.h>
 
+#include "engine/frame/too_large.h"
 #include "models/observability/trace_pipeline/trace_pipeline.h"
 
 enum { GAPS = 128 }; /* a power of two */
@@ -332,6 +333,7 @@ static int simulated(tracing *t, dlab_ref faults)
     t->m->latency = measured.latency;
     if (!ctx->err.code)
         (void)replay(t, DLAB_ROWS_OF(dlab_graph_span, spans), spans.count, crashed, first_host);
+    dlab_refuse_if_exhausted(ctx, (double)t->p->jobs, "requests with all their spans", "lower jobs");
     dlab_buffer_free(&spans, ctx->arena.memory);
     dlab_buffer_free(&crashed, ctx->arena.memory);
     return ctx->err.code;

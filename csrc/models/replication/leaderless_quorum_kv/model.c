@@ -12,6 +12,7 @@
 
 #include <distlab/trial.h>
 
+#include "engine/frame/too_large.h"
 #include "models/replication/leaderless_quorum_kv/search.h"
 #include "models/replication/leaderless_quorum_kv/internal.h"
 #include "models/replication/leaderless_quorum_kv/monitor.h"
@@ -160,6 +161,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_core core = dlab_leaderless_quorum_kv_core(&kv);
     /* With siblings a read returns several values, so session guarantees are not checked. */
     const bool has_siblings = p->store.conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS;
+    const double bytes = (double)(core.state_bytes + core.durable) * kv.servers;
+    if (dlab_refuse_too_large(ctx, bytes, (double)p->clients.keys * kv.servers, "copies of keys",
+                              has_siblings ? "lower keys, nodes or sibling_limit" : "lower keys or nodes"))
+        return ctx->err.code;
     dlab_disks disks;
     dlab_leaderless_quorum_kv_monitor monitor = {
         .kv = &kv, .m = &m->seen, .sample_interval = p->sample_interval, .from = dlab_ns(p->trial.warmup)

@@ -38,13 +38,15 @@ uint32_t dlab_consumers_most(const dlab_consumers_params *p, const dlab_pool *po
     return (uint32_t)most;
 }
 
+_Static_assert(DLAB_GROUP_CONSUMERS_MAX == 1023, "step_error names the limit");
+
 /* What is wrong with a step, or NULL if it is valid. */
 static const char *step_error(const dlab_consumers_step *s, int64_t consumers, int64_t partitions)
 {
     const bool whole = s->value == floor(s->value);
     switch (s->change) {
     case DLAB_PLAN_CONSUMERS:
-        if (!whole || s->value > DLAB_GROUP_CONSUMERS_MAX) return "value must be a valid number of consumers";
+        if (!whole || s->value > DLAB_GROUP_CONSUMERS_MAX) return "value must be a whole number up to 1023";
         break;
     case DLAB_PLAN_POLL_RECORDS:
     case DLAB_PLAN_MAX_DELIVERIES:
