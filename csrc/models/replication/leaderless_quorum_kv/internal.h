@@ -1,8 +1,8 @@
 /* Declarations shared by the files of the leaderless store.
  *
  * A server's state begins with the durable part: a cell and a hint for each key. Then follow the time since
- * which each other server has been silent, its comparisons if it tracks them, and an operation for each client.
- * A client that coordinates its own operations keeps one operation after its own state. */
+ * which each other server has been silent, its comparisons if it tracks them, and an operation for each
+ * client. A client that coordinates its own operations keeps one operation after its own state. */
 #ifndef DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_INTERNAL_H
 #define DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_INTERNAL_H
 #include <distlab/world.h>
@@ -104,8 +104,8 @@ typedef struct leaderless_digests {
     uint64_t digests[LEADERLESS_COMPARED_MAX];
 } leaderless_digests;
 
-/* A comparison is a chain of batches. A lost message would end it and a duplicate would fork it, so in a large
- * store a server tracks its comparisons: it ignores stale replies, and repeats a batch that got no reply. */
+/* A comparison is a chain of batches. A lost message would end it and a duplicate would fork it. So a server
+ * of a large store tracks its comparisons: it ignores stale replies, and repeats an unanswered batch. */
 enum { LEADERLESS_UNTRACKED_KEYS_MAX = 10000 };
 typedef struct leaderless_comparisons {
     int64_t round_in_ns; /* from the firing of the timer to the next round */
