@@ -13,6 +13,7 @@
 #include "engine/base/texts.h"
 #include "engine/containers/index.h"
 #include "engine/containers/rows.h"
+#include "engine/history/events.h"
 
 enum { TABLE_FIRST = 32, VALUE_TEXT = 60 };
 
@@ -115,15 +116,7 @@ static int invoke(dlab_history *h, const dlab_history_event *e, process_slot *sl
                          dlab_history_text(h, operations_of(h)[slot->open].f, NULL), slot->line);
     dlab_operation *op = dlab_buffer_append(&h->operations, h->memory, err);
     if (op == NULL) return err ? err->code : DLAB_ENOMEM;
-    *op = (dlab_operation){ .process = e->process,
-                            .call = e->time,
-                            .ret = DLAB_NEVER,
-                            .key = e->key,
-                            .argument = e->value,
-                            .f = e->f,
-                            .outcome = DLAB_HISTORY_INFO,
-                            .called = h->events,
-                            .returned = DLAB_NO_EVENT };
+    dlab_history_call(h, op, e);
     slot->open = (uint32_t)h->operations.count - 1;
     slot->line = line;
     return DLAB_OK;
@@ -157,10 +150,7 @@ static int answer(dlab_history *h, const dlab_history_event *e, process_slot *sl
                          " has %s for key %s; expected key %s of line %" PRId64,
                          line, e->process, type_names[e->type], got, asked, slot->line);
     }
-    op->result = e->value;
-    op->outcome = e->type;
-    op->ret = e->time;
-    op->returned = h->events;
+    dlab_history_return(h, op, e);
     slot->open = NONE;
     return DLAB_OK;
 }
@@ -185,13 +175,8 @@ int dlab_history_event_add(dlab_history *history, const dlab_history_event *even
                          line, event->time, history->last_time);
     process_slot *slot = slot_of(history, event->process, err);
     if (slot == NULL) return err ? err->code : DLAB_ENOMEM;
-    const int code = event->type == DLAB_HISTORY_INVOKE ? invoke(history, event, slot, line, err)
-                                                        : answer(history, event, slot, line, err);
-    if (code != DLAB_OK) return code;
-    history->last_time = event->time;
-    history->events++;
-    history->ordered = true;
-    return DLAB_OK;
+    return event->type == DLAB_HISTORY_INVOKE ? invoke(history, event, slot, line, err)
+                                              : answer(history, event, slot, line, err);
 }
 
 int dlab_history_operation_add(dlab_history *history, const dlab_operation *operation, dlab_error *err)

@@ -5,6 +5,8 @@
 #include <distlab/check.h>
 #include <distlab/vocabulary.h>
 
+#include "engine/history/events.h"
+
 #define FUNCTIONS(X) X(READ, "read") X(WRITE, "write") X(CAS, "cas")
 #define NUMBER .min = -1, .max = INFINITY
 const dlab_field dlab_client_event_columns[] = {
@@ -42,6 +44,7 @@ int dlab_client_watch_open(dlab_client_watch *x, dlab_ctx *ctx)
     x->until = DLAB_NEVER;
     x->invoked = dlab_alloc(ctx, clients + 1, sizeof *x->invoked);
     x->process = dlab_alloc(ctx, clients + 1, sizeof *x->process);
+    x->open = dlab_alloc(ctx, clients + 1, sizeof *x->open);
     if (x->staleness != NULL) {
         x->known = dlab_alloc(ctx, x->rules->keys, sizeof *x->known);
         x->least = dlab_alloc(ctx, clients + 1, sizeof *x->least);
@@ -61,42 +64,84 @@ void dlab_client_watch_close(dlab_client_watch *x)
 
 /* --- The history */
 
-static int put_history(dlab_client_watch *x, const dlab_client_event *e, int64_t now)
+#define INLINE static inline __attribute__((always_inline))
+
+/* The value that is written or read; -1: it is unknown. */
+INLINE int64_t value_of(const dlab_client *s, int type)
+{
+    const int64_t read = type == DLAB_HISTORY_OK ? (int64_t)s->answer : -1;
+    return s->kind == DLAB_CLIENT_READ ? read : (int64_t)(s->value & UINT32_MAX);
+}
+
+INLINE dlab_history_event event_of(const dlab_client_watch *x, int64_t now, uint32_t client,
+                                   const dlab_client *s, int type)
 {
     static const uint32_t functions[] = { DLAB_F_READ, DLAB_F_WRITE, DLAB_F_CAS };
-    dlab_history_event h = { .time = now,
-                             .process = e->process,
-                             .key = dlab_int(e->key),
-                             .value = e->value < 0 ? dlab_nil() : dlab_int(e->value),
-                             .f = functions[e->f],
-                             .type = e->type };
-    if (h.f == DLAB_F_CAS) {
-        const dlab_value pair[] = { dlab_int(e->expected), dlab_int(e->value) };
-        if (dlab_history_list(&x->history, pair, 2, &h.value, &x->ctx->err)) return x->ctx->err.code;
+    const int64_t value = value_of(s, type);
+    return (dlab_history_event){ .time = now,
+                                 .process = x->process[client],
+                                 .key = dlab_int(s->key),
+                                 .value = { .number = value < 0 ? 0 : value,
+                                            .kind = value < 0 ? DLAB_VALUE_NIL : DLAB_VALUE_INT },
+                                 .f = functions[s->kind - DLAB_CLIENT_READ],
+                                 .type = type };
+}
+
+/* Replace the new value of a compare-and-set by the list [expected, new]. */
+static __attribute__((noinline)) int add_expected(dlab_client_watch *x, const dlab_client *s,
+                                                  dlab_value *value)
+{
+    const dlab_value pair[] = { dlab_int((int64_t)(s->value >> 32)), *value };
+    return dlab_history_list(&x->history, pair, 2, value, &x->ctx->err);
+}
+
+static __attribute__((noinline)) int refuse_event(dlab_client_watch *x)
+{
+    return dlab_fail(&x->ctx->err, DLAB_ELIMIT, "a history holds %d events at most", DLAB_HISTORY_EVENTS);
+}
+
+/* Clients are numbered, so their events are paired without the history's table of processes. */
+INLINE int put_history(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s, int type)
+{
+    dlab_history *h = &x->history;
+    dlab_error *err = &x->ctx->err;
+    const dlab_history_event e = event_of(x, now, client, s, type);
+    const uint32_t open = x->open[client];
+    if (h->events >= DLAB_HISTORY_EVENTS) return refuse_event(x);
+    if (DLAB_CHECK(err, (open == 0) == (type == DLAB_HISTORY_INVOKE))) return err->code;
+    if (type == DLAB_HISTORY_INVOKE) {
+        dlab_operation *op = dlab_buffer_append(&h->operations, h->memory, err);
+        if (op == NULL) return err->code;
+        dlab_history_call(h, op, &e);
+        x->open[client] = (uint32_t)h->operations.count;
+        return e.f == DLAB_F_CAS ? add_expected(x, s, &op->argument) : DLAB_OK;
     }
-    return dlab_history_event_add(&x->history, &h, &x->ctx->err);
+    dlab_operation *op = DLAB_ROWS_OF(dlab_operation, h->operations) + open - 1;
+    if (DLAB_CHECK(err, op->f == e.f && op->key.number == e.key.number)) return err->code;
+    dlab_history_return(h, op, &e);
+    x->open[client] = 0;
+    return e.f == DLAB_F_CAS ? add_expected(x, s, &op->result) : DLAB_OK;
 }
 
-static __attribute__((noinline)) int record_event(dlab_client_watch *x, int64_t now, uint32_t client,
-                                                  const dlab_client *s, int type)
+static __attribute__((noinline)) int put_row(dlab_client_watch *x, int64_t now, uint32_t client,
+                                             const dlab_client *s, int type)
 {
-    dlab_client_event e = { .time = (double)now * 1e-9,
-                            .process = x->process[client],
-                            .type = type,
-                            .f = (int32_t)s->kind - DLAB_CLIENT_READ,
-                            .key = s->key,
-                            .value = (int64_t)(s->value & UINT32_MAX),
-                            .expected = -1 };
-    if (s->kind == DLAB_CLIENT_READ) e.value = type == DLAB_HISTORY_OK ? (int64_t)s->answer : -1;
-    if (s->kind == DLAB_CLIENT_CAS) e.expected = (int64_t)(s->value >> 32);
-    if (dlab_wants(x->ctx, x->table) && dlab_emit(x->ctx, x->table, &e)) return x->ctx->err.code;
-    return x->keeps_history ? put_history(x, &e, now) : DLAB_OK;
+    const dlab_client_event e = { .time = (double)now * 1e-9,
+                                  .process = x->process[client],
+                                  .type = type,
+                                  .f = (int32_t)s->kind - DLAB_CLIENT_READ,
+                                  .key = s->key,
+                                  .value = value_of(s, type),
+                                  .expected = s->kind == DLAB_CLIENT_CAS ? (int64_t)(s->value >> 32) : -1 };
+    if (dlab_emit(x->ctx, x->table, &e)) return x->ctx->err.code;
+    return x->keeps_history ? put_history(x, now, client, s, type) : DLAB_OK;
 }
 
-static inline int record_if_wanted(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s,
-                                   int type)
+INLINE int record_if_wanted(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s,
+                            int type)
 {
-    return x->keeps_history || dlab_wants(x->ctx, x->table) ? record_event(x, now, client, s, type) : DLAB_OK;
+    if (dlab_wants(x->ctx, x->table)) return put_row(x, now, client, s, type);
+    return x->keeps_history ? put_history(x, now, client, s, type) : DLAB_OK;
 }
 
 /* --- Answers */
@@ -104,7 +149,7 @@ static inline int record_if_wanted(dlab_client_watch *x, int64_t now, uint32_t c
 static bool measures(const dlab_client_watch *x, int64_t now) { return now >= x->from && now <= x->until; }
 
 /* Record a latency in those of two histograms that exist. Both then use the same cell index and square. */
-static void record(dlab_histogram *all, dlab_histogram *own, int64_t ns)
+INLINE void record(dlab_histogram *all, dlab_histogram *own, int64_t ns)
 {
     if (all == NULL && own == NULL) return;
     dlab_histogram_record(all != NULL ? all : own, ns);
@@ -130,9 +175,9 @@ static void count_stale(dlab_client_watch *x, int64_t now, uint32_t client, cons
     else x->staleness->lost++;
 }
 
-static void count_answer(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s)
+INLINE void count_answer(dlab_client_watch *x, int64_t begun, int64_t now, uint32_t client,
+                         const dlab_client *s)
 {
-    const int64_t begun = x->invoked[client];
     const bool reads = s->kind == DLAB_CLIENT_READ;
     if (x->staleness != NULL) count_stale(x, now, client, s);
     x->so_far.served += !reads || !x->reads_are_easy;
@@ -143,21 +188,21 @@ static void count_answer(dlab_client_watch *x, int64_t now, uint32_t client, con
     x->last_answer = now;
 }
 
-static __attribute__((noinline)) int note_answer(dlab_client_watch *x, int64_t now, uint32_t client,
-                                                 const dlab_client *s)
+__attribute__((noinline)) int dlab_client_watch_answered(dlab_client_watch *x, int64_t now, uint32_t client,
+                                                         const dlab_client *s)
 {
     if (s->failed && s->kind != DLAB_CLIENT_CAS) { /* refused: it has not happened */
         x->given_up += measures(x, now);
         x->so_far.abandoned++;
     } else {
-        count_answer(x, now, client, s);
+        count_answer(x, x->invoked[client], now, client, s);
     }
     x->invoked[client] = DLAB_NEVER;
     return record_if_wanted(x, now, client, s, s->failed ? DLAB_HISTORY_FAIL : DLAB_HISTORY_OK);
 }
 
-static __attribute__((noinline)) int note_giving_up(dlab_client_watch *x, int64_t now, uint32_t client,
-                                                    const dlab_client *s)
+__attribute__((noinline)) int dlab_client_watch_gave_up(dlab_client_watch *x, int64_t now, uint32_t client,
+                                                        const dlab_client *s)
 {
     x->given_up += measures(x, now);
     x->so_far.abandoned++;
@@ -167,16 +212,31 @@ static __attribute__((noinline)) int note_giving_up(dlab_client_watch *x, int64_
     return DLAB_OK;
 }
 
+__attribute__((noinline)) int dlab_client_watch_invoked(dlab_client_watch *x, int64_t now, uint32_t client,
+                                                        const dlab_client *s)
+{
+    x->invoked[client] = now;
+    if (x->staleness != NULL) x->least[client] = x->known[s->key];
+    return record_if_wanted(x, now, client, s, DLAB_HISTORY_INVOKE);
+}
+
+int dlab_client_watch_instant(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s)
+{
+    if (s->failed || x->staleness != NULL)
+        return dlab_client_watch_invoked(x, now, client, s) ? x->ctx->err.code
+                                                            : dlab_client_watch_answered(x, now, client, s);
+    count_answer(x, now, now, client, s);
+    if (record_if_wanted(x, now, client, s, DLAB_HISTORY_INVOKE)) return x->ctx->err.code;
+    return record_if_wanted(x, now, client, s, DLAB_HISTORY_OK);
+}
+
 static inline int take_note(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s,
                             const dlab_output *o)
 {
     switch (o->message.kind - x->rules->notes) {
-    case DLAB_CLIENT_INVOKED:
-        x->invoked[client] = now;
-        if (x->staleness != NULL) x->least[client] = x->known[s->key];
-        return record_if_wanted(x, now, client, s, DLAB_HISTORY_INVOKE);
-    case DLAB_CLIENT_ANSWERED: return note_answer(x, now, client, s);
-    case DLAB_CLIENT_GAVE_UP: return note_giving_up(x, now, client, s);
+    case DLAB_CLIENT_INVOKED: return dlab_client_watch_invoked(x, now, client, s);
+    case DLAB_CLIENT_ANSWERED: return dlab_client_watch_answered(x, now, client, s);
+    case DLAB_CLIENT_GAVE_UP: return dlab_client_watch_gave_up(x, now, client, s);
     default: return DLAB_OK; /* a note of the protocol's own */
     }
 }
@@ -189,7 +249,7 @@ static __attribute__((noinline)) int ask_speaker(dlab_client_watch *x, const dla
     return take_note(x, dlab_world_now(w), client, s, o);
 }
 
-/* The longer cases are not inlined, so that the short ones save no registers. */
+/* The cases are not inlined, so that this saves no registers. */
 int dlab_client_watch_note(dlab_client_watch *x, const dlab_world *w, uint32_t node, const dlab_output *o)
 {
     if (x->speaker != NULL) return ask_speaker(x, w, node, o);

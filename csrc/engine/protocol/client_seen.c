@@ -18,11 +18,17 @@ const dlab_field dlab_seen_fields[] = {
 /* Charge the checker's work to the run. */
 static bool charge(void *ctx, uint64_t operations) { return dlab_step(ctx, operations / 8 + 1) != DLAB_OK; }
 
+enum { SHARES = 5, SETS = 1 << SHARES };
+_Static_assert(DLAB_SESSION_GUARANTEES == 15, "the session guarantees are the first four");
+
+/* A set of guarantees, with a bit for each member of dlab_seen. */
+static unsigned set_of(uint32_t guarantees)
+{
+    return (guarantees & DLAB_SESSION_GUARANTEES) | (guarantees >> DLAB_GUARANTEE_CAUSAL & 1) << (SHARES - 1);
+}
+
 int dlab_client_watch_see(dlab_client_watch *x)
 {
-    static const int guarantees[] = { DLAB_GUARANTEE_READ_YOUR_WRITES, DLAB_GUARANTEE_MONOTONIC_READS,
-                                      DLAB_GUARANTEE_MONOTONIC_WRITES, DLAB_GUARANTEE_WRITES_FOLLOW_READS,
-                                      DLAB_GUARANTEE_CAUSAL };
     dlab_seen *m = x->seen;
     dlab_ratio *const shares[] = { &m->read_your_writes, &m->monotonic_reads, &m->monotonic_writes,
                                    &m->writes_follow_reads, &m->causal };
@@ -38,14 +44,20 @@ int dlab_client_watch_see(dlab_client_watch *x)
     dlab_session_result r;
     if (dlab_check_sessions(&x->history, &options, x->ctx->arena.memory, &r, &x->ctx->err))
         return x->ctx->err.code;
+    /* Reads are first counted by the set of guarantees that say something about them. */
+    uint64_t asked[SETS] = { 0 }, broken[SETS] = { 0 };
     for (size_t i = 0; i < r.count; i++) {
-        if (r.asked[i] == 0 || dlab_history_at(&x->history, i)->call < x->from ||
-            dlab_history_at(&x->history, i)->ret > x->until)
-            continue;
-        for (size_t k = 0; k < sizeof guarantees / sizeof *guarantees; k++)
-            if ((r.asked[i] >> guarantees[k] & 1) != 0)
-                dlab_ratio_add(shares[k], r.broken[i] >> guarantees[k] & 1, 1);
+        const dlab_operation *op = dlab_history_at(&x->history, i);
+        const bool measured = (op->call >= x->from) & (op->ret <= x->until);
+        asked[set_of(r.asked[i])] += measured;
+        if (r.broken[i] != 0) broken[set_of(r.asked[i] & r.broken[i])] += measured;
     }
+    for (unsigned set = 1; set < SETS; set++)
+        for (unsigned k = 0; k < SHARES; k++) {
+            if ((set >> k & 1) == 0) continue;
+            shares[k]->num += (double)broken[set];
+            shares[k]->den += (double)asked[set];
+        }
     dlab_session_result_free(&r);
     return DLAB_OK;
 }

@@ -387,6 +387,11 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
                                    .on_output = on_output,
                                    .on_event = t->on_event != NULL ? pass_event : NULL,
                                    .parks_timers = t->parks_timers };
+    if (t->feeds_watch) {
+        t->setup.arg = t->arg;
+        t->setup.on_output = t->on_output;
+        t->setup.on_event = t->on_event;
+    }
     const int code = dlab_world_open(&t->world, &t->setup, ctx);
     t->setup.more_faults = NULL; /* the world has copied them */
     t->setup.more_fault_count = 0;

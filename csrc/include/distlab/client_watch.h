@@ -76,6 +76,7 @@ typedef struct dlab_client_watch {
     uint64_t answered, given_up; /* since `from` */
     int64_t last_answer, outage; /* ns */
     int64_t until;               /* measure up to this time: ns; DLAB_NEVER until somebody knows better */
+    uint32_t *open;              /* of each client: its operation in the history, plus one; 0: it has none */
 } dlab_client_watch;
 
 /* Begin, and give the memory back. */
@@ -85,6 +86,13 @@ void dlab_client_watch_close(dlab_client_watch *watch);
 /* A client of the world has noted this. */
 int dlab_client_watch_note(dlab_client_watch *watch, const dlab_world *w, uint32_t node,
                            const dlab_output *o);
+
+/* The same for a model that knows which client (0 .. clients - 1) a note is about, and describes its operation
+ * in `s`. The last is for an operation that is invoked and answered at `now`, with no event in between. */
+int dlab_client_watch_invoked(dlab_client_watch *watch, int64_t now, uint32_t client, const dlab_client *s);
+int dlab_client_watch_answered(dlab_client_watch *watch, int64_t now, uint32_t client, const dlab_client *s);
+int dlab_client_watch_gave_up(dlab_client_watch *watch, int64_t now, uint32_t client, const dlab_client *s);
+int dlab_client_watch_instant(dlab_client_watch *watch, int64_t now, uint32_t client, const dlab_client *s);
 
 /* How far it has come; and has nobody been served since, although clients gave up or have waited for half of
  * that time? */

@@ -238,7 +238,7 @@ int dlab_session_check_views(dlab_pasts *pasts, const bool *skip, bool causal, d
     dlab_deadlines deadlines;
     view v = { .pasts = pasts, .index = index, .causal = causal, .err = &own };
     for (uint32_t i = 0; i < index->count; i++)
-        dlab_session_mark_checked(index, i, index->at[i].writes | skip[i] ? 0 : level);
+        dlab_session_mark_checked(index, i, (index->at[i].writes | skip[i]) ? 0 : level);
     (void)dlab_deadlines_open(&deadlines, pasts->sequence, skip, causal, &arena, &own);
     for (; v.session < index->session_count && own.code == DLAB_OK; v.session++) {
         if (dlab_deadlines_prove(&deadlines, v.session, &own) || own.code != DLAB_OK) continue;

@@ -119,10 +119,23 @@ static inline causal_link *causal_link_at(const step_context *t, uint32_t place)
 }
 
 /* The cell of any key, to be read. */
-static inline const causal_cell *causal_cell_of(const step_context *t, uint32_t key)
+static inline const causal_cell *causal_cell_at(const dlab_causal_store *c, const void *site, uint32_t key)
 {
     static const causal_cell unwritten;
-    return key < t->c->size.keys ? &t->cells[key] : &unwritten;
+    return key < c->size.keys ? &causal_cells_of(site)[key] : &unwritten;
+}
+static inline const causal_cell *causal_cell_of(const step_context *t, uint32_t key)
+{
+    return causal_cell_at(t->c, t->site, key);
+}
+
+/* What a site answers when it reads this cell. */
+static inline causal_item causal_item_of(const causal_volatile *v, const causal_cell *cell)
+{
+    return (causal_item){ .version = cell->version,
+                          .id = cell->id,
+                          .value = cell->value,
+                          .stable = cell->id == 0 ? 0 : v->stable[causal_site_of(cell->id)] };
 }
 
 /* Send a header of two words and `size` bytes behind it, without a copy in between. */
@@ -210,6 +223,11 @@ void dlab_causal_store_retransmit(const step_context *t);
 /* The step function of the node that holds all users. */
 void dlab_causal_store_users_step(const dlab_causal_store *c, uint32_t node, void *state,
                                   const dlab_input *in, dlab_outputs *out);
+
+/* Carry out an idle user's read of one key without messages. Their `site` stores the key and has all that they
+ * depend on. Returns false if they have no space for another dependency. */
+bool dlab_causal_store_read_at_once(const dlab_causal_store *c, void *users, uint32_t user,
+                                    dlab_causal_store_request o, const void *site);
 
 /* --- The scene (scene.c) */
 

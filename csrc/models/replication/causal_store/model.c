@@ -185,9 +185,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .watch = { .gap = INT64_MAX,
                                     .write_latency = &m->write_latency,
                                     .seen = &m->seen,
-                                    .version_order = DLAB_VERSION_ORDER_SESSIONS,
-                                    .speaker = dlab_causal_store_driver_speaker,
-                                    .speaker_arg = &driver },
+                                    .version_order = DLAB_VERSION_ORDER_SESSIONS },
                          .linearizable = -1,
                          .progress = -1,
                          .metrics = &m->trial,
@@ -196,9 +194,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .begin = dlab_causal_store_driver_begin,
                          .on_output = dlab_causal_store_driver_output,
                          .on_event = dlab_causal_store_driver_event,
-                         .after = driver.series != NULL ? dlab_causal_store_driver_after : NULL,
+                         .after = driver.series != NULL ? dlab_causal_store_driver_after
+                                  : c.times_out         ? NULL
+                                                        : dlab_causal_store_driver_read_at_once,
                          .done = dlab_causal_store_driver_recovered,
-                         .parks_timers = true };
+                         .parks_timers = true,
+                         .feeds_watch = true };
     driver.monitor = &trial.watch;
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK && driver.series != NULL)

@@ -6,14 +6,6 @@
  * The transaction takes effect at the last check. */
 #include "models/replication/causal_store/internal.h"
 
-static causal_item item_of(const step_context *t, const causal_cell *cell)
-{
-    return (causal_item){ .version = cell->version,
-                          .id = cell->id,
-                          .value = cell->value,
-                          .stable = cell->id == 0 ? 0 : t->v->stable[causal_site_of(cell->id)] };
-}
-
 /* --- Fetching from another site */
 
 static void fetch(const step_context *t, const causal_operation *operation, uint32_t key)
@@ -29,7 +21,7 @@ static void fetch(const step_context *t, const causal_operation *operation, uint
 
 void dlab_causal_store_answer_fetch(const step_context *t, const causal_wait *w)
 {
-    const causal_item found = item_of(t, causal_cell_of(t, w->key));
+    const causal_item found = causal_item_of(t->v, causal_cell_of(t, w->key));
     causal_result body = { .operation = w->operation };
     body.found[0] = found;
     dlab_message *m = dlab_send(t->out, w->from, DLAB_CAUSAL_STORE_FETCHED, found.value, found.version, &body,
@@ -52,7 +44,7 @@ static void refresh_page(const step_context *t, const causal_operation *operatio
     for (uint32_t i = 0; i < operation->count; i++) {
         const uint32_t key = causal_key_after(t->c, page->key, i);
         const causal_cell *cell = causal_cell_of(t, key);
-        if (dlab_causal_store_stores(t->c, key, t->node)) page->found[i] = item_of(t, cell);
+        if (dlab_causal_store_stores(t->c, key, t->node)) page->found[i] = causal_item_of(t->v, cell);
         else if (page->found[i].id != cell->id) {
             causal_operation one = *operation;
             one.answers = i;
@@ -71,7 +63,7 @@ void dlab_causal_store_read(const step_context *t, const causal_operation *opera
         *page_of(t, operation->user) = (causal_page){ .sequence = operation->sequence, .key = key };
         refresh_page(t, operation);
     } else if (dlab_causal_store_stores(t->c, key, t->node)) {
-        causal_reply(t, operation, item_of(t, causal_cell_of(t, key)));
+        causal_reply(t, operation, causal_item_of(t->v, causal_cell_of(t, key)));
     } else {
         fetch(t, operation, key);
     }

@@ -52,7 +52,6 @@ int dlab_causal_store_driver_open(dlab_causal_store_driver *d, dlab_ctx *ctx)
     d->messages = dlab_alloc(ctx, d->messages_max, sizeof *d->messages);
     d->conversations = dlab_alloc(ctx, d->conversations_max, sizeof *d->conversations);
     d->people = dlab_alloc(ctx, d->store->size.users, sizeof *d->people);
-    d->current_client = dlab_alloc(ctx, 1, sizeof *d->current_client);
     d->purpose = dlab_purpose_of("replication.causal.conversations");
     dlab_stream(ctx, &d->rng, d->purpose, UINT32_MAX);
     if (ctx->err.code ||
@@ -87,6 +86,7 @@ static inline int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
     __builtin_prefetch(record + offsetof(dlab_causal_store_user, context));
     if (o.key < d->store->size.keys) __builtin_prefetch(causal_cells_of(dlab_world_state(w, o.site)) + o.key);
     d->people[user].busy = true;
+    d->has_asked = kind == DLAB_CAUSAL_STORE_ASK_READ;
     return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user,
                               dlab_causal_store_request_payload(o));
 }
@@ -259,7 +259,7 @@ static uint32_t first_needed(const dlab_causal_store_driver *d, const dlab_world
     const dlab_causal_store_conversation *conversation = &d->conversations[m->conversation];
     const dlab_causal_store_message *answered = &d->messages[conversation->values[m->place - 1]];
     const uint64_t there =
-        dlab_causal_store_version(dlab_world_state(w, site), key_of(d, conversation, m->place - 1));
+        causal_cells_of(dlab_world_state(w, site))[key_of(d, conversation, m->place - 1)].version;
     return there > answered->version ? m->place - 1 : answered->first;
 }
 
@@ -270,7 +270,7 @@ static void count_order(dlab_causal_store_driver *d, dlab_world *w, const dlab_c
     bool early = false, violated = false;
     const void *state = dlab_world_state(w, site);
     for (uint32_t k = 0; k < m->place; k++) {
-        if (dlab_causal_store_version(state, key_of(d, conversation, k)) >=
+        if (causal_cells_of(state)[key_of(d, conversation, k)].version >=
             d->messages[conversation->values[k]].version)
             continue;
         early = true; /* a reader of that earlier message would find an older value */
@@ -285,7 +285,8 @@ static void count_order(dlab_causal_store_driver *d, dlab_world *w, const dlab_c
     dlab_ratio_add(&d->m->held_back, m->held >> site & 1, 1);
 }
 
-static int record_shown(dlab_causal_store_driver *d, dlab_world *w, uint32_t site, const dlab_message *shown)
+static __attribute__((noinline)) int record_shown(dlab_causal_store_driver *d, dlab_world *w, uint32_t site,
+                                                  const dlab_message *shown)
 {
     dlab_causal_store_message *m = &d->messages[message_value(shown)];
     const uint32_t number = m->conversation, length = (uint32_t)d->p->replies + 1;
@@ -320,9 +321,8 @@ static int record_shown(dlab_causal_store_driver *d, dlab_world *w, uint32_t sit
 
 /* --- Hooks */
 
-/* A user's operation has returned or timed out. Record the result, and start their next queued write. */
-static int end_operation(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
-                         const dlab_causal_store_user *u, bool answered)
+int dlab_causal_store_driver_finish(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
+                                    const dlab_causal_store_user *u, bool answered)
 {
     dlab_causal_store_user_state *person = &d->people[user];
     const uint32_t due = person->due;
@@ -351,36 +351,32 @@ static int end_operation(dlab_causal_store_driver *d, dlab_world *w, uint32_t us
     return write_next(d, w, due - 1);
 }
 
+int dlab_causal_store_driver_overflow(dlab_causal_store_driver *d, uint32_t cause)
+{
+    if (cause == CAUSAL_WRITES_FULL)
+        return dlab_fail(&d->ctx->err, DLAB_ELIMIT, "one site takes more than %u writes",
+                         d->store->size.writes);
+    return dlab_fail(&d->ctx->err, DLAB_ELIMIT,
+                     "a user depends on more than %u writes that some site does not have: "
+                     "use dependency=vector, or shorter faults",
+                     d->store->context);
+}
+
 int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_causal_store_driver *d = arg;
     const dlab_message *m = &o->message;
     if (o->kind == DLAB_APPLY)
         return m->kind == DLAB_CAUSAL_STORE_SHOWS ? record_shown(d, w, node, m) : DLAB_OK;
+    if (node == d->store->sites && m->kind != DLAB_CAUSAL_STORE_OVERFLOWS)
+        return dlab_causal_store_driver_note(d, w, m);
     switch (m->kind) {
     case DLAB_CAUSAL_STORE_HOLDS:
         d->messages[message_value(m)].held |= (uint16_t)(1u << node);
         if (dlab_recording(d->ctx)) dlab_causal_store_show_held(d, w, node, message_value(m));
         return DLAB_OK;
     case DLAB_CAUSAL_STORE_RELEASES: d->released = held_back_ns(m); return DLAB_OK;
-    case DLAB_CAUSAL_STORE_ANSWERED: {
-        const dlab_causal_store_user *u =
-            dlab_causal_store_user_of(d->store, dlab_world_state(w, node), message_user(m));
-        return note_key_index(m) + 1 == u->count ? end_operation(d, w, message_user(m), u, true) : DLAB_OK;
-    }
-    case DLAB_CAUSAL_STORE_GAVE_UP:
-        d->fails_late = d->fails_late || d->monitor->invoked[message_user(m)] > d->until;
-        return end_operation(d, w, message_user(m),
-                             dlab_causal_store_user_of(d->store, dlab_world_state(w, node), message_user(m)),
-                             false);
-    case DLAB_CAUSAL_STORE_OVERFLOWS:
-        return overflow_cause(m) == CAUSAL_WRITES_FULL
-                   ? dlab_fail(&d->ctx->err, DLAB_ELIMIT, "one site takes more than %u writes",
-                               d->store->size.writes)
-                   : dlab_fail(&d->ctx->err, DLAB_ELIMIT,
-                               "a user depends on more than %u writes that some site does not have: "
-                               "use dependency=vector, or shorter faults",
-                               d->store->context);
+    case DLAB_CAUSAL_STORE_OVERFLOWS: return dlab_causal_store_driver_overflow(d, overflow_cause(m));
     default: return DLAB_OK;
     }
 }
@@ -441,26 +437,9 @@ int dlab_causal_store_driver_begin(void *arg, dlab_world *w)
     for (uint32_t i = 0; i < users; i++)
         if (dlab_net_set_loss(&w->net, i, users, 0) || dlab_net_set_loss(&w->net, users, i, 0))
             return d->ctx->err.code;
+    if (d->series == NULL) w->after_when = &d->has_asked;
     if (d->monitor->keeps_history && reserve_history(d)) return d->ctx->err.code;
     return d->p->arrival_rate > 0 ? dlab_world_at(w, 0, EVENT_POST, 0, 0, 0) : DLAB_OK;
-}
-
-const dlab_client *dlab_causal_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
-                                                    const dlab_output *note, uint32_t *client)
-{
-    dlab_causal_store_driver *d = arg;
-    const dlab_causal_store_user *u =
-        dlab_causal_store_user_of(d->store, dlab_world_state(w, node), message_user(&note->message));
-    const uint32_t i = note_key_index(&note->message);
-    *client = message_user(&note->message);
-    *d->current_client = (dlab_client){ .sequence = u->sequence,
-                                        .server = u->server,
-                                        .kind = u->kind,
-                                        .key = causal_key_after(d->store, u->key, i),
-                                        .value = u->value,
-                                        .answer = u->seen[i].value,
-                                        .version = u->seen[i].version };
-    return d->current_client;
 }
 
 /* Sites must hold the same values once every site has every write. */

@@ -78,10 +78,10 @@ typedef struct dlab_causal_store_driver {
     dlab_causal_store_conversation *conversations;
     dlab_causal_store_user_state *people;
     uint32_t values, conversation_count, messages_max, conversations_max;
-    int64_t released; /* how long the write that is shown next was held back */
-    bool guarantees;  /* with these settings, no site may show a reply before the message that it answers */
-    bool fails_late;  /* an operation that began after `until` timed out */
-    dlab_client *current_client;
+    int64_t released;   /* how long the write that is shown next was held back */
+    bool guarantees;    /* with these settings, no site may show a reply before the message that it answers */
+    bool fails_late;    /* an operation that began after `until` timed out */
+    uint32_t has_asked; /* 1 if the last request of this event is a read */
     dlab_causal_store_series *series; /* NULL: nobody keeps it */
 } dlab_causal_store_driver;
 
@@ -92,13 +92,25 @@ bool dlab_causal_store_driver_size(const dlab_causal_store_conversation_params *
 
 int dlab_causal_store_driver_open(dlab_causal_store_driver *d, dlab_ctx *ctx);
 
-/* Hooks for the trial (distlab/trial.h) and its dlab_client_watch. */
+/* Hooks for the trial (distlab/trial.h). */
 int dlab_causal_store_driver_begin(void *arg, dlab_world *w);
 int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *event);
 bool dlab_causal_store_driver_after(void *arg, dlab_world *w); /* only with a series */
-const dlab_client *dlab_causal_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
-                                                    const dlab_output *note, uint32_t *client);
+
+/* The `after` hook where users never wait and nothing observes single events. If a user's read of one key is
+ * all that is due now, it is carried out by plain calls, with the same result as its three events. */
+bool dlab_causal_store_driver_read_at_once(void *arg, dlab_world *w);
+
+/* Handle a note about a user's operation, and pass it on to the watch. */
+int dlab_causal_store_driver_note(dlab_causal_store_driver *d, dlab_world *w, const dlab_message *note);
+
+/* A user's operation has returned or timed out. Record the result, and start their next queued write. */
+int dlab_causal_store_driver_finish(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
+                                    const dlab_causal_store_user *u, bool answered);
+
+/* End the run with the error that a site or a user is full: see overflow_cause. */
+int dlab_causal_store_driver_overflow(dlab_causal_store_driver *d, uint32_t cause);
 
 /* The trial's `done` hook. No conversation begins during heal_time, so the only operations in that time may
  * be ones that an earlier fault hit. The store therefore counts as stuck only if a later operation fails. */

@@ -1,0 +1,40 @@
+/* Adding events to a history, for a caller that pairs them itself and knows that they are well formed and in
+ * order. dlab_history_event_add does this for any input. */
+#ifndef DISTLAB_HISTORY_EVENTS_H
+#define DISTLAB_HISTORY_EVENTS_H
+#include <distlab/history.h>
+
+#include "engine/containers/rows.h"
+
+static inline uint32_t dlab_history_take_place(dlab_history *h, int64_t time)
+{
+    h->last_time = time;
+    h->ordered = true;
+    return h->events++;
+}
+
+/* Begin the operation `op`, which has just been appended to the history, with an invocation. */
+static inline void dlab_history_call(dlab_history *h, dlab_operation *op, const dlab_history_event *e)
+{
+    op->process = e->process;
+    op->call = e->time;
+    op->ret = DLAB_NEVER;
+    op->key = e->key;
+    op->argument = e->value;
+    op->result = dlab_nil();
+    op->f = e->f;
+    op->outcome = DLAB_HISTORY_INFO;
+    op->called = dlab_history_take_place(h, e->time);
+    op->returned = DLAB_NO_EVENT;
+}
+
+/* End an open operation with this event. */
+static inline void dlab_history_return(dlab_history *h, dlab_operation *op, const dlab_history_event *e)
+{
+    op->result = e->value;
+    op->outcome = e->type;
+    op->ret = e->time;
+    op->returned = dlab_history_take_place(h, e->time);
+}
+
+#endif

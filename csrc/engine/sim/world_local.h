@@ -1,0 +1,48 @@
+/* A request that a node serves by asking a neighbour takes three events: the request, a message and its
+ * reply. If the messages take no time and nothing else is due, no other event comes between these. A model
+ * may then do the work of the three steps by plain calls, and have the world count the events, so that the
+ * run has the same fingerprint and counters.
+ *
+ * The model must know that both links have no delay or loss, that there are no faults, processing times or
+ * invariants to check, and that there is no trace and no chooser. Call these functions between events. */
+#ifndef DISTLAB_SIM_WORLD_LOCAL_H
+#define DISTLAB_SIM_WORLD_LOCAL_H
+#include "engine/sim/world_deliveries.h"
+
+/* If exactly one event is due now and it is a request, return its message; otherwise NULL. */
+static inline const dlab_message *dlab_world_lone_request(dlab_world *w)
+{
+    const dlab_delivery *first = w->deliveries.head;
+    const int64_t now = w->scheduler.now;
+    if ((int64_t)first->time != now || (int64_t)first[1].time == now || w->unparked_until < now) return NULL;
+    if (dlab_not_before(&w->scheduler) <= now && dlab_peek_inline(&w->scheduler) <= now) return NULL;
+    const dlab_event event = dlab_event_of_delivery(*first);
+    if (event.kind != DLAB_EVENT_REQUEST || w->last_id >= UINT32_MAX - 2) return NULL;
+    return &dlab_world_flight(w, dlab_event_flight(&event))->message;
+}
+
+/* Count a message with a body of `length` bytes that is sent and delivered now. */
+static inline void dlab_world_count_local(dlab_world *w, uint32_t from, uint32_t to, uint32_t length)
+{
+    dlab_net_count(&w->net, dlab_net_link(&w->net, from, to), &(dlab_message){ .wire = length + 64 });
+    dlab_net_delivered(&w->net);
+    dlab_advance(&w->scheduler, w->scheduler.now, DLAB_EVENT_DELIVER, to);
+    w->scheduler.sequence++;
+    w->last_id++;
+}
+
+/* Remove the lone request, and count it with a message to `neighbour` and the reply. Their bodies have these
+ * lengths. */
+static inline int dlab_world_count_round_trip(dlab_world *w, uint32_t neighbour, uint32_t asked,
+                                              uint32_t replied)
+{
+    const dlab_event request = dlab_world_take_delivery(w);
+    const uint32_t slot = dlab_event_flight(&request);
+    dlab_world_free_flight(w, dlab_world_flight(w, slot), slot);
+    dlab_world_count_local(w, request.node, neighbour, asked);
+    dlab_world_count_local(w, neighbour, request.node, replied);
+    w->events += 3;
+    return dlab_step(w->ctx, 3);
+}
+
+#endif
