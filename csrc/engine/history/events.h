@@ -13,14 +13,22 @@ static inline uint32_t dlab_history_take_place(dlab_history *h, int64_t time)
     return h->events++;
 }
 
+/* The caller has just written the members one by one, and a wider load would have to wait for them. */
+static inline void dlab_value_copy(dlab_value *to, const dlab_value *from)
+{
+    to->number = from->number;
+    to->count = from->count;
+    to->kind = from->kind;
+}
+
 /* Begin the operation `op`, which has just been appended to the history, with an invocation. */
 static inline void dlab_history_call(dlab_history *h, dlab_operation *op, const dlab_history_event *e)
 {
     op->process = e->process;
     op->call = e->time;
     op->ret = DLAB_NEVER;
-    op->key = e->key;
-    op->argument = e->value;
+    dlab_value_copy(&op->key, &e->key);
+    dlab_value_copy(&op->argument, &e->value);
     op->result = dlab_nil();
     op->f = e->f;
     op->outcome = DLAB_HISTORY_INFO;
@@ -31,7 +39,7 @@ static inline void dlab_history_call(dlab_history *h, dlab_operation *op, const 
 /* End an open operation with this event. */
 static inline void dlab_history_return(dlab_history *h, dlab_operation *op, const dlab_history_event *e)
 {
-    op->result = e->value;
+    dlab_value_copy(&op->result, &e->value);
     op->outcome = e->type;
     op->ret = e->time;
     op->returned = dlab_history_take_place(h, e->time);

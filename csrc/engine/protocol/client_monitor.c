@@ -100,6 +100,16 @@ static __attribute__((noinline)) int refuse_event(dlab_client_watch *x)
     return dlab_fail(&x->ctx->err, DLAB_ELIMIT, "a history holds %d events at most", DLAB_HISTORY_EVENTS);
 }
 
+/* Append an operation that is invoked now; NULL with the error set. */
+INLINE dlab_operation *put_call(dlab_client_watch *x, const dlab_history_event *e)
+{
+    dlab_history *h = &x->history;
+    if (h->events >= DLAB_HISTORY_EVENTS - 1 && refuse_event(x)) return NULL;
+    dlab_operation *op = dlab_buffer_append(&h->operations, h->memory, &x->ctx->err);
+    if (op != NULL) dlab_history_call(h, op, e);
+    return op;
+}
+
 /* Clients are numbered, so their events are paired without the history's table of processes. */
 INLINE int put_history(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s, int type)
 {
@@ -107,15 +117,14 @@ INLINE int put_history(dlab_client_watch *x, int64_t now, uint32_t client, const
     dlab_error *err = &x->ctx->err;
     const dlab_history_event e = event_of(x, now, client, s, type);
     const uint32_t open = x->open[client];
-    if (h->events >= DLAB_HISTORY_EVENTS) return refuse_event(x);
     if (DLAB_CHECK(err, (open == 0) == (type == DLAB_HISTORY_INVOKE))) return err->code;
     if (type == DLAB_HISTORY_INVOKE) {
-        dlab_operation *op = dlab_buffer_append(&h->operations, h->memory, err);
+        dlab_operation *op = put_call(x, &e);
         if (op == NULL) return err->code;
-        dlab_history_call(h, op, &e);
         x->open[client] = (uint32_t)h->operations.count;
         return e.f == DLAB_F_CAS ? add_expected(x, s, &op->argument) : DLAB_OK;
     }
+    if (h->events >= DLAB_HISTORY_EVENTS) return refuse_event(x);
     dlab_operation *op = DLAB_ROWS_OF(dlab_operation, h->operations) + open - 1;
     if (DLAB_CHECK(err, op->f == e.f && op->key.number == e.key.number)) return err->code;
     dlab_history_return(h, op, &e);
@@ -222,12 +231,18 @@ __attribute__((noinline)) int dlab_client_watch_invoked(dlab_client_watch *x, in
 
 int dlab_client_watch_instant(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s)
 {
-    if (s->failed || x->staleness != NULL)
-        return dlab_client_watch_invoked(x, now, client, s) ? x->ctx->err.code
-                                                            : dlab_client_watch_answered(x, now, client, s);
+    if (s->kind != DLAB_CLIENT_READ || s->failed || x->staleness != NULL || dlab_wants(x->ctx, x->table)) {
+        if (dlab_client_watch_invoked(x, now, client, s)) return x->ctx->err.code;
+        return dlab_client_watch_answered(x, now, client, s);
+    }
+    const dlab_history_event call = event_of(x, now, client, s, DLAB_HISTORY_INVOKE),
+                             reply = event_of(x, now, client, s, DLAB_HISTORY_OK);
     count_answer(x, now, now, client, s);
-    if (record_if_wanted(x, now, client, s, DLAB_HISTORY_INVOKE)) return x->ctx->err.code;
-    return record_if_wanted(x, now, client, s, DLAB_HISTORY_OK);
+    if (!x->keeps_history) return DLAB_OK;
+    dlab_operation *op = put_call(x, &call);
+    if (op == NULL) return x->ctx->err.code;
+    dlab_history_return(&x->history, op, &reply);
+    return DLAB_OK;
 }
 
 static inline int take_note(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s,

@@ -3,6 +3,8 @@
 #include <distlab/session.h>
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/bisect.h"
+
 #define SEEN(m, text) DLAB_FIELD(dlab_seen, m, DLAB_MEASURED_SHARE, .doc = "Fraction of reads " text)
 const dlab_field dlab_seen_fields[] = {
     SEEN(read_your_writes, "that missed an earlier write of the same client."),
@@ -46,9 +48,11 @@ int dlab_client_watch_see(dlab_client_watch *x)
         return x->ctx->err.code;
     /* Reads are first counted by the set of guarantees that say something about them. */
     uint64_t asked[SETS] = { 0 }, broken[SETS] = { 0 };
-    for (size_t i = 0; i < r.count; i++) {
-        const dlab_operation *op = dlab_history_at(&x->history, i);
-        const bool measured = (op->call >= x->from) & (op->ret <= x->until);
+    const dlab_history *h = &x->history;
+    const size_t first = DLAB_FIRST_WHERE(size_t, k, 0, r.count, dlab_history_at(h, k)->call >= x->from);
+    for (size_t i = first; i < r.count; i++) {
+        /* Only reads that have returned are checked. */
+        const bool measured = h->last_time <= x->until || dlab_history_at(h, i)->ret <= x->until;
         asked[set_of(r.asked[i])] += measured;
         if (r.broken[i] != 0) broken[set_of(r.asked[i] & r.broken[i])] += measured;
     }

@@ -1,6 +1,6 @@
 /* A history is linearizable only if that of each register is. The history of a weakly consistent store soon
  * has a read of a value that was replaced before the read began. So a quick look finds such a read, and the
- * checker is then asked about its register alone. */
+ * checker is then asked about its register alone, up to that read. */
 #include "engine/checkers/linearizability/check.h"
 
 /* The last two writes to a key, as operations plus one. Keys share cells, because it is enough to find one of
@@ -55,9 +55,15 @@ bool dlab_linearizability_refute(const dlab_history *history, const dlab_check_o
     part.operations = (dlab_buffer){ .row_size = sizeof(dlab_operation) };
     direct.verdict_only = direct.order = direct.explain = false;
     direct.states_max = 1;
-    for (uint32_t i = 0; i < dlab_history_count(history) && code == DLAB_OK; i++)
-        if (has_key(history, i, read->key))
-            code = dlab_buffer_push(&part.operations, memory, dlab_history_at(history, i), 1, err);
+    /* Operations that are called after all earlier ones have ended cannot explain those. */
+    uint32_t ended = read->returned;
+    for (uint32_t i = 0; i < dlab_history_count(history) && code == DLAB_OK; i++) {
+        const dlab_operation *op = dlab_history_at(history, i);
+        if (op->called > ended) break;
+        if (!has_key(history, i, read->key)) continue;
+        if (op->outcome != DLAB_HISTORY_INFO && op->returned > ended) ended = op->returned;
+        code = dlab_buffer_push(&part.operations, memory, op, 1, err);
+    }
     if (code == DLAB_OK) code = dlab_check_history(&part, &direct, memory, &result, err);
     dlab_check_result_free(&result);
     dlab_buffer_free(&part.operations, memory);

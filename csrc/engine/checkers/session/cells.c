@@ -8,6 +8,7 @@
 #include "engine/containers/index.h"
 
 enum { SMALL_MAX = 1 << 20 };
+_Static_assert(DLAB_F_READ == 0 && DLAB_F_WRITE == 1, "plain reads and writes come first");
 
 typedef dlab_cell cell;
 
@@ -20,8 +21,9 @@ static inline uint32_t id_of(dlab_numbering *n, dlab_value value, dlab_error *er
     return *known - 1;
 }
 
-static inline void add(dlab_cells *r, uint32_t operation, uint32_t step, dlab_value key, dlab_value value,
-                       bool writes, bool open)
+static inline __attribute__((always_inline)) void add_inline(dlab_cells *r, uint32_t operation, uint32_t step,
+                                                             dlab_value key, dlab_value value, bool writes,
+                                                             bool open)
 {
     const uint32_t key_id = id_of(&r->keys, key, &r->err);
     cell *c = dlab_rows_append(&r->all, r->index->memory, &r->err);
@@ -34,6 +36,13 @@ static inline void add(dlab_cells *r, uint32_t operation, uint32_t step, dlab_va
                  .writes = writes,
                  .open = open };
     r->writes += writes;
+    r->opens += open;
+}
+
+static void add(dlab_cells *r, uint32_t operation, uint32_t step, dlab_value key, dlab_value value,
+                bool writes, bool open)
+{
+    add_inline(r, operation, step, key, value, writes, open);
 }
 
 void dlab_cells_refuse(dlab_cells *r, uint32_t operation, const char *what)
@@ -72,7 +81,7 @@ static void add_parts(dlab_cells *r, uint32_t operation, const dlab_operation *o
     }
 }
 
-static void take(dlab_cells *r, uint32_t operation)
+static __attribute__((noinline)) void take(dlab_cells *r, uint32_t operation)
 {
     const dlab_history *h = r->index->history;
     const dlab_operation *op = dlab_history_at(h, operation);
@@ -212,9 +221,15 @@ static void resolve(dlab_cells *r)
     r->mask = 15;
     while (r->mask / 3 < r->writes) r->mask = 2 * r->mask + 1;
     r->slots = dlab_arena_alloc(&r->scratch, (size_t)r->mask + 1, sizeof *r->slots, &r->err);
-    if (r->slots == NULL) return;
-    for (uint32_t k = 0; k < n; k++) {
-        if (!r->all.rows[k].writes) continue;
+    uint32_t *sorted = dlab_arena_take(&r->scratch, (size_t)n + 1, sizeof *sorted, &r->err);
+    if (r->slots == NULL || sorted == NULL) return;
+    /* The writes from the front and the reads from the back, so that the loops below need not tell them apart. */
+    for (uint32_t k = 0, writes = 0; k < n; k++) {
+        sorted[writes] = sorted[n - (k - writes)] = k;
+        writes += r->all.rows[k].writes;
+    }
+    for (uint32_t i = 0; i < r->writes; i++) {
+        const uint32_t k = sorted[i];
         uint32_t *slot = slot_of(r, &r->all.rows[k]);
         if (*slot == 0) {
             *slot = k + 1;
@@ -224,9 +239,9 @@ static void resolve(dlab_cells *r)
         r->index->tied = r->index->version_order == DLAB_VERSION_ORDER_VALUES;
     }
     if (r->lists) number_versions(r);
-    for (uint32_t k = 0; k < n && r->err.code == DLAB_OK; k++) {
-        cell *read = &r->all.rows[k];
-        if (read->writes || read->left_out) continue;
+    for (uint32_t i = n; i > r->writes && r->err.code == DLAB_OK; i--) {
+        cell *read = &r->all.rows[sorted[i]];
+        if (read->left_out) continue;
         const uint32_t slot = *slot_of(r, read);
         const bool initial = dlab_value_same(r->index->history, read->value, o->initial);
         read->link = slot != 0 ? slot - 1 : initial ? DLAB_INITIAL : DLAB_NONE;
@@ -248,6 +263,7 @@ static void take_all(dlab_cells *r)
 {
     const dlab_session_options *o = r->index->options;
     const size_t n = dlab_history_count(r->index->history);
+    const dlab_operation *operations = DLAB_ROWS_OF(const dlab_operation, r->index->history->operations);
     r->keys.small_count = r->processes.small_count = n < SMALL_MAX ? (uint32_t)n : SMALL_MAX;
     r->keys.small = dlab_arena_alloc(&r->scratch, r->keys.small_count, sizeof(uint32_t), &r->err);
     r->processes.small = dlab_arena_alloc(&r->scratch, r->processes.small_count, sizeof(uint32_t), &r->err);
@@ -256,8 +272,13 @@ static void take_all(dlab_cells *r)
     if (r->err.code == DLAB_OK) (void)dlab_rows_reserve(&r->all, n, r->index->memory, &r->err);
     for (uint32_t i = 0; i < n && r->err.code == DLAB_OK; i++) {
         const size_t before = r->all.count;
-        int64_t who = dlab_history_at(r->index->history, i)->process;
-        take(r, i);
+        const dlab_operation *op = operations + i;
+        const bool writes = op->f == DLAB_F_WRITE;
+        int64_t who = op->process;
+        /* Most are plain reads and writes. They come in no pattern, so no branch tells them apart. */
+        if (op->outcome == DLAB_HISTORY_OK && op->f <= DLAB_F_WRITE)
+            add_inline(r, i, 0, op->key, *(writes ? &op->argument : &op->result), writes, false);
+        else take(r, i);
         if (o->clients > 0 && (who < 0 || who >= o->clients)) who %= o->clients;
         if (o->bug == DLAB_SESSION_BUG_ORDER_WITHIN_KEY_ONLY && r->all.count > before)
             who += (int64_t)r->all.rows[r->all.count - 1].key_id << 40; /* a session for each key */
@@ -288,7 +309,7 @@ void dlab_cells_read(dlab_cells *r)
         (void)dlab_session_index_step(index, dlab_history_count(index->history), &r->err);
     if (r->err.code == DLAB_OK && r->lists) read_lists(r);
     if (r->err.code == DLAB_OK) resolve(r);
-    if (r->err.code == DLAB_OK) find_open_sessions(r);
+    if (r->err.code == DLAB_OK && r->opens > 0) find_open_sessions(r);
 }
 
 void dlab_cells_close(dlab_cells *r)

@@ -25,12 +25,12 @@ typedef struct dlab_cells {
     dlab_session_index *index;
     DLAB_TYPED_ROWS(dlab_cell) all;
     dlab_numbering keys, processes;
-    uint32_t *slots; /* writes by key and value: cell + 1 */
-    uint32_t mask, writes;
-    uint32_t *session, *parent; /* for each operation */
-    bool lists;                 /* writes append to lists */
-    dlab_value *longest;        /* if `lists`: for each key, the longest list that was read */
-    int64_t *versions;          /* if `lists`: for each cell */
+    uint32_t *slots;              /* writes by key and value: cell + 1 */
+    uint32_t mask, writes, opens; /* opens: cells of unknown outcome */
+    uint32_t *session, *parent;   /* for each operation */
+    bool lists;                   /* writes append to lists */
+    dlab_value *longest;          /* if `lists`: for each key, the longest list that was read */
+    int64_t *versions;            /* if `lists`: for each cell */
     dlab_arena scratch;
     dlab_error err;
 } dlab_cells;

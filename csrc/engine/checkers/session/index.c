@@ -4,6 +4,8 @@
 
 #include "engine/checkers/session/cells.h"
 
+enum { AHEAD = 4 }; /* accesses; the processor does not foresee writes to so many sessions */
+
 /* Is this access known to have happened, and not left out as ambiguous? */
 static bool counts(const dlab_cells *r, const dlab_cell *c)
 {
@@ -54,11 +56,13 @@ static void lay_out(dlab_cells *r)
             s->parent_end = index->sessions[s->parent].end;
         }
         const uint32_t i = s->end++;
-        c->link = c->writes ? i : c->link;
+        const uint32_t link = c->link ^ ((c->link ^ i) & -(uint32_t)c->writes); /* of a write: i */
+        c->link = link;
+        __builtin_prefetch(index->at + (i + AHEAD < index->count ? i + AHEAD : i), 1);
         index->at[i] = (dlab_access){ .operation = c->operation,
                                       .session = session,
                                       .key = c->key_id,
-                                      .writer = c->link,
+                                      .writer = link,
                                       .called = op->called,
                                       .ended = c->open ? DLAB_NO_EVENT : op->returned,
                                       .writes = c->writes,
@@ -91,10 +95,12 @@ static void link_reads(dlab_cells *r)
             index->unwritten++;
             if (read->operation < index->first_unwritten) index->first_unwritten = read->operation;
         }
-        if (read->writes || read->writer >= DLAB_INITIAL) continue;
-        read->writer = r->all.rows[read->writer].link;
-        dlab_access *write = &index->at[read->writer];
-        index->timely = index->timely && read->ended > write->called;
+        /* Any other access is paired with itself, which changes nothing and spares a branch. */
+        const uint32_t linked = -(uint32_t)(!read->writes & (read->writer < DLAB_INITIAL));
+        const uint32_t found = r->all.rows[read->writer & linked].link & linked;
+        read->writer = found | (read->writer & ~linked);
+        dlab_access *write = &index->at[found | (i & ~linked)];
+        if (read->ended <= write->called) index->timely = false;
         if (!index->timely && index->version_order == DLAB_VERSION_ORDER_REAL_TIME)
             (void)dlab_fail(&r->err, DLAB_EINVAL,
                             "operation %" PRIu32 " returns the value of operation %" PRIu32

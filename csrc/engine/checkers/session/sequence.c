@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+enum { AHEAD = 12 }; /* accesses that are fetched into the cache before their turn */
+
 /* The writes to a key that have their places. */
 typedef struct key_state {
     uint32_t version;    /* the last one */
@@ -111,8 +113,10 @@ static bool add_all(builder *b)
     const dlab_session_index *index = b->index;
     for (uint32_t k = 0; k < index->keys; k++) b->keys[k].version = dlab_initial_version(index, k);
     for (uint32_t s = 0; s < index->session_count; s++) b->sessions[s].next = index->sessions[s].first;
-    for (uint32_t k = 0; k < index->ending_count; k++)
+    for (uint32_t k = 0; k < index->ending_count; k++) {
+        if (k + AHEAD < index->ending_count) __builtin_prefetch(&index->at[index->endings[k + AHEAD]]);
         if (!add_with_past(b, index->endings[k])) return false;
+    }
     return true;
 }
 

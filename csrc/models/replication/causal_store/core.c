@@ -99,6 +99,15 @@ dlab_causal_store dlab_causal_store_of(const dlab_causal_store_params *p, const 
     return c;
 }
 
+int dlab_causal_store_hold_outside(dlab_causal_store *c, dlab_ctx *ctx)
+{
+    c->held_bytes = c->pages - c->wait;
+    c->held = dlab_arena_take(&ctx->arena, c->sites, c->held_bytes, &ctx->err);
+    c->pages -= c->held_bytes;
+    c->site_bytes -= c->held_bytes;
+    return ctx->err.code;
+}
+
 double dlab_causal_store_metadata(const dlab_causal_store *c, double dependencies)
 {
     if (c->p.mode == DLAB_CAUSAL_STORE_EVENTUAL) return 0;

@@ -109,13 +109,18 @@ static inline causal_sent *causal_sent_of(const step_context *t, uint32_t number
     return (causal_sent *)causal_part(t, t->c->sent) + number;
 }
 static inline uint64_t *causal_words(const step_context *t) { return causal_part(t, t->c->words); }
+static inline causal_wait *causal_waits(const step_context *t)
+{
+    return t->c->held != NULL ? (void *)(t->c->held + t->node * t->c->held_bytes)
+                              : causal_part(t, t->c->wait);
+}
 static inline causal_wait *causal_wait_at(const step_context *t, uint32_t place)
 {
-    return (causal_wait *)causal_part(t, t->c->wait) + place - 1;
+    return causal_waits(t) + place - 1;
 }
 static inline causal_link *causal_link_at(const step_context *t, uint32_t place)
 {
-    return (causal_link *)causal_part(t, t->c->link) + place - 1;
+    return (causal_link *)(void *)(causal_waits(t) + t->c->waits) + place - 1;
 }
 
 /* The cell of any key, to be read. */

@@ -163,6 +163,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     /* Only a crash reads the disk, but a trace must not depend on whether one comes later. */
     c.persists = dlab_trial_has_crashes(&trial_params, ctx->pool) || dlab_wants(ctx, TRACE_TABLE);
     c.times_out = may_wait(p) || dlab_wants(ctx, TRACE_TABLE) || dlab_recording(ctx) || ctx->chooser != NULL;
+    if (!c.times_out && dlab_causal_store_hold_outside(&c, ctx)) return ctx->err.code;
     const dlab_core core = dlab_causal_store_core(&c);
     const dlab_client_rules rules = {
         .servers = c.sites, .clients = size.users, .keys = c.keys, .notes = DLAB_CAUSAL_STORE_INVOKES

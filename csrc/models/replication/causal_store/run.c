@@ -79,12 +79,12 @@ static uint32_t pick_idle_user(dlab_causal_store_driver *d, const dlab_world *w,
 static inline int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32_t kind,
                       dlab_causal_store_request o)
 {
-    /* The next two events need the user and the key, which are seldom in the processor's cache. */
+    /* The operation needs the user and the key, which are seldom in the processor's cache. */
     const char *record =
         (const char *)dlab_causal_store_user_of(d->store, dlab_world_state(w, d->store->sites), user);
     __builtin_prefetch(record);
     __builtin_prefetch(record + offsetof(dlab_causal_store_user, context));
-    if (o.key < d->store->size.keys) __builtin_prefetch(causal_cells_of(dlab_world_state(w, o.site)) + o.key);
+    __builtin_prefetch(causal_cell_at(d->store, dlab_world_state(w, o.site), o.key));
     d->people[user].busy = true;
     d->has_asked = kind == DLAB_CAUSAL_STORE_ASK_READ;
     return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user,
@@ -298,7 +298,9 @@ static __attribute__((noinline)) int record_shown(dlab_causal_store_driver *d, d
         m->first = first_needed(d, w, m, site);
     } else if (m->at >= d->from) {
         dlab_histogram_record(&d->m->visibility, dlab_world_now(w) - m->at);
-        dlab_histogram_record(&d->m->buffering, d->released);
+        /* Most writes are not held back, and a constant takes less work to record. */
+        if (d->released == 0) dlab_histogram_record(&d->m->buffering, 0);
+        else dlab_histogram_record(&d->m->buffering, d->released);
     }
     dlab_causal_store_series_row *row = row_now(d, w);
     if (row != NULL && !is_new) dlab_histogram_record(&row->visibility, dlab_world_now(w) - m->at);

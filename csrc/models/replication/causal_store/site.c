@@ -16,7 +16,8 @@ static bool is_everywhere(const step_context *t, uint64_t id)
 /* --- Writes */
 
 /* Apply a write. Its value becomes visible unless the key already has a newer version. */
-static void apply_write(const step_context *t, uint32_t key, const causal_cell *fresh)
+static inline __attribute__((always_inline)) void apply_write(const step_context *t, uint32_t key,
+                                                              const causal_cell *fresh)
 {
     causal_cell *cell = &t->cells[key];
     const uint64_t time = fresh->version / DLAB_CAUSAL_STORE_SITES_MAX;
@@ -49,8 +50,7 @@ static void commit_write(const step_context *t, const causal_wait *w)
     /* This record is needed only to retransmit after a crash, so it may be persisted after the send. */
     save(t, s, sizeof *s);
     save(t, causal_words(t) + s->first, s->count * sizeof(uint64_t));
-    const causal_item done = { .version = version, .id = fresh.id, .value = w->value };
-    causal_reply(t, &w->operation, done);
+    causal_reply(t, &w->operation, (causal_item){ .version = version, .id = fresh.id, .value = w->value });
 }
 
 static void commit_copy(const step_context *t, const causal_wait *w)

@@ -102,8 +102,8 @@ void dlab_causal_store_admit(const step_context *t, const causal_wait *message, 
 
 void dlab_causal_store_mark_applied(const step_context *t, uint64_t id)
 {
-    uint32_t *link = chain_of(t, id), place;
     *causal_word_of(t, t->c->known, id) |= UINT64_C(1) << (id & 63);
+    uint32_t *link = chain_of(t, id), place;
     uint32_t woken = 0;
     while ((place = *link) != 0) {
         causal_wait *w = causal_wait_at(t, place);

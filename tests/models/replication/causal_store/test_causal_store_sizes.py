@@ -82,3 +82,26 @@ def test_no_operation_times_out_where_users_set_no_timers(params: dict[str, Any]
     assert plain.fingerprint == traced.fingerprint
     np.testing.assert_equal(dict(plain.metrics), dict(traced.metrics))
     assert traced.metrics["success_ratio"] == 1
+
+
+@pytest.mark.parametrize(
+    "params",
+    [
+        {},
+        {"delay": 0, "think_time": 0, "ordering": "fifo"},
+        {"delay": "10ms", "think_time": "10ms", "read_gap": "10ms", "clients": 16, "replies": 3},
+        {"mode": "eventual", "keys": 5, "loss": 0.1, "heal_time": 2},
+        {"mode": "transactions", "dependency": "vector", "keys": 100_000},
+        {"bug": "dependency_dropped_on_read"},
+    ],
+)
+@pytest.mark.filterwarnings("ignore:.*has no effect")
+def test_reads_without_events_give_the_same_run(params: dict[str, Any]) -> None:
+    """In a traced run every read takes its three events."""
+    setting = params | {"duration": 3, "warmup": 1, "seed": 2}
+    traced = dl.run(MODEL, trace=True, keep="history", **setting)
+    plain, kept = dl.run(MODEL, **setting), dl.run(MODEL, keep="history", **setting)
+    for run in plain, kept:
+        assert run.fingerprint == traced.fingerprint
+        np.testing.assert_equal(dict(run.metrics), dict(traced.metrics))
+    np.testing.assert_array_equal(kept.tables["history"], traced.tables["history"])
