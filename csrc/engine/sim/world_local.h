@@ -21,16 +21,6 @@ static inline const dlab_message *dlab_world_lone_request(dlab_world *w)
     return &dlab_world_flight(w, dlab_event_flight(&event))->message;
 }
 
-/* Count a message with a body of `length` bytes that is sent and delivered now. */
-static inline void dlab_world_count_local(dlab_world *w, uint32_t from, uint32_t to, uint32_t length)
-{
-    dlab_net_count(&w->net, dlab_net_link(&w->net, from, to), &(dlab_message){ .wire = length + 64 });
-    dlab_net_delivered(&w->net);
-    dlab_advance(&w->scheduler, w->scheduler.now, DLAB_EVENT_DELIVER, to);
-    w->scheduler.sequence++;
-    w->last_id++;
-}
-
 /* Remove the lone request, and count it with a message to `neighbour` and the reply. Their bodies have these
  * lengths. */
 static inline int dlab_world_count_round_trip(dlab_world *w, uint32_t neighbour, uint32_t asked,
@@ -39,8 +29,16 @@ static inline int dlab_world_count_round_trip(dlab_world *w, uint32_t neighbour,
     const dlab_event request = dlab_world_take_delivery(w);
     const uint32_t slot = dlab_event_flight(&request);
     dlab_world_free_flight(w, dlab_world_flight(w, slot), slot);
-    dlab_world_count_local(w, request.node, neighbour, asked);
-    dlab_world_count_local(w, neighbour, request.node, replied);
+    dlab_advance(&w->scheduler, request.time, DLAB_EVENT_DELIVER, neighbour);
+    dlab_advance(&w->scheduler, request.time, DLAB_EVENT_DELIVER, request.node);
+    dlab_link *out = dlab_net_link(&w->net, request.node, neighbour),
+              *back = dlab_net_link(&w->net, neighbour, request.node);
+    dlab_net_count(&w->net, out, &(dlab_message){ .wire = asked + 64 }); /* as in dlab_put_message */
+    dlab_net_count(&w->net, back, &(dlab_message){ .wire = replied + 64 });
+    dlab_net_delivered(&w->net);
+    dlab_net_delivered(&w->net);
+    w->scheduler.sequence += 2;
+    w->last_id += 2;
     w->events += 3;
     return dlab_step(w->ctx, 3);
 }

@@ -101,7 +101,7 @@ static int check_causal(dlab_pasts *p, bool *skip, dlab_error *err)
     for (uint32_t s = 0; s < index->session_count && code == DLAB_OK; s++) {
         for (uint32_t i = index->sessions[s].first; i < index->sessions[s].end; i++) {
             const bool checked = !(index->at[i].writes | skip[i]);
-            dlab_session_mark_checked(index, i, checked ? levels : 0);
+            dlab_session_mark_checked(index, i, levels & -(uint32_t)checked);
             if ((doubts[i] & (decided ? DLAB_READ_OVERTAKEN : DLAB_READ_SUSPECT)) == 0 || !checked) continue;
             if (!decided && replaced_by(p, &f.newer, i, f.unseen) == DLAB_NONE) continue;
             skip[i] = true;

@@ -267,8 +267,7 @@ static void take_all(dlab_cells *r)
     r->keys.small_count = r->processes.small_count = n < SMALL_MAX ? (uint32_t)n : SMALL_MAX;
     r->keys.small = dlab_arena_alloc(&r->scratch, r->keys.small_count, sizeof(uint32_t), &r->err);
     r->processes.small = dlab_arena_alloc(&r->scratch, r->processes.small_count, sizeof(uint32_t), &r->err);
-    r->session = dlab_arena_take(&r->scratch, n, sizeof *r->session, &r->err);
-    r->parent = dlab_arena_take(&r->scratch, n, sizeof *r->parent, &r->err);
+    r->notes = dlab_arena_take(&r->scratch, n, sizeof *r->notes, &r->err);
     if (r->err.code == DLAB_OK) (void)dlab_rows_reserve(&r->all, n, r->index->memory, &r->err);
     for (uint32_t i = 0; i < n && r->err.code == DLAB_OK; i++) {
         const size_t before = r->all.count;
@@ -282,8 +281,8 @@ static void take_all(dlab_cells *r)
         if (o->clients > 0 && (who < 0 || who >= o->clients)) who %= o->clients;
         if (o->bug == DLAB_SESSION_BUG_ORDER_WITHIN_KEY_ONLY && r->all.count > before)
             who += (int64_t)r->all.rows[r->all.count - 1].key_id << 40; /* a session for each key */
-        r->session[i] = id_of(&r->processes, dlab_int(who), &r->err);
-        r->parent[i] = DLAB_NONE;
+        const uint32_t session = id_of(&r->processes, dlab_int(who), &r->err);
+        r->notes[i] = (dlab_operation_note){ session, DLAB_NONE, op->called, op->returned };
     }
     r->index->session_count = (uint32_t)r->processes.ids.values.count;
     r->index->keys = (uint32_t)r->keys.ids.values.count;
@@ -294,9 +293,9 @@ static void take_all(dlab_cells *r)
 static void find_open_sessions(dlab_cells *r)
 {
     for (const cell *c = r->all.rows; c < r->all.rows + r->all.count; c++) {
-        if (!c->open || !c->seen || r->parent[c->operation] != DLAB_NONE) continue;
-        r->parent[c->operation] = r->session[c->operation];
-        r->session[c->operation] = r->index->session_count++;
+        if (!c->open || !c->seen || r->notes[c->operation].parent != DLAB_NONE) continue;
+        r->notes[c->operation].parent = r->notes[c->operation].session;
+        r->notes[c->operation].session = r->index->session_count++;
     }
 }
 

@@ -15,6 +15,12 @@ typedef struct dlab_cell {
     uint32_t step : 28, writes : 1, open : 1, seen : 1, left_out : 1;
 } dlab_cell;
 
+/* What the index needs of an operation, so that it need not read the much larger history again. */
+typedef struct dlab_operation_note {
+    uint32_t session, parent; /* parent: as in dlab_session */
+    uint32_t called, returned;
+} dlab_operation_note;
+
 /* Interned values. Keys and processes are usually small integers, whose ids are also kept in an array. */
 typedef struct dlab_numbering {
     dlab_value_ids ids;
@@ -27,7 +33,7 @@ typedef struct dlab_cells {
     dlab_numbering keys, processes;
     uint32_t *slots;              /* writes by key and value: cell + 1 */
     uint32_t mask, writes, opens; /* opens: cells of unknown outcome */
-    uint32_t *session, *parent;   /* for each operation */
+    dlab_operation_note *notes;   /* for each operation */
     bool lists;                   /* writes append to lists */
     dlab_value *longest;          /* if `lists`: for each key, the longest list that was read */
     int64_t *versions;            /* if `lists`: for each cell */

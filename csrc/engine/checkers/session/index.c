@@ -9,7 +9,7 @@ enum { AHEAD = 4 }; /* accesses; the processor does not foresee writes to so man
 /* Is this access known to have happened, and not left out as ambiguous? */
 static bool counts(const dlab_cells *r, const dlab_cell *c)
 {
-    return !c->left_out && (!c->open || r->parent[c->operation] != DLAB_NONE);
+    return !c->left_out && (!c->open || r->notes[c->operation].parent != DLAB_NONE);
 }
 
 /* Allocate the accesses, and give each session an empty range at the start of its part. */
@@ -29,7 +29,7 @@ static void size_sessions(dlab_cells *r)
     if (r->err.code != DLAB_OK) return;
     for (uint32_t k = 0; k < n; k++) {
         const dlab_cell *c = &r->all.rows[k];
-        if (counts(r, c)) index->sessions[r->session[c->operation]].end++;
+        if (counts(r, c)) index->sessions[r->notes[c->operation].session].end++;
     }
     for (uint32_t s = 0; s < index->session_count; s++) {
         index->sessions[s].first = index->count;
@@ -48,11 +48,11 @@ static void lay_out(dlab_cells *r)
     for (uint32_t k = 0; k < r->all.count; k++) {
         dlab_cell *c = &r->all.rows[k];
         if (!counts(r, c)) continue;
-        const dlab_operation *op = dlab_history_at(index->history, c->operation);
-        const uint32_t session = r->session[c->operation];
+        const dlab_operation_note *op = &r->notes[c->operation];
+        const uint32_t session = op->session;
         dlab_session *s = &index->sessions[session];
         if (c->open && s->parent == DLAB_NONE) {
-            s->parent = r->parent[c->operation];
+            s->parent = op->parent;
             s->parent_end = index->sessions[s->parent].end;
         }
         const uint32_t i = s->end++;
@@ -68,7 +68,8 @@ static void lay_out(dlab_cells *r)
                                       .writes = c->writes,
                                       .step = c->step };
         index->endings[c->open ? events + session : op->returned] = i + 1;
-        if (index->end_times != NULL) index->end_times[i] = c->open ? DLAB_NEVER : op->ret;
+        if (index->end_times != NULL)
+            index->end_times[i] = c->open ? DLAB_NEVER : dlab_history_at(index->history, c->operation)->ret;
         if (index->versions == NULL || !c->writes) continue;
         index->versions[i] = r->lists ? r->versions[k] : c->value.number;
         if (!r->lists && c->value.kind != DLAB_VALUE_INT)

@@ -169,7 +169,7 @@ static inline uint64_t *causal_word_of(const step_context *t, size_t part, uint6
 }
 static inline bool causal_has(const step_context *t, size_t part, uint64_t id)
 {
-    return id == 0 || causal_number_of(id) == 0 || (*causal_word_of(t, part, id) >> (id & 63) & 1) != 0;
+    return causal_number_of(id) == 0 || (*causal_word_of(t, part, id) >> (id & 63) & 1) != 0;
 }
 
 /* --- Messages that wait for dependencies (wait.c) */

@@ -297,10 +297,8 @@ static __attribute__((noinline)) int record_shown(dlab_causal_store_driver *d, d
         m->version = message_version(shown);
         m->first = first_needed(d, w, m, site);
     } else if (m->at >= d->from) {
-        dlab_histogram_record(&d->m->visibility, dlab_world_now(w) - m->at);
-        /* Most writes are not held back, and a constant takes less work to record. */
-        if (d->released == 0) dlab_histogram_record(&d->m->buffering, 0);
-        else dlab_histogram_record(&d->m->buffering, d->released);
+        dlab_histogram_block_add(&d->visibility, &d->m->visibility, dlab_world_now(w) - m->at);
+        dlab_histogram_block_add(&d->buffering, &d->m->buffering, d->released);
     }
     dlab_causal_store_series_row *row = row_now(d, w);
     if (row != NULL && !is_new) dlab_histogram_record(&row->visibility, dlab_world_now(w) - m->at);
@@ -450,6 +448,8 @@ void dlab_causal_store_driver_end(dlab_causal_store_driver *d, dlab_world *w)
     const dlab_causal_store *c = d->store;
     double writes = 0, bytes = 0;
     bool drained = true, same = true;
+    dlab_histogram_block_flush(&d->visibility, &d->m->visibility);
+    dlab_histogram_block_flush(&d->buffering, &d->m->buffering);
     for (uint32_t i = 0; i < c->sites; i++) {
         const dlab_causal_store_site *site = dlab_world_state(w, i);
         const double each = site->taken > 0 ? (double)site->dependencies / site->taken : 0;

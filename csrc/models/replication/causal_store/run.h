@@ -4,6 +4,7 @@
 #define DISTLAB_REPLICATION_CAUSAL_STORE_RUN_H
 #include <distlab/trial.h>
 
+#include "engine/base/histogram_block.h"
 #include "models/replication/causal_store/series.h"
 
 #define DLAB_CAUSAL_STORE_WRITERS(X)         \
@@ -83,6 +84,7 @@ typedef struct dlab_causal_store_driver {
     bool fails_late;    /* an operation that began after `until` timed out */
     uint32_t has_asked; /* 1 if the last request of this event is a read */
     dlab_causal_store_series *series; /* NULL: nobody keeps it */
+    dlab_histogram_block visibility, buffering;
 } dlab_causal_store_driver;
 
 /* Compute the capacities for all conversations of a run. Returns false if there would be too many writes. */
@@ -116,7 +118,7 @@ int dlab_causal_store_driver_overflow(dlab_causal_store_driver *d, uint32_t caus
  * be ones that an earlier fault hit. The store therefore counts as stuck only if a later operation fails. */
 uint64_t dlab_causal_store_driver_recovered(void *arg, const dlab_world *w);
 
-/* At the end of the run, measure the size of dependencies and check that the sites have converged. */
+/* At the end of the run, complete the histograms, measure the size of dependencies and check that the sites have converged. */
 void dlab_causal_store_driver_end(dlab_causal_store_driver *d, dlab_world *w);
 
 /* For a scene (scene.c): a site holds back the message with this value, or applies a message. */

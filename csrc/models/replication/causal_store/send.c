@@ -2,7 +2,7 @@
  * fires, each site gets its oldest overdue writes again, and two more for each of those that it confirms. */
 #include "models/replication/causal_store/internal.h"
 
-static void send_one(const step_context *t, uint32_t number, uint32_t to)
+static inline void send_one(const step_context *t, uint32_t number, uint32_t to)
 {
     const dlab_causal_store *c = t->c;
     const causal_sent *s = causal_sent_of(t, number);
@@ -24,13 +24,11 @@ static void arm_retry_timer(const step_context *t)
 
 void dlab_causal_store_send(const step_context *t, uint32_t number)
 {
-    causal_sent *s = causal_sent_of(t, number);
-    for (uint32_t i = 0; i < t->c->sites; i++) {
-        if (i == t->node) continue;
-        s->unconfirmed |= UINT32_C(1) << i;
-        send_one(t, number, i);
-    }
-    if (s->unconfirmed == 0) t->site->stable = number;
+    const uint32_t others = ((UINT32_C(1) << t->c->sites) - 1) & ~(UINT32_C(1) << t->node);
+    causal_sent_of(t, number)->unconfirmed = others;
+    for (uint32_t left = others; left != 0; left &= left - 1)
+        send_one(t, number, (uint32_t)__builtin_ctz(left));
+    if (others == 0) t->site->stable = number;
     else arm_retry_timer(t);
 }
 
