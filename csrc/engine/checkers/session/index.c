@@ -12,6 +12,8 @@ static bool counts(const dlab_cells *r, const dlab_cell *c)
     return !c->left_out && (!c->open || r->notes[c->operation].parent != DLAB_NONE);
 }
 
+static bool all_count(const dlab_cells *r) { return r->opens == 0 && r->index->ambiguous == 0; }
+
 /* Allocate the accesses, and give each session an empty range at the start of its part. */
 static void size_sessions(dlab_cells *r)
 {
@@ -20,16 +22,17 @@ static void size_sessions(dlab_cells *r)
     const size_t n = r->all.count, sessions = (size_t)index->session_count + 1;
     dlab_arena *arena = &index->arena;
     index->sessions = dlab_arena_alloc(arena, sessions, sizeof *index->sessions, &r->err);
-    index->at = dlab_arena_take(arena, n + 1, sizeof *index->at, &r->err);
+    index->at = dlab_arena_take(arena, n + AHEAD, sizeof *index->at, &r->err);
     index->endings = dlab_arena_alloc(arena, index->history->events + sessions, sizeof(uint32_t), &r->err);
     if (index->version_order == DLAB_VERSION_ORDER_VALUES)
         index->versions = dlab_arena_take(arena, n, sizeof *index->versions, &r->err);
     if (index->options->guarantees == 0 || (index->options->guarantees & TIMED) != 0)
         index->end_times = dlab_arena_take(arena, n, sizeof *index->end_times, &r->err);
     if (r->err.code != DLAB_OK) return;
+    const bool all = all_count(r);
     for (uint32_t k = 0; k < n; k++) {
         const dlab_cell *c = &r->all.rows[k];
-        if (counts(r, c)) index->sessions[r->notes[c->operation].session].end++;
+        if (all || counts(r, c)) index->sessions[r->notes[c->operation].session].end++;
     }
     for (uint32_t s = 0; s < index->session_count; s++) {
         index->sessions[s].first = index->count;
@@ -45,9 +48,10 @@ static void lay_out(dlab_cells *r)
 {
     dlab_session_index *index = r->index;
     const uint32_t events = index->history->events;
-    for (uint32_t k = 0; k < r->all.count; k++) {
+    const bool all = all_count(r);
+    for (uint32_t k = 0, n = (uint32_t)r->all.count; k < n; k++) {
         dlab_cell *c = &r->all.rows[k];
-        if (!counts(r, c)) continue;
+        if (!all && !counts(r, c)) continue;
         const dlab_operation_note *op = &r->notes[c->operation];
         const uint32_t session = op->session;
         dlab_session *s = &index->sessions[session];
@@ -58,7 +62,7 @@ static void lay_out(dlab_cells *r)
         const uint32_t i = s->end++;
         const uint32_t link = c->link ^ ((c->link ^ i) & -(uint32_t)c->writes); /* of a write: i */
         c->link = link;
-        __builtin_prefetch(index->at + (i + AHEAD < index->count ? i + AHEAD : i), 1);
+        __builtin_prefetch(index->at + i + AHEAD, 1);
         index->at[i] = (dlab_access){ .operation = c->operation,
                                       .session = session,
                                       .key = c->key_id,
@@ -122,23 +126,23 @@ static void sort_writes(dlab_cells *r)
         dlab_arena_alloc(&index->arena, (size_t)index->keys + 2, sizeof *first, &r->err);
     uint32_t *next = dlab_arena_alloc(&index->arena, (size_t)index->keys + 1, sizeof *next, &r->err);
     if (first == NULL || next == NULL) return;
-    /* Not the counting sort of sort.h: only writes count, and they fill several arrays. */
-    for (uint32_t i = 0; i < index->count; i++) first[index->at[i].key + 2] += index->at[i].writes;
-    for (uint32_t k = 2; k < index->keys + 2; k++) first[k] += first[k - 1];
-    index->write_count = first[index->keys + 1];
     uint32_t **all[] = { &index->writes,      &index->by_call,       &index->newest,
                          &index->group_first, &index->group_session, &index->found };
     for (size_t k = 0; k < sizeof all / sizeof *all; k++) {
-        *all[k] = dlab_arena_alloc(&index->arena, (size_t)index->write_count + DLAB_SESSION_INDEX_AHEAD,
+        *all[k] = dlab_arena_alloc(&index->arena, (size_t)r->writes + DLAB_SESSION_INDEX_AHEAD,
                                    sizeof(uint32_t), &r->err);
         if (*all[k] == NULL) return;
     }
-    memcpy(next, first + 1, index->keys * sizeof *next);
     uint32_t *list = index->newest, count = 0; /* borrowed, to select the writes without a branch */
-    for (uint32_t i = 0; i < index->count; i++) {
+    for (uint32_t i = 0, n = index->count; i < n; i++) {
         list[count] = i;
         count += index->at[i].writes;
     }
+    index->write_count = count;
+    /* Not the counting sort of sort.h: the writes fill several arrays. */
+    for (uint32_t k = 0; k < count; k++) first[index->at[list[k]].key + 2]++;
+    for (uint32_t k = 2; k < index->keys + 2; k++) first[k] += first[k - 1];
+    memcpy(next, first + 1, index->keys * sizeof *next);
     for (uint32_t k = 0; k < count; k++) index->writes[first[index->at[list[k]].key + 1]++] = list[k];
     if (index->end_times == NULL) return;
     count = 0;

@@ -49,7 +49,7 @@ static uint8_t add_write(builder *b, uint32_t write, key_state *key)
 }
 
 /* Give the next access of a session the next place. */
-static inline void add_next(builder *b, progress *session)
+static inline __attribute__((always_inline)) void add_next(builder *b, progress *session)
 {
     dlab_sequence *s = b->sequence;
     const uint32_t i = session->next++, place = ++b->count;
@@ -85,7 +85,7 @@ static inline uint32_t awaited(builder *b, uint32_t session)
 }
 
 /* Give places to an access and to all that it depends on, depth first. Returns false on a cycle. */
-static inline bool add_with_past(builder *b, uint32_t access)
+static __attribute__((noinline)) bool add_with_past(builder *b, uint32_t access)
 {
     uint32_t session = b->index->at[access].session;
     b->sessions[session].goal = access + 1;
@@ -115,7 +115,10 @@ static bool add_all(builder *b)
     for (uint32_t s = 0; s < index->session_count; s++) b->sessions[s].next = index->sessions[s].first;
     for (uint32_t k = 0; k < index->ending_count; k++) {
         if (k + AHEAD < index->ending_count) __builtin_prefetch(&index->at[index->endings[k + AHEAD]]);
-        if (!add_with_past(b, index->endings[k])) return false;
+        const uint32_t access = index->endings[k], session = index->at[access].session;
+        progress *p = &b->sessions[session];
+        if (p->next == access && awaited(b, session) == DLAB_NONE) add_next(b, p); /* the usual case */
+        else if (!add_with_past(b, access)) return false;
     }
     return true;
 }

@@ -179,6 +179,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                         .guarantees = keeps_order(p) };
     if (dlab_causal_store_driver_open(&driver, ctx) || open_series(p, &driver, ctx)) return ctx->err.code;
     c.messages = driver.messages;
+    driver.reads_at_once = !c.times_out && driver.series == NULL;
     dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = c.sites,
@@ -195,9 +196,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .begin = dlab_causal_store_driver_begin,
                          .on_output = dlab_causal_store_driver_output,
                          .on_event = dlab_causal_store_driver_event,
-                         .after = driver.series != NULL ? dlab_causal_store_driver_after
-                                  : c.times_out         ? NULL
-                                                        : dlab_causal_store_driver_read_at_once,
+                         .after = driver.reads_at_once    ? dlab_causal_store_driver_read_at_once
+                                  : driver.series != NULL ? dlab_causal_store_driver_after
+                                                          : NULL,
                          .done = dlab_causal_store_driver_recovered,
                          .parks_timers = true,
                          .feeds_watch = true };

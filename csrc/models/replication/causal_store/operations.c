@@ -36,7 +36,7 @@ static int read_at_once(dlab_causal_store_driver *d, dlab_world *w, uint32_t use
 {
     const dlab_causal_store *c = d->store;
     void *users = w->nodes[c->sites].state;
-    if (dlab_world_count_round_trip(w, o.site, sizeof(causal_operation),
+    if (dlab_world_count_round_trip(w, c->sites, o.site, sizeof(causal_operation),
                                     sizeof(causal_operation) + sizeof(causal_item)))
         return d->ctx->err.code;
     if (!dlab_causal_store_read_at_once(c, users, user, o, dlab_world_state(w, o.site)))
@@ -54,5 +54,15 @@ bool dlab_causal_store_driver_read_at_once(void *arg, dlab_world *w)
     d->has_asked = 0;
     const dlab_message *m = w->broken < 0 ? dlab_world_lone_request(w) : NULL;
     if (m == NULL || m->kind != DLAB_CAUSAL_STORE_ASK_READ || request_of(m).more > 1) return false;
-    return read_at_once(d, w, message_user(m), request_of(m)) != DLAB_OK;
+    const uint32_t user = message_user(m);
+    const dlab_causal_store_request o = request_of(m);
+    dlab_world_withdraw_request(w);
+    return read_at_once(d, w, user, o) != DLAB_OK;
+}
+
+int dlab_causal_store_driver_read_last(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
+                                       dlab_causal_store_request o)
+{
+    if (d->reads_at_once && o.more <= 1 && dlab_world_is_idle(w, 0)) return read_at_once(d, w, user, o);
+    return causal_ask(d, w, user, DLAB_CAUSAL_STORE_ASK_READ, o);
 }

@@ -76,19 +76,14 @@ static uint32_t pick_idle_user(dlab_causal_store_driver *d, const dlab_world *w,
     return DLAB_NO_NODE;
 }
 
-static inline int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32_t kind,
-                      dlab_causal_store_request o)
+/* An operation soon needs this user and this key, which are seldom in the processor's cache. */
+static inline void prefetch(const dlab_causal_store *c, const dlab_world *w, uint32_t user, uint32_t site,
+                            uint32_t key)
 {
-    /* The operation needs the user and the key, which are seldom in the processor's cache. */
-    const char *record =
-        (const char *)dlab_causal_store_user_of(d->store, dlab_world_state(w, d->store->sites), user);
-    __builtin_prefetch(record);
-    __builtin_prefetch(record + offsetof(dlab_causal_store_user, context));
-    __builtin_prefetch(causal_cell_at(d->store, dlab_world_state(w, o.site), o.key));
-    d->people[user].busy = true;
-    d->has_asked = kind == DLAB_CAUSAL_STORE_ASK_READ;
-    return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user,
-                              dlab_causal_store_request_payload(o));
+    const dlab_causal_store_user *u = dlab_causal_store_user_of(c, dlab_world_state(w, c->sites), user);
+    __builtin_prefetch(u);
+    __builtin_prefetch(u->context);
+    __builtin_prefetch(causal_cell_at(c, dlab_world_state(w, site), key));
 }
 
 static uint32_t key_of(const dlab_causal_store_driver *d, const dlab_causal_store_conversation *conversation,
@@ -122,7 +117,8 @@ static int write_next(dlab_causal_store_driver *d, dlab_world *w, uint32_t numbe
                                           .more = place > 0 ? key_of(d, conversation, place - 1) + 1 : 0,
                                           .key = key_of(d, conversation, place),
                                           .value = value };
-    return ask(d, w, conversation->user, DLAB_CAUSAL_STORE_ASK_WRITE, o);
+    prefetch(d->store, w, conversation->user, o.site, o.key);
+    return causal_ask(d, w, conversation->user, DLAB_CAUSAL_STORE_ASK_WRITE, o);
 }
 
 static int post(dlab_causal_store_driver *d, dlab_world *w)
@@ -154,9 +150,10 @@ static int notify(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
     const dlab_causal_store_request o = { .site = conversation->site,
                                           .key = key_of(d, conversation, conversation->count - 1) };
     d->people[conversation->user].answers = number + 1;
-    if (ask(d, w, conversation->user, DLAB_CAUSAL_STORE_ASK_READ, o)) return d->ctx->err.code;
+    if (causal_ask(d, w, conversation->user, DLAB_CAUSAL_STORE_ASK_READ, o)) return d->ctx->err.code;
     for (int64_t k = 1; k <= reads; k++) {
         const uint64_t key = dlab_rng_below(&conversation->rng, d->store->keys);
+        prefetch(d->store, w, conversation->user, o.site, (uint32_t)key);
         if (dlab_world_at(w, dlab_world_later(w, think / (reads + 1) * k), EVENT_BROWSE, 0, number, key))
             return d->ctx->err.code;
     }
@@ -181,7 +178,7 @@ static int plan_reply(dlab_causal_store_driver *d, dlab_world *w, uint32_t numbe
 
 /* Read the next message of the user's page, or all of them in one transaction. A notified user begins with
  * the last message. */
-static int read_on(dlab_causal_store_driver *d, dlab_world *w, uint32_t user)
+static int read_on(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, bool ends_event)
 {
     dlab_causal_store_user_state *person = &d->people[user];
     const dlab_causal_store_conversation *conversation = &d->conversations[person->page - 1];
@@ -194,7 +191,9 @@ static int read_on(dlab_causal_store_driver *d, dlab_world *w, uint32_t user)
     const dlab_causal_store_request o = { .site = site,
                                           .more = at_once ? length : 1,
                                           .key = key_of(d, conversation, at_once ? 0 : place) };
-    return ask(d, w, user, DLAB_CAUSAL_STORE_ASK_READ, o);
+    prefetch(d->store, w, user, site, o.key);
+    return ends_event ? dlab_causal_store_driver_read_last(d, w, user, o)
+                      : causal_ask(d, w, user, DLAB_CAUSAL_STORE_ASK_READ, o);
 }
 
 static int open_page(dlab_causal_store_driver *d, dlab_world *w, uint32_t number, uint32_t site)
@@ -204,7 +203,7 @@ static int open_page(dlab_causal_store_driver *d, dlab_world *w, uint32_t number
     dlab_causal_store_user_state *person = &d->people[user];
     person->page = number + 1;
     person->place = person->seen = person->there = 0;
-    return read_on(d, w, user);
+    return read_on(d, w, user, false);
 }
 
 /* Schedule a visitor at each site, at a random time during the conversation. */
@@ -406,13 +405,13 @@ int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *e
             if ((d->messages[d->conversations[number].values[k]].wrote >> event_site(event) & 1) != 0)
                 return DLAB_OK;
         return open_page(d, w, number, event_site(event));
-    case EVENT_READ_ON: return read_on(d, w, event_user(event));
+    case EVENT_READ_ON: return read_on(d, w, event_user(event), true);
     default: {
         const dlab_causal_store_conversation *conversation = &d->conversations[number];
         const dlab_causal_store_request o = { .site = conversation->site, .key = event_key(event) };
         return d->people[conversation->user].busy
                    ? DLAB_OK
-                   : ask(d, w, conversation->user, DLAB_CAUSAL_STORE_ASK_READ, o);
+                   : dlab_causal_store_driver_read_last(d, w, conversation->user, o);
     }
     }
 }
@@ -437,7 +436,7 @@ int dlab_causal_store_driver_begin(void *arg, dlab_world *w)
     for (uint32_t i = 0; i < users; i++)
         if (dlab_net_set_loss(&w->net, i, users, 0) || dlab_net_set_loss(&w->net, users, i, 0))
             return d->ctx->err.code;
-    if (d->series == NULL) w->after_when = &d->has_asked;
+    if (d->reads_at_once) w->after_when = &d->has_asked;
     if (d->monitor->keeps_history && reserve_history(d)) return d->ctx->err.code;
     return d->p->arrival_rate > 0 ? dlab_world_at(w, 0, EVENT_POST, 0, 0, 0) : DLAB_OK;
 }

@@ -82,6 +82,7 @@ typedef struct dlab_causal_store_driver {
     int64_t released;   /* how long the write that is shown next was held back */
     bool guarantees;    /* with these settings, no site may show a reply before the message that it answers */
     bool fails_late;    /* an operation that began after `until` timed out */
+    bool reads_at_once; /* users never wait, and nothing observes single events */
     uint32_t has_asked; /* 1 if the last request of this event is a read */
     dlab_causal_store_series *series; /* NULL: nobody keeps it */
     dlab_histogram_block visibility, buffering;
@@ -100,9 +101,23 @@ int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, con
 int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *event);
 bool dlab_causal_store_driver_after(void *arg, dlab_world *w); /* only with a series */
 
-/* The `after` hook where users never wait and nothing observes single events. If a user's read of one key is
+/* The `after` hook with `reads_at_once`. If a user's read of one key is
  * all that is due now, it is carried out by plain calls, with the same result as its three events. */
 bool dlab_causal_store_driver_read_at_once(void *arg, dlab_world *w);
+
+/* Tell a user to read or write. */
+static inline int causal_ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32_t kind,
+                             dlab_causal_store_request o)
+{
+    d->people[user].busy = true;
+    d->has_asked = kind == DLAB_CAUSAL_STORE_ASK_READ;
+    return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user,
+                              dlab_causal_store_request_payload(o));
+}
+
+/* Tell a user to read, as the last effect of an event. The read may then be carried out within this call. */
+int dlab_causal_store_driver_read_last(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
+                                       dlab_causal_store_request o);
 
 /* Handle a note about a user's operation, and pass it on to the watch. */
 int dlab_causal_store_driver_note(dlab_causal_store_driver *d, dlab_world *w, const dlab_message *note);
