@@ -4,7 +4,8 @@
  * run has the same fingerprint and counters.
  *
  * The model must know that both links have no delay or loss, that there are no faults, processing times or
- * invariants to check, and that there is no trace and no chooser. Call these functions when an event has had all its effects. */
+ * invariants to check, and that there is no trace and no chooser. The current event must have had all its
+ * effects. */
 #ifndef DISTLAB_SIM_WORLD_LOCAL_H
 #define DISTLAB_SIM_WORLD_LOCAL_H
 #include "engine/sim/world_deliveries.h"
@@ -36,8 +37,8 @@ static inline void dlab_world_withdraw_request(dlab_world *w)
     dlab_world_free_flight(w, dlab_world_flight(w, dlab_event_flight(&request)), dlab_event_flight(&request));
 }
 
-/* In an idle world, count a request to `node`, its message to `neighbour` and the reply. Their bodies have these
- * lengths. */
+/* In an idle world, count a request to `node`, its message to `neighbour` and the reply. `asked` and
+ * `replied` are the lengths of their bodies. */
 static inline int dlab_world_count_round_trip(dlab_world *w, uint32_t node, uint32_t neighbour,
                                               uint32_t asked, uint32_t replied)
 {

@@ -87,8 +87,8 @@ void dlab_client_watch_close(dlab_client_watch *watch);
 int dlab_client_watch_note(dlab_client_watch *watch, const dlab_world *w, uint32_t node,
                            const dlab_output *o);
 
-/* The same for a model that knows which client (0 .. clients - 1) a note is about, and describes its operation
- * in `s`. The last is for an operation that is invoked and answered at `now`, with no event in between. */
+/* The same for a model that knows the client (0 .. clients - 1) of a note, and describes its operation in
+ * `s`. The last is for an operation that is invoked and answered at `now`, with no event in between. */
 int dlab_client_watch_invoked(dlab_client_watch *watch, int64_t now, uint32_t client, const dlab_client *s);
 int dlab_client_watch_answered(dlab_client_watch *watch, int64_t now, uint32_t client, const dlab_client *s);
 int dlab_client_watch_gave_up(dlab_client_watch *watch, int64_t now, uint32_t client, const dlab_client *s);

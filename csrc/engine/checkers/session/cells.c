@@ -223,7 +223,7 @@ static void resolve(dlab_cells *r)
     r->slots = dlab_arena_alloc(&r->scratch, (size_t)r->mask + 1, sizeof *r->slots, &r->err);
     uint32_t *sorted = dlab_arena_take(&r->scratch, (size_t)n + 1, sizeof *sorted, &r->err);
     if (r->slots == NULL || sorted == NULL) return;
-    /* The writes from the front and the reads from the back, so that the loops below need not tell them apart. */
+    /* Writes from the front and reads from the back, so that the loops below need not tell them apart. */
     for (uint32_t k = 0, writes = 0; k < n; k++) {
         sorted[writes] = sorted[n - (k - writes)] = k;
         writes += r->all.rows[k].writes;

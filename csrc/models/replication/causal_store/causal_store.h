@@ -156,8 +156,8 @@ typedef struct dlab_causal_store {
 } dlab_causal_store;
 dlab_causal_store dlab_causal_store_of(const dlab_causal_store_params *p, const dlab_causal_store_size *size);
 
-/* Move the records of waiting messages out of the sites' states, which the world clears at the start. They are
- * most of a state, and few are ever used. Only for a run in which nobody copies or shows a state. */
+/* Move the records of waiting messages out of the sites' states, which the world clears at the start. They
+ * are most of a state, and few are ever used. Only for a run in which nobody copies or shows a state. */
 int dlab_causal_store_hold_outside(dlab_causal_store *c, dlab_ctx *ctx);
 
 extern const dlab_trace_schema dlab_causal_store_schema;

@@ -229,8 +229,8 @@ void dlab_causal_store_retransmit(const step_context *t);
 void dlab_causal_store_users_step(const dlab_causal_store *c, uint32_t node, void *state,
                                   const dlab_input *in, dlab_outputs *out);
 
-/* Carry out an idle user's read of one key without messages. Their `site` stores the key and has all that they
- * depend on. Returns false if they have no space for another dependency. */
+/* Carry out an idle user's read of one key without messages. Their `site` stores the key and has all that
+ * they depend on. Returns false if they have no space for another dependency. */
 bool dlab_causal_store_read_at_once(const dlab_causal_store *c, void *users, uint32_t user,
                                     dlab_causal_store_request o, const void *site);
 

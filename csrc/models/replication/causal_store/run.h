@@ -101,8 +101,8 @@ int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, con
 int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *event);
 bool dlab_causal_store_driver_after(void *arg, dlab_world *w); /* only with a series */
 
-/* The `after` hook with `reads_at_once`. If a user's read of one key is
- * all that is due now, it is carried out by plain calls, with the same result as its three events. */
+/* The `after` hook with `reads_at_once`. If a user's read of one key is all that is due now, it is carried
+ * out by plain calls, with the same result as its three events. */
 bool dlab_causal_store_driver_read_at_once(void *arg, dlab_world *w);
 
 /* Tell a user to read or write. */
@@ -115,7 +115,7 @@ static inline int causal_ask(dlab_causal_store_driver *d, dlab_world *w, uint32_
                               dlab_causal_store_request_payload(o));
 }
 
-/* Tell a user to read, as the last effect of an event. The read may then be carried out within this call. */
+/* Tell a user to read, as the last effect of an event. The read may be carried out within this call. */
 int dlab_causal_store_driver_read_last(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
                                        dlab_causal_store_request o);
 
