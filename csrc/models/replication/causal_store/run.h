@@ -133,7 +133,8 @@ int dlab_causal_store_driver_overflow(dlab_causal_store_driver *d, uint32_t caus
  * be ones that an earlier fault hit. The store therefore counts as stuck only if a later operation fails. */
 uint64_t dlab_causal_store_driver_recovered(void *arg, const dlab_world *w);
 
-/* At the end of the run, complete the histograms, measure the size of dependencies and check that the sites have converged. */
+/* At the end of the run, complete the histograms, measure the size of dependencies and check that the sites
+ * have converged. */
 void dlab_causal_store_driver_end(dlab_causal_store_driver *d, dlab_world *w);
 
 /* For a scene (scene.c): a site holds back the message with this value, or applies a message. */
