@@ -682,6 +682,7 @@ def whatif_kafka(
     advice: Any = True,
     brokers: Any = None,
     consumers: Any = 2,
+    producers: Any = 1,
     arrival_rate: Any = 100,
     record_size: Any = 1000,
     process_time: Any = None,

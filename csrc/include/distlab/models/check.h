@@ -90,8 +90,8 @@ typedef struct dlab_check_isolation_params {
     bool realtime;
     /* [2 .. 256] Length up to which cycles are counted. Verdicts take cycles of any length into account. */
     int64_t max_cycle;
-    /* [1 .. 1e+15, 0: off] Steps of the search for one level after which its verdict is unknown. None:
-     * 2e7, plus 200 for each read and write. */
+    /* [1 .. 1e+15, 0: off] Steps of each of the two searches for one level, after which its verdict is
+     * unknown. None: 2e7 plus 200 for each read and write, and four times that for the second search. */
     int64_t search_steps;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;

@@ -233,9 +233,9 @@ typedef struct dlab_consensus_binary_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -327,7 +327,7 @@ enum {
 typedef struct dlab_consensus_coordination_service_params {
     /* [1 .. 16] Number of servers. */
     int64_t nodes;
-    /* [1 .. 1000] Number of clients. */
+    /* [1 .. 10000] Number of clients. */
     int64_t clients;
     /* What the clients do. lock: each waits for the node before its own; herd_lock: all wait for one node;
      * leader: like lock, but the winner leads until it crashes; config: one client changes a value that
@@ -693,9 +693,9 @@ typedef struct dlab_consensus_coordination_service_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -942,9 +942,9 @@ typedef struct dlab_consensus_leader_election_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1202,9 +1202,9 @@ typedef struct dlab_consensus_lease_lock_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1305,9 +1305,9 @@ typedef struct dlab_consensus_paxos_params {
     bool one_round_trip;
     /* [s, 0 .. 1e+06] Time between the start of one proposer and the next. */
     double stagger;
-    /* [0 .. 1000] Number of clients. Each has at most one operation in progress. */
+    /* [0 .. 10000] Number of clients. Each has at most one operation in progress. */
     int64_t clients;
-    /* [1 .. 10000] Number of registers that clients read and write. */
+    /* [1 .. 1e+06] Number of registers that clients read and write. */
     int64_t keys;
     /* [1/s, 0.001 .. 1e+07] Operations per second that all clients together would start if replies took no
      * time. */
@@ -1588,9 +1588,9 @@ _Static_assert(offsetof(dlab_consensus_paxos_series_row, waiting) == 56, "waitin
 _Static_assert(offsetof(dlab_consensus_paxos_series_row, nodes_up) == 72, "nodes_up");
 _Static_assert(sizeof(dlab_consensus_paxos_series_row) == 88, "dlab_consensus_paxos_series_row");
 typedef struct dlab_consensus_paxos_links_cell {
-    /* [0 .. 1023, -1: off] Sending node; blank: any. */
+    /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;
-    /* [0 .. 1023, -1: off] Receiving node; blank: any. */
+    /* [0 .. 16383, -1: off] Receiving node; blank: any. */
     int64_t to;
     /* [s, 0 .. 1e+06] One-way delay on these links; blank: the parameter. */
     dlab_distribution delay;
@@ -1630,9 +1630,9 @@ typedef struct dlab_consensus_paxos_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1727,9 +1727,9 @@ typedef struct dlab_consensus_raft_params {
     int64_t nodes;
     /* [0 .. 15] Number of further servers that are not members yet; changes and change_rate add them. */
     int64_t outsiders;
-    /* [0 .. 1000] Number of clients. Each has at most one operation in progress. */
+    /* [0 .. 10000] Number of clients. Each has at most one operation in progress. */
     int64_t clients;
-    /* [1 .. 10000] Number of registers that clients read and write. */
+    /* [1 .. 1e+06] Number of registers that clients read and write. */
     int64_t keys;
     /* [1/s, 0.001 .. 1e+07] Operations per second that all clients together would start if replies took no
      * time. */
@@ -2243,9 +2243,9 @@ _Static_assert(offsetof(dlab_consensus_raft_changes_cell, node) == 16, "node");
 _Static_assert(offsetof(dlab_consensus_raft_changes_cell, voters) == 24, "voters");
 _Static_assert(sizeof(dlab_consensus_raft_changes_cell) == 32, "dlab_consensus_raft_changes_cell");
 typedef struct dlab_consensus_raft_links_cell {
-    /* [0 .. 1023, -1: off] Sending node; blank: any. */
+    /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;
-    /* [0 .. 1023, -1: off] Receiving node; blank: any. */
+    /* [0 .. 16383, -1: off] Receiving node; blank: any. */
     int64_t to;
     /* [s, 0 .. 1e+06] One-way delay on these links; blank: the parameter. */
     dlab_distribution delay;
@@ -2285,9 +2285,9 @@ typedef struct dlab_consensus_raft_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */

@@ -196,9 +196,9 @@ typedef struct dlab_links_failure_detector_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -495,9 +495,9 @@ typedef struct dlab_links_gossip_membership_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -756,9 +756,9 @@ typedef struct dlab_links_partition_probe_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -968,9 +968,9 @@ typedef struct dlab_links_reliable_channel_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1235,9 +1235,9 @@ typedef struct dlab_links_rpc_ambiguity_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */

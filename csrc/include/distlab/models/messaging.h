@@ -301,9 +301,9 @@ typedef struct dlab_messaging_event_store_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -567,9 +567,9 @@ typedef struct dlab_messaging_idempotent_consumer_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -946,9 +946,9 @@ typedef struct dlab_messaging_outbox_relay_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1101,10 +1101,10 @@ enum {
     DLAB_MESSAGING_PARTITIONED_LOG_BUG_TOMBSTONE_DROPPED_FIRST = 9,
 };
 typedef struct dlab_messaging_partitioned_log_params {
-    /* [1 .. 32] Number of brokers. Partition n lives on brokers n, n + 1 and so on, and the first of them
+    /* [1 .. 128] Number of brokers. Partition n lives on brokers n, n + 1 and so on, and the first of them
      * leads. */
     int64_t brokers;
-    /* [1 .. 1024] Number of partitions of the topic. Kafka's own default is 1. */
+    /* [1 .. 16384] Number of partitions of the topic. Kafka's own default is 1. */
     int64_t partitions;
     /* [1 .. 7] Number of replicas of each partition. Kafka's own default is 1. */
     int64_t replication_factor;
@@ -1167,10 +1167,10 @@ typedef struct dlab_messaging_partitioned_log_params {
     double zipf;
     /* [byte, 1 .. 1e+12] Size of a record. */
     double record_size;
-    /* [1 .. 64] Number of producers. Each key belongs to one of them. */
+    /* [1 .. 1024] Number of producers. Each key belongs to one of them. */
     int64_t producers;
-    /* [0 .. 1023] Number of further partitions, which producers use from partitions_added_at on. Consumers
-     * own them from the start. */
+    /* [0 .. 16383] Number of further partitions, which producers use from partitions_added_at on.
+     * Consumers own them from the start. */
     int64_t partitions_added;
     /* [s, 0 .. 1e+07] Time at which the topic grows. */
     double partitions_added_at;
@@ -1247,7 +1247,7 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* [s, 0 .. 1e+06] Wait before a producer connects to a broker again. Connecting then takes two round
      * trips. */
     double reconnect_backoff;
-    /* [0 .. 255] Number of consumers in the group; 0: nobody reads. */
+    /* [0 .. 1023] Number of consumers in the group; 0: nobody reads. */
     int64_t consumers;
     /* Rebalance protocol: classic waits for all members, server_side (KIP-848) moves partitions member by
      * member. */
@@ -1313,7 +1313,7 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* One consumer leaves, crashes, restarts or joins; or all restart, in turn (rolling_restart) or
      * together (outage). */
     int32_t group_change;
-    /* [0 .. 254, -1: off] The consumer that leaves, crashes or restarts, counted from 0. None: a random
+    /* [0 .. 1022, -1: off] The consumer that leaves, crashes or restarts, counted from 0. None: a random
      * one. */
     int64_t changed_consumer;
     /* [s, 0 .. 1e+07] Time between the shutdowns of a rolling restart. */
@@ -1333,9 +1333,10 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* [0.01 .. 1e+09] Consumer lag per consumer that the autoscaler aims for. Lag includes records that
      * are processed but not committed. */
     double target_lag;
-    /* [0 .. 255] Fewest consumers; 0: none after `scale_down_window` without a record or any lag. */
+    /* [0 .. 1023] Fewest consumers; 0: none after `scale_down_window` without a record or any lag. */
     int64_t min_replicas;
-    /* [1 .. 255, 0: off] Most consumers that the autoscaler asks for. None: one for each partition. */
+    /* [1 .. 1023, 0: off] Most consumers that the autoscaler asks for. None: one for each partition, but
+     * at most 255 unless the group starts with more. */
     int64_t max_replicas;
     /* [s, 0 .. 1e+06] Time from the decision to add a consumer until it asks to join the group. */
     double startup_time;
@@ -1359,7 +1360,7 @@ typedef struct dlab_messaging_partitioned_log_params {
     double transaction_interval;
     /* [1 .. 1e+09, 0: off] Number of records at which a transaction is committed before its interval ends. */
     int64_t transaction_records;
-    /* [1 .. 64, 0: off] Number of producers that use transactions, from producer 0 on; None: all. */
+    /* [1 .. 1024, 0: off] Number of producers that use transactions, from producer 0 on; None: all. */
     int64_t transactional_producers;
     /* [s, 0.001 .. 1e+06] Age from which the coordinator aborts an open transaction. */
     double transaction_timeout;
@@ -2041,9 +2042,9 @@ typedef struct dlab_messaging_partitioned_log_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -2092,7 +2093,7 @@ typedef struct dlab_messaging_partitioned_log_group_plan_cell {
      * record of target always fails. restart: a consumer restarts. skip: consumers jump to the end of a
      * partition. */
     int32_t change;
-    /* [0 .. 1023, -1: off] The consumer (service, restart) or partition (hot_partition, poison, skip),
+    /* [0 .. 16383, -1: off] The consumer (service, restart) or partition (hot_partition, poison, skip),
      * counted from 0. None: all. */
     int64_t target;
     /* [0 .. 1e+06] The new number, factor or share. */
@@ -2641,9 +2642,9 @@ typedef struct dlab_messaging_queue_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -3023,9 +3024,9 @@ typedef struct dlab_messaging_schema_evolution_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -3462,9 +3463,9 @@ typedef struct dlab_messaging_stream_processor_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */

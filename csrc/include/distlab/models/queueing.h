@@ -781,9 +781,9 @@ typedef struct dlab_queueing_fanout_latency_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1124,9 +1124,9 @@ typedef struct dlab_queueing_flow_control_pipeline_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1451,9 +1451,9 @@ typedef struct dlab_queueing_network_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1705,9 +1705,9 @@ typedef struct dlab_queueing_quantile_pipeline_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -2109,9 +2109,9 @@ typedef struct dlab_queueing_station_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */

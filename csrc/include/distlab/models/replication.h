@@ -36,7 +36,7 @@ enum {
 typedef struct dlab_replication_causal_store_params {
     /* [2 .. 16] Number of sites. Each has one server and users of its own. */
     int64_t sites;
-    /* [1 .. 10000] Number of keys. */
+    /* [1 .. 1e+06] Number of keys. */
     int64_t keys;
     /* When a site shows a write of another site. eventual: at once; causal: when it has the writes that
      * this one depends on; transactions: likewise, and the keys of a page are read at one moment. */
@@ -57,7 +57,7 @@ typedef struct dlab_replication_causal_store_params {
     double arrival_rate;
     /* [0 .. 7] Number of replies in a conversation. Each answers the message before it. */
     int64_t replies;
-    /* [16 .. 1000] Number of users, in all sites together. */
+    /* [16 .. 10000] Number of users, in all sites together. */
     int64_t clients;
     /* [0 .. 100] Number of other keys that a user reads before they write a reply. These are dependencies,
      * too. */
@@ -106,8 +106,8 @@ typedef struct dlab_replication_causal_store_params {
     /* [s, 0 .. 1e+06] Simulated time without faults after duration. When all writes have arrived, all
      * sites must hold the same values. */
     double heal_time;
-    /* Check what users saw: session guarantees, causality, and whether it is linearizable. Checking a read
-     * takes longer the more clients have used its key, so in long runs the check takes most of the time. */
+    /* Check what users saw: session guarantees, causality, and whether it is linearizable. The history
+     * takes about 250 bytes of memory for each operation. */
     bool check_history;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;
@@ -321,9 +321,9 @@ typedef struct dlab_replication_causal_store_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -660,9 +660,9 @@ _Static_assert(offsetof(dlab_replication_crdt_replica_content_row, replica) == 1
 _Static_assert(offsetof(dlab_replication_crdt_replica_content_row, count) == 24, "count");
 _Static_assert(sizeof(dlab_replication_crdt_replica_content_row) == 32, "dlab_replication_crdt_replica_content_row");
 typedef struct dlab_replication_crdt_replica_links_cell {
-    /* [0 .. 1023, -1: off] Sending node; blank: any. */
+    /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;
-    /* [0 .. 1023, -1: off] Receiving node; blank: any. */
+    /* [0 .. 16383, -1: off] Receiving node; blank: any. */
     int64_t to;
     /* [s, 0 .. 1e+06] One-way delay on these links; blank: the parameter. */
     dlab_distribution delay;
@@ -702,9 +702,9 @@ typedef struct dlab_replication_crdt_replica_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -817,7 +817,7 @@ typedef struct dlab_replication_leader_follower_store_params {
     int64_t followers;
     /* [0 .. 8] Number of servers that vote on who leads, and store nothing. */
     int64_t witnesses;
-    /* [1 .. 10000] Number of registers that sessions read and write. */
+    /* [1 .. 1e+06] Number of registers that sessions read and write. */
     int64_t keys;
     /* [1 .. 30] Number of followers that must confirm a write. */
     int64_t ack_count;
@@ -1237,9 +1237,9 @@ typedef struct dlab_replication_leader_follower_store_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1390,7 +1390,8 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
      * each client; dvv: dotted version vectors. */
     int32_t siblings_policy;
     /* Which siblings a write replaces. last_reply: those in the last reply that its client got for this
-     * key; none: it does not say, so it replaces nothing. */
+     * key (above 10,000 keys or 1000 clients, a client remembers at most 256 keys); none: it does not say,
+     * so it replaces nothing. */
     int32_t context;
     /* [1 .. 1000] Most siblings of a key. Writes that would add one more are refused. */
     int64_t sibling_limit;
@@ -1400,9 +1401,9 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
     dlab_distribution fsync;
     /* [0 .. 1] Probability that a disk reports success while its bytes can still be lost. */
     double fsync_lie;
-    /* [0 .. 1000] Number of clients. Each has at most one operation in progress. */
+    /* [0 .. 10000] Number of clients. Each has at most one operation in progress. */
     int64_t clients;
-    /* [1 .. 10000] Number of registers that clients read and write. */
+    /* [1 .. 1e+06] Number of registers that clients read and write. */
     int64_t keys;
     /* [1/s, 0.001 .. 1e+07] Operations per second that all clients together would start if replies took no
      * time. */
@@ -1723,9 +1724,9 @@ _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_visibility_row, re
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_visibility_row, consistent) == 16, "consistent");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_visibility_row) == 24, "dlab_replication_leaderless_quorum_kv_visibility_row");
 typedef struct dlab_replication_leaderless_quorum_kv_links_cell {
-    /* [0 .. 1023, -1: off] Sending node; blank: any. */
+    /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;
-    /* [0 .. 1023, -1: off] Receiving node; blank: any. */
+    /* [0 .. 16383, -1: off] Receiving node; blank: any. */
     int64_t to;
     /* [s, 0 .. 1e+06] One-way delay on these links; blank: the parameter. */
     dlab_distribution delay;
@@ -1765,9 +1766,9 @@ typedef struct dlab_replication_leaderless_quorum_kv_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -2051,10 +2052,10 @@ typedef struct dlab_replication_multi_leader_store_params {
     /* [s, 1e-06 .. 1e+06] Time after which a site that does not answer counts as unreachable. Operations
      * that need it are then refused at once, and changes for it wait. */
     double site_timeout;
-    /* [1 .. 10000] Number of keys. */
+    /* [1 .. 1e+06] Number of keys. */
     int64_t keys;
-    /* [1 .. 1000] Number of clients, spread over the sites. Each has at most one operation in progress and
-     * asks less often while it waits for another site. */
+    /* [1 .. 10000] Number of clients, spread over the sites. Each has at most one operation in progress
+     * and asks less often while it waits for another site. */
     int64_t clients;
     /* [1 .. 15] Number of sites that a partition cuts off. */
     int64_t cut_sites;
@@ -2358,9 +2359,9 @@ _Static_assert(offsetof(dlab_replication_multi_leader_store_availability_row, co
 _Static_assert(offsetof(dlab_replication_multi_leader_store_availability_row, failed) == 16, "failed");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_availability_row) == 24, "dlab_replication_multi_leader_store_availability_row");
 typedef struct dlab_replication_multi_leader_store_links_cell {
-    /* [0 .. 1023, -1: off] Sending node; blank: any. */
+    /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;
-    /* [0 .. 1023, -1: off] Receiving node; blank: any. */
+    /* [0 .. 16383, -1: off] Receiving node; blank: any. */
     int64_t to;
     /* [s, 0 .. 1e+06] One-way delay on these links; blank: the parameter. */
     dlab_distribution delay;
@@ -2400,9 +2401,9 @@ typedef struct dlab_replication_multi_leader_store_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -2511,9 +2512,9 @@ typedef struct dlab_replication_multi_region_params {
     /* Where the DNS sends the users of a lost region. nearest: to the region nearest to them; spread:
      * evenly to all that are left. */
     int32_t reroute;
-    /* [1 .. 1000] Number of users in all regions together. Each has at most one operation in progress. */
+    /* [1 .. 10000] Number of users in all regions together. Each has at most one operation in progress. */
     int64_t clients;
-    /* [1 .. 2000] Number of keys. They belong to the regions in turn. */
+    /* [1 .. 1e+06] Number of keys. They belong to the regions in turn. */
     int64_t keys;
     /* [1/s, 0.001 .. 1e+07] Operations per second of all users together while nothing fails. */
     double client_rate;
@@ -2845,9 +2846,9 @@ _Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_6) == 
 _Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_7) == 128, "rtt_7");
 _Static_assert(sizeof(dlab_replication_multi_region_geography_cell) == 136, "dlab_replication_multi_region_geography_cell");
 typedef struct dlab_replication_multi_region_links_cell {
-    /* [0 .. 1023, -1: off] Sending node; blank: any. */
+    /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;
-    /* [0 .. 1023, -1: off] Receiving node; blank: any. */
+    /* [0 .. 16383, -1: off] Receiving node; blank: any. */
     int64_t to;
     /* [s, 0 .. 1e+06] One-way delay on these links; blank: the parameter. */
     dlab_distribution delay;
@@ -2887,9 +2888,9 @@ typedef struct dlab_replication_multi_region_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */

@@ -318,9 +318,9 @@ typedef struct dlab_services_autoscaler_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -764,9 +764,9 @@ typedef struct dlab_services_container_pod_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1618,7 +1618,7 @@ _Static_assert(offsetof(dlab_services_graph_metrics, last_change_time) == 584, "
 _Static_assert(offsetof(dlab_services_graph_metrics, oldest_fallback) == 592, "oldest_fallback");
 _Static_assert(sizeof(dlab_services_graph_metrics) == 600, "dlab_services_graph_metrics");
 typedef struct dlab_services_graph_services_row {
-    /* [0 .. 64] The service. */
+    /* [0 .. 1024] The service. */
     int64_t service;
     /* [1/s, 0 .. inf] Calls per second, including rejected ones. */
     dlab_ratio calls;
@@ -1703,7 +1703,7 @@ _Static_assert(sizeof(dlab_services_graph_load_row) == 208, "dlab_services_graph
 typedef struct dlab_services_graph_service_load_row {
     /* [s, 0 .. inf] Beginning of the interval. */
     double time;
-    /* [0 .. 64] The service. */
+    /* [0 .. 1024] The service. */
     int64_t service;
     /* [1/s, 0 .. inf] Calls per second, including rejected ones. */
     dlab_ratio calls;
@@ -1754,7 +1754,7 @@ typedef struct dlab_services_graph_replica_load_row {
     double time;
     /* [0 .. inf] Number of the replica among those of all services. */
     int64_t instance;
-    /* [0 .. 64] Its service. */
+    /* [0 .. 1024] Its service. */
     int64_t service;
     /* [0 .. 10000] Its number within the service. */
     int64_t replica;
@@ -1791,11 +1791,11 @@ typedef struct dlab_services_graph_timeline_row {
     double time;
     /* What happened. */
     int32_t event;
-    /* [0 .. 64] The service. */
+    /* [0 .. 1024] The service. */
     int64_t service;
     /* [-1 .. 10000] The replica, or the node of a component; -1: the whole service. */
     int64_t replica;
-    /* [-1 .. 64] Row of the service that owns the breaker; -1: the clients, or no breaker. */
+    /* [-1 .. 1024] Row of the service that owns the breaker; -1: the clients, or no breaker. */
     int64_t caller;
     /* [0 .. 9e+15] Row of the fault or intervention, number of ready and starting replicas after scaling,
      * or size of the crowd. */
@@ -1815,7 +1815,7 @@ typedef struct dlab_services_graph_spans_row {
     int64_t span;
     /* [0 .. 9e+15] Span that made the call; 0: this span is the whole request. */
     int64_t parent;
-    /* [0 .. 64] The service that was called. */
+    /* [0 .. 1024] The service that was called. */
     int64_t service;
     /* [-1 .. 10000] The replica that was chosen; -1: none. */
     int64_t replica;
@@ -1882,7 +1882,7 @@ _Static_assert(offsetof(dlab_services_graph_history_row, value) == 32, "value");
 _Static_assert(offsetof(dlab_services_graph_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_services_graph_history_row) == 48, "dlab_services_graph_history_row");
 typedef struct dlab_services_graph_components_row {
-    /* [0 .. 64] The component. */
+    /* [0 .. 1024] The component. */
     int64_t service;
     /* [0 .. 320] Number of a metric of its model. */
     int64_t metric;
@@ -1900,7 +1900,7 @@ _Static_assert(offsetof(dlab_services_graph_components_row, value) == 56, "value
 _Static_assert(offsetof(dlab_services_graph_components_row, values) == 72, "values");
 _Static_assert(sizeof(dlab_services_graph_components_row) == 152, "dlab_services_graph_components_row");
 typedef struct dlab_services_graph_component_rows_row {
-    /* [0 .. 64] The component. */
+    /* [0 .. 1024] The component. */
     int64_t service;
     /* [0 .. 24] Number of an output table of its model. */
     int64_t table;
@@ -2397,9 +2397,9 @@ typedef struct dlab_services_graph_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -2961,9 +2961,9 @@ typedef struct dlab_services_load_balancer_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -3425,9 +3425,9 @@ typedef struct dlab_services_rate_limiter_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */

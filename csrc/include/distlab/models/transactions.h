@@ -320,9 +320,9 @@ _Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, in_doubt) ==
 _Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, nodes_up) == 56, "nodes_up");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_series_row) == 72, "dlab_transactions_atomic_commit_series_row");
 typedef struct dlab_transactions_atomic_commit_links_cell {
-    /* [0 .. 1023, -1: off] Sending node; blank: any. */
+    /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;
-    /* [0 .. 1023, -1: off] Receiving node; blank: any. */
+    /* [0 .. 16383, -1: off] Receiving node; blank: any. */
     int64_t to;
     /* [s, 0 .. 1e+06] One-way delay on these links; blank: the parameter. */
     dlab_distribution delay;
@@ -362,9 +362,9 @@ typedef struct dlab_transactions_atomic_commit_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -856,9 +856,9 @@ typedef struct dlab_transactions_engine_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */
@@ -1323,9 +1323,9 @@ typedef struct dlab_transactions_saga_faults_cell {
     /* Whom: the node of the row, one drawn for each fault, each node by a process of its own, whoever
      * leads at that moment, or one that is up and does not lead. */
     int32_t target;
-    /* [0 .. 1023, -1: off] The node; blank: the target says. */
+    /* [0 .. 16383, -1: off] The node; blank: the target says. */
     int64_t node;
-    /* [0 .. 1023, -1: off] The other end of a link; blank: all others (partial: one drawn). */
+    /* [0 .. 16383, -1: off] The other end of a link; blank: all others (partial: one drawn). */
     int64_t peer;
     /* [1 .. 4.61169e+18, -1: off] One side of a partition or bridge: bit i is node i; blank: a random
      * minority (bridge: half of the others). */

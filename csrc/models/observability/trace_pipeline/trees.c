@@ -333,7 +333,9 @@ static int simulated(tracing *t, dlab_ref faults)
     t->m->latency = measured.latency;
     if (!ctx->err.code)
         (void)replay(t, DLAB_ROWS_OF(dlab_graph_span, spans), spans.count, crashed, first_host);
+    const int code = ctx->err.code; /* it stays an exhausted budget, but the message says what to change */
     dlab_refuse_if_exhausted(ctx, (double)t->p->jobs, "requests with all their spans", "lower jobs");
+    ctx->err.code = code;
     dlab_buffer_free(&spans, ctx->arena.memory);
     dlab_buffer_free(&crashed, ctx->arena.memory);
     return ctx->err.code;
