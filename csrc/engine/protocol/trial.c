@@ -386,7 +386,8 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
                                    .arg = t,
                                    .on_output = on_output,
                                    .on_event = t->on_event != NULL ? pass_event : NULL,
-                                   .parks_timers = t->parks_timers };
+                                   .parks_timers = t->parks_timers,
+                                   .sparse_links = t->sparse_links };
     if (t->feeds_watch) {
         t->setup.arg = t->arg;
         t->setup.on_output = t->on_output;

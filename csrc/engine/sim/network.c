@@ -152,6 +152,11 @@ static uint32_t node_or_all(int64_t cell) { return cell < 0 ? DLAB_NO_NODE : (ui
 
 int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx *ctx)
 {
+    return dlab_net_open_as(net, p, nodes, false, ctx);
+}
+
+int dlab_net_open_as(dlab_net *net, const dlab_network *p, uint32_t nodes, bool sparse, dlab_ctx *ctx)
+{
     const dlab_link_row all = { .from = -1,
                                 .to = -1,
                                 .delay = p->delay,
@@ -169,7 +174,7 @@ int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx
                          DLAB_NODES_MAX);
     const dlab_link_row *rows = dlab_table_rows(ctx, &dlab_links_table, p->links, &count);
     if (ctx->err.code || check_rows(rows, count, nodes, &ctx->err)) return ctx->err.code;
-    if (dlab_net_open_links(net)) return ctx->err.code;
+    if (dlab_net_open_links(net, sparse)) return ctx->err.code;
     net->laws = dlab_alloc(ctx, count + 1, sizeof *net->laws);
     net->law_count = net->law_capacity = (uint32_t)count + 1;
     if (net->laws == NULL || link_kind_of(&net->laws[0], &all, ctx)) return ctx->err.code;

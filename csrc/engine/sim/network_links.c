@@ -107,10 +107,11 @@ dlab_link *dlab_net_paired_link(struct dlab_link_pairs *x, uint32_t from, uint32
     return &x->net->links[2 * (size_t)latest.pair + (from > to)];
 }
 
-int dlab_net_open_links(dlab_net *net)
+int dlab_net_open_links(dlab_net *net, bool sparse)
 {
+    enum { SPARSE_ABOVE = 256 };
     dlab_ctx *ctx = net->ctx;
-    const bool small = net->nodes <= DLAB_LINK_TABLE_NODES_MAX;
+    const bool small = net->nodes <= (sparse ? (uint32_t)SPARSE_ABOVE : DLAB_LINK_TABLE_NODES_MAX);
     net->link_capacity = small ? (size_t)net->nodes * net->nodes : 2 * PAIRS_FIRST;
     net->links = dlab_alloc(ctx, net->link_capacity, sizeof *net->links);
     if (small || (net->pairs = dlab_alloc(ctx, 1, sizeof *net->pairs)) == NULL) return ctx->err.code;

@@ -4,8 +4,11 @@
 #define DISTLAB_SIM_NETWORK_LINKS_H
 #include <distlab/network.h>
 
+/* As dlab_net_open. With `sparse`, a network counts as large from 257 nodes on. */
+int dlab_net_open_as(dlab_net *net, const dlab_network *p, uint32_t nodes, bool sparse, dlab_ctx *ctx);
+
 /* Allocate the links, all with the law of the parameters. */
-int dlab_net_open_links(dlab_net *net);
+int dlab_net_open_links(dlab_net *net, bool sparse);
 
 /* Give a law to the links from one node to another; DLAB_NO_NODE stands for every node. No link may have a
  * law with a higher number yet. */

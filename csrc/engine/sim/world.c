@@ -2,6 +2,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "engine/sim/network_links.h"
 #include "engine/sim/world_deliveries.h"
 
 void *dlab_world_grow(dlab_world *w, void *old, uint32_t *capacity, size_t size, uint32_t most,
@@ -122,7 +123,7 @@ int dlab_world_open(dlab_world *w, const dlab_world_setup *setup, dlab_ctx *ctx)
     if (DLAB_CHECK(&ctx->err, core->timers <= DLAB_TIMERS_MAX) ||
         DLAB_CHECK(&ctx->err, core->durable <= core->state_bytes && core->outputs_max > 0) ||
         DLAB_CHECK(&ctx->err, core->body_max <= DLAB_LONG_BODY_MAX) || dlab_world_open_trace(w) ||
-        open_nodes(w) || dlab_net_open(&w->net, setup->network, core->nodes, ctx))
+        open_nodes(w) || dlab_net_open_as(&w->net, setup->network, core->nodes, setup->sparse_links, ctx))
         return ctx->err.code;
     if (w->processes &&
         dlab_sampler_init(&w->processing, setup->processing, ctx->pool, 0, &ctx->arena, &ctx->err))

@@ -33,7 +33,7 @@ enum {
 enum { DLAB_LINK_ROWS_MAX = 1 << 20, DLAB_GRAYS_MAX = 16 };
 
 /* Up to this many nodes, all links are in a table. A larger network has only the links that are used. */
-enum { DLAB_LINK_TABLE_NODES_MAX = 256 };
+enum { DLAB_LINK_TABLE_NODES_MAX = 1024 };
 
 /* One row of the table `links`: what is different on some links. Blank cells take the parameter. */
 typedef struct dlab_link_row {
@@ -117,7 +117,7 @@ typedef struct dlab_net {
     dlab_ctx *ctx;
     dlab_chooser *chooser;
     uint32_t nodes;
-    dlab_link *links;            /* link_capacity of them; dlab_net_link finds one */
+    dlab_link *links;            /* link_capacity of them; in a table, [from][to] */
     dlab_link_chances *chances;  /* alike; NULL: none was ever asked for */
     dlab_link_trouble *troubles; /* alike; NULL: there never were any */
     dlab_gray *grays;            /* DLAB_GRAYS_MAX for each node; NULL: there never were any */
@@ -145,7 +145,7 @@ typedef struct dlab_fate {
 /* Do the rows of `links` name nodes that exist? For the check() of a model. */
 int dlab_network_check(const dlab_network *p, uint32_t nodes, const dlab_pool *pool, dlab_error *err);
 
-/* Open the links between `nodes` nodes; memory comes from the run's arena. The network must not move. */
+/* Open the links between `nodes` nodes; memory comes from the run's arena. A large one must not move. */
 int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx *ctx);
 
 /* A link takes a loss of its own, whatever the parameters say: for models that name losses by what they hit

@@ -139,8 +139,9 @@ typedef struct dlab_trial {
 
     dlab_trial_component component;
     struct dlab_trial_pool *pool; /* the connections of a component */
-    bool
-        feeds_watch; /* may be set before, except in a component: on_output tells the watch about all notes */
+    /* May be set before, except in a component: on_output tells the watch about all notes. */
+    bool feeds_watch;
+    bool sparse_links; /* for the setup, see world.h */
 } dlab_trial;
 
 /* From the beginning to the judgement; DLAB_OK, or the error in the context. */

@@ -118,6 +118,9 @@ typedef struct dlab_world_setup {
      * Not for a model that asks the scheduler what is pending. */
     bool parks_timers;
     dlab_lease_roles leases;
+    /* The model keeps no pointer to a link, so a network of a few hundred nodes may already be a large one
+     * (see dlab_net_link). That saves setting up links between clients. */
+    bool sparse_links;
 } dlab_world_setup;
 
 typedef struct dlab_world {

@@ -290,7 +290,8 @@ static int simulate(dlab_hosted *h, hosted_run *run)
                                .begin = begin,
                                .on_output = on_output,
                                .after = after,
-                               .parks_timers = true };
+                               .parks_timers = true,
+                               .sparse_links = true };
     if (dlab_trial_run(&run->trial, ctx) == DLAB_OK) read_to_the_end(h, &run->trial.world);
     if (ctx->err.code == DLAB_OK) (void)dlab_hosted_propagate(h, finish(h, &run->trial.world));
     return dlab_trial_close(&run->trial, ctx->err.code);

@@ -137,7 +137,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_coordination_service_driver_output,
                          .on_event = dlab_coordination_service_driver_event,
                          .after = dlab_coordination_service_driver_after,
-                         .parks_timers = true };
+                         .parks_timers = true,
+                         .sparse_links = true };
     dlab_sampler hold;
     if (dlab_sampler_init_optional(&hold, &p->service.hold, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;

@@ -206,6 +206,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .after = dlab_paxos_driver_after,
                          .done = single ? dlab_paxos_driver_done : NULL,
                          .parks_timers = true,
+                         .sparse_links = true,
                          .patience = BALLOTS * ballot_time(p, ctx->pool),
                          .measured = dlab_paxos_driver_measured };
     if (p->paxos.lease > 0 && p->paxos.protocol == DLAB_PAXOS_MULTI)

@@ -187,6 +187,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .shake = live ? dlab_raft_driver_deafen : NULL,
                          .done = dlab_raft_driver_done,
                          .parks_timers = true,
+                         .sparse_links = true,
                          .patience = ELECTION_ROUNDS * election_round(p, ctx->pool) +
                                      transfer_time(p, &raft, ctx->pool),
                          .measured = dlab_raft_driver_measured };

@@ -201,6 +201,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                                           : NULL,
                          .done = dlab_causal_store_driver_recovered,
                          .parks_timers = true,
+                         .sparse_links = true,
                          .feeds_watch = true };
     driver.monitor = &trial.watch;
     int code = dlab_trial_run(&trial, ctx);

@@ -333,6 +333,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_event = dlab_multi_leader_store_monitor_event,
                          .heal = heal,
                          .parks_timers = !x.calm,
+                         .sparse_links = true,
                          .measured = dlab_multi_leader_store_monitor_measured };
     x.trial = &trial;
     int code = dlab_trial_run(&trial, ctx);

@@ -316,7 +316,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .on_output = dlab_multi_region_monitor_output,
         .on_event = dlab_multi_region_monitor_event,
         .after = dlab_recording(ctx) ? dlab_multi_region_monitor_show : NULL,
-        .parks_timers = true
+        .parks_timers = true,
+        .sparse_links = true
     };
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_multi_region_monitor_end(&x->monitor, &trial.world);

@@ -258,7 +258,8 @@ int dlab_region_outage_simulate(dlab_drill *drill)
                                      .arg = r,
                                      .on_output = on_output,
                                      .on_event = on_event,
-                                     .parks_timers = true };
+                                     .parks_timers = true,
+                                     .sparse_links = true };
     dlab_world w;
     if (dlab_world_open(&w, &setup, ctx) == DLAB_OK && begin(r, &w) == DLAB_OK)
         (void)dlab_world_run(&w, dlab_ns(drill->playbook->duration), false);
