@@ -20,6 +20,7 @@ OWN_WAYS = {
     "memory": r"madvise|sys/mman",
     "numerics": "lgamma_r",
     "lanes": "immintrin",
+    "lanes_two": "emmintrin",
 }
 ALSO_FINE = {"strnlen", "sincos", "stpcpy", "bcmp"}  # every system has the first; compilers write the others
 # Standard, but a long has 32 bits on Windows, and the others differ between systems or keep a state.

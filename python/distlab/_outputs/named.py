@@ -163,7 +163,10 @@ def of_sweep(sweep: StoredSweep, name: str) -> tuple[Part, str]:
         if metric not in usable or output == dotted.COMPONENTS:  # each component has its own metrics
             usable[metric] = _usable(model, name, output, sweep.tables, sweep._cells)
         kept = usable[metric]
-        table = _repeated_once(sweep, output) if kept is None else (*kept, sweep.tables[output]["row"])
+        if kept is None:
+            table = _repeated_once(sweep, output)
+        else:
+            table = (kept[0], kept[1], sweep.tables[output]["row"])
         known[name] = _part(model, name, output, keys, table, sweep.reps)
     return known[name], dotted.result(model, name).column.name
 
