@@ -13,7 +13,7 @@
 #define NO_ITEM DLAB_NO_ROW
 #define HOT static inline __attribute__((always_inline)) /* for functions that every item passes through */
 enum { BLOCK = 128 };
-enum { PLAIN_STAGES_MAX = 16 }; /* with more stages, the scheduler is quicker than a scan */
+enum { PLAIN_SCANNED_MAX = 16 }; /* with more stages, a tree is quicker than a scan */
 
 /* Kinds of events, in the order in which they happen within one instant. An event's node is its stage. */
 enum { EVENT_SERVED, EVENT_CREDIT, EVENT_DELIVERY, EVENT_FAULT, EVENT_HEAL, EVENT_ARRIVAL };
@@ -112,9 +112,12 @@ typedef struct flow {
     dlab_flow_control_total *totals;
     dlab_flow_control_interval *loads;
     dlab_intervals intervals;
-    bool plain; /* plain.c runs the pipeline, with the two members below */
+    bool plain; /* plain.c runs the pipeline, with the members below */
     line all_items;
-    plain_stage plain_stages[PLAIN_STAGES_MAX + 1];
+    plain_stage plain_stages[DLAB_FLOW_CONTROL_STAGES_MAX + 1];
+    unsigned leaves; /* of a tournament tree over the stages; 0: they are scanned */
+    uint16_t winners
+        [2 * DLAB_FLOW_CONTROL_STAGES_MAX]; /* by node of that tree: the stage below it that is due first */
 } flow;
 
 /* The number of servers that hold a finished item. For the source it is 1 if it holds any. */

@@ -189,7 +189,7 @@ def test_plain_stages_give_what_the_general_ones_do() -> None:
     for seed in range(150):
         stages = [
             {"service": rng.choice(laws), "buffer": rng.choice([0, 0, 1, 3, 64, None])}
-            for _ in range(rng.choice([1, 2, 3, 5, 16]))
+            for _ in range(rng.choice([1, 2, 3, 5, 16, 17, 33, 64]))
         ]
         how = {
             "per_stage": dl.table(stages),
