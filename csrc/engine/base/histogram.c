@@ -106,7 +106,7 @@ DLAB_LANE_CODE static bool record_in_lanes(dlab_histogram *h, const int64_t *val
 /* The same for n >= LAG values, a multiple of four. A value is squared as two halves of 26 bits. The counting
  * overlaps with the vector code, but lags behind it, so that no load waits for the address of an earlier
  * store. */
-DLAB_AVX2_CODE static bool record_in_fours(dlab_histogram *h, const int64_t *values, size_t n)
+DLAB_AVX2_CODE static bool record_avx2(dlab_histogram *h, const int64_t *values, size_t n)
 {
     _Alignas(32) uint64_t buckets[BLOCK_MAX];
     const dlab_four sub = (dlab_four)((dlab_four_reals){ 0 } + DLAB_HISTOGRAM_SUB);
@@ -187,7 +187,7 @@ DLAB_LOOP dlab_halves sum_halves(halves *s, const int64_t *values)
 }
 
 /* Record n >= LAG values, a multiple of four, in 32-bit lanes. If a value is outside 0 .. 2^31 - 1 (two
- * seconds in ns), it records nothing and returns false. The counting lags as in record_in_fours. */
+ * seconds in ns), it records nothing and returns false. The counting lags as in record_avx2. */
 static bool record_in_halves(dlab_histogram *h, const int64_t *values, size_t n)
 {
     if (h->count > 0 && (h->min < 0 || h->max > INT32_MAX)) return false;
@@ -284,7 +284,7 @@ static void record_block(dlab_histogram *h, const int64_t *values, size_t n)
 #if DLAB_LANES
     const int lanes = n >= LAG ? dlab_lane_count() : 0;
     const size_t whole = n - n % (lanes == DLAB_LANES ? DLAB_LANES : DLAB_FOUR);
-    if (lanes > 0 && (lanes == DLAB_LANES ? record_in_lanes : record_in_fours)(h, values, whole)) {
+    if (lanes > 0 && (lanes == DLAB_LANES ? record_in_lanes : record_avx2)(h, values, whole)) {
         values += whole;
         n -= whole;
     }

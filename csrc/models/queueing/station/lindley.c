@@ -113,8 +113,8 @@ static dlab_block_sums walk_plainly(const int64_t *gap, const int64_t *work, int
 #if DLAB_LANES
 /* Four jobs side by side, for a multiple of four: first S, then its lowest point. Two short loops keep more
  * steps in flight than a long one. S starts at 2^62, so its bits are those of a positive double. */
-DLAB_AVX2_CODE static dlab_block_sums lindley_in_fours(const int64_t *gap, const int64_t *work,
-                                                       int64_t backlog, int64_t *latency, int n)
+DLAB_AVX2_CODE static dlab_block_sums lindley_avx2(const int64_t *gap, const int64_t *work, int64_t backlog,
+                                                   int64_t *latency, int n)
 {
     const uint64_t origin = UINT64_C(1) << 62, first = origin + (uint64_t)backlog;
     dlab_four sum = dlab_four_of(first), lowest = dlab_four_of(origin);
@@ -150,7 +150,7 @@ static dlab_block_sums walk_in_fours(const int64_t *gap, const int64_t *work, in
                                      int64_t *latency, int n)
 {
     const int whole = n - n % DLAB_FOUR;
-    const dlab_block_sums s = lindley_in_fours(gap, work, backlog, latency, whole);
+    const dlab_block_sums s = lindley_avx2(gap, work, backlog, latency, whole);
     if (whole == n) return s;
     const dlab_block_sums rest =
         walk_plainly(gap + whole, work + whole, latency[whole - 1], latency + whole, n - whole);
