@@ -24,10 +24,13 @@ def reference() -> float:
 
 def show_waits(title: str, seconds: Mapping[str, float], goal: float | None, unit: str = "s") -> None:
     """Print the median, the slowest few and all that miss the goal (in `unit`: s or ms)."""
-    loop, scale = reference(), {"s": 1, "ms": 1e3}[unit]
+    loop, (scale, digits) = reference(), {"s": (1, 2), "ms": (1e3, 0)}[unit]
 
     def line(name: str, value: float, verdict: str = "") -> None:
-        print(f"{name:<{WIDTH}} {value / loop:7.2f}x {verdict:<20} {value * scale:.3g} {unit}", flush=True)
+        print(
+            f"{name:<{WIDTH}} {value / loop:7.2f}x {verdict:<20} {value * scale:.{digits}f} {unit}",
+            flush=True,
+        )
 
     worst, *rest = sorted(seconds, key=lambda name: -seconds[name])
     name = f"{title} in {unit}, the slowest of {len(seconds)} ({worst})"
