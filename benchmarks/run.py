@@ -38,8 +38,8 @@ import stage
 import staleness
 import startup
 import sweeps
-import systems
 import waiting
+import whole_systems
 
 BENCHMARKS = {
     "models": models.measure,
@@ -63,7 +63,7 @@ BENCHMARKS = {
     "raft": messages.raft,
     "service_graph": service_graph.measure,
     "sensitivity": sensitivity.measure,
-    "systems": systems.measure,
+    "systems": whole_systems.measure,
     "partitioned_log": partitioned_log.measure,
     "linearizability": checkers.linearizability,
     "isolation": checkers.isolation,

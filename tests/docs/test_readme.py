@@ -59,7 +59,8 @@ def test_the_figures_are_those_of_the_page_on_performance():
     part = text[text.index("## How fast") : text.index("## Where to go next")]
     figures = re.findall(r"([\d.]+) times", part)
     measured = (ROOT / "docs/performance.md").read_text()
-    assert figures and all(re.search(rf"\| {re.escape(f)} \|.*`(events|recursion)` \|", measured) for f in figures)
+    rows = [rf"\| {re.escape(figure)} \|.*`(events|recursion)` \|" for figure in figures]
+    assert rows and all(re.search(row, measured) for row in rows)
 
 
 def test_both_pages_list_every_guide_once_in_the_same_groups():
