@@ -80,6 +80,8 @@ static void pool_grew(worker *w)
             pool->capacity = MAPPED / pool->row_size;
         }
     }
+#else
+    (void)w;
 #endif
 }
 
