@@ -117,7 +117,7 @@ static inline uint32_t link_write(dlab_deadlines *d, const dlab_placed *write, u
     uint32_t behind = 0, more = 1;
     for (int k = 1; k <= AHEAD; k++) behind += more &= next[-k].urgency > urgency;
     next -= behind;
-    if (__builtin_expect(more, 0))
+    if (__builtin_expect(more != 0, 0))
         next = d->reads + DLAB_FIRST_WHERE(uint32_t, k, key->first, key->next, d->reads[k].urgency > urgency);
     return next[-1].due > urgency ? next[-1].due : urgency;
 }
