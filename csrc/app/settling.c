@@ -1,6 +1,6 @@
 /* See <distlab/settling.h>.
  *
- * * The difference between the start of a run and its rest has the mean 0 in a steady state. Its test over
+ * The difference between the start of a run and its rest has the mean 0 in a steady state. Its test over
  * the repetitions is that of Schruben, Singh and Tierney (Operations Research 31, 1983) with independent runs
  * in place of batches. The variance of that difference, against that of single values, tells how many
  * independent values a run is worth, like the split potential scale reduction of Gelman and others (Bayesian

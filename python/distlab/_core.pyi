@@ -350,7 +350,7 @@ def estimate_contrast(
     b: tuple[float, float, float],
     influence_b: NDArray[np.float64],
     paired: bool,
-    within: tuple[float, float],
+    within: tuple[float, float, int],
     confidence: float,
     /,
 ) -> Interval: ...

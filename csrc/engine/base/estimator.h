@@ -12,6 +12,10 @@
  * positive if the long tail is on this side. Call dlab_level_t first. */
 double dlab_skewed_factor(const dlab_level *level, double skewness);
 
+/* Whether most runs have the same value, and at most three have another. So few hits do not tell how large a
+ * hit can be. `den` can be NULL. */
+bool dlab_nearly_all_agree(const double *num, const double *den, size_t n);
+
 /* Keep an interval within least..most, if its estimate is. */
 static inline dlab_interval dlab_interval_cut(dlab_interval v, double least, double most)
 {

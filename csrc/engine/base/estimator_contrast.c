@@ -1,6 +1,6 @@
 /* The interval of the difference or the ratio of two estimates.
  *
- * * Both come from the limits of a sum b + c a. The difference has c = -1, and the interval of the ratio
+ * Both come from the limits of a sum b + c a. The difference has c = -1, and the interval of the ratio
  * holds each r for which that of b - r a holds 0 (Fieller, JRSS B 16, 1954). The sum gets Student's t
  * interval, paired or that of Welch, lengthened for its skewness. What the intervals of the sides have beyond
  * Student's, such as a bound or an open end, is added in squares (Zou and Donner, Statistics in Medicine 27,
@@ -23,6 +23,7 @@ typedef struct pair {
     bool paired, outcomes;
     double covariance, aab, abb; /* mixed moments */
     double correlation;
+    double apart; /* the share of pairs that may differ as independent runs do, though none of these has */
     dlab_level *level;
 } pair;
 
@@ -62,6 +63,17 @@ static void narrow_bound(moments *steady, const dlab_side *other, double confide
     if (steady->up > most) steady->up = most;
 }
 
+/* Common random numbers keep a pair together until a rare event strikes only one of its runs. Unless all
+ * pairs move the same way, such events can be most of the difference. */
+static bool all_move_alike(const dlab_side *a, const dlab_side *b)
+{
+    const double difference = b->interval.mean - a->interval.mean, sign = difference > 0 ? 1 : -1;
+    for (size_t i = 0; i < a->n; i++)
+        if (sign * (difference + b->influence[i] - a->influence[i]) <= DLAB_ROUNDING * fabs(a->interval.mean))
+            return false;
+    return true;
+}
+
 static pair pair_of(const dlab_side *a, const dlab_side *b, bool paired, const dlab_quantity_range *range,
                     dlab_level *level)
 {
@@ -86,6 +98,8 @@ static pair pair_of(const dlab_side *a, const dlab_side *b, bool paired, const d
     const double shared =
         p.outcomes && p.covariance > 0 ? fmax(p.covariance - second(0.5, p.a.n), 0) : p.covariance;
     p.correlation = both > 0 ? fmin(shared / both, 1) : 0;
+    if (p.paired && range->variation != DLAB_CANNOT_VARY && !all_move_alike(a, b))
+        p.apart = dlab_zero_bound(p.a.n, level->confidence);
     return p;
 }
 
@@ -98,6 +112,12 @@ static double error_of(const pair *p, double c)
 
 static double square(double x) { return x * x; }
 
+/* By how much the square of a margin exceeds that of `factor` standard errors. */
+static double excess(double margin, double factor, double variance)
+{
+    return fmax(square(margin) - square(factor) * variance, 0);
+}
+
 /* The distance from b + c a to its upper limit if `side` is 1, to its lower limit if it is -1. */
 static double reach(const pair *p, double c, double side)
 {
@@ -106,17 +126,21 @@ static double reach(const pair *p, double c, double side)
                  of_b = side > 0 ? b->up : b->down;
     const double along = c < 0 ? p->correlation : -p->correlation, se = error_of(p, c);
     if (p->outcomes) return sqrt(fmax(square(of_a) + square(of_b) - 2 * along * of_a * of_b, 0));
-    if (se == 0 && along > 0) return 0;
-    if (isinf(of_a) || isinf(of_b)) return INFINITY;
     const double va = c * c * a->variance, vb = b->variance;
+    const double unseen = p->apart * sqrt(a->n * fmax(va + vb - se * se, 0));
+    if (se == 0 && along > 0) return unseen;
+    if (isinf(of_a) || isinf(of_b)) return INFINITY;
     const double welch = square(va + vb) / (square(va) / (a->n - 1) + square(vb) / (b->n - 1));
     const double t = dlab_level_t(p->level, p->paired || !(welch > 0) ? fmin(a->n, b->n) - 1 : welch);
     const double cubes = b->cubes + c * (3 * p->abb + c * (3 * p->aab + c * a->cubes));
     /* One run alone gives a skewness of 1; more is rounding. */
     const double skewed =
         se > 0 ? se * dlab_skewed_factor(p->level, fmin(side * cubes / (se * se * se), 1)) : 0;
-    const double more = fmax(square(of_a) - square(a->t) * va, 0) + fmax(square(of_b) - square(b->t) * vb, 0);
-    return fmax(skewed, sqrt(square(t * se) + (1 - fmax(along, 0)) * more));
+    const double more = excess(of_a, a->t, va) + excess(of_b, b->t, vb);
+    /* What no skewness explains, such as the width of a bucket, is no scatter that the pairs could share. */
+    const double most = dlab_skewed_factor(p->level, 1);
+    const double own = fmax((1 - fmax(along, 0)) * more, excess(of_a, most, va) + excess(of_b, most, vb));
+    return sqrt(square(unseen) + fmax(square(skewed), square(t * se) + own));
 }
 
 /* An interval without limits. Returns whether the sides have the limits to give it some. */

@@ -83,6 +83,28 @@ static double margin(double se, double skewness, double ahead, double behind, co
     return fmin(found, ahead - gamma_limit(ahead, se, level));
 }
 
+static bool agree(double a, double b) { return fabs(a - b) <= DLAB_ROUNDING * fabs(b); }
+
+/* The common value is found by the majority vote of Boyer and Moore. */
+bool dlab_nearly_all_agree(const double *num, const double *den, size_t n)
+{
+    enum { FEW = 3 };
+    double common = NAN;
+    size_t lead = 0, same = 0, other = 0;
+    for (size_t i = 0; i < n; i++) {
+        const double value = den != NULL ? num[i] / den[i] : num[i];
+        if (isnan(value)) continue;
+        if (lead == 0) common = value;
+        lead = agree(value, common) ? lead + 1 : lead - 1;
+    }
+    for (size_t i = 0; i < n; i++) {
+        const double value = den != NULL ? num[i] / den[i] : num[i];
+        if (agree(value, common)) same++;
+        else if (!isnan(value)) other++;
+    }
+    return other <= FEW && same > other;
+}
+
 dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
                                  const dlab_quantity_range *range, dlab_level *level, double *influence)
 {
@@ -121,6 +143,8 @@ dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
     const double skewness = n > 2 ? cubes / (count * (count - 1) * (count - 2)) / (v.se * v.se * v.se) : 0;
     v.low = v.mean - margin(v.se, -skewness, above, below, level);
     v.high = v.mean + margin(v.se, skewness, below, above, level);
-    if (dlab_misses_an_upset(range)) v = allow_for_others(v, runs, range, level->confidence);
+    if (dlab_misses_an_upset(range) ||
+        (range->variation == DLAB_RANDOM_FAULTS && dlab_nearly_all_agree(num, den, n)))
+        v = allow_for_others(v, runs, range, level->confidence);
     return dlab_interval_cut(v, range->min, range->max);
 }

@@ -1,6 +1,6 @@
 /* The interval of a quantile of merged runs.
  *
- * * Values within a run depend on each other: slow requests come in bursts. So each run is one observation of
+ * Values within a run depend on each other: slow requests come in bursts. So each run is one observation of
  * the share of values beyond the quantile (Woodruff, JASA 47, 1952), and the variance of that share tells how
  * many independent values the runs are worth (Korn and Graubard, Survey Methodology 24, 1998). The limits are
  * the order statistics that enclose the quantile of so many values. With too few of them on one side, that
@@ -56,6 +56,12 @@ static bool all_alike(const dlab_merged_runs *m)
     return true;
 }
 
+static bool nearly_all_alike(const dlab_merged_runs *m, double *scratch)
+{
+    for (size_t i = 0; i < m->n; i++) scratch[i] = dlab_histogram_sum(&m->runs[i]) / (double)m->runs[i].count;
+    return dlab_nearly_all_agree(scratch, NULL, m->n);
+}
+
 /* Far from the quantile, the values can come from fewer runs than near it. So move a limit on until the runs
  * also show that less than the share `expected` lies beyond the limit itself (Francisco and Fuller, Annals of
  * Statistics 19, 1991). `beyond` and the result are the share that does; `side` is 1 for the upper limit. */
@@ -76,8 +82,8 @@ static double confirmed(const dlab_merged_runs *m, double beyond, double expecte
     return beyond;
 }
 
-/* The value at the level q. Where a bucket holds many of all values, they may well be equal, and
- * interpolation says nothing: the limit is then the end of the bucket on this side. */
+/* The value at the level q. Where a bucket holds many of all values, or as many as lie beyond q, they
+ * may well be equal, and interpolation says nothing: the limit is then the bucket's end on this side. */
 static double limit_at(const dlab_merged_runs *m, double q, double side)
 {
     const double x = dlab_histogram_quantile(m->all, m->all_cells, fmin(fmax(q, 0), 1));
@@ -86,7 +92,7 @@ static double limit_at(const dlab_merged_runs *m, double q, double side)
                  last = (double)dlab_histogram_edge(bucket + 1) - 1;
     const double share =
         dlab_histogram_cdf(m->all, m->all_cells, last) - dlab_histogram_cdf(m->all, m->all_cells, first - 1);
-    return m->scale * (x > 0 && share > 0.05 ? (side > 0 ? last : first) : x);
+    return m->scale * (x > 0 && share > fmin(0.05, 1 - q) ? (side > 0 ? last : first) : x);
 }
 
 dlab_interval dlab_estimate_quantile(const dlab_merged_runs *m, double q, const dlab_quantity_range *range,
@@ -104,20 +110,29 @@ dlab_interval dlab_estimate_quantile(const dlab_merged_runs *m, double q, const 
     if (alike && !dlab_may_differ(m->scale * (double)m->all->max, range))
         return (dlab_interval){ v.mean, v.mean, v.mean, 0, v.n };
 
+    const bool faults = range->variation == DLAB_RANDOM_FAULTS;
+    const bool one_value_each = alike || runs < 2 || (faults && nearly_all_alike(m, influence));
+
     /* Many values can equal the quantile, so the runs are compared on both sides of it. */
     const tail from = tail_above(m, ceil(x) - 1, influence);
     const tail beyond = x == floor(x) ? tail_above(m, x, influence) : from;
     const double t = dlab_level_t(level, fmax(runs - 1, 1)), z = level->z;
     double size = fmin(worth(from, total), worth(beyond, total));
-    size = alike || runs < 2 ? runs : size * z * z / (t * t);
-    const double unseen = dlab_misses_an_upset(range) ? dlab_zero_bound(runs, level->confidence) : 0;
+    size = one_value_each ? runs : size * z * z / (t * t);
+
+    /* Some runs can be of a kind that none of these has been. After an upset, all their values can lie beyond
+     * either limit. After worse faults, as many can lie above as the worst of these runs adds to the tail. */
+    const double others = dlab_zero_bound(runs, level->confidence);
+    const double unseen = dlab_misses_an_upset(range) ? others : 0;
+    double worse = unseen;
+    for (size_t i = 0; i < m->n && faults && !one_value_each; i++) worse = fmax(worse, others * influence[i]);
     const double below = confirmed(m, least_beyond(size, q, z), q, -1, level, influence);
     const double above = confirmed(m, least_beyond(size, 1 - q, z), 1 - q, 1, level, influence);
     const double low = dlab_histogram_quantile(m->all, m->all_cells, fmax(below, 0));
     const double high = dlab_histogram_quantile(m->all, m->all_cells, fmin(1 - above, 1));
     v.se = m->scale * (high - low) / (2 * t);
     v.low = below > unseen ? fmin(limit_at(m, below - unseen, -1), v.mean) : -INFINITY;
-    v.high = above > unseen ? fmax(limit_at(m, 1 - above + unseen + 0.5 / total, 1), v.mean) : INFINITY;
+    v.high = above > worse ? fmax(limit_at(m, 1 - above + worse + 0.5 / total, 1), v.mean) : INFINITY;
 
     /* The influence of a run is in proportion to its share of the tail. */
     (void)tail_above(m, beyond.variance > 1e-30 ? x : ceil(x) - 1, influence);

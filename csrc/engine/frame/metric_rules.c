@@ -33,12 +33,40 @@ static bool is_exact(const dlab_model *model, const void *params)
                             dlab_field_number(method.field, (const char *)params + method.base) == choice);
 }
 
+/* By the vocabulary, these names are rates of random faults, also with a prefix such as `broker_`. */
+static bool is_fault_rate(const dlab_field *f)
+{
+    static const char *const rates[] = { "crash_rate", "pause_rate", "partition_rate", "cut_rate", NULL };
+    for (const char *const *rate = rates; *rate != NULL && f->type == DLAB_DOUBLE; rate++)
+        if (strstr(f->name, *rate) != NULL) return true;
+    return false;
+}
+
+/* Does chance decide when faults happen, or which node they strike? `fields` lie at `base` in the row.
+ * Without a row: can it? */
+static bool has_random_faults(const dlab_model *model, const dlab_field *fields, size_t base,
+                              const char *params, const dlab_pool *pool)
+{
+    static const dlab_when plan =
+        DLAB_WHEN("faults", "faults.rate or faults.duration varies or faults.target = random");
+    for (const dlab_field *f = fields; f->name != NULL; f++) {
+        if (f->type == DLAB_COMPONENT && has_random_faults(model, f->fields, base + f->offset, params, pool))
+            return true;
+        if (is_fault_rate(f) && (params == NULL || dlab_field_number(f, params + base) > 0)) return true;
+        if (f->type == DLAB_TABLE && strcmp(f->name, plan.names) == 0 &&
+            (params == NULL || holds(model, &plan, params, pool)))
+            return true;
+    }
+    return false;
+}
+
 bool dlab_metric_has_rule(const dlab_model *model, const char *metric)
 {
     int choice;
     for (const dlab_when *row = model->varying; row != NULL && row->names != NULL; row++)
         if (dlab_when_is_about(row, metric)) return true;
-    return model->exact || model->upsets != NULL || exact_method(model, &choice).field != NULL;
+    return model->exact || model->upsets != NULL || exact_method(model, &choice).field != NULL ||
+           has_random_faults(model, model->params, 0, NULL, NULL);
 }
 
 static bool is_ever_counted(const dlab_field *count, const char *runs, size_t n, size_t size)
@@ -81,7 +109,10 @@ dlab_variation dlab_metric_variation(const dlab_model *model, const char *metric
     for (const dlab_when *row = model->varying; row != NULL && row->names != NULL; row++)
         if (found != DLAB_CANNOT_VARY && dlab_when_is_about(row, metric))
             found = holds(model, row, params, pool) ? DLAB_VARIES : DLAB_CANNOT_VARY;
-    if (!missed || found == DLAB_CANNOT_VARY) return found;
+    if (found == DLAB_CANNOT_VARY) return found;
+    if (has_random_faults(model, model->params, 0, params, pool))
+        return missed ? DLAB_CAN_BE_UPSET : DLAB_RANDOM_FAULTS;
+    if (!missed) return found;
     return found == DLAB_VARIES ? DLAB_CAN_BE_UPSET : DLAB_MAY_BE_UPSET;
 }
 

@@ -2,7 +2,7 @@
  * quantiles of merged histograms, and differences and ratios of two of these. Each aims to hold the true
  * value at least as often as its confidence says, also if the runs are few, skewed or dependent within.
  *
- * * A limit that the runs do not determine is the end of the range, which can be infinite. With fewer than
+ * A limit that the runs do not determine is the end of the range, which can be infinite. With fewer than
  * two runs, both limits are NaN. The methods and their measured coverage are in docs/intervals.md. */
 #ifndef DISTLAB_ESTIMATOR_H
 #define DISTLAB_ESTIMATOR_H
@@ -25,7 +25,8 @@ typedef enum dlab_variation {
     DLAB_VARIES,
     DLAB_CANNOT_VARY,
     DLAB_MAY_BE_UPSET, /* the first two, if the runs have all missed an event that changes a whole run */
-    DLAB_CAN_BE_UPSET
+    DLAB_CAN_BE_UPSET,
+    DLAB_RANDOM_FAULTS /* it varies, and a rare run can meet worse faults than all of these */
 } dlab_variation;
 
 /* What is known of a quantity before it is measured. */
@@ -63,7 +64,8 @@ typedef struct dlab_side {
 } dlab_side;
 
 /* The difference b - a, and the ratio b / a. `paired`: run i of both has the same random numbers. That is
- * used only if the same runs are missing on both sides. */
+ * used only if the same runs are missing on both sides. Pairs that are all equal give a bound, unless the
+ * range says DLAB_CANNOT_VARY. */
 dlab_interval dlab_estimate_difference(const dlab_side *a, const dlab_side *b, bool paired,
                                        const dlab_quantity_range *range, dlab_level *level);
 dlab_interval dlab_estimate_ratio(const dlab_side *a, const dlab_side *b, bool paired,

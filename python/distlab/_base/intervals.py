@@ -14,6 +14,7 @@ from distlab._base.descriptors import Field
 UNBOUNDED = 1e15  # the end of a metric's range counts as infinite from here on
 EXTREMES = ("maximum", "minimum")  # the kinds of column that are about the runs that were made
 VARIATIONS = {None: 0, True: 1, False: 2}  # dlab_variation
+MISSES_AN_UPSET, RANDOM_FAULTS = (3, 4), 5  # its other values
 
 
 class Interval(NamedTuple):
@@ -91,7 +92,8 @@ def between(
     For maxima, the interval of the runs' maxima is stretched to hold the result of the largest values seen.
     """
     sides = (a.interval, a.influence, b.interval, b.influence)
-    found = Interval(*_core.estimate_contrast(what == "ratio", *sides, paired, within[:2], confidence))
+    about = (within.low, within.high, VARIATIONS[within.varies])
+    found = Interval(*_core.estimate_contrast(what == "ratio", *sides, paired, about, confidence))
     with np.errstate(divide="ignore", invalid="ignore"):
         value = float(np.divide(b.value, a.value) if what == "ratio" else np.subtract(b.value, a.value))
     return found._replace(mean=value, low=min(found.low, value), high=max(found.high, value))  # NaN stays

@@ -12,16 +12,15 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import dotted, omitted, units
+from distlab._base import omitted, units
 from distlab._base.aliases import Array
-from distlab._base.intervals import EXTREMES
+from distlab._base.intervals import EXTREMES, MISSES_AN_UPSET, RANDOM_FAULTS
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column
     from distlab._base.protocols import SweepLike
 
 FEW_VALUES = 10  # beyond a quantile: with more, their dependence is why it has no limit
-MISSES_AN_UPSET = 3  # the first dlab_variation that says so
 POINTS_MAX = 32  # whose reasons a remark looks at
 NAMED_MAX = 3  # columns in one sentence
 EXTREME_WORDS = {"maximum": "largest", "minimum": "smallest"}
@@ -50,19 +49,13 @@ def other_runs(runs: float, confidence: float) -> float:
     return -math.expm1(math.log1p(-confidence) / runs)
 
 
-def _misses_an_upset(sweep: SweepLike, column: Column, point: int) -> bool:
-    if dotted.is_dotted(column.name):
-        return False
-    k = sweep.model.columns.names.index(column.name)
-    return bool(sweep._variations(k, k + 1, np.s_[point : point + 1]).max() >= MISSES_AN_UPSET)
-
-
 def _reason(sweep: SweepLike, column: Column, point: int, stats: Mapping[str, Array]) -> Reason:
     runs, se = int(stats["n"].flat[point]), stats["se"].flat[point]
     agree = Reason("agree", f"all {runs} runs agree, which does not tell how far a rare run is off")
     if column.kind != "quantile" or column.q is None:
         return agree if se == 0 else Reason("unmeasured", "too few runs have measured it; raise reps")
-    if _misses_an_upset(sweep, column, point) and 1 - column.q < 2 * other_runs(runs, sweep.confidence):
+    variation = sweep._variation(column.name, np.s_[point : point + 1]).item()
+    if variation in MISSES_AN_UPSET and 1 - column.q < 2 * other_runs(runs, sweep.confidence):
         event = "a rare event that changes a whole run, such as a crash"
         return Reason("upset", f"none of the {runs} runs has met {event}; raise reps")
     counts = sweep.histogram(column.name.rpartition("_")[0], point)[1]
@@ -132,6 +125,17 @@ def agreement_sentence(runs: int, confidence: float) -> str:
     return f"Where all {runs} runs agree, up to {share} of further runs may still differ."
 
 
+def has_random_faults(sweep: SweepLike, name: str) -> bool:
+    """Whether a column depends on random faults at any point."""
+    return bool((sweep._variation(name) == RANDOM_FAULTS).any())
+
+
+def _faults_sentence(runs: int, confidence: float) -> str:
+    """No interval can allow for a rare run of any size, and random faults make such runs."""
+    share = omitted.percent(other_runs(runs, confidence))
+    return f"Faults strike at random: up to {share} of further runs may be hit harder than these {runs}."
+
+
 def extreme_notes(sweep: SweepLike, columns: Sequence[Column]) -> list[str]:
     """For the footnote of a plot: "latency_max: the largest value in 20 runs"."""
     return [f"{c.name}: {extreme_words(c, sweep.reps)}" for c in columns if is_extreme(sweep, c)]
@@ -185,4 +189,6 @@ def remarks(sweep: SweepLike, names: Sequence[str], points: Sequence[int] | None
             extremes.setdefault(column.kind, []).append(column)
     lines = _why_open(sweep, [column.name for column in columns])
     lines += [agreement_sentence(min(agreeing), sweep.confidence)] if agreeing else []
+    if any(has_random_faults(sweep, column.name) for column in columns):
+        lines.append(_faults_sentence(sweep.reps, sweep.confidence))
     return lines + [extreme_sentence(some, sweep.reps) for some in extremes.values()]

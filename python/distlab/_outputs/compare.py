@@ -43,6 +43,7 @@ class Comparison(Stored):
 
     _trials: frozenset[str] = frozenset()  # ratios that count at most one case in each run
     _sweeps: tuple = ()  # those that were compared; not in pickles
+    _random_faults = False
     _kept: dict | None = None  # in a pickle instead: what `_estimates` gives for each column
 
     def __init__(self, model, over, baseline, labels, dims, coords, about, a, b, points, paired, confidence,
@@ -126,6 +127,7 @@ class Comparison(Stored):
 
     def _of(self, *sweeps):
         self._sweeps = sweeps
+        self._random_faults = any(limits.has_random_faults(one, self.model.main_column) for one in sweeps)
         return self
 
     def differs(self, column):
@@ -158,19 +160,33 @@ class Comparison(Stored):
             return self._sides(name, lambda sweep, _: merged.sides(sweep, name, self.confidence))
         return (self._kept or {}).get(name)
 
+    def _unchanged(self) -> np.ndarray:
+        """Where a variant has changed no column of any run, and no random fault could: shape ``shape``."""
+        if "unchanged" not in self._cache:
+            same = np.full(self.shape, self.paired and not self._random_faults)
+            for name in self._a.dtype.names:
+                if not same.any():
+                    break
+                a, b = self._a[name], self._b[name]
+                same &= ((a == b) | (np.isnan(a) & np.isnan(b))).all(axis=-1)
+            self._cache["unchanged"] = same
+        return self._cache["unchanged"]
+
     def _intervals(self, what, name, point):
         """Mean, low, high, se and n: shape (*shape, 5)."""
         estimates = self._estimates(name)
         a, b = estimates or (self._a[name], self._b[name])
         a = np.broadcast_to(a, (*self.shape, a.shape[-1])).reshape(-1, a.shape[-1])
         within = self.model._range(name)
-        how = (within._replace(outcome=within.outcome or name in self._trials), self.confidence)
-        out = [
-            intervals.between(what, intervals.Side.of(x), intervals.Side.of(y), *how, paired=self.paired)
-            if estimates
-            else intervals.contrast(what, x, y, *how, paired=self.paired, point=at)
-            for x, y, at in zip(a, b.reshape(-1, b.shape[-1]), point.reshape(-1).tolist(), strict=True)
-        ]
+        within = within._replace(outcome=within.outcome or name in self._trials)
+        out, level, points = [], self.confidence, point.reshape(-1).tolist()
+        for x, y, at, same in zip(a, b.reshape(-1, b.shape[-1]), points, self._unchanged().flat, strict=True):
+            if estimates:
+                sides = intervals.Side.of(x), intervals.Side.of(y)
+                about = within._replace(varies=False) if same else within
+                out.append(intervals.between(what, *sides, about, level, paired=self.paired))
+            else:
+                out.append(intervals.contrast(what, x, y, within, level, paired=self.paired, point=at))
         return np.array(out, np.float64).reshape(*self.shape, len(STATS))
 
     def table(self, column=None):

@@ -90,17 +90,17 @@ def singles(sweep: StoredSweep, name: str) -> np.ndarray:
 
 def growing(sweep: StoredSweep, name: str, point: int, counts: Sequence[int]) -> np.ndarray:
     """The STATS of a column at one point over its first n repetitions, for each n in counts."""
+    varies = np.repeat(variation(sweep, name, np.s_[point : point + 1]), len(counts))
     if dotted.is_dotted(name):
         from distlab._outputs import named
 
         own, key = named.of_sweep(sweep, name)
-        return own.growing(key, point, counts, sweep.confidence)
+        return own.growing(key, point, counts, sweep.confidence, varies)
     good = point * sweep.reps + np.flatnonzero(~sweep._mask[point])
     firsts = [good[:n] for n in counts]
     index, offsets = np.concatenate(firsts), np.cumsum([0, *map(len, firsts)])
     rows, k = sweep._metrics.reshape(-1), sweep.model.columns.names.index(name)
-    varies = _variations(sweep, k, k + 1, np.s_[point : point + 1])
-    how = (sweep.confidence, None, k, 1, np.repeat(varies, len(counts)))
+    how = (sweep.confidence, None, k, 1, varies)
     return _core.merge(sweep.model.name, rows, sweep._buckets, index, offsets, *how)[:, 0]
 
 
@@ -155,6 +155,15 @@ def _variations(sweep: StoredSweep, first: int, end: int, points: slice = np.s_[
     return _core.variations(sweep.model.name, rows, sweep._pool, metrics, first, end - first)
 
 
+def variation(sweep: StoredSweep, name: str, points: slice = np.s_[:]) -> Array:
+    """The same for one column. That of a service has no rule of its own, but shares the random faults."""
+    k = sweep.model.columns.names.index(sweep.model.main_column if dotted.is_dotted(name) else name)
+    found = _variations(sweep, k, k + 1, points)[:, 0]
+    if dotted.is_dotted(name):
+        found[found != intervals.RANDOM_FAULTS] = intervals.VARIATIONS[None]
+    return found
+
+
 def _one(
     sweep: StoredSweep, name: str, confidence: float, per_run: bool, influence: Array | None = None
 ) -> np.ndarray:
@@ -163,7 +172,9 @@ def _one(
         from distlab._outputs import named
 
         rows, key = named.of_sweep(sweep, name)
-        return rows.merged(key, confidence, per_run=per_run, influence=influence)
+        return rows.merged(
+            key, confidence, varies=variation(sweep, name), per_run=per_run, influence=influence
+        )
     k = sweep.model.columns.names.index(name)
     return _merge(sweep, k, k + 1, confidence, per_run, influence)[0]
 

@@ -49,16 +49,16 @@ class Part:
 
     def merged(
         self, column: str, confidence: float, groups: tuple[Array, Array] | None = None, *,
-        per_run: bool = False, influence: Array | None = None,
+        varies: Array | None = None, per_run: bool = False, influence: Array | None = None,
     ) -> np.ndarray:  # fmt: skip
         """Mean, low, high, se and n of a column at each point, or for the groups (index, offsets) of rows.
 
-        `influence` receives that of each run.
+        `varies` is the dlab_variation of each group. `influence` receives that of each run.
         """
         index, offsets = groups or (self.index, self.offsets)
         names = _core.columns(self.model.name, self.rows[:0], self.buckets, self.output).dtype.names or ()
         effects = None if influence is None else np.zeros(len(index))
-        how = (confidence, self.output, names.index(column), 1, None, per_run, effects)
+        how = (confidence, self.output, names.index(column), 1, varies, per_run, effects)
         out = _core.merge(self.model.name, self.rows, self.buckets, index, offsets, *how)[:, 0]
         if influence is not None:
             influence[self.runs] = effects
@@ -67,10 +67,13 @@ class Part:
             out[:, 1:4] = np.nan
         return out
 
-    def growing(self, column: str, point: int, counts: Sequence[int], confidence: float) -> np.ndarray:
+    def growing(
+        self, column: str, point: int, counts: Sequence[int], confidence: float, varies: Array
+    ) -> np.ndarray:
         """The same over the first n repetitions of one point, for each n in counts."""
         firsts = [self.index[self.offsets[point] : self.offsets[point + 1]][:n] for n in counts]
-        return self.merged(column, confidence, (np.concatenate(firsts), np.cumsum([0, *map(len, firsts)])))
+        groups = np.concatenate(firsts), np.cumsum([0, *map(len, firsts)])
+        return self.merged(column, confidence, groups, varies=varies)
 
     def histograms(self, metric: str) -> tuple[Array, Array, str, Array, Array, str | None, str]:
         """Where a histogram lies; see `merged.histograms`."""

@@ -257,7 +257,7 @@ class Sweep(Stored):
         rows, cells, name, index, offsets, output, model = merged.histograms(self, metric)
         return _core.buckets(model, rows, cells, name, index[offsets[p] : offsets[p + 1]], output)
 
-    _singles, _growing, _variations = merged.singles, merged.growing, merged._variations
+    _singles, _growing, _variation = merged.singles, merged.growing, merged.variation
 
     def theory(self, column):
         """The closed form of a column in the shape ``shape``: NaN where it does not hold.

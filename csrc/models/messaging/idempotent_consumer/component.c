@@ -4,7 +4,7 @@
  * count all deliveries, including those of the warm-up. Crashes of the fault plan always interrupt,
  * whatever crashes_max says.
  *
- * * With callees, a step that would change the balance makes a call first, and is taken when that call
+ * With callees, a step that would change the balance makes a call first, and is taken when that call
  * succeeds. The two are atomic: a crash in between is noticed only before the next step. A failed call is
  * like a crash before the step, although it may have taken effect at the callees. An operation that reads
  * the account locks it for the time of the call. */

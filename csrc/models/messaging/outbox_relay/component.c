@@ -2,12 +2,12 @@
  * so a writer that publishes afterwards can lose an acknowledged write. A caller's retry is a new change.
  * The metrics count all changes, including those of the warm-up.
  *
- * * With callees, each event is published by a call, and a failed call is a failed publish. A relay makes
+ * With callees, each event is published by a call, and a failed call is a failed publish. A relay makes
  * the calls of a batch in order: as many at once as the row has workers, but only one for each key. After
  * a failure it waits for retry_delay and sends what is not confirmed. The model's broker and sink then
  * only mirror the confirmed calls; they take no time and have no faults.
  *
- * * Without callees, a write takes effect when the sink first applies it, and again if the sink appends a
+ * Without callees, a write takes effect when the sink first applies it, and again if the sink appends a
  * copy. */
 #include "engine/containers/ahead.h"
 #include "engine/containers/pool.h"

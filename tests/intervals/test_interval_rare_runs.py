@@ -1,0 +1,65 @@
+"""Intervals allow for a kind of run that 20 repetitions often miss. The witness is a large population."""
+
+import covering
+import numpy as np
+import pytest
+
+import distlab as dl
+from distlab._base import intervals
+
+CALL = {"threads": 1, "progress": False}
+
+
+@pytest.mark.parametrize(
+    "model, columns",
+    [
+        ("consensus.leader_election", ["churn", "downtime_p99"]),  # most runs agree
+        ("transactions.saga", ["latency_p999"]),  # a few runs make the tail
+        ("replication.leaderless_quorum_kv", ["read_latency_p999"]),  # the tail lies in one bucket
+    ],
+)
+def test_columns_that_rare_crashes_decide_are_covered(model, columns):
+    population = covering.quietly(model, reps=200, seed=1, faults=covering.crashes(model))
+    sweeps = covering.drawn(population, np.random.default_rng(1).integers(0, 200, (100, covering.REPS)))
+    for name in columns:
+        assert covering.judged(model, name, "", sweeps.stats(name), population[name]).coverage >= 0.9, name
+
+
+def test_pairs_that_seldom_come_apart_are_covered():
+    rng, held = np.random.default_rng(1), []
+    for _ in range(400):
+        a = rng.normal(10, 1, 20)
+        b = np.where(rng.random(20) < 0.05, rng.normal(11, 1, 20), a)
+        found = intervals.contrast("difference", a, b, intervals.Range(), 0.95)
+        held.append(found.low <= 0.05 <= found.high)
+    assert np.mean(held) >= 0.95
+
+
+def test_a_shift_of_all_pairs_stays_sharp():
+    a = np.random.default_rng(1).normal(10, 1, 20)
+    found = intervals.contrast("difference", a, a + 0.001, intervals.Range(), 0.95)
+    assert found[:3] == pytest.approx([0.001] * 3)
+
+
+def test_a_fault_that_chance_skipped_gives_a_bound_and_a_remark():
+    calm, struck = (
+        dl.sweep("queueing.station", arrival_rate=50, jobs=2000, **plan, **CALL)
+        for plan in ({}, {"faults": "kind=crash, target=random, rate=1e-6, duration=1s"})
+    )
+    found = dl.compare(calm, struck).difference("latency_mean")
+    assert found["low"] < found["mean"] == 0 < found["high"]
+    said = "up to 14 % of further runs may be hit harder"
+    assert said in struck.summary() and said not in calm.summary()
+
+
+def test_a_service_shares_the_random_faults_of_its_system():
+    plan = "kind=pause, node=db, rate=0.05, duration=1s"
+    graph = dl.sweep("services.graph", topology="name=db", jobs=2000, faults=plan, keep="services", **CALL)
+    for part in ("p90", "p99"):
+        assert graph.ci(f"db.latency_{part}") == pytest.approx(graph.ci(f"latency_{part}"), rel=0.01)
+
+
+@pytest.mark.parametrize("rate", ["crash_rate", "broker_crash_rate"])
+def test_a_rate_of_faults_counts_as_a_random_plan(rate):
+    sweep = covering.quietly("messaging.queue", reps=2, **{rate: [0, 0.01]})
+    assert (sweep._variation("wait_mean") == intervals.RANDOM_FAULTS).tolist() == [False, True]
