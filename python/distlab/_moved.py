@@ -112,6 +112,12 @@ HOMES = {
     "_studies.whatif_page": ["_studies.whatif.page"],
     "_studies.whatif_plot": ["_studies.whatif.plot"],
     "_studies.whatif_services": ["_studies.whatif.service_results"],
+    "_base.tables": ["_readers.tables"],
+    "_base.header": ["_readers.header"],
+    "_base.records": ["_readers.records"],
+    "_base.lines": ["_readers.lines"],
+    "_base.decimals": ["_readers.decimals"],
+    "_base.properties": ["_readers.properties"],
 }
 
 RENAMED = {

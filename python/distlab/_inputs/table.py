@@ -145,7 +145,7 @@ def table(rows: Any, /, *, label: str | None = None) -> Table:
         same.label = label or rows.label
         return same
     if _is_csv(rows):
-        from distlab._base.records import read
+        from distlab._readers.records import read
 
         found = read(rows, ROWS_MAX)
         plain = table(found.columns)

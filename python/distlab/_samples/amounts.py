@@ -12,7 +12,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import short
-from distlab._base.decimals import Numbers, is_number
+from distlab._readers.decimals import Numbers, is_number
 from distlab._samples import percentiles
 
 BLANK = re.compile(r"[-–—?]*|n/?a|n\.a\.|#n/a|<na>|nan|nat|null|none|#div/0!", re.IGNORECASE)

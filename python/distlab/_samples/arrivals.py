@@ -12,12 +12,13 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import header, units
+from distlab._base import units
 from distlab._base.checks import short, warn
-from distlab._base.decimals import is_number
 from distlab._base.doubts import doubt
 from distlab._base.files import LEGACY
 from distlab._inputs.table import ROWS_MAX, Table
+from distlab._readers import header
+from distlab._readers.decimals import is_number
 from distlab._samples import log_fields, timestamps
 from distlab._samples.logs import Column, Log, LogTable, open_log, plural
 from distlab._samples.timestamps import NS, Times

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import tables
 from distlab._base.checks import integer, short, warn
 from distlab._inputs.distribution import (
     _EMPIRICAL,
@@ -24,6 +23,7 @@ from distlab._inputs.distribution import (
     _numbers,
     _shifted,
 )
+from distlab._readers import tables
 from distlab._samples import measured
 
 if TYPE_CHECKING:

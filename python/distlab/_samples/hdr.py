@@ -31,7 +31,7 @@ from distlab._base.aliases import IntArray
 from distlab._base.checks import short
 from distlab._base.doubts import doubt
 from distlab._base.files import COLOURS, LEGACY, open_text
-from distlab._base.header import EmptyError
+from distlab._readers.header import EmptyError
 from distlab._samples import percentiles
 from distlab._samples.measured import Bins, unit_of
 

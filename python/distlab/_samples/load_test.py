@@ -8,11 +8,11 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from distlab._base import tables
 from distlab._base.aliases import Array
 from distlab._base.checks import short, warn
-from distlab._base.decimals import is_number
-from distlab._base.header import position
+from distlab._readers import tables
+from distlab._readers.decimals import is_number
+from distlab._readers.header import position
 
 ROWS_MAX = 1_000_000
 ROLES = ("nodes", "throughput")

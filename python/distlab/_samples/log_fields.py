@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterable, Sequence
 from itertools import pairwise
 
 from distlab._base.checks import short, warn
-from distlab._base.decimals import is_number
 from distlab._base.doubts import doubt
+from distlab._readers.decimals import is_number
 from distlab._samples import timestamps
 from distlab._samples.logs import UNIT, Column, Log
 from distlab._samples.timestamps import Cell, Times

@@ -15,12 +15,12 @@ from contextlib import contextmanager
 from itertools import chain, islice, repeat
 from typing import Any
 
-from distlab._base import header, tables
 from distlab._base.checks import short, suggestion, warn
 from distlab._base.doubts import doubt
 from distlab._base.files import COLOURS, open_text
-from distlab._base.lines import with_tabs
 from distlab._inputs.table import Table
+from distlab._readers import header, tables
+from distlab._readers.lines import with_tabs
 
 HEAD = 1000  # lines in which format and fields are recognised
 SHOWN = 3  # numbers of lines in a warning

@@ -18,7 +18,7 @@ import numpy as np
 
 from distlab._base.checks import nearest, short, warn
 from distlab._base.doubts import doubt
-from distlab._base.header import EmptyError
+from distlab._readers.header import EmptyError
 from distlab._samples import percentiles
 from distlab._samples.exposition import Exposition
 from distlab._samples.measured import Bins, unit_of

@@ -16,13 +16,13 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import header, tables
 from distlab._base.checks import short
-from distlab._base.decimals import is_number
 from distlab._base.files import LEGACY, text_of
-from distlab._base.header import EmptyError, filled
-from distlab._base.lines import first_lines, spaced_rows
 from distlab._base.spreadsheets import unescaped
+from distlab._readers import header, tables
+from distlab._readers.decimals import is_number
+from distlab._readers.header import EmptyError, filled
+from distlab._readers.lines import first_lines, spaced_rows
 from distlab._samples import amounts
 
 CHARACTERS_MAX = 2**26

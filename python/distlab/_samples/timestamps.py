@@ -16,8 +16,8 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import short, warn
-from distlab._base.decimals import Numbers
 from distlab._base.doubts import doubt
+from distlab._readers.decimals import Numbers
 
 NS = 10**9
 HOUR, DAY = 3600 * NS, 86_400 * NS

@@ -9,9 +9,10 @@ from pathlib import Path
 import numpy as np
 
 from distlab import _core
-from distlab._base import tables, units
+from distlab._base import units
 from distlab._base.aliases import JsonObject
 from distlab._inputs.distribution import Distribution
+from distlab._readers import tables
 from distlab.lesson import _page, _sources
 
 SAMPLES_MAX = 2_000_000

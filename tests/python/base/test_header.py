@@ -2,8 +2,8 @@
 
 import pytest
 
-from distlab._base import header
-from distlab._base.header import Header
+from distlab._readers import header
+from distlab._readers.header import Header
 
 
 def lines(text):

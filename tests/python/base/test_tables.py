@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._base.tables import numbers
+from distlab._readers.tables import numbers
 
 
 def column(text: str, name: str | int = "ms", **options: object) -> list[float]:

@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._base import tables
+from distlab._readers import tables
 from distlab.cli import main
 
 STORE, GRAPH = "observability.metric_store", "services.graph"

@@ -8,8 +8,8 @@ import pytest
 
 import distlab as dl
 from distlab._base import spreadsheets
-from distlab._base.records import records
-from distlab._base.tables import TableReader
+from distlab._readers.records import records
+from distlab._readers.tables import TableReader
 from distlab.cli import main
 from distlab.cli.terminal import write_rows
 

@@ -7,7 +7,7 @@ import random
 import pytest
 
 import distlab as dl
-from distlab._base.properties import read_properties
+from distlab._readers.properties import read_properties
 from distlab._real.products.kafka.config import MODEL, Config
 from distlab._real.products.kafka.settings import SETTINGS
 from distlab._studies.kafka.files import Files, changed

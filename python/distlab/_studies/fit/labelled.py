@@ -9,11 +9,12 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import header, units
+from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Column, Field, accepted
 from distlab._inputs import params
+from distlab._readers import header
 from distlab._samples import amounts
 from distlab._samples.amounts import Unit
 from distlab._samples.sheet import Sheet

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Mapping
 
 from distlab._base.files import LEGACY, text_of
-from distlab._base.properties import CHARACTERS_MAX, properties_of
+from distlab._readers.properties import CHARACTERS_MAX, properties_of
 from distlab._real.products.kafka.settings import ROLES
 from distlab._studies.kafka import printed, spring, trees, variables
 from distlab._studies.kafka.documents import Document, Entry, Part, as_text

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from distlab._base.properties import ENTRY
+from distlab._readers.properties import ENTRY
 from distlab._studies.kafka.documents import Document, Entry, Part
 
 OURS = re.compile(r"(?:KAFKA|SPRING)_[A-Z0-9_]{1,200}\b")

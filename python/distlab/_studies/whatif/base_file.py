@@ -34,12 +34,12 @@ from distlab._base.aliases import JsonObject
 from distlab._base.checks import one_of, short, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._base.files import text_of
-from distlab._base.header import EmptyError
 from distlab._inputs import design, milliseconds, params
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import find
 from distlab._inputs.presets import NAMES, preset
 from distlab._inputs.table import BLANK, FileTable, Table, table, table_of_text
+from distlab._readers.header import EmptyError
 from distlab._samples import measured
 from distlab._samples.arrivals import arrivals
 from distlab._samples.empirical import empirical

@@ -17,13 +17,13 @@ from itertools import chain
 
 import numpy as np
 
-from distlab._base import header
 from distlab._base.checks import short, warn
-from distlab._base.decimals import Numbers, is_number
 from distlab._base.files import LEGACY, open_text
-from distlab._base.header import EmptyError, filled, trimmed_width
-from distlab._base.lines import COMMENT, first_lines, spaced_rows, with_tabs, without_titles
 from distlab._base.spreadsheets import unescaped
+from distlab._readers import header
+from distlab._readers.decimals import Numbers, is_number
+from distlab._readers.header import EmptyError, filled, trimmed_width
+from distlab._readers.lines import COMMENT, first_lines, spaced_rows, with_tabs, without_titles
 
 FIELD_MAX = 2**26  # characters of one cell: load generators write whole replies into one
 TOTAL = re.compile(r"\b(totaa?l[es]?|sum(me|m?a)?|somme|gesamt\w*|ergebnis|итого|合[计計])\b", re.IGNORECASE)

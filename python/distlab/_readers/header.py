@@ -20,7 +20,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from distlab._base.checks import nearest
-from distlab._base.decimals import NUMBER, is_number
+from distlab._readers.decimals import NUMBER, is_number
 
 SEPARATORS = (",", ";", "\t", "|")
 LINES = 50

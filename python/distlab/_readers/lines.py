@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterable, Iterator
 from itertools import islice
 
-from distlab._base.decimals import is_number
-from distlab._base.header import LINES
+from distlab._readers.decimals import is_number
+from distlab._readers.header import LINES
 
 COMMENT = re.compile(r"\s*\"?#(?![,;\t|\"])")  # "#" before a separator is the name of a column
 WORD = re.compile(r'"[^"]*"|\S+')

@@ -16,12 +16,12 @@ from itertools import chain
 from typing import NamedTuple
 
 from distlab._base.checks import short, warn
-from distlab._base.decimals import Numbers
 from distlab._base.files import LEGACY, open_text
-from distlab._base.header import NAME, EmptyError, Row, filled, find_all, trimmed_width
-from distlab._base.lines import COMMENT, first_lines, spaced_rows, with_tabs, without_titles
 from distlab._base.spreadsheets import unescaped
-from distlab._base.tables import TOTAL, kind_of
+from distlab._readers.decimals import Numbers
+from distlab._readers.header import NAME, EmptyError, Row, filled, find_all, trimmed_width
+from distlab._readers.lines import COMMENT, first_lines, spaced_rows, with_tabs, without_titles
+from distlab._readers.tables import TOTAL, kind_of
 
 
 class Records(NamedTuple):
