@@ -118,6 +118,14 @@ HOMES = {
     "_base.lines": ["_readers.lines"],
     "_base.decimals": ["_readers.decimals"],
     "_base.properties": ["_readers.properties"],
+    "_plots.fitted_load": ["_studies.fit.load_plot"],
+    "_plots.fitted_series": ["_studies.fit.series_plot"],
+    "_plots.optimum": ["_studies.optimise.plot"],
+    "_plots.pareto": ["_studies.optimise.front_plot"],
+    "_plots.ranking": ["_studies.sensitivity.plot"],
+    "_plots.region": ["_studies.region.plot"],
+    "_plots.solution": ["_studies.solve.plot"],
+    "_plots.state_graph": ["_studies.search.state_graph"],
 }
 
 RENAMED = {

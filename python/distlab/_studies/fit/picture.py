@@ -10,8 +10,8 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._plots import fitted_load
 from distlab._studies.fit import conditions
+from distlab._studies.fit import load_plot as fitted_load
 from distlab._studies.fit.observations import LENGTHS, Observations
 from distlab._studies.fit.report import FitLike, caption
 

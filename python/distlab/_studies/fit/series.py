@@ -274,7 +274,7 @@ class Series(Observations):
 
     def picture(self, fit: FitLike) -> Picture:
         """The measurements and the fitted series with its band, one panel for each column."""
-        from distlab._plots import fitted_series
+        from distlab._studies.fit import series_plot as fitted_series
 
         band, panels = fit.band(self), []
         for name in self._names():

@@ -228,7 +228,7 @@ def _label(measure: Measure) -> str:
 
 def picture(front: FrontLike, ax: Axes | None) -> Picture | Axes:
     """The plot of a front."""
-    from distlab._plots import pareto
+    from distlab._studies.optimise import front_plot as pareto
 
     scale = np.array([measure.sign * units.field_factor(measure.about) for measure in front.measures])
 

@@ -358,7 +358,7 @@ def records(best: OptimumLike) -> list[dict[str, Any]]:
 
 def picture(best: OptimumLike, ax: Axes | None) -> Picture | Axes:
     """The plot of an optimum."""
-    from distlab._plots import optimum
+    from distlab._studies.optimise import plot as optimum
 
     shown, tracks, panels = _shown(best), [], []
     for k, one in enumerate(best.factors):

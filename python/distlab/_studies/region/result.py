@@ -205,7 +205,7 @@ class FailureRegion:
         Without arguments, boxes that together bound more than two settings get a panel each. Returns a
         Picture, or the axes if ``ax`` is given (needs the notebooks extra).
         """
-        from distlab._plots import region
+        from distlab._studies.region import plot as region
 
         names = [one.name for one in self._settings]
         for name in (x, y):

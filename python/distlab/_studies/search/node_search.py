@@ -128,7 +128,7 @@ class ClusterSearch(ScheduleSearch):
     def plot(self, ax: Axes) -> Axes: ...
     def plot(self, ax: Axes | None = None) -> Picture | Axes:
         """Draw the schedule in the graph of states, with what else was possible at each step."""
-        from distlab._plots import state_graph
+        from distlab._studies.search import state_graph
 
         if self._near is None:
             raise ValueError("no schedule with steps fails, so there is nothing to draw")

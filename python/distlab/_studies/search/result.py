@@ -196,7 +196,7 @@ class ScheduleSearch:
         ax : matplotlib axes, optional
             Where to draw; by default a new Picture is returned.
         """
-        from distlab._plots import state_graph
+        from distlab._studies.search import state_graph
 
         if not self._steps:
             raise ValueError("no schedule fails, so there is nothing to draw")

@@ -258,7 +258,7 @@ def _html_cell(cell: str) -> str:
 
 def picture(result: SensitivityLike, ax: Axes | None) -> Any:
     """The bars of the leading settings, their pairs and the noise."""
-    from distlab._plots import ranking
+    from distlab._studies.sensitivity import plot as ranking
 
     def bars(of: SensitivityLike) -> dict[str, ranking.Bar]:
         found = {name: ranking.Bar(*of.effects[name].total, of.effects[name].main.value) for name in names}

@@ -175,7 +175,7 @@ def html(found: SolutionLike) -> str:
 
 def picture(found: SolutionLike, ax: Axes | None) -> Picture | Axes:
     """A panel for the target, for the column of each goal, and for the failed requests."""
-    from distlab._plots import solution
+    from distlab._studies.solve import plot as solution
 
     if not found.curves:
         raise ValueError("this solution comes from an earlier version and has no curve; call dl.solve again")
