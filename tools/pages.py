@@ -61,7 +61,7 @@ def execute(notebook, folder, written):
 
 
 def main():
-    from distlab._pages import reading
+    from distlab._markup import reading
 
     folder = Path(sys.argv[1] if len(sys.argv) > 1 else "build/pages")
     notebooks = [Path(p).resolve() for p in sys.argv[2:]] or starters()

@@ -126,6 +126,9 @@ HOMES = {
     "_plots.region": ["_studies.region.plot"],
     "_plots.solution": ["_studies.solve.plot"],
     "_plots.state_graph": ["_studies.search.state_graph"],
+    "_pages.markup": ["_markup.markup"],
+    "_pages.look": ["_markup.look"],
+    "_pages.reading": ["_markup.reading"],
 }
 
 RENAMED = {

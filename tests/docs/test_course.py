@@ -11,7 +11,7 @@ import pytest
 
 from accessibility import overhang, pretend, serious
 from distlab._base import curriculum
-from distlab._pages import look
+from distlab._markup import look
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools/book"))

@@ -11,9 +11,9 @@ import pytest
 
 SOURCE = Path(__file__).resolve().parents[2] / "python"
 ORDER = [
-    "_base", "_readers", "_pages", "_plots", "_real", "_inputs", "_samples", "_histories", "_stage",
-    "_traces", "_outputs", "_engine", "_find", "_nodes", "_live", "_studies", "_gate", "_drills", "lesson",
-    "exercises", "_grading", "cli",
+    "_base", "_readers", "_markup", "_pages", "_plots", "_real", "_inputs", "_samples", "_histories",
+    "_stage", "_traces", "_outputs", "_engine", "_find", "_nodes", "_live", "_studies", "_gate", "_drills",
+    "lesson", "exercises", "_grading", "cli",
 ]  # fmt: skip
 DOORS = ("distlab", "distlab._moved", "distlab.plots")  # find modules by name when a user touches them
 

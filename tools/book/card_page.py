@@ -12,8 +12,9 @@ from card import GRADING_SEED, Card, split_label
 from distlab._base import units
 from distlab._base.aliases import JsonObject
 from distlab._live import parts, playground
-from distlab._pages import cores, look
-from distlab._pages.markup import escape
+from distlab._markup import look
+from distlab._markup.markup import escape
+from distlab._pages import cores
 from distlab._stage import page, script
 from distlab._stage.scene import Scene
 from distlab._stage.source import ModelRun

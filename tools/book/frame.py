@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING, Any
 
 from sphinx import addnodes
 
-from distlab._pages import look, reading
-from distlab._pages.markup import escape
+from distlab._markup import look, reading
+from distlab._markup.markup import escape
 from distlab.lesson import _export
 
 if TYPE_CHECKING:

@@ -18,8 +18,9 @@ from card import Card, cards
 from card_page import tile, tiles
 
 import distlab as dl
-from distlab._pages import cores, look
-from distlab._pages.markup import escape
+from distlab._markup import look
+from distlab._markup.markup import escape
+from distlab._pages import cores
 from distlab._stage import page, script
 from distlab._stage.opening import design_of
 from distlab._stage.scene import Scene

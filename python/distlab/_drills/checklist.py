@@ -23,7 +23,7 @@ from distlab._drills.incident import Incident, checked, playbooks
 from distlab._drills.remedies import Case, Effect, Interval
 from distlab._drills.runbooks import RUNBOOKS
 from distlab._drills.signs import HEALTHY
-from distlab._pages.markup import code, escape, prose, quiet, style, table
+from distlab._markup.markup import code, escape, prose, quiet, style, table
 
 DRILLS_MAX = 10_000
 RELIABLE = 0.7  # share of its incidents in which a sign must be seen

@@ -13,8 +13,8 @@ from distlab._base.aliases import JsonObject
 from distlab._base.checks import need
 from distlab._drills import page, staging
 from distlab._drills.terms import span
+from distlab._markup.markup import escape, prose, style
 from distlab._pages import twin
-from distlab._pages.markup import escape, prose, style
 
 if TYPE_CHECKING:
     from ipywidgets import Button, Dropdown, Widget

@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base import style, units
 from distlab._drills.terms import Briefing, Move, Signal, amount, clock
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 
 WIDTH, LEFT, RIGHT, TOP, PLOT, BELOW = 250, 50, 12, 12, 68, 17  # pixels
 COLOURS = (*style.COLOURS[:6], "#8A8F98", "#8C564B")

@@ -13,8 +13,8 @@ from distlab._base.aliases import FilePath
 from distlab._base.checks import text_table
 from distlab._drills import graphs, staging
 from distlab._drills.terms import Action, Move, amount, clock, span
-from distlab._pages import markup, reading
-from distlab._pages.markup import escape
+from distlab._markup import markup, reading
+from distlab._markup.markup import escape
 
 if TYPE_CHECKING:
     from distlab._drills.protocols import DrillLike

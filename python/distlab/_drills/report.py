@@ -13,7 +13,7 @@ from distlab._drills.incident import Incident, Play
 from distlab._drills.remedies import Case
 from distlab._drills.terms import Grades, clock, located, span
 from distlab._drills.verdicts import Verdict, correction, verdicts_of
-from distlab._pages.markup import Number, code, escape, prose, quiet, statement, table
+from distlab._markup.markup import Number, code, escape, prose, quiet, statement, table
 from distlab._stage.scene import Scene
 
 POLICIES = ("reference", "random", "none", "oracle")

@@ -16,7 +16,7 @@ from distlab._drills.incident import COLUMNS, MODEL, Incident, checked
 from distlab._drills.report import DrillReport
 from distlab._drills.terms import Grades, span
 from distlab._engine.sweep import sweep
-from distlab._pages.markup import Number, escape, quiet, table
+from distlab._markup.markup import Number, escape, quiet, table
 
 Policy = Callable[[Drill], object]
 BASELINES = ("reference", "random")

@@ -13,7 +13,7 @@ from distlab._base.checks import short
 from distlab._find import switches
 from distlab._find.index import Entry
 from distlab._inputs.model import find
-from distlab._pages import markup
+from distlab._markup import markup
 
 KINDS = ("model", "parameter", "metric", "preset", "lesson", "term")
 WIDTH, TEXT_MAX = 100, 280  # characters of a line, and of a description

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from distlab._gate.protocols import GateLike, Result, ResultLike
-from distlab._pages import markup
-from distlab._pages.markup import escape
+from distlab._markup import markup
+from distlab._markup.markup import escape
 from distlab._studies.whatif.page import document, grid
 
 MARKS = {"pass": ("✓", "#009e7333"), "fail": ("✗", "#d55e0044"), "undecided": ("?", "#e69f0044")}

@@ -10,8 +10,8 @@ from distlab import _core
 from distlab._grading import limits, table
 from distlab._grading.grades import Grade, Grades
 from distlab._grading.table import GROUPS, UNAIDED, Difficulty
-from distlab._pages import look, markup
-from distlab._pages.markup import Number
+from distlab._markup import look, markup
+from distlab._markup.markup import Number
 
 STYLES = dict(zip(GROUPS, ("unaided", "aided", "wrong", "broken", "open"), strict=True))
 

@@ -11,7 +11,7 @@ from distlab._base import style
 from distlab._base.aliases import Axes
 from distlab._histories.isolation_names import name_of, steps_text
 from distlab._histories.page import COLOURS, RED
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture

@@ -8,8 +8,8 @@ from distlab._histories.cycle import ENDS, cycle_svg
 from distlab._histories.elle_levels import BOUNDED
 from distlab._histories.isolation_names import anomaly_number, levels, name_of, steps_text, without_steps
 from distlab._histories.page import PAGE_CSS
-from distlab._pages.markup import block, escape, fit, page_table, quiet
-from distlab._pages.reading import report, scrolling
+from distlab._markup.markup import block, escape, fit, page_table, quiet
+from distlab._markup.reading import report, scrolling
 
 if TYPE_CHECKING:
     from distlab._histories.protocols import AnomalyLike, IsolationLike

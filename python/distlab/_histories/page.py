@@ -9,8 +9,8 @@ from distlab._histories.operation import describe, value_text
 from distlab._histories.protocols import TimelineLike
 from distlab._histories.timeline import bars, label, title
 from distlab._histories.why import remarks, when
-from distlab._pages.markup import block, code, escape, fit, page_table, quiet, table
-from distlab._pages.reading import report, scrolling
+from distlab._markup.markup import block, code, escape, fit, page_table, quiet, table
+from distlab._markup.reading import report, scrolling
 
 if TYPE_CHECKING:
     from distlab._histories.protocols import HistoryLike, VerdictLike

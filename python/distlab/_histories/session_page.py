@@ -11,8 +11,8 @@ from distlab._histories.operation import describe, time_text
 from distlab._histories.page import PAGE_CSS, timeline_svg
 from distlab._histories.protocols import GuaranteeLike
 from distlab._histories.why import when
-from distlab._pages.markup import block, code, escape, fit, page_table, quiet, table
-from distlab._pages.reading import report, scrolling
+from distlab._markup.markup import block, code, escape, fit, page_table, quiet, table
+from distlab._markup.reading import report, scrolling
 
 if TYPE_CHECKING:
     from distlab._histories.protocols import SessionLike

@@ -14,7 +14,7 @@ from distlab._inputs import params
 from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.system_presets import SYSTEMS
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._real.measurements import Measurements, of_system
 from distlab._real.product import Product
 from distlab._real.products import PRODUCTS

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_text
 from distlab._stage.script import IMPORT
 

@@ -11,7 +11,8 @@ from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._inputs.model import Model
 from distlab._live import catalogue, listing, parts, scenes
-from distlab._pages import cores, look
+from distlab._markup import look
+from distlab._pages import cores
 
 PLAYGROUND = (
     "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "task",

@@ -15,13 +15,13 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.checks import Named, short, text_table, warn
 from distlab._histories.history import History
+from distlab._markup.markup import escape
 from distlab._nodes import disk, program, set_order
 from distlab._nodes.errors import NodeError
 from distlab._nodes.stage import Stage
 from distlab._nodes.trace import NodeTrace, readable
 from distlab._outputs import block as _block
 from distlab._outputs.run import Run, job_of_row, run_of_block
-from distlab._pages.markup import escape
 from distlab._stage.opening import of_source
 from distlab._stage.recording import read
 from distlab._stage.source import Request, Take, faults_text

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from distlab._base import guarantees, units
 from distlab._base.descriptors import DescribedModel, Field, sections
 from distlab._base.vocabulary import caution, over_runs
-from distlab._pages.markup import Number, block, code, escape, fit, prose, quiet, statement, table, unit_note
+from distlab._markup.markup import Number, block, code, escape, fit, prose, quiet, statement, table, unit_note
 
 
 def models_html(models: Iterable[DescribedModel]) -> str:

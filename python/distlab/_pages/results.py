@@ -14,8 +14,8 @@ import numpy as np
 from distlab._base import cells, codes, limits, omitted, units, varied
 from distlab._base.descriptors import Field
 from distlab._base.protocols import DistributionLike, SourceLike
-from distlab._pages import markup
-from distlab._pages.markup import escape
+from distlab._markup import markup
+from distlab._markup.markup import escape
 from distlab._pages.spark import curve, lines
 
 if TYPE_CHECKING:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from distlab._base.units import number
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 
 WIDTH, HEIGHT, PAD = 240, 52, 4
 POINTS_MAX = 48

@@ -19,7 +19,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from distlab._base import front_end
-from distlab._pages import markup
+from distlab._markup import markup
 
 if TYPE_CHECKING:
     from ipywidgets import Widget

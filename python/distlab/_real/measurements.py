@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, overload
 import numpy as np
 
 from distlab._base.checks import need, text_table, unknown
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._real import records
 from distlab._real.records import Measurement
 

@@ -12,7 +12,7 @@ from distlab import _core
 from distlab._base import style, units
 from distlab._base.aliases import Axes, FilePath
 from distlab._base.checks import one_of, real, short, text_table, warn
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 from distlab._samples import load_test
 
 if TYPE_CHECKING:

@@ -14,7 +14,8 @@ from distlab._inputs import params as _params
 from distlab._inputs import recipe
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.setup import names_own_model
-from distlab._pages import cores, markup
+from distlab._markup import markup
+from distlab._pages import cores
 from distlab._pages.twin import name_of, to_type
 from distlab._stage import design as _design
 from distlab._stage import script

@@ -10,8 +10,8 @@ from distlab._base.checks import one_of, short
 from distlab._engine.run import run
 from distlab._inputs import presets
 from distlab._inputs.model import models
+from distlab._markup.markup import block, escape, table
 from distlab._outputs.run import Run
-from distlab._pages.markup import block, escape, table
 
 # For each anomaly: the metric that counts it, and scripts that provoke it. The columns are those of
 # Kleppmann's Hermitage (2014); the schedules follow Adya (1999), Berenson et al. (1995) and, for the second

@@ -21,8 +21,8 @@ from distlab._base.aliases import Json
 from distlab._base.checks import integer
 from distlab._base.files import check_ending, write_text
 from distlab._base.style import COLOURS
-from distlab._pages.look import colours
-from distlab._pages.markup import document, escape, single_quoted
+from distlab._markup.look import colours
+from distlab._markup.markup import document, escape, single_quoted
 from distlab._traces.data import INSTANT, NS, Flights, Names, faults, stretches
 
 if TYPE_CHECKING:

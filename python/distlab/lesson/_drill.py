@@ -16,8 +16,8 @@ from distlab._drills.incident import SEEN, Play
 from distlab._drills.remedies import Case
 from distlab._drills.terms import clock
 from distlab._drills.verdicts import correction, verdicts_of
+from distlab._markup.markup import code, escape, prose, quiet, statement
 from distlab._pages import twin
-from distlab._pages.markup import code, escape, prose, quiet, statement
 from distlab.lesson import _page, _record
 
 if TYPE_CHECKING:

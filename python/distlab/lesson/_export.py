@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from distlab._base.checks import warn
-from distlab._pages import reading
+from distlab._markup import reading
 from distlab.lesson import _offline
 
 if TYPE_CHECKING:

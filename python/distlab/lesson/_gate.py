@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from distlab._pages.markup import escape, style
+from distlab._markup.markup import escape, style
 from distlab._pages.twin import Twin
 from distlab.lesson import _page, _predict
 

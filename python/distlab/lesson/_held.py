@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from distlab._base import editions
 from distlab._base.held_cells import DIGITS, digest
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 from distlab.lesson import _guarantees, _links, _page, _parameters, _prose
 
 if TYPE_CHECKING:

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab._live import parts
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 from distlab.lesson import _page
 
 if TYPE_CHECKING:

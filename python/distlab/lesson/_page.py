@@ -14,8 +14,8 @@ import string
 from collections.abc import Mapping, Sequence
 
 from distlab._base.front_end import flag, person, shell, widgets  # noqa: F401 - lessons ask this module
+from distlab._markup.markup import escape, page_table, style
 from distlab._pages import twin
-from distlab._pages.markup import escape, page_table, style
 
 CSS = style(
     ".dl{margin:.5em 0;line-height:1.5;max-width:860px;font-size:1em;color:inherit}"

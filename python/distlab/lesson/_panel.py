@@ -9,8 +9,8 @@ from pathlib import Path
 
 from distlab._base import front_end
 from distlab._base.aliases import JsonObject
+from distlab._markup.markup import escape
 from distlab._pages import twin
-from distlab._pages.markup import escape
 from distlab._stage import page, script
 from distlab.lesson import _grade, _page
 

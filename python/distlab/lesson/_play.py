@@ -13,8 +13,8 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from distlab._base.checks import unknown
+from distlab._markup.markup import escape
 from distlab._pages import twin
-from distlab._pages.markup import escape
 from distlab.lesson import _page, _typed
 
 if TYPE_CHECKING:

@@ -16,8 +16,8 @@ import numpy as np
 from distlab._base import labels, units
 from distlab._base import style as _style
 from distlab._base.aliases import Axes
+from distlab._markup.markup import escape
 from distlab._pages import twin
-from distlab._pages.markup import escape
 from distlab.lesson import _figure, _page, _store, _typed
 
 if TYPE_CHECKING:

@@ -17,7 +17,7 @@ from collections.abc import Callable, Mapping
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 from distlab.lesson import _page
 
 if TYPE_CHECKING:

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from distlab import _core
 from distlab._base import front_end
 from distlab._base.files import write_text
-from distlab._pages.markup import escape, style
+from distlab._markup.markup import escape, style
 from distlab.lesson import _page, _store
 
 if TYPE_CHECKING:

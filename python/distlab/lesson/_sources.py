@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 from distlab._base import curriculum
 from distlab._base.curriculum import extras as extras  # noqa: PLC0414
 from distlab._base.curriculum import folder, glossary, lessons
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 from distlab._real.products import PRODUCTS
 from distlab.lesson import _page
 

@@ -5,7 +5,7 @@ from io import BytesIO
 import pytest
 from PIL import Image
 
-from distlab._pages import reading
+from distlab._markup import reading
 from distlab.lesson import _export, _page, _system
 
 pytestmark = pytest.mark.browser

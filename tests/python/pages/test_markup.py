@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from distlab._pages import markup
+from distlab._markup import markup
 
 PACKAGE = Path(markup.__file__).parents[1]
 BY_HAND = re.compile(r"(?i)<(table|tr|td|th|style|html|!doctype)[ >{]|html\.escape|from html import|&amp;")

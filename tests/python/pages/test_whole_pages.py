@@ -7,7 +7,7 @@ import pytest
 import distlab as dl
 from accessibility import pretend
 from distlab import cli
-from distlab._pages import reading
+from distlab._markup import reading
 from page_review import faults, review
 
 pytestmark = pytest.mark.browser

@@ -16,7 +16,7 @@ from distlab._engine.run import run
 from distlab._inputs import params as parameters
 from distlab._inputs.model import find
 from distlab._inputs.table import Table
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 from distlab._samples.requests import read_requests
 from distlab._studies.caches import libcachesim
 

@@ -18,7 +18,7 @@ from distlab._inputs.design import Axis, axis
 from distlab._inputs.model import Model, find
 from distlab._live.spec import Figure
 from distlab._live.wording import Label, reword
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 from distlab._plots import compared
 from distlab._plots.plan import drawn_stats
 from distlab._studies.explore import views

@@ -21,7 +21,7 @@ from distlab._base.descriptors import Field
 from distlab._inputs import params
 from distlab._inputs.literal import literal
 from distlab._inputs.model import accepted
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 
 if TYPE_CHECKING:
     from ipywidgets import Widget

@@ -19,9 +19,10 @@ from distlab._base.descriptors import Column
 from distlab._base.notices import Said, sentences_of
 from distlab._engine.model_notices import of_sweep
 from distlab._inputs.literal import literal
+from distlab._markup import markup
+from distlab._markup.markup import escape
 from distlab._outputs.theory import reasons, sentences
-from distlab._pages import markup, twin
-from distlab._pages.markup import escape
+from distlab._pages import twin
 
 if TYPE_CHECKING:
     from ipywidgets import Widget

@@ -13,7 +13,7 @@ from distlab._base import notices, units
 from distlab._base.aliases import Array
 from distlab._base.checks import need, text_table, unknown, warn
 from distlab._base.descriptors import Column, Field
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._samples.scalability import Estimate
 from distlab._studies.fit import conditions, scale, verdict
 from distlab._studies.fit.observations import Observations

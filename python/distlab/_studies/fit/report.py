@@ -10,7 +10,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import one_of, text_table
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._studies.fit import conditions, verdict
 from distlab._studies.fit.noise import ASSUMED
 from distlab._studies.fit.observations import LENGTHS, Observations

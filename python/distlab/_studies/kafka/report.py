@@ -15,7 +15,7 @@ from distlab._base.aliases import Array, FilePath
 from distlab._base.checks import need, one_of, text_table
 from distlab._base.descriptors import Column
 from distlab._base.files import write_text
-from distlab._pages.markup import block, escape
+from distlab._markup.markup import block, escape
 from distlab._real.measurements import Measurements, of_system
 from distlab._real.products.kafka.settings import OVERRIDDEN_BY, VERSION
 from distlab._studies.whatif import assertion, page, rule

@@ -11,7 +11,7 @@ import numpy as np
 
 from distlab._base import intervals, units
 from distlab._base.checks import text_table
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._studies.optimise.front_search import thinned
 from distlab._studies.space import failures
 

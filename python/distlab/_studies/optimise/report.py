@@ -13,7 +13,7 @@ import numpy as np
 from distlab._base import intervals, limits, units
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import text_table
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 

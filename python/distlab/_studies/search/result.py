@@ -12,7 +12,7 @@ from distlab._base import units
 from distlab._base.aliases import Axes
 from distlab._base.checks import text_table
 from distlab._inputs.choices import COIN, Choices
-from distlab._pages.markup import escape
+from distlab._markup.markup import escape
 from distlab._stage.opening import of_schedule
 from distlab._stage.source import Traced
 from distlab._studies.search.coverage import Coverage, listed

@@ -11,7 +11,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Axes
 from distlab._base.checks import text_table
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._studies.sensitivity import length, scales
 from distlab._studies.space import failures
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from distlab._base import units
-from distlab._pages import markup
+from distlab._markup import markup
 from distlab._studies.solve.line import FAILED
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING
 from distlab import _core
 from distlab._base import limits, units
 from distlab._inputs import source
-from distlab._pages import markup, reading
-from distlab._pages.markup import escape
+from distlab._markup import markup, reading
+from distlab._markup.markup import escape
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture

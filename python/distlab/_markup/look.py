@@ -11,7 +11,7 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
-from distlab._pages import markup
+from distlab._markup import markup
 
 HERE = Path(__file__).parent
 STAGE = HERE.parent / "_stage/player/stage.css"

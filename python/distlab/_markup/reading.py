@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from distlab._pages import look
+from distlab._markup import look
 
 HERE = Path(__file__).parent
 NAME_ONLY = '<header class="dl-bar"><b class="dl-home">distlab</b></header>'

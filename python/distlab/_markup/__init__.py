@@ -1,0 +1,1 @@
+"""Writing HTML: escaped text, tables, whole pages and their look. It knows no result."""
